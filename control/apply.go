@@ -105,6 +105,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		r.setStatus(s.access.SetLabels(op.Labels))
 	case *controlpb.Command_Schemas:
 		s.changeSchemas(op.Schemas, c.GetBy(), &r)
+	case *controlpb.Command_Mirrors:
+		s.changeMirrors(op.Mirrors, c.GetBy(), &r)
 	default:
 		r.Code = kafka.InvalidRequest
 	}

@@ -19,6 +19,9 @@ func Check(c *controlpb.Command) error {
 		for _, list := range op.Commit.GetSchemas() {
 			unknown += len(list.ProtoReflect().GetUnknown())
 		}
+		for _, span := range op.Commit.GetSpans() {
+			unknown += len(span.ProtoReflect().GetUnknown()) + len(span.GetMisfits().ProtoReflect().GetUnknown())
+		}
 		if unknown == 0 {
 			return nil
 		}

@@ -1,6 +1,9 @@
 package control
 
-import "github.com/isthmusdata/isthmus/control/internal/base"
+import (
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
 
 // rebuildSchedule creates the schedule from the state. If the limits have changed, it also computes new
 // expiry times for committed offsets.
@@ -40,6 +43,7 @@ func (s *State) rebuildSchedule(changed bool) {
 		return true
 	})
 	s.shareGroups.scheduleLocks()
+	s.scheduleWatches()
 	for _, name := range s.groups.byName.Keys() {
 		s.scheduleGroup(name, changed)
 	}
@@ -121,6 +125,9 @@ func (s *State) tick(r *Result) {
 			work -= s.expireTransactional(d)
 		case base.TimerLock:
 			work -= s.expireLocks(d)
+		case base.TimerMirror:
+			s.forgetMirror(topic.ID([]byte(d.Name)))
+			work--
 		case base.TimerReport:
 			s.index.dropReport(d.Name)
 			work--

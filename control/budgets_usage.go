@@ -107,6 +107,8 @@ func (ix *recordIndex) chargeEntry(e *extent, sign int64) {
 	if e.segment == cow.None {
 		if m := e.marker(); m.Kind != segment.NoMarker {
 			ix.budgets.chargeProducer(m.Producer, entriesBudget, sign)
+		} else if group, ok := e.gapPayer(); ok && int(group) < len(ix.names.ByID) {
+			ix.budgets.usageOf(group).add(entriesBudget, sign)
 		}
 	} else if g := ix.segments.at(e.segment); !g.compacted() {
 		ix.budgets.usageOf(g.group).add(entriesBudget, sign)

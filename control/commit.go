@@ -68,6 +68,9 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 	sh, exists := s.access.Share(c.GetShare())
 	mine, commits := s.writer(x)
 	notes, wellNoted := registry.ParseNotes(c.GetSchemas(), len(m.Rows))
+	spans, wellSpanned := spansByRow(c.GetSpans(), m.Rows)
+	mirrored := mirrorRows{spans: spans, only: !commits && s.access.Copier(new(s.callerOf(x)))}
+	commits, wellNoted = commits || mirrored.only, wellNoted && wellSpanned
 	switch {
 	case !exists, err != nil, !commits, !wellNoted:
 		reply.Outcome = segment.Unauthorized
@@ -79,6 +82,7 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 	var events []segment.Event
 	if !empty {
 		pl := placement{state: s, commit: c, session: x, binding: mine, incarnation: s.limits.Meta.Incarnation, share: sh.NameID, group: x.group, size: m.Size}
+		pl.mirrored = mirrored
 		pl.useBudgets()
 		if notes != nil && s.rules >= base.SchemaRules {
 			pl.notes, pl.schemas = notes, s.SchemasFor(s.schemaCallerOf(x), "", unpaced)

@@ -37,6 +37,8 @@ type placement struct {
 	notes   *registry.Notes
 	schemas registry.View
 
+	mirrored mirrorRows // mirrors_rows.go
+
 	// The last topic that was checked, and whether the caller may write to it. Rows of a topic are
 	// adjacent.
 	lastTopic   *topicEntry
@@ -73,7 +75,9 @@ func (pl *placement) place(rows []segment.Row) []segment.Answer {
 			pl.finishPartition()
 			pl.startPartition(r.Partition)
 		}
-		if pl.log == nil || pl.schemasFit(i) {
+		if a, decided := pl.answerMirrored(i, r); decided {
+			answers[i] = a
+		} else if pl.log == nil || pl.schemasFit(i) {
 			answers[i] = pl.answerRow(r, pl.room())
 		} else if answers[i] = pl.answerRow(r, 0); answers[i].Code == kafka.NotEnoughReplicas { // a duplicate still gets its offset
 			answers[i].Code = kafka.PolicyViolation
@@ -104,6 +108,7 @@ func (pl *placement) startPartition(at topic.Partition) {
 	if t != pl.lastTopic {
 		pl.lastTopic = t
 		pl.lastGranted = t.topic.Share == pl.commit.GetShare() && s.mayPlace(pl.session, pl.binding, t, s.clock.Now())
+		pl.startMirror(t)
 	}
 	if !pl.lastGranted {
 		pl.code = kafka.TopicAuthorizationFailed

@@ -147,7 +147,7 @@ func (v *survey) end(s *State, at topic.Partition, b *runBuilder, full bool) {
 	}
 	if r.Merged {
 		// Rewriting a large extent for a few small ones isn't worth it. This way each record is rewritten only a few times.
-		for r.Entries > 1 && 2*int64(entries[0].length) > r.Bytes {
+		for r.Entries > 1 && (2*int64(entries[0].length) > r.Bytes || r.Bytes > 0 && s.keepsGap(at, &entries[0])) {
 			r.Bytes -= int64(entries[0].length)
 			r.Entries--
 			entries = entries[1:]

@@ -219,6 +219,9 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 			if !t.Log && (e.base < int64(r.Base) || e.committed <= t.After) {
 				continue
 			}
+			if !t.Log && n == 0 && r.Bytes > 0 && s.keepsGap(r.Partition, e) {
+				continue
+			}
 			if !t.Log && index.p.hasDeleted(e) {
 				run.Start = topic.Offset(index.p.logStart)
 			}

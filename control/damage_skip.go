@@ -213,6 +213,7 @@ func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 		x.records[first.topic] += int64(gone[i].records)
 		x.writers[s.names.ByID[s.index.segments.at(gone[i].segment).group]] = true
 		s.countEntry(p, &gone[i], -1)
+		s.recordsLost(p, int64(gone[i].records))
 	}
 	s.index.rewriteBlocks(p, first.at.block, lastBlock, entries)
 	if _, deleted := s.restorable(p.topic); !deleted {

@@ -1,6 +1,9 @@
 package control
 
-import "github.com/isthmusdata/isthmus/control/internal/base"
+import (
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+)
 
 // Retention removes whole entries from the front of a partition and raises its log start offset. It also removes
 // those before a log start offset that DeleteRecords has raised.
@@ -79,6 +82,10 @@ func (s *State) retain(slot uint32, work int, r *Result) (done int) {
 	s.index.forgetAborted(p)
 	s.index.scheduleRetention(slot, t)
 	r.Events = append(r.Events, p.event())
+	if mirrors := len(s.mirrors.ofSource[string(p.topic[:])]); mirrors > 0 {
+		s.startsRaised(p.topic, []*controlpb.LogStart{{Index: p.index, Offset: p.logStart}}, byRetention, r)
+		done += mirrors
+	}
 	return max(done, 1)
 }
 

@@ -79,6 +79,8 @@ func (ix *recordIndex) location(p *partition, e *extent) segment.Location {
 		l.Object, l.Size, l.Stamped = ix.object(g), g.size, g.compacted()
 	} else if l.Marker = e.marker(); l.Marker.Kind != segment.NoMarker {
 		l.Position, l.MaxTimestamp = 0, e.committed
+	} else {
+		l.Position = 0 // see gapPayer
 	}
 	return l
 }

@@ -135,7 +135,7 @@ func readSlot(d *base.Decoder, n int) uint32 {
 const (
 	entryHasEmpty = 1 << iota // the number of offsets without a record follows
 	entryNewEpoch             // the epoch differs from that of the entry before, and follows
-	entryIsMarker             // it is the end of a transaction, and its other fields follow
+	entryIsMarker             // it is the end of a transaction or a mirror's gap, and its other fields follow
 	entryBits     = iota
 )
 

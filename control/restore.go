@@ -181,6 +181,7 @@ func (s *State) dropRecords(p *partition, slots map[uint32]bool) (records int64)
 		records += int64(e.records)
 		s.replace(p, c, 1, p.withoutRecords(&e)...)
 	}
+	s.recordsLost(p, records)
 	return records
 }
 

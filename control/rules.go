@@ -46,7 +46,7 @@ package control
 //	   Query engines may have logins, and a binding the right to run their catalog.
 //	   Consumer groups may use the consumer protocol.
 //	   There are share groups.
-//	10 Snapshots have version 15.
+//	10 Snapshots have version 16.
 //	   A batch is placed over a gap only if its agent vouches that the client has finished with all lower ones.
 //	   An agent that replaces a user's password for one kind of SCRAM removes the other kind.
 //	   The state notes which objects have bytes of removed records, and a compaction may leave out deleted ones.
@@ -59,4 +59,5 @@ package control
 //	   Invitations ignore the path in the ARN of a binding, as logins do.
 //	   Labels say which files have created which objects.
 //	   There is a schema registry. Commits name the schemas of their rows, and groups have a budget for schemas.
+//	   There are mirrors, and the role mirror.
 const Rules = 10

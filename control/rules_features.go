@@ -34,6 +34,7 @@ type versions struct {
 //	2  ends of transactions, and which records consumers with read_committed must not see
 //	3  ACLs and client quotas
 //	4  commits name the schemas of their records, and values are checked against contracts
+//	5  mirrors: locations with fewer records than offsets, in segments that are not compacted
 const FeatureLevel = controlpb.FeatureLevel
 
 // compactedLevel is the level that compaction needs.

@@ -51,6 +51,9 @@ func (s *State) changeSchemas(c *controlpb.SchemasCommand, by *controlpb.Author,
 		err = schema.Errorf(schema.NoSubject, "there is no group %.80q", c.GetGroup())
 	case execute != nil:
 		execute()
+		if id, ok := topicID(c.GetTopicId()); ok {
+			s.schemasChanged(id)
+		}
 	}
 	if err != nil {
 		r.Code, r.Reason, r.Number = kafka.InvalidRequest, err.Error(), uint64(schema.CodeOf(err))

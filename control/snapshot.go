@@ -14,7 +14,7 @@ import (
 
 // snapshotVersion is the first value of a snapshot. Each change of the format takes a new number, and
 // ReadState must still read the old ones.
-const snapshotVersion = 15
+const snapshotVersion = 16
 
 // version returns the format to write. While older rules are in effect, nodes of that version may have to read the snapshot. So what
 // a format adds is written only if Encoder.Version has it, and the state must not need it under the older rules.

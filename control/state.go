@@ -59,6 +59,7 @@ type State struct {
 	garbage deletionQueue // tasks_deletion.go
 	erasure erasureTable  // erasure.go
 	tables  tableCatalog  // tables.go
+	mirrors mirrorTable   // mirrors.go
 
 	// What Kafka's clients keep here.
 	producers    producerTable     // producers.go
@@ -94,6 +95,7 @@ func NewState(limits Limits) *State {
 		garbage:   deletionQueue{budgets: budgets},
 		meter:     meterTable{rowsIn: base.Counts{}, totalsIn: base.Counts{}},
 		tables:    newTableCatalog(),
+		mirrors:   mirrorTable{ofSource: topicLists{}, ofGroup: topicLists{}},
 		producers: newProducerTable(budgets),
 		issuer:    idIssuer{next: firstProducer, rangeStart: firstProducer, names: names},
 		transactions: transactionTable{
@@ -115,7 +117,7 @@ func NewState(limits Limits) *State {
 // parts lists the newest kinds of state in the order of their sections in a snapshot. A new one goes at the end.
 func (s *State) parts() []base.Part {
 	a := s.access.Parts()
-	return []base.Part{a.Users, a.ACLs, a.Sharing, a.Invitations, &s.tables, a.TableLogins, &s.configs, shareGroupsPart{s}, a.Labels, &s.schemas}
+	return []base.Part{a.Users, a.ACLs, a.Sharing, a.Invitations, &s.tables, a.TableLogins, &s.configs, shareGroupsPart{s}, a.Labels, &s.schemas, mirrorsPart{s}}
 }
 
 // Meta identifies the cluster and its incarnation.

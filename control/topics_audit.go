@@ -23,6 +23,9 @@ func (s *State) recordTopic(by *controlpb.Author, t *topic.Topic, format string,
 
 // changeTopic applies a command that creates, changes or deletes a topic, and records what it has done.
 func (s *State) changeTopic(c *controlpb.Command, r *Result) {
+	if r.setStatus(s.checkMirrored(c)); r.Code != 0 {
+		return
+	}
 	switch op := c.GetOp().(type) {
 	case *controlpb.Command_CreateTopic:
 		if s.createTopic(op.CreateTopic, r); r.Code == 0 {
@@ -33,22 +36,26 @@ func (s *State) changeTopic(c *controlpb.Command, r *Result) {
 		t := s.topicWithID(op.CreatePartitions.GetId())
 		if s.createPartitions(op.CreatePartitions, r); r.Code == 0 {
 			s.recordTopic(c.GetBy(), t, "alter topic %s: partitions %d (was %d)", t.Name, op.CreatePartitions.GetPartitions(), t.Partitions)
+			s.sourceChanged(t.ID, r)
 		}
 	case *controlpb.Command_AlterTopicConfig:
 		t := s.topicWithID(op.AlterTopicConfig.GetId())
 		if r.setStatus(s.alterTopicConfig(op.AlterTopicConfig)); r.Code == 0 && !maps.Equal(t.Overrides, op.AlterTopicConfig.GetConfig()) {
 			s.recordTopic(c.GetBy(), t, "alter topic %s:%s", t.Name, describeOverrides(t.Overrides, op.AlterTopicConfig.GetConfig())[1:])
+			s.sourceChanged(t.ID, r)
 		}
 	case *controlpb.Command_DeleteTopic:
 		t := s.topicWithID(op.DeleteTopic.GetId())
 		if s.deleteTopic(op.DeleteTopic, r); r.Code == 0 {
 			s.recordTopic(c.GetBy(), t, "delete topic %s", t.Name)
+			s.mirrorDeleted(t.ID, c.GetBy())
 		}
 	case *controlpb.Command_RestoreTopic:
 		was := s.topicWithID(op.RestoreTopic.GetId())
 		if r.setStatus(s.restoreTopic(op.RestoreTopic)); r.Code == 0 {
 			t := s.topicWithID(op.RestoreTopic.GetId())
 			s.recordTopic(c.GetBy(), t, "restore topic %s as %s", was.Name, t.Name)
+			s.mirrorRestored(t.ID, r)
 		}
 	case *controlpb.Command_PurgeTopic:
 		t := s.topicWithID(op.PurgeTopic.GetId())

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"time"
@@ -115,6 +116,7 @@ func (s *State) purgeTopic(id []byte) base.Status {
 	s.dropTable(t)
 	s.dropQueuesOf(t)
 	s.schemas.ForgetTopic(t)
+	s.forgetMirror(t)
 	return base.Status{}
 }
 
@@ -194,7 +196,7 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) base.Status {
 	case s.topics.byName.Len() >= s.limits.MaxTopics:
 		return base.OverLimit(kafka.PolicyViolation, limittext.Topics, s.limits.MaxTopics, "there are %d topics", s.topics.byName.Len())
 	}
-	if why := s.roomForTopic(d.entry.creator, len(d.entry.slots)); why.Code != 0 {
+	if why := cmp.Or(s.checkRestorable(id), s.roomForTopic(d.entry.creator, len(d.entry.slots))); why.Code != 0 {
 		return why
 	}
 	s.deleted.take(id, s.limits.UndeleteWindow)

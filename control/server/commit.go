@@ -133,7 +133,7 @@ func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingS
 			s.node.Peek(func(st *control.State) { logsOrder = st.Rules() >= orderRules })
 		}
 		if !logsOrder {
-			r.Order, r.Schemas = nil, nil
+			r.Order, r.Schemas, r.Spans = nil, nil, nil
 		}
 		p, err := s.node.EnqueueFor(who.Group, &controlpb.Command{Op: &controlpb.Command_Commit{Commit: r}})
 		if err != nil {

@@ -31,7 +31,7 @@ var (
 
 // Describe implements prometheus.Collector.
 func (m leaderMetrics) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{findingsDesc, agentsDesc, lagSecondsDesc, lagRecordsDesc, tableRecords, tableErrors, tableBytes, tableLag, tableMissed} {
+	for _, d := range []*prometheus.Desc{findingsDesc, agentsDesc, lagSecondsDesc, lagRecordsDesc, tableRecords, tableErrors, tableBytes, tableLag, tableMissed, mirrorLag, mirrorBehind, mirrorMissed} {
 		to <- d
 	}
 }
@@ -64,6 +64,7 @@ func (m leaderMetrics) Collect(to chan<- prometheus.Metric) {
 	}
 	collectLags(to, m.lags(t), m.node.Now())
 	m.collectTables(to)
+	m.collectMirrors(to)
 }
 
 // collectLags sends the first lags. now is the state time.

@@ -20,30 +20,6 @@ func schemasForAdmin(st *control.State, visited func(int)) registry.View {
 	return st.SchemasFor(control.Caller{Admin: true}, "", visited)
 }
 
-// mostSchemaWarnings is how many warnings of one kind status shows.
-const mostSchemaWarnings = 10
-
-// fewWarnings collects warnings, and formats only those that are shown.
-type fewWarnings struct {
-	texts []string
-	more  int
-}
-
-func (w *fewWarnings) add(format string, args ...any) {
-	if len(w.texts) == mostSchemaWarnings {
-		w.more++
-		return
-	}
-	w.texts = append(w.texts, fmt.Sprintf(format, args...))
-}
-
-func (w *fewWarnings) all(what string) []string {
-	if w.more > 0 {
-		return append(w.texts, fmt.Sprintf("%d more %s: isthmus schema list", w.more, what))
-	}
-	return w.texts
-}
-
 // breakWarnings announces the last break of each topic, newest first.
 func (s *service) breakWarnings(v registry.View) []string {
 	var w fewWarnings
@@ -59,7 +35,7 @@ func (s *service) breakWarnings(v registry.View) []string {
 		w.add("topic %s got a schema on %s that may break its readers: %s%s (isthmus schema show %[1]s)",
 			b.Topic.Name, time.UnixMilli(b.GetTime()).UTC().Format(time.DateOnly), strings.Join(b.GetChanges(), "; "), reason)
 	}
-	return w.all("topics have such schemas")
+	return w.all("topics have such schemas: isthmus schema list")
 }
 
 // registryWarnings says what keeps schemas from being copied. Only the leader knows that.
@@ -86,7 +62,7 @@ func (s *service) registryWarnings(st *control.State, v registry.View) []string 
 			w.add("records of topic %s name the schema %d, which the registry %s doesn't have, or which the agents' source file doesn't let leave", t.Name, values[missing].GetId(), name)
 		}
 	})
-	return w.all("topics lack schemas of outside registries")
+	return w.all("topics lack schemas of outside registries: isthmus schema list")
 }
 
 // notingWarnings names the agents whose records give their topics no schemas.

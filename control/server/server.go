@@ -19,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/archive"
 	"github.com/isthmusdata/isthmus/control/internal/hub"
 	"github.com/isthmusdata/isthmus/control/internal/logins"
+	"github.com/isthmusdata/isthmus/control/internal/mirrorwatch"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/tally"
 	"github.com/isthmusdata/isthmus/control/tunnel"
@@ -106,6 +107,7 @@ type service struct {
 
 	parsers    parsers
 	registries registryReports
+	mirrors    mirrorwatch.Watch
 
 	readers    paced.Readers
 	loginRates limiters // by binding
@@ -199,6 +201,7 @@ func (s *service) lead(ctx context.Context) {
 	}
 	s.rotation.reset()
 	s.registries.reset(s.now())
+	s.mirrors.Reset(s.node.Now())
 	s.transactions = control.NewTransactionTimeouts()
 	s.compacting.Lock()
 	s.compactions = control.NewCompactions(s.config.Compaction)

@@ -60,8 +60,9 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 		}
 		if answer.Partial = !rights.SeesAll(); answer.GetPartial() {
 			schemas := st.SchemasFor(who, "", visited)
-			problems := s.registryWarnings(st, schemas)
-			answer.Problems, answer.Warnings = slices.Concat(problems, answer.GetProblems()), slices.Concat(problems, answer.GetWarnings(), s.breakWarnings(schemas))
+			problems, others := s.mirrorWarnings(st, rights, visited)
+			problems = append(problems, s.registryWarnings(st, schemas)...)
+			answer.Problems, answer.Warnings = slices.Concat(problems, answer.GetProblems()), slices.Concat(problems, answer.GetWarnings(), others, s.breakWarnings(schemas))
 		}
 		describeEmptyGroups(st, answer, s.node.Now())
 		if rights.Any() {

@@ -32,6 +32,7 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 	}
 	reached, near := st.BudgetWarnings()
 	schemas := schemasForAdmin(st, visited)
+	brokenMirrors, otherMirrors := s.mirrorWarnings(st, control.Rights{Admin: true}, visited)
 	return []findings{
 		{"journal", true, s.journalWarnings()},
 		{"silent_node", true, silent},
@@ -42,6 +43,8 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 		{"locked_out", true, s.lockoutWarnings(st, "")},
 		{"tables", true, st.TableWarnings(s.node.Now())},
 		{"outside_registry", true, s.registryWarnings(st, schemas)},
+		{"mirrors", true, brokenMirrors},
+		{"mirror_records", false, otherMirrors},
 		{"schema_break", false, s.breakWarnings(schemas)},
 		{"table_roles", false, s.tableRoleWarnings(st)},
 		{"limit_near", false, limits},
@@ -90,4 +93,28 @@ func (s *service) warnings() []string {
 	var problems, others []string
 	s.read(func(st *control.State, visited func(int)) { problems, others = s.faults(st, visited) })
 	return append(problems, others...)
+}
+
+// mostWarnings is how many warnings of one kind status shows.
+const mostWarnings = 10
+
+// fewWarnings collects warnings, and formats only those that are shown.
+type fewWarnings struct {
+	texts []string
+	more  int
+}
+
+func (w *fewWarnings) add(format string, args ...any) {
+	if len(w.texts) == mostWarnings {
+		w.more++
+		return
+	}
+	w.texts = append(w.texts, fmt.Sprintf(format, args...))
+}
+
+func (w *fewWarnings) all(what string) []string {
+	if w.more > 0 {
+		return append(w.texts, fmt.Sprintf("%d more %s", w.more, what))
+	}
+	return w.texts
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -148,7 +149,7 @@ func (as reader) visible(t topic.Topic, hidden int16) topic.Found {
 	known, ok := as.understands(as.st.WithSchemas(t))
 	if ok && as.st.Allow(as.Caller, control.Call{Kind: control.CallTopics, Topic: t.Name, Share: t.Share}).Allowed {
 		if slices.Contains(as.Roles, control.RoleProduce) { // otherwise the agent would upload records that nobody places
-			known.Unwritable = as.st.Allow(as.Caller, control.Call{Kind: control.CallCommit, Topic: t.Name, Share: t.Share}).Reason
+			known.Unwritable = cmp.Or(as.st.ReadOnly(&t), as.st.Allow(as.Caller, control.Call{Kind: control.CallCommit, Topic: t.Name, Share: t.Share}).Reason)
 		}
 		return topic.Found{Topic: known}
 	}

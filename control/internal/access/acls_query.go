@@ -72,7 +72,7 @@ func (s *Reader) agentsOf(group string, visited func(int)) (all []Caller) {
 	}
 	for b := range s.Bindings() {
 		if visited(1); b.GetGroup() == group {
-			roles := slices.DeleteFunc(slices.Clone(b.GetRoles()), func(role string) bool { return role == RoleJobs }) // it serves no client
+			roles := slices.DeleteFunc(slices.Clone(b.GetRoles()), func(role string) bool { return role == RoleJobs || role == RoleMirror }) // they serve no client
 			all = append(all, Caller{Binding: b.GetName(), Group: group, Roles: roles, Admin: b.GetAdmin()})
 		}
 	}

@@ -197,6 +197,9 @@ func (s *Reader) Allow(who Caller, what Call) Decision {
 	case pr.catalog && !pr.admin:
 		return deny(kafka.ClusterAuthorizationFailed, fmt.Sprintf("binding %q is only for isthmus catalog", who.Binding))
 	}
+	if access := s.mirrorAccess(&pr, what); access != "" {
+		return s.config.allowData(&pr, what, access, RoleMirror)
+	}
 	switch what.Kind {
 	case CallCommit:
 		return s.config.allowData(&pr, what, RoleProduce, RoleProduce)

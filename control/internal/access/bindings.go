@@ -161,7 +161,7 @@ func (ac *accessConfig) checkBinding(b *controlpb.Binding, rules uint32, maxName
 	case len(b.GetShares()) > maxNames:
 		return base.Refuse(kafka.InvalidRequest, "%s: %d shares exceed the limit", about, len(b.GetShares()))
 	}
-	if why := ac.checkRoles(about, b.GetGroup(), b.GetRoles()); why.Code != 0 {
+	if why := ac.checkRoles(about, b.GetGroup(), b.GetRoles(), rules); why.Code != 0 {
 		return why
 	}
 	for _, share := range b.GetShares() {
@@ -173,10 +173,10 @@ func (ac *accessConfig) checkBinding(b *controlpb.Binding, rules uint32, maxName
 }
 
 // checkRoles checks that the roles exist and that the group may have them.
-func (ac *accessConfig) checkRoles(about, group string, roles []string) base.Status {
+func (ac *accessConfig) checkRoles(about, group string, roles []string, rules uint32) base.Status {
 	for _, role := range roles {
-		if role != RoleProduce && role != RoleFetch && role != RoleJobs {
-			return base.Refuse(kafka.InvalidRequest, "%s: role %.32q is neither produce nor fetch nor jobs", about, role)
+		if !isAgentRole(role, rules) {
+			return unknownRole(about, role, rules)
 		}
 		if g, ok := ac.groups.Get(group); ok && len(g.GetRoles()) > 0 && !slices.Contains(g.GetRoles(), role) {
 			return base.Refuse(kafka.PolicyViolation, "%s: group %q may only have the roles %s: change the group first", about, group, strings.Join(g.GetRoles(), ", "))

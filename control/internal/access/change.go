@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
@@ -44,7 +45,7 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) base.Status {
 	case *controlpb.WallChange_PutBinding:
 		return s.putBinding(ch.PutBinding, key)
 	case *controlpb.WallChange_PutJoinToken:
-		return s.config.putJoinToken(ch.PutJoinToken, s.clock.Now(), s.limits)
+		return s.config.putJoinToken(ch.PutJoinToken, s.clock.Now(), s.limits, s.rules())
 	case *controlpb.WallChange_RemoveShare:
 		return s.removeShare(ch.RemoveShare)
 	case *controlpb.WallChange_RemoveGroup:
@@ -209,6 +210,9 @@ func (s *Reader) CheckChange(c *controlpb.WallChange) error {
 	}
 	if b := c.GetPutBinding(); s.rules() < base.PeopleRules && (ForPeople(b) || b.GetMatch().GetClaim() != "") {
 		return errors.New("a binding with view, own, member or a claim " + base.NeedsUpgrade)
+	}
+	if s.rules() < base.MirrorRules && slices.Contains(slices.Concat(c.GetPutGroup().GetRoles(), c.GetPutBinding().GetRoles(), c.GetPutJoinToken().GetRoles()), RoleMirror) {
+		return errors.New("the role mirror " + base.NeedsUpgrade)
 	}
 	if s.rules() < base.TableRules && (namesTables(c) || c.GetPutBinding().GetCatalog()) {
 		return errors.New("access to tables " + base.NeedsUpgrade)

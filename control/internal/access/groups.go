@@ -53,8 +53,8 @@ func (s *State) putAgentGroup(in *controlpb.AgentGroup) base.Status {
 		}
 	}
 	for _, role := range g.GetRoles() {
-		if role != RoleProduce && role != RoleFetch && role != RoleJobs {
-			return base.Refuse(kafka.InvalidRequest, "%s: role %.32q is neither produce nor fetch nor jobs", about, role)
+		if !isAgentRole(role, s.rules()) {
+			return unknownRole(about, role, s.rules())
 		}
 	}
 	if _, room := s.names.Intern(name, s.limits.MaxNames); !room {
@@ -219,7 +219,7 @@ func (ac *accessConfig) bindingsOf(group string) (of []*Binding, why base.Status
 
 // revokeRole removes a role from the bindings of a group, and the grants for that role.
 func (s *State) revokeRole(group, role string, key []byte) base.Status {
-	if role != RoleProduce && role != RoleFetch && role != RoleJobs && (role != AccessTable || s.rules() < base.TableRules) {
+	if !isAgentRole(role, s.rules()) && (role != AccessTable || s.rules() < base.TableRules) {
 		return base.Refuse(kafka.InvalidRequest, "role %.32q is neither produce nor fetch nor jobs nor table", role)
 	}
 	var changed []*Binding

@@ -285,7 +285,7 @@ func (s *Reader) checkInvitedAgents(use groupUse, owner groupAccount, in *contro
 		}
 		return base.Status{}
 	}
-	if why := s.config.checkRoles("invitation "+in.GetName(), group, []string{in.GetAccess()}); why.Code != 0 {
+	if why := s.config.checkRoles("invitation "+in.GetName(), group, []string{in.GetAccess()}, s.rules()); why.Code != 0 {
 		return why
 	}
 	switch {

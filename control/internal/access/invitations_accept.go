@@ -213,7 +213,7 @@ func (s *Reader) CheckAcceptance(c *controlpb.AcceptCommand) (refusal string, ch
 func (s *State) giveInvitedRole(group, role string) {
 	owner, _ := s.invitations.groups.Get(group)
 	b, ok := s.config.bindings.Get(owner.agents)
-	if !ok || b.pb.GetGroup() != group || s.config.checkRoles("", group, []string{role}).Code != 0 {
+	if !ok || b.pb.GetGroup() != group || s.config.checkRoles("", group, []string{role}, s.rules()).Code != 0 {
 		return
 	}
 	next := normalBinding(b.pb)

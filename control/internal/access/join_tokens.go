@@ -17,7 +17,7 @@ const hashBytes = 32
 const maxTokenLife = 7 * 24 * 60 * base.Minute
 
 // putJoinToken stores a token with which one agent can join once.
-func (ac *accessConfig) putJoinToken(in *controlpb.JoinToken, now int64, limits *base.Limits) base.Status {
+func (ac *accessConfig) putJoinToken(in *controlpb.JoinToken, now int64, limits *base.Limits, rules uint32) base.Status {
 	t := &controlpb.JoinToken{
 		Hash: append([]byte(nil), in.GetHash()...), Until: in.GetUntil(), Group: in.GetGroup(),
 		Roles: base.Sorted(in.GetRoles()), IdPrefixes: base.Sorted(in.GetIdPrefixes()),
@@ -34,7 +34,7 @@ func (ac *accessConfig) putJoinToken(in *controlpb.JoinToken, now int64, limits 
 	case t.GetUntil() > now+maxTokenLife:
 		return base.Refuse(kafka.InvalidRequest, "a join token of group %q may be valid for 7 days at most, not until %s", t.GetGroup(), base.FormatTime(t.GetUntil()))
 	}
-	if why := ac.checkRoles("a join token", t.GetGroup(), t.GetRoles()); why.Code != 0 {
+	if why := ac.checkRoles("a join token", t.GetGroup(), t.GetRoles(), rules); why.Code != 0 {
 		return why
 	}
 	if why := ac.checkPrefixes("a join token", t.GetGroup(), t.GetIdPrefixes()); why.Code != 0 {

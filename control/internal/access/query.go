@@ -98,6 +98,11 @@ func (s *Reader) accessGroups(t topic.Topic, visited func(int)) accessGroups {
 		for _, role := range x.Roles {
 			groups.of(x.Group).agents[role]++
 		}
+		for _, role := range []string{RoleProduce, RoleFetch} {
+			if slices.Contains(x.Roles, RoleMirror) && !slices.Contains(x.Roles, role) {
+				groups.of(x.Group).agents[role]++
+			}
+		}
 		visited(1)
 	}
 	return groups
@@ -155,7 +160,7 @@ func (s *Reader) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity
 		then.config.enforcement = enforced
 		s = &then
 	}
-	who := Caller{Binding: id.GetBinding(), Group: a.GetGroup(), Roles: []string{a.GetRole()}, Open: id.GetBinding() == "" && s.config.open()}
+	who := Caller{Binding: id.GetBinding(), Group: a.GetGroup(), Roles: usingGrants(a.GetRole()), Open: id.GetBinding() == "" && s.config.open()}
 	if what.Kind == CallJobs { // tasks are about the objects of a share
 		what.Topic = ""
 	}

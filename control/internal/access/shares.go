@@ -21,6 +21,9 @@ type Share struct {
 	Swept  int64 // state time of the last sweep; see newShare
 }
 
+// ID tells the share from earlier and later ones with its name.
+func (sh Share) ID() uint64 { return sh.id }
+
 // Limits of the fields of a share.
 const (
 	maxShareRoles = 1024

@@ -83,12 +83,15 @@ func (s *Reader) bindingsByGroup(visited func(int)) map[string][]*Binding {
 
 // usersOf returns those bindings of a grant's group whose agents can use the grant.
 func (s *Reader) usersOf(g *controlpb.Grant, bindings []*Binding) (users []*Binding) {
-	role := g.GetAccess()
-	if role == AccessOffsets {
-		role = RoleProduce
+	roles := usingGrants(g.GetAccess())
+	if g.GetAccess() == AccessOffsets {
+		roles = []string{RoleProduce}
 	}
 	for _, b := range bindings {
-		if b.Covers(g.GetShare()) && s.config.hasRole(&principal{group: g.GetGroup(), roles: []string{role}, binding: b}, role) {
+		has := func(role string) bool {
+			return s.config.hasRole(&principal{group: g.GetGroup(), roles: roles, binding: b}, role)
+		}
+		if b.Covers(g.GetShare()) && slices.ContainsFunc(roles, has) {
 			users = append(users, b)
 		}
 	}

@@ -43,7 +43,7 @@ func (s *Reader) Reviews(v *Viewer, q *controlpb.ReviewsRequest, visited func(en
 			break
 		}
 		answer.Reviews = append(answer.Reviews, x.review(share))
-		lines += 1 + len(x.grants[share])
+		lines += 1 + len(x.grants[share]) + len(answer.GetReviews()[len(answer.GetReviews())-1].GetMirrors())
 	}
 	return answer
 }
@@ -94,7 +94,7 @@ func (x *reviewer) review(share string) *controlpb.Review {
 	sh, _ := s.config.shares.Get(share)
 	r := &controlpb.Review{
 		Share: share, Listing: s.listingOfShare(share), Bucket: sh.PB.GetBucket(), Topics: x.topics[share], At: s.clock.At(x.v.Now),
-		Unenforced: s.config.needsNoGrant(share),
+		Unenforced: s.config.needsNoGrant(share), Mirrors: s.rest.MirrorsFrom(share, x.visited),
 	}
 	r.Due, _ = s.sharing.reviewDue.Get(share)
 	var previous *controlpb.Review

@@ -51,6 +51,7 @@ const (
 	LayoutRules      = 10 // layouts of tables, and nested columns
 	LabelRules       = 10 // labels of the objects that files have created
 	SchemaRules      = 10 // the schema registry
+	MirrorRules      = 10 // mirrors, and their role
 )
 
 // SchemaSnapshot is the first version of snapshots with the schema registry and its budget.

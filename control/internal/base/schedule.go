@@ -18,6 +18,7 @@ const (
 	TimerTransactional                      // forget a transactional id
 	TimerReport                             // forget that consumers stop at an offset
 	TimerLock                               // release the records of a queue whose lock has expired
+	TimerMirror                             // forget that a topic was a mirror
 )
 
 // Timer is something that a tick must do at a given time. The schedule is derived from the rest of the state,

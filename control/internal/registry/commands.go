@@ -32,6 +32,9 @@ func (v View) Prepare(c *controlpb.SchemasCommand, by *controlpb.Author) (execut
 	if x.topic != nil && (x.sessionless && by.GetGroup() == "" || x.payer == "") {
 		x.payer = sharePayer + x.topic.Share
 	}
+	if err := x.checkMirror(c); err != nil {
+		return nil, err
+	}
 	switch op := c.GetOp().(type) {
 	case *controlpb.SchemasCommand_Add:
 		if op.Add.GetCopy() != nil {

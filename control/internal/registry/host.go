@@ -14,6 +14,8 @@ type Host interface {
 	TopicWithID(id topic.ID) *topic.Topic
 	// ShareOf also knows deleted topics. It is empty for purged ones.
 	ShareOf(id topic.ID) string
+	// Mirrored reports whether a topic is a mirror, and whether its source is in this cluster.
+	Mirrored(id topic.ID) (mirror, inherits bool)
 	Time() int64
 
 	// Room returns a refusal unless a payer's budget has room for more bytes.

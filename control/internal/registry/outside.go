@@ -100,7 +100,7 @@ func (v View) ToCopy(registry string, all bool) (topics []*controlpb.TopicSchema
 // Copied calls f for each topic with an outside registry whose copying the caller may know about.
 func (v View) Copied(f func(*topic.Topic, *controlpb.TopicSchemas)) {
 	for id := range v.r.topicsOf("") {
-		if t, x := v.topicWithID(id[:]), v.r.Of(id); t != nil && x != nil && v.who.SeesUse(x.GetRegistryGroup(), t) {
+		if t, x := v.topicWithID(id[:]), v.r.Of(id); t != nil && x != nil && !v.r.inherits(id) && v.who.SeesUse(x.GetRegistryGroup(), t) {
 			f(t, x)
 		}
 		v.visited(1)
@@ -108,7 +108,7 @@ func (v View) Copied(f func(*topic.Topic, *controlpb.TopicSchemas)) {
 }
 
 func (v View) mayCopy(t *topic.Topic, registry string) error {
-	if x := v.r.Of(t.ID); x.GetRegistry() != registry || x.GetRegistryGroup() != v.who.Group() || v.who.Group() == "" {
+	if x := v.r.Of(t.ID); x.GetRegistry() != registry || x.GetRegistryGroup() != v.who.Group() || v.who.Group() == "" || v.r.inherits(t.ID) {
 		return schema.Errorf(schema.Forbidden, "this group doesn't copy the schemas of topic %s from the registry %.80q", t.Name, registry)
 	}
 	return v.who.May(Write, t)

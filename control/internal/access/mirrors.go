@@ -1,0 +1,80 @@
+package access
+
+import (
+	"slices"
+
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// isAgentRole reports whether agents can have a role under some rules.
+func isAgentRole(role string, rules uint32) bool {
+	return role == RoleProduce || role == RoleFetch || role == RoleJobs || role == RoleMirror && rules >= base.MirrorRules
+}
+
+// unknownRole refuses a role. Its text under earlier rules is the result of logged commands.
+func unknownRole(about, role string, rules uint32) base.Status {
+	if rules < base.MirrorRules {
+		return base.Refuse(kafka.InvalidRequest, "%s: role %.32q is neither produce nor fetch nor jobs", about, role)
+	}
+	return base.Refuse(kafka.InvalidRequest, "%s: role %.32q is neither produce nor fetch nor jobs nor mirror", about, role)
+}
+
+// mirrorAccess returns the access by whose grants the role mirror may make a call, or "". It writes only to its own group's mirrors.
+func (s *Reader) mirrorAccess(pr *principal, what Call) string {
+	switch {
+	case !s.config.hasRole(pr, RoleMirror):
+	case what.Kind == CallPlan, what.Kind == CallWatch:
+		return RoleFetch
+	case what.Kind == CallCommit && (what.Topic == "" || s.rest.MirrorGroup(what.Topic) == pr.group):
+		return RoleProduce
+	case what.Kind == CallBucketToken && base.ValidName(what.Share) && (what.Role == RoleFetch || what.Role == RoleProduce):
+		return what.Role
+	}
+	return ""
+}
+
+// usingGrants returns the roles that use the grants for an access.
+func usingGrants(access string) []string {
+	if access == RoleProduce || access == RoleFetch {
+		return []string{access, RoleMirror}
+	}
+	return []string{access}
+}
+
+// Copier is Writer for the role mirror.
+func (s *State) Copier(who *Caller) bool {
+	pr, d := s.resolveCaller(who)
+	return d.Allowed && s.rules() >= base.MirrorRules && s.config.hasRole(&pr, RoleMirror)
+}
+
+// MayFetch reports whether a group has a grant to fetch a topic.
+func (s *State) MayFetch(group string, t *topic.Topic) bool {
+	return s.clock.Now() < s.config.grantsOf[group].until(t.Share, t.Name, RoleFetch)
+}
+
+// Readers returns the sorted groups that can read a topic's records: by its table, or by a grant to fetch any topic of its share.
+func (s *State) Readers(t *topic.Topic, visited func(int)) (groups []string) {
+	now := s.clock.Now()
+	for group, of := range s.config.grantsOf {
+		if of.shares[t.Share] != nil && (of.find(t.Share, "", RoleFetch, false, now) != nil || of.find(t.Share, t.Name, AccessTable, false, now) != nil) {
+			groups = append(groups, group)
+		}
+	}
+	visited(len(s.config.grantsOf))
+	slices.Sort(groups)
+	return groups
+}
+
+// AgreedTo reports whether one of a person's groups has agreed to a grant in a share.
+func (s *Reader) AgreedTo(r Rights, share string) bool {
+	return slices.ContainsFunc(r.Member, func(group string) bool { return s.config.hasGrantIn(group, share) && !s.IsUnasked(group, share) })
+}
+
+// RunsMirrors reports whether a binding gives a group the role mirror for a share.
+func (s *State) RunsMirrors(group, share string) bool {
+	return base.AnyWith(&s.config.bindings, "", func(b *Binding) bool {
+		return b.pb.GetGroup() == group && b.Covers(share) && hasName(b.pb.GetRoles(), RoleMirror)
+	})
+}

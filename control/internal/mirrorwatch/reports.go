@@ -1,0 +1,188 @@
+// Package mirrorwatch holds what only the leader knows about mirrors: the reports of their agents, and people's questions to those agents.
+// Times are the leader's, in Unix milliseconds.
+package mirrorwatch
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// reportLife is mirroring.ReportLife in milliseconds.
+const reportLife = int64(mirroring.ReportLife / time.Millisecond)
+
+// Watch is safe for concurrent use after Reset.
+type Watch struct {
+	mu            sync.Mutex
+	began, pruned int64
+	agents        map[string]map[uint64]agent // by group and session
+	mirrors       map[topic.ID]*mirror
+	questions     map[string][]*question // by group
+}
+
+type agent struct {
+	at      int64
+	sources []string
+}
+
+type mirror struct {
+	fault      fault
+	partitions []partition
+	samples    []sample // oldest first
+}
+
+type fault struct {
+	text    string
+	session uint64
+	at      int64
+}
+
+type partition struct{ at, end, lag int64 }
+
+type sample struct{ at, behind int64 }
+
+// Reset begins a term.
+func (w *Watch) Reset(now int64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.began, w.agents, w.mirrors, w.questions = now, map[string]map[uint64]agent{}, map[topic.ID]*mirror{}, map[string][]*question{}
+}
+
+// Prune forgets silent agents, and the mirrors that are gone. It does so only now and then.
+func (w *Watch) Prune(now int64, exists func(topic.ID) bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if now-w.pruned < reportLife {
+		return
+	}
+	w.pruned = now
+	maps.DeleteFunc(w.mirrors, func(id topic.ID, _ *mirror) bool { return !exists(id) })
+	maps.DeleteFunc(w.agents, func(_ string, of map[uint64]agent) bool {
+		maps.DeleteFunc(of, func(_ uint64, a agent) bool { return now-a.at > reportLife })
+		return len(of) == 0
+	})
+}
+
+// Sources returns the sources of an agent, if it has reported.
+func (w *Watch) Sources(group string, session uint64) (sources []string, known bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	a, known := w.agents[group][session]
+	return a.sources, known
+}
+
+// The time left is estimated from this many samples, which are this many milliseconds apart.
+const samples, sampleEvery = 16, 2000
+
+// Note takes the progress of a mirror with some partitions, and reports whether it is time for Complete to take a sample.
+func (w *Watch) Note(session uint64, p *mirrorpb.Progress, partitions int32, why string, now int64) (due bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	id := topic.ID(p.GetTopicId())
+	m := cmp.Or(w.mirrors[id], &mirror{})
+	w.mirrors[id] = m
+	if why != "" || m.fault.session == session { // a healthy agent must not hide another's fault
+		m.fault = fault{printable.Line(fmt.Sprintf("%.*s", mirroring.MaxText, why)), session, now}
+	}
+	m.partitions = append(m.partitions, make([]partition, max(int(partitions)-len(m.partitions), 0))...)
+	for _, x := range p.GetPartitions() {
+		if i := x.GetIndex(); x.SourceEnd != nil && i >= 0 && i < partitions {
+			m.partitions[i] = partition{now, max(x.GetSourceEnd(), 0), min(max(x.GetLagMs(), 0), now)}
+		}
+	}
+	return len(m.samples) == 0 || now-m.samples[len(m.samples)-1].at >= sampleEvery
+}
+
+// Complete adds the reports to what the state knows about a mirror, and sums up its partitions.
+func (w *Watch) Complete(x *mirrorpb.Status, now int64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	m := cmp.Or(w.mirrors[topic.ID(x.GetMirror().GetTopicId())], &mirror{})
+	lag, known, unreported := int64(0), true, false
+	for i, p := range x.GetPartitions() {
+		unreported = !m.complete(i, p, now) || unreported
+		at := p.GetPosition()
+		lag, known = max(lag, p.GetLagMs()), known && p.SourceEnd != nil
+		x.OffsetsBehind += max(p.GetSourceEnd()-at.GetNext(), 0)
+		x.OffsetsCopied += max(at.GetNext()-at.GetSourceStart(), 0)
+		x.Missed, x.Misfits, x.Late = x.GetMissed()+at.GetMissed(), x.GetMisfits()+at.GetMisfits().GetCount(), x.GetLate()+at.GetLate()
+	}
+	left := m.timeLeft(x.GetOffsetsBehind(), now)
+	if x.GetMirror().GetState() == mirrorpb.State_STATE_STOPPED {
+		return
+	}
+	if now-m.fault.at <= reportLife {
+		x.Fault = cmp.Or(x.GetFault(), m.fault.text)
+	}
+	if x.GetFault() == "" && now-w.began > reportLife {
+		x.Fault = w.absence(x.GetMirror(), unreported && now-x.GetMirror().GetCreated() > 2*reportLife, now)
+	}
+	if known && x.GetMirror().GetState() == mirrorpb.State_STATE_FOLLOWING {
+		x.LagMs, x.TimeLeftMs = &lag, left
+	}
+}
+
+// complete adds the report of a partition, and returns whether the partition's lag is known for now.
+func (m *mirror) complete(index int, p *mirrorpb.PartitionStatus, now int64) (recent bool) {
+	inside := p.SourceEnd != nil
+	if index >= len(m.partitions) || m.partitions[index].at == 0 {
+		return inside
+	}
+	last := m.partitions[index]
+	switch recent = now-last.at <= reportLife; {
+	case inside && recent && last.lag == 0 && last.end > p.GetPosition().GetNext(): // nothing has passed the filter since next moved
+		p.LagMs = min(p.GetLagMs(), now-last.at)
+	case inside:
+	case recent:
+		p.SourceEnd, p.LagMs = &last.end, last.lag
+	default: // a record may have arrived right after the report
+		p.SourceEnd, p.LagMs = &last.end, last.lag+now-last.at
+	}
+	return inside || recent
+}
+
+// timeLeft takes a sample if one is due, and estimates when nothing will be behind.
+func (m *mirror) timeLeft(behind, now int64) int64 {
+	if n := len(m.samples); n == 0 || now-m.samples[n-1].at >= sampleEvery {
+		m.samples = append(m.samples[max(n-samples+1, 0):], sample{now, behind})
+	}
+	from := slices.MaxFunc(m.samples, func(a, b sample) int { return cmp.Compare(a.behind, b.behind) })
+	if from.behind <= behind {
+		return 0
+	}
+	const year = 365 * 24 * time.Hour / time.Millisecond
+	return int64(min(float64(behind)/float64(from.behind-behind)*float64(now-from.at), float64(year)))
+}
+
+// absence says why nobody copies a mirror, or returns "".
+func (w *Watch) absence(m *mirrorpb.Mirror, unreported bool, now int64) string {
+	group, kafka := m.GetSettings().GetGroup(), m.GetSource().GetKafka()
+	for _, a := range w.agents[group] {
+		switch {
+		case now-a.at > reportLife || !a.reaches(kafka):
+		case unreported && m.GetState() == mirrorpb.State_STATE_FOLLOWING:
+			return fmt.Sprintf("no agent of group %s reports on some of its partitions: see their logs", group)
+		default:
+			return ""
+		}
+	}
+	return NoAgent(group, kafka)
+}
+
+func (a agent) reaches(kafka string) bool { return kafka == "" || slices.Contains(a.sources, kafka) }
+
+// NoAgent says that a group has no agent for a source.
+func NoAgent(group, kafka string) string {
+	if kafka == "" {
+		return fmt.Sprintf("no agent of group %s runs with --roles mirror", group)
+	}
+	return fmt.Sprintf("no agent of group %s runs with --roles mirror --source %s=FILE", group, kafka)
+}

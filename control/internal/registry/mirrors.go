@@ -1,0 +1,76 @@
+package registry
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// UseRegistry gives a new topic an outside registry, which no other group may have.
+func (r *Registry) UseRegistry(t *topic.Topic, name, group string) {
+	r.setTopic(&controlpb.TopicSchemas{TopicId: slices.Clone(t.ID[:]), Registry: name, RegistryGroup: group})
+}
+
+// Inherit gives a mirror the schemas and the outside registry of its source, and reports whether they fit. It keeps them all, because its
+// records aren't examined. A mirror that no longer follows gets only those that it has wanted.
+func (r *Registry) Inherit(t *topic.Topic, source topic.ID, payer string, follows bool) bool {
+	from, old := r.Of(source), r.Of(t.ID)
+	if from.GetRegistry() != old.GetRegistry() && slices.ContainsFunc(old.GetSchemas(), func(e *controlpb.TopicSchema) bool { return e.GetOutsideId() != 0 }) {
+		return false // I18
+	}
+	concerns := func(outside int32, key bool) bool {
+		return follows || slices.ContainsFunc(old.GetWanted(), wants(outside, key))
+	}
+	wanted := base.Those(from.GetWanted(), func(w *controlpb.WantedSchema) bool { return concerns(w.GetId(), w.GetKey()) })
+	var lacking []*controlpb.TopicSchema
+	cost, counted := int64(0), map[*Text]bool{}
+	for _, e := range from.GetSchemas() {
+		if r.entries[keyOf(t.ID, e)] == nil && concerns(e.GetOutsideId(), e.GetKey()) {
+			text := r.texts[e.GetId()]
+			lacking, cost = append(lacking, e), cost+linkCost(text)+r.unpaid(text, payer, counted)
+		}
+	}
+	sameWanted := slices.EqualFunc(wanted, old.GetWanted(), func(a, b *controlpb.WantedSchema) bool { return a == b || proto.Equal(a, b) })
+	if len(lacking) == 0 && sameWanted && from.GetRegistry() == old.GetRegistry() {
+		return true
+	}
+	if len(old.GetSchemas())+len(lacking) > schema.MaxOfTopic || r.room(payer, cost) != nil {
+		return false
+	}
+	x := r.editTopic(t.ID)
+	x.Registry, x.RegistryGroup, x.Wanted = from.GetRegistry(), from.GetRegistryGroup(), wanted
+	for _, e := range lacking {
+		history := len(old.GetSchemas()) == 0 // that no reader of the mirror has lived through
+		addEntry(x, &controlpb.TopicSchema{Id: e.GetId(), OutsideId: e.GetOutsideId(), Key: e.GetKey(), Used: true, Compared: history, Payer: payer})
+	}
+	if r.setTopic(x); x.GetRegistry() != old.GetRegistry() {
+		r.host.Changed(t)
+	}
+	return true
+}
+
+// inherits reports whether a topic gets its schemas from another, and from nobody else.
+func (r *Registry) inherits(id topic.ID) bool {
+	_, inherits := r.host.Mirrored(id)
+	return inherits
+}
+
+// checkMirror refuses the changes that only a mirror's source can have.
+func (c change) checkMirror(command *controlpb.SchemasCommand) error {
+	if c.topic == nil {
+		return nil
+	}
+	q := command.GetAlter()
+	switch mirror, inherits := c.r.host.Mirrored(c.topic.ID); {
+	case mirror && q.GetContract():
+		return schema.Errorf(schema.NotPermitted, "topic %s is a mirror, which can refuse no record: give its source the contract", c.topic.Name)
+	case inherits && (command.GetAdd() != nil || q != nil && (q.Registry != nil || q.GetImport() || q.GetPromoted())):
+		return schema.Errorf(schema.NotPermitted, "topic %s is a mirror, and has the schemas of its source: change them there", c.topic.Name)
+	}
+	return nil
+}

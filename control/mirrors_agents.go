@@ -1,0 +1,183 @@
+package control
+
+import (
+	"maps"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Assignments returns the mirrors that an agent may copy or is to watch. It calls visited as paced.Read describes.
+func (s *State) Assignments(session uint64, visited func(int)) (all []*mirrorpb.Assignment) {
+	x, ok := s.sessions.byID.Get(session)
+	if !ok {
+		return nil
+	}
+	for m, t := range s.eachMirror(s.mirrors.ofGroup[s.names.ByID[x.group]]) {
+		if share, _ := s.access.Share(t.topic.Share); s.attends(x, m, t) {
+			all = append(all, &mirrorpb.Assignment{
+				Mirror: m, Topic: t.topic.Name, Share: t.topic.Share, Partitions: t.topic.Partitions, Config: t.topic.Overrides,
+				Registry: s.schemas.Of(t.topic.ID).GetRegistry(), ShareId: share.ID(),
+			})
+		}
+		visited(10)
+	}
+	return all
+}
+
+func (s *State) attends(x *session, m *mirrorpb.Mirror, t *topicEntry) bool {
+	return !x.ended && m.GetState() != stopped && s.copies(x, m, t)
+}
+
+// assigned finds a mirror among the assignments of an agent. Otherwise all results are nil.
+func (s *State) assigned(session uint64, id []byte) (*session, *mirrorpb.Mirror, *topicEntry) {
+	x, known := s.sessions.byID.Get(session)
+	if t, _ := s.topics.lookup(id); known && t != nil && s.attends(x, s.mirrors.of(t.topic.ID), t) {
+		return x, s.mirrors.of(t.topic.ID), t
+	}
+	return nil, nil, nil
+}
+
+// MirrorPositions returns the positions that an agent asks for, or nil if the mirror is not among its assignments.
+func (s *State) MirrorPositions(session uint64, p *mirrorpb.Progress) *mirrorpb.Positions {
+	_, m, t := s.assigned(session, p.GetTopicId())
+	if m == nil {
+		return nil
+	}
+	answer := &mirrorpb.Positions{TopicId: m.GetTopicId(), Version: m.GetVersion()}
+	for _, x := range p.GetPartitions() {
+		if (x.GetWantsPosition() || x.GetGap() != nil) && x.GetIndex() >= 0 && x.GetIndex() < t.topic.Partitions {
+			answer.Partitions = append(answer.Partitions, s.mirrors.position(t.topic.ID, x.GetIndex()))
+		}
+	}
+	return answer
+}
+
+// MirrorNews returns the part of an agent's progress that would change the state, or nil. So an idle mirror writes nothing to the log.
+// fault says what the mirror can't take over from its source.
+func (s *State) MirrorNews(session uint64, p *mirrorpb.Progress, now int64) (news *mirrorpb.Progress, fault string) {
+	_, m, t := s.assigned(session, p.GetTopicId())
+	if m == nil {
+		return nil, ""
+	}
+	news = &mirrorpb.Progress{}
+	if m.GetState() == following {
+		news.Stop, fault = shortReason(p.GetStop()), s.shapeNews(m, t, p, news)
+	}
+	for _, x := range p.GetPartitions() {
+		if x = s.partitionNews(m, t, x, now); x != nil {
+			news.Partitions = append(news.Partitions, x)
+		}
+	}
+	if proto.Size(news) == 0 {
+		return nil, fault
+	}
+	news.TopicId = m.GetTopicId()
+	return news, fault
+}
+
+func (s *State) shapeNews(m *mirrorpb.Mirror, t *topicEntry, p, news *mirrorpb.Progress) (fault string) {
+	partitions, config := p.GetSourcePartitions(), p.GetSourceConfig()
+	if source := s.sourceOf(m); source != nil {
+		partitions, config = source.topic.Partitions, nil
+	}
+	if partitions > t.topic.Partitions {
+		if why := s.roomToGrow(t, partitions); why.Code != 0 {
+			fault = "it can't get the new partitions of its source: " + why.Reason
+		} else {
+			news.SourcePartitions = partitions
+		}
+	}
+	if len(config) == 0 || maps.Equal(config, t.topic.Overrides) {
+		return fault
+	}
+	if _, why := s.parseConfig(config); why.Code != 0 {
+		return "it can't get the configs of its source: " + why.Reason
+	}
+	if !maps.Equal(mirrorConfig(config, m.GetSettings()), t.topic.Overrides) {
+		news.SourceConfig = config
+	}
+	return fault
+}
+
+func (s *State) partitionNews(m *mirrorpb.Mirror, t *topicEntry, p *mirrorpb.PartitionProgress, now int64) *mirrorpb.PartitionProgress {
+	index := p.GetIndex()
+	if index < 0 || index >= t.topic.Partitions {
+		return nil
+	}
+	at := s.mirrors.position(t.topic.ID, index)
+	if m.GetState() == promoted {
+		if p.GetSourceEnd() > at.GetNext()+at.GetLate() && p.GetSourceEnd() <= maxMirrorOffset {
+			return &mirrorpb.PartitionProgress{Index: index, SourceEnd: p.SourceEnd}
+		}
+		return nil
+	}
+	gap := validSpan(p.GetGap()) && s.checkSpan(m, index, p.GetGap()) == 0
+	start := fromKafka(m) && p.GetSourceStart() > at.GetSourceStart() && p.GetSourceStart() <= maxMirrorOffset
+	complete := completeIsDue(&t.topic.Config, at, p, now)
+	if !gap && !start && !complete {
+		return nil
+	}
+	news := &mirrorpb.PartitionProgress{Index: index}
+	if gap {
+		news.Gap = p.GetGap()
+	}
+	if start {
+		news.SourceStart = p.GetSourceStart()
+	}
+	if complete {
+		news.CompleteMsAgo = p.CompleteMsAgo
+	}
+	return news
+}
+
+// completeIsDue reports whether complete_at can move by a tenth of the time that tombstones stay, and at least by a second.
+func completeIsDue(c *topic.Config, at *mirrorpb.Position, p *mirrorpb.PartitionProgress, now int64) bool {
+	ago := p.GetCompleteMsAgo()
+	return c.Cleanup.Keyed() && p.CompleteMsAgo != nil && at.GetCompleteAt() != 0 && ago >= 0 && ago <= now &&
+		now-ago-at.GetCompleteAt() >= max(c.DeleteRetentionMs/10, 1000)
+}
+
+// noteProgress applies an agent's report.
+func (s *State) noteProgress(c *controlpb.MirrorsCommand, r *Result) {
+	for _, reported := range c.GetProgress() {
+		news, _ := s.MirrorNews(c.GetSession(), reported, s.clock.StateTime) // the leader shows the fault
+		x, m, t := s.assigned(c.GetSession(), news.GetTopicId())
+		switch {
+		case m == nil:
+		case news.GetStop() != "": // the rest of the report may be about another topic
+			s.failMirror(m, t, news.GetStop())
+		default:
+			s.noteNews(x, m, t, news, r)
+		}
+	}
+}
+
+func (s *State) noteNews(x *session, m *mirrorpb.Mirror, t *topicEntry, news *mirrorpb.Progress, r *Result) {
+	var starts []*controlpb.LogStart
+	for _, p := range news.GetPartitions() {
+		if p.GetGap() != nil {
+			s.placeGap(x, m, t, p.GetIndex(), p.GetGap(), r)
+		}
+		if p.GetSourceStart() > 0 {
+			starts = append(starts, &controlpb.LogStart{Index: p.GetIndex(), Offset: p.GetSourceStart()})
+		}
+		if p.CompleteMsAgo != nil {
+			s.mirrors.move(t.topic.ID, p.GetIndex(), func(at *mirrorpb.Position) { at.CompleteAt = s.clock.StateTime - p.GetCompleteMsAgo() })
+		}
+		if p.SourceEnd != nil {
+			s.mirrors.move(t.topic.ID, p.GetIndex(), func(at *mirrorpb.Position) { at.Late = p.GetSourceEnd() - at.GetNext() })
+		}
+	}
+	if len(starts) > 0 {
+		s.followStarts(m, t, starts, atKafka, r)
+	}
+	if config := news.GetSourceConfig(); config != nil {
+		s.followShape(m, t, news.GetSourcePartitions(), config, r)
+	} else if news.GetSourcePartitions() > 0 {
+		s.followShape(m, t, news.GetSourcePartitions(), t.topic.Overrides, r)
+	}
+}

@@ -1,0 +1,322 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// The texts that this file records in the audit are part of the replicated state and must not change.
+
+// mirrorChange is a person's change that is being checked.
+type mirrorChange struct {
+	s      *State
+	rights Rights
+	by     *controlpb.Author
+}
+
+// CheckMirrorChange returns why a person's change would be refused, so that it can stay out of the log.
+func (s *State) CheckMirrorChange(c *controlpb.MirrorsCommand) (code int16, reason string) {
+	_, why := s.prepareMirrorChange(c, nil)
+	return why.Code, why.Reason
+}
+
+func (s *State) changeMirrors(c *controlpb.MirrorsCommand, by *controlpb.Author, r *Result) {
+	if c.GetChange() == nil {
+		s.noteProgress(c, r)
+		return
+	}
+	execute, why := s.prepareMirrorChange(c, by)
+	if r.setStatus(why); why.Code == 0 {
+		execute(r)
+	}
+}
+
+// prepareMirrorChange changes nothing. The function that it returns may be called only without a refusal.
+func (s *State) prepareMirrorChange(c *controlpb.MirrorsCommand, by *controlpb.Author) (func(*Result), base.Status) {
+	if s.rules < base.MirrorRules {
+		return nil, base.Refuse(kafka.UnsupportedVersion, "a mirror %s", base.NeedsUpgrade)
+	}
+	x := mirrorChange{s: s, by: by, rights: Rights{Admin: !c.GetLimited(), Own: c.GetOwn(), Member: c.GetMember()}}
+	switch change := c.GetChange().GetChange().(type) {
+	case *controlpb.ChangeMirrorRequest_Create:
+		return x.create(change.Create, c.GetNewId())
+	case *controlpb.ChangeMirrorRequest_Alter:
+		return x.alter(change.Alter)
+	case *controlpb.ChangeMirrorRequest_Delete:
+		return x.delete(change.Delete)
+	case *controlpb.ChangeMirrorRequest_Promote:
+		return x.promote(change.Promote)
+	case *controlpb.ChangeMirrorRequest_Import:
+		return x.importPositions(change.Import)
+	}
+	return nil, base.Refuse(kafka.InvalidRequest, "this control plane does not know this change of a mirror")
+}
+
+func needsRight(format string, args ...any) base.Status {
+	return base.Refuse(kafka.TopicAuthorizationFailed, "it needs a binding with admin, or %s", fmt.Sprintf(format, args...))
+}
+
+// find returns a mirror that has records of one of the person's shares. The refusal is the same for other mirrors as for none.
+func (c mirrorChange) find(name string) (*mirrorpb.Mirror, *topicEntry, base.Status) {
+	if t, ok := c.s.topics.byName.Get(name); ok {
+		if m := c.s.mirrors.of(t.topic.ID); m != nil && slices.ContainsFunc(c.s.sharesOf(t), c.rights.Decides) {
+			return m, t, base.Status{}
+		}
+	}
+	return nil, nil, base.Refuse(kafka.UnknownTopicOrPartition, "there is no mirror %.250q that you may change: isthmus mirror list", name)
+}
+
+// sharesOf returns the share of a topic, then that of its source, and so on.
+func (s *State) sharesOf(t *topicEntry) (shares []string) {
+	for ; t != nil && len(shares) <= mirroring.MaxChain; t = s.sourceOf(s.mirrors.of(t.topic.ID)) {
+		shares = append(shares, t.topic.Share)
+	}
+	return shares
+}
+
+// mayDirect checks that the person decides about both ends of a mirror.
+func (c mirrorChange) mayDirect(share string, source *mirrorpb.Source, group string) base.Status {
+	switch {
+	case !c.rights.Decides(share):
+		return needsRight("own for share %.80q", share)
+	case source.GetKafka() != "" && !c.rights.ActsFor(group):
+		return needsRight("member of group %.80q, whose agents reach Kafka", group)
+	case source.GetKafka() == "" && !c.rights.Decides(source.GetShare()):
+		return needsRight("own for the share of topic %.250q", source.GetTopic())
+	}
+	return base.Status{}
+}
+
+// newMirror is a mirror that is to be created.
+type newMirror struct {
+	mirror *mirrorpb.Mirror
+	source *topicEntry // nil: at Kafka
+	config map[string]string
+	starts []*controlpb.LogStart
+}
+
+func (c mirrorChange) create(q *controlpb.CreateMirror, id []byte) (func(*Result), base.Status) {
+	s, group := c.s, q.GetSettings().GetGroup()
+	n := newMirror{mirror: &mirrorpb.Mirror{
+		TopicId: id, Source: &mirrorpb.Source{Kafka: q.GetKafka(), Topic: q.GetSource()}, Settings: q.GetSettings(),
+		Version: 1, State: following, Created: s.clock.StateTime,
+	}}
+	found := s.findSource
+	if q.GetKafka() != "" {
+		found = s.findAtKafka
+	}
+	why := found(q, &n)
+	if why = cmp.Or(c.mayDirect(q.GetShare(), n.mirror.GetSource(), group), why); why.Code != 0 {
+		return nil, why
+	}
+	create := &controlpb.CreateTopicCommand{
+		Name: q.GetTopic(), Id: id, Share: q.GetShare(), Partitions: int32(len(n.starts)), Config: mirrorConfig(n.config, q.GetSettings()), Group: group,
+	}
+	config, why := s.parseConfig(create.GetConfig())
+	if why = cmp.Or(c.checkTarget(q), why); why.Code != 0 {
+		return nil, why
+	}
+	return func(r *Result) {
+		if s.createTopic(create, r); r.Code == 0 {
+			c.begin(&n, s.topics.byID[r.TopicID], q.GetKafka() != "" && q.GetSeen().GetHasRegistry())
+		}
+	}, c.checkSettings(q.GetSettings(), nil, &topic.Topic{Name: q.GetTopic(), Share: q.GetShare(), Config: config}, n.source)
+}
+
+func (s *State) findSource(q *controlpb.CreateMirror, n *newMirror) base.Status {
+	t, ok := s.topics.byName.Get(q.GetSource())
+	if !ok {
+		return base.Refuse(kafka.UnknownTopicOrPartition, "there is no topic %.250q", q.GetSource())
+	}
+	n.source, n.config, n.starts = t, t.topic.Overrides, s.logStarts(t)
+	n.mirror.Source.TopicId, n.mirror.Source.Share = slices.Clone(t.topic.ID[:]), t.topic.Share
+	switch {
+	case t.topic.Share == q.GetShare():
+		return base.Refuse(kafka.InvalidConfig, "topic %s is in share %s: its mirror needs another share, since bucket roles open whole shares", t.topic.Name, t.topic.Share)
+	case len(s.sharesOf(t)) > mirroring.MaxChain:
+		return base.Refuse(kafka.PolicyViolation, "topic %s is the last of %d mirrors in a row, which is the limit: mirror the first source", t.topic.Name, mirroring.MaxChain)
+	}
+	return s.roomAtSource(t)
+}
+
+func (s *State) roomAtSource(t *topicEntry) base.Status {
+	if len(s.mirrors.ofSource[string(t.topic.ID[:])]) >= mirroring.MaxOfSource {
+		return base.Refuse(kafka.PolicyViolation, "the source has %d mirrors, which is the limit: delete one", mirroring.MaxOfSource)
+	}
+	return base.Status{}
+}
+
+func (s *State) findAtKafka(q *controlpb.CreateMirror, n *newMirror) base.Status {
+	const maxClusterID = 255
+	seen, cluster := seenTopic(q.GetSeen(), q.GetSource()), q.GetSeen().GetClusterId()
+	copier, copied := s.schemas.GroupOf(q.GetKafka())
+	switch {
+	case schema.CheckRegistry(q.GetKafka()) != nil || topic.CheckName(q.GetSource()) != nil:
+		return base.Refuse(kafka.InvalidRequest, "%.80q and %.250q are not the names of a source and its topic", q.GetKafka(), q.GetSource())
+	case seen.GetFault() != "":
+		return base.Refuse(kafka.InvalidRequest, "%s", shortReason(seen.GetFault()))
+	case len(seen.GetPartitions()) == 0 || len(seen.GetPartitions()) > mirroring.MaxPartitions || len(seen.GetId()) > idBytes || len(cluster) > maxClusterID:
+		return base.Refuse(kafka.InvalidRequest, "the request lacks an agent's description of topic %s", q.GetSource())
+	case cluster == s.limits.Meta.ClusterID:
+		return base.Refuse(kafka.InvalidRequest, "the source %s is this cluster: name the topic without %[1]s/", q.GetKafka())
+	case q.GetSeen().GetHasRegistry() && copied && copier != q.GetSettings().GetGroup():
+		return base.Refuse(kafka.PolicyViolation, "another group has a registry %s: give the agents' --source another name", q.GetKafka())
+	}
+	n.config, n.mirror.Source.TopicId, n.mirror.Source.ClusterId = seen.GetConfig(), seen.GetId(), cluster
+	for i, p := range seen.GetPartitions() {
+		if p.GetStart() < 0 || p.GetStart() > maxMirrorOffset {
+			return base.Refuse(kafka.InvalidRequest, "partition %d can't start at offset %d", i, p.GetStart())
+		}
+		n.starts = append(n.starts, &controlpb.LogStart{Index: int32(i), Offset: p.GetStart()})
+	}
+	return base.Status{}
+}
+
+func seenTopic(a *mirrorpb.Answer, name string) *mirrorpb.SourceTopic {
+	for _, t := range a.GetTopics()[:min(len(a.GetTopics()), mirroring.MaxOfGroup)] {
+		if t.GetName() == name {
+			return t
+		}
+	}
+	return nil
+}
+
+func (c mirrorChange) checkTarget(q *controlpb.CreateMirror) base.Status {
+	s, name := c.s, q.GetTopic()
+	if topic.CheckName(name) != nil || name == OffsetsTopic {
+		return base.Refuse(kafka.InvalidTopicException, "%.250q can't be the name of a topic", name)
+	}
+	if d := s.access.AllowTopicName(c.rights, name); !d.Allowed && !c.rights.Admin {
+		return base.Status{Code: d.Code, Reason: d.Reason}
+	}
+	switch _, exists := s.topics.byName.Get(name); {
+	case exists:
+		return base.Refuse(kafka.TopicAlreadyExists, "a topic %s exists: give the mirror another name", name)
+	case !s.HasShare(q.GetShare()):
+		return base.Refuse(kafka.InvalidConfig, "there is no share %.80q", q.GetShare())
+	case s.readable(mirrorLevel):
+		return base.Status{}
+	case c.rights.Admin:
+		return base.Refuse(kafka.UnsupportedVersion, "some agents are too old to read mirrors: upgrade them first. %s", s.sessions.describeOutdated(mirrorLevel))
+	}
+	return base.Refuse(kafka.UnsupportedVersion, "some agents are too old to read mirrors: ask an operator to upgrade them")
+}
+
+// maxFilterBytes bounds an encoded filter.
+const maxFilterBytes = 16 << 10
+
+// checkSettings checks the settings of a mirror. was is nil for a new one.
+func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, source *topicEntry) base.Status {
+	switch s, group := c.s, x.GetGroup(); {
+	case !base.ValidName(group):
+		return base.Refuse(kafka.InvalidRequest, "%.80q is not the name of a group", group)
+	case x.GetFreshnessMs() < mirroring.MinFreshness.Milliseconds() || x.GetFreshnessMs() > mirroring.MaxFreshness.Milliseconds():
+		return base.Refuse(kafka.InvalidConfig, "the freshness must be from %s to %.0fs", mirroring.MinFreshness, mirroring.MaxFreshness.Seconds())
+	case x.GetRetentionMs() < 0:
+		return base.Refuse(kafka.InvalidConfig, "a mirror can't keep records longer than its source")
+	case x.GetRetentionMs() > 0 && x.GetRetentionMs() != was.GetRetentionMs() && !t.Config.Cleanup.Expires():
+		return base.Refuse(kafka.InvalidConfig, "the source has cleanup.policy=compact, so a retention would have no effect")
+	case proto.Size(x.GetFilter()) > maxFilterBytes:
+		return base.Refuse(kafka.InvalidConfig, "the filter has more than %d KiB: shorten it", maxFilterBytes>>10)
+	case group == was.GetGroup():
+	case s.lackingGrant(group, t, source) != "":
+		return base.Refuse(kafka.PolicyViolation, "%s", s.lackingGrant(group, t, source))
+	case !c.rights.ActsFor(group) && !s.access.RunsMirrors(group, t.Share): // its budgets would pay for what it has not agreed to
+		return base.Refuse(kafka.PolicyViolation, "no binding gives group %s the role mirror in share %s: ask an operator", group, t.Share)
+	case len(s.mirrors.ofGroup[group]) >= mirroring.MaxOfGroup:
+		return base.Refuse(kafka.PolicyViolation, "group %s copies %d mirrors, which is the limit: use another group", group, mirroring.MaxOfGroup)
+	}
+	return base.Status{}
+}
+
+// begin makes a new topic a mirror.
+func (c mirrorChange) begin(n *newMirror, t *topicEntry, registry bool) {
+	s, m := c.s, n.mirror
+	s.useLevel(mirrorLevel)
+	s.putMirror(m)
+	for i, x := range n.starts {
+		p := s.index.partitions.Mut(t.slots[i])
+		p.logStart, p.end = x.GetOffset(), x.GetOffset()
+		s.mirrors.move(p.topic, p.index, func(at *mirrorpb.Position) { at.Next, at.SourceStart = p.end, p.end })
+	}
+	if registry {
+		s.schemas.UseRegistry(&t.topic, m.GetSource().GetKafka(), m.GetSettings().GetGroup())
+	}
+	s.inheritSchemas(m, t) // if they don't fit, the first row is refused
+	s.recordMirror(c.by, m, "create mirror %s of %s in share %s: %s", t.topic.Name, mirroring.Name(m.GetSource()), t.topic.Share, describeSettings(m.GetSettings()))
+}
+
+func describeSettings(x *mirrorpb.Settings) string {
+	text := fmt.Sprintf("group %s, freshness %d ms", x.GetGroup(), x.GetFreshnessMs())
+	if x.GetRetentionMs() > 0 {
+		text += fmt.Sprintf(", retention %d ms", x.GetRetentionMs())
+	}
+	if f := x.GetFilter(); f != nil {
+		text += fmt.Sprintf(", format %q, where %q, keep %q, hash %q", f.GetFormat(), f.GetWhere(), f.GetKeep(), f.GetHash())
+	}
+	return text
+}
+
+func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Status) {
+	m, t, why := c.find(q.GetTopic())
+	if why.Code != 0 {
+		return nil, why
+	}
+	s, was, next := c.s, m.GetSettings(), q.GetSettings()
+	switch why := c.mayDirect(t.topic.Share, m.GetSource(), next.GetGroup()); {
+	case why.Code != 0:
+		return nil, why
+	case m.GetState() != following:
+		return nil, base.Refuse(kafka.PolicyViolation, "mirror %s no longer follows its source: isthmus mirror describe %[1]s", t.topic.Name)
+	case q.GetWas() != nil && !proto.Equal(q.GetWas(), was) && !proto.Equal(next, was):
+		return nil, base.Refuse(kafka.PolicyViolation, "somebody has changed mirror %s in the meantime: try again", t.topic.Name)
+	}
+	return func(r *Result) {
+		m = proto.CloneOf(m)
+		if m.Settings = next; !proto.Equal(was.GetFilter(), next.GetFilter()) {
+			m.Version++
+		}
+		if s.putMirror(m); !proto.Equal(was, next) {
+			s.recordMirror(c.by, m, "alter mirror %s: %s", t.topic.Name, describeSettings(next))
+		}
+		if q.GetTrim() {
+			c.empty(m, t, r)
+		}
+		source := cmp.Or(s.sourceOf(m), t) // agents bring a longer retention back from Kafka
+		s.followShape(m, t, source.topic.Partitions, source.topic.Overrides, r)
+	}, c.checkSettings(next, was, &t.topic, s.sourceOf(m))
+}
+
+// empty deletes all records of a mirror, even of a compacted one.
+func (c mirrorChange) empty(m *mirrorpb.Mirror, t *topicEntry, r *Result) {
+	ends := c.s.logStarts(t)
+	for i, slot := range t.slots {
+		ends[i].Offset = c.s.index.partitions.At(slot).end
+	}
+	c.s.followStarts(m, t, ends, byTrim, r)
+	c.s.recordTopic(c.by, &t.topic, "%s", describeTrim(t.topic.Name, ends))
+}
+
+// delete deletes a mirror with its records. Of a promoted mirror, it only ends the watch.
+func (c mirrorChange) delete(name string) (func(*Result), base.Status) {
+	m, t, why := c.find(name)
+	if m.GetState() == promoted {
+		return func(*Result) {
+			c.s.recordMirror(c.by, m, "stop watching the source of topic %s", t.topic.Name)
+			c.s.forgetMirror(t.topic.ID)
+		}, why
+	}
+	command := &controlpb.Command{By: c.by, Op: &controlpb.Command_DeleteTopic{DeleteTopic: &controlpb.DeleteTopicCommand{Id: m.GetTopicId()}}}
+	return func(r *Result) { c.s.changeTopic(command, r) }, cmp.Or(why, c.s.checkMirrored(command))
+}

@@ -1,0 +1,259 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"strconv"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// A mirror follows what happens at its source. For a source in this cluster, the command that changes the source changes its mirrors too.
+
+// removal says why the log start of a source has risen.
+type removal uint8
+
+const (
+	byRetention removal = iota
+	atKafka             // by retention or a trim, which look the same from outside. So the bytes are erased, and tables keep their rows
+	byTrim
+)
+
+// startsRaised makes the mirrors of a topic follow its log starts.
+func (s *State) startsRaised(source topic.ID, starts []*controlpb.LogStart, why removal, r *Result) {
+	for m, t := range s.mirrorsOf(source) {
+		s.followStarts(m, t, starts, why, r)
+	}
+}
+
+// followStarts removes a mirror's records before the log starts of its source.
+func (s *State) followStarts(m *mirrorpb.Mirror, t *topicEntry, starts []*controlpb.LogStart, why removal, r *Result) {
+	var own []*controlpb.LogStart
+	for _, x := range starts {
+		if int(x.GetIndex()) >= len(t.slots) {
+			continue
+		}
+		slot := t.slots[x.GetIndex()]
+		p := s.index.partitions.Mut(slot)
+		before, inside := p.logStart, false
+		s.followStart(m, p, x.GetOffset())
+		if p.logStart < p.end {
+			inside = p.hasDeleted(p.entry(&s.index.blocks, p.find(&s.index.blocks, p.logStart)))
+		}
+		if why == byTrim || p.logStart > before && (why == atKafka || inside) {
+			s.trimmed(p)
+		}
+		if p.logStart > before {
+			s.index.scheduleRetention(slot, t)
+			r.Events = append(r.Events, p.event())
+		}
+		own = append(own, &controlpb.LogStart{Index: p.index, Offset: min(p.logStart, x.GetOffset())})
+	}
+	if why == byTrim {
+		s.recordsDeleted(t.topic.ID, own)
+	}
+	s.startsRaised(t.topic.ID, own, why, r)
+}
+
+func (s *State) followStart(m *mirrorpb.Mirror, p *partition, start int64) {
+	s.mirrors.move(p.topic, p.index, func(at *mirrorpb.Position) {
+		at.SourceStart = max(at.GetSourceStart(), start)
+		if start <= at.GetNext() || m.GetState() != following {
+			p.logStart = max(p.logStart, s.beforeGap(p, min(start, p.end)))
+			return
+		}
+		at.Missed, at.MissedAt = at.GetMissed()+start-at.GetNext(), s.clock.StateTime
+		at.Next, at.Epoch, at.CompleteAt = start, mirroring.NoEpoch, 0
+		for p.logStart = start; p.entries > 0; { // now, because entries can't have holes between them (I1)
+			s.dropFirst(p)
+		}
+		p.end = start
+	})
+}
+
+// mostGaps bounds the search for the start of a gap. Workers merge adjacent gaps.
+const mostGaps = 64
+
+// beforeGap returns the start of the gap that an offset is in or follows, or else the offset. A reader there has missed nothing, and must
+// not be out of range.
+func (s *State) beforeGap(p *partition, offset int64) int64 {
+	for i := 0; i < mostGaps && offset > p.logStart; i++ {
+		e := p.entry(&s.index.blocks, p.find(&s.index.blocks, offset-1))
+		if e.records > 0 {
+			break
+		}
+		offset = e.base
+	}
+	return offset
+}
+
+// keepsGap reports whether a merge with records must not begin with an entry. The log start could enter the gap afterwards.
+func (s *State) keepsGap(at topic.Partition, e *extent) bool {
+	return e.records == 0 && s.mirrors.readOnly(at.Topic) != nil
+}
+
+// logStarts lists the log starts of a topic.
+func (s *State) logStarts(t *topicEntry) (starts []*controlpb.LogStart) {
+	for i, slot := range t.slots {
+		starts = append(starts, &controlpb.LogStart{Index: int32(i), Offset: s.index.partitions.At(slot).logStart})
+	}
+	return starts
+}
+
+// mirrorConfig returns a source's configs with the mirror's own retention, if that is shorter.
+func mirrorConfig(source map[string]string, settings *mirrorpb.Settings) map[string]string {
+	own := settings.GetRetentionMs()
+	if c, err := topic.ParseConfig(source); err != nil || own == 0 || c.RetentionMs >= 0 && c.RetentionMs <= own {
+		return source // whoever stores them refuses invalid configs
+	}
+	config := map[string]string{}
+	maps.Copy(config, source)
+	config["retention.ms"] = strconv.FormatInt(own, 10)
+	return config
+}
+
+// sourceChanged gives the mirrors of a topic its partitions and configs.
+func (s *State) sourceChanged(id topic.ID, r *Result) {
+	for m, t := range s.mirrorsOf(id) {
+		if source := s.sourceOf(m); m.GetState() == following {
+			s.followShape(m, t, source.topic.Partitions, source.topic.Overrides, r)
+		}
+	}
+}
+
+// followShape gives a mirror the partitions and configs of its source, as far as they fit. Status reports what doesn't, and the agents'
+// reports make the state try again. So a mirror never keeps its source from changing.
+func (s *State) followShape(m *mirrorpb.Mirror, t *topicEntry, partitions int32, config map[string]string, r *Result) {
+	id, had := t.topic.ID, t.topic.Partitions
+	if config = mirrorConfig(config, m.GetSettings()); !maps.Equal(config, t.topic.Overrides) &&
+		s.alterTopicConfig(&controlpb.AlterTopicConfigCommand{Id: id[:], Config: config}).Code == 0 {
+		s.recordFollowing(m, t, describeOverrides(t.topic.Overrides, config)[1:])
+	}
+	var grown Result
+	if s.createPartitions(&controlpb.CreatePartitionsCommand{Id: id[:], Partitions: partitions}, &grown); grown.Code == 0 {
+		s.recordFollowing(m, t, fmt.Sprintf(" partitions %d (was %d)", partitions, had))
+	}
+	s.sourceChanged(id, r)
+	if source := s.sourceOf(m); source != nil && grown.Code == 0 {
+		s.followStarts(m, s.topics.byID[id], s.logStarts(source)[had:], byRetention, r)
+	}
+}
+
+// authorOf makes the events of a mirror count against its group's space in the audit.
+func authorOf(m *mirrorpb.Mirror) *controlpb.Author {
+	return &controlpb.Author{Identity: "the mirror", Group: m.GetSettings().GetGroup()}
+}
+
+func (s *State) recordFollowing(m *mirrorpb.Mirror, t *topicEntry, change string) {
+	s.recordTopic(authorOf(m), &t.topic, "alter topic %s:%s", t.topic.Name, change)
+}
+
+// roomToGrow returns why a mirror can't get more partitions.
+func (s *State) roomToGrow(t *topicEntry, partitions int32) base.Status {
+	more := int(partitions - t.topic.Partitions)
+	return cmp.Or(s.roomForPartitions(int(partitions), more), s.checkPartitionQuota(t.creator, more))
+}
+
+// inheritSchemas gives a mirror the schemas of its source in this cluster, and reports whether they fit (I19).
+func (s *State) inheritSchemas(m *mirrorpb.Mirror, t *topicEntry) bool {
+	source, payer := s.sourceOf(m), m.GetSettings().GetGroup()
+	return source == nil || payer == "" || s.schemas.Inherit(&t.topic, source.topic.ID, payer, m.GetState() == following)
+}
+
+// schemasChanged passes a topic's schemas on. Copies from an outside registry arrive after their records.
+func (s *State) schemasChanged(id topic.ID) {
+	for m, t := range s.mirrorsOf(id) {
+		if s.inheritSchemas(m, t) { // otherwise its next row is refused, which its agent reports
+			s.schemasChanged(t.topic.ID)
+		}
+	}
+}
+
+// tombstonesRemoved stops the mirrors that may have a key whose tombstone a log compaction has removed from their source.
+func (s *State) tombstonesRemoved(source *topicEntry, p *partition, done *controlpb.CompactedPartition) {
+	before := done.GetRemoved()
+	if done.GetEnd() == 0 && s.clock.StateTime-p.keys.since >= source.topic.Config.DeleteRetentionMs { // it doesn't say how far it came
+		before = p.keys.tombstones
+	}
+	for m, t := range s.mirrorsOf(p.topic) {
+		// A mirror that began after the older records were gone needs no tombstones for them.
+		if m.GetState() == following && s.mirrors.position(t.topic.ID, p.index).GetNext() < before && m.GetCreated() <= p.keys.since+s.limits.DeletionDelay.Milliseconds() {
+			s.failMirror(m, t, fmt.Sprintf("partition %d was behind for longer than delete.retention.ms, so it may have keys that its source has deleted", p.index))
+		}
+	}
+}
+
+// failMirror stops a mirror that can't be right any more.
+func (s *State) failMirror(m *mirrorpb.Mirror, t *topicEntry, reason string) {
+	s.stopMirror(m, reason)
+	s.recordMirror(authorOf(m), m, "stop mirror %s: %s", t.topic.Name, reason)
+}
+
+// recordsLost counts the records of a mirror whose objects are gone.
+func (s *State) recordsLost(p *partition, records int64) {
+	if records > 0 && s.mirrors.readOnly(p.topic) != nil {
+		s.mirrors.move(p.topic, p.index, func(at *mirrorpb.Position) { at.Missed, at.MissedAt = at.GetMissed()+records, s.clock.StateTime })
+	}
+}
+
+// checkMirrored refuses a change of a topic that would separate a mirror from its source.
+func (s *State) checkMirrored(c *controlpb.Command) base.Status {
+	if n := len(s.mirrors.ofSource[string(c.GetDeleteTopic().GetId())]); n > 0 {
+		return base.Refuse(kafka.PolicyViolation, "the topic has mirrors, which would keep its records: delete them first (isthmus mirror list)")
+	}
+	for _, raw := range [][]byte{c.GetCreatePartitions().GetId(), c.GetAlterTopicConfig().GetId()} {
+		if id, _ := topicID(raw); s.mirrors.of(id).GetState() == following {
+			return base.Refuse(kafka.PolicyViolation, "a mirror has the partitions and configs of its source: change them there, or shorten its retention with isthmus mirror alter")
+		}
+	}
+	return base.Status{}
+}
+
+// mirrorDeleted stops a mirror whose topic was deleted. Otherwise the owner of its share could resume what the source's owner has ended.
+func (s *State) mirrorDeleted(id topic.ID, by *controlpb.Author) {
+	m := s.mirrors.readOnly(id)
+	if m == nil {
+		s.forgetMirror(id)
+		return
+	}
+	s.stopMirror(m, "it was deleted and restored")
+	if source := s.sourceOf(m); source != nil {
+		s.recordTopic(by, &source.topic, "source topic %s: delete mirror %s", source.topic.Name, s.topicWithID(id[:]).Name)
+	}
+}
+
+// mirrorRestored removes what the source of a restored mirror has removed in the meantime.
+func (s *State) mirrorRestored(id topic.ID, r *Result) {
+	m := s.mirrors.of(id)
+	if m == nil {
+		return
+	}
+	s.putMirror(m)
+	source := s.sourceOf(m)
+	if source == nil {
+		return
+	}
+	why := byRetention
+	if last, _ := s.erasure.trims.Get(deletedKey(source.topic.ID)); last.at >= m.GetEnded() {
+		why = byTrim
+	}
+	s.followStarts(m, s.topics.byID[id], s.logStarts(source), why, r)
+}
+
+// checkRestorable refuses to restore a mirror whose source is deleted, since nothing could trim its records.
+func (s *State) checkRestorable(id topic.ID) base.Status {
+	switch m := s.mirrors.of(id); {
+	case m == nil || fromKafka(m):
+		return base.Status{}
+	case s.sourceOf(m) == nil:
+		return base.Refuse(kafka.PolicyViolation, "it is a mirror, and its source was deleted: restore that first")
+	default:
+		return s.roomAtSource(s.sourceOf(m))
+	}
+}

@@ -1,0 +1,123 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// MirrorOf returns the mirror with the id of a topic, or nil. Callers must not change it.
+func (s *State) MirrorOf(id topic.ID) *mirrorpb.Mirror { return s.mirrors.of(id) }
+
+// ReadOnly says why no client will be able to write to a topic, or returns "".
+func (s *State) ReadOnly(t *topic.Topic) string {
+	if m := s.mirrors.readOnly(t.ID); m != nil && !promotable(m) {
+		return fmt.Sprintf("topic %s is a mirror, which can only be read: produce to its source", t.Name)
+	}
+	return ""
+}
+
+// MirrorNames returns the sorted names of the mirrors that a person sees. It calls visited as paced.Read describes.
+func (s *State) MirrorNames(r Rights, visited func(int)) (names []string) {
+	for _, m := range base.Each(&s.mirrors.byID, "") {
+		if t := s.topics.byID[idOfMirror(m)]; t != nil && s.sightOf(r, m, t) != seesNothing {
+			names = append(names, t.topic.Name)
+		}
+		visited(1)
+	}
+	slices.Sort(names)
+	return names
+}
+
+// mirrorSight is how much a person sees of a mirror.
+type mirrorSight uint8
+
+const (
+	seesNothing mirrorSight = iota
+	seesAsReader
+	seesAsCopier
+	seesAsOwner
+)
+
+func (s *State) sightOf(r Rights, m *mirrorpb.Mirror, t *topicEntry) mirrorSight {
+	switch {
+	case slices.ContainsFunc(s.sharesOf(t), r.SeesShare):
+		return seesAsOwner
+	case !s.SeesTopic(r, t.topic.Share, t.topic.Name):
+		return seesNothing
+	case r.SeesGroup(m.GetSettings().GetGroup()):
+		return seesAsCopier
+	case m.GetState() == promoted:
+		return seesNothing
+	}
+	return seesAsReader
+}
+
+// MirrorStatus returns what the state knows about a mirror and its partitions, or nil unless the person sees the mirror. If Limited is
+// set, the caller must remove what readers don't see.
+func (s *State) MirrorStatus(r Rights, name string, now int64) *mirrorpb.Status {
+	t, ok := s.topics.byName.Get(name)
+	if !ok {
+		return nil
+	}
+	m := s.mirrors.of(t.topic.ID)
+	sight, source := s.sightOf(r, m, t), s.sourceOf(m)
+	if m == nil || sight == seesNothing {
+		return nil
+	}
+	x := &mirrorpb.Status{Mirror: m, Topic: name, Share: t.topic.Share, Limited: sight == seesAsReader, PartitionCount: t.topic.Partitions}
+	if m.GetState() != stopped {
+		x.Fault = s.lackingGrant(m.GetSettings().GetGroup(), &t.topic, source)
+	}
+	for i, slot := range t.slots {
+		p, at := s.index.partitions.At(slot), s.mirrors.position(t.topic.ID, int32(i))
+		status := &mirrorpb.PartitionStatus{Position: at, Start: p.logStart, End: p.end}
+		if source != nil {
+			from := s.index.partitions.At(source.slots[i])
+			status.SourceEnd = new(from.end)
+			if next := max(at.GetNext(), from.logStart); next < from.end {
+				status.LagMs = max(now-from.entry(&s.index.blocks, from.find(&s.index.blocks, next)).committed, 0)
+			}
+		}
+		x.Partitions, x.Bytes = append(x.Partitions, status), x.GetBytes()+p.bytes
+	}
+	return x
+}
+
+// MirrorReaders returns the groups that can read a mirror, if it has records of a share that the person sees.
+func (s *State) MirrorReaders(r Rights, name string, visited func(int)) []string {
+	if t, ok := s.topics.byName.Get(name); ok && slices.ContainsFunc(s.sharesOf(t), r.SeesShare) {
+		return s.access.Readers(&t.topic, visited)
+	}
+	return nil
+}
+
+// MirrorGroup implements access.Lookups.
+func (h accessHost) MirrorGroup(name string) string {
+	if t, ok := h.s.topics.byName.Get(name); ok {
+		return h.s.mirrors.of(t.topic.ID).GetSettings().GetGroup()
+	}
+	return ""
+}
+
+// MirrorsFrom implements access.Lookups.
+func (h accessHost) MirrorsFrom(share string, visited func(int)) (all []*mirrorpb.Status) {
+	for _, m := range base.Each(&h.s.mirrors.byID, "") {
+		if t := h.s.topics.byID[idOfMirror(m)]; t != nil && slices.Contains(h.s.sharesOf(t)[1:], share) {
+			all = append(all, &mirrorpb.Status{Mirror: m, Topic: t.topic.Name, Share: t.topic.Share, Readers: h.s.access.Readers(&t.topic, visited)})
+		}
+		visited(1)
+	}
+	slices.SortFunc(all, func(a, b *mirrorpb.Status) int { return cmp.Compare(a.GetTopic(), b.GetTopic()) })
+	return all
+}
+
+// Mirrored implements registry.Host.
+func (h registryHost) Mirrored(id topic.ID) (mirror, inherits bool) {
+	m := h.s.mirrors.readOnly(id)
+	return m != nil, m != nil && !fromKafka(m)
+}

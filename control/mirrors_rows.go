@@ -1,0 +1,230 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// A mirror has no lease. Any agent of its group may copy any partition, and a row counts only if it continues that partition (I16).
+
+// spansByRow checks the spans of a commit. The result is nil if there are none.
+func spansByRow(spans []*mirrorpb.Span, rows []segment.Row) (of []*mirrorpb.Span, ok bool) {
+	if len(spans) == 0 {
+		return nil, true
+	}
+	of = make([]*mirrorpb.Span, len(rows))
+	for _, sp := range spans {
+		if int64(sp.GetRow()) >= int64(len(rows)) || of[sp.GetRow()] != nil || !validSpan(sp) {
+			return nil, false
+		}
+		r, offsets := &rows[sp.GetRow()], int64(sp.GetOffsets())
+		if r.Producer.ID != segment.NoProducer || offsets < int64(r.Records) || offsets > math.MaxInt32 || sp.GetBase() < sp.GetFrom() || sp.GetBase() > sp.GetNext()-offsets {
+			return nil, false
+		}
+		of[sp.GetRow()] = sp
+	}
+	return of, true
+}
+
+// maxMirrorOffset keeps sums of offsets from overflowing.
+const maxMirrorOffset = 1 << 62
+
+func validSpan(sp *mirrorpb.Span) bool {
+	misfits := sp.GetMisfits().GetCount()
+	return sp.GetFrom() >= 0 && sp.GetFrom() < sp.GetNext() && sp.GetNext() <= maxMirrorOffset && misfits >= 0 && misfits <= sp.GetNext()-sp.GetFrom()
+}
+
+// checkSpan returns 0 if a span continues a partition of a mirror, or else the code of its refusal.
+func (s *State) checkSpan(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span) int16 {
+	if m.GetState() != following {
+		return kafka.TopicAuthorizationFailed
+	}
+	switch at, source := s.mirrors.position(idOfMirror(m), index), s.sourceOf(m); {
+	case sp.GetFrom() != at.GetNext():
+	case sp.GetFromEpoch() != at.GetEpoch(): // two agents have read on both sides of a truncation
+	case sp.GetVersion() != m.GetVersion():
+	case sp.GetIncarnation() != s.limits.Meta.Incarnation: // a restore may have taken back the records, their commit or the filter
+	case source != nil && sp.GetNext() > s.index.partitions.At(source.slots[index]).stable():
+	default:
+		return 0
+	}
+	return mirroring.Stale
+}
+
+// copies reports whether an agent may copy a mirror.
+func (s *State) copies(x *session, m *mirrorpb.Mirror, t *topicEntry) bool {
+	who, source := s.callerOf(x), s.sourceOf(m)
+	who.Roles = base.Those(who.Roles, func(role string) bool { return role == RoleMirror })
+	return m != nil && s.lackingGrant(who.Group, &t.topic, source) == "" &&
+		s.Allow(who, Call{Kind: CallCommit, Share: t.topic.Share, Topic: t.topic.Name}).Allowed &&
+		(source == nil || s.Allow(who, Call{Kind: CallPlan, Share: source.topic.Share, Topic: source.topic.Name}).Allowed)
+}
+
+// lackingGrant says why a group can't copy a mirror, or returns "". source is nil for Kafka.
+func (s *State) lackingGrant(group string, t *topic.Topic, source *topicEntry) string {
+	switch {
+	case group == "":
+		return fmt.Sprintf("its group was deleted: isthmus mirror alter %s --group GROUP", t.Name)
+	case !s.MayProduce(group, t):
+		return topic.MissingGrant(group, RoleProduce, t.Share, t.Name)
+	case source == nil || s.access.NeedsNoGrant(source.topic.Share):
+		return ""
+	case !s.access.MayFetch(group, &source.topic):
+		return topic.MissingGrant(group, RoleFetch, source.topic.Share, source.topic.Name)
+	case s.IsUnasked(group, source.topic.Share): // or any owner could put another account's agents to work
+		return fmt.Sprintf("group %q has not accepted its grant to fetch in share %q (isthmus grant accept)", group, source.topic.Share)
+	}
+	return ""
+}
+
+// promotable reports whether clients may be able to write to a mirror soon.
+func promotable(m *mirrorpb.Mirror) bool {
+	return m.GetState() == following && fromKafka(m) && m.GetVersion() == 1 && m.GetSettings().GetFilter() == nil
+}
+
+// mirrorRows is what a placement knows about mirrors.
+type mirrorRows struct {
+	spans   []*mirrorpb.Span // by row; nil: there are none
+	only    bool             // the agent lacks the role produce
+	mirror  *mirrorpb.Mirror // of the last topic, or nil
+	refusal int16            // of that topic's rows with a span
+}
+
+// startMirror makes the checks that are the same for all rows of a topic.
+func (pl *placement) startMirror(t *topicEntry) {
+	s, rows := pl.state, &pl.mirrored
+	switch rows.mirror, rows.refusal = s.mirrors.of(t.topic.ID), 0; {
+	case rows.spans == nil || !pl.lastGranted:
+	case !s.copies(pl.session, rows.mirror, t):
+		rows.refusal = kafka.TopicAuthorizationFailed
+	case !s.inheritSchemas(rows.mirror, t):
+		rows.refusal = kafka.PolicyViolation
+	}
+}
+
+// answerMirrored decides about a row that has a span, or that would need one. decided is false for an ordinary row.
+func (pl *placement) answerMirrored(i int, r *segment.Row) (a segment.Answer, decided bool) {
+	rows, code := &pl.mirrored, kafka.TopicAuthorizationFailed
+	switch {
+	case pl.log == nil:
+		return a, false
+	case rows.spans != nil && rows.spans[i] != nil:
+		if code = pl.placeSpan(i, r, rows.spans[i]); code == 0 {
+			return segment.Answer{Verdict: segment.Placed, Offset: topic.Offset(rows.spans[i].GetBase()), LogStart: topic.Offset(pl.log.logStart)}, true
+		}
+	case rows.only:
+	case rows.mirror == nil || rows.mirror.GetState() == promoted:
+		return a, false
+	case promotable(rows.mirror): // the client tries again
+		code = kafka.NotEnoughReplicas
+	}
+	return segment.Answer{Verdict: segment.Refused, Code: code, Offset: topic.NoOffset, LogStart: topic.Offset(pl.log.logStart)}, true
+}
+
+func (pl *placement) placeSpan(i int, r *segment.Row, sp *mirrorpb.Span) (code int16) {
+	s, m := pl.state, pl.mirrored.mirror
+	if code := cmp.Or(pl.mirrored.refusal, s.checkSpan(m, r.Partition.Index, sp)); code != 0 {
+		return code
+	}
+	last := sp.GetBase() + int64(sp.GetOffsets())
+	end := endAfter(m, sp, last)
+	if code := pl.roomForGaps(1, sp.GetBase()-pl.log.end, end-last); code != 0 {
+		return code
+	}
+	if fromKafka(m) && !pl.schemasFit(i) {
+		return kafka.PolicyViolation
+	}
+	pl.addGap(sp.GetBase())
+	pl.add(r, sp.GetBase())
+	pl.pending.empty = sp.GetOffsets() - r.Records
+	pl.flush()
+	pl.addGap(end)
+	s.advance(m, r.Partition.Index, sp, true)
+	return 0
+}
+
+// placeGap applies a span without a row. A refusal needs no answer, because the agent reads the position afterwards.
+func (s *State) placeGap(x *session, m *mirrorpb.Mirror, t *topicEntry, index int32, sp *mirrorpb.Span, r *Result) {
+	pl := placement{state: s, group: x.group, placed: true, started: true, topic: t, partitionSlot: t.slots[index], log: s.index.partitions.Mut(t.slots[index])}
+	pl.useBudgets()
+	pl.wasEmpty = pl.log.entries == 0
+	end := endAfter(m, sp, pl.log.end)
+	if s.checkSpan(m, index, sp) != 0 || pl.roomForGaps(0, end-pl.log.end, 0) != 0 {
+		return
+	}
+	pl.addGap(end)
+	pl.finishPartition()
+	r.Events = append(r.Events, pl.events...)
+	s.advance(m, index, sp, false)
+}
+
+// endAfter returns where a partition ends after a span. A filtered mirror ends at its last record, because some clients never get past a
+// final gap.
+func endAfter(m *mirrorpb.Mirror, sp *mirrorpb.Span, afterRecords int64) int64 {
+	if m.GetSettings().GetFilter() != nil {
+		return afterRecords
+	}
+	return sp.GetNext()
+}
+
+// gapOffsets is how many offsets one entry of a gap covers. Readers get it as a batch, whose last offset delta has 31 bits.
+const gapOffsets = math.MaxInt32
+
+// roomForGaps returns 0 if the index has room for some entries, and for gaps of two lengths.
+func (pl *placement) roomForGaps(entries, before, after int64) (code int16) {
+	if before+after > mirroring.MaxGap {
+		return kafka.PolicyViolation
+	}
+	if entries += (before+gapOffsets-1)/gapOffsets + (after+gapOffsets-1)/gapOffsets; entries > max(pl.room(), 0) {
+		return kafka.NotEnoughReplicas
+	}
+	return 0
+}
+
+// addGap appends entries without records, until the partition ends at an offset.
+func (pl *placement) addGap(end int64) {
+	for s, p := pl.state, pl.log; p.end < end; {
+		e := extent{
+			base: p.end, empty: uint32(min(end-p.end, gapOffsets)), position: (uint32(pl.group) + 1) << markerBits,
+			maxTime: noTime, committed: s.clock.StateTime, segment: cow.None, epoch: s.limits.Meta.Incarnation,
+		}
+		s.append(p, e)
+		pl.locations = append(pl.locations, s.index.location(p, &e))
+	}
+}
+
+// gapPayer returns the group against whose budget a mirror's gap counts. Like a marker, a gap has no other use for its position.
+func (e *extent) gapPayer() (group uint16, ok bool) {
+	return uint16(e.position>>markerBits - 1), e.segment == cow.None && e.position != 0 && e.position&markerBit == 0
+}
+
+// advance moves a position to the end of a span.
+func (s *State) advance(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span, records bool) {
+	s.mirrors.move(idOfMirror(m), index, func(at *mirrorpb.Position) {
+		at.Next, at.Epoch = sp.GetNext(), sp.GetEpoch()
+		if records && at.GetCompleteAt() == 0 && fromKafka(m) {
+			at.CompleteAt = s.clock.StateTime
+		}
+		if x := sp.GetMisfits(); x.GetCount() > 0 {
+			at.Misfits = &mirrorpb.Misfits{
+				Count: at.GetMisfits().GetCount() + x.GetCount(), LastOffset: x.GetLastOffset(), LastReason: shortReason(x.GetLastReason()), LastAt: s.clock.StateTime,
+			}
+		}
+	})
+}
+
+// shortReason copies the start of an agent's text, so that the rest can be freed.
+func shortReason(text string) string {
+	return strings.Clone(access.WholeCharacters(text[:min(len(text), mirroring.MaxText)]))
+}

@@ -1,0 +1,159 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/mirrorwatch"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// mirrorsService serves controlpb.MirrorsService.
+type mirrorsService struct {
+	controlpb.UnimplementedMirrorsServiceServer
+	*service
+}
+
+// ChangeMirror creates, alters, deletes or promotes mirrors, or imports positions.
+func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMirrorRequest) (*controlpb.ChangeMirrorResponse, error) {
+	who, rights, err := s.authorizeRights(ctx, control.CallDecide)
+	if err != nil {
+		return nil, err
+	}
+	if cmp.Or(r.GetCreate().GetSettings(), r.GetAlter().GetSettings()).GetFilter() != nil {
+		return nil, fmt.Errorf("%w: this control plane has no filters", errInvalid)
+	}
+	c := &controlpb.MirrorsCommand{Change: r, NewId: make([]byte, len(topic.ID{}))}
+	rand.Read(c.GetNewId()) // never fails
+	if !rights.Admin {
+		c.Limited, c.Own, c.Member = true, rights.Own, rights.Member
+	}
+	var code int16
+	var reason string
+	if err := s.turn(ctx, true, func(st *control.State) {
+		if code, reason = st.CheckMirrorChange(c); code == 0 && r.GetCreate() != nil {
+			code, reason = ownersRoom(st, who, r.GetCreate())
+		}
+	}); err != nil || code != 0 {
+		return &controlpb.ChangeMirrorResponse{Error: int32(code), Reason: reason}, err
+	}
+	if now := s.clock(); !rights.Admin && !s.changesOf(rights, now).AllowN(now, 1) {
+		return nil, fmt.Errorf("%w: %s makes more than %d changes a second: try again later", errBudget, rights.Name, changesASecond)
+	}
+	results, err := s.node.Propose(ctx, &controlpb.Command{By: s.author(who), Op: &controlpb.Command_Mirrors{Mirrors: c}})
+	if err != nil {
+		return nil, fmt.Errorf("change a mirror: %w", err)
+	}
+	return &controlpb.ChangeMirrorResponse{Error: int32(results[0].Code), Reason: results[0].Reason}, nil
+}
+
+// ownersRoom counts a mirror like any topic that an owner creates.
+func ownersRoom(st *control.State, who control.Caller, q *controlpb.CreateMirror) (code int16, reason string) {
+	partitions := 0
+	if q.GetKafka() == "" {
+		source, _ := st.TopicByName(q.GetSource())
+		partitions = int(source.Partitions)
+	}
+	for _, t := range q.GetSeen().GetTopics() {
+		if t.GetName() == q.GetSource() {
+			partitions = max(partitions, len(t.GetPartitions()))
+		}
+	}
+	return new(control.OwnerBudget).Take(st, who, q.GetShare(), 1, partitions)
+}
+
+// mirrorsPage is how many mirrors one answer describes.
+const mirrorsPage = 100
+
+// ListMirrors describes the mirrors that the caller sees.
+func (s *mirrorsService) ListMirrors(ctx context.Context, r *controlpb.ListMirrorsRequest) (*controlpb.ListMirrorsResponse, error) {
+	_, rights, err := s.authorizePerson(ctx)
+	if err != nil {
+		return nil, err
+	}
+	answer := &controlpb.ListMirrorsResponse{}
+	return answer, s.readFor(ctx, func(st *control.State, visited func(int)) {
+		names := []string{r.GetTopic()}
+		if r.GetTopic() == "" {
+			names = slices.DeleteFunc(st.MirrorNames(rights, visited), func(name string) bool { return name <= r.GetAfter() })
+		}
+		if len(names) > mirrorsPage {
+			names, answer.Next = names[:mirrorsPage], names[mirrorsPage-1]
+		}
+		for x := range s.mirrorStatuses(st, rights, names, visited) {
+			if x.Readers = st.MirrorReaders(rights, x.GetTopic(), visited); r.GetTopic() == "" {
+				x.Partitions = nil
+			}
+			answer.Mirrors = append(answer.Mirrors, x)
+		}
+		if r.GetAfter() == "" {
+			answer.Groups, _ = s.mirrorGroups(st, func(group string) bool { return rights.SeesGroup(group) || st.UsesOwnShare(rights, group) }, visited)
+		}
+		for _, g := range answer.GetGroups() {
+			if !rights.SeesGroup(g.GetName()) {
+				g.Sources = nil
+			}
+		}
+	})
+}
+
+// mirrorGroups returns some of the groups that have agents with the role mirror. complete is false if one of those has not reported yet.
+func (s *service) mirrorGroups(st *control.State, wanted func(group string) bool, visited func(int)) (groups []*controlpb.MirrorGroup, complete bool) {
+	sources := map[string][]string{}
+	complete = true
+	for x := range st.ActiveSessions() {
+		if slices.Contains(x.Roles, control.RoleMirror) && wanted(x.Group) {
+			more, known := s.mirrors.Sources(x.Group, x.ID)
+			sources[x.Group], complete = append(sources[x.Group], more...), complete && known
+		}
+		visited(1)
+	}
+	for _, name := range slices.Sorted(maps.Keys(sources)) {
+		groups = append(groups, &controlpb.MirrorGroup{Name: name, Sources: base.Sorted(sources[name])})
+	}
+	return groups, complete
+}
+
+// maxQuestionBytes has room for the names of all mirrors of a group.
+const maxQuestionBytes = 256 << 10
+
+// AskSource passes a question to an agent, and waits for its answer.
+func (s *mirrorsService) AskSource(ctx context.Context, r *controlpb.AskSourceRequest) (*controlpb.AskSourceResponse, error) {
+	_, rights, err := s.authorizePerson(ctx)
+	group, q := r.GetGroup(), r.GetQuestion()
+	switch {
+	case err != nil:
+		return nil, err
+	case !rights.ActsFor(group):
+		return nil, errNoRight(rights, "admin, or member of the group whose agents copy")
+	case q == nil || !base.ValidName(group) || q.GetKafka() != "" && schema.CheckRegistry(q.GetKafka()) != nil:
+		return nil, fmt.Errorf("%w: %.80q and %.80q are not the names of a group and its source", errInvalid, group, q.GetKafka())
+	case len(q.GetTopics()) > mirroring.MaxOfGroup || proto.Size(q) > maxQuestionBytes:
+		return nil, fmt.Errorf("%w: a question may have %d topics and %d KiB", errInvalid, mirroring.MaxOfGroup, maxQuestionBytes>>10)
+	}
+	var groups []*controlpb.MirrorGroup
+	var complete bool
+	if err := s.readFor(ctx, func(st *control.State, visited func(int)) {
+		groups, complete = s.mirrorGroups(st, func(name string) bool { return name == group }, visited)
+	}); err != nil {
+		return nil, err
+	}
+	if len(groups) == 0 || complete && q.GetKafka() != "" && !slices.Contains(groups[0].GetSources(), q.GetKafka()) {
+		return &controlpb.AskSourceResponse{Answer: &mirrorpb.Answer{Fault: mirrorwatch.NoAgent(group, q.GetKafka())}}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, mirroring.AnswerTime)
+	defer cancel()
+	return &controlpb.AskSourceResponse{Answer: s.mirrors.Ask(ctx, group, q)}, nil
+}

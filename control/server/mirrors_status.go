@@ -1,0 +1,117 @@
+package server
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+)
+
+// mirrorStatuses yields the named mirrors as a person sees them.
+func (s *service) mirrorStatuses(st *control.State, r control.Rights, names []string, visited func(int)) iter.Seq[*mirrorpb.Status] {
+	return func(yield func(*mirrorpb.Status) bool) {
+		for _, name := range names {
+			x := st.MirrorStatus(r, name, s.node.Now())
+			if visited(10 + len(x.GetPartitions())); x == nil {
+				continue
+			}
+			if s.mirrors.Complete(x, s.node.Now()); x.GetLimited() {
+				forReader(x)
+			}
+			if !yield(x) {
+				return
+			}
+		}
+	}
+}
+
+// forReader removes what concerns only the accounts that a mirror comes from.
+func forReader(x *mirrorpb.Status) {
+	hide := func(why string) string {
+		if why == "" {
+			return ""
+		}
+		return "the owner of the share can see why"
+	}
+	m := x.GetMirror()
+	x.Mirror = &mirrorpb.Mirror{
+		TopicId: m.GetTopicId(), State: m.GetState(), Reason: hide(m.GetReason()), Created: m.GetCreated(), Ended: m.GetEnded(),
+		Settings: &mirrorpb.Settings{FreshnessMs: m.GetSettings().GetFreshnessMs(), RetentionMs: m.GetSettings().GetRetentionMs()},
+	}
+	if f := m.GetSettings().GetFilter(); f != nil {
+		x.Mirror.Settings.Filter = &mirrorpb.Filter{Format: f.GetFormat(), Keep: f.GetKeep(), Hash: f.GetHash()}
+	}
+	x.Fault, x.Misfits = hide(x.GetFault()), 0
+	for _, p := range x.GetPartitions() {
+		at := p.GetPosition()
+		p.Position = &mirrorpb.Position{Index: at.GetIndex(), Next: at.GetNext(), Missed: at.GetMissed(), MissedAt: at.GetMissedAt()}
+	}
+}
+
+// missedFor is how long status warns of missed offsets.
+const missedFor = 24 * time.Hour
+
+// mirrorWarnings says which mirrors don't do what they should. Only the leader knows all of that.
+func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited func(int)) (problems, others []string) {
+	if s.term.Load() == nil {
+		return nil, nil
+	}
+	var broken, notable fewWarnings
+	recently := s.node.Now() - missedFor.Milliseconds()
+	for x := range s.mirrorStatuses(st, r, st.MirrorNames(r, visited), visited) {
+		if x.GetLimited() && !st.AgreedTo(r, x.GetShare()) { // or any owner could raise warnings in any account
+			continue
+		}
+		switch m, name := x.GetMirror(), x.GetTopic(); {
+		case m.GetState() == mirrorpb.State_STATE_STOPPED:
+			broken.add("mirror %s has stopped, and keeps its records: %s (isthmus mirror describe %[1]s)", name, printable.Line(m.GetReason()))
+		case x.GetLate() > 0:
+			broken.add("%s has got records since mirror %s was promoted, which that topic lacks (isthmus mirror describe %[2]s)", mirroring.Name(m.GetSource()), name)
+		case x.GetFault() == "":
+		case m.GetState() == mirrorpb.State_STATE_PROMOTED:
+			notable.add("nobody can see whether the source of topic %s still gets records: %s (isthmus mirror delete %[1]s ends the watch, and keeps the topic)", name, x.GetFault())
+		default:
+			broken.add("mirror %s doesn't advance: %s", name, x.GetFault())
+		}
+		if slices.ContainsFunc(x.GetPartitions(), func(p *mirrorpb.PartitionStatus) bool { return p.GetPosition().GetMissedAt() > recently }) {
+			notable.add("mirror %s has missed %d offsets of its source (isthmus mirror describe %[1]s)", x.GetTopic(), x.GetMissed())
+		}
+	}
+	return broken.all("mirrors have problems: isthmus mirror list"), notable.all("warnings about mirrors: isthmus mirror list")
+}
+
+func mirrorDesc(name, help string) *prometheus.Desc {
+	return prometheus.NewDesc("isthmus_control_mirror_"+name, help, []string{"share", "topic"}, nil)
+}
+
+var (
+	mirrorLag    = mirrorDesc("lag_seconds", "How long the oldest record has waited that each mirror has yet to copy.")
+	mirrorBehind = mirrorDesc("lag_records", "Offsets of its source that it has yet to copy.")
+	mirrorMissed = mirrorDesc("missed_records", "Offsets that were gone before it had copied them.")
+)
+
+// collectMirrors sends the metrics of all mirrors.
+func (m leaderMetrics) collectMirrors(to chan<- prometheus.Metric) {
+	var all []*mirrorpb.Status
+	m.read(func(st *control.State, visited func(int)) {
+		admin := control.Rights{Admin: true}
+		for x := range m.mirrorStatuses(st, admin, st.MirrorNames(admin, visited), visited) {
+			x.Partitions, all = nil, append(all, x)
+		}
+	})
+	for _, x := range all {
+		gauge := func(d *prometheus.Desc, v float64) {
+			to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, x.GetShare(), x.GetTopic())
+		}
+		if gauge(mirrorMissed, float64(x.GetMissed())); x.LagMs != nil {
+			gauge(mirrorLag, float64(x.GetLagMs())/1000)
+			gauge(mirrorBehind, float64(x.GetOffsetsBehind()))
+		}
+	}
+}
