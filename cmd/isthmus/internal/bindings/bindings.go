@@ -126,7 +126,7 @@ func Check(b client.Binding) error {
 	case b.Group != "" && (person || b.Match.Claim != ""):
 		return errors.New("--group is for agents, and --view, --own, --member and --claim are for people: create a binding for each (a person in a group is --member GROUP)")
 	case b.Group != "" && len(b.Roles) == 0:
-		return errors.New("give --roles for the agents: one or more of produce, fetch and jobs, such as produce,fetch")
+		return errors.New("give --roles for the agents: one or more of produce, fetch, jobs and mirror, such as produce,fetch")
 	case b.Group == "" && len(b.Roles) > 0:
 		return errors.New("--roles needs --group")
 	case b.MaxAgents < 0:

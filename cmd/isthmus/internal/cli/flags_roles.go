@@ -15,6 +15,7 @@ var roleTable = []role{
 	{"produce", "accepts records from producers and stores them in the bucket"},
 	{"fetch", "reads them from the bucket for consumers"},
 	{"jobs", "deletes objects that are no longer needed from the bucket"},
+	{"mirror", "copies topics from Kafka or from other shares"},
 }
 
 // RolesHelp lists the roles for the help of --roles.

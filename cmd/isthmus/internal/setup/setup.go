@@ -51,12 +51,18 @@ func (f *Flags) Add(cmd *cobra.Command) {
 
 // AddFlags adds the flags of commands that create a share's role for a group.
 func AddFlags(cmd *cobra.Command) *Flags {
+	f, flags := AddAgentFlags(cmd), cmd.Flags()
+	flags.StringSliceVar(&f.Principals, "principal", nil, "access table: who may use the role instead of the group's whole account: an AWS account, role or user, self, or a service account of Google; can be repeated")
+	flags.StringVar(&f.ExternalID, "external-id", "", "access table at AWS, with --principal: the external id that the engine has chosen, or, each time, none for AWS's console (default: the share's, or CLUSTER/GROUP)")
+	return f
+}
+
+// AddAgentFlags is AddFlags without the flags for query engines.
+func AddAgentFlags(cmd *cobra.Command) *Flags {
 	f := &Flags{}
 	f.Add(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&f.Role, "bucket-role", "", "use this role at the bucket instead of creating one, written as for isthmus share create --role; none: the agents' own credentials")
-	flags.StringSliceVar(&f.Principals, "principal", nil, "access table: who may use the role instead of the group's whole account: an AWS account, role or user, self, or a service account of Google; can be repeated")
-	flags.StringVar(&f.ExternalID, "external-id", "", "access table at AWS, with --principal: the external id that the engine has chosen, or, each time, none for AWS's console (default: the share's, or CLUSTER/GROUP)")
 	flags.StringVar(&f.Project, "project", "", "bucket at Google: project for the role's service account")
 	flags.StringVar(&f.AWSIssuer, "aws-issuer", "", "bucket at Azure: URL of the token issuer of the agents' AWS account")
 	return f

@@ -49,7 +49,7 @@ For a topic named review, write isthmus access -- review, with any flags before 
 			return usage.Error{Err: fmt.Errorf("--group: %w", err)}
 		}
 		waits := func(g client.AccessGrant) bool {
-			return (q.Group == "" || g.Group == q.Group) && coversTopic(g, q.Topic)
+			return (q.Group == "" || g.Group == q.Group) && grants.Covers(g, q.Topic)
 		}
 		answer, err := o.Client.Access(ctx, q)
 		if errors.Is(err, topic.ErrUnknown) {

@@ -104,7 +104,7 @@ func askWhy(ctx context.Context, o *cli.Operator, q why.Question) (a why.Answer,
 		return a, err
 	}
 	if a, err = why.Ask(ctx, o.Client, c, q); errors.Is(err, topic.ErrUnknown) {
-		grants.NoteWaiting(ctx, o, func(g client.AccessGrant) bool { return g.Group == q.Group && coversTopic(g, q.Topic) })
+		grants.NoteWaiting(ctx, o, func(g client.AccessGrant) bool { return g.Group == q.Group && grants.Covers(g, q.Topic) })
 		if !c.Rights.SeesAll() && c.Rights.ActsFor(q.Group) {
 			o.Note("if the topic exists, group %s has no grant for it, and it isn't listed: ask its owner for a grant", q.Group)
 		}

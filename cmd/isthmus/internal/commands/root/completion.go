@@ -36,7 +36,7 @@ var commonCompletions = cli.Completions{
 		"owner":              cli.Freely,
 		"password-file":      cli.AnyFile,
 		"print":              cli.OneOf(setup.AsShell, setup.AsTerraform),
-		"roles":              cli.Several("produce", "fetch", "jobs"),
+		"roles":              cli.Several("produce", "fetch", "jobs", "mirror"),
 		"sasl-mechanism":     cli.OneOf("scram-sha-512", "scram-sha-256", "plain"),
 		"sasl-password-file": cli.AnyFile,
 		"schema-registry":    cli.AnyFile,

@@ -54,7 +54,7 @@ var purposes = []struct {
 	{"Use a cluster:", []string{"produce", "consume", "topic", "schema", "table", "consumer-group", "transaction", "context"}},
 	{"Watch a cluster:", []string{"console", "status", "health", "top", "audit", "cost"}},
 	{"Run a cluster:", []string{"control", "agent", "catalog", "session", "doctor", "segment", "bench"}},
-	{"Share between accounts:", []string{"invite", "join", "find", "request"}},
+	{"Share between accounts:", []string{"invite", "join", "find", "request", "mirror"}},
 	{"Control access:", []string{"share", "group", "grant", "binding", "whoami", "user", "acl", "quota", "access", "why", "iam"}},
 	{"Keep a cluster in files:", []string{"export", "diff", "apply"}},
 	{"Other commands:", []string{"completion", "help", "version"}},

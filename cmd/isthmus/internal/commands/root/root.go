@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/cloud"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/data"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/files"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/mirror"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/run"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/sharing"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/table"
@@ -67,6 +68,7 @@ type family struct {
 func families() []family {
 	return []family{
 		{data.Commands(), data.Completions},
+		{mirror.Commands(), mirror.Completions},
 		{table.Commands(), table.Completions},
 		{access.Commands(), access.Completions},
 		{files.Commands(), files.Completions},

@@ -1,0 +1,163 @@
+package data
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+// importedGroup is what isthmus consumer-group import prints as JSON.
+type importedGroup struct {
+	Group     string   `json:"consumer_group"`
+	Topics    []string `json:"topics"`
+	Positions int64    `json:"positions"`
+	LeftOut   int32    `json:"topics_left_out"` // in which it has positions at Kafka too
+}
+
+func newConsumerGroupImport() *cobra.Command {
+	var from string
+	var names []string
+	var timeout time.Duration
+	cmd := &cobra.Command{
+		Use: "import GROUP", Short: "Give a consumer group its positions from Kafka, in the mirrors of its topics", Args: cobra.ExactArgs(1), ValidArgsFunction: cli.Freely,
+		Long: `import lets consumers continue here where they have stopped at Kafka. Stop them first: the consumer group must have no members there,
+and no positions here. The command waits until the mirrors have reached the positions, and then stores all or none. An agent with the role
+mirror reads them, so you need no login at Kafka. It needs admin.`,
+		Example: "  isthmus consumer-group import billing\n  isthmus consumer-group import billing --from prod --topic orders",
+	}
+	cmd.Flags().StringVar(&from, "from", "", "Kafka cluster, by its name in the agents' --source (default: the only one)")
+	cmd.Flags().StringSliceVar(&names, "topic", nil, "only this mirror, in which * matches anything; can be repeated")
+	units.DurationVar(cmd.Flags(), &timeout, "timeout", 10*time.Minute, "how long to wait for the mirrors")
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		if args[0] == "" {
+			return usage.Error{Err: errors.New("the name of the consumer group is empty")}
+		}
+		all, err := mirrorsToImport(ctx, o, strings.TrimSpace(from), names)
+		if err != nil {
+			return err
+		}
+		w, err := o.Client.AccessConfig(ctx)
+		if err != nil {
+			return err
+		}
+		var done importedGroup
+		err = mirrors.Await(o, timeout, func(ctx context.Context) (_ string, err error) {
+			done, err = importPositions(ctx, o, args[0], all)
+			return mirrors.Behind(err)
+		})
+		if errors.Is(err, mirrors.ErrWaited) {
+			return fmt.Errorf("nothing was imported: %w (--timeout waits longer)", err)
+		} else if err != nil {
+			return err
+		}
+		noteImported(o, w, all, done)
+		return o.Print(done, "", [][]any{{fmt.Sprintf("imported %s of consumer group %s, in %s", words.Plural(done.Positions, "position"), done.Group, strings.Join(done.Topics, ", "))}})
+	})
+}
+
+// mirrorsToImport returns the named mirrors, or else those of a Kafka cluster.
+func mirrorsToImport(ctx context.Context, o *cli.Operator, from string, names []string) (all []*mirrorpb.Status, err error) {
+	if len(names) > 0 {
+		all, err = mirrors.Select(ctx, o, names)
+	} else {
+		var listed *controlpb.ListMirrorsResponse
+		listed, err = o.Client.ListMirrors(ctx, "")
+		all = slices.DeleteFunc(listed.GetMirrors(), func(s *mirrorpb.Status) bool { return s.GetMirror().GetState() == mirrorpb.State_STATE_STOPPED })
+	}
+	if err != nil {
+		return nil, err
+	}
+	clusters, same := map[string]string{}, map[string]bool{}
+	all = slices.DeleteFunc(all, func(s *mirrorpb.Status) bool {
+		at := s.GetMirror().GetSource().GetKafka()
+		return at == "" && len(names) == 0 || from != "" && at != from
+	})
+	for _, s := range all {
+		if at := s.GetMirror().GetSource(); at.GetKafka() != "" {
+			clusters[at.GetClusterId()], same[s.GetTopic()] = at.GetKafka(), s.GetTopic() == at.GetTopic()
+		}
+	}
+	switch {
+	case len(all) == 0:
+		return nil, fmt.Errorf("there is no mirror of %s%s to import into (isthmus mirror list shows all mirrors)", cmp.Or(from, "Kafka"), o.Sight(ctx).Limit())
+	case len(clusters) > 1 && from == "":
+		return nil, usage.Error{Err: fmt.Errorf("there are mirrors of several Kafka clusters: give --from with one of %s", strings.Join(slices.Sorted(maps.Values(clusters)), ", "))}
+	}
+	// Of several mirrors of one topic, consumers read the one that has its name.
+	return slices.DeleteFunc(all, func(s *mirrorpb.Status) bool {
+		return len(names) == 0 && !same[s.GetTopic()] && same[s.GetMirror().GetSource().GetTopic()]
+	}), nil
+}
+
+// importPositions asks Kafka anew for each try, because a consumer may have run there meanwhile.
+func importPositions(ctx context.Context, o *cli.Operator, group string, all []*mirrorpb.Status) (importedGroup, error) {
+	seen, err := mirrors.Ask(ctx, o, all, group)
+	done := importedGroup{Group: group, LeftOut: seen.GetOtherTopics()}
+	if err != nil {
+		return done, err
+	}
+	if n := seen.GetMembers(); n > 0 {
+		return done, fmt.Errorf("consumer group %s still has %s at Kafka: stop its consumers first", group, words.Plural(int64(n), "member"))
+	}
+	for _, t := range seen.GetTopics() {
+		if t.GetFault() != "" {
+			return done, fmt.Errorf("%s at Kafka: %s (--topic names the mirrors to import into)", t.GetName(), t.GetFault())
+		}
+		n := mirrors.Positions(t)
+		for _, s := range all {
+			if n > 0 && s.GetMirror().GetSource().GetTopic() == t.GetName() {
+				done.Topics, done.Positions = append(done.Topics, s.GetTopic()), done.Positions+n
+			}
+		}
+	}
+	switch {
+	case len(done.Topics) > 0:
+	case done.LeftOut > 0:
+		return done, fmt.Errorf("consumer group %s has positions at Kafka only in %s: create mirrors of what it reads", group, words.Plural(int64(done.LeftOut), "other topic"))
+	default:
+		return done, fmt.Errorf("consumer group %q has no positions at Kafka: check its name", group)
+	}
+	seen.Topics = slices.DeleteFunc(seen.Topics, func(t *mirrorpb.SourceTopic) bool { return mirrors.Positions(t) == 0 })
+	change := &controlpb.ImportPositions{ConsumerGroup: group, Topics: done.Topics, Seen: seen}
+	return done, o.Client.ChangeMirror(ctx, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Import{Import: change}})
+}
+
+// noteImported says what may still keep the consumers from continuing.
+func noteImported(o *cli.Operator, w client.AccessConfig, all []*mirrorpb.Status, done importedGroup) {
+	if done.LeftOut > 0 {
+		o.Note("left out: its positions in %s at Kafka (kafka-consumer-groups.sh --describe --group %s lists all)", words.Plural(int64(done.LeftOut), "other topic"), shell.Quote(done.Group))
+	}
+	var readers []string
+	for _, s := range all {
+		if !slices.Contains(done.Topics, s.GetTopic()) {
+			continue
+		}
+		readers = append(readers, s.GetReaders()...)
+		if was := s.GetMirror().GetSource().GetTopic(); was != s.GetTopic() {
+			o.Note("its consumers must read %s here, instead of %s", s.GetTopic(), was)
+		}
+	}
+	allows := func(prefix string) bool { return prefix == "*" || strings.HasPrefix(done.Group, prefix) }
+	if !w.Open && !slices.ContainsFunc(w.Bindings, func(b client.Binding) bool {
+		return slices.Contains(readers, b.Group) && slices.ContainsFunc(b.IDPrefixes, allows)
+	}) {
+		o.Note("no group that reads these topics may use the name %s yet: add it to the id prefixes of the agents' binding, with isthmus binding alter --id-prefixes", done.Group)
+	}
+}

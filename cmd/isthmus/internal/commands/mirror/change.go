@@ -1,0 +1,95 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+func newAlter() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "alter NAME [NAME]...", Short: "Change the group, freshness or retention of mirrors", Args: cobra.MinimumNArgs(1),
+		Long: `alter changes mirrors. A * in a name matches anything. Another group gets the grants and bucket roles that it lacks, and continues
+where the first has stopped. Partitions and other configs follow the source.`,
+		Example: "  isthmus mirror alter copy --freshness 10s --retention 1d\n  isthmus mirror alter 'orders*' --group export",
+	}
+	s := addSettings(cmd)
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		if err := s.check(); err != nil {
+			return err
+		}
+		if s.group == "" && s.freshness == 0 && !cmd.Flags().Changed("retention") {
+			return usage.Error{Err: errors.New("nothing to change: give --group, --freshness or --retention")}
+		}
+		all, err := mirrors.Select(ctx, o, args)
+		if err != nil {
+			return err
+		}
+		var made mirrors.Made
+		if s.group != "" {
+			plan, err := mirrors.PrepareGroup(ctx, o, all, s.group)
+			if err != nil {
+				return err
+			}
+			if made, err = plan.Apply(o, cmd, s.cloud); err != nil {
+				return err
+			}
+		}
+		for _, m := range all {
+			was := m.GetMirror().GetSettings()
+			change := &controlpb.AlterMirror{Topic: m.GetTopic(), Settings: s.over(was), Was: was}
+			if err := mirrors.Change(o, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{Alter: change}}); err != nil {
+				return fmt.Errorf("alter mirror %s: %w", m.GetTopic(), err)
+			}
+			m.Mirror.Settings = change.GetSettings()
+			fmt.Fprintf(s.cloud.Talk(o), "altered mirror %s\n", m.GetTopic())
+			if s.group != "" && s.group != was.GetGroup() {
+				o.Note("group %s keeps its grants (isthmus grant list --group %[1]s shows them)", was.GetGroup())
+			}
+		}
+		return o.Print(map[string]any{"mirrors": mirrortext.OfAll(all), "created": made}, "", nil)
+	})
+}
+
+func newDelete() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "delete NAME [NAME]...", Short: "Delete mirrors and their records, and leave their sources as they are", Args: cobra.MinimumNArgs(1),
+		Long: `delete deletes the topics of mirrors. A * in a name matches anything. Shares and grants stay. A mirror that isthmus topic undelete
+brings back has its records, but doesn't follow its source again. It needs admin, or own for the share of the mirror or of its source.`,
+		Example: "  isthmus mirror delete copy\n  isthmus mirror delete '*-us'",
+	}
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		chosen, err := mirrors.Select(ctx, o, args)
+		if err != nil {
+			return err
+		}
+		all := mirrortext.OfAll(chosen)
+		if i := slices.IndexFunc(all, func(m mirrortext.Mirror) bool { return m.State == mirrortext.Promoted }); i >= 0 {
+			return fmt.Errorf("nothing was deleted: %s was promoted, so its records may exist nowhere else (isthmus topic delete %[1]s deletes it)", all[i].Topic)
+		}
+		// A mirror of a mirror is younger, and must go first.
+		slices.SortStableFunc(all, func(a, b mirrortext.Mirror) int { return b.Created.Compare(a.Created) })
+		deleted, rows := []string{}, [][]any{}
+		for _, m := range all {
+			if err = mirrors.Change(o, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Delete{Delete: m.Topic}}); err != nil {
+				err = fmt.Errorf("delete mirror %s: %w", m.Topic, err)
+				break
+			}
+			deleted, rows = append(deleted, m.Topic), append(rows, []any{"deleted mirror " + m.Topic})
+		}
+		if len(deleted) == 0 {
+			return err
+		}
+		defer o.Note("shares and grants stay (isthmus grant list shows them)")
+		return errors.Join(err, o.Print(map[string]any{"deleted": deleted}, "", rows))
+	})
+}

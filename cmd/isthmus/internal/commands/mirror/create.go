@@ -1,0 +1,101 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+func newCreate() *cobra.Command {
+	var order mirrors.Order
+	var wait time.Duration
+	cmd := &cobra.Command{
+		Use: "create [NAME]", Short: "Create mirrors, with the share, grants and bucket roles that they need", Args: cobra.MaximumNArgs(1),
+		Long: `create creates a mirror: a read-only topic with the records of its source at the same offsets, stored in another share. The source is
+a topic of this cluster, or KAFKA/TOPIC, where KAFKA is the name in an agent's --source.
+
+A mirror of Kafka has its source's name, and a mirror inside the cluster is named TOPIC-SHARE. NAME gives it another. For several
+topics, a * in NAME stands for each source's name. A pattern finds the topics that exist now.
+
+It says what is missing, asks on a terminal, and creates that. You can run it again. It creates roles at the bucket with this machine's
+cloud credentials or, with --print, prints commands or Terraform.
+
+It needs admin, or own for both shares. For Kafka, an owner must be a member of the group. Only an admin creates a share.`,
+		Example: `  isthmus mirror create copy --from orders --share for-acme
+  isthmus mirror create --from prod/orders,prod/carts --share shop
+  isthmus mirror create '*-us' --from 'orders*' --share us --bucket s3://acme-us --region us-east-1`,
+	}
+	f, s := cmd.Flags(), addSettings(cmd)
+	f.StringSliceVar(&order.From, "from", nil, "source: TOPIC or KAFKA/TOPIC, in which * matches anything; can be repeated")
+	f.StringVar(&order.Share.Name, "share", "", "share that stores the mirrors")
+	f.StringVar(&order.Share.Bucket, "bucket", "", "URL of the bucket of a new share (default: the source's, or for Kafka that of the share default)")
+	f.StringVar(&order.Share.Region, "region", "", "region of --bucket")
+	f.StringVar(&order.JobsGroup, "jobs-group", "", "group whose agents with the role jobs maintain the share (default: that of the source or its bucket)")
+	units.DurationVar(f, &wait, "wait", 10*time.Second, "how long to show progress at most; copying goes on afterwards")
+	f.Lookup("group").Usage += " (default: the only one)"
+	f.Lookup("freshness").Usage += fmt.Sprintf(" (default %v)", mirroring.DefaultFreshness)
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		if err := s.check(); err != nil {
+			return err
+		}
+		order.Name, order.Settings = cmp.Or(args...), s.over(nil)
+		for _, text := range []*string{&order.Name, &order.Share.Name, &order.Share.Bucket, &order.Share.Region, &order.JobsGroup} {
+			*text = strings.TrimSpace(*text)
+		}
+		if order.Share.Name == "" && len(order.From) > 0 {
+			return usage.Error{Err: errors.New("--share is missing: name the share for the mirror, which may be new, such as for-acme")}
+		}
+		plan, err := mirrors.Prepare(ctx, o, order)
+		if err != nil {
+			return err
+		}
+		o.NoteUnknown(ctx, "group", order.JobsGroup)
+		made, err := plan.Apply(o, cmd, s.cloud)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(made.Roles, func(r mirrors.Role) bool { return r.Printed != "" }) && !f.Changed("wait") {
+			wait = 0 // nothing is copied until somebody has applied that
+		}
+		all, err := mirrors.AwaitBackfill(o, wait, plan.Names())
+		if errors.Is(err, mirrors.ErrWaited) {
+			defer o.Note("the agents go on by themselves, and isthmus mirror list shows how far they are")
+		} else if err != nil {
+			return fmt.Errorf("the mirrors exist, but their progress is not known: %w", err)
+		}
+		if o.JSON {
+			return o.Print(map[string]any{"mirrors": all, "created": made}, "", nil)
+		}
+		printCreated(s.cloud.Talk(o), all)
+		return nil
+	})
+}
+
+// printCreated says how far mirrors are, and how to read them.
+func printCreated(w io.Writer, all []mirrortext.Mirror) {
+	for _, m := range all {
+		fmt.Fprintf(w, "%s: %s\n", m.Topic, printable.Line(m.Progress()))
+	}
+	m := all[0]
+	fmt.Fprintln(w)
+	if slices.Contains(m.Readers, m.Group) {
+		fmt.Fprintf(w, "  Read it at an agent of group %s\n    isthmus consume %s\n", m.Group, m.Topic)
+	}
+	fmt.Fprintf(w, "  Let a group or another account read it\n    isthmus grant create --group GROUP --access read --share %s\n"+
+		"    isthmus invite create GROUP --account ACCOUNT --share %[1]s\n", m.Share)
+}

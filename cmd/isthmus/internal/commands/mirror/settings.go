@@ -1,0 +1,59 @@
+package mirror
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+// settings holds the flags that create and alter share.
+type settings struct {
+	group                string
+	freshness, retention cli.Milliseconds
+	cloud                *setup.Flags
+	flags                *pflag.FlagSet
+}
+
+func addSettings(cmd *cobra.Command) *settings {
+	f := cmd.Flags()
+	s := &settings{flags: f, cloud: setup.AddAgentFlags(cmd)}
+	f.StringVar(&s.group, "group", "", "group whose agents with the role mirror copy")
+	f.Var(&s.freshness, "freshness", "how long agents collect records for one object; longer is cheaper")
+	f.Var(&s.retention, "retention", "keep records only this long, if the source keeps them longer; 0: as the source")
+	f.Lookup("bucket-role").Usage = "none: create no roles, because the agents use the bucket with their own credentials"
+	return s
+}
+
+func (s *settings) check() error {
+	s.group = strings.TrimSpace(s.group)
+	if d := time.Duration(s.freshness) * time.Millisecond; s.flags.Changed("freshness") && (d < mirroring.MinFreshness || d > mirroring.MaxFreshness) {
+		return usage.Error{Err: fmt.Errorf("--freshness %v: write a time from %v to %v", d, mirroring.MinFreshness, mirroring.MaxFreshness)}
+	}
+	if role := strings.TrimSpace(s.cloud.Role); role != "" && !strings.EqualFold(role, "none") {
+		return usage.Error{Err: errors.New("--bucket-role takes only none here, because a mirror needs several roles: name each with isthmus share alter --role")}
+	}
+	return s.cloud.Check()
+}
+
+// over returns settings as the flags change them.
+func (s *settings) over(was *mirrorpb.Settings) *mirrorpb.Settings {
+	next := &mirrorpb.Settings{}
+	proto.Merge(next, was)
+	next.Group, next.FreshnessMs = cmp.Or(s.group, was.GetGroup()), cmp.Or(int64(s.freshness), was.GetFreshnessMs())
+	if s.flags.Changed("retention") {
+		next.RetentionMs = int64(s.retention)
+	}
+	return next
+}

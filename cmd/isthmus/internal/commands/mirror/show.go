@@ -1,0 +1,105 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+)
+
+func newList() *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "List mirrors with their lag and progress", Args: cobra.NoArgs, Example: "  isthmus mirror list\n  isthmus mirror list --share for-acme"}
+	filter := cli.AddFilters(cmd,
+		cli.ByAny("share", func(m mirrortext.Mirror) []string { return []string{m.Share, m.SourceShare} }),
+		cli.By("group", func(m mirrortext.Mirror) string { return m.Group }))
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
+		listed, err := o.Client.ListMirrors(ctx, "")
+		if err != nil {
+			return err
+		}
+		all, err := filter(ctx, o, mirrortext.OfAll(listed.GetMirrors()))
+		if err != nil {
+			return err
+		}
+		var rows [][]any
+		for _, m := range all {
+			rows = append(rows, []any{m.Topic, m.Share, words.OrDash(m.Source), words.OrDash(m.Group), m.State, m.Lag(), m.Progress()})
+		}
+		return o.Print(all, "MIRROR\tSHARE\tSOURCE\tGROUP\tSTATE\tLAG\tPROGRESS", rows)
+	})
+}
+
+func newDescribe() *cobra.Command {
+	var wait time.Duration
+	cmd := &cobra.Command{
+		Use: "describe NAME", Short: "Show a mirror's source, readers and partitions", Args: cobra.ExactArgs(1),
+		Long: `describe shows how far each partition of a mirror has been copied. For a week after a promotion, it also reports records that have
+still reached the source, with the commands that copy them.`,
+		Example: "  isthmus mirror describe copy\n  isthmus mirror describe copy --wait 1h",
+	}
+	units.DurationVar(cmd.Flags(), &wait, "wait", 0, "first show progress until the mirror has what its source has now, and fail after this time")
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		if wait > 0 {
+			if _, err := mirrors.AwaitBackfill(o, wait, args); err != nil {
+				return err
+			}
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(o.Life, cli.Timeout)
+			defer cancel()
+		}
+		s, err := mirrors.Find(ctx, o, args[0])
+		if err != nil {
+			return err
+		}
+		m := mirrortext.Of(s)
+		if wait > 0 && m.State == mirrortext.Stopped {
+			err = fmt.Errorf("mirror %s has stopped, so it won't catch up", m.Topic)
+		}
+		return errors.Join(describe(o, m), err)
+	})
+}
+
+func describe(o *cli.Operator, m mirrortext.Mirror) error {
+	rows := [][]any{{"mirror", m.Topic}, {"share", m.Share}, {"source", m.Origin()}, {"state", m.State}, {"progress", m.Progress()}, {"lag", m.Lag()}, {"size", overview.Size(m.Bytes)}}
+	if m.Group != "" {
+		retention := "as the source"
+		if m.RetentionMs > 0 {
+			retention += ", at most " + overview.Duration(time.Duration(m.RetentionMs)*time.Millisecond)
+		}
+		rows = append(rows, [][]any{{"group", m.Group}, {"freshness", time.Duration(m.FreshnessMs) * time.Millisecond}, {"retention", retention}, {"readers", words.List(m.Readers)}}...)
+	}
+	if m.Missed > 0 {
+		rows = append(rows, []any{"missed", words.CountOf(m.Missed, "offset") + " of the source"})
+	}
+	if err := o.Print(m, "", rows); err != nil || o.JSON {
+		return err
+	}
+	var late []string
+	rows = nil
+	for _, p := range m.Partitions {
+		end, lag := "-", "-"
+		if p.SourceEnd != nil {
+			end, lag = fmt.Sprint(*p.SourceEnd), mirrortext.Seconds(p.LagMs)
+		}
+		if rows = append(rows, []any{p.Index, p.Start, p.End, end, lag, p.Missed}); p.CopyLate != "" {
+			late = append(late, printable.Line(p.CopyLate))
+		}
+	}
+	if err := o.Print(nil, "\nPARTITION\tSTART\tEND\tSOURCE END\tLAG\tMISSED", rows); err != nil || len(late) == 0 {
+		return err
+	}
+	fmt.Fprintf(o.Out, "\nRecords have reached %s after the promotion. Stop their producer. Then run this once, with Kafka's\n"+
+		"address and login. It appends them here at new offsets, and this report stays.\n  %s\n", m.Origin(), strings.Join(late, "\n  "))
+	return nil
+}

@@ -1,0 +1,143 @@
+package mirrors
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+)
+
+// Made is what a plan has created.
+type Made struct {
+	Share   *client.Share        `json:"share,omitempty"`
+	Grants  []client.AccessGrant `json:"grants,omitempty"`
+	Roles   []Role               `json:"bucket_roles,omitempty"`
+	Mirrors []string             `json:"mirrors,omitempty"`
+}
+
+// lines lists what the plan creates.
+func (p *Plan) lines() (all []string) {
+	if p.newShare {
+		all = append(all, fmt.Sprintf("the share %s, in %s", p.share.Name, p.share.Bucket))
+	}
+	for _, m := range p.mirrors {
+		if !m.exists {
+			all = append(all, fmt.Sprintf("the mirror %s of %s, in share %s, copied by group %s", m.GetTopic(), m.source(), m.GetShare(), m.GetSettings().GetGroup()))
+		}
+	}
+	for _, g := range slices.Concat(p.grants, p.kept) {
+		all = append(all, fmt.Sprintf("the grant %s: group %s may %s %s", g.Name, g.Group, words.Verb(g.Access), words.Topics(g.Share, g.Topic, false)))
+	}
+	for _, r := range p.roles {
+		all = append(all, fmt.Sprintf("the role %s/%s at the bucket of %s, if the bucket needs one", r.Group, r.Access, r.Share))
+	}
+	return all
+}
+
+// Apply says what the plan creates, asks on a terminal, and creates it. The mirrors come last, and a new plan continues after a failure.
+func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (made Made, err error) {
+	lines := p.lines()
+	if len(lines) > 0 {
+		fmt.Fprintf(cloud.Talk(o), "\n  This creates\n    %s\n\n", strings.Join(lines, "\n    "))
+	}
+	if len(p.kept) > 0 {
+		o.Note("after the cluster's first grant every group needs one, so running groups get grants for what they may do in the share default now")
+	}
+	for _, text := range p.notes {
+		o.Note("%s", text)
+	}
+	if err := o.ConfirmOnTerminal(cmd, cloud.Yes || len(lines) == 0, "create this"); err != nil {
+		return made, err
+	}
+	if p.newShare {
+		if err := step(o, func(ctx context.Context) error { return o.Client.PutShare(ctx, p.share) }); err != nil {
+			return made, fmt.Errorf("create share %s: %w", p.share.Name, err)
+		}
+		made.Share = &p.share
+	}
+	made.Grants = slices.Concat(p.kept, p.grants)
+	if err := putGrants(o, made.Grants); err != nil {
+		return made, err
+	}
+	if made.Roles, err = p.createRoles(o, cmd, cloud); err != nil {
+		return made, err
+	}
+	var faults []error
+	for _, m := range p.mirrors {
+		if m.exists {
+			continue
+		}
+		err := Change(o, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: m.CreateMirror}})
+		if err == nil {
+			made.Mirrors = append(made.Mirrors, m.GetTopic())
+			fmt.Fprintf(cloud.Talk(o), "created mirror %s\n", m.GetTopic())
+			continue
+		}
+		faults = append(faults, fmt.Errorf("create mirror %s: %w", m.GetTopic(), err))
+		if !errors.As(err, new(*client.Refused)) {
+			break
+		}
+	}
+	if len(faults) > 0 && len(lines) > len(faults) {
+		o.Note("what was created stays, and the same command continues from there")
+	}
+	return made, errors.Join(faults...)
+}
+
+// putGrants creates grants. It fails if a group has yet to accept one.
+func putGrants(o *cli.Operator, all []client.AccessGrant) error {
+	for _, g := range all {
+		if err := step(o, func(ctx context.Context) error { return o.Client.PutGrant(ctx, g) }); err != nil {
+			return fmt.Errorf("create grant %s: %w", g.Name, err)
+		}
+	}
+	return step(o, func(ctx context.Context) error {
+		w, err := o.Client.AccessConfig(ctx)
+		if err != nil {
+			return err
+		}
+		var accept []string
+		have := grants.ByName(w)
+		for _, g := range all {
+			if have[g.Name].Waits || have[g.Name].Unasked {
+				accept = append(accept, grants.AcceptCommand(g))
+			}
+		}
+		if len(accept) > 0 {
+			return fmt.Errorf("groups must agree to work for a mirror. Pass these commands on to their members or an admin, and then try again:\n  %s", strings.Join(accept, "\n  "))
+		}
+		return nil
+	})
+}
+
+func (p *Plan) createRoles(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (made []Role, err error) {
+	cloud.Input(cmd) // before the copy, so that both read one buffer
+	own := *cloud
+	own.Yes = own.Yes || play.Current() != nil // its cloud is made up
+	// These flags are about a reader's role.
+	if own.Principals, own.ExternalID = nil, ""; p.order.Reader != "" {
+		own.Role = ""
+	}
+	for _, r := range p.roles {
+		if r.BucketRoleResult, err = setup.BucketRole(o, cmd, &own, r.Share, r.Group, r.Access); errors.Is(err, setup.ErrDeclined) {
+			err = errors.New("it got no yes (in a script, give --yes or --print)")
+		}
+		if err != nil {
+			return made, fmt.Errorf("share and grants are there, but a role at the bucket is not: %w. Create it with %s, and then try again", err, cloudsetup.RoleCommand(r.Share, r.Group, r.Access))
+		}
+		made = append(made, r)
+	}
+	return made, nil
+}

@@ -1,0 +1,250 @@
+package mirrors
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Order asks for mirrors.
+type Order struct {
+	Name      string   // a * stands for the source's name; empty: the default
+	From      []string // TOPIC or KAFKA/TOPIC, also as patterns
+	Share     client.Share
+	Settings  *mirrorpb.Settings // what is zero gets its default
+	JobsGroup string
+	Reader    string // the group that is about to get the mirrors instead of their sources, if any
+}
+
+// Plan is what an order still lacks.
+type Plan struct {
+	order    Order
+	mirrors  []planned
+	share    client.Share
+	newShare bool
+	kept     []client.AccessGrant // what groups may do until the cluster's first grant
+	grants   []client.AccessGrant
+	roles    []Role
+	notes    []string
+}
+
+type planned struct {
+	*controlpb.CreateMirror
+	sourceShare string
+	exists      bool
+}
+
+func (m planned) source() string {
+	return mirroring.Name(&mirrorpb.Source{Kafka: m.GetKafka(), Topic: m.GetSource()})
+}
+
+// cluster is what the caller sees of it.
+type cluster struct {
+	client.AccessConfig
+	rights      client.Rights
+	enforcement client.Enforcement
+	agents      []client.Agent
+	groups      []*controlpb.MirrorGroup
+	shareOf     map[string]string // by topic
+	mirrors     map[string]*mirrorpb.Status
+}
+
+func look(ctx context.Context, o *cli.Operator) (*cluster, error) {
+	listed, err := o.Client.ListMirrors(ctx, "")
+	if o.Answered(); err != nil {
+		return nil, err
+	}
+	c := &cluster{groups: listed.GetGroups(), shareOf: map[string]string{}, mirrors: map[string]*mirrorpb.Status{}}
+	for _, s := range listed.GetMirrors() {
+		c.mirrors[s.GetTopic()] = s
+	}
+	if c.AccessConfig, err = o.Client.AccessConfig(ctx); err != nil {
+		return nil, err
+	}
+	if c.rights, err = o.Client.Rights(ctx); err != nil {
+		return nil, err
+	}
+	if c.Open {
+		c.rights.Admin = true
+		if c.enforcement, err = o.Client.Enforcement(ctx); err != nil {
+			return nil, err
+		}
+	}
+	status, err := o.Client.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c.agents = status.Agents
+	found, err := o.Client.Topics(ctx, topic.Query{All: true})
+	for _, f := range found {
+		if !f.Topic.Internal {
+			c.shareOf[f.Topic.Name] = f.Topic.Share
+		}
+	}
+	return c, err
+}
+
+func (c *cluster) share(name string) (client.Share, bool) {
+	if i := slices.IndexFunc(c.Shares, func(s client.Share) bool { return s.Name == name }); i >= 0 {
+		return c.Shares[i], true
+	}
+	return client.Share{}, false
+}
+
+func (c *cluster) runs(group, role string) bool {
+	return slices.ContainsFunc(c.agents, func(a client.Agent) bool { return a.Group == group && slices.Contains(a.Roles, role) })
+}
+
+// Prepare plans an order, and changes nothing.
+func Prepare(ctx context.Context, o *cli.Operator, order Order) (*Plan, error) {
+	from, err := parseSources(order.From)
+	if err = cmp.Or(err, segment.CheckName("share", order.Share.Name)); err != nil {
+		return nil, usage.Error{Err: err}
+	}
+	c, err := look(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	p := &Plan{order: order}
+	for _, at := range slices.Sorted(maps.Keys(from)) {
+		if at == "" {
+			err = p.findInside(c, o.Sight(ctx), from[at])
+		} else {
+			err = p.findAtKafka(ctx, o, c, at, from[at])
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	if err := p.name(c); err != nil {
+		return nil, err
+	}
+	if err := p.place(c); err != nil {
+		return nil, err
+	}
+	if p.planAccess(c); c.enforcement.UntilFirstGrant && (len(p.grants) > 0 || order.Reader != "") {
+		lost, err := grants.WithoutGrants(ctx, o)
+		if err != nil {
+			return nil, err
+		}
+		p.keepAccess(c, lost)
+	}
+	p.noteReaders(c)
+	return p, nil
+}
+
+// Names returns the names of the mirrors.
+func (p *Plan) Names() (names []string) {
+	for _, m := range p.mirrors {
+		names = append(names, m.GetTopic())
+	}
+	return names
+}
+
+func (p *Plan) note(format string, args ...any) {
+	if text := printable.Line(fmt.Sprintf(format, args...)); !slices.Contains(p.notes, text) {
+		p.notes = append(p.notes, text)
+	}
+}
+
+// name names the mirrors, and finds those that exist.
+func (p *Plan) name(c *cluster) error {
+	sources := map[string]string{}
+	for i := range p.mirrors {
+		m, pattern := &p.mirrors[i], "*"
+		if m.GetKafka() == "" {
+			pattern = "*-" + m.GetShare()
+		}
+		name := strings.ReplaceAll(cmp.Or(p.order.Name, pattern), "*", m.GetSource())
+		if err := topic.CheckName(name); err != nil {
+			return usage.Error{Err: fmt.Errorf("%q is not a valid name for a mirror: %w", name, err)}
+		}
+		if other, taken := sources[name]; taken {
+			return usage.Error{Err: fmt.Errorf("the mirrors of %s and %s would both be named %s: create them one by one, or write a * for the source's name, as in '*-copy'", other, m.source(), name)}
+		}
+		m.Topic, sources[name] = name, m.source()
+		have, want := c.mirrors[name].GetMirror(), p.order.Settings
+		switch share, taken := c.shareOf[name]; {
+		case !taken:
+			continue
+		case share != m.GetShare() || mirroring.Name(have.GetSource()) != m.source():
+			return fmt.Errorf("topic %s exists already, in share %s: give the mirror another name, as in isthmus mirror create %s-copy --from %s --share %s", name, share, name, m.source(), m.GetShare())
+		case have.GetState() == mirrorpb.State_STATE_STOPPED:
+			return fmt.Errorf("mirror %s has stopped for good: %s (isthmus mirror delete %[1]s frees its name)", name, have.GetReason())
+		}
+		asked := proto.CloneOf(have.GetSettings())
+		if asked.Filter = nil; want != nil {
+			proto.Merge(asked, want)
+		}
+		if !proto.Equal(asked, have.GetSettings()) {
+			return fmt.Errorf("mirror %s exists with other settings (isthmus mirror alter %[1]s changes them)", name)
+		}
+		m.exists, m.Settings = true, have.GetSettings()
+	}
+	return nil
+}
+
+// place finds or plans the share of the mirrors.
+func (p *Plan) place(c *cluster) error {
+	want := p.order.Share
+	if have, ok := c.share(want.Name); ok {
+		switch p.share = have; {
+		case !c.rights.Decides(have.Name):
+			return fmt.Errorf("a mirror in share %s needs a binding with own for that share, or admin", have.Name)
+		case cmp.Or(want.Bucket, have.Bucket) != have.Bucket || cmp.Or(want.Region, have.Region) != have.Region:
+			return fmt.Errorf("share %s exists already, in %s: leave out --bucket and --region, or name a new share", have.Name, have.Bucket)
+		}
+		return nil
+	}
+	p.share, p.newShare = want, true
+	if want.Bucket == "" {
+		for i, m := range p.mirrors {
+			like, ok := c.share(cmp.Or(m.sourceShare, topic.DefaultShare))
+			if !ok && len(c.Shares) == 1 {
+				like, ok = c.Shares[0], true
+			}
+			if !ok || want.Region != "" || i > 0 && (like.Bucket != p.share.Bucket || like.KMSKey != p.share.KMSKey) {
+				return usage.Error{Err: fmt.Errorf("give --bucket for the new share %s, such as s3://acme-orders", want.Name)}
+			}
+			p.share = client.Share{Name: want.Name, Bucket: like.Bucket, Region: like.Region, KMSKey: like.KMSKey, Account: like.Account}
+		}
+	} else if err := shares.Check(want); err != nil {
+		return usage.Error{Err: fmt.Errorf("--bucket: %w", err)}
+	}
+	if !c.rights.Admin {
+		return fmt.Errorf("you own no share %s, and only an admin creates one. Pass these commands on, and then try again:\n%s", want.Name, forAdmin(p.share, c.rights))
+	}
+	return nil
+}
+
+// forAdmin returns the commands that create a share for an owner.
+func forAdmin(s client.Share, r client.Rights) string {
+	text := "  isthmus share create " + s.Name
+	for _, flag := range [][2]string{{"bucket", s.Bucket}, {"region", s.Region}, {"kms-key", s.KMSKey}, {"account", s.Account}} {
+		if flag[1] != "" {
+			text += " --" + flag[0] + " " + shell.Quote(flag[1])
+		}
+	}
+	if len(r.Bindings) != 1 { // the rights of several must not end up in one, which other people may match
+		return fmt.Sprintf("%s\n  isthmus binding alter BINDING --own ITS-SHARES,%s   # one of %s", text, s.Name, strings.Join(r.Bindings, ", "))
+	}
+	return fmt.Sprintf("%s\n  isthmus binding alter %s --own %s", text, r.Bindings[0], strings.Join(append(slices.Clone(r.Own), s.Name), ","))
+}

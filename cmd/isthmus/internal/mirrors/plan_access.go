@@ -1,0 +1,220 @@
+package mirrors
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Role is a group's role at the bucket of a share.
+type Role struct {
+	Share  string `json:"share"`
+	Group  string `json:"group"`
+	Access string `json:"access"`
+	setup.BucketRoleResult
+}
+
+// planAccess plans the grants and bucket roles that are missing.
+func (p *Plan) planAccess(c *cluster) {
+	for _, m := range p.mirrors {
+		group := m.GetSettings().GetGroup()
+		p.needToCopy(c, m)
+		// Its clients may read what the group has copied, unless that would open anything else to its agents.
+		if !m.exists && p.order.Reader == "" && c.runs(group, grants.Fetch) && c.fillsAlone(group, p.share.Name) {
+			p.need(c, group, grants.Fetch, p.share.Name, m.GetTopic())
+		}
+	}
+	if group := p.maintainer(c); group != "" {
+		p.need(c, group, grants.Jobs, p.share.Name, "")
+	} else if !c.needsNoGrant(p.share.Name) {
+		p.note("no group maintains share %s, so nothing there is merged or erased: isthmus grant create --group GROUP --access jobs --share %[1]s", p.share.Name)
+	}
+}
+
+func (p *Plan) needToCopy(c *cluster, m planned) {
+	if m.sourceShare != "" {
+		p.need(c, m.GetSettings().GetGroup(), grants.Fetch, m.sourceShare, m.GetSource())
+	}
+	p.need(c, m.GetSettings().GetGroup(), control.RoleProduce, m.GetShare(), m.GetTopic())
+}
+
+func (c *cluster) needsNoGrant(share string) bool {
+	return c.enforcement.Off && share == topic.DefaultShare
+}
+
+// fillsAlone reports whether all topics of a share are mirrors that a group copies.
+func (c *cluster) fillsAlone(group, share string) bool {
+	for name, in := range c.shareOf {
+		if in == share && c.mirrors[name].GetMirror().GetSettings().GetGroup() != group {
+			return false
+		}
+	}
+	return true
+}
+
+// maintainer returns the group for the jobs of the mirrors' share. Jobs read all records, so it is one that has them or their bucket anyway.
+func (p *Plan) maintainer(c *cluster) string {
+	var ofTarget, ofSource, copier string
+	var ofBucket []string
+	for _, g := range c.Grants {
+		if g.Access != grants.Jobs || grants.HasEnded(g) {
+			continue
+		}
+		switch s, _ := c.share(g.Share); {
+		case g.Share == p.share.Name:
+			ofTarget = g.Group
+		case !slices.ContainsFunc(p.mirrors, func(m planned) bool { return m.sourceShare != g.Share }):
+			if ofSource == "" || c.runs(g.Group, grants.Jobs) {
+				ofSource = g.Group
+			}
+		case s.Bucket == p.share.Bucket:
+			ofBucket = append(ofBucket, g.Group)
+		}
+	}
+	for _, a := range c.agents {
+		if c.enforcement.Off && slices.Contains(a.Roles, grants.Jobs) {
+			ofBucket = append(ofBucket, a.Group)
+		}
+	}
+	group := p.mirrors[0].GetSettings().GetGroup()
+	if c.runs(group, grants.Jobs) {
+		copier = group
+	}
+	if ofBucket = slices.Compact(ofBucket); len(ofBucket) != 1 {
+		ofBucket = []string{""}
+	}
+	if !c.fillsAlone(group, p.share.Name) { // the share has other records
+		return cmp.Or(p.order.JobsGroup, ofTarget)
+	}
+	return cmp.Or(p.order.JobsGroup, ofTarget, ofSource, copier, ofBucket[0])
+}
+
+// need plans a grant and its bucket role, unless the group has them.
+func (p *Plan) need(c *cluster, group, access, share, name string) {
+	if c.needsNoGrant(share) {
+		return
+	}
+	covers := func(g client.AccessGrant) bool {
+		return g.Group == group && g.Access == access && g.Share == share && grants.Covers(g, name) && !g.Unasked && !grants.HasEnded(g)
+	}
+	at := slices.IndexFunc(c.Grants, covers)
+	switch {
+	case slices.ContainsFunc(p.kept, covers) || slices.ContainsFunc(p.grants, covers):
+	case at < 0:
+		p.grants = append(p.grants, p.named(c, client.AccessGrant{Group: group, Access: access, Share: share, Topic: name}))
+	case !slices.ContainsFunc(c.Grants, func(g client.AccessGrant) bool { return covers(g) && g.Until.IsZero() }):
+		p.note("the mirror needs grant %s, which ends on %s", c.Grants[at].Name, words.Day(c.Grants[at].Until))
+	}
+	own := slices.DeleteFunc(slices.Clone(c.Bindings), func(b client.Binding) bool { return b.Group != group })
+	if len(own) > 0 && !slices.ContainsFunc(own, func(b client.Binding) bool { return len(b.Shares) == 0 || slices.Contains(b.Shares, share) }) {
+		p.note("group %s can't use share %s until you run: isthmus binding alter %s --shares %s,%[2]s", group, share, own[0].Name, strings.Join(own[0].Shares, ","))
+	}
+	s, ok := c.share(share)
+	if !ok {
+		s = p.share
+	}
+	switch role := (Role{Share: share, Group: group, Access: access}); {
+	case c.Open || !shares.AtCloud(s) || slices.Contains(p.roles, role):
+	case slices.ContainsFunc(s.Roles, func(r client.ShareRole) bool { return r.Group == group && r.Role == access }):
+	case at >= 0 && len(s.Roles) == 0 && !c.fillsAlone(group, share): // the share is in use with the agents' own credentials
+	default:
+		p.roles = append(p.roles, role)
+	}
+}
+
+// named gives a grant a name that is free, or that an earlier run has given it.
+func (p *Plan) named(c *cluster, g client.AccessGrant) client.AccessGrant {
+	base := g.Group + "-" + g.Access + "-" + cmp.Or(g.Topic, g.Share)
+	base = base[:min(len(base), segment.MaxName-len("-1000"))]
+	taken := func(x client.AccessGrant) bool {
+		x.Waits, x.Unasked = false, false
+		return x.Name == g.Name && x != g
+	}
+	g.Name = base
+	for n, all := 2, slices.Concat(c.Grants, c.Offers, p.kept, p.grants); slices.ContainsFunc(all, taken); n++ {
+		g.Name = fmt.Sprintf("%s-%d", base, n)
+	}
+	return g
+}
+
+// keepAccess plans for the cluster's first grant, which would take the share default from the source's own producers.
+func (p *Plan) keepAccess(c *cluster, lost []grants.LostAccess) {
+	for _, l := range lost {
+		if (l.Group != p.order.Reader || l.Access == control.RoleProduce) && l.Access != control.RoleMirror && c.runs(l.Group, l.Access) {
+			p.kept = append(p.kept, p.named(c, client.AccessGrant{Group: l.Group, Access: l.Access, Share: topic.DefaultShare, Create: l.Access == control.RoleProduce}))
+		}
+	}
+	c.enforcement = client.Enforcement{}
+	for _, m := range p.mirrors {
+		p.needToCopy(c, m)
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.mirrors)) {
+		if s := c.mirrors[name]; s.GetMirror().GetState() == mirrorpb.State_STATE_FOLLOWING {
+			p.needToCopy(c, existing(s, s.GetMirror().GetSettings()))
+		}
+	}
+}
+
+func existing(s *mirrorpb.Status, settings *mirrorpb.Settings) planned {
+	from := s.GetMirror().GetSource()
+	return planned{&controlpb.CreateMirror{Topic: s.GetTopic(), Share: s.GetShare(), Kafka: from.GetKafka(), Source: from.GetTopic(), Settings: settings}, from.GetShare(), true}
+}
+
+// PrepareGroup plans what another group needs to take mirrors over.
+func PrepareGroup(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status, group string) (*Plan, error) {
+	c, err := look(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	p := &Plan{order: Order{Settings: &mirrorpb.Settings{Group: group}}}
+	for _, s := range all {
+		m := existing(s, p.order.Settings)
+		if _, err := p.copier(c, m.GetKafka()); err != nil {
+			return nil, err
+		}
+		p.needToCopy(c, m)
+	}
+	return p, nil
+}
+
+// noteReaders says who gets the records at once, and from whom the mirror hides nothing.
+func (p *Plan) noteReaders(c *cluster) {
+	reads := func(g client.AccessGrant, share string) bool {
+		return g.Share == share && g.Access == grants.Fetch && !grants.HasEnded(g)
+	}
+	all, readers := slices.Concat(c.Grants, p.kept), []string{p.order.Reader}
+	for _, g := range all {
+		if reads(g, p.share.Name) {
+			readers = append(readers, g.Group)
+		}
+	}
+	for _, m := range p.mirrors {
+		if c.needsNoGrant(m.sourceShare) {
+			p.note("access is not enforced, so every group can read the sources too (isthmus grant enforce changes that)")
+		}
+		for _, group := range readers {
+			switch at := slices.IndexFunc(all, func(g client.AccessGrant) bool { return g.Group == group && reads(g, m.sourceShare) }); {
+			case group == m.GetSettings().GetGroup():
+			case at >= 0:
+				p.note("group %s can read both shares, so the mirror hides nothing of %s from it (isthmus grant delete %s changes that)", group, m.sourceShare, all[at].Name)
+			case group != p.order.Reader && !m.exists:
+				p.note("group %s reads share %s, so its agents get the mirrored records", group, p.share.Name)
+			}
+		}
+	}
+}

@@ -1,0 +1,153 @@
+// Package mirrortext describes mirrors in the same words for commands, reviews and the console.
+package mirrortext
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
+)
+
+// States of a mirror.
+const (
+	Following = "following"
+	Stopped   = "stopped"
+	Promoted  = "promoted"
+)
+
+// Mirror is a mirror as commands print it. A person who only reads it sees neither source nor group.
+type Mirror struct {
+	Topic       string    `json:"topic"`
+	Share       string    `json:"share"`
+	Source      string    `json:"source,omitempty"` // orders, or prod/orders at Kafka
+	SourceShare string    `json:"source_share,omitempty"`
+	Group       string    `json:"group,omitempty"`
+	State       string    `json:"state"`
+	Reason      string    `json:"reason,omitempty"` // why it has stopped
+	Fault       string    `json:"fault,omitempty"`  // why it doesn't advance
+	Created     time.Time `json:"created,omitzero"`
+	Ended       time.Time `json:"ended,omitzero"`
+	FreshnessMs int64     `json:"freshness_ms,omitempty"`
+	RetentionMs int64     `json:"retention_ms,omitempty"`
+
+	LagMs      *int64 `json:"lag_ms"` // nil: unknown
+	Behind     int64  `json:"offsets_behind"`
+	Copied     int64  `json:"offsets_copied"`
+	TimeLeftMs int64  `json:"time_left_ms,omitempty"`
+	Missed     int64  `json:"missed"`
+	Late       int64  `json:"late"`
+	Bytes      int64  `json:"bytes"`
+
+	Readers    []string    `json:"readers,omitempty"`
+	Partitions []Partition `json:"partitions,omitempty"`
+}
+
+// Partition says how far a partition has been copied.
+type Partition struct {
+	Index     int32  `json:"partition"`
+	Start     int64  `json:"start"`
+	End       int64  `json:"end"`
+	Next      int64  `json:"next"`
+	SourceEnd *int64 `json:"source_end"` // nil: unknown, as is the lag
+	LagMs     int64  `json:"lag_ms"`
+	Missed    int64  `json:"missed"`
+	Late      int64  `json:"late"`
+	CopyLate  string `json:"copy_late,omitempty"` // the command that copies the late records
+}
+
+// Of describes a mirror.
+func Of(s *mirrorpb.Status) Mirror {
+	pb := s.GetMirror()
+	m := Mirror{
+		Topic: s.GetTopic(), Share: s.GetShare(), Source: mirroring.Name(pb.GetSource()), SourceShare: pb.GetSource().GetShare(),
+		Group: pb.GetSettings().GetGroup(), FreshnessMs: pb.GetSettings().GetFreshnessMs(), RetentionMs: pb.GetSettings().GetRetentionMs(),
+		State: strings.ToLower(strings.TrimPrefix(pb.GetState().String(), "STATE_")), Reason: pb.GetReason(), Fault: s.GetFault(),
+		Created: timeOf(pb.GetCreated()), Ended: timeOf(pb.GetEnded()),
+		LagMs: s.LagMs, Behind: s.GetOffsetsBehind(), Copied: s.GetOffsetsCopied(), TimeLeftMs: s.GetTimeLeftMs(),
+		Missed: s.GetMissed(), Late: s.GetLate(), Bytes: s.GetBytes(), Readers: s.GetReaders(),
+	}
+	for _, x := range s.GetPartitions() {
+		at := x.GetPosition()
+		p := Partition{
+			Index: at.GetIndex(), Start: x.GetStart(), End: x.GetEnd(), Next: at.GetNext(), SourceEnd: x.SourceEnd,
+			LagMs: x.GetLagMs(), Missed: at.GetMissed(), Late: at.GetLate(),
+		}
+		if p.Late > 0 && m.Source != "" {
+			p.CopyLate = fmt.Sprintf("isthmus consume %s --brokers KAFKA:9092 --partition %d --from %d --until %d --raw --output json | isthmus produce %s --format json",
+				shell.Quote(pb.GetSource().GetTopic()), p.Index, p.Next, p.Next+p.Late, shell.Quote(m.Topic))
+		}
+		m.Partitions = append(m.Partitions, p)
+	}
+	return m
+}
+
+// OfAll describes mirrors. The result is never nil.
+func OfAll(all []*mirrorpb.Status) []Mirror {
+	described := make([]Mirror, len(all))
+	for i, s := range all {
+		described[i] = Of(s)
+	}
+	return described
+}
+
+func timeOf(ms int64) time.Time {
+	if ms == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(ms).UTC()
+}
+
+// Seconds formats a lag.
+func Seconds(ms int64) string {
+	if ms > 0 && ms < 10_000 {
+		return fmt.Sprintf("%.1f s", float64(ms)/1000)
+	}
+	return words.Count(ms/1000) + " s"
+}
+
+// Lag returns how far the mirror is behind, or a dash.
+func (m Mirror) Lag() string {
+	if m.LagMs == nil || m.State != Following {
+		return "-"
+	}
+	return Seconds(*m.LagMs)
+}
+
+// Progress says what the mirror is doing.
+func (m Mirror) Progress() string {
+	switch {
+	case m.State == Stopped:
+		return "keeps its records, and gets no more: " + m.Reason
+	case m.State == Promoted && m.Late > 0:
+		return "its source has got " + words.CountOf(m.Late, "offset") + " since the promotion"
+	case m.State == Promoted:
+		return "an ordinary topic since " + words.Day(m.Ended)
+	case m.Fault != "":
+		return "waits: " + m.Fault
+	case m.LagMs == nil:
+		return "waits for an agent's report"
+	case m.Behind <= 0:
+		return "caught up"
+	}
+	percent := min(99, int(100*float64(m.Copied)/(float64(m.Copied)+float64(m.Behind))))
+	text := fmt.Sprintf("%d%% copied, %s to go", percent, words.CountOf(m.Behind, "offset"))
+	if m.TimeLeftMs > 0 {
+		text += fmt.Sprintf(", about %v left", time.Duration((m.TimeLeftMs+999)/1000)*time.Second)
+	}
+	return text
+}
+
+// Origin names the source in a sentence.
+func (m Mirror) Origin() string {
+	switch {
+	case m.Source == "":
+		return "a topic that you may not see"
+	case strings.Contains(m.Source, "/"):
+		return m.Source + " at Kafka"
+	}
+	return m.Source + " in share " + m.SourceShare
+}
