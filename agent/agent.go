@@ -99,6 +99,7 @@ type Agent struct {
 	fetcher        *fetch.Handler
 	chunks         *fetch.PeerServer
 	worker         *jobs.Worker
+	stopMirrors    func()        // returns once the role mirror has ended
 	grantsChanged  chan struct{} // wakes tableRoles
 
 	// Its Kafka clients: apis.go.
@@ -144,6 +145,7 @@ func Start(ctx context.Context, config Config, deps Deps) (*Agent, error) {
 		a.readClientRules, // what clients may do
 		a.serveSchemas,    // the schema registry
 		a.serve,           // Kafka clients and peers
+		a.startMirrors,    // the role mirror
 	} {
 		if err := step(ctx, life); err != nil {
 			a.Kill()
@@ -156,9 +158,9 @@ func Start(ctx context.Context, config Config, deps Deps) (*Agent, error) {
 }
 
 // buildRoles creates the parts that only one role needs. An agent without the role fetch can't read objects, and one without the
-// role produce can't write them.
+// role produce can't write them, unless it has the role mirror.
 func (a *Agent) buildRoles(_, _ context.Context) (err error) {
-	if a.config.has("produce") {
+	if a.config.has("produce") || a.config.has("mirror") {
 		a.producer, err = produce.NewRunner(a.config.Produce, produce.Deps{
 			Sequencer: sequencer{a.client, a.membership, a.config.Group}, Uploader: a.stores.putter, Log: a.log, Metrics: a.deps.Registry, Meter: a.meter, Wall: a.deps.Wall,
 			Transactions: a.client, Group: a.config.Group, ACLs: a.rules.gate, Tracer: a.deps.Tracer, Peers: relayPeers{a}, Changes: a.membership,
@@ -168,10 +170,10 @@ func (a *Agent) buildRoles(_, _ context.Context) (err error) {
 			return err
 		}
 	}
-	if a.config.has("fetch") {
+	if a.config.has("fetch") || a.config.has("mirror") {
 		a.fetcher, err = fetch.New(a.config.Fetch, fetch.Deps{
 			Cluster: a.grant.Cluster, Group: a.config.Group, Incarnation: a.incarnation, Index: index{a.client}, Topics: a.topics, OffsetsTopic: offsetsTopic{a.client},
-			PeerTLS: a.certificate.TLS(), PeerCheck: a.certificate.Check, Meter: a.meter, Stores: a.stores.getter, Owners: a.group, Log: a.log, Registry: a.deps.Registry,
+			PeerTLS: a.certificate.TLS(), PeerCheck: a.certificate.Check, Meter: a.meter, Stores: a.stores.getter, Owners: a.chunkOwners(), Log: a.log, Registry: a.deps.Registry,
 			Poison: a.deps.Poison, Tracer: a.deps.Tracer, ACLs: a.rules.gate, Queues: queues{a.client},
 		})
 		if err != nil {
@@ -217,6 +219,8 @@ func (a *Agent) serve(_, life context.Context) (err error) {
 	}
 	if a.fetcher != nil {
 		a.run(life, "follow the index", a.fetcher.Run)
+	}
+	if a.config.has("fetch") {
 		a.chunks = a.fetcher.PeerServer()
 		a.run(life, "serve agents of the group", func(context.Context) error { return a.chunks.Serve(a.peers) })
 	}

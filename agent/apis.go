@@ -15,7 +15,7 @@ func (a *Agent) apis() ([]wire.API, error) {
 		Control: controlPlane{a.client}, Group: a.groupAt, GroupName: a.config.Group, Topics: a.topics, ClusterID: a.grant.ClusterID,
 		Incarnation: a.incarnation, Log: a.log, Registerer: a.deps.Registry, ACLs: a.rules.gate, RulesChanged: a.membership.BeatNow,
 	}
-	if a.fetcher != nil {
+	if a.config.has("fetch") {
 		deps.Refiner = a.fetcher
 	}
 	apis, err := broker.APIs(a.config.Broker, deps)
@@ -27,13 +27,13 @@ func (a *Agent) apis() ([]wire.API, error) {
 		return nil, err
 	}
 	apis = append(apis, telemetry...)
-	if a.producer != nil {
+	if a.config.has("produce") {
 		a.produceHandler = produce.NewHandler(a.topics, a.producer)
 		apis = append(apis, a.produced.watch(produce.API(a.produceHandler)))
 	} else {
 		apis = append(apis, produce.Refusal{Group: a.config.Group, Roles: a.config.Roles, Log: a.log}.API())
 	}
-	if a.fetcher != nil {
+	if a.config.has("fetch") {
 		apis = append(apis, a.fetched.watch(fetch.API(a.fetcher)))
 	} else {
 		apis = append(apis, fetch.Refusal{Group: a.config.Group, Roles: a.config.Roles, Log: a.log}.API())

@@ -15,7 +15,8 @@ import (
 // checkFolders checks the file systems of shares whose bucket is a folder, if the agent writes there. An unsuitable one could lose
 // records, so the agent doesn't start. A folder that can't be checked now only causes a warning, as other buckets do.
 func (a *Agent) checkFolders(ctx, _ context.Context) error {
-	i := slices.IndexFunc(a.config.Roles, func(role string) bool { return role != "fetch" })
+	roles := a.config.bucketRoles()
+	i := slices.IndexFunc(roles, func(role string) bool { return role != "fetch" })
 	if i < 0 {
 		return nil
 	}
@@ -29,7 +30,7 @@ func (a *Agent) checkFolders(ctx, _ context.Context) error {
 			continue
 		}
 		running.Go(func() {
-			err := a.checkFolder(bounded, share, a.config.Roles[i])
+			err := a.checkFolder(bounded, share, roles[i])
 			mu.Lock()
 			defer mu.Unlock()
 			if errors.Is(err, errors.ErrUnsupported) {

@@ -159,7 +159,7 @@ func (a *Agent) checkClouds(ctx context.Context) error {
 		if err != nil {
 			continue // the first request reports it
 		}
-		for _, name := range a.config.Roles {
+		for _, name := range a.config.bucketRoles() {
 			if _, err := a.stores.cloudIdentity(spec, share, a.stores.roleOf(share, name)); err != nil {
 				conflicts, failed[share.Name] = append(conflicts, err), true
 				break
@@ -180,7 +180,7 @@ func (a *Agent) rolesToCheck() (checks []*roleCheck, without []string) {
 	for _, share := range a.grant.Shares {
 		spec, err := open.Parse(share.Bucket)
 		before := len(checks)
-		for _, name := range a.config.Roles {
+		for _, name := range a.config.bucketRoles() {
 			if err != nil || !spec.Remote() {
 				continue
 			}

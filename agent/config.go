@@ -27,7 +27,7 @@ type Config struct {
 	Join      string // join token; empty: none
 	State     string // folder for the identity that a join token gives; empty: only in memory
 	Group     string
-	Roles     []string // produce, fetch, jobs
+	Roles     []string // produce, fetch, jobs, mirror
 	Zone      string
 	Kafka     string // address to listen on, as are Gossip, Peer and HTTP
 	Advertise string // HOST:PORT for Kafka clients; empty: as Kafka
@@ -74,6 +74,20 @@ func Default() Config {
 
 func (c *Config) has(role string) bool { return slices.Contains(c.Roles, role) }
 
+// bucketRoles returns the roles in which the agent uses buckets. The role mirror reads as fetch does, and writes as produce does.
+func (c *Config) bucketRoles() []string {
+	roles := slices.DeleteFunc(slices.Clone(c.Roles), func(role string) bool { return role == "mirror" })
+	for _, role := range []string{"produce", "fetch"} {
+		if c.has("mirror") && !c.has(role) {
+			roles = append(roles, role)
+		}
+	}
+	return roles
+}
+
+// onlyMirrors reports whether the agent has no other role. It then opens no listener for Kafka clients.
+func (c *Config) onlyMirrors() bool { return slices.Equal(c.Roles, []string{"mirror"}) }
+
 // joins reports whether the agent logs in with a join token, or with the identity that it got for one.
 func (c *Config) joins() bool { return c.Join != "" || c.State != "" }
 
@@ -98,9 +112,11 @@ func (c *Config) Validate() error {
 		add(fmt.Errorf("--group %q: name the agent's group with lower-case letters, digits, dots and dashes, such as prod", c.Group))
 	}
 	if len(c.Roles) == 0 {
-		add(errors.New("--roles: choose one or more of produce, fetch and jobs"))
+		add(errors.New("--roles: choose one or more of produce, fetch, jobs and mirror"))
 	}
-	add(c.checkListeners())
+	if !c.onlyMirrors() {
+		add(c.checkListeners())
+	}
 	add(c.Login.Check())
 	if c.joins() {
 		if tls, err := c.Login.UsesTLS(); err == nil && !tls {
@@ -130,8 +146,8 @@ func (c *Config) Validate() error {
 	add(err)
 	_, err = source.Files(c.Sources)
 	add(err)
-	if len(c.Sources) > 0 && !c.has("produce") {
-		add(errors.New("--source: only agents with the role produce copy schemas: give the option to those that write the topics"))
+	if len(c.Sources) > 0 && !c.has("produce") && !c.has("mirror") {
+		add(errors.New("--source: only agents with the role produce copy schemas, and those with the role mirror records too: give the option to those that write the topics"))
 	}
 	c.derive()
 	add(c.Credentials.check())
@@ -184,7 +200,7 @@ func (c *Config) derive() {
 	c.Fetch.MaxWaitingPartitions = int(memory / 16 / waitingPartition)
 	c.Fetch.MaxSessionPartitions = int(memory / 16 / sessionPartition)
 	c.Fetch.ColdFlightBytes = max(memory/16, c.Fetch.MaxChunk)
-	if c.Jobs.Memory = memory / 2; c.has("produce") || c.has("fetch") {
+	if c.Jobs.Memory = memory / 2; c.has("produce") || c.has("fetch") || c.has("mirror") {
 		c.Jobs.Memory = memory / 8 // clients need the rest
 	}
 	c.Jobs.PartBytes = min(c.Jobs.PartBytes, max(c.Jobs.Memory/4, 64<<20))

@@ -29,6 +29,9 @@ func (a *Agent) member(g client.Grant) agentgroup.Member {
 		Kafka: a.KafkaAddress(), Addresses: a.gossipedAddresses(), Gossip: a.gossip.Address(),
 		RelaySet: a.relaySet(),
 	}
+	for _, name := range a.kafkaSources() {
+		m.Sources = append(m.Sources, agentgroup.SourceHash(name))
+	}
 	if a.peers != nil {
 		m.Peer = reachable(a.peers.Addr(), a.gossip.Address())
 	}

@@ -45,6 +45,9 @@ func (l kafkaListener) guardHTTP(plaintextSecrets bool) {
 
 // listenForClients opens the listeners for Kafka clients.
 func (a *Agent) listenForClients() (err error) {
+	if a.config.onlyMirrors() {
+		return nil
+	}
 	for _, l := range a.config.listeners() {
 		open := kafkaListener{settings: &wire.Listener{Name: l.Name}, advertised: agentgroup.Address{Listener: l.Name}}
 		if open.settings.Mechanisms, open.settings.Certificates, err = l.ways(); err != nil {
@@ -87,8 +90,14 @@ func (a *Agent) advertise(l Listener, bound net.Addr) string {
 	return net.JoinHostPort(host, strconv.Itoa(address.Port))
 }
 
-// KafkaAddress is the address that the agent gives to the Kafka clients of its first listener.
-func (a *Agent) KafkaAddress() string { return a.kafka[0].address() }
+// KafkaAddress is the address that the agent gives to the Kafka clients of its first listener. It is empty if the agent has only
+// the role mirror.
+func (a *Agent) KafkaAddress() string {
+	if len(a.kafka) == 0 {
+		return ""
+	}
+	return a.kafka[0].address()
+}
 
 // ListenerAddress is the address that the agent gives to the clients of a listener. It is empty if there is none of that name.
 func (a *Agent) ListenerAddress(name string) string {
@@ -102,6 +111,10 @@ func (a *Agent) ListenerAddress(name string) string {
 
 // gossipedAddresses returns the addresses of the listeners, or none if the agent has only the default one.
 func (a *Agent) gossipedAddresses() (all []agentgroup.Address) {
+	if len(a.kafka) == 0 {
+		// No listener can have this name, so agents of every version leave this one out of what they tell clients.
+		return []agentgroup.Address{{Listener: "(none)"}}
+	}
 	if len(a.config.Listeners) == 0 {
 		return nil
 	}

@@ -15,7 +15,7 @@ import (
 // acceptRelays stores the batches that other agents of the zone relay to this one. They connect to the gossip port, which the group's
 // firewall lets through already.
 func (a *Agent) acceptRelays() {
-	if !a.config.Produce.Relay {
+	if !a.config.has("produce") || !a.config.Produce.Relay {
 		return
 	}
 	a.relays = relay.NewServer(a.certificate.RelayTLS(), a.produceHandler.AcceptRelayed)

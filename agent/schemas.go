@@ -23,7 +23,9 @@ func (a *Agent) serveSchemas(_, life context.Context) (err error) {
 		a.running.Go(a.registry.WatchBreaks)
 	}
 	for name, s := range a.sources {
-		a.running.Go(func() { copier.New(name, s.Registry, a.client, a.log).Run(life) })
+		if s.Registry != nil {
+			a.running.Go(func() { copier.New(name, s.Registry, a.client, a.log).Run(life) })
+		}
 	}
 	return nil
 }
@@ -38,6 +40,9 @@ func (a *Agent) readSources(_, _ context.Context) error {
 	for name, path := range files {
 		if a.sources[name], err = source.Read(path); err != nil {
 			return fmt.Errorf("--source %s: %w", name, err)
+		}
+		if a.sources[name].Registry == nil && !a.config.has("mirror") {
+			return fmt.Errorf("--source %s: the file has only the section kafka, which needs the role mirror: add it to --roles", name)
 		}
 	}
 	return nil

@@ -18,6 +18,9 @@ func (a *Agent) Stop(ctx context.Context) error {
 		// The last agent of a group has nobody to tell. Otherwise the others notice that this one is silent.
 		a.log.Info("no agent of the group confirmed that this one is leaving", "error", err)
 	}
+	if a.stopMirrors != nil {
+		a.stopMirrors() // other agents read again what this one has collected
+	}
 	// Both drain at once, because as long as producers can send more, there may always be a batch without an answer.
 	var drained sync.WaitGroup
 	var stored error

@@ -12,7 +12,7 @@ type Member struct {
 	NodeID  int32    // the broker id that Kafka clients see
 	Agent   string   // random name of one process
 	Session uint64   // at the control plane; later ones are higher
-	Roles   []string // produce, fetch, jobs
+	Roles   []string // produce, fetch, jobs, mirror
 	Zone    string   // availability zone; empty if unknown
 	Host    string   // Kafka, as advertised
 	Port    int32    // Kafka, as advertised
@@ -31,6 +31,8 @@ type Member struct {
 	// Addresses are those of all its Kafka listeners. Host and Port are the first of them. Without any, the member has
 	// only the default listener, at Host and Port.
 	Addresses []Address
+	// Sources has the SourceHash of each Kafka cluster that the member can mirror.
+	Sources []uint32
 }
 
 // HasRole reports whether the member has the role. Every member has the role "".

@@ -18,6 +18,7 @@ const (
 	metaCut       = 1 << 1
 	metaAddresses = 1 << 2
 	metaSlot      = 1 << 3
+	metaSources   = 1 << 4
 	maxRoles      = 16
 	maxText       = 255
 )
@@ -28,7 +29,7 @@ var errMeta = errors.New("invalid member meta")
 //
 //	version  1 byte
 //	flags    1 byte    bit 0: settled, bit 1: can't reach the control plane or a bucket, bit 2: addresses follow,
-//	                   bit 3: slot and relay set follow
+//	                   bit 3: slot and relay set follow, bit 4: sources follow
 //	node id  uvarint
 //	session  uvarint
 //	port     uvarint   Kafka
@@ -36,6 +37,7 @@ var errMeta = errors.New("invalid member meta")
 //	roles    uvarint   their number, then length and bytes of each
 //	addresses          their number, then listener, host and port of each. An empty host is the one above
 //	slot, relay set    a uvarint each. They only save money, so they are left out if there is no room
+//	sources            their number, then a uvarint each
 //
 // Later versions may append fields. Readers ignore what they don't know.
 func appendMeta(dst []byte, m Member) []byte {
@@ -70,14 +72,20 @@ func appendMeta(dst []byte, m Member) []byte {
 		}
 		dst = binary.AppendUvarint(appendText(appendText(dst, a.Listener), a.Host), uint64(uint32(a.Port)))
 	}
-	if m.Slot == 0 && m.RelaySet == 0 {
-		return dst
+	var sources []byte
+	if len(m.Sources) > 0 {
+		dst[start+1] |= metaSources
+		sources = binary.AppendUvarint(nil, uint64(len(m.Sources)))
 	}
-	if more := binary.AppendUvarint(binary.AppendUvarint(dst, uint64(m.Slot)), uint64(m.RelaySet)); len(more)-start <= MaxMeta {
-		more[start+1] |= metaSlot
-		return more
+	for _, s := range m.Sources {
+		sources = binary.AppendUvarint(sources, uint64(s))
 	}
-	return dst
+	more := binary.AppendUvarint(binary.AppendUvarint(dst, uint64(m.Slot)), uint64(m.RelaySet))
+	if (m.Slot != 0 || m.RelaySet != 0) && len(more)+len(sources)-start <= MaxMeta {
+		dst = more
+		dst[start+1] |= metaSlot
+	}
+	return append(dst, sources...)
 }
 
 func appendText(dst []byte, s string) []byte {
@@ -122,6 +130,11 @@ func parseMeta(b []byte) (Member, error) {
 	}
 	if b[1]&metaSlot != 0 {
 		m.Slot, m.RelaySet = uint32(min(d.number(), maxMembers)), uint32(d.number())
+	}
+	if b[1]&metaSources != 0 {
+		for n := d.number(); n > 0 && !d.bad; n-- {
+			m.Sources = append(m.Sources, uint32(d.number()))
+		}
 	}
 	if d.bad || node > math.MaxInt32 || port > math.MaxUint16 {
 		return Member{}, fmt.Errorf("%w: node %d, port %d, %d bytes left", errMeta, node, port, len(d.b))

@@ -198,6 +198,7 @@ type selection struct {
 	owner      bool   // for the owner of a chunk, which must be in the zone
 	anyAge     bool   // settled members are not preferred
 	relay      uint32 // for the target of relayed batches, which must be in the zone and in this relay set
+	source     uint32 // for the member that mirrors a partition of this Kafka cluster
 }
 
 // admits reports whether m can be chosen at all. passed says whether members that have lost the control plane are passed over.
@@ -207,6 +208,8 @@ func (c *selection) admits(m *Member, passed bool) bool {
 		return false
 	case c.owner:
 		return m.Zone == c.zone && m.Peer != ""
+	case c.source != 0:
+		return slices.Contains(m.Sources, c.source)
 	case c.relay != 0:
 		return m.Zone == c.zone && m.RelaySet == c.relay && !m.Cut
 	}

@@ -8,12 +8,10 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/internal/text/units"
-	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 // Registry is a schema registry with Confluent's API.
@@ -70,38 +68,14 @@ func (r *Registry) check() error {
 	return nil
 }
 
-func (r *Registry) open(folder string) error {
-	for _, path := range []*string{&r.PasswordFile, &r.TokenFile, &r.CA, &r.Cert, &r.Key} {
-		if *path == "" {
-			continue
-		}
-		if !filepath.IsAbs(*path) {
-			*path = filepath.Join(folder, *path)
-		}
-		if userfile.ReadOnce(*path) {
-			return fmt.Errorf("%s can be read only once: use a regular file", *path)
-		}
+func (r *Registry) open(folder string) (err error) {
+	if err := locate(folder, &r.PasswordFile, &r.TokenFile, &r.CA, &r.Cert, &r.Key); err != nil {
+		return err
 	}
-	r.tls = &tls.Config{MinVersion: tls.VersionTLS12}
-	if r.CA != "" {
-		authorities, err := userfile.ReadAuthorities(nil, r.CA)
-		if err == nil {
-			r.tls.RootCAs, err = authorities.Pool()
-		}
-		if err != nil {
-			return fmt.Errorf("tls-ca: %w", err)
-		}
+	if r.tls, err = readTLS(r.CA, r.Cert, r.Key); err != nil {
+		return err
 	}
-	if r.Cert != "" {
-		r.tls.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			pair, err := userfile.KeyPair(r.Cert, r.Key)
-			return &pair, err
-		}
-		if _, err := r.tls.GetClientCertificate(nil); err != nil {
-			return fmt.Errorf("tls-cert and tls-key: %w", err)
-		}
-	}
-	_, err := r.Authorization()
+	_, err = r.Authorization()
 	return err
 }
 
@@ -110,20 +84,10 @@ func (r *Registry) TLS() *tls.Config { return r.tls.Clone() }
 
 // Authorization returns the value of that header, or "". It reads the secret's file again, so a new secret needs no restart.
 func (r *Registry) Authorization() (string, error) {
-	secret := cmp.Or(r.Password, r.Token)
-	if path := cmp.Or(r.PasswordFile, r.TokenFile); path != "" {
-		raw, err := userfile.Read(path, 64*units.KiB)
-		if err == nil {
-			raw, err = userfile.Decode(raw)
-		}
-		if err != nil {
-			return "", fmt.Errorf("read the registry's login: %w", err)
-		}
-		if secret = strings.TrimRight(string(raw), "\r\n"); secret == "" {
-			return "", fmt.Errorf("read the registry's login: %s is empty", path)
-		}
-	}
+	secret, err := readSecret(cmp.Or(r.Password, r.Token), cmp.Or(r.PasswordFile, r.TokenFile))
 	switch {
+	case err != nil:
+		return "", fmt.Errorf("read the registry's login: %w", err)
 	case secret == "":
 		return "", nil
 	case r.User != "":
@@ -143,17 +107,5 @@ func (r *Registry) Named(topic string) (patterns []string, literal bool) {
 // MayLeave reports whether a subject's schemas may be copied to a topic. In a pattern, * is any text, and $topic is the topic's name.
 func (r *Registry) MayLeave(subject, topic string) bool {
 	patterns, _ := r.Named(topic)
-	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		parts := strings.Split(pattern, "*")
-		rest, ok := strings.CutPrefix(subject, parts[0])
-		if !ok || len(parts) == 1 {
-			return ok && rest == ""
-		}
-		for _, part := range parts[1 : len(parts)-1] {
-			if _, rest, ok = strings.Cut(rest, part); !ok {
-				return false
-			}
-		}
-		return strings.HasSuffix(rest, parts[len(parts)-1])
-	})
+	return Matches(patterns, subject)
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -14,8 +15,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
-// Source is one file. It has a section for each kind of system.
+// Source is one file. It has a section for each kind of system, and at least one.
 type Source struct {
+	Kafka    *Kafka    `yaml:"kafka"`
 	Registry *Registry `yaml:"registry"`
 }
 
@@ -49,7 +51,10 @@ func Read(path string) (Source, error) {
 		return Source{}, err
 	}
 	s, err := parse(raw)
-	if err == nil {
+	if err == nil && s.Kafka != nil {
+		err = inKafka(s.Kafka.open(filepath.Dir(path)))
+	}
+	if err == nil && s.Registry != nil {
 		err = s.Registry.open(filepath.Dir(path))
 	}
 	if err != nil {
@@ -66,10 +71,41 @@ func parse(raw []byte) (s Source, _ error) {
 	if err := userfile.Strictly(text, &s); err != nil {
 		return s, withoutValues(err)
 	}
-	if s.Registry == nil {
-		return s, errors.New("add the section registry, with the key url")
+	if s.Kafka == nil && s.Registry == nil {
+		return s, errors.New("add the section registry, with the key url, or the section kafka, with brokers and topics")
 	}
-	return s, s.Registry.check()
+	if s.Kafka != nil {
+		err = inKafka(s.Kafka.check())
+	}
+	if err == nil && s.Registry != nil {
+		err = s.Registry.check()
+	}
+	return s, err
+}
+
+// inKafka names the section in an error, because both have keys of the same names.
+func inKafka(err error) error {
+	if err != nil {
+		return fmt.Errorf("kafka: %w", err)
+	}
+	return nil
+}
+
+// Matches reports whether one of the patterns fits a name. In a pattern, * is any text.
+func Matches(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		parts := strings.Split(pattern, "*")
+		rest, ok := strings.CutPrefix(name, parts[0])
+		if !ok || len(parts) == 1 {
+			return ok && rest == ""
+		}
+		for _, part := range parts[1 : len(parts)-1] {
+			if _, rest, ok = strings.Cut(rest, part); !ok {
+				return false
+			}
+		}
+		return strings.HasSuffix(rest, parts[len(parts)-1])
+	})
 }
 
 var (
@@ -80,11 +116,11 @@ var (
 // withoutValues rewords an error of the YAML parser, which may quote a password.
 func withoutValues(err error) error {
 	if m := unknownKey.FindStringSubmatch(err.Error()); m != nil {
-		return fmt.Errorf("%s: unknown key %s: the file has the section registry, with %s", m[1], m[2], registryKeys)
+		return fmt.Errorf("%s: unknown key %s: the file has the section registry, with %s; and the section kafka, with %s", m[1], m[2], registryKeys, kafkaKeys)
 	}
 	place := "the file"
 	if m := faultyLine.FindStringSubmatch(err.Error()); m != nil {
 		place = m[0]
 	}
-	return fmt.Errorf("%s is not as expected: write each key once as KEY: VALUE, indent with spaces, write subjects as a list, and put quotes around passwords and patterns", place)
+	return fmt.Errorf("%s is not as expected: write each key once as KEY: VALUE, indent with spaces, write brokers, topics and subjects as lists, and put quotes around passwords and patterns", place)
 }

@@ -32,7 +32,8 @@ func newAgent() *cobra.Command {
 given roles. At login it learns which buckets hold the shares that its group may use.`,
 		Example: `  isthmus agent --control 127.0.0.1:7400 --group prod --roles produce
   isthmus agent --control 127.0.0.1:7400 --group analytics --roles fetch --kafka 127.0.0.1:9192 --gossip 127.0.0.1:7947 --http 127.0.0.1:7482
-  isthmus agent --control 127.0.0.1:7400 --group prod --roles produce --listener name=secure,address=127.0.0.1:9093,logins=scram`,
+  isthmus agent --control 127.0.0.1:7400 --group prod --roles produce --listener name=secure,address=127.0.0.1:9093,logins=scram
+  isthmus agent --control 127.0.0.1:7400 --group export --roles mirror --source prod=prod.yaml`,
 	}
 	addAgentFlags(cmd.Flags(), &config)
 	registry := cli.RegistryURL()
@@ -107,7 +108,7 @@ func addAgentFlags(f *pflag.FlagSet, c *agent.Config) {
 	f.StringVar(&c.TLSCert, "tls-cert", c.TLSCert, "PEM file with the certificate for Kafka clients; read again when it changes")
 	f.StringVar(&c.TLSKey, "tls-key", c.TLSKey, "PEM file with its key")
 	addListenerFlags(f, c)
-	f.StringSliceVar(&c.Sources, "source", c.Sources, "outside schema registry to copy from, as NAME=FILE; the file has its URL, its login and the subjects that may leave; can be repeated")
+	f.StringSliceVar(&c.Sources, "source", c.Sources, "Kafka cluster or schema registry to copy from, as NAME=FILE; the file has its address, its login and the topics or subjects that may leave; can be repeated")
 	f.BoolVar(&c.Insecure, "insecure", c.Insecure, "allow plain text on addresses that other machines can reach")
 	f.Var(&c.Memory, "memory", "memory that the agent may use")
 	f.Var(&c.Cache, "cache", "part of --memory that caches segments for consumers")

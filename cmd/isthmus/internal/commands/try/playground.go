@@ -57,6 +57,7 @@ machines must reach the bucket, so name it with --bucket s3://...`,
   isthmus playground --accounts shop,analytics,ads
   isthmus playground --dir ./play --groups shop,analytics,ads
   isthmus playground --user alice
+  isthmus playground --source prod=prod.yaml
   isthmus playground --kafka 0.0.0.0:9092 --insecure --advertise localhost
   isthmus playground --dir ./play --bucket s3://my-bucket/play --listen 0.0.0.0:7400`,
 	}
@@ -69,6 +70,8 @@ machines must reach the bucket, so name it with --bucket s3://...`,
 	f.StringSliceVar(&p.accounts, "accounts", nil, "made-up AWS accounts, of which the first can invite the others, such as shop,analytics,ads")
 	cli.CompleteWith(cmd, "accounts", cli.Freely)
 	f.StringSliceVar(&p.groups, "groups", nil, "more groups, each with an agent and without grants, such as shop,analytics")
+	f.StringSliceVar(&p.sources, "source", nil, "Kafka cluster or schema registry to copy from, as NAME=FILE, as for isthmus agent; can be repeated")
+	cli.CompleteWith(cmd, "source", cli.Freely)
 	f.StringVar(&p.http, "http", "127.0.0.1:0", "address of the agent's metrics, health and profiles")
 	f.StringVar(&p.listen, "listen", "", "address at which agents on other machines reach the control plane, over TLS; default: they can't")
 	f.StringVar(&p.advertise, "advertise", "", "HOST by which others reach this machine, or HOST:PORT if Kafka clients use another port than that of --kafka; default: a name or address of this machine")
@@ -86,7 +89,7 @@ machines must reach the bucket, so name it with --bucket s3://...`,
 type playground struct {
 	dir, bucket, kafka, catalog, http, listen, advertise string
 	insecure                                             bool
-	groups, accounts                                     []string
+	groups, accounts, sources                            []string
 	user                                                 firstUser
 	registry                                             cli.SecretURL
 

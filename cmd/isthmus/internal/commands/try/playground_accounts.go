@@ -151,6 +151,9 @@ func (s *stage) admit(ctx context.Context, config *agent.Config, share client.Sh
 	arn := s.createIdentity(share.Account, fmt.Sprintf("isthmus-agent-%.50s", config.Group))
 	s.logIn(config, s.accounts[0], arn)
 	for _, access := range config.Roles {
+		if access == "mirror" {
+			continue // it uses the bucket roles of produce and fetch
+		}
 		role, err := createRole(ctx, client.BucketRoleFacts{
 			Cluster: accountsCluster, Share: client.Share{Name: share.Name, Bucket: share.Bucket}, BucketAccount: share.Account,
 			Group: config.Group, Access: access, Agents: []client.Match{matching(arn)},

@@ -1,0 +1,119 @@
+// Package follow keeps mirrors up with their sources.
+//
+// A cursor is one partition of one mirror. A pass is what a cursor has read since it got its position from the control plane. In any
+// doubt the pass is dropped, and the next begins at the position. A route is where partitions are read: a broker of Kafka, or a share of
+// this cluster. It has two lanes, the tail for cursors that have caught up, and the history for the others. An outbox collects the rows
+// for one share.
+package follow
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/topic"
+	"github.com/isthmusdata/isthmus/mirror/internal/remote"
+)
+
+// Config is mirror.Config.
+type Config struct {
+	Memory      int64
+	FlushBytes  int
+	MaxInflated int
+}
+
+// Deps has parts of mirror.Deps, which explains them.
+type Deps struct {
+	Kafka    func(name string) (Kafka, bool)
+	Owns     func(kafka string, p topic.Partition) bool
+	Read     func(context.Context, *kmsg.FetchRequest) (*kmsg.FetchResponse, error)
+	Write    func(context.Context, string, []rows.Row) (func(context.Context) ([]int16, error), error)
+	Hurry    func() // asks for an early call of Report
+	Log      *slog.Logger
+	Registry prometheus.Registerer
+}
+
+// Kafka is a remote.Cluster.
+type Kafka interface {
+	Look(ctx context.Context, names []string) (*remote.View, error)
+	LookEverywhere(ctx context.Context, v *remote.View, names []string) ([]*remote.View, error)
+	Survey(ctx context.Context, names []string) (*remote.View, error)
+	Fetch(ctx context.Context, broker int32, history bool, req *kmsg.FetchRequest) (*kmsg.FetchResponse, error)
+	EndsOfEpochs(ctx context.Context, broker int32, req *kmsg.OffsetForLeaderEpochRequest) (*kmsg.OffsetForLeaderEpochResponse, error)
+	Refusal(code int16, operation, thing string) error
+}
+
+// Follower copies the partitions of one agent. One goroutine calls Report, and then Apply if the report got an answer.
+type Follower struct {
+	config  Config
+	deps    Deps
+	checker *record.Checker
+	running sync.WaitGroup
+
+	read, copied, refused prometheus.Counter
+	buffered, assigned    prometheus.Gauge
+
+	mu          sync.Mutex // guards the fields below, and what they lead to. It is not held while records are examined
+	digest      []byte
+	incarnation uint32
+	mirrors     map[topic.ID]*mirror
+	watchers    map[string]*watcher // by the name of the source
+	routes      map[routeKey]*route
+	outboxes    map[uint64]*outbox // by the id of the share
+	held        [lanes]int64       // bytes of all outboxes
+	asked       []*cursor          // whose positions the last report wants
+	turn        uint64             // rises with everything that takes turns
+}
+
+// New returns a Follower without mirrors.
+func New(config Config, deps Deps) (*Follower, error) {
+	f := &Follower{
+		config: config, deps: deps, checker: record.NewChecker(int64(config.MaxInflated), max(2, runtime.GOMAXPROCS(0))),
+		mirrors: map[topic.ID]*mirror{}, watchers: map[string]*watcher{}, routes: map[routeKey]*route{}, outboxes: map[uint64]*outbox{},
+
+		read:     prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_mirror_read_bytes_total", Help: "Bytes fetched from the sources of mirrors."}),
+		copied:   prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_mirror_copied_bytes_total", Help: "Bytes of batches that mirrors have got."}),
+		refused:  prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_mirror_refused_rows_total", Help: "Rows for mirrors that were refused, or whose outcome is unknown."}),
+		buffered: prometheus.NewGauge(prometheus.GaugeOpts{Name: "isthmus_mirror_buffered_bytes", Help: "Bytes that were read for mirrors and are not placed yet."}),
+		assigned: prometheus.NewGauge(prometheus.GaugeOpts{Name: "isthmus_mirror_assigned_partitions", Help: "Partitions of mirrors that this agent copies or watches."}),
+	}
+	var err error
+	for _, metric := range []prometheus.Collector{f.read, f.copied, f.refused, f.buffered, f.assigned} {
+		err = errors.Join(err, deps.Registry.Register(metric))
+	}
+	return f, err
+}
+
+// Wait waits for what Apply has started. Its context must have ended.
+func (f *Follower) Wait() { f.running.Wait() }
+
+// Sleep waits for a time, for wake, or for the end of ctx.
+func Sleep(ctx context.Context, d time.Duration, wake <-chan struct{}) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-wake:
+	case <-ctx.Done():
+	}
+}
+
+// bell wakes one goroutine, now or when it next sleeps.
+type bell chan struct{}
+
+func newBell() bell { return make(bell, 1) }
+
+func (b bell) ring() {
+	select {
+	case b <- struct{}{}:
+	default:
+	}
+}

@@ -1,0 +1,201 @@
+package follow
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
+)
+
+// gather is how long the first record after a pause waits, so that those from other brokers get into its object.
+const gather = 50 * time.Millisecond
+
+// outbox collects the rows of all mirrors in a share for one object.
+type outbox struct {
+	share string
+	wake  bell
+	close context.CancelFunc
+	// building is read-locked while a lane adds to a builder, and locked to take rows. It comes before the Follower's lock.
+	building sync.RWMutex
+
+	waiting   map[*cursor]bool // whose builders have rows
+	bytes     int64            // of those rows
+	held      [lanes]int64     // with the rows that have no answer yet
+	due, last time.Time        // of the next and the previous object. due is zero if nothing waits
+}
+
+func (f *Follower) outboxOf(ctx context.Context, m *mirror) *outbox {
+	o := f.outboxes[m.GetShareId()]
+	if o == nil {
+		open, cancel := context.WithCancel(ctx)
+		o = &outbox{share: m.GetShare(), wake: newBell(), close: cancel, waiting: map[*cursor]bool{}}
+		f.outboxes[m.GetShareId()] = o
+		f.running.Go(func() {
+			for open.Err() == nil {
+				if pause := f.untilDue(o); pause > 0 {
+					Sleep(open, pause, o.wake)
+				} else {
+					f.send(ctx, o)
+				}
+			}
+		})
+	}
+	return o
+}
+
+// room returns how many more bytes a lane may read for a share. A quarter of the memory is for responses, and each kind of lane has half of
+// the rest. Of that, half is divided among the shares, and half goes to whoever comes first. So a share that is stuck starves no other.
+func (f *Follower) room(o *outbox, l lane) int64 {
+	half := f.config.Memory * 3 / 16
+	return max(half/int64(max(len(f.outboxes), 1))-o.held[l], half-f.held[l], 0)
+}
+
+// hold counts bytes against a share's room. They may be negative.
+func (f *Follower) hold(o *outbox, l lane, bytes int64) {
+	o.held[l] += bytes
+	f.held[l] += bytes
+	f.buffered.Add(float64(bytes))
+}
+
+func (f *Follower) release(o *outbox, bytes [lanes]int64) {
+	for l := range lanes {
+		f.hold(o, l, -bytes[l])
+	}
+}
+
+// collect notes that a cursor's builder has grown.
+func (f *Follower) collect(c *cursor, l lane, bytes int64) {
+	o := c.mirror.outbox
+	f.hold(o, l, bytes)
+	c.pass.bytes[l] += bytes
+	o.bytes += bytes
+	o.waiting[c] = true
+	if o.schedule(c); o.bytes >= int64(f.config.FlushBytes) || f.room(o, l) == 0 {
+		o.due = time.Now()
+		o.wake.ring()
+	}
+}
+
+// schedule sees to it that a cursor's rows are sent within its mirror's freshness.
+func (o *outbox) schedule(c *cursor) {
+	if due := later(o.last.Add(c.mirror.freshness), time.Now().Add(gather)); o.waiting[c] && (o.due.IsZero() || due.Before(o.due)) {
+		o.due = due
+		o.wake.ring()
+	}
+}
+
+// remove takes a cursor off the waiting ones, and returns the bytes of its rows. They are still held.
+func (o *outbox) remove(c *cursor) (bytes [lanes]int64) {
+	bytes, c.pass.bytes = c.pass.bytes, bytes
+	o.bytes -= bytes[tail] + bytes[history]
+	delete(o.waiting, c)
+	return bytes
+}
+
+func (f *Follower) untilDue(o *outbox) time.Duration {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if o.due.IsZero() {
+		return time.Hour
+	}
+	return time.Until(o.due)
+}
+
+// shipment is the rows of one call of Write.
+type shipment struct {
+	rows    []rows.Row
+	readers []reader // of each row
+	bytes   [lanes]int64
+}
+
+// send hands the waiting rows to the produce path. It doesn't wait for the answer, so uploads overlap as far as the share has room.
+func (f *Follower) send(ctx context.Context, o *outbox) {
+	s := f.take(o)
+	if len(s.rows) == 0 {
+		return
+	}
+	wait, err := f.deps.Write(ctx, o.share, s.rows)
+	f.running.Go(func() {
+		var codes []int16
+		if err == nil {
+			codes, err = wait(ctx)
+		}
+		f.settle(o, s, codes, err)
+	})
+}
+
+func (f *Follower) take(o *outbox) (s shipment) {
+	o.building.Lock()
+	defer o.building.Unlock()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	o.due = time.Time{}
+	for c := range o.waiting {
+		if c.pass.gap != nil {
+			continue
+		}
+		for _, row := range c.pass.builder.Take() {
+			s.rows, s.readers = append(s.rows, row), append(s.readers, reader{cursor: c, pass: c.pass})
+			c.flying++
+		}
+		for l, bytes := range o.remove(c) {
+			s.bytes[l] += bytes
+		}
+		o.last = time.Now()
+	}
+	return s
+}
+
+// settle takes the answers for a shipment.
+func (f *Follower) settle(o *outbox, s shipment, codes []int16, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.release(o, s.bytes)
+	for i, r := range s.readers {
+		c := r.cursor
+		c.flying--
+		if err == nil && codes[i] == kafka.None {
+			if c.placed = max(c.placed, s.rows[i].Span.GetNext()); c.pass == r.pass {
+				c.writing = trouble{}
+			}
+			for _, b := range s.rows[i].Batches {
+				f.copied.Add(float64(len(b)))
+			}
+			continue
+		}
+		switch {
+		case r.pass.failed: // one pause for all rows of a pass
+		case err != nil:
+			r.pass.failed = true
+			c.writing.fail(fmt.Errorf("store records in share %s: %w", o.share, err), maxPause)
+		case codes[i] != mirroring.Stale:
+			r.pass.failed = true
+			c.writing.fail(refusal(codes[i], o.share), maxCostlyPause)
+		}
+		f.refused.Inc()
+		f.drop(c) // no new pass begins while rows fly
+		f.deps.Hurry()
+	}
+	f.wakeLanes()
+}
+
+func refusal(code int16, share string) error {
+	switch code {
+	case kafka.TopicAuthorizationFailed:
+		return fmt.Errorf("the group may not write the mirror: it needs a grant to produce in share %s", share)
+	case kafka.NotEnoughReplicas:
+		return fmt.Errorf("the control plane has no room for more records in share %s: see isthmus status", share)
+	case kafka.PolicyViolation:
+		return errors.New("the mirror has no room for the schemas that its records name: see isthmus status")
+	case kafka.KafkaStorageError, kafka.RequestTimedOut:
+		return fmt.Errorf("the agent can't store records in share %s: its bucket refuses them, or it or the control plane doesn't answer. See isthmus status", share)
+	}
+	return fmt.Errorf("the control plane refuses the records with %s", kerr.TypedErrorForCode(code).Message)
+}

@@ -1,0 +1,184 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+var errLeftOut = errors.New("the source's answer lacks a partition that was asked for")
+
+// fetch carries out a plan, and reports whether the source has more at once.
+func (f *Follower) fetch(ctx context.Context, r *route, p *plan) (more bool) {
+	bounded, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	var resp *kmsg.FetchResponse
+	var err error
+	if r.watcher != nil {
+		resp, err = r.watcher.Fetch(bounded, r.broker, p.lane == history, p.request())
+	} else {
+		resp, err = f.deps.Read(bounded, p.request())
+	}
+	if ctx.Err() != nil {
+		return false
+	}
+	for i := 0; err == nil && i < len(resp.Topics); i++ {
+		for _, got := range resp.Topics[i].Partitions {
+			at := topic.Partition{Topic: resp.Topics[i].TopicID, Index: got.Partition}
+			f.read.Add(float64(len(got.RecordBatches)))
+			if got.ErrorCode != kafka.None {
+				f.refusedRead(r, p.readers[at], got.ErrorCode)
+			} else {
+				for _, one := range p.readers[at] {
+					more = f.deliver(r, p, one, got) || more
+				}
+			}
+			delete(p.readers, at)
+		}
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, readers := range p.readers {
+		r.fail(readers, cmp.Or(err, errLeftOut))
+	}
+	return more
+}
+
+// fail makes cursors pause. The broker may have restarted with less than it had, so they check its log again.
+func (r *route) fail(readers []reader, err error) {
+	for _, one := range readers {
+		if one.valid() {
+			one.cursor.reading.fail(err, maxPause)
+			one.pass.checked, one.pass.lane = unchecked, history
+		}
+	}
+	if r.watcher != nil {
+		r.watcher.look.ring()
+	}
+}
+
+// refusedRead takes the error code of a partition.
+func (f *Follower) refusedRead(r *route, readers []reader, code int16) {
+	if len(readers) == 0 {
+		return
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	first := lowest(readers)
+	r.fail(readers, r.refusal(code, first.cursor.mirror.source.GetTopic()))
+	for _, one := range readers {
+		switch {
+		case code != kafka.OffsetOutOfRange || one.next != first.next || !one.valid():
+		case r.watcher != nil:
+			r.watcher.suspect(one, false)
+		default: // the trim has moved the position too
+			f.drop(one.cursor)
+			f.deps.Hurry()
+		}
+	}
+}
+
+func (r *route) refusal(code int16, name string) error {
+	switch {
+	case r.watcher != nil:
+		return r.watcher.Refusal(code, "Read", "topic "+name)
+	case code == kafka.TopicAuthorizationFailed, code == kafka.UnknownTopicID:
+		return fmt.Errorf("the group may not read topic %s: it needs a grant to fetch it", name)
+	case code == kafka.KafkaStorageError:
+		return fmt.Errorf("the agent can't read topic %s from the bucket of share %s: see isthmus status", name, r.share)
+	}
+	return fmt.Errorf("a fetch of topic %s fails with %s", name, kerr.TypedErrorForCode(code).Message)
+}
+
+// deliver gives a cursor as much of a partition's answer as its share has room for. It reports whether the cursor has advanced and is
+// still behind.
+func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponseTopicPartition) (more bool) {
+	c, m, ps := one.cursor, one.cursor.mirror, one.pass
+	one.outbox.building.RLock()
+	defer one.outbox.building.RUnlock()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !one.valid() || got.LastStableOffset < 0 {
+		return false
+	}
+	c.saw(got.LastStableOffset, got.HighWatermark, p.asked, time.Now())
+	if data := fit(got.RecordBatches, one.next, f.room(one.outbox, p.lane)); len(data) < len(got.RecordBatches) {
+		got.RecordBatches = data
+		r.move(ps, history)
+	}
+	if ps.current.IsZero() { // a partition without records needs no tombstone
+		ps.current = p.asked
+	}
+	removed, err := f.add(one, p.lane, &got)
+	switch {
+	case c.pass != ps:
+		return false
+	case removed && m.compacted && time.Since(later(ps.current, c.complete)) > m.tombstones:
+		f.doubt(c, fmt.Sprintf("partition %d was behind %s for longer than its delete.retention.ms, %v, so it may have missed tombstones",
+			c.index, mirroring.Name(m.source), m.tombstones))
+		return false
+	case err != nil:
+		c.reading.fail(fmt.Errorf("%s, %w", mirroring.Name(m.source), err), maxCostlyPause)
+		r.move(ps, history)
+		return false
+	}
+	c.reading = trouble{}
+	if ps.next > one.next {
+		f.turn++
+		c.served, m.served, c.stamp = f.turn, f.turn, time.UnixMilli(record.Batch(got.RecordBatches).MaxTimestamp())
+	}
+	if ps.next >= got.LastStableOffset {
+		ps.current, c.doubted = p.asked, -1
+		r.move(ps, tail)
+		return false
+	}
+	return ps.next > one.next
+}
+
+// add passes an answer to a cursor's builder. It releases the lock meanwhile, so the pass may have ended when it returns.
+func (f *Follower) add(one reader, l lane, got *kmsg.FetchResponseTopicPartition) (removed bool, err error) {
+	ps, reserved := one.pass, int64(len(got.RecordBatches))
+	if reserved == 0 {
+		return false, nil
+	}
+	before := ps.builder.Bytes()
+	ps.adding = true
+	f.hold(one.outbox, l, reserved)
+	f.mu.Unlock()
+	removed, err = ps.builder.Add(got)
+	f.mu.Lock()
+	f.hold(one.outbox, l, -reserved)
+	ps.adding, ps.next, ps.epoch, ps.checked = false, ps.builder.Next(), ps.builder.Epoch(), one.leaderEpoch
+	if grown := ps.builder.Bytes() - before; grown > 0 && one.cursor.pass == ps {
+		f.collect(one.cursor, l, int64(grown))
+	}
+	return removed, err
+}
+
+// fit returns the batches that begin while there is room. Those before next take none.
+func fit(data []byte, next, room int64) []byte {
+	if int64(len(data)) <= room {
+		return data
+	}
+	rest := data
+	for room > 0 {
+		batch, after, err := record.Split(rest)
+		if err != nil {
+			return data // the builder stops there too, and says why
+		}
+		if rest = after; batch.BaseOffset()+int64(batch.LastOffsetDelta()) >= next {
+			room -= int64(len(batch))
+		}
+	}
+	return data[:len(data)-len(rest)]
+}

@@ -1,0 +1,112 @@
+package follow
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+)
+
+// errFilter keeps an agent from copying whole records where a newer control plane wants only parts of them.
+var errFilter = errors.New("the mirror has a filter, which this agent's version can't apply: upgrade the agents")
+
+// Report returns what to tell the control plane now. Partitions take turns if there are too many for one report.
+func (f *Follower) Report() *mirrorpb.Report {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	report, of := &mirrorpb.Report{Digest: f.digest}, map[*mirror]*mirrorpb.Progress{}
+	var cursors []*cursor
+	for _, m := range f.mirrors {
+		if len(m.cursors) == 0 {
+			continue
+		}
+		of[m] = f.progress(m)
+		report.Mirrors = append(report.Mirrors, of[m])
+		for _, c := range m.cursors {
+			cursors = append(cursors, c)
+		}
+	}
+	slices.SortFunc(cursors, func(a, b *cursor) int {
+		return cmp.Or(cmp.Compare(a.reported, b.reported), cmp.Compare(a.index, b.index))
+	})
+	f.turn++
+	f.asked = nil
+	now := time.Now()
+	for _, c := range cursors[:min(len(cursors), mirroring.MaxPartitions)] {
+		p := c.progress(now)
+		if c.reported = f.turn; p.GetWantsPosition() {
+			f.asked = append(f.asked, c)
+		}
+		of[c.mirror].Partitions = append(of[c.mirror].Partitions, p)
+	}
+	return report
+}
+
+func (f *Follower) progress(m *mirror) *mirrorpb.Progress {
+	p := &mirrorpb.Progress{TopicId: m.id[:], Stop: m.stop}
+	if m.cursors[0] != nil { // one agent says it, or two that look at different times would change it back and forth
+		p.SourcePartitions, p.SourceConfig = int32(len(m.leaders)), m.config
+	}
+	if err := m.fault(); err != nil {
+		p.Fault = strings.ToValidUTF8(err.Error()[:min(len(err.Error()), mirroring.MaxText)], "")
+	}
+	switch {
+	case p.GetFault() == m.logged || !m.follows():
+	case p.GetFault() == "":
+		f.deps.Log.Info("a mirror's fault is over", "mirror", m.GetTopic())
+	default:
+		f.deps.Log.Warn("a mirror has a fault, retrying", "mirror", m.GetTopic(), "fault", p.GetFault())
+	}
+	m.logged = p.GetFault()
+	return p
+}
+
+func (m *mirror) filtered() bool { return m.GetMirror().GetSettings().GetFilter() != nil }
+
+// fault returns the trouble that is closest to the cause.
+func (m *mirror) fault() error {
+	if m.filtered() {
+		return errFilter
+	}
+	err := m.looking.lasting()
+	for i := int32(0); err == nil && i < m.GetPartitions(); i++ {
+		if c := m.cursors[i]; c != nil {
+			err = cmp.Or(c.writing.err, c.reading.lasting())
+		}
+	}
+	return cmp.Or(err, m.surveying.lasting())
+}
+
+func (c *cursor) progress(now time.Time) *mirrorpb.PartitionProgress {
+	m, out := c.mirror, &mirrorpb.PartitionProgress{Index: c.index, SourceStart: c.start}
+	switch p := c.pass; {
+	case !m.follows() || m.filtered() || c.flying > 0:
+	case p == nil:
+		out.WantsPosition = !now.Before(c.writing.retry)
+	default:
+		if p.gap == nil && !p.adding && !now.Before(c.gapAfter) {
+			if p.gap = p.builder.TakeGap(); p.gap != nil {
+				c.gapAfter = now.Add(m.freshness)
+			}
+		}
+		out.Gap, out.WantsPosition = p.gap, p.gap != nil
+	}
+	c.ends.reach(c.placed)
+	if n := len(c.ends); n > 0 && (c.placed >= 0 || !m.follows()) {
+		// A source that has gone silent may have more by now, so the mirror isn't said to have caught up.
+		if last := c.ends[n-1]; m.follows() && last.end > c.placed || now.Sub(last.last) < mirroring.ReportLife {
+			out.SourceEnd = &last.end
+		}
+		if m.follows() {
+			out.LagMs = c.lag(now).Milliseconds()
+		}
+	}
+	if at := c.stables.reach(c.placed); m.compacted && !at.IsZero() {
+		c.complete, out.CompleteMsAgo = later(c.complete, at), new(now.Sub(at).Milliseconds())
+	}
+	return out
+}

@@ -1,0 +1,228 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+type lane int
+
+const (
+	tail lane = iota
+	history
+	lanes
+)
+
+const (
+	// longPoll is how long a source may keep a fetch of the tail. A cursor that has just caught up waits as long for the next one.
+	longPoll     = 500 * time.Millisecond
+	fetchTimeout = 30 * time.Second
+	// maxPace is the longest pause between small fetches. It saves both sides most of their work, since records wait for their object anyway.
+	maxPace = 100 * time.Millisecond
+
+	// Bytes of a response.
+	minFetch = 64 << 10
+	maxFetch = 8 << 20
+)
+
+// routeKey names a broker of a source, or else a share of this cluster.
+type routeKey struct {
+	watcher *watcher
+	broker  int32
+	share   string
+}
+
+type route struct {
+	routeKey
+	cursors []*cursor
+	wake    [lanes]bell
+	close   context.CancelFunc
+}
+
+// reroute sorts the cursors into routes, and starts and ends the lanes of these.
+func (f *Follower) reroute(ctx context.Context) {
+	for _, r := range f.routes {
+		r.cursors = nil
+	}
+	for _, m := range f.mirrors {
+		for _, c := range m.cursors {
+			key := routeKey{watcher: m.watcher, share: m.source.GetShare()}
+			if key.broker, _ = f.leader(c); !m.follows() {
+				continue
+			}
+			if key.broker >= 0 {
+				r := f.routeOf(ctx, key)
+				r.cursors = append(r.cursors, c)
+			} else if m.leaders != nil {
+				c.reading.fail(fmt.Errorf("partition %d of %s has no leader", c.index, mirroring.Name(m.source)), firstPause)
+			}
+		}
+	}
+	for key, r := range f.routes {
+		if len(r.cursors) == 0 {
+			r.close()
+			delete(f.routes, key)
+		}
+	}
+	f.wakeLanes()
+}
+
+// leader returns where a cursor reads, or -1, and the epoch that fences its requests.
+func (f *Follower) leader(c *cursor) (broker, epoch int32) {
+	switch m := c.mirror; {
+	case m.watcher == nil:
+		return 0, int32(f.incarnation)
+	case int(c.index) < len(m.leaders):
+		return m.leaders[c.index].Leader, m.leaders[c.index].Epoch
+	}
+	return -1, mirroring.NoEpoch
+}
+
+func (f *Follower) routeOf(ctx context.Context, key routeKey) *route {
+	r := f.routes[key]
+	if r == nil {
+		r = &route{routeKey: key, wake: [lanes]bell{newBell(), newBell()}}
+		ctx, r.close = context.WithCancel(ctx)
+		f.routes[key] = r
+		for l := range lanes {
+			f.running.Go(func() { f.runLane(ctx, r, l) })
+		}
+	}
+	return r
+}
+
+func (f *Follower) wakeLanes() {
+	for _, r := range f.routes {
+		for _, b := range r.wake {
+			b.ring()
+		}
+	}
+}
+
+func (f *Follower) runLane(ctx context.Context, r *route, l lane) {
+	for ctx.Err() == nil {
+		switch p := f.plan(r, l); {
+		case len(p.unchecked) > 0:
+			f.checkEpochs(ctx, r, p.unchecked)
+		case len(p.readers) == 0:
+			Sleep(ctx, longPoll, r.wake[l])
+		default:
+			if more := f.fetch(ctx, r, p); !more {
+				Sleep(ctx, p.pace-time.Since(p.asked), nil)
+			}
+		}
+	}
+}
+
+// reader is a cursor as it was when a request was made for it.
+type reader struct {
+	cursor      *cursor
+	pass        *pass
+	outbox      *outbox
+	next        int64
+	epoch       int32
+	leaderEpoch int32
+}
+
+// valid reports whether the answer still concerns the cursor.
+func (r reader) valid() bool {
+	return r.cursor.pass == r.pass && r.pass.next == r.next && !r.pass.adding
+}
+
+// plan is the next request of a lane.
+type plan struct {
+	lane      lane
+	unchecked map[topic.Partition][]reader // if there are any, they come first
+	readers   map[topic.Partition][]reader
+	order     []topic.Partition
+	bytes     int64
+	pace      time.Duration
+	asked     time.Time
+}
+
+// plan chooses whom to read for. A request has one offset for a partition. In the tail that is the lowest, and serves all its cursors. In
+// the history they take turns, unless they are at the same offset.
+func (f *Follower) plan(r *route, l lane) *plan {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	p := &plan{lane: l, unchecked: map[topic.Partition][]reader{}, readers: map[topic.Partition][]reader{}, pace: maxPace, asked: time.Now()}
+	shares := map[*outbox]bool{}
+	for _, c := range f.ready(r, l, p.asked) {
+		at, one := c.source(), reader{cursor: c, pass: c.pass, outbox: c.mirror.outbox, next: c.pass.next, epoch: c.pass.epoch}
+		if _, one.leaderEpoch = f.leader(c); r.watcher != nil && one.epoch >= 0 && c.pass.checked != one.leaderEpoch {
+			if others := p.unchecked[at]; len(others) == 0 || others[0].epoch == one.epoch && others[0].leaderEpoch == one.leaderEpoch {
+				p.unchecked[at] = append(others, one)
+			}
+			continue
+		}
+		switch others := p.readers[at]; {
+		case len(others) == 0 && len(p.order) < mirroring.MaxPartitions:
+			p.order = append(p.order, at)
+		case len(others) == 0, others[0].leaderEpoch != one.leaderEpoch, l == history && others[0].next != one.next:
+			continue
+		}
+		p.readers[at], p.pace = append(p.readers[at], one), min(p.pace, c.mirror.freshness/10)
+		if o := c.mirror.outbox; !shares[o] {
+			shares[o] = true
+			p.bytes += f.room(o, l)
+		}
+	}
+	p.bytes = max(min(p.bytes, maxFetch, f.config.Memory/4/int64(max(len(f.routes), 1)*int(lanes))), minFetch)
+	return p
+}
+
+// ready returns the cursors that a lane can read for. A source fills its response from the front, so those that have waited longest come first.
+func (f *Follower) ready(r *route, l lane, now time.Time) (ready []*cursor) {
+	for _, c := range r.cursors {
+		switch p := c.pass; {
+		case p == nil || p.lane != l || p.suspicion != nil || now.Before(c.reading.retry):
+		case f.room(c.mirror.outbox, l) > 0:
+			ready = append(ready, c)
+		default:
+			r.move(p, history) // or it would pull the tail back when it has room again
+		}
+	}
+	slices.SortFunc(ready, func(a, b *cursor) int {
+		return cmp.Or(cmp.Compare(a.mirror.served, b.mirror.served), cmp.Compare(a.served, b.served))
+	})
+	return ready
+}
+
+func (r *route) move(p *pass, to lane) {
+	if p.lane != to {
+		p.lane = to
+		r.wake[to].ring()
+	}
+}
+
+func lowest(readers []reader) reader {
+	return slices.MinFunc(readers, func(a, b reader) int { return cmp.Compare(a.next, b.next) })
+}
+
+func (p *plan) request() *kmsg.FetchRequest {
+	req := kmsg.NewPtrFetchRequest()
+	req.IsolationLevel, req.MinBytes, req.MaxBytes = 1, 1, int32(p.bytes)
+	if p.lane == tail {
+		req.MaxWaitMillis = int32(longPoll.Milliseconds())
+	}
+	places := map[topic.ID]int{}
+	for _, at := range p.order {
+		first, part := lowest(p.readers[at]), kmsg.NewFetchRequestTopicPartition()
+		part.Partition, part.FetchOffset, part.CurrentLeaderEpoch, part.PartitionMaxBytes = at.Index, first.next, first.leaderEpoch, req.MaxBytes
+		if _, ok := places[at.Topic]; !ok {
+			places[at.Topic] = len(req.Topics)
+			req.Topics = append(req.Topics, kmsg.FetchRequestTopic{Topic: first.cursor.mirror.source.GetTopic(), TopicID: at.Topic})
+		}
+		t := &req.Topics[places[at.Topic]]
+		t.Partitions = append(t.Partitions, part)
+	}
+	return req
+}

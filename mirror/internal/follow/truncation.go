@@ -1,0 +1,104 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/topic"
+	"github.com/isthmusdata/isthmus/mirror/internal/remote"
+)
+
+// suspicion says that a leader's log doesn't continue a pass. Retention looks the same as a truncation, so the pass waits for a survey.
+type suspicion struct {
+	since       time.Time
+	leaderEpoch int32
+	diverged    bool // by its epochs. Otherwise the offset was out of range
+}
+
+func (w *watcher) suspect(one reader, diverged bool) {
+	one.pass.suspicion, one.pass.lane = &suspicion{time.Now(), one.leaderEpoch, diverged}, history
+	w.survey.ring()
+}
+
+// checkEpochs asks a leader whether it has the records that cursors have read last. Their fetches name the leader's epoch, so the answer
+// holds for as long as they succeed.
+func (f *Follower) checkEpochs(ctx context.Context, r *route, all map[topic.Partition][]reader) {
+	req := kmsg.NewPtrOffsetForLeaderEpochRequest()
+	req.ReplicaID = -1
+	ids, parts := map[string]topic.ID{}, map[string][]kmsg.OffsetForLeaderEpochRequestTopicPartition{}
+	for at, readers := range all {
+		name := readers[0].cursor.mirror.source.GetTopic()
+		if ids[name] = cmp.Or(ids[name], at.Topic); ids[name] != at.Topic {
+			delete(all, at) // a deleted topic and its successor need a request each
+			continue
+		}
+		parts[name] = append(parts[name], kmsg.OffsetForLeaderEpochRequestTopicPartition{
+			Partition: at.Index, CurrentLeaderEpoch: readers[0].leaderEpoch, LeaderEpoch: readers[0].epoch,
+		})
+	}
+	for name, list := range parts {
+		req.Topics = append(req.Topics, kmsg.OffsetForLeaderEpochRequestTopic{Topic: name, Partitions: list})
+	}
+	resp, err := r.watcher.EndsOfEpochs(ctx, r.broker, req)
+	if ctx.Err() != nil {
+		return
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for i := 0; err == nil && i < len(resp.Topics); i++ {
+		name := resp.Topics[i].Topic
+		for _, got := range resp.Topics[i].Partitions {
+			at := topic.Partition{Topic: ids[name], Index: got.Partition}
+			if got.ErrorCode != kafka.None {
+				r.fail(all[at], r.refusal(got.ErrorCode, name))
+			} else {
+				r.compare(all[at], got)
+			}
+			delete(all, at)
+		}
+	}
+	for _, readers := range all {
+		r.fail(readers, cmp.Or(err, errLeftOut))
+	}
+}
+
+func (r *route) compare(readers []reader, got kmsg.OffsetForLeaderEpochResponseTopicPartition) {
+	for _, one := range readers {
+		switch m := one.cursor.mirror; {
+		case !one.valid():
+		case got.EndOffset < 0 || one.outdated():
+			r.fail([]reader{one}, fmt.Errorf("the leader of partition %d of %s doesn't know leader epoch %d, which the mirror has: it is out of date, or was restored",
+				one.cursor.index, mirroring.Name(m.source), one.epoch))
+		// A leader that never had the epoch names an earlier one. So does a new replica, if compaction has left no batch of it.
+		case got.EndOffset < one.next || got.LeaderEpoch < one.epoch && !m.compacted:
+			r.watcher.suspect(one, true)
+		default:
+			one.pass.checked = one.leaderEpoch
+		}
+	}
+}
+
+// outdated reports whether the cursor has records of a later leader than the one that was asked.
+func (r reader) outdated() bool { return r.leaderEpoch >= 0 && r.leaderEpoch < r.epoch }
+
+// judge ends a suspicion, with offsets that were asked for after it arose.
+func (f *Follower) judge(c *cursor, now remote.Partition) {
+	p, s := c.pass, c.pass.suspicion
+	switch p.suspicion = nil; {
+	case now.Epoch != s.leaderEpoch: // the new leader is asked
+	case now.Start > p.next: // the next report moves the position
+		f.drop(c)
+		f.deps.Hurry()
+	case now.Start == p.next: // all that could differ is erased
+		p.checked = now.Epoch
+	case s.diverged || now.End < p.next:
+		f.doubt(c, fmt.Sprintf("partition %d of %s was truncated before offset %d, so the mirror has records that its source has lost",
+			c.index, mirroring.Name(c.mirror.source), p.next))
+	}
+}

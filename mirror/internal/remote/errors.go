@@ -1,0 +1,84 @@
+package remote
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"syscall"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/source"
+)
+
+const tooOld = "is too old: mirrors need the topic ids of Kafka 2.8 or later"
+
+// explain rewords the error of a request. Only the agent's log gets the original, which has addresses and a broker's own words.
+func (c *Cluster) explain(err error) error {
+	if errors.Is(err, context.Canceled) {
+		return err
+	}
+	cause, detail := c.cause(err), err.Error()
+	if errors.Is(err, kerr.SaslAuthenticationFailed) {
+		detail = kerr.SaslAuthenticationFailed.Message // a broker may quote what it was sent
+	}
+	c.log.Warn(cause, "a request to a source has failed", "source", c.name, "error", detail)
+	return fmt.Errorf("source %s %s", c.name, cause)
+}
+
+func is[E error](err error) bool { return errors.As(err, new(E)) }
+
+func (c *Cluster) cause(err error) string {
+	says := func(text string) bool { return strings.Contains(err.Error(), text) } // for errors that have no exported type
+	var login loginError
+	var coded *kerr.Error
+	switch {
+	case errors.As(err, &login):
+		return "has no usable login: " + login.Error()
+	case errors.Is(err, kerr.SaslAuthenticationFailed) && c.file.Kafka.Mechanism == source.MSKIAM:
+		return "refuses the login: allow kafka-cluster:Connect for the agent's IAM role, and check the region in the source's file"
+	case errors.Is(err, kerr.SaslAuthenticationFailed):
+		return "refuses the login: check user, password and mechanism in the source's file"
+	case errors.Is(err, kerr.UnsupportedSaslMechanism), errors.Is(err, kerr.IllegalSaslState):
+		return "doesn't offer this login at this port: check mechanism and brokers in the source's file"
+	case is[*tls.CertificateVerificationError](err):
+		return "has a certificate that is expired, for another name or from an unknown authority: check tls-ca and brokers in the source's file"
+	case says("remote error: tls"):
+		return "refuses the TLS handshake: check tls-cert and tls-key in the source's file"
+	case is[tls.RecordHeaderError](err), says("tls alert"):
+		return "and the agent don't agree on TLS: check tls and the brokers' ports in the source's file"
+	case says("too old"), says("min version"), errors.Is(err, kerr.UnsupportedVersion):
+		return tooOld
+	case says("invalid large response"):
+		return fmt.Sprintf("has sent more than %d MiB at once: a batch is too large, or the port is not Kafka's", maxResponse>>20)
+	case is[*net.DNSError](err):
+		return "can't be reached: the agent can't resolve a broker's name. Check brokers in the source's file, and advertised.listeners at Kafka"
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return "can't be reached: a broker refuses connections. Check that it runs, and brokers in the source's file"
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+		return "has closed the connection: if that goes on, check tls, mechanism, user and password in the source's file"
+	case is[net.Error](err):
+		return "can't be reached: a broker doesn't answer. Check the network between it and the agent"
+	case errors.As(err, &coded):
+		return "answers " + coded.Message
+	}
+	return "can't be read: the agent's log has the cause"
+}
+
+// Refusal explains an error code for an operation, as Kafka's ACLs name it, on a thing such as "topic orders". It is nil for code 0.
+func (c *Cluster) Refusal(code int16, operation, thing string) error {
+	switch code {
+	case kafka.None:
+		return nil
+	case kafka.TopicAuthorizationFailed, kafka.GroupAuthorizationFailed:
+		return fmt.Errorf("source %s denies access to %s: allow the agent's login the operation %s on it", c.name, thing, operation)
+	case kafka.UnknownTopicOrPartition, kafka.UnknownTopicID:
+		return fmt.Errorf("source %s has no %s", c.name, thing)
+	}
+	return fmt.Errorf("source %s answers %s for %s", c.name, kerr.TypedErrorForCode(code).Message, thing)
+}

@@ -1,0 +1,116 @@
+// Package remote reads a Kafka cluster outside. It sends no request that changes anything there, and none about a topic that may not
+// leave. Its errors are for people: they name the cause, and neither a secret nor an address, which stay with the agent.
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
+	"github.com/isthmusdata/isthmus/internal/source"
+	"github.com/isthmusdata/isthmus/internal/wire"
+)
+
+const (
+	// patience bounds all requests but Fetch, so that one silent broker delays the news about the others only briefly.
+	patience = 4 * time.Second
+	// maxResponse bounds what a broker can make the agent allocate.
+	maxResponse = rows.MaxBatch + 1<<20
+
+	metadataWithIDs = 10 // Kafka 2.8
+	fetchWithIDs    = 13 // Kafka 3.1
+)
+
+// Cluster is the connections to one cluster. They are opened on first use.
+type Cluster struct {
+	name  string
+	file  source.Source
+	ownID string
+	log   *wire.RateLog
+	// A broker answers a connection's requests in order, so old records have connections of their own.
+	client, history *kgo.Client
+}
+
+// Open returns the cluster of a file with the section kafka. ownID is the id of the agent's own cluster.
+func Open(name string, file source.Source, ownID string, log *slog.Logger) (_ *Cluster, err error) {
+	// Without this, very old brokers would create every topic that Metadata names.
+	var oldest kversion.Versions
+	oldest.SetMaxKeyVersion(kmsg.Metadata.Int16(), metadataWithIDs)
+	options := []kgo.Opt{
+		kgo.SeedBrokers(file.Kafka.Brokers...), kgo.ClientID("isthmus-mirror"), kgo.Dialer(dialer(file.Kafka)), kgo.SASL(mechanisms(file.Kafka)...),
+		kgo.MinVersions(&oldest), kgo.BrokerMaxReadBytes(maxResponse), kgo.DisableClientMetrics(),
+		kgo.RequestRetries(len(file.Kafka.Brokers) + 2), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }),
+	}
+	c := &Cluster{name: name, file: file, ownID: ownID, log: wire.NewRateLog(log, time.Minute)}
+	if c.client, err = kgo.NewClient(options...); err != nil {
+		return nil, fmt.Errorf("source %s: %w", name, err)
+	}
+	if c.history, err = kgo.NewClient(options...); err != nil {
+		c.client.Close()
+		return nil, fmt.Errorf("source %s: %w", name, err)
+	}
+	return c, nil
+}
+
+// Close closes all connections.
+func (c *Cluster) Close() {
+	c.client.Close()
+	c.history.Close()
+}
+
+// ask sends a request that a broker answers at once.
+func ask[R kmsg.Response](ctx context.Context, c *Cluster, to kmsg.Requestor, req kmsg.Request) (none R, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	resp, err := to.Request(ctx, req)
+	if err != nil {
+		return none, c.explain(err)
+	}
+	return resp.(R), nil
+}
+
+// Fetch sends a request that has both names and ids of its topics. The response has their ids.
+func (c *Cluster) Fetch(ctx context.Context, broker int32, history bool, req *kmsg.FetchRequest) (*kmsg.FetchResponse, error) {
+	client := c.client
+	if history {
+		client = c.history
+	}
+	to := client.Broker(int(broker))
+	resp, err := req.RequestWith(ctx, to)
+	if err != nil {
+		client.ForceMetadataRefresh() // the broker may have another address by now
+		return nil, c.explain(err)
+	}
+	if resp.ErrorCode != 0 || resp.Version >= fetchWithIDs {
+		return resp, c.Refusal(resp.ErrorCode, "fetch", "records")
+	}
+	// The broker went by names, and one of them may mean another topic by now.
+	var names []string
+	for _, t := range req.Topics {
+		names = append(names, t.Topic)
+	}
+	view, err := c.look(ctx, to, names)
+	if err != nil {
+		return nil, err
+	}
+	for i := range resp.Topics {
+		if t := view.Topics[resp.Topics[i].Topic]; t != nil {
+			resp.Topics[i].TopicID = t.ID
+		}
+	}
+	return resp, nil
+}
+
+// EndsOfEpochs asks a leader where epochs of its partitions end.
+func (c *Cluster) EndsOfEpochs(ctx context.Context, broker int32, req *kmsg.OffsetForLeaderEpochRequest) (*kmsg.OffsetForLeaderEpochResponse, error) {
+	return ask[*kmsg.OffsetForLeaderEpochResponse](ctx, c, c.client.Broker(int(broker)), req)
+}
+
+var errLeftOut = errors.New("a broker's answer is incomplete")

@@ -1,0 +1,180 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"strings"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Survey is Look with offsets and configs.
+func (c *Cluster) Survey(ctx context.Context, names []string) (*View, error) {
+	v, err := c.Look(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	var asking sync.WaitGroup
+	for leader, led := range c.byLeader(v) {
+		asking.Go(func() { c.readOffsets(ctx, leader, led) })
+	}
+	c.readConfigs(ctx, v)
+	asking.Wait()
+	// These requests go by name. The log start or retention of a new topic of that name must not erase a mirror.
+	after, err := c.Look(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	for name, t := range v.usable() {
+		if now := after.Topics[name]; now.ID != t.ID || after.ClusterID != v.ClusterID {
+			t.Err = cmp.Or(now.Err, fmt.Errorf("topic %s at source %s has just been created again", name, c.name))
+		}
+	}
+	return v, nil
+}
+
+func (v *View) usable() iter.Seq2[string, *Topic] {
+	return func(yield func(string, *Topic) bool) {
+		for name, t := range v.Topics {
+			if t.Err == nil && !yield(name, t) {
+				return
+			}
+		}
+	}
+}
+
+// led has the partitions that one broker leads, by topic and index.
+type led map[string]map[int32]*Partition
+
+// byLeader sorts partitions by their leaders. Those without one get an error.
+func (c *Cluster) byLeader(v *View) map[int32]led {
+	all := map[int32]led{}
+	for name, t := range v.usable() {
+		for i := range t.Partitions {
+			p := &t.Partitions[i]
+			if p.Leader < 0 {
+				p.Err = c.Refusal(kafka.LeaderNotAvailable, "Describe", "topic "+name)
+				continue
+			}
+			if all[p.Leader] == nil {
+				all[p.Leader] = led{}
+			}
+			if all[p.Leader][name] == nil {
+				all[p.Leader][name] = map[int32]*Partition{}
+			}
+			all[p.Leader][name][int32(i)] = p
+		}
+	}
+	return all
+}
+
+// readOffsets asks in an order that keeps start <= stable <= end.
+func (c *Cluster) readOffsets(ctx context.Context, leader int32, partitions led) {
+	const earliest, latest = -2, -1
+	var found [3]map[*Partition]int64
+	var err error
+	for i, q := range []struct {
+		timestamp int64
+		isolation int8
+	}{{earliest, 0}, {latest, 1}, {latest, 0}} {
+		if found[i], err = c.listOffsets(ctx, leader, partitions, q.timestamp, q.isolation); err != nil {
+			break
+		}
+	}
+	for _, byIndex := range partitions {
+		for _, p := range byIndex {
+			for i, offset := range []*int64{&p.Start, &p.Stable, &p.End} {
+				var ok bool
+				if *offset, ok = found[i][p]; !ok {
+					p.Err = cmp.Or(p.Err, err, errLeftOut)
+				}
+			}
+		}
+	}
+}
+
+func (c *Cluster) listOffsets(ctx context.Context, leader int32, partitions led, timestamp int64, isolation int8) (map[*Partition]int64, error) {
+	req := kmsg.NewPtrListOffsetsRequest()
+	req.ReplicaID, req.IsolationLevel = -1, isolation
+	for name, byIndex := range partitions {
+		t := kmsg.ListOffsetsRequestTopic{Topic: name}
+		for i, p := range byIndex {
+			t.Partitions = append(t.Partitions, kmsg.ListOffsetsRequestTopicPartition{Partition: i, CurrentLeaderEpoch: p.Epoch, Timestamp: timestamp})
+		}
+		req.Topics = append(req.Topics, t)
+	}
+	resp, err := ask[*kmsg.ListOffsetsResponse](ctx, c, c.client.Broker(int(leader)), req)
+	if err != nil {
+		return nil, err
+	}
+	found := map[*Partition]int64{}
+	for _, t := range resp.Topics {
+		for _, got := range t.Partitions {
+			switch p := partitions[t.Topic][got.Partition]; {
+			case p == nil:
+			case got.ErrorCode != 0:
+				p.Err = c.Refusal(got.ErrorCode, "Describe", "topic "+t.Topic)
+			case got.Offset >= 0:
+				found[p] = got.Offset
+			}
+		}
+	}
+	return found, nil
+}
+
+func (c *Cluster) readConfigs(ctx context.Context, v *View) {
+	req := kmsg.NewPtrDescribeConfigsRequest()
+	for name := range v.usable() {
+		req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, ConfigNames: mirroring.Configs(),
+		})
+	}
+	if len(req.Resources) == 0 {
+		return
+	}
+	resp, err := ask[*kmsg.DescribeConfigsResponse](ctx, c, c.client, req)
+	for _, t := range v.usable() {
+		t.ConfigErr = cmp.Or(err, errLeftOut)
+	}
+	if err != nil {
+		return
+	}
+	for _, r := range resp.Resources {
+		t := v.Topics[r.ResourceName]
+		if t == nil {
+			continue
+		}
+		if t.ConfigErr = c.Refusal(r.ErrorCode, "DescribeConfigs", "topic "+r.ResourceName); t.ConfigErr != nil {
+			continue
+		}
+		values := map[string]string{}
+		for _, config := range r.Configs {
+			if config.Value != nil {
+				values[config.Name] = *config.Value
+			}
+		}
+		t.Config = accepted(values)
+	}
+}
+
+// accepted returns the configs that a mirror can have. In doubt it keeps records, because the source's log start erases them anyway.
+func accepted(values map[string]string) map[string]string {
+	config := map[string]string{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}
+	knownPolicy := values["cleanup.policy"] != "" && topic.CheckConfig("cleanup.policy", values["cleanup.policy"]) == nil
+	for _, name := range mirroring.Configs() {
+		if value := values[name]; value != "" && topic.CheckConfig(name, value) == nil && (knownPolicy || !strings.HasPrefix(name, "retention.")) {
+			config[name] = value
+		}
+	}
+	if _, err := topic.ParseConfig(config); err != nil { // the two lags contradict each other
+		delete(config, "max.compaction.lag.ms")
+	}
+	return config
+}

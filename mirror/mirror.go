@@ -1,0 +1,130 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
+	"github.com/isthmusdata/isthmus/internal/source"
+	"github.com/isthmusdata/isthmus/internal/topic"
+	"github.com/isthmusdata/isthmus/internal/wire"
+	"github.com/isthmusdata/isthmus/mirror/internal/follow"
+	"github.com/isthmusdata/isthmus/mirror/internal/remote"
+)
+
+// Config has the role's limits, in bytes.
+type Config struct {
+	Memory      int64 // for records between source and bucket
+	FlushBytes  int   // of a share, which are stored without waiting for the freshness
+	MaxInflated int   // of a batch from Kafka, decompressed
+}
+
+// Deps is what the role gets from its agent. All but Sources are required.
+type Deps struct {
+	ClusterID string
+	Sources   map[string]source.Source // by name
+	// Poll fails with errors.ErrUnsupported if the control plane is too old for mirrors.
+	Poll func(context.Context, *mirrorpb.Report) (*mirrorpb.Work, error)
+	// Owns reports whether this agent copies a partition of a source. kafka is empty for this cluster.
+	Owns func(kafka string, p topic.Partition) bool
+	// Read fetches from this cluster.
+	Read func(context.Context, *kmsg.FetchRequest) (*kmsg.FetchResponse, error)
+	// Write stores and commits rows in the order of the calls. wait returns a code for each.
+	Write    func(ctx context.Context, share string, rows []rows.Row) (wait func(context.Context) ([]int16, error), err error)
+	Log      *slog.Logger
+	Registry prometheus.Registerer
+}
+
+// Runner is the role in one agent.
+type Runner struct {
+	deps     Deps
+	clusters map[string]*remote.Cluster // open while Run runs
+	follower *follow.Follower
+	urgent   chan struct{} // the next report shouldn't wait
+}
+
+// New returns a Runner. It connects to nothing.
+func New(config Config, deps Deps) (_ *Runner, err error) {
+	if config.Memory <= 0 || config.FlushBytes <= 0 || config.MaxInflated <= 0 {
+		return nil, fmt.Errorf("the limits of the role mirror must be positive: %+v", config)
+	}
+	r := &Runner{deps: deps, clusters: map[string]*remote.Cluster{}, urgent: make(chan struct{}, 1)}
+	r.follower, err = follow.New(follow.Config(config), follow.Deps{
+		Owns: deps.Owns, Read: deps.Read, Write: deps.Write, Hurry: r.hurry, Log: deps.Log, Registry: deps.Registry,
+		Kafka: func(name string) (follow.Kafka, bool) { return r.clusters[name], r.clusters[name] != nil },
+	})
+	return r, err
+}
+
+const (
+	pollEvery = 500 * time.Millisecond
+	pollPause = 50 * time.Millisecond // before an urgent report
+	// olderPause is the time between polls at a control plane that doesn't know mirrors.
+	olderPause = 10 * time.Second
+)
+
+// Run copies until ctx ends. A fault of a source or mirror is reported to the control plane, and doesn't end it. Call it once.
+func (r *Runner) Run(ctx context.Context) error {
+	for name, file := range r.deps.Sources {
+		if file.Kafka == nil {
+			continue
+		}
+		cluster, err := remote.Open(name, file, r.deps.ClusterID, r.deps.Log)
+		if err != nil {
+			return err
+		}
+		defer cluster.Close()
+		r.clusters[name] = cluster
+	}
+	asked := &questions{clusters: r.clusters, hurry: r.hurry, open: map[uint64]*mirrorpb.Answer{}}
+	defer asked.running.Wait()
+	defer r.follower.Wait()
+	log := wire.NewRateLog(r.deps.Log, time.Minute)
+	older := sync.OnceFunc(func() { r.deps.Log.Warn("the control plane is too old for mirrors; the role waits for its upgrade") })
+	for ctx.Err() == nil {
+		pause := pollPause
+		switch err := r.poll(ctx, asked); {
+		case errors.Is(err, errors.ErrUnsupported):
+			older()
+			pause = olderPause
+		case err != nil && ctx.Err() == nil:
+			log.Warn("poll", "cannot ask the control plane for mirrors, retrying", "error", err)
+		}
+		follow.Sleep(ctx, pause, nil)
+		follow.Sleep(ctx, pollEvery-pause, r.urgent)
+	}
+	return nil
+}
+
+func (r *Runner) poll(ctx context.Context, asked *questions) error {
+	report := r.follower.Report()
+	report.Sources, report.Answers = slices.Sorted(maps.Keys(r.clusters)), asked.answers()
+	// A report has ages, so a late one would say what is no longer true.
+	bounded, cancel := context.WithTimeout(ctx, mirroring.ReportLife/3)
+	defer cancel()
+	work, err := r.deps.Poll(bounded, report)
+	if err != nil {
+		return err
+	}
+	r.follower.Apply(ctx, work)
+	asked.update(ctx, report.GetAnswers(), work.GetQuestions())
+	return nil
+}
+
+func (r *Runner) hurry() {
+	select {
+	case r.urgent <- struct{}{}:
+	default:
+	}
+}
