@@ -58,7 +58,7 @@ test: ## all tests that need only Go
 compile: ## only compile the program and all tests, with more memory and in less time
 	GOGC=400 go list -tags e2e -export -test ./... >/dev/null
 
-DATA_PATH := ./internal/wire/... ./internal/kafka/broker/... ./internal/chunk/... ./internal/relay/... ./produce/... ./fetch/... ./agentgroup/... \
+DATA_PATH := ./internal/wire/... ./internal/kafka/broker/... ./internal/chunk/... ./internal/relay/... ./produce/... ./fetch/... ./mirror/... ./agentgroup/... \
 	./control/raft/...
 RACE := -race -gcflags=all=-dwarf=false -vet=off -timeout 30m
 

@@ -28,6 +28,9 @@ func TestMetaRoundTrip(t *testing.T) {
 		for range rapid.IntRange(0, 3).Draw(t, "roles") {
 			m.Roles = append(m.Roles, text.Draw(t, "role"))
 		}
+		for range rapid.IntRange(0, 16).Draw(t, "sources") {
+			m.Sources = append(m.Sources, SourceHash(text.Draw(t, "source")))
+		}
 		b := appendMeta(nil, m)
 		got, err := parseMeta(b)
 		if err != nil || !reflect.DeepEqual(got, m.normal()) {

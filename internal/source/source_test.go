@@ -82,9 +82,13 @@ func TestWhatMayLeave(t *testing.T) {
 
 func FuzzSource(f *testing.F) {
 	f.Add([]byte(start + "subjects: ['a*$topic']"))
+	f.Add([]byte(kafkaStart + "mechanism: AWS_MSK_IAM\n  region: eu-west-1"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		s, err := parse(text)
-		if err != nil {
+		if err == nil && s.Kafka != nil && !s.Kafka.MayLeave(s.Kafka.Topics[0]) {
+			t.Errorf("%q doesn't match itself", s.Kafka.Topics[0])
+		}
+		if err != nil || s.Registry == nil {
 			return
 		}
 		if patterns, _ := s.Registry.Named("t"); !s.Registry.MayLeave(patterns[0], "t") {

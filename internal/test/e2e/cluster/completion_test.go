@@ -57,7 +57,7 @@ func TestCompletionKnowsTheCluster(t *testing.T) {
 		"bench fetch --brokers " + p.kafka + " --topic ":   "orders",
 		"topic alter x --config message.timestamp.type=":   "message.timestamp.type=CreateTime message.timestamp.type=LogAppendTime",
 		"topic alter x --unset-config retention":           "retention.bytes retention.ms",
-		"binding create --roles fetch,":                    "fetch,produce fetch,jobs",
+		"binding create --roles fetch,":                    "fetch,produce fetch,jobs fetch,mirror",
 		"grant create --access ":                           "produce fetch jobs offsets table",
 		"bench produce --compression z":                    "zstd",
 		"topic list --login aws":                           "aws-sigv4 aws-oidc",

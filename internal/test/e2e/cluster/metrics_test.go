@@ -25,6 +25,7 @@ var owners = map[string][]string{
 	"isthmus_produce_":        {"produce"},
 	"isthmus_fetch_":          {"fetch"},
 	"isthmus_jobs_":           {"jobs"},
+	"isthmus_mirror_":         {"mirror"},
 	"isthmus_wire_":           {"internal/wire"},
 	"isthmus_broker_":         {"internal/kafka/broker"},
 	"isthmus_agentgroup_":     {"agentgroup"},
@@ -61,7 +62,7 @@ var counted = []string{
 func TestEveryMetricIsDocumented(t *testing.T) {
 	t.Parallel()
 	l := startControl(t, func(c *controlConfig) { c.HTTP = freeport.Of(t) })
-	l.addAgent("both", "both", rolesOf("produce", "fetch", "jobs"))
+	l.addAgent("both", "both", rolesOf("produce", "fetch", "jobs", "mirror"))
 	both := l.running("both")
 
 	registered := append(names(l.config.deps.Registry), names(both.registry)...)

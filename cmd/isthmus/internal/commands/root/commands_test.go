@@ -28,7 +28,7 @@ func TestAWrongCommandLineIsRefusedWithWhatToTry(t *testing.T) {
 		"agent --flush-intervall 1s":                    {"--flush-intervall", "did you mean --flush-interval?", "isthmus agent --help"},
 		"agent --group prod --roles produc":             {`"produc"`, `did you mean "produce"?`},
 		"agent --roles produce":                         {"--group", "such as prod"},
-		"agent --group prod":                            {"--roles", "produce, fetch and jobs"},
+		"agent --group prod":                            {"--roles", "produce, fetch, jobs and mirror"},
 		"agent --group PROD --roles fetch":              {`--group "PROD"`, "lower-case"},
 		"agent --config " + file:                        {file, `"flush-intervall"`, `did you mean "flush-interval"?`},
 		"agent --config /no/such/file":                  {"/no/such/file"},

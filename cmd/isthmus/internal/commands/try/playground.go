@@ -71,7 +71,6 @@ machines must reach the bucket, so name it with --bucket s3://...`,
 	cli.CompleteWith(cmd, "accounts", cli.Freely)
 	f.StringSliceVar(&p.groups, "groups", nil, "more groups, each with an agent and without grants, such as shop,analytics")
 	f.StringSliceVar(&p.sources, "source", nil, "Kafka cluster or schema registry to copy from, as NAME=FILE, as for isthmus agent; can be repeated")
-	cli.CompleteWith(cmd, "source", cli.Freely)
 	f.StringVar(&p.http, "http", "127.0.0.1:0", "address of the agent's metrics, health and profiles")
 	f.StringVar(&p.listen, "listen", "", "address at which agents on other machines reach the control plane, over TLS; default: they can't")
 	f.StringVar(&p.advertise, "advertise", "", "HOST by which others reach this machine, or HOST:PORT if Kafka clients use another port than that of --kafka; default: a name or address of this machine")
