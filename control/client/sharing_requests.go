@@ -132,12 +132,15 @@ type Approval struct {
 	Until       time.Time // zero: as asked
 	Answer      string
 	BucketReady bool // the bucket's role exists, or none is needed
+	// Mirror, of MirrorShare, is granted instead of its source. Create it first: a control plane without mirrors ignores both.
+	Mirror, MirrorShare string
 }
 
 // ApproveRequest gives the grant of a request, and creates its topic if it is to write to a new one. It needs admin, or own for the share.
 func (c *Client) ApproveRequest(ctx context.Context, a Approval) error {
 	approve := &controlpb.Approve{
 		Number: a.Number, Until: millisOrZero(a.Until), Answer: toUTF8(a.Answer), BucketReady: a.BucketReady,
+		Mirror: toUTF8(a.Mirror), MirrorShare: toUTF8(a.MirrorShare),
 	}
 	_, err := c.changeSharing(ctx, fmt.Sprintf("approve request %d", a.Number), onceATerm,
 		&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Approve{Approve: approve}})

@@ -42,6 +42,15 @@ type Review struct {
 	Lines      []ReviewLine   `json:"lines"`             // by group, then grant
 	Changes    []ReviewChange `json:"changes"`           // since the previous review
 	Unenforced bool           `json:"unenforced,omitempty"`
+	Mirrors    []ReviewMirror `json:"mirrors,omitempty"`
+}
+
+// ReviewMirror is a mirror that has records of a reviewed share.
+type ReviewMirror struct {
+	Topic   string   `json:"topic"`
+	Share   string   `json:"share"`
+	Source  string   `json:"source"`
+	Readers []string `json:"readers"` // groups
 }
 
 // ReviewLine is one grant in a review.
@@ -121,6 +130,9 @@ func reviewOf(r *controlpb.Review) Review {
 			line.Decision = &ReviewDecision{d.GetGrant(), d.GetAction(), timeOrZero(d.GetUntil()), d.GetNote(), d.GetBy(), timeOrZero(d.GetAt())}
 		}
 		review.Lines = append(review.Lines, line)
+	}
+	for _, m := range r.GetMirrors() {
+		review.Mirrors = append(review.Mirrors, ReviewMirror{m.GetTopic(), m.GetShare(), m.GetMirror().GetSource().GetTopic(), append([]string{}, m.GetReaders()...)})
 	}
 	for _, c := range r.GetChanges() {
 		review.Changes = append(review.Changes, ReviewChange{c.GetGrant(), c.GetGroup(), c.GetKind(), c.GetDetail()})

@@ -880,11 +880,14 @@ func (x *Ask) GetRenews() string {
 
 // Approve gives the grant of a request. For a request that is approved already, it only sets bucket_ready.
 type Approve struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
-	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // 0: as asked
-	Answer        string                 `protobuf:"bytes,3,opt,name=answer,proto3" json:"answer,omitempty"`
-	BucketReady   bool                   `protobuf:"varint,6,opt,name=bucket_ready,json=bucketReady,proto3" json:"bucket_ready,omitempty"` // the bucket's role exists, or none is needed
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Number      uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	Until       int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"` // 0: as asked
+	Answer      string                 `protobuf:"bytes,3,opt,name=answer,proto3" json:"answer,omitempty"`
+	BucketReady bool                   `protobuf:"varint,6,opt,name=bucket_ready,json=bucketReady,proto3" json:"bucket_ready,omitempty"` // the bucket's role exists, or none is needed
+	// A mirror of the one topic that the group asks to read. The request becomes one for the mirror. It needs own for that share too.
+	Mirror        string `protobuf:"bytes,7,opt,name=mirror,proto3" json:"mirror,omitempty"`
+	MirrorShare   string `protobuf:"bytes,8,opt,name=mirror_share,json=mirrorShare,proto3" json:"mirror_share,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -945,6 +948,20 @@ func (x *Approve) GetBucketReady() bool {
 		return x.BucketReady
 	}
 	return false
+}
+
+func (x *Approve) GetMirror() string {
+	if x != nil {
+		return x.Mirror
+	}
+	return ""
+}
+
+func (x *Approve) GetMirrorShare() string {
+	if x != nil {
+		return x.MirrorShare
+	}
+	return ""
 }
 
 type CloseRequest struct {
@@ -2516,12 +2533,14 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\x06reason\x18\b \x01(\tR\x06reason\x12\x18\n" +
 	"\acontact\x18\t \x01(\tR\acontact\x12\x16\n" +
 	"\x06renews\x18\n" +
-	" \x01(\tR\x06renews\"r\n" +
+	" \x01(\tR\x06renews\"\xad\x01\n" +
 	"\aApprove\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x16\n" +
 	"\x06answer\x18\x03 \x01(\tR\x06answer\x12!\n" +
-	"\fbucket_ready\x18\x06 \x01(\bR\vbucketReady\">\n" +
+	"\fbucket_ready\x18\x06 \x01(\bR\vbucketReady\x12\x16\n" +
+	"\x06mirror\x18\a \x01(\tR\x06mirror\x12!\n" +
+	"\fmirror_share\x18\b \x01(\tR\vmirrorShare\">\n" +
 	"\fCloseRequest\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x16\n" +
 	"\x06answer\x18\x02 \x01(\tR\x06answer\"\x8c\x03\n" +

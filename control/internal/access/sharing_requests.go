@@ -241,11 +241,20 @@ func (s *State) approveRequest(c *controlpb.Approve, topicID []byte, by string) 
 	r = proto.CloneOf(r)
 	r.BucketReady = r.GetBucketReady() || c.GetBucketReady()
 	if r.GetState() == RequestApproved {
+		if c.GetMirror() != "" && c.GetMirror() != a.GetTopic() {
+			return decidedAlready(r)
+		}
 		if c.GetUntil() != 0 && c.GetUntil() != r.GetUntil() {
 			return base.Refuse(kafka.PolicyViolation, "request %d is approved already: isthmus grant alter %s --until changes its end", r.GetNumber(), r.GetGrant())
 		}
 		s.sharing.requests.Set(r.GetNumber(), r)
 		return base.Status{}
+	}
+	if c.GetMirror() != "" {
+		var why base.Status
+		if r, why = s.forMirror(r, c); why.Code != 0 {
+			return why
+		}
 	}
 	g, why := s.grantRequest(r, c.GetUntil(), topicID, by)
 	if why.Code != 0 {
@@ -255,6 +264,20 @@ func (s *State) approveRequest(c *controlpb.Approve, topicID []byte, by string) 
 	s.setDecision(r, RequestApproved, strings.TrimSpace(c.GetAnswer()), by)
 	s.accessChanged()
 	return base.Status{}
+}
+
+// forMirror returns a copy of a request that asks for the mirror of an approval, instead of its source.
+func (s *Reader) forMirror(r *controlpb.GrantRequest, c *controlpb.Approve) (*controlpb.GrantRequest, base.Status) {
+	r = proto.CloneOf(r)
+	a := r.GetAsk()
+	for _, m := range s.rest.MirrorsFrom(a.GetShare(), func(int) {}) {
+		named := m.GetTopic() == c.GetMirror() && m.GetShare() == c.GetMirrorShare()
+		if named && a.GetAccess() == RoleFetch && !a.GetPrefix() && m.GetMirror().GetSource().GetTopic() == a.GetTopic() {
+			a.Topic, a.Share, a.Renews = m.GetTopic(), m.GetShare(), ""
+			return r, base.Status{}
+		}
+	}
+	return nil, base.Refuse(kafka.InvalidRequest, "share %.80q has no mirror %.250q of a topic that request %d asks to read", c.GetMirrorShare(), c.GetMirror(), c.GetNumber())
 }
 
 // grantRequest creates or extends the grant of a request, and creates its topic if necessary.

@@ -145,6 +145,13 @@ func (s *Reader) allowOnRequest(v *Viewer, number uint64, byGroup bool) Decision
 func (s *Reader) allowApproval(v *Viewer, c *controlpb.Approve) Decision {
 	d := s.allowOnRequest(v, c.GetNumber(), false)
 	r, _ := s.sharing.requests.Get(c.GetNumber())
+	if d.Allowed && r.GetState() == RequestAsked && c.GetMirror() != "" {
+		var why base.Status
+		if r, why = s.forMirror(r, c); why.Code != 0 { // also keeps it from nodes that would ignore the mirror
+			return denyWith(why)
+		}
+		d = needsOwner(v, c.GetMirrorShare())
+	}
 	if !d.Allowed || v.Admin || r.GetState() != RequestAsked {
 		return d
 	}
