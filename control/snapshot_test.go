@@ -20,7 +20,7 @@ var derived = map[string][]string{
 		"gen",                // counts snapshots
 		"rows", "prefetched", // no data
 		"versions", "schedule", "names", "access", "readerOfAccess", "budgets", "sessions", "meter", "topics", "deleted", "index", "tasks", "garbage", "erasure",
-		"producers", "issuer", "transactions", "groups", "shareGroups",
+		"producers", "issuer", "transactions", "groups", "shareGroups", "mirrors",
 	},
 	"Registry":         {"host"},
 	"versions":         {"nodeRules"},
@@ -113,6 +113,7 @@ func entries(s *State) []any {
 	out = append(out, &named[string]{"budgets", fmt.Sprint(s.budgets.defaults, s.budgets.floors.Keys(), s.budgets.floors.Values())})
 	out = append(out, &named[string]{"faults", fmt.Sprint(s.index.segments.findings.Keys(), s.index.segments.findings.Values(), s.index.segments.faults, s.index.reports.Values())})
 	out = append(out, &named[string]{"erasure", fmt.Sprint(s.erasure.remnants.Keys(), s.erasure.remnants.Values(), s.erasure.trims.Keys(), s.erasure.trims.Values(), s.erasure.left)})
+	out = append(out, &named[string]{"mirrors", fmt.Sprint(s.mirrors.byID.Values(), s.mirrors.positions.Keys(), s.mirrors.positions.Values(), s.mirrors.ofSource, s.mirrors.ofGroup)})
 	out = append(out, &named[string]{"erasure of shares", fmt.Sprint(s.erasure.shares.Keys(), s.erasure.shares.Values())})
 	for f := range reflect.TypeFor[readerOfAccess]().Fields() {
 		if !slices.Contains(derived["Reader"], f.Name) {

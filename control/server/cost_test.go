@@ -80,13 +80,13 @@ type costBed struct {
 func newCostBed(t *testing.T) *costBed {
 	w := &costBed{partners: newPartners(t).withSchemas(), sessions: map[string]int{}}
 	w.decisions = decisions(w.partners)
-	ctx, roles := t.Context(), []string{control.RoleProduce, control.RoleFetch, control.RoleJobs}
+	ctx, roles := t.Context(), []string{control.RoleProduce, control.RoleFetch, control.RoleJobs, control.RoleMirror}
 	must(t,
 		w.op.PutBinding(ctx, client.Binding{Name: "partner", Match: arnOf("partner"), Own: []string{"orders"}, Member: []string{"lab"}}),
 		w.op.PutBinding(ctx, client.Binding{Name: "catalog", Match: arnOf("catalog"), Catalog: true}),
 		w.op.PutBinding(ctx, client.Binding{Name: "agent", Match: arnOf("agent"), Group: "agent", Roles: roles}),
 	)
-	for _, role := range roles {
+	for _, role := range roles[:3] {
 		must(t, w.op.PutGrant(ctx, client.AccessGrant{Name: role, Group: "agent", Share: "orders", Access: role}))
 	}
 	a, paid := w.member("agent", "agent", roles...), w.topics["paid"].ID
@@ -123,6 +123,7 @@ func newCostBed(t *testing.T) *costBed {
 		"ChangeTableLoginRequest.id": "lab.x", "IssueTableTokenRequest.id": "lab.x",
 		"Schema.references": nil, "Bundle.imports": nil, "SchemaAsker.group": nil, "subject": "paid-key", "SubmitSchemaRequest.action": 1, "Schema.type": "AVRO", "Schema.text": `"long"`, "Schema.id": 1,
 		"Reference.id": 1, "Reference.subject": "paid-value", "Reference.version": 1, "FindSchemaRequest.id": 1, "Noted.ids": 1, "outside_id": 1, "CopySchemaRequest.registry": "x",
+		"Settings.filter": nil, "ChangeMirrorRequest.create": true,
 		"file": "x", "object": "x", "CheckChangesRequest.logins": nil, "CheckChangesRequest.issuers": nil,
 	}
 	var err error

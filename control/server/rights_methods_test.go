@@ -24,6 +24,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
 // decision says which people without admin may call a method.
@@ -98,6 +99,10 @@ func decisions(w *partners) map[string]decision {
 		"Schemas/ChangeSubject":     {everybody, deletion("paid-value", 1, false)},
 		"Schemas/AlterTopicSchemas": {"own", &controlpb.AlterTopicSchemasRequest{Topic: "paid", Contract: new(true)}},
 
+		"Mirrors/ListMirrors": {may: everybody}, "Mirrors/PollMirrors": {},
+		"Mirrors/ChangeMirror": {"own", &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Delete{Delete: "copy"}}},
+		"Mirrors/AskSource":    {"member", &controlpb.AskSourceRequest{Group: "lab", Question: &mirrorpb.Question{}}},
+
 		"Traffic/Flows": {may: everybody}, "Traffic/History": {may: everybody}, "Traffic/Readers": {may: everybody},
 
 		"Sharing/Find": {may: everybody}, "Sharing/ListRequests": {may: everybody}, "Sharing/Reminders": {may: everybody},
@@ -123,7 +128,7 @@ func decisions(w *partners) map[string]decision {
 // no answer or error may name what belongs to another partner.
 func TestEveryMethodHasADecision(t *testing.T) {
 	t.Parallel()
-	w := newPartners(t).withSchemas()
+	w := newPartners(t).withSchemas().withMirror()
 	people := map[string]*grpc.ClientConn{"view": w.connectAs("view"), "own": w.connectAs("own"), "member": w.connectAs("member")}
 	hidden := map[string][]string{"own": {"hidden", "rival"}, "member": {"hidden", "rival", "other-", "other1", `"other"`, "/other", "shop"}}
 	left := decisions(w)

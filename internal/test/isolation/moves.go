@@ -39,6 +39,7 @@ var moves = []struct {
 	{"client", (*game).client},
 	{"client", (*game).client},
 	{"agent changes schemas", (*game).schemas},
+	{"change a mirror", (*game).mirror},
 	{"flood", (*game).flood},
 }
 

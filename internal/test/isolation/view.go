@@ -81,6 +81,7 @@ func (g *game) look(c *cluster, x *account) *view {
 			v.accessConfig(viewer.Rights)
 			v.topics(viewer)
 			v.sharing(viewer)
+			v.mirrors(viewer.Rights)
 			v.status(viewer.Rights)
 			v.history(viewer.Rights)
 		}

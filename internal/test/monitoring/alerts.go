@@ -199,6 +199,19 @@ func Alerts() []Alert {
 			"IsthmusTablesNotWritten", warning, "5m", finding("tables"),
 			"Tables of cluster {{isthmus_cluster}} fail, or are far behind their topics.",
 		},
+		{
+			"IsthmusMirrorsNotCopied", warning, "5m", finding("mirrors"),
+			"Mirrors of cluster {{isthmus_cluster}} have stopped, or don't advance.",
+		},
+		{
+			"IsthmusMirrorBehind", warning, "15m",
+			`max by (isthmus_cluster, topic) (isthmus_control_mirror_lag_seconds) > 300`,
+			"Mirror {{topic}} is more than 5 minutes behind its source.",
+		},
+		{
+			"IsthmusMirrorMayLackRecords", warning, "5m", finding("mirror_records"),
+			"A mirror of cluster {{isthmus_cluster}} has missed records, or its source isn't watched.",
+		},
 
 		// Access.
 		{

@@ -45,6 +45,16 @@ func TestSentences(t *testing.T) {
 		{"join", "a join token let it in as [fetch], and ended its binding j", "used a token to join lab with the roles fetch, and ended its binding j"},
 		{"topic", "trim topic t: partition 0 to offset 9", "trimmed 1,200 offsets from the topic t: partition 0 to offset 9"},
 		{"topic", `alter subject "a b": compatibility FULL`, "changed the subject “a b”: compatibility FULL"},
+		{"topic", `create mirror m of prod/t in share s: group g`, `created the mirror m of prod/t in the share s, with “group g”`},
+		{"topic", `alter mirror m: group g`, `changed the mirror m to “group g”`},
+		{"topic", `stop mirror m: gone`, `stopped the mirror m: “gone”`},
+		{"topic", `source topic t: create mirror m of t in share s: group g`, `let records leave t: created the mirror m of t in the share s, with “group g”`},
+		{"topic", `source topic t: alter mirror m: group g`, `changed the mirror m of t to “group g”`},
+		{"topic", `source topic t: stop mirror m: gone`, `stopped the mirror m of t: “gone”`},
+		{"topic", `source topic t: delete mirror m`, `deleted the mirror m of t`},
+		{"topic", `promote mirror m of prod/t`, `promoted the mirror m of prod/t to an ordinary topic`},
+		{"topic", `stop watching the source of topic m`, `ended the watch on the source of the promoted topic m`},
+		{"topic", `import positions into mirror m: consumer group "a b"`, `imported the positions of the consumer group “a b” in m from Kafka`},
 		{"topic", "copy schema 7 of registry corp to topic t", "copied the schema 7 from the registry corp to the topic t"},
 		{"topic", "alter the schemas of topic t: contract true", "changed the settings for schemas of the topic t: contract true"},
 		{"fetch", "of other topics", "read 1,200 records (2.0 KiB) of other topics"},
@@ -160,8 +170,8 @@ func TestRealEventsHaveSentences(t *testing.T) {
 
 // TestNewEventsGetRules notices an event that TestRealEventsHaveSentences doesn't cause.
 func TestNewEventsGetRules(t *testing.T) {
-	const known = 73
-	records := regexp.MustCompile(`&controlpb\.AuditEvent\{|\.(recordChange|recordTopic|TopicEvent|auditSignOn)\(|\bc\.record\("`)
+	const known = 84
+	records := regexp.MustCompile(`&controlpb\.AuditEvent\{|\.(recordChange|recordTopic|recordMirror|TopicEvent|auditSignOn)\(|\bc\.record\("`)
 	places := (&controlpb.WallChange{}).ProtoReflect().Descriptor().Fields().Len()
 	err := filepath.WalkDir(controlFolder, func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") || strings.HasSuffix(path, ".pb.go") {

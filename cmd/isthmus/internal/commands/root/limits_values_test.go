@@ -148,6 +148,11 @@ func fixedLimits(t *testing.T) map[string][]any {
 		"connections that haven't logged in":                                {(1 << 30) / c("agent", "memoryPerPending")},
 		"delay of the answer to a wrong password, for one user and address": {firstDelay, 2 * firstDelay, time.Duration(c("agent/internal/logins", "longestWait"))},
 
+		"mirrors that a group copies":                {c("internal/mirroring", "MaxOfGroup")},
+		"mirrors of one topic in this cluster":       {c("internal/mirroring", "MaxOfSource")},
+		"mirrors of mirrors, in a row":               {c("internal/mirroring", "MaxChain")},
+		"partitions at Kafka that one command names": {c("internal/mirroring", "MaxPartitions")},
+
 		"a schema": {c("internal/schema", "MaxBytes"), c("internal/schema", "MaxBundleBytes")},
 		"schemas that one refers to, directly or not":                  {c("internal/schema", "MaxReferences")},
 		"name of a subject or reference":                               {c("internal/schema", "MaxNameBytes")},

@@ -1,0 +1,64 @@
+package mirrorwatch
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+func TestStatusOfAMirrorOfKafka(t *testing.T) {
+	var w Watch
+	w.Reset(0)
+	id := make([]byte, 16)
+	report := func(session uint64, now int64, fault string) {
+		w.Poll("export", session, &mirrorpb.Report{Sources: []string{"prod"}}, now)
+		w.Note(session, &mirrorpb.Progress{TopicId: id, Partitions: []*mirrorpb.PartitionProgress{{SourceEnd: new(int64(1000)), LagMs: 500}, {Index: 9, SourceEnd: new(int64(1))}}}, 1, fault, now)
+	}
+	check := func(now, next int64, want string) {
+		t.Helper()
+		x := &mirrorpb.Status{
+			Mirror:     &mirrorpb.Mirror{TopicId: id, State: mirrorpb.State_STATE_FOLLOWING, Source: &mirrorpb.Source{Kafka: "prod"}, Settings: &mirrorpb.Settings{Group: "export"}},
+			Partitions: []*mirrorpb.PartitionStatus{{Position: &mirrorpb.Position{Next: next}}},
+		}
+		w.Complete(x, now)
+		if got := fmt.Sprintf("lag %t %d, %d behind, %d left: %s", x.LagMs != nil, x.GetLagMs(), x.GetOffsetsBehind(), x.GetTimeLeftMs(), x.GetFault()); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+	check(1000, 0, "lag false 0, 0 behind, 0 left: ")
+	report(1, 3000, "wrong password")
+	report(2, 3000, "")
+	check(3000, 0, "lag true 500, 1000 behind, 0 left: wrong password")
+	report(1, 5000, "")
+	check(5000, 200, "lag true 500, 800 behind, 8000 left: ")
+	check(35_000, 1000, "lag true 30500, 0 behind, 0 left: "+NoAgent("export", "prod"))
+	w.Prune(35_000, func(topic.ID) bool { return false })
+	if len(w.mirrors)+len(w.agents) > 0 {
+		t.Errorf("%v and %v are left", w.mirrors, w.agents)
+	}
+}
+
+func TestAQuestionReachesOnlyItsGroupAndSource(t *testing.T) {
+	var w Watch
+	w.Reset(0)
+	q := &question{Question: &mirrorpb.Question{Number: 1, Kafka: "prod"}, answer: make(chan *mirrorpb.Answer, 1)}
+	w.add("export", q)
+	asking, answering := &mirrorpb.Report{Sources: []string{"prod"}}, &mirrorpb.Report{Sources: []string{"prod"}, Answers: []*mirrorpb.Answer{{Number: 1}}}
+	got := []int{
+		len(w.Poll("rival", 1, answering, askAgain)), len(w.Poll("export", 2, nil, askAgain)), len(w.Poll("export", 3, asking, askAgain)),
+		len(w.Poll("export", 4, asking, askAgain+1)), len(w.Poll("export", 4, asking, 2*askAgain)),
+		len(w.Poll("export", 3, answering, 3*askAgain)), len(w.Poll("export", 4, answering, 3*askAgain)),
+	}
+	if !slices.Equal(got, []int{0, 0, 1, 0, 1, 0, 0}) || len(q.answer) != 1 {
+		t.Errorf("questions %v, %d answers", got, len(q.answer))
+	}
+	for w.add("export", q) {
+	}
+	if a := w.Ask(t.Context(), "export", q.Question); !strings.Contains(a.GetFault(), "16 questions") {
+		t.Error(a)
+	}
+}
