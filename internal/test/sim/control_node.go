@@ -403,7 +403,7 @@ func (n *node) order(c *segment.Commit, done func(segment.Reply)) {
 func commitCommand(c *segment.Commit) *controlpb.Command {
 	r := &controlpb.CommitRequest{
 		Session: c.Session, Share: c.Share, Sequence: c.Sequence, After: c.After, Abandoned: c.Abandoned,
-		Nonce: c.Nonce[:], Acked: c.Acked, Schemas: c.Schemas,
+		Nonce: c.Nonce[:], Acked: c.Acked, Schemas: c.Schemas, Spans: c.Spans,
 	}
 	for _, l := range c.Losers {
 		r.Losers = append(r.Losers, slices.Clone(l[:]))

@@ -3,7 +3,7 @@
 //
 // A seed always gives the same run, because all random choices come from one source and all events from one queue. Code
 // that waits through package sched runs one task at a time, and the seed chooses the next one. The report of a
-// violation has the seed and the events that led to it. Elections, restores, transactions, tables and schemas have smaller
+// violation has the seed and the events that led to it. Elections, restores, transactions, tables, schemas and mirrors have smaller
 // simulations of their own, and so has a hostile account: see package isolation.
 //
 // # Checks

@@ -28,7 +28,7 @@ func Mutants() []Mutant {
 		playedIn(runRestores, restoreMutants), playedIn(runTakeovers, disklessMutants), playedIn(runElection, quorumMutants),
 		playedIn(runTransactions, transactionMutants), copiesMutants,
 		playedIn(runLosses, lossMutants), playedIn(runTables, tableMutants), playedIn(runShareGroups, shareGroupMutants),
-		playedIn(runIsolation, isolationMutants), trimMutants, playedIn(runSchemas, schemaMutants))
+		playedIn(runIsolation, isolationMutants), trimMutants, playedIn(runSchemas, schemaMutants), playedIn(runMirrors, mirrorMutants))
 }
 
 func playedIn(world func(seed uint64) Outcome, mutants []Mutant) []Mutant {

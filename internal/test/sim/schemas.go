@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"bytes"
-	"crypto/sha256"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -18,15 +16,10 @@ import (
 // schemas is the scenario for I18 and I19. The agents of two groups write records that name schemas, while these are registered, copied
 // and deleted, grants and budgets change, and the control plane is restored. Most hashes collide.
 type schemas struct {
-	w      *World
-	state  *state.State
-	limits state.Limits
-	agents []*schemaAgent
-	facts  schemaFacts
-
-	backup      []byte
+	*loneState
+	agents      []*schemaAgent
+	facts       schemaFacts
 	backupFacts schemaFacts
-	numbers     int // for ids of topics and producers, and for terms
 }
 
 // schemaFacts is what the state must reflect. A restore sets both back.
@@ -57,10 +50,7 @@ const (
 
 func runSchemas(seed uint64) Outcome {
 	w := &World{rng: rand.New(rand.NewPCG(seed, 0x5c4e3a)), seen: map[string]int{}}
-	s := &schemas{w: w, limits: state.Default(), facts: schemaFacts{placed: map[namedSchema]meaning{}}}
-	s.limits.Meta = state.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
-	s.state = state.NewState(s.limits)
-	s.elect()
+	s := &schemas{loneState: newLoneState(w), facts: schemaFacts{placed: map[namedSchema]meaning{}}}
 	s.must(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: schemaShare, Bucket: "mem://"}}}})
 	s.must(putBinding("keeper", "")) // without bindings, every agent sees all topics
 	for _, group := range schemaGroups {
@@ -81,33 +71,7 @@ func runSchemas(seed uint64) Outcome {
 		}
 	}
 	s.checkPlaced()
-	return Outcome{Seen: w.seen, Violation: w.violation, trace: w.trace, Steps: w.steps, Digest: fmt.Sprintf("%.8x", sha256.Sum256(snapshot(s.state)))}
-}
-
-func (s *schemas) apply(c *controlpb.Command) state.Result {
-	c.Time = s.w.unix()
-	r := s.state.Apply(decode(encode(c)))
-	if c.GetCommit() == nil {
-		s.w.logf("%v: %d %s", c, r.Code, r.Reason)
-	}
-	return r
-}
-
-func (s *schemas) must(c *controlpb.Command) state.Result {
-	r := s.apply(c)
-	if r.Code != 0 {
-		s.w.violated("a valid command was refused with code %d: %s", r.Code, r.Reason)
-	}
-	return r
-}
-
-func (s *schemas) number() int {
-	s.numbers++
-	return s.numbers
-}
-
-func (s *schemas) elect() {
-	s.must(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: uint64(s.number()), Limits: s.limits.Proto(), Rules: state.Rules, Node: "1"}}})
+	return s.outcome()
 }
 
 // act changes something, and checks that placed records still have their schemas.
@@ -270,23 +234,10 @@ func (s *schemas) restart() {
 	}
 }
 
-func (s *schemas) readBackup() {
-	read, err := state.ReadState(bytes.NewReader(s.backup), s.limits)
-	if err != nil {
-		s.w.violated("I4: a snapshot can't be read: %v", err)
-		return
-	}
-	s.state = read
-}
-
 // restore loses all since the backup. Clients keep using the ids that they had.
 func (s *schemas) restore() {
-	s.w.logf("restore")
 	s.w.saw("schemas restored")
-	s.readBackup()
-	s.facts, s.backup = s.backupFacts, nil
-	s.limits.Meta.Incarnation++
-	s.state.BeginIncarnation(s.limits.Meta.Incarnation, func() []byte { return make([]byte, 32) })
-	s.elect()
+	s.restoreBackup()
+	s.facts = s.backupFacts
 	s.startAgents()
 }

@@ -41,6 +41,10 @@ func TestI18I19Schemas(t *testing.T) {
 	check(t, Series{Seeds: *seeds, First: *first, Scenario: runSchemas})
 }
 
+func TestI16Mirrors(t *testing.T) {
+	check(t, Series{Seeds: 4 * *seeds, First: *first, Scenario: runMirrors})
+}
+
 func TestLosses(t *testing.T) { check(t, Series{Seeds: 20, Scenario: runLosses}) }
 
 func TestTables(t *testing.T) { check(t, Series{Seeds: *seeds, First: *first, Scenario: runTables}) }

@@ -36,6 +36,11 @@ func newTxnWorker(t *transactions) *txnWorker {
 		checker := &checker{txnWorker: k}
 		control, store, c.PageKeys, c.Parallel = checker, checker, 10+k.w.rng.IntN(50), 8
 	}
+	k.start(c, control, store)
+	return k
+}
+
+func (k *txnWorker) start(c jobs.Config, control jobs.Control, store jobs.Store) {
 	worker, err := jobs.New(c, jobs.Deps{
 		Cluster: clusterName, ClusterID: "sim-cluster", Control: control, Log: quietLog, Sched: k.sched,
 		Stores: func(context.Context, string) (jobs.Store, error) { return store, nil },
@@ -47,11 +52,10 @@ func newTxnWorker(t *transactions) *txnWorker {
 		},
 	})
 	if err != nil {
-		t.w.violated("start a worker: %v", err)
-		return k
+		k.w.violated("start a worker: %v", err)
+		return
 	}
 	k.sched.do(func() { k.sched.Go(func() { _ = worker.Run(k.sched.ctx) }) }) // it returns nil
-	return k
 }
 
 // ask calls the leader.

@@ -1,0 +1,249 @@
+package sim
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// mirrors is the scenario for I16. Two agents without a lease copy one partition, from this cluster or from a model of Kafka. Meanwhile
+// the source is trimmed or truncated, a worker merges, the filter changes, the control plane is restored, and clients move over.
+type mirrors struct {
+	*loneState
+	objects map[string][]byte
+	source  mirrorSource
+	kafka   *kafkaSource // nil: the source is in this cluster
+	move    *mirrorMove  // nil: nobody moves over
+	agents  [2]*mirrorAgent
+	client  mirrorSession
+	worker  *mirrorWorker
+
+	filtered  bool
+	retention time.Duration
+
+	facts, backupFacts mirrorFacts
+}
+
+const (
+	mirrorFaults = 30 * time.Second
+	mirrorGroup  = "export"
+	// Each of these topics has a share of the same name.
+	sourceName, mirrorName = "orders", "copy"
+)
+
+var sourcePartition, mirrorPartition = topic.Partition{Topic: topic.ID{1, 1}}, topic.Partition{Topic: topic.ID{1, 2}}
+
+func runMirrors(seed uint64) Outcome {
+	w := &World{rng: rand.New(rand.NewPCG(seed, 0x316606)), seen: map[string]int{}}
+	m := &mirrors{loneState: newLoneState(w), objects: map[string][]byte{}, retention: time.Hour}
+	if m.source = (&insideSource{m: m}); seed%3 > 0 {
+		m.kafka = newKafkaSource(m)
+		m.source = m.kafka
+	}
+	if seed%3 == 2 {
+		m.move = &mirrorMove{m: m}
+	} else if m.filtered = w.chance(0.5); w.chance(0.3) {
+		m.retention = 8 * time.Second
+	}
+	m.agents = [2]*mirrorAgent{{m: m}, {m: m}}
+	m.worker = newMirrorWorker(m)
+	defer m.worker.sched.kill()
+	m.create()
+	m.act()
+	w.runUntil(mirrorFaults)
+	w.quiet = true
+	m.settle()
+	return m.outcome()
+}
+
+func (m *mirrors) create() {
+	m.must(putBinding("keeper", ""))
+	m.must(putBinding(mirrorGroup, mirrorGroup, state.RoleMirror))
+	m.must(putBinding(groupName, groupName, state.RoleProduce, state.RoleJobs))
+	for i, share := range []string{sourceName, mirrorName} {
+		m.must(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: share, Bucket: "mem://" + share}}}})
+		m.must(putGrant(&controlpb.Grant{Name: share, Group: mirrorGroup, Share: share, Access: []string{state.RoleFetch, state.RoleProduce}[i]}))
+		for _, access := range []string{state.RoleProduce, state.RoleJobs} {
+			m.must(putGrant(&controlpb.Grant{Name: share + "-" + access, Group: groupName, Share: share, Access: access}))
+		}
+	}
+	m.login()
+	q := &controlpb.CreateMirror{Topic: mirrorName, Share: mirrorName, Source: sourceName, Settings: m.settings()}
+	if m.kafka != nil {
+		q.Kafka, q.Seen = "prod", m.kafka.describe()
+	} else {
+		m.must(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{
+			Name: sourceName, Id: sourcePartition.Topic[:], Partitions: 1, Share: sourceName, Config: m.config(),
+		}}})
+	}
+	m.must(changeMirror(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: q}}))
+	m.facts.last = m.read(mirrorPartition)
+}
+
+func (m *mirrors) config() map[string]string {
+	return map[string]string{"retention.ms": fmt.Sprint(m.retention.Milliseconds())}
+}
+
+func changeMirror(q *controlpb.ChangeMirrorRequest) *controlpb.Command {
+	return &controlpb.Command{Op: &controlpb.Command_Mirrors{Mirrors: &controlpb.MirrorsCommand{Change: q, NewId: mirrorPartition.Topic[:]}}}
+}
+
+// settings returns settings with a new filter, if the mirror has one.
+func (m *mirrors) settings() *mirrorpb.Settings {
+	x := &mirrorpb.Settings{Group: mirrorGroup, FreshnessMs: 1000}
+	if m.filtered {
+		x.Filter = &mirrorpb.Filter{Where: []string{fmt.Sprint("class=", m.number())}}
+	}
+	return x
+}
+
+// passes stands in for a version of the filter. All values of a batch begin with the same letter.
+func (m *mirrors) passes(version uint32, value string) bool {
+	return !m.filtered || uint32(value[0])%3 != version%3
+}
+
+// newValues returns values that no other batch has.
+func (m *mirrors) newValues(n int) (values []string) {
+	for class := 'a' + m.w.rng.Int32N(3); len(values) < n; {
+		values = append(values, fmt.Sprintf("%c%d", class, m.number()))
+	}
+	return values
+}
+
+func (m *mirrors) position() *mirrorpb.Position {
+	return m.state.MirrorStatus(state.Rights{Admin: true}, mirrorName, m.w.unix()).GetPartitions()[0].GetPosition()
+}
+
+func (m *mirrors) is(s mirrorpb.State) bool {
+	return m.state.MirrorOf(mirrorPartition.Topic).GetState() == s
+}
+
+// act takes one random step, and checks the mirror.
+func (m *mirrors) act() {
+	w := m.w
+	if w.quiet || w.violation != "" {
+		return
+	}
+	w.after(w.between(0, 200*time.Millisecond), "step", m.act)
+	switch n := w.rng.IntN(100); {
+	case n < 60:
+		m.agents[n%2].step()
+	case n < 72:
+		m.source.write()
+	case n < 77:
+		m.source.endTransaction()
+	case n < 80:
+		if l := m.source.log(); len(l.batches) > 0 { // near a batch, because gaps may be far longer than all batches
+			b := l.batches[w.rng.IntN(1+w.rng.IntN(len(l.batches)))]
+			m.source.trim(min(max(b.BaseOffset()+w.rng.Int64N(3), l.start), l.stable))
+		}
+	case n < 85:
+		m.apply(&controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}})
+	case m.move != nil:
+		m.move.step()
+	default:
+		m.disturb()
+	}
+	m.check()
+}
+
+func (m *mirrors) disturb() {
+	switch n := m.w.rng.IntN(12); {
+	case n < 2:
+		m.backup, m.backupFacts = snapshot(m.state), m.facts
+		m.readBackup()
+	case n < 4 && m.backup != nil: // the agents keep what they have read
+		m.w.saw("mirror restored")
+		m.source.write()
+		m.agents[0].readAhead()
+		m.restoreBackup()
+		m.facts = m.backupFacts
+		m.login()
+		m.source.write() // at offsets that were read before
+		m.source.write()
+	case n == 4 && m.filtered && m.is(mirrorpb.State_STATE_FOLLOWING):
+		m.w.saw("filter changed")
+		m.facts.changes = append(slices.Clip(m.facts.changes), m.position().GetNext())
+		m.must(changeMirror(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{Alter: &controlpb.AlterMirror{Topic: mirrorName, Settings: m.settings()}}}))
+	case n > 9 && m.kafka != nil:
+		m.agents[0].readAhead()
+		m.kafka.truncate()
+		m.agents[1].readAhead()
+	}
+}
+
+// settle checks that the mirror catches up without faults.
+func (m *mirrors) settle() {
+	if m.w.violation != "" {
+		return
+	}
+	m.source.endTransaction()
+	a := m.agents[0]
+	a.report(nil)
+	for a.read(); len(a.rows) > 0; {
+		a.commit()
+	}
+	a.report(a.builder.TakeGap())
+	m.check()
+	switch at, source := m.position(), m.source.log(); {
+	case m.is(mirrorpb.State_STATE_FOLLOWING) && at.GetNext() != source.stable:
+		m.w.violated("liveness: the mirror stays at %d, and its source is at %d", at.GetNext(), source.stable)
+	case m.is(mirrorpb.State_STATE_PROMOTED) && at.GetNext()+at.GetLate() != source.end:
+		m.w.violated("promotion: Kafka has got the offsets %d to %d afterwards, and %d are reported", at.GetNext(), source.end, at.GetLate())
+	case at.GetLate() > 0:
+		m.w.saw("late records")
+	}
+}
+
+// mirrorSession is the session of an agent that writes to one share.
+type mirrorSession struct {
+	group    string
+	id, last uint64
+}
+
+// login gives all agents new sessions.
+func (m *mirrors) login() {
+	login := func(name, group, role string) mirrorSession {
+		q := &controlpb.LoginRequest{Agent: name, Group: group, Roles: []string{role}, FeatureLevel: state.FeatureLevel}
+		c := &controlpb.LoginCommand{Request: q, GossipKey: make([]byte, 32), Identity: "spiffe://sim/" + group, Binding: group}
+		return mirrorSession{group: group, id: m.must(&controlpb.Command{Op: &controlpb.Command_Login{Login: c}}).Login.GetSession()}
+	}
+	for i, a := range m.agents {
+		a.session = login(fmt.Sprintf("agent-%c", 'A'+i), mirrorGroup, state.RoleMirror)
+	}
+	m.client = login("client", groupName, state.RoleProduce)
+	m.worker.session, m.worker.planned = login("worker", groupName, state.RoleJobs).id, nil
+}
+
+// commit stores and commits a segment with one row.
+func (m *mirrors) commit(x *mirrorSession, p topic.Partition, batches []record.Batch, spans ...*mirrorpb.Span) segment.Answer {
+	o := segment.Object{Share: sourceName, Group: x.group, ID: segment.ID{Incarnation: m.limits.Meta.Incarnation, Session: x.id, Sequence: x.last + 1}}
+	if p == mirrorPartition {
+		o.Share = mirrorName
+	}
+	b := segment.NewBuilder(clusterName, o.Share)
+	if batches[0].IsTransactional() {
+		b.AddIn(segment.EpochTransaction, p, batches[0])
+	} else {
+		b.Add(p, batches...)
+	}
+	sealed, err := b.Finish(o.ID)
+	m.objects[segment.Key(clusterName, o)] = slices.Concat(sealed.Body...)
+	reply := m.apply(commitCommand(&segment.Commit{
+		Session: x.id, Share: o.Share, Sequence: o.ID.Sequence, After: x.last, Acked: x.last, Manifest: sealed.Manifest, Spans: spans,
+	})).Reply
+	if x.last++; err != nil || len(reply.Answers) != 1 {
+		m.w.violated("a row with the spans %v gets %+v (%v)", spans, reply, err)
+		return segment.Answer{}
+	}
+	m.w.logf("session %d commits to %s %v: %+v", x.id, o.Share, spans, reply.Answers[0])
+	return reply.Answers[0]
+}

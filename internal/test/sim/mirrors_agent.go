@@ -1,0 +1,173 @@
+package sim
+
+import (
+	"context"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/compact"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+	"github.com/isthmusdata/isthmus/jobs"
+)
+
+// mirrorAgent copies with the real Builder. It is less careful than the role: it keeps its rows after a refusal, a restore or a promotion.
+type mirrorAgent struct {
+	m       *mirrors
+	session mirrorSession
+	builder *rows.Builder
+	version uint32     // of the builder's filter
+	rows    []rows.Row // in flight
+}
+
+func (a *mirrorAgent) step() {
+	switch n := a.m.w.rng.IntN(20); {
+	case a.builder == nil || n < 2:
+		a.report(nil)
+	case n < 12:
+		a.read()
+	case len(a.rows) == 0:
+		a.report(a.builder.TakeGap())
+	case n == 12:
+		a.rows = a.rows[1:] // its segment is abandoned
+	default:
+		a.commit()
+	}
+}
+
+// readAhead leaves the agent with rows in flight that continue the mirror. A fault seldom meets those by chance.
+func (a *mirrorAgent) readAhead() {
+	a.report(nil)
+	a.m.check()
+	for range 3 {
+		a.read()
+	}
+}
+
+// report tells the leader what the agent knows, and starts again at the mirror's position.
+func (a *mirrorAgent) report(gap *mirrorpb.Span) {
+	m, part := a.m, &mirrorpb.PartitionProgress{WantsPosition: true, Gap: gap}
+	p := &mirrorpb.Progress{TopicId: mirrorPartition.Topic[:], Partitions: []*mirrorpb.PartitionProgress{part}}
+	if k, at := m.kafka, m.position(); k != nil {
+		if part.SourceStart, part.SourceEnd = k.start, new(k.end); k.diverges(at.GetNext(), at.GetEpoch()) {
+			p.Stop = "truncated"
+			m.w.saw("mirror stopped")
+		} else if m.is(mirrorpb.State_STATE_FOLLOWING) {
+			m.facts.told = k.start
+		}
+	}
+	if news, _ := m.state.MirrorNews(a.session.id, p, m.w.unix()); news != nil {
+		m.must(&controlpb.Command{Op: &controlpb.Command_Mirrors{Mirrors: &controlpb.MirrorsCommand{Session: a.session.id, Progress: []*mirrorpb.Progress{news}}}})
+	}
+	at := m.position()
+	a.version = m.state.MirrorOf(mirrorPartition.Topic).GetVersion()
+	a.builder = rows.NewBuilder(rows.Config{
+		Partition: mirrorPartition, From: at.GetNext(), Epoch: at.GetEpoch(), Version: a.version, Incarnation: m.limits.Meta.Incarnation, Kafka: m.kafka != nil,
+	})
+	if !m.w.chance(0.3) {
+		a.rows = nil
+	}
+}
+
+// read fetches some batches with read_committed.
+func (a *mirrorAgent) read() {
+	m, l, from := a.m, a.m.source.log(), a.builder.Next()
+	if from < l.start || m.kafka != nil && m.kafka.diverges(from, a.builder.Epoch()) {
+		return
+	}
+	var p kmsg.FetchResponseTopicPartition
+	for _, x := range l.aborted {
+		if int64(x.Last) >= from {
+			p.AbortedTransactions = append(p.AbortedTransactions, kmsg.FetchResponseTopicPartitionAbortedTransaction{ProducerID: x.Producer, FirstOffset: int64(x.First)})
+		}
+	}
+	for _, b := range l.batches {
+		if endOfBatch(b) <= from || b.BaseOffset() >= l.stable {
+			continue
+		}
+		if !b.IsControl() && !m.passes(a.version, appendRecords(m.w, nil, b)[0].value) {
+			b = record.AppendMarker(nil, record.Marker{Producer: segment.NoProducer, First: topic.Offset(b.BaseOffset()), Last: topic.Offset(endOfBatch(b) - 1), LeaderEpoch: b.Epoch()})
+		}
+		if p.RecordBatches = append(p.RecordBatches, b...); m.w.chance(0.5) {
+			break
+		}
+	}
+	if _, err := a.builder.Add(&p); err != nil {
+		m.w.violated("a sound answer can't be mirrored: %v", err)
+	}
+	if !m.w.chance(0.2) {
+		a.rows = append(a.rows, a.builder.Take()...)
+	}
+}
+
+func (a *mirrorAgent) commit() {
+	m, r := a.m, a.rows[0]
+	a.rows = a.rows[1:]
+	switch m.commit(&a.session, r.Partition, r.Batches, r.Span).Code {
+	case 0:
+		m.w.saw("mirrored")
+	case mirroring.Stale:
+		m.w.saw("stale row")
+	}
+}
+
+// mirrorWorker is a real Worker that merges and erases in both shares.
+type mirrorWorker struct {
+	*txnWorker // for its store
+	m          *mirrors
+	task       jobs.Task
+}
+
+func newMirrorWorker(m *mirrors) *mirrorWorker {
+	k := &mirrorWorker{m: m, txnWorker: &txnWorker{t: &transactions{objects: m.objects}, w: m.w, sched: newScheduler(m.w)}}
+	c := jobs.Default()
+	c.Poll = time.Second
+	m.w.after(time.Second, "worker", func() { k.start(c, k, k) })
+	return k
+}
+
+// Lease implements jobs.Control.
+func (k *mirrorWorker) Lease(_ context.Context, memory int64, _ []string) (jobs.Task, error) {
+	m := k.m
+	if memory == 0 {
+		return jobs.Task{}, nil
+	}
+	if k.planned == nil {
+		k.planned = state.NewCompactions(compact.Config{
+			Settle: time.Second / 2, Wait: time.Second, Again: 2 * time.Second, Least: 2, Small: 500, Large: 2000, Garbage: 500, Many: 3, TaskBytes: 10_000, TaskRuns: 5,
+		})
+	}
+	share, chosen, runs := k.planned.Next(func(f func(*state.State)) { f(m.state) }, state.Worker{Session: k.session, Memory: memory, Erases: true}, k.w.unix())
+	if share == "" {
+		return jobs.Task{}, nil
+	}
+	lease := &controlpb.LeaseTaskCommand{Session: k.session, Kind: state.CompactionKind(&chosen), Share: share}
+	number := m.apply(&controlpb.Command{Op: &controlpb.Command_LeaseTask{LeaseTask: lease}}).Task.Number
+	if number == 0 {
+		return jobs.Task{}, nil
+	}
+	k.planned.Started(number, chosen)
+	k.task = compactionTask(k.session, groupName, number, share, false, runs)
+	k.task.Output.ID.Incarnation = m.limits.Meta.Incarnation
+	return k.task, nil
+}
+
+// Finish implements jobs.Control.
+func (k *mirrorWorker) Finish(_ context.Context, r jobs.Result) (over bool, refused int, err error) {
+	if r.Failed || len(r.Damaged) > 0 {
+		k.w.violated("I8: a worker can't merge %+v", k.task.Runs)
+	}
+	if k.task.Output.ID.Incarnation != k.m.limits.Meta.Incarnation {
+		return true, 0, nil
+	}
+	over = k.m.apply(&controlpb.Command{Op: &controlpb.Command_FinishTask{FinishTask: finishCommand(k.session, &r)}}).LeaseOver
+	k.m.check()
+	return over, 0, nil
+}

@@ -1,0 +1,171 @@
+package sim
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// mirrorFacts is what the state must reflect. A restore sets both back.
+type mirrorFacts struct {
+	changes []int64   // where each new version of the filter begins
+	told    int64     // Kafka's log start, as agents have reported it
+	last    mirrorLog // the mirror at the last check
+	missed  int64
+	ends    []mirrorEnd // those that it has had
+}
+
+type mirrorEnd struct {
+	offset int64
+	since  time.Duration
+}
+
+// mirrorLog is a partition as a broker serves it.
+type mirrorLog struct {
+	start, stable, end int64
+	batches            []record.Batch // with their offsets
+	aborted            []segment.AbortedTransaction
+	entries            []segment.Location // of the index
+}
+
+type mirrorRecord struct {
+	offset, time int64
+	value        string
+}
+
+func endOfBatch(b record.Batch) int64 { return b.BaseOffset() + int64(b.LastOffsetDelta()) + 1 }
+
+func appendRecords(w *World, all []mirrorRecord, b record.Batch) []mirrorRecord {
+	for r, err := range record.Records(b, len(b)) {
+		if err != nil {
+			w.violated("the batch at %d is damaged: %v", b.BaseOffset(), err)
+		}
+		all = append(all, mirrorRecord{b.BaseOffset() + int64(r.OffsetDelta), r.Timestamp, string(r.Value)})
+	}
+	return all
+}
+
+// committed returns the committed records, also those that its batches have before the start.
+func (l *mirrorLog) committed(w *World) (all []mirrorRecord) {
+	for _, b := range l.batches {
+		at := topic.Offset(b.BaseOffset())
+		aborts := func(a segment.AbortedTransaction) bool {
+			return a.Producer == b.ProducerID() && a.First <= at && at <= a.Last
+		}
+		if !b.IsControl() && int64(at) < l.stable && !slices.ContainsFunc(l.aborted, aborts) {
+			all = appendRecords(w, all, b)
+		}
+	}
+	return all
+}
+
+func recordsBetween(all []mirrorRecord, from, to int64) []mirrorRecord {
+	all = all[sort.Search(len(all), func(i int) bool { return all[i].offset >= from }):]
+	return all[:sort.Search(len(all), func(i int) bool { return all[i].offset >= to })]
+}
+
+// read reads a partition of the state from its objects.
+func (m *mirrors) read(p topic.Partition) mirrorLog {
+	at, end, _ := m.state.Ends(p)
+	plan := m.state.Plan(p, at, math.MaxInt32)
+	log := mirrorLog{start: int64(at), stable: int64(plan.LastStable), end: int64(end), aborted: plan.Aborted, entries: plan.Locations}
+	for i, l := range plan.Locations {
+		if l.Base > at || i > 0 && l.Base != at {
+			m.w.violated("I1: an entry at %d follows %d", l.Base, at)
+		}
+		if at = l.End(); l.Marker.Kind != segment.NoMarker {
+			log.batches = append(log.batches, l.Batch())
+		}
+		if l.Length == 0 {
+			continue
+		}
+		data := bytes.Clone(m.objects[segment.Key(clusterName, l.Object)][l.Position:][:l.Length])
+		if err := segment.VerifyRange(data, &l); err != nil {
+			m.w.violated("I8: %v", err)
+			break
+		}
+		for base := l.Base; len(data) > 0; {
+			b := record.Batch(data[:record.Batch(data).Length()])
+			if !l.Stamped {
+				record.Stamp((*[record.HeaderSize]byte)(b), b, base, l.LeaderEpoch())
+			}
+			log.batches, base, data = append(log.batches, b), topic.Offset(endOfBatch(b)), data[len(b):]
+		}
+	}
+	if at != end {
+		m.w.violated("I1: the entries end at %d, and the partition at %d", at, end)
+	}
+	return log
+}
+
+// check compares the mirror with its source.
+func (m *mirrors) check() {
+	w, at, source, mirror := m.w, m.position(), m.source.log(), m.read(mirrorPartition)
+	deleted, histories := source.start, [][]mirrorRecord{source.committed(w)}
+	if m.kafka != nil {
+		if deleted = m.facts.told; m.kafka.diverges(at.GetNext(), at.GetEpoch()) { // then it will stop, with one history and not parts of two
+			histories = m.kafka.earlier
+		}
+	}
+	has := recordsBetween(mirror.committed(w), mirror.start, mirror.end)
+	if len(has) > 0 && has[0].offset < deleted {
+		w.violated("erasure: the mirror has %v, and its source starts at %d", has[0], deleted)
+	}
+	if m.is(mirrorpb.State_STATE_PROMOTED) {
+		has = m.move.checkPromoted(has)
+	} else if !m.filtered && mirror.end != at.GetNext() {
+		w.violated("I16: the mirror ends at %d, and has examined all before %d", mirror.end, at.GetNext())
+	}
+	var want []mirrorRecord
+	if !slices.ContainsFunc(histories, func(all []mirrorRecord) bool {
+		want = slices.DeleteFunc(slices.Clone(recordsBetween(all, max(mirror.start, deleted), at.GetNext())), m.withheld)
+		return slices.Equal(has, want)
+	}) {
+		w.violated("I16: from %d to %d the mirror has %v, and its source %v", mirror.start, at.GetNext(), has, want)
+	}
+	m.checkStart(mirror.start, deleted, at.GetMissed() > m.facts.missed)
+	if mirror.end > m.facts.last.end {
+		m.facts.ends = append(slices.Clip(m.facts.ends), mirrorEnd{mirror.end, w.now})
+	}
+	if slices.ContainsFunc(mirror.entries, func(l segment.Location) bool { return l.Stamped && l.Empty > 0 }) {
+		w.saw("mirror merged")
+	}
+	m.facts.last, m.facts.missed = mirror, at.GetMissed()
+}
+
+// withheld reports whether a record fails the filter that was current when the mirror reached it.
+func (m *mirrors) withheld(r mirrorRecord) bool {
+	changes, _ := slices.BinarySearch(m.facts.changes, r.offset+1)
+	return !m.passes(1+uint32(changes), r.value)
+}
+
+// checkStart checks a move of the mirror's log start. Any entry begins where a reader may have caught up.
+func (m *mirrors) checkStart(start, deleted int64, missed bool) {
+	w, was := m.w, &m.facts.last
+	expired := func(e mirrorEnd) bool { return e.offset >= start && w.now-e.since >= m.retention-time.Millisecond }
+	switch {
+	case start < was.start:
+		w.violated("I9: the mirror's start goes back from %d to %d", was.start, start)
+	case start == was.start || slices.ContainsFunc(m.facts.ends, expired):
+	case start > deleted:
+		w.violated("I16: the mirror starts at %d, and its source at %d", start, deleted)
+	case missed:
+		w.saw("mirror missed offsets")
+	default:
+		w.saw("mirror trimmed")
+		for _, l := range was.entries {
+			reader := int64(l.Base)
+			unread := func(b record.Batch) bool { return b.BaseOffset() >= reader && b.BaseOffset() < start }
+			if was.start <= reader && reader < start && !slices.ContainsFunc(was.batches, unread) {
+				w.violated("a reader at %d has missed nothing, but the mirror now starts at %d", reader, start)
+			}
+		}
+	}
+}

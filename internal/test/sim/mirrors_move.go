@@ -1,0 +1,95 @@
+package sim
+
+import (
+	"slices"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/record/recordtest"
+	"github.com/isthmusdata/isthmus/internal/segment"
+)
+
+// mirrorMove is an operator who moves a consumer group and a producer from Kafka, and tries each command too early and too often. Kafka's
+// producers never stop, because nobody can prove from outside that they have.
+type mirrorMove struct {
+	m *mirrors
+
+	seen    *mirrorpb.Answer // for the promotion; it may be old
+	copied  int64            // the end of what the promoted topic has from Kafka
+	written []mirrorRecord   // by clients, afterwards
+
+	there, got int64 // the consumer group's position at Kafka, and the end of what it has had at either side
+	stopped    bool  // at Kafka
+}
+
+const movingGroup = "billing"
+
+func (v *mirrorMove) step() {
+	switch m := v.m; m.w.rng.IntN(7) {
+	case 0, 1:
+		v.promote()
+	case 2:
+		b := recordtest.Batch(recordtest.Options{Values: m.newValues(1), Time: m.w.unix()})
+		if a := m.commit(&m.client, mirrorPartition, []record.Batch{b}); a.Verdict == segment.Placed {
+			record.Stamp((*[record.HeaderSize]byte)(b), b, a.Offset, 0)
+			v.written = appendRecords(m.w, v.written, b)
+		}
+	case 3:
+		if !v.stopped {
+			v.there, v.stopped = v.consume(v.there, m.kafka.stable), m.w.chance(0.5)
+		}
+	case 4, 5:
+		q := &controlpb.ImportPositions{ConsumerGroup: movingGroup, Topics: []string{mirrorName}, Seen: m.kafka.describe()}
+		if q.Seen.Topics[0].Partitions[0].Position = new(v.there); !v.stopped {
+			q.Seen.Members = 1
+		}
+		if m.apply(changeMirror(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Import{Import: q}})).Code == 0 {
+			m.w.saw("position imported")
+		}
+	default:
+		if here, ok := m.state.Offset(movingGroup, mirrorPartition); ok {
+			to := &controlpb.GroupOffset{
+				Group: movingGroup, TopicId: mirrorPartition.Topic[:], Offset: v.consume(int64(here.Offset), m.facts.last.end), LeaderEpoch: mirroring.NoEpoch,
+			}
+			m.must(&controlpb.Command{Op: &controlpb.Command_CommitOffsets{CommitOffsets: &controlpb.CommitOffsetsCommand{Offsets: []*controlpb.GroupOffset{to}}}})
+		}
+	}
+}
+
+// consume reads from a position to an end, and returns that.
+func (v *mirrorMove) consume(from, end int64) int64 {
+	if from != v.got || from > end {
+		v.m.w.violated("import: the consumer group has had all before %d, and now reads from %d to %d", v.got, from, end)
+	}
+	v.got = end
+	return end
+}
+
+func (v *mirrorMove) promote() {
+	m := v.m
+	if v.seen == nil || m.w.chance(0.5) {
+		v.seen = m.kafka.describe()
+	}
+	if m.w.now < mirrorFaults/3 || m.is(mirrorpb.State_STATE_PROMOTED) {
+		return
+	}
+	q := &controlpb.PromoteMirrors{Topics: []string{mirrorName}, Seen: v.seen}
+	if m.apply(changeMirror(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Promote{Promote: q}})).Code != 0 {
+		return
+	}
+	m.w.saw("promoted")
+	if v.copied = v.seen.GetTopics()[0].GetPartitions()[0].GetEnd(); m.facts.last.end != v.copied {
+		m.w.violated("promotion: the topic ends at %d, and Kafka had %d", m.facts.last.end, v.copied)
+	}
+}
+
+// checkPromoted checks the records of a promoted topic that clients must have written, and returns the others.
+func (v *mirrorMove) checkPromoted(has []mirrorRecord) []mirrorRecord {
+	copied := recordsBetween(has, 0, v.copied)
+	if own := has[len(copied):]; !slices.Equal(own, v.written) {
+		v.m.w.violated("promotion: clients have written %v, and the topic has %v", v.written, own)
+	}
+	return copied
+}
