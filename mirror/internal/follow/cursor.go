@@ -94,6 +94,9 @@ func (f *Follower) doubt(c *cursor, reason string) {
 
 // saw notes where the source ended when a request was answered.
 func (c *cursor) saw(stable, end int64, asked, answered time.Time) {
+	if n := len(c.ends); n > 0 && end < c.ends[n-1].end && asked.After(c.ends[n-1].last) {
+		c.ends, c.stables = nil, nil // the source has lost records, so the mirror is not behind by those
+	}
 	if len(c.ends) == 0 {
 		c.backlog = end
 	}

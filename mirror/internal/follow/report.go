@@ -3,6 +3,7 @@ package follow
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -48,7 +49,7 @@ func (f *Follower) Report() *mirrorpb.Report {
 
 func (f *Follower) progress(m *mirror) *mirrorpb.Progress {
 	p := &mirrorpb.Progress{TopicId: m.id[:], Stop: m.stop}
-	if m.cursors[0] != nil { // one agent says it, or two that look at different times would change it back and forth
+	if m.cursors[0] != nil && m.follows() { // one agent says it, or two that look at different times would change it back and forth
 		p.SourcePartitions, p.SourceConfig = int32(len(m.leaders)), m.config
 	}
 	if err := m.fault(); err != nil {
@@ -71,6 +72,9 @@ func (m *mirror) filtered() bool { return m.GetMirror().GetSettings().GetFilter(
 func (m *mirror) fault() error {
 	if m.filtered() {
 		return errFilter
+	}
+	if !m.follows() && len(m.leaders) > int(m.GetPartitions()) {
+		return fmt.Errorf("%s has got new partitions, whose records are neither copied nor counted", mirroring.Name(m.source))
 	}
 	err := m.looking.lasting()
 	for i := int32(0); err == nil && i < m.GetPartitions(); i++ {

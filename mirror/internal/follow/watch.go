@@ -84,7 +84,9 @@ func (f *Follower) look(ctx context.Context, w *watcher, mirrors []*mirror) (fai
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, m := range mirrors {
-		if t, err := m.find(v, lookErr); err != nil {
+		if t, err := m.find(v, lookErr); lookErr == nil && !m.follows() && m.lackedBy(v) {
+			m.looking, m.leaders = trouble{}, nil // people delete the source of a promoted mirror
+		} else if err != nil {
 			m.looking.fail(err, 0) // the known leaders may still answer
 			failed = true
 		} else {
@@ -105,7 +107,7 @@ func (f *Follower) survey(ctx context.Context, w *watcher, mirrors []*mirror) (f
 		if err == nil {
 			err = f.learn(m, t, asked)
 		}
-		if err == nil {
+		if err == nil || !m.follows() {
 			m.surveying = trouble{}
 		} else {
 			m.surveying.fail(fmt.Errorf("the mirror can't follow its source's retention and configs: %w", err), 0)

@@ -52,7 +52,7 @@ func (c *Cluster) cause(err error) string {
 		return "refuses the TLS handshake: check tls-cert and tls-key in the source's file"
 	case is[tls.RecordHeaderError](err), says("tls alert"):
 		return "and the agent don't agree on TLS: check tls and the brokers' ports in the source's file"
-	case says("too old"), says("min version"), errors.Is(err, kerr.UnsupportedVersion):
+	case says("too old"), says("below the user defined min"), errors.Is(err, kerr.UnsupportedVersion):
 		return tooOld
 	case says("invalid large response"):
 		return fmt.Sprintf("has sent more than %d MiB at once: a batch is too large, or the port is not Kafka's", maxResponse>>20)
