@@ -28,7 +28,7 @@ type Kafka struct {
 	Insecure     bool     `yaml:"insecure"` // the password may cross the network in plain text
 }
 
-// Values of Kafka.Mechanism. A user without one tries both kinds of SCRAM.
+// Values of Kafka.Mechanism. A user without one gets SCRAM512.
 const (
 	Plain    = "plain"
 	SCRAM256 = "scram-sha-256"
@@ -76,6 +76,9 @@ func items(list []string) (all []string) {
 
 func (k *Kafka) checkLogin(local bool) error {
 	k.Mechanism = strings.ReplaceAll(strings.ToLower(strings.TrimSpace(k.Mechanism)), "_", "-")
+	if k.Mechanism == "" && k.User != "" {
+		k.Mechanism = SCRAM512
+	}
 	iam := k.Mechanism == MSKIAM
 	needsTLS := iam || k.CA+k.Cert != ""
 	if k.UseTLS == nil {

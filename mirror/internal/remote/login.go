@@ -33,7 +33,8 @@ func dialer(k *source.Kafka) func(ctx context.Context, network, address string) 
 	}
 }
 
-// mechanisms returns the ways to log in, of which the first that a broker offers is used. Each login reads the password again.
+// mechanisms returns at most one, because Kafka closes the connection of a client that names one it lacks.
+// Each login reads the password again.
 func mechanisms(k *source.Kafka) []sasl.Mechanism {
 	user := func(context.Context) (scram.Auth, error) {
 		password, err := k.Secret()
@@ -42,20 +43,18 @@ func mechanisms(k *source.Kafka) []sasl.Mechanism {
 		}
 		return scram.Auth{User: k.User, Pass: password}, nil
 	}
-	switch {
-	case k.Mechanism == source.MSKIAM:
+	switch k.Mechanism {
+	case source.MSKIAM:
 		return []sasl.Mechanism{&mskIAM{region: k.Region}}
-	case k.Mechanism == source.Plain:
+	case source.Plain:
 		return []sasl.Mechanism{plain.Plain(func(ctx context.Context) (plain.Auth, error) {
 			u, err := user(ctx)
 			return plain.Auth{User: u.User, Pass: u.Pass}, err
 		})}
-	case k.Mechanism == source.SCRAM256:
+	case source.SCRAM256:
 		return []sasl.Mechanism{scram.Sha256(user)}
-	case k.Mechanism == source.SCRAM512:
+	case source.SCRAM512:
 		return []sasl.Mechanism{scram.Sha512(user)}
-	case k.User != "":
-		return []sasl.Mechanism{scram.Sha512(user), scram.Sha256(user)}
 	}
 	return nil
 }
