@@ -66,7 +66,7 @@ type Kafka struct {
 	folder    string
 }
 
-var brokers = map[System]int{KafkaRF1: 1, KafkaRF3: 3}
+var brokers = map[System]int{KafkaRF1: 1, KafkaRF3: 3, kafkaCopy: 1}
 
 // Kafka returns the cluster of a system after its warm-up. The first call starts it.
 func (e *Env) Kafka(ctx context.Context, s System) (*Kafka, error) {
@@ -75,7 +75,7 @@ func (e *Env) Kafka(ctx context.Context, s System) (*Kafka, error) {
 	}
 	k := &Kafka{folder: filepath.Join(e.Dir, string(s))}
 	cmd := exec.CommandContext(ctx, "scripts/kafka.sh", "up", strconv.Itoa(brokers[s]), k.folder)
-	cmd.Env = append(os.Environ(), "KAFKA_PORT="+map[System]string{KafkaRF1: "17190", KafkaRF3: "17290"}[s])
+	cmd.Env = append(os.Environ(), "KAFKA_PORT="+map[System]string{KafkaRF1: "17190", KafkaRF3: "17290", kafkaCopy: "17390"}[s])
 	if e.Short { // the optimizing compiler would use more processor time than it saves
 		cmd.Env = append(cmd.Env, "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1")
 	}

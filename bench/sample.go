@@ -10,6 +10,8 @@ const (
 	Isthmus  System = "isthmus"
 	KafkaRF1 System = "kafka-rf1" // one broker: the fastest, but it loses data with its disk
 	KafkaRF3 System = "kafka-rf3" // three brokers, min.insync.replicas=2
+
+	kafkaCopy System = "kafka-copy" // one broker, to which MirrorMaker writes
 )
 
 // Sample is the result of one case on one system in one round. Figures that a case doesn't measure are 0.
