@@ -87,7 +87,7 @@ func TestOldPriceFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for region, ways := range map[string]int{"us-east-1": 10, "my-region": 7, "us-central1": 3} {
+	for region, ways := range map[string]int{"us-east-1": 12, "my-region": 7, "us-central1": 5} {
 		w := DefaultWorkload()
 		at, err := p.FindPlace("", region)
 		if err != nil {

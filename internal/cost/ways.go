@@ -74,5 +74,5 @@ func (l *load) egress() []Bill {
 	internet := Bill{System: "isthmus: consumers on the internet"}
 	internet.add(Traffic, "agents, to the internet", l.read, "GiB", e.Internet, "r · month / 1024")
 	region.note("agents in one zone instead of several read each byte once")
-	return []Bill{region, cloud, internet}
+	return []Bill{region, cloud, internet, l.mirror("another region", e.Region), l.mirror("another cloud", e.Cloud)}
 }
