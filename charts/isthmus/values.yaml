@@ -163,7 +163,7 @@ agents: {}
 agentDefaults:
   # Name of the isthmus group. Default: the key. Several workloads may be one group, for instance one in each zone.
   group: ""
-  # produce, fetch and jobs.
+  # produce, fetch, jobs and mirror.
   roles: []
   replicas: 2
 
@@ -198,6 +198,10 @@ agentDefaults:
   # except for port, nodePort and domain.
   listeners: {}
     # secure: {port: 9093, logins: [scram], tls: {existingSecret: kafka-tls}}
+
+  # Kafka clusters and schema registries to copy from: by name, a secret with source.yaml and the files that it names.
+  sources: {}
+    # prod: prod-kafka
 
   # How the agents prove who they are to the control plane.
   login:

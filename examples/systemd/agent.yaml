@@ -5,6 +5,10 @@
 #group: prod
 #roles: [produce, fetch]
 
+# Kafka clusters for the role mirror, and schema registries. These files have logins, so let only the service read them:
+#   install -m 640 -g isthmus prod.yaml /etc/isthmus/
+#source: [prod=/etc/isthmus/prod.yaml]
+
 # The control nodes.
 #control: [127.0.0.1:7400]
 

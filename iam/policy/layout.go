@@ -138,7 +138,11 @@ func (l Layout) whole() Layout {
 func (l Layout) check(role iam.Role) error {
 	var c checks
 	c.bucket(l)
-	c.that(slices.Contains(iam.Roles(), role) || role == iam.Table, "role", "%q: write produce, fetch, jobs or control, or table for query engines", role)
+	advice := "write produce, fetch, jobs or control, or table for query engines"
+	if role == "mirror" {
+		advice = "these agents use two roles: write produce at the mirror's share, and fetch at the share of its source"
+	}
+	c.that(slices.Contains(iam.Roles(), role) || role == iam.Table, "role", "%q: %s", role, advice)
 	if role != iam.Control {
 		c.name(layoutName, "share", l.Share, "orders")
 	}

@@ -45,7 +45,7 @@ certificate. */ -}}
 {{- /* Fails with a reason if the values of a group don't fit together. (dict "key" KEY "agent" AGENT) */ -}}
 {{- define "isthmus.checkAgent" -}}
 {{- if not .agent.roles -}}
-{{- fail (printf "agents.%s.roles: choose one or more of produce, fetch and jobs" .key) -}}
+{{- fail (printf "agents.%s.roles: choose one or more of produce, fetch, jobs and mirror" .key) -}}
 {{- end -}}
 {{- $ports := dict -}}
 {{- range $name, $k := include "isthmus.listeners" .agent | fromYaml -}}
@@ -127,6 +127,10 @@ certificate. */ -}}
 {{- $_ := set $args "login-cert" "/etc/isthmus/login/tls.crt" -}}
 {{- $_ := set $args "login-key" "/etc/isthmus/login/tls.key" -}}
 {{- end -}}
+{{- $sources := list -}}
+{{- range $name, $_ := $a.sources }}{{ $sources = append $sources (printf "%s=/etc/isthmus/source-%s/source.yaml" $name $name) }}{{ end -}}
+{{- if and $sources (hasKey $a.options "source") }}{{ fail (printf "agents.%s: set only one of sources and options.source" .key) }}{{ end -}}
+{{- with $sources }}{{ $_ := set $args "source" . }}{{ end -}}
 {{- with $a.credentials }}{{ $_ := set $args "credentials" . }}{{ end -}}
 {{- with include "isthmus.memory" (dict "resources" $a.resources "percent" 80) -}}
 {{- if and (lt (int .) 192) (not (hasKey $a.options "memory")) -}}
@@ -156,6 +160,7 @@ certificate. */ -}}
 {{- define "isthmus.agentSecrets" -}}
 {{- $all := dict -}}
 {{- with include "isthmus.controlCA" .root }}{{ $_ := set $all "control-ca" . }}{{ end -}}
+{{- range $name, $secret := .agent.sources }}{{ $_ := set $all (printf "source-%s" $name) $secret }}{{ end -}}
 {{- with .agent.login.existingSecret }}{{ $_ := set $all "login" . }}{{ end -}}
 {{- range $k := include "isthmus.listeners" .agent | fromYaml -}}
 {{- with $k.tls.existingSecret }}{{ $_ := set $all (printf "tls%s" $k.suffix) . }}{{ end -}}

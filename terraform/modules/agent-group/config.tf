@@ -23,7 +23,7 @@ locals {
     var.sts_endpoint == null ? {} : { sts-endpoint = var.sts_endpoint },
     var.kafka.tls_cert == null ? {} : { tls-cert = var.kafka.tls_cert, tls-key = var.kafka.tls_key },
     length(var.kafka_logins) == 0 ? {} : { kafka-logins = var.kafka_logins },
-    length(var.sources) == 0 ? {} : { source = [for name, file in var.sources : "${name}=${file}"] },
+    length(local.sources) == 0 ? {} : { source = [for name, file in local.sources : "${name}=${file}"] },
     var.allow_plaintext_secrets ? { allow-plaintext-secrets = true } : {},
     length(var.kafka_listeners) == 0 ? {} : {
       listener = [for name, l in var.kafka_listeners : join(",", compact([

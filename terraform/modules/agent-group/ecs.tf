@@ -73,6 +73,7 @@ resource "aws_ecs_task_definition" "agent" {
     readonlyRootFilesystem = true
     stopTimeout            = 60
     portMappings           = [for l in values(local.listeners) : { containerPort = l.port, protocol = "tcp" }]
+    secrets                = [for name, key in local.source_variables : { name = key, valueFrom = var.source_secrets[name] }]
     environment = concat(
       [for key, value in local.config : {
         name  = "ISTHMUS_${upper(replace(key, "-", "_"))}"

@@ -2,12 +2,12 @@
 # come from S3, through its gateway endpoint.
 
 locals {
-  platform_services = local.fargate && var.platform_endpoints.create ? {
+  platform_services = local.fargate && var.platform_endpoints.create ? merge(length(var.source_secrets) > 0 ? { secretsmanager = "com.amazonaws" } : {}, {
     # In China, some service names have a different prefix.
     "ecr.api" = data.aws_partition.this.partition == "aws-cn" ? "cn.com.amazonaws" : "com.amazonaws"
     "ecr.dkr" = data.aws_partition.this.partition == "aws-cn" ? "cn.com.amazonaws" : "com.amazonaws"
     "logs"    = "com.amazonaws"
-  } : {}
+  }) : {}
 }
 
 resource "aws_security_group" "platform" {

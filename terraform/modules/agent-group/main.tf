@@ -1,5 +1,5 @@
 # A group of agents in its own account and VPC: the role that they run as, what they may reach, and their configuration.
-# The role may assume the roles of buckets at S3 and nothing else. Shares at Google Cloud and Azure are not named here: clouds.tf has what
+# The role may assume the roles of buckets at S3, and read the topics of msk. Shares at Google Cloud and Azure are not named here: clouds.tf has what
 # agents need for them.
 
 data "aws_caller_identity" "this" {}
@@ -14,7 +14,7 @@ locals {
   fargate  = var.platform == "ecs-fargate"
   tags     = merge(var.tags, { "isthmus:cluster" = var.cluster_id, "isthmus:group" = var.name })
   services = { ecs-fargate = "ecs-tasks.amazonaws.com", ec2 = "ec2.amazonaws.com", eks-pod-identity = "pods.eks.amazonaws.com", none = "ec2.amazonaws.com" }
-  assumed  = flatten([for s in var.shares : [for role, arn in s.role_arns : arn if contains(var.roles, role)]])
+  assumed  = flatten([for s in var.shares : [for role, arn in s.role_arns : arn if contains(var.roles, role) || contains(var.roles, "mirror") && contains(["produce", "fetch"], role)]])
   buckets  = [for s in var.shares : s.bucket]
 
   # Module policy requires a bucket and a role. Without shares, these are placeholders, and their statements are left out below.

@@ -19,12 +19,12 @@ variable "cluster_id" {
 }
 
 variable "roles" {
-  description = "Roles of the agents: one or more of produce, fetch and jobs. Agents with jobs delete objects that are no longer needed, and belong in the bucket's account."
+  description = "Roles of the agents: one or more of produce, fetch, jobs and mirror. Agents with jobs delete objects that are no longer needed, and belong in the bucket's account."
   type        = set(string)
 
   validation {
-    condition     = length(var.roles) > 0 && alltrue([for r in var.roles : contains(["produce", "fetch", "jobs"], r)])
-    error_message = "roles are one or more of produce, fetch and jobs."
+    condition     = length(var.roles) > 0 && alltrue([for r in var.roles : contains(["produce", "fetch", "jobs", "mirror"], r)])
+    error_message = "roles are one or more of produce, fetch, jobs and mirror."
   }
 }
 
@@ -320,13 +320,35 @@ variable "allow_plaintext_secrets" {
 }
 
 variable "sources" {
-  description = "Outside schema registries to copy from: by name, the path of its file at the agents. Add a rule to security_group_id that lets agents reach each."
+  description = "Kafka clusters and schema registries to copy from: by name, the path of its file at the agents. Add a rule to security_group_id that lets agents reach each."
   type        = map(string)
   default     = {}
 
   validation {
     condition     = alltrue([for name, file in var.sources : can(regex("^[a-z0-9][a-z0-9_-]{0,62}=/[^,]+$", "${name}=${file}"))])
     error_message = "sources has names in lower case and absolute paths without a comma, such as { corp = \"/etc/isthmus/corp.yaml\" }."
+  }
+}
+
+variable "source_secrets" {
+  description = "The same for ecs-fargate: by name, the ARN of a secret in Secrets Manager with the text of the file."
+  type        = map(string)
+  default     = {}
+
+  validation {
+    condition     = alltrue([for name, arn in var.source_secrets : can(regex("^[a-z0-9][a-z0-9_-]{0,62}=arn:[a-z-]+:secretsmanager:[a-z0-9-]+:[0-9]{12}:secret:[^:*?]+$", "${name}=${arn}"))])
+    error_message = "source_secrets has names in lower case and ARNs of secrets."
+  }
+}
+
+variable "msk" {
+  description = "Clusters of Amazon MSK at which agents log in with IAM, keyed by any name, with the topics that they may read. * matches anything."
+  type        = map(object({ cluster_arn = string, topics = set(string) }))
+  default     = {}
+
+  validation {
+    condition     = alltrue([for c in var.msk : length(c.topics) > 0 && can(regex("^arn:[a-z-]+:kafka:[a-z0-9-]+:[0-9]{12}:cluster/[A-Za-z0-9_-]+/[A-Za-z0-9-]+$", c.cluster_arn))])
+    error_message = "Each of msk has the ARN of a cluster, and topics."
   }
 }
 

@@ -20,6 +20,7 @@ module "bindings" {
       create_topics    = g.create_topics
       max_agents       = g.max_agents
       consumer_offsets = g.consumer_offsets
+      mirror_from      = g.mirror_from
       matches = concat(
         [for a in g.google_accounts : { method = "google-oidc", sub = a.email, unique_id = a.unique_id }],
         [for a in g.aws_role_arns : { method = "aws-sigv4", arn = a }],

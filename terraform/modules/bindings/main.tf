@@ -8,7 +8,7 @@ locals {
       flatten([
         for name, g in var.groups : [
           for share in g.shares : [
-            for role in g.roles : merge(
+            for role in toset([for r in g.roles : r != "mirror" ? r : contains(g.mirror_from, share) ? "fetch" : "produce"]) : merge(
               { name = "${name}-${role}-${share}", group = name, share = share, access = role },
               role == "produce" && g.create_topics ? { create = true } : {},
             )

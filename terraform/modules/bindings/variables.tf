@@ -42,6 +42,8 @@ variable "groups" {
     create_topics    = optional(bool, false)
     max_agents       = optional(number, 0)
     consumer_offsets = optional(map(set(string)), {})
+    # Those of shares that the role mirror only reads. It only writes to the others.
+    mirror_from = optional(set(string), [])
   }))
   default = {}
 

@@ -29,7 +29,7 @@ locals {
       flatten([
         for name, g in local.groups : [
           for share in g.shares : [
-            for role in g.roles : merge(
+            for role in local.access[name][share] : merge(
               { name = "${name}-${role}-${share}", group = name, share = share, access = role },
               role == "produce" && g.create_topics ? { create = true } : {},
             )

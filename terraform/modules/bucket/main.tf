@@ -31,14 +31,22 @@ locals {
       create_topics        = false
       max_agents           = 0
       consumer_offsets     = {}
+      mirror_from          = []
     }
   })
 
-  # One role for each group, agent role and share.
+  # By group and share. The role mirror has no access of its own.
+  access = {
+    for name, g in local.groups : name => {
+      for share in g.shares : share => toset([for r in g.roles : r != "mirror" ? r : contains(g.mirror_from, share) ? "fetch" : "produce"])
+    }
+  }
+
+  # One role for each group, access and share.
   roles = merge([
     for name, g in local.groups : merge([
-      for role in g.roles : {
-        for share in g.shares : "${name}/${role}/${share}" => {
+      for share in g.shares : {
+        for role in local.access[name][share] : "${name}/${role}/${share}" => {
           group                = name
           role                 = role
           share                = share

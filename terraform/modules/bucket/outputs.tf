@@ -85,7 +85,7 @@ output "agent_config" {
         bucket      = local.bucket
         region      = local.region
         account_id  = local.account_id
-        role_arns   = { for role in g.roles : role => local.role_arns["${name}/${role}/${share}"] }
+        role_arns   = { for role in local.access[name][share] : role => local.role_arns["${name}/${role}/${share}"] }
         external_id = coalesce(g.external_id, "${var.cluster_id}/${name}")
         kms_key_arn = local.key_of[share]
       }

@@ -81,6 +81,8 @@ variable "groups" {
     max_agents           = optional(number, 0)
     # Consumer groups whose offsets the group's transactions may commit, by share. A trailing * matches any suffix.
     consumer_offsets = optional(map(set(string)), {})
+    # Those of shares that the role mirror only reads. It only writes to the others.
+    mirror_from = optional(set(string), [])
   }))
 
   validation {
@@ -92,8 +94,12 @@ variable "groups" {
     error_message = "account_id has twelve digits, and groups with source_role_arns need it."
   }
   validation {
-    condition     = alltrue(flatten([for g in var.groups : [for r in g.roles : contains(["produce", "fetch", "jobs"], r)]]))
-    error_message = "roles are produce, fetch and jobs."
+    condition     = alltrue(flatten([for g in var.groups : [for r in g.roles : contains(["produce", "fetch", "jobs", "mirror"], r)]]))
+    error_message = "roles are produce, fetch, jobs and mirror."
+  }
+  validation {
+    condition     = alltrue([for g in var.groups : length(g.mirror_from) == 0 || contains(g.roles, "mirror") && length(setsubtract(g.mirror_from, g.shares)) == 0])
+    error_message = "mirror_from names some of the group's shares, and needs the role mirror."
   }
   validation {
     condition = alltrue([

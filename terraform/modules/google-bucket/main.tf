@@ -15,7 +15,10 @@ locals {
   # One service account for each group, agent role and share.
   roles = merge([
     for name, g in local.known : merge([
-      for role in g.roles : { for share in g.shares : "${name}/${role}/${share}" => { group = name, role = role, share = share } }
+      for share in g.shares : {
+        for role in toset([for r in g.roles : r != "mirror" ? r : contains(g.mirror_from, share) ? "fetch" : "produce"]) :
+        "${name}/${role}/${share}" => { group = name, role = role, share = share }
+      }
     ]...)
   ]...)
 

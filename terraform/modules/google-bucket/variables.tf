@@ -83,6 +83,8 @@ variable "groups" {
     max_agents    = optional(number, 0)
     # Consumer groups whose offsets the group's transactions may commit, by share. A trailing * matches any suffix.
     consumer_offsets = optional(map(set(string)), {})
+    # Those of shares that the role mirror only reads. It only writes to the others.
+    mirror_from = optional(set(string), [])
   }))
 
   validation {
@@ -94,8 +96,12 @@ variable "groups" {
     error_message = "A share's name has lower-case letters, digits, dots and dashes, at most 63."
   }
   validation {
-    condition     = alltrue(flatten([for g in var.groups : [for r in g.roles : contains(["produce", "fetch", "jobs"], r)]]))
-    error_message = "roles are produce, fetch and jobs."
+    condition     = alltrue(flatten([for g in var.groups : [for r in g.roles : contains(["produce", "fetch", "jobs", "mirror"], r)]]))
+    error_message = "roles are produce, fetch, jobs and mirror."
+  }
+  validation {
+    condition     = alltrue([for g in var.groups : length(g.mirror_from) == 0 || contains(g.roles, "mirror") && length(setsubtract(g.mirror_from, g.shares)) == 0])
+    error_message = "mirror_from names some of the group's shares, and needs the role mirror."
   }
   validation {
     condition     = alltrue([for g in var.groups : length(g.roles) > 0 && length(g.shares) > 0])

@@ -99,3 +99,18 @@ run "values_out_of_bounds" {
   }
   expect_failures = [var.cluster_id, var.documents, var.shares, var.groups, var.admins]
 }
+
+run "mirror" {
+  command = plan
+
+  variables {
+    groups = {
+      export = { roles = ["mirror"], shares = ["orders", "copies"], mirror_from = ["orders"], matches = [{ method = "aws-sigv4", arn = "arn:aws:iam::222222222222:role/isthmus-agent-export" }] }
+    }
+  }
+
+  assert {
+    condition     = [for g in yamldecode(output.bindings_yaml).grants : g.name] == ["export-fetch-orders", "export-produce-copies"]
+    error_message = "The role mirror only reads the source's share, and only writes to the mirror's."
+  }
+}

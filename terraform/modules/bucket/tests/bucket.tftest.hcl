@@ -381,3 +381,18 @@ run "bucket_key_that_nobody_uses" {
 
   expect_failures = [aws_kms_key.this]
 }
+
+run "mirror" {
+  command = plan
+
+  variables {
+    groups = {
+      export = { roles = ["mirror"], shares = ["orders", "copies"], mirror_from = ["orders"], account_id = "222222222222", source_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-export"] }
+    }
+  }
+
+  assert {
+    condition     = [for key, r in local.roles : key if r.group == "export"] == ["export/fetch/orders", "export/produce/copies"]
+    error_message = "The role mirror only reads the source's share, and only writes to the mirror's."
+  }
+}

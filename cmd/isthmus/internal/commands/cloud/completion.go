@@ -11,6 +11,7 @@ import (
 var Completions = cli.Completions{
 	Flags: map[string]cobra.CompletionFunc{
 		"expect":                 cli.OneOf("allow", "deny"),
+		"iam msk-policy --topic": cli.Freely,
 		"iam policy --cloud":     cli.OneOf("aws", "gcp", "azure"),
 		"iam policy --output":    cli.OneOf("json", "hcl", "sh"),
 		"iam policy --role":      cli.OneOf("produce", "fetch", "jobs", "table", "control", "issuer"),
@@ -25,7 +26,7 @@ var Completions = cli.Completions{
 	},
 	Free: []string{
 		"action", "assume-role", "azure-audience", "break-glass", "catalog-role", "data-role", "decrypt-role", "encrypt-role",
-		"google-audience", "google-id", "member", "network-account", "org-id", "other-role-arn", "resource", "role-arn",
+		"google-audience", "google-id", "member", "msk", "network-account", "org-id", "other-role-arn", "resource", "role-arn",
 		"share-key", "source-vpce",
 	},
 }

@@ -31,7 +31,7 @@ func newIAM(revoke *cobra.Command) *cobra.Command {
 		"  isthmus iam policy --role produce --bucket b --cluster c --share s --group g --region eu-west-1\n  isthmus iam trust --principal arn:aws:iam::222222222222:role/isthmus-agent-g --group g --cluster c",
 		newIAMRolePolicy(),
 		newIAMPolicy("session-policy", "Print a session policy that limits a session to one share and role", new(string), &policy.Layout{}, &tableScopeFlags{}, policy.Session, policy.TableSession),
-		newIAMTrust(), newIAMBucketPolicy(), newIAMKeyPolicy(), newIAMSourcePolicy(), newIAMEndpointPolicy(), newIAMSimulate(), newIAMWhoami(), revoke)
+		newIAMTrust(), newIAMBucketPolicy(), newIAMKeyPolicy(), newIAMSourcePolicy(), newIAMMSKPolicy(), newIAMEndpointPolicy(), newIAMSimulate(), newIAMWhoami(), revoke)
 }
 
 // printsDocument makes cmd print a policy document.
@@ -112,7 +112,8 @@ func newIAMPolicy(use, short string, role *string, l *policy.Layout, tables *tab
 		Use: use, Short: short,
 		Long: short + `, as JSON on standard output. The roles are produce (store new objects under its group's prefix), fetch
 (read the objects of one share), jobs (list, read, store and delete objects and tables of one share), table (read some tables, for query
-engines) and control (the control plane's own objects). docs/evidence/iam-truth-table.md lists what each role may do.`,
+engines) and control (the control plane's own objects). docs/evidence/iam-truth-table.md lists what each role may do. Agents with the
+role mirror use produce at the mirror's share, and fetch at the share of its source.`,
 		Example: "  isthmus iam " + use + " --role produce --bucket b --cluster c --share s --group g --region eu-west-1\n  isthmus iam " + use + " --role fetch --bucket b --cluster c --share s --output hcl",
 	}
 	f := cmd.Flags()
@@ -237,6 +238,16 @@ func newIAMSourcePolicy() *cobra.Command {
 	cmd.Flags().StringVar(&s.Cluster, "cluster", "", "cluster where the agents log in by aws-oidc")
 	cmd.Flags().BoolVar(&s.Azure, "azure", false, "allow tokens for Azure, which agents need for shares in azblob:// buckets")
 	return printsDocument(cmd, func() (policy.Document, error) { return policy.Source(s) })
+}
+
+func newIAMMSKPolicy() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "msk-policy", Short: "Print the policy with which mirrors read topics of Amazon MSK",
+		Example: "  isthmus iam msk-policy --msk arn:aws:kafka:eu-west-1:222222222222:cluster/prod/1234abcd-2 --topic orders,carts",
+	}
+	arn := cmd.Flags().String("msk", "", "ARN of the cluster at MSK")
+	topics := cmd.Flags().StringSlice("topic", nil, "topic at MSK, or a pattern with *; can be repeated")
+	return printsDocument(cmd, func() (policy.Document, error) { return policy.MSK(*arn, *topics) })
 }
 
 func newIAMEndpointPolicy() *cobra.Command {
