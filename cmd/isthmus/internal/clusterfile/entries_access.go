@@ -29,7 +29,7 @@ func parseRoles(roles []string) {
 type Group struct {
 	Place
 	Name          string     `yaml:"name,required" doc:"The name of the group."`
-	Roles         []string   `yaml:"roles" enum:"produce fetch jobs write read" doc:"The roles that its agents may have. Default: all."`
+	Roles         []string   `yaml:"roles" enum:"produce fetch jobs mirror write read" doc:"The roles that its agents may have. Default: all."`
 	Zones         []string   `yaml:"zones" doc:"The zones of its agents."`
 	Note          string     `yaml:"note" doc:"A remark for operators."`
 	Account       *Account   `yaml:"account" doc:"The cloud account to which the group belongs. Without this field, the group keeps its account."`
@@ -181,7 +181,7 @@ type match struct {
 type rights struct {
 	Cluster    string   `yaml:"cluster" doc:"The name that the cluster must have."`
 	Group      string   `yaml:"group" doc:"The group whose agents log in with the identity."`
-	Roles      []string `yaml:"roles" enum:"produce fetch jobs write read" doc:"The roles of these agents."`
+	Roles      []string `yaml:"roles" enum:"produce fetch jobs mirror write read" doc:"The roles of these agents."`
 	Shares     []string `yaml:"shares" doc:"The only shares that these agents may use. Default: all for which the group has grants."`
 	IDPrefixes []string `yaml:"id_prefixes" doc:"The prefixes of consumer groups and transactional ids. Default: GROUP-."`
 	Admin      bool     `yaml:"admin" doc:"May change everything. The first binding of a cluster needs this."`

@@ -99,6 +99,7 @@ type Topic struct {
 	Share      string `yaml:"share" doc:"The topic's share, which can't change. Default for a new topic: the share named default."`
 	Partitions *Count `yaml:"partitions" doc:"The number of partitions, which can only grow. Default for a new topic: 1."`
 	Listing
+	Mirror *Mirror           `yaml:"mirror" doc:"Makes the topic a read-only copy of another, at the same offsets."`
 	Config map[string]string `yaml:"config" doc:"All topic configs that differ from their defaults, such as retention.ms: 7d."`
 	SchemaSettings
 	KeySchema   *History `yaml:"key_schema" doc:"The schemas of the records' keys."`
@@ -123,7 +124,7 @@ func (t *Topic) tidy() (err error) {
 	}
 	t.Config = withUnits(t.Overrides)
 	_, err = topic.ParseConfig(t.Overrides)
-	return errors.Join(t.Fault("name", topic.CheckName(t.Name)), t.Fault("config", err), t.Fault("registry", t.checkRegistry()))
+	return errors.Join(t.Fault("name", topic.CheckName(t.Name)), t.Fault("config", err), t.Fault("registry", t.checkRegistry()), t.checkMirror())
 }
 
 // withUnits writes 7d for 604800000.

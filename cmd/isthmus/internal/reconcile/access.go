@@ -40,7 +40,9 @@ func (p *Plan) compareAccess(state *control.State) {
 	}
 	p.takeOffers(state, after)
 	p.compareOpenness(after)
-	p.compareGrants(grantsIn(before), grantsIn(after))
+	had, has := grantsIn(before), grantsIn(after)
+	p.compareGrants(had, has)
+	p.warnOfIdleMirrors(after, had, has)
 	p.compareACLs(state)
 	p.comparePermits(before, after)
 	slices.SortFunc(p.Access, func(a, b AccessChange) int {

@@ -29,6 +29,7 @@ type Cluster struct {
 	offers      map[string]*grant
 	belongings  map[string]string // by group: something that no file can name, and that would go with the group
 	registry    registry
+	mirrors     mirrors
 
 	file      clusterfile.File
 	objects   world
@@ -41,7 +42,7 @@ func Read(ctx context.Context, c *client.Client) (_ *Cluster, err error) {
 	if x.facts, err = c.FileFacts(ctx); err != nil {
 		return nil, fmt.Errorf("read the cluster: %w", err)
 	}
-	for _, read := range []func(context.Context, *client.Client) error{x.readCaller, x.readShares, x.readTopics, x.readGroups, x.readBelongings, x.readSchemas, x.readUsers, x.readRules} {
+	for _, read := range []func(context.Context, *client.Client) error{x.readCaller, x.readShares, x.readTopics, x.readMirrors, x.readGroups, x.readBelongings, x.readSchemas, x.readUsers, x.readRules} {
 		if err := read(ctx, c); err != nil {
 			return nil, fmt.Errorf("read the cluster: %w", err)
 		}
@@ -231,6 +232,11 @@ func (x *Cluster) Export(only []string) (*clusterfile.File, error) {
 	wanted := func(share string) bool { return len(only) == 0 || slices.Contains(only, share) }
 	f.Shares = those(x.file.Shares, func(s clusterfile.Share) bool { return wanted(s.Name) })
 	f.Topics = those(x.file.Topics, func(t clusterfile.Topic) bool { return wanted(t.Share) })
+	for i, t := range f.Topics {
+		if t.Mirror.Inside() {
+			f.Topics[i].SchemaSettings = clusterfile.SchemaSettings{ListFields: t.ListFields}
+		}
+	}
 	f.Tables = those(x.file.Tables, func(t clusterfile.Table) bool { return wanted(x.objects.shareOf(t.Topic)) })
 	f.Grants = those(x.file.Grants, func(g clusterfile.Grant) bool { return wanted(g.Share) && !grants.HasEnded(g.Grant()) })
 	f.Bindings = those(f.Bindings, func(b clusterfile.Binding) bool {

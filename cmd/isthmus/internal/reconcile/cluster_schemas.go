@@ -112,6 +112,9 @@ func (x *Cluster) ExportSchemas(ctx context.Context, c *client.Client, f *cluste
 	room := map[[2]string]*int64{}
 	fields := map[schemas.Subject]**clusterfile.History{}
 	for i, t := range f.Topics {
+		if t.Mirror.Inside() {
+			continue
+		}
 		fields[schemas.Subject{Name: schema.SubjectOf(t.Name, true)}] = &f.Topics[i].KeySchema
 		fields[schemas.Subject{Name: schema.SubjectOf(t.Name, false)}] = &f.Topics[i].ValueSchema
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -90,12 +91,25 @@ func (x *role) remove(s *script) {
 	next.Roles = slices.DeleteFunc(next.Roles, func(r *controlpb.ShareRole) bool { return r.GetGroup() == x.Group && r.GetRole() == x.Role.Role })
 }
 
-type topicObject struct{ clusterfile.Topic }
+type topicObject struct {
+	clusterfile.Topic
+	seen *mirrorpb.Answer // the source of a new mirror of Kafka
+}
 
-func (x *topicObject) id() id          { return id{topicKind, x.Name} }
-func (x *topicObject) ties(world) ties { return ties{x.Share, []id{{shareKind, x.Share}}} }
+func (x *topicObject) id() id { return id{topicKind, x.Name} }
+
+func (x *topicObject) ties(world) ties {
+	t := ties{x.Share, []id{{shareKind, x.Share}}}
+	if x.Mirror != nil {
+		t.needs = append(t.needs, id{groupKind, x.Mirror.Group}, id{topicKind, x.Mirror.From})
+	}
+	return t
+}
 
 func (x *topicObject) complete(_ *Plan, old object) error {
+	if x.Mirror != nil {
+		return nil
+	}
 	if was, exists := old.(*topicObject); exists {
 		x.Share, x.Partitions = cmp.Or(x.Share, was.Share), cmp.Or(x.Partitions, was.Partitions)
 	}
@@ -106,10 +120,12 @@ func (x *topicObject) complete(_ *Plan, old object) error {
 func (x *topicObject) check(p *Plan, c *Change) error {
 	was, exists := c.old.(*topicObject)
 	switch {
-	case !exists:
+	case !exists && x.Mirror == nil:
 		return x.Fault("share", p.need(id{shareKind, x.Share}))
-	case x.Share != was.Share:
+	case exists && x.Share != was.Share:
 		return x.Faultf("share", "the topic is in share %s, and can't move", was.Share)
+	case x.Mirror != nil || was.Mirror != nil:
+		return cmp.Or(x.Fault("share", p.need(id{shareKind, x.Share})), x.checkMirror(p, c))
 	case *x.Partitions < *was.Partitions:
 		return x.Faultf("partitions", "the topic has %d, and their number can only grow", *was.Partitions)
 	}
@@ -142,12 +158,20 @@ func (x *topicObject) copyID() []byte {
 	return sum[:len(topic.ID{})]
 }
 
+func (x *topicObject) create(partitions int32) *controlpb.Command {
+	create := &controlpb.CreateTopicCommand{Name: x.Name, Id: x.copyID(), Partitions: partitions, Share: x.Share, Config: x.Overrides}
+	return &controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: create}}
+}
+
 func (x *topicObject) put(s *script) {
+	if x.Mirror != nil {
+		x.putMirror(s)
+		return
+	}
 	was, exists := s.base[x.id()].(*topicObject)
 	partitions := int32(*x.Partitions)
 	if !exists {
-		create := &controlpb.CreateTopicCommand{Name: x.Name, Id: x.copyID(), Partitions: partitions, Share: x.Share, Config: x.Overrides}
-		s.add(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: create}}, nil)
+		s.add(x.create(partitions), nil)
 		return
 	}
 	if *x.Partitions != *was.Partitions {

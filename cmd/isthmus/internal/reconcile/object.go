@@ -149,7 +149,7 @@ func objectsOf(f *clusterfile.File) (all []object) {
 	for _, x := range f.Topics {
 		describe(x.Place, id{topicKind, x.Name}, &x.Listing)
 		all = append(all, takeSchemas(&x)...)
-		all = append(all, &topicObject{x})
+		all = append(all, &topicObject{Topic: x})
 	}
 	for _, x := range f.ACLs {
 		for _, a := range x.ACLs {

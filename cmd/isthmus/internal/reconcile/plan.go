@@ -53,7 +53,7 @@ type Change struct {
 	Action         string  `json:"action"`
 	Kind           string  `json:"kind"`
 	Name           string  `json:"name"`
-	Fields         []Field `json:"fields,omitempty"` // that an alteration changes, or that a new lasting object has
+	Fields         []Field `json:"fields,omitempty"` // that an alteration changes, or that a new mirror or lasting object has
 	DeletesRecords bool    `json:"deletes_records,omitempty"`
 	CreatedBy      string  `json:"created_by,omitempty"` // of a deletion: the file, as the cluster knows it
 
@@ -94,8 +94,11 @@ func NewPlan(ctx context.Context, o *cli.Operator, file *clusterfile.File, sourc
 	}
 	p.compare()
 	p.prune()
-	sortChanges(p.Changes)
+	p.after.sortChanges(p.Changes)
 	if err := p.check(); err != nil {
+		return nil, err
+	}
+	if err := p.askSources(ctx, o); err != nil {
 		return nil, err
 	}
 	p.warnOfNewGroups()
@@ -148,7 +151,7 @@ func (p *Plan) compare() {
 		a, isAuthorizer := c.wanted.(*authorizer)
 		switch {
 		case isGrant && g.isIdle(p, c.old), isAuthorizer && a.mode() == acl.Off && c.old == nil:
-		case c.old == nil && c.wanted.id().kind.lasts():
+		case c.old == nil && (c.wanted.id().kind.lasts() || isMirror(c.wanted)):
 			if c.Fields = changedFields(lasting{}, c.wanted); len(c.Fields) > 0 {
 				c.Action = Create
 			}
@@ -213,9 +216,17 @@ func (c *Change) stage() int {
 	return puts
 }
 
-// sortChanges keeps the order within each stage.
-func sortChanges(all []*Change) {
-	slices.SortStableFunc(all, func(a, b *Change) int { return cmp.Compare(a.stage(), b.stage()) })
+// sortChanges keeps the order within each stage, except that mirrors are put last.
+func (w world) sortChanges(all []*Change) {
+	depths := map[*Change]int{}
+	for _, c := range all {
+		if c.wanted != nil {
+			depths[c] = w.depth(c.wanted)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *Change) int {
+		return cmp.Or(cmp.Compare(a.stage(), b.stage()), cmp.Compare(depths[a], depths[b]))
+	})
 }
 
 // split returns the changes of the first stage, and the others.

@@ -21,7 +21,8 @@ func (p *Plan) prune() {
 		named[c.wanted.id()] = true
 	}
 	all, neededBy := p.after.sorted(), map[id]id{}
-	// An object needs only objects of earlier kinds. So it is known by each object's turn whether something that stays needs it.
+	slices.SortStableFunc(all, func(a, b object) int { return p.after.depth(a) - p.after.depth(b) })
+	// An object needs only earlier ones. So it is known by each object's turn whether something that stays needs it.
 	for _, x := range slices.Backward(all) {
 		i := x.id()
 		l, isListing := x.(*listing)
@@ -54,6 +55,8 @@ func (p *Plan) whyKept(x object) string {
 		return fmt.Sprintf("it was approved by %s; isthmus grant delete %s ends it", origin, i.name)
 	case i.kind == groupKind && p.cluster.belongings[i.name] != "":
 		return fmt.Sprintf("it has %s; isthmus group delete %s deletes those too", p.cluster.belongings[i.name], i.name)
+	case i.kind == topicKind && p.cluster.mirrors.foreign[i.name] != "":
+		return fmt.Sprintf("it has a mirror; isthmus mirror delete %s deletes that", p.cluster.mirrors.foreign[i.name])
 	case isAuthorizer && a.mode() == acl.On:
 		return "without it, clients could do whatever their group may; write mode: off if you want that"
 	case holdsRecords(i.kind) && !(p.options.Prune && p.options.DeleteRecords):

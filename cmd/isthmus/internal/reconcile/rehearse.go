@@ -37,13 +37,16 @@ func (x *Cluster) copyState() (_ *control.State, lacks map[id]bool) {
 			all = append(all, &Change{wanted: o})
 		}
 	}
-	sortChanges(all)
+	x.objects.sortChanges(all)
 	for _, s := range newScript(nil, x.objects, all).steps {
 		if g, is := s.of[0].(*grant); is && g.Waits {
 			s.command.GetChangeWalls().Own = []string{g.Share}
 		}
 		if state.Apply(s.command).Code != 0 {
 			lacks[s.of[0].id()] = true
+			if isMirror(s.of[0]) { // its grant has ended, or its source is hidden. Other objects need only its topic
+				state.Apply(s.of[0].(*topicObject).create(1))
+			}
 		}
 	}
 	elect := &controlpb.ElectCommand{Term: 2, Rules: control.Rules, Limits: x.facts.GetLimits()}
@@ -85,6 +88,9 @@ func (p *Plan) sign(c *controlpb.Command) {
 	r := p.cluster.rights
 	if w := c.GetChangeWalls(); w != nil && !r.Admin && !p.onlyViews() {
 		w.Own, w.Member = r.Own, r.Member
+	}
+	if m := c.GetMirrors(); m != nil && !r.Admin && !p.onlyViews() {
+		m.Limited, m.Own, m.Member = true, r.Own, r.Member
 	}
 	if a := c.GetAcls(); a != nil && len(r.Bindings) > 0 {
 		a.Binding = r.Bindings[0]

@@ -22,7 +22,7 @@ func newExport() *cobra.Command {
 	most := 16 * units.MiB
 	cmd := &cobra.Command{
 		Use: "export", Short: "Print all that people have configured, as a file for apply",
-		Long: `export prints YAML with the shares, groups, topics, schemas, tables, descriptions, grants, bindings, users, ACLs, quotas and budgets of the
+		Long: `export prints YAML with the shares, groups, topics, mirrors, schemas, tables, descriptions, grants, bindings, users, ACLs, quotas and budgets of the
 cluster. It has no passwords and no records. An owner gets the objects of the owned shares.`,
 		Example: "  isthmus export > cluster.yaml\n  isthmus export --share orders > orders.yaml\n  isthmus export --schema > isthmus.schema.json",
 	}

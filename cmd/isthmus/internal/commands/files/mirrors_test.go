@@ -1,0 +1,69 @@
+package files
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+)
+
+func TestMirrors(t *testing.T) {
+	t.Parallel()
+	const (
+		source = "  - {name: orders, partitions: 3, config: {retention.ms: 30d}, value_schema: {versions: [{type: avro, text: '\"string\"'}]}}\n"
+		reads  = "  - {name: reads, group: export, access: read, topic: orders}\n"
+		text   = `shares: [{name: near, bucket: s3://near}, {name: far, bucket: s3://far}]
+groups: [{name: export, roles: [mirror]}]
+tables: [{topic: again, format: raw}]
+topics:
+  - {name: again, share: far, description: For Acme, list_fields: true, mirror: {from: copy, group: export}}
+  - {name: copy, share: near, mirror: {from: orders, group: export, retention: 7d}}
+` + source + "grants:\n" + reads + `  - {name: a, group: export, access: write, share: near}
+  - {name: b, group: export, access: read, share: near}
+  - {name: c, group: export, access: write, share: far}
+`
+	)
+	c := startCluster(t)
+	with := func(changes ...string) string {
+		return " -f " + c.file("cluster.yaml", strings.NewReplacer(changes...).Replace(text))
+	}
+	c.exits(1, "apply"+with(reads, ""), "topics[copy]", "grant")
+	c.exits(1, "apply"+with("from: orders", "from: again"), "its own source")
+	c.exits(1, "apply"+with("from: orders", "from: ordres"), "no topic")
+	c.exits(1, "apply"+with("from: orders", "from: Prod / orders"), "--source prod", "without the mirrors of Kafka")
+	c.exits(2, "apply"+with("name: copy,", "name: copy, partitions: 3,"), "of its source")
+	c.says("export", "!near")
+
+	c.says("apply"+with(), "mirror.from: (not set) -> orders")
+	c.says("diff"+with(), "nothing to change")
+	c.says("export --share near", "from: orders", "retention: 7d", "!partitions", "!config", "!value_schema")
+	exported, other := c.says("export"), startCluster(t)
+	if other.says("apply -f " + other.file("all.yaml", exported)); other.says("export") != exported {
+		t.Errorf("another cluster exports\n%s\nwant\n%s", other.says("export"), exported)
+	}
+
+	c.exits(1, "apply"+with("from: copy", "from: orders"), "isthmus mirror delete again")
+	c.exits(1, "apply"+with(", mirror: {from: copy, group: export}", ""), "is a mirror of copy")
+	c.exits(1, "apply"+with("retention: 7d", "retention: 1d"), "--delete-records")
+	c.says("apply" + with("retention: 7d", "freshness: 10s"))
+	c.says("export", "freshness: 10s", "!retention: 7d")
+	c.says("apply --prune --delete-records"+with(source, "", reads, ""), "topic copy needs it", "mirror copy will get no more records")
+	c.says("apply --prune --delete-records -f " + c.file("cluster.yaml", "label: none"))
+	c.says("export", "!topics", "!near")
+
+	seen := &mirrorpb.Answer{ClusterId: "kafka", Topics: []*mirrorpb.SourceTopic{{Name: "carts", Partitions: []*mirrorpb.SourcePartition{{}, {}}}}}
+	change := func(r *controlpb.ChangeMirrorRequest) {
+		other.byHand(func(ctx context.Context, o *cli.Operator) error { return o.Client.ChangeMirror(ctx, r) })
+	}
+	change(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: &controlpb.CreateMirror{
+		Topic: "carts", Share: "near", Kafka: "prod", Source: "carts", Seen: seen, Settings: &mirrorpb.Settings{Group: "export", FreshnessMs: 2000},
+	}}})
+	file := other.file("all.yaml", strings.Replace(other.says("export", "from: prod/carts"), "freshness: 2s", "freshness: 3s", 1))
+	other.says("apply -f "+file, "2s -> 3s")
+	change(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Promote{Promote: &controlpb.PromoteMirrors{Topics: []string{"carts"}, Seen: seen}}})
+	other.exits(1, "apply -f "+file, "If it was promoted")
+	other.says("export", "partitions: 2", "!prod/carts")
+}

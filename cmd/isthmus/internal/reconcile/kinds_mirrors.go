@@ -1,0 +1,152 @@
+package reconcile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+)
+
+// A mirror is a topicObject with the field Mirror. So it has listings, tables and grants like any topic, and keeps its label when it is
+// promoted.
+
+// mirrors is what a Cluster knows about mirrors beyond its objects.
+type mirrors struct {
+	tooOld  error                       // why the control plane has none
+	byTopic map[string]*mirrorpb.Mirror // without the promoted ones
+	foreign map[string]string           // by source: a mirror in a share that the caller doesn't see
+}
+
+func (x *Cluster) readMirrors(ctx context.Context, c *client.Client) error {
+	all, err := c.ListMirrors(ctx, "")
+	if errors.Is(err, client.ErrOlder) {
+		x.mirrors.tooOld = err
+		return nil
+	}
+	x.mirrors.byTopic, x.mirrors.foreign = map[string]*mirrorpb.Mirror{}, map[string]string{}
+	for _, s := range all.GetMirrors() {
+		if m := s.GetMirror(); !x.sees(s.GetShare()) {
+			x.mirrors.foreign[mirroring.Name(m.GetSource())] = s.GetTopic()
+		} else if m.GetState() != mirrorpb.State_STATE_PROMOTED {
+			x.mirrors.byTopic[s.GetTopic()] = m
+		}
+	}
+	for i, t := range x.file.Topics {
+		if m := x.mirrors.byTopic[t.Name]; m != nil {
+			x.file.Topics[i].SetMirror(m)
+		}
+	}
+	return err
+}
+
+// depth is the number of mirrors in a row that end at an object's topic. It orders objects before their kinds do, because a mirror needs
+// its source and its grants.
+func (w world) depth(x object) (n int) {
+	at := x.id()
+	switch x := x.(type) {
+	case *listing:
+		at = x.of
+	case *tableObject:
+		at = id{topicKind, x.Topic}
+	case *schemaSettings:
+		at = id{topicKind, x.topic}
+	case *subject:
+		name, _ := x.topic()
+		at = id{topicKind, name}
+	}
+	for ; n <= mirroring.MaxChain && isMirror(w[at]); n++ { // files may describe a circle
+		at.name = w[at].(*topicObject).Mirror.From
+	}
+	return n
+}
+
+func isMirror(x object) bool {
+	t, is := x.(*topicObject)
+	return is && t.Mirror != nil
+}
+
+func (x *topicObject) checkMirror(p *Plan, c *Change) error {
+	switch was, exists := c.old.(*topicObject); {
+	case !exists:
+	case was.Mirror == nil:
+		return x.Faultf("mirror", "the topic is no mirror, and can't become one. If it was promoted, take its new entry from isthmus export. Otherwise choose another name")
+	case x.Mirror == nil:
+		return x.Faultf("", "the topic is a mirror of %s: add the field mirror, as isthmus export writes it", was.Mirror.From)
+	case x.Mirror.From != was.Mirror.From:
+		return x.Mirror.Faultf("from", "the mirror has the records and offsets of %s, so its source can't change: choose another name, or first run isthmus mirror delete %s", was.Mirror.From, x.Name)
+	case p.cluster.mirrors.byTopic[x.Name].GetState() == mirrorpb.State_STATE_STOPPED:
+		return x.Faultf("mirror", "the mirror has stopped, and can't be changed: isthmus mirror describe %s", x.Name)
+	default:
+		c.DeletesRecords = x.Mirror.Retention > 0 && (was.Mirror.Retention == 0 || x.Mirror.Retention < was.Mirror.Retention)
+	}
+	switch {
+	case p.cluster.mirrors.tooOld != nil || !x.Mirror.Inside():
+		return x.Fault("mirror", p.cluster.mirrors.tooOld)
+	case p.after.depth(x) > mirroring.MaxChain:
+		return x.Mirror.Faultf("from", "the mirror is its own source, or there are more than %d mirrors in a row", mirroring.MaxChain)
+	}
+	return x.Mirror.Fault("from", p.need(id{topicKind, x.Mirror.From}))
+}
+
+// askSources has agents describe the topics at Kafka that get a mirror. The right view isn't enough for that.
+func (p *Plan) askSources(ctx context.Context, o *cli.Operator) error {
+	var sources [][2]string // group and name
+	wanted := map[[2]string][]*topicObject{}
+	for _, c := range p.Changes {
+		if x, _ := c.wanted.(*topicObject); c.Action == Create && isMirror(c.wanted) && !x.Mirror.Inside() && !p.onlyViews() {
+			key := [2]string{x.Mirror.Group, x.Mirror.Origin().GetKafka()}
+			if wanted[key] = append(wanted[key], x); len(wanted[key]) == 1 {
+				sources = append(sources, key)
+			}
+		}
+	}
+	for _, key := range sources {
+		q := &mirrorpb.Question{Kafka: key[1]}
+		for _, x := range wanted[key] {
+			q.Topics = append(q.Topics, x.Mirror.Origin().GetTopic())
+		}
+		got, err := o.Client.AskSource(ctx, key[0], q)
+		if err != nil {
+			return wanted[key][0].Mirror.Faultf("from", "%w (if agents need these files to log in, apply them once without the mirrors of Kafka)", err)
+		}
+		for i, x := range wanted[key] {
+			own := those(got.GetTopics(), func(t *mirrorpb.SourceTopic) bool { return t.GetName() == q.GetTopics()[i] })
+			x.seen = &mirrorpb.Answer{ClusterId: got.GetClusterId(), HasRegistry: got.GetHasRegistry(), Topics: own}
+		}
+	}
+	return nil
+}
+
+func (x *topicObject) putMirror(s *script) {
+	from := x.Mirror.Origin()
+	create := &controlpb.CreateMirror{Topic: x.Name, Share: x.Share, Kafka: from.GetKafka(), Source: from.GetTopic(), Settings: x.Mirror.Settings(), Seen: x.seen}
+	if x.seen == nil && !x.Mirror.Inside() { // only the copy of the state gets this
+		create.Seen = &mirrorpb.Answer{ClusterId: "kafka", Topics: []*mirrorpb.SourceTopic{{Name: from.GetTopic(), Config: x.Overrides, Partitions: []*mirrorpb.SourcePartition{{}}}}}
+	}
+	r := &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: create}}
+	if was, exists := s.base[x.id()].(*topicObject); exists {
+		r.Change = &controlpb.ChangeMirrorRequest_Alter{Alter: &controlpb.AlterMirror{Topic: x.Name, Settings: x.Mirror.Settings(), Was: was.Mirror.Settings()}}
+	}
+	command := &controlpb.Command{Op: &controlpb.Command_Mirrors{Mirrors: &controlpb.MirrorsCommand{Change: r, NewId: x.copyID()}}}
+	s.add(command, func(ctx context.Context, o *cli.Operator) error { return o.Client.ChangeMirror(ctx, r) })
+}
+
+// warnOfIdleMirrors warns of mirrors that lose a grant. They don't keep it, because access must end when a file says so.
+func (p *Plan) warnOfIdleMirrors(w world, before, after grantIndex) {
+	for _, x := range slices.DeleteFunc(allOf[*topicObject](w), func(x *topicObject) bool { return x.Mirror == nil }) {
+		for _, need := range [][2]string{{grants.Produce, x.Name}, {grants.Fetch, x.Mirror.From}} {
+			g := &grant{clusterfile.Grant{Group: x.Mirror.Group, Access: need[0], Share: w.shareOf(need[1]), Topic: need[1]}}
+			if before.longest(g, false) != nil && after.longest(g, false) == nil {
+				p.warn(fmt.Errorf("mirror %s will get no more records, because group %s may no longer %s", x.Name, g.Group, g.access()))
+			}
+		}
+	}
+}
