@@ -5,12 +5,13 @@
 #   kafka.sh up 1|3 FOLDER      starts a new KRaft cluster with its data in FOLDER: one broker, or three with replication
 #                               factor 3 and min.insync.replicas 2. Prints a line for each broker, with process id and
 #                               HOST:PORT
+#   kafka.sh crash FOLDER       kills the first broker, and starts it again
 #   kafka.sh down FOLDER        stops the cluster and deletes FOLDER
 #
 # KAFKA_PORT (17192): broker n listens on KAFKA_PORT+n, and its controller on KAFKA_PORT+10+n. KAFKA_HEAP (2g) is the heap of
 # a broker. With KAFKA_AUTHORIZER=yes brokers keep ACLs, and clients are super users. KAFKA_SETTINGS has more settings, as
 # in 'a=1 b=2', and KAFKA_CLASSES is a folder with plugins. Other settings are Kafka's defaults, except that the files of deleted
-# topics are deleted at once.
+# topics are deleted at once. With KAFKA_SCRAM=yes, broker n also takes logins by SCRAM-SHA-512 on KAFKA_PORT+3+n.
 set -euo pipefail
 
 scripts=$(cd "$(dirname "$0")" && pwd)
@@ -28,6 +29,7 @@ install() {
 }
 
 broker() { echo "$host:$((port + $1))"; }
+scram() { echo "$host:$((port + 3 + $1))"; }
 controller() { echo "$host:$((port + 10 + $1))"; }
 
 # running N: whether broker N runs and was started by this script.
@@ -44,10 +46,10 @@ settings() { # N NODES
 process.roles=broker,controller
 node.id=$1
 controller.quorum.voters=$voters
-listeners=PLAINTEXT://$(broker "$1"),CONTROLLER://$(controller "$1")
-advertised.listeners=PLAINTEXT://$(broker "$1")
+listeners=PLAINTEXT://$(broker "$1")${KAFKA_SCRAM:+,SCRAM://$(scram "$1")},CONTROLLER://$(controller "$1")
+advertised.listeners=PLAINTEXT://$(broker "$1")${KAFKA_SCRAM:+,SCRAM://$(scram "$1")}
 controller.listener.names=CONTROLLER
-listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT${KAFKA_SCRAM:+,SCRAM:SASL_PLAINTEXT}
 log.dirs=$folder/$1/data
 default.replication.factor=$2
 min.insync.replicas=$(($2 > 1 ? 2 : 1))
@@ -61,6 +63,8 @@ log.initial.task.delay.ms=500
 CONF
   [ -z "${KAFKA_AUTHORIZER:-}" ] ||
     printf '%s\n' authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer super.users=User:ANONYMOUS
+  [ -z "${KAFKA_SCRAM:-}" ] || printf 'listener.name.scram.%s\n' sasl.enabled.mechanisms=SCRAM-SHA-512 \
+    'scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;'
   tr ' ' '\n' <<<"${KAFKA_SETTINGS:-}"
 }
 
@@ -112,6 +116,15 @@ up() { # NODES
   for n in $(seq "$nodes"); do echo "$(cat "$folder/$n/pid") $(broker "$n")"; done
 }
 
+crash() {
+  running 1 || die "broker 1 doesn't run"
+  kill -9 "$(cat "$folder/1/pid")"
+  while running 1; do sleep 0.1; done
+  : >"$folder/1/server.log" # or await could find the line of the first start
+  start 1
+  await 1
+}
+
 # down stops the processes in the pid files, if this script started them.
 down() {
   local n
@@ -125,13 +138,13 @@ down() {
 
 case ${1:-} in
   install) install ;;
-  up | down)
+  up | crash | down)
     command=$1
     shift
     [ "$command" = up ] && nodes=${1:-} && shift
-    [ $# = 1 ] || { echo "usage: kafka.sh install | up 1|3 FOLDER | down FOLDER" >&2; exit 2; }
+    [ $# = 1 ] || { echo "usage: kafka.sh install | up 1|3 FOLDER | crash FOLDER | down FOLDER" >&2; exit 2; }
     folder=$(realpath -m "$1")
     "$command" ${nodes:+"$nodes"}
     ;;
-  *) echo "usage: kafka.sh install | up 1|3 FOLDER | down FOLDER" >&2; exit 2 ;;
+  *) echo "usage: kafka.sh install | up 1|3 FOLDER | crash FOLDER | down FOLDER" >&2; exit 2 ;;
 esac

@@ -208,8 +208,12 @@ func inOrder(t *testing.T, records []*kgo.Record, first, end int) {
 // startKafka starts a broker of Apache Kafka, with further variables for scripts/kafka.sh.
 func startKafka(t *testing.T, variables ...string) []*agent {
 	t.Helper()
+	return startKafkaIn(t, filepath.Join(t.TempDir(), "kafka"), variables...)
+}
+
+func startKafkaIn(t *testing.T, folder string, variables ...string) []*agent {
+	t.Helper()
 	awaitInstall(t, "kafka")
-	folder := filepath.Join(t.TempDir(), "kafka")
 	t.Cleanup(func() {
 		if out, err := exec.Command("../../../scripts/kafka.sh", "down", folder).CombinedOutput(); err != nil {
 			t.Errorf("stop Apache Kafka: %v\n%s", err, out)
@@ -223,8 +227,15 @@ func startKafka(t *testing.T, variables ...string) []*agent {
 			last = portOf(t, freeport.Of(t))
 		}
 	}
-	up := exec.Command("../../../scripts/kafka.sh", "up", "1", folder)
-	up.Env = append(os.Environ(), "KAFKA_HEAP=512m", fmt.Sprint("KAFKA_PORT=", first-1))
+	fields := strings.Fields(launchKafka(t, append(variables, fmt.Sprint("KAFKA_PORT=", first-1)), "up", "1", folder)) // its process id and address
+	return []*agent{{kafka: fields[len(fields)-1]}}
+}
+
+// launchKafka runs a command of scripts/kafka.sh that starts a broker.
+func launchKafka(t *testing.T, variables []string, args ...string) string {
+	t.Helper()
+	up := exec.Command("../../../scripts/kafka.sh", args...)
+	up.Env = append(os.Environ(), "KAFKA_HEAP=512m")
 	up.Env = append(up.Env, variables...)
 	if testing.Short() {
 		up.Env = append(up.Env, "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1") // the broker runs too briefly to gain from the slow compiler
@@ -235,8 +246,7 @@ func startKafka(t *testing.T, variables ...string) []*agent {
 	if err != nil {
 		t.Fatalf("start Apache Kafka: %v\n%s%s", err, out, complaint.String())
 	}
-	fields := strings.Fields(string(out)) // its process id and address
-	return []*agent{{kafka: fields[len(fields)-1]}}
+	return string(out)
 }
 
 func portOf(t *testing.T, address string) int {
