@@ -92,8 +92,8 @@ func (f *fromKafka) shares(t *testing.T) {
 func (f *fromKafka) meetsBadSources(t *testing.T) {
 	const create = "isthmus mirror create drafts --share shop --group export --yes --from "
 	f.shop.refused(create+"typo/orders", "password")
-	f.shop.refused(create+"more/payroll", "may not")
-	f.shop.refused(create+"prod/drafts", "leave")
+	f.shop.refused(create+"more/payroll", "denies access")
+	f.shop.refused(create+"prod/drafts", "may not leave")
 	f.shop.run(create + "more/drafts")
 	write(t, f.kafka.broker, roundOf(0, "drafts", "last")...)
 	follow(t, f.analytics, kgo.ReadUncommitted(), "drafts").until(t, 0)

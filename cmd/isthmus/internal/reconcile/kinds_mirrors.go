@@ -142,7 +142,7 @@ func (x *topicObject) putMirror(s *script) {
 // warnOfIdleMirrors warns of mirrors that lose a grant. They don't keep it, because access must end when a file says so.
 func (p *Plan) warnOfIdleMirrors(w world, before, after grantIndex) {
 	for _, x := range slices.DeleteFunc(allOf[*topicObject](w), func(x *topicObject) bool { return x.Mirror == nil }) {
-		for _, need := range [][2]string{{grants.Produce, x.Name}, {grants.Fetch, x.Mirror.From}} {
+		for _, need := range [][2]string{{"produce", x.Name}, {grants.Fetch, x.Mirror.From}} {
 			g := &grant{clusterfile.Grant{Group: x.Mirror.Group, Access: need[0], Share: w.shareOf(need[1]), Topic: need[1]}}
 			if before.longest(g, false) != nil && after.longest(g, false) == nil {
 				p.warn(fmt.Errorf("mirror %s will get no more records, because group %s may no longer %s", x.Name, g.Group, g.access()))

@@ -22,6 +22,33 @@ variables {
   control_plane = { endpoint = "control.example:443" }
 }
 
+run "mirror" {
+  state_key = "mirror"
+
+  variables {
+    roles              = ["mirror"]
+    image              = "isthmus:1.0.0"
+    subnet_ids         = ["subnet-0a"]
+    shares             = { shop = { bucket = "acme-main", region = "eu-west-1", account_id = "111111111111", external_id = "main/prod", role_arns = { produce = "arn:aws:iam::111111111111:role/produce" } } }
+    platform_endpoints = { create = true }
+    source_secrets     = { prod = "arn:aws:secretsmanager:eu-west-1:222222222222:secret:prod-AbCdEf" }
+    msk                = { prod = { cluster_arn = "arn:aws:kafka:eu-west-1:222222222222:cluster/prod/1234abcd-2", topics = ["shop-*", "orders"] } }
+  }
+
+  assert {
+    condition     = jsondecode(aws_iam_role_policy.msk["prod"].policy) == jsondecode(file("tests/msk.json"))
+    error_message = "The policy is that of isthmus iam msk-policy."
+  }
+  assert {
+    condition     = yamldecode(output.agent_yaml).source == ["prod=env:SOURCE_0"] && jsondecode(aws_ecs_task_definition.agent[0].container_definitions)[0].secrets == [{ name = "SOURCE_0", valueFrom = var.source_secrets.prod }]
+    error_message = "The agent reads the variable that has the secret."
+  }
+  assert {
+    condition     = aws_iam_role_policy.source_secrets[0].role == aws_iam_role.start[0].name && contains(keys(aws_vpc_endpoint.platform), "secretsmanager")
+    error_message = "Only the role that starts containers reads the secret, through an endpoint."
+  }
+}
+
 run "values_out_of_bounds" {
   command = plan
   variables {
@@ -354,26 +381,5 @@ run "no_shares_at_s3" {
   assert {
     condition     = output.agent_yaml == run.tokens_of_the_control_plane.agent_yaml
     error_message = "The file for agents is the same as with shares at S3."
-  }
-}
-
-run "mirror" {
-  variables {
-    roles          = ["mirror"]
-    source_secrets = { prod = "arn:aws:secretsmanager:eu-west-1:222222222222:secret:prod-AbCdEf" }
-    msk            = { prod = { cluster_arn = "arn:aws:kafka:eu-west-1:222222222222:cluster/prod/1234abcd-2", topics = ["shop-*", "orders"] } }
-  }
-
-  assert {
-    condition     = jsondecode(aws_iam_role_policy.msk["prod"].policy) == jsondecode(file("tests/msk.json"))
-    error_message = "The policy is that of isthmus iam msk-policy."
-  }
-  assert {
-    condition     = yamldecode(output.agent_yaml).source == ["prod=env:SOURCE_0"] && jsondecode(aws_ecs_task_definition.agent[0].container_definitions)[0].secrets == [{ name = "SOURCE_0", valueFrom = var.source_secrets.prod }]
-    error_message = "The agent reads the variable that has the secret."
-  }
-  assert {
-    condition     = aws_iam_role_policy.source_secrets[0].role == aws_iam_role.start[0].name
-    error_message = "Only the role that starts containers reads the secret."
   }
 }
