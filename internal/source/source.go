@@ -5,6 +5,7 @@ package source
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -46,7 +47,7 @@ func Files(options []string) (map[string]string, error) {
 
 // Read reads a file, and tries those that it names. Their paths are relative to its folder.
 func Read(path string) (Source, error) {
-	raw, err := userfile.Read(path, units.MiB)
+	raw, err := readText(path)
 	if err != nil {
 		return Source{}, err
 	}
@@ -61,6 +62,18 @@ func Read(path string) (Source, error) {
 		return Source{}, fmt.Errorf("%s: %w", path, err)
 	}
 	return s, nil
+}
+
+// readText takes env:NAME for a variable, because Fargate and its like can't put a secret into a file.
+func readText(path string) ([]byte, error) {
+	name, isVariable := strings.CutPrefix(path, "env:")
+	if !isVariable {
+		return userfile.Read(path, units.MiB)
+	}
+	if os.Getenv(name) == "" {
+		return nil, fmt.Errorf("the variable %.80q is empty: put the text of the source's file into it", name)
+	}
+	return []byte(os.Getenv(name)), nil
 }
 
 func parse(raw []byte) (s Source, _ error) {
