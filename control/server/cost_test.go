@@ -123,7 +123,7 @@ func newCostBed(t *testing.T) *costBed {
 		"ChangeTableLoginRequest.id": "lab.x", "IssueTableTokenRequest.id": "lab.x",
 		"Schema.references": nil, "Bundle.imports": nil, "SchemaAsker.group": nil, "subject": "paid-key", "SubmitSchemaRequest.action": 1, "Schema.type": "AVRO", "Schema.text": `"long"`, "Schema.id": 1,
 		"Reference.id": 1, "Reference.subject": "paid-value", "Reference.version": 1, "FindSchemaRequest.id": 1, "Noted.ids": 1, "outside_id": 1, "CopySchemaRequest.registry": "x",
-		"Settings.filter": nil, "ChangeMirrorRequest.create": true,
+		"Filter.hash": "x", "ChangeMirrorRequest.create": true,
 		"file": "x", "object": "x", "CheckChangesRequest.logins": nil, "CheckChangesRequest.issuers": nil,
 	}
 	var err error

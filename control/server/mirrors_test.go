@@ -10,6 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
 func mirrorOf(name, source, share string) *controlpb.ChangeMirrorRequest {
@@ -70,4 +71,18 @@ func TestReadersAndOwnersLearnThatAMirrorHasStopped(t *testing.T) {
 	if _, err := w.op.AskSource(ctx, "hidden-export", &mirrorpb.Question{Kafka: "prod"}); err == nil || !strings.Contains(err.Error(), "--source prod=FILE") {
 		t.Error(err)
 	}
+}
+
+func TestAMirrorsSubjectHasTheVersionsOfItsSource(t *testing.T) {
+	t.Parallel()
+	w, ctx := newPartners(t).withMirror(), t.Context()
+	must(t, w.op.ChangeMirror(ctx, mirrorOf("second", "hidden-source", "for-lab")))
+	w.register("rival", "hidden-common", avro("Money", "cents"))
+	id := w.register("rival", "hidden-source-value", around("Money", "hidden-common"))
+	got, err := w.agents["lab"].ListSubjects(ctx, &controlpb.ListSubjectsRequest{Name: "second-value", Version: 1})
+	if s := got.GetBundle().GetSchema(); err != nil || s.GetId() != id || s.GetReferences()[0].GetSubject() == "" || strings.Contains(got.String(), "hidden") {
+		t.Errorf("%v %v", got, err)
+	}
+	wantCode(t, errOf(w.agents["lab"].ListSubjects(ctx, &controlpb.ListSubjectsRequest{Name: "copy-value", Version: 1})), schema.NoSubject) // it has stopped
+	wantCode(t, errOf(w.op.ChangeSubject(ctx, deletion("second-value", 1, false))), schema.NotPermitted, "is a mirror")
 }

@@ -16,8 +16,8 @@ func (r *Registry) UseRegistry(t *topic.Topic, name, group string) {
 	r.setTopic(&controlpb.TopicSchemas{TopicId: slices.Clone(t.ID[:]), Registry: name, RegistryGroup: group})
 }
 
-// Inherit gives a mirror the schemas and the outside registry of its source, and reports whether they fit. It keeps them all, because its
-// records aren't examined. A mirror that no longer follows gets only those that it has wanted.
+// Inherit gives a mirror the schemas, subjects and outside registry of its source, and reports whether they fit. It keeps all schemas,
+// because its records aren't examined. A mirror that no longer follows gets only those that it has wanted.
 func (r *Registry) Inherit(t *topic.Topic, source topic.ID, payer string, follows bool) bool {
 	from, old := r.Of(source), r.Of(t.ID)
 	if from.GetRegistry() != old.GetRegistry() && slices.ContainsFunc(old.GetSchemas(), func(e *controlpb.TopicSchema) bool { return e.GetOutsideId() != 0 }) {
@@ -35,8 +35,14 @@ func (r *Registry) Inherit(t *topic.Topic, source topic.ID, payer string, follow
 			lacking, cost = append(lacking, e), cost+linkCost(text)+r.unpaid(text, payer, counted)
 		}
 	}
+	var subjects []*controlpb.Subject
+	for _, key := range []bool{false, true} {
+		if s, more := r.inheritedSubject(t.ID, source, key, payer); s != nil && follows {
+			subjects, cost = append(subjects, s), cost+more
+		}
+	}
 	sameWanted := slices.EqualFunc(wanted, old.GetWanted(), func(a, b *controlpb.WantedSchema) bool { return a == b || proto.Equal(a, b) })
-	if len(lacking) == 0 && sameWanted && from.GetRegistry() == old.GetRegistry() {
+	if len(lacking)+len(subjects) == 0 && sameWanted && from.GetRegistry() == old.GetRegistry() {
 		return true
 	}
 	if len(old.GetSchemas())+len(lacking) > schema.MaxOfTopic || r.room(payer, cost) != nil {
@@ -48,10 +54,34 @@ func (r *Registry) Inherit(t *topic.Topic, source topic.ID, payer string, follow
 		history := len(old.GetSchemas()) == 0 // that no reader of the mirror has lived through
 		addEntry(x, &controlpb.TopicSchema{Id: e.GetId(), OutsideId: e.GetOutsideId(), Key: e.GetKey(), Used: true, Compared: history, Payer: payer})
 	}
+	for _, s := range subjects {
+		r.setSubject(topicHolder(t.ID), s)
+	}
 	if r.setTopic(x); x.GetRegistry() != old.GetRegistry() {
 		r.host.Changed(t)
 	}
 	return true
+}
+
+// inheritedSubject returns a mirror's subject with the versions of its source, and what that adds to the cost. It is nil without a change.
+func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer string) (_ *controlpb.Subject, cost int64) {
+	name := schema.SubjectOf("", key)
+	from, _ := r.subjects.Get(topicHolder(source) + name)
+	old, _ := r.subjects.Get(topicHolder(mirror) + name)
+	if slices.EqualFunc(from.GetVersions(), old.GetVersions(), func(a, b *controlpb.SubjectVersion) bool {
+		return a.GetVersion() == b.GetVersion() && a.GetId() == b.GetId() && a.GetOutsideId() == b.GetOutsideId() && a.GetDeleted() == b.GetDeleted()
+	}) {
+		return nil, 0
+	}
+	s := &controlpb.Subject{Name: name, Payer: payer}
+	for _, v := range from.GetVersions() { // without references, which name the subjects of another account
+		v = &controlpb.SubjectVersion{Version: v.GetVersion(), Id: v.GetId(), OutsideId: v.GetOutsideId(), Deleted: v.GetDeleted(), Payer: payer}
+		s.Versions, cost = append(s.Versions, v), cost+versionCost(v, r.texts[v.GetId()])
+	}
+	for _, v := range old.GetVersions() {
+		cost -= versionCost(v, r.texts[v.GetId()])
+	}
+	return s, max(cost, 0)
 }
 
 // inherits reports whether a topic gets its schemas from another, and from nobody else.
@@ -69,7 +99,7 @@ func (c change) checkMirror(command *controlpb.SchemasCommand) error {
 	switch mirror, inherits := c.r.host.Mirrored(c.topic.ID); {
 	case mirror && q.GetContract():
 		return schema.Errorf(schema.NotPermitted, "topic %s is a mirror, which can refuse no record: give its source the contract", c.topic.Name)
-	case inherits && (command.GetAdd() != nil || q != nil && (q.Registry != nil || q.GetImport() || q.GetPromoted())):
+	case inherits && (command.GetAdd() != nil || command.GetChange() != nil || q != nil && (q.Registry != nil || q.GetImport() || q.GetPromoted())):
 		return schema.Errorf(schema.NotPermitted, "topic %s is a mirror, and has the schemas of its source: change them there", c.topic.Name)
 	}
 	return nil
