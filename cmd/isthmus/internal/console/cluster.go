@@ -12,6 +12,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -71,7 +72,7 @@ func (g *group) Running() string {
 func (g *group) fault(share, role string) (overview.Fault, bool) {
 	for _, a := range g.Agents {
 		for _, f := range a.Faults {
-			if f.Share == share && (f.Role == role || f.Role == "" && slices.Contains(a.Roles, role)) {
+			if f.Share == share && (f.Role == role || f.Role == "" && (slices.Contains(a.Roles, role) || slices.Contains(a.Roles, control.RoleMirror))) {
 				return f, true
 			}
 		}
@@ -299,7 +300,7 @@ func (c *cluster) judgeShares() {
 	}
 	serves := map[string]bool{}
 	for _, u := range c.uses {
-		serves[u.Share] = serves[u.Share] || !u.Blocked && u.Of.runs(u.Access())
+		serves[u.Share] = serves[u.Share] || !u.Blocked && (u.Of.runs(u.Access()) || u.Of.runs(control.RoleMirror))
 	}
 	for _, a := range c.Agents {
 		for _, f := range a.Faults {

@@ -24,7 +24,7 @@ var pages = []string{
 	"/readers?page=2", readerLink(readerName(0)), readerLink(readerName(1999)), "/groups", "/groups/" + groupName(0),
 	"/access", "/access?show=ended", "/access/requests", "/access/invitations", "/access/reviews", "/access/people",
 	"/topics?sort=-stored", "/consumer-groups?sort=group", "/access/requests?sort=state", "/groups/" + groupName(0) + "?show=acls",
-	"/audit", "/cost", "/cost?by=share", link("/search", "q", hostile),
+	"/map?view=mirrors", "/topics/" + topicName(1), "/audit", "/cost", "/cost?by=share", link("/search", "q", hostile),
 }
 
 // changes has a filled-in address for each form, and its command.
@@ -38,6 +38,7 @@ var changes = map[string]string{
 	link("/do/review", "share", shareName(0), "grant."+groupName(299)+"-9", "shorten", "finish", "on"):                           "access review --share " + shareName(0) + " --shorten " + groupName(299) + "-9=30d --finish",
 	link("/do/ask", "group", groupName(1), "share", "s", "reason", "it's $HOME"):                                                 "request create --group " + groupName(1) + ` --share s --access read --until 90d --reason 'it'\''s $HOME'`,
 	link("/do/ask-renewal", "grant", groupName(1)+"-9"):                                                                          "request renew " + groupName(1) + "-9",
+	link("/do/mirror", "from", topicName(0), "share", "us", "name", "*-us"):                                                      "mirror create '*-us' --from " + topicName(0) + " --share us --print sh",
 	link("/do/withdraw", "number", "41"):                                                                                         "request withdraw 41",
 	link("/do/approve", "number", "41", "until", "30d"):                                                                          "request approve 41 --until 30d --print sh",
 	link("/do/refuse", "number", "41", "reason", "--help"):                                                                       "request refuse 41 --reason --help",

@@ -26,7 +26,7 @@ var forms = map[string]func(*visit, *form){
 	"ask": (*visit).askForm, "ask-renewal": (*visit).askRenewalForm, "withdraw": (*visit).withdrawForm,
 	"approve": (*visit).approveForm, "refuse": (*visit).refuseForm,
 	"create-topic": (*visit).createTopicForm, "describe-topic": (*visit).describeTopicForm, "delete-topic": (*visit).deleteTopicForm, "reset": (*visit).resetForm,
-	"contract": (*visit).contractForm, "compatibility": (*visit).compatibilityForm,
+	"contract": (*visit).contractForm, "compatibility": (*visit).compatibilityForm, "mirror": (*visit).mirrorForm,
 }
 
 // needs refuses a form unless the person has a right. The control plane checks the command's calls in any case.
@@ -134,6 +134,7 @@ func (v *visit) inviteForm(f *form) {
 	v.invitedAccount(f, group.Value)
 	if v.needsOwner(f, v.shareAndTopic(f, v.ownedShare())) {
 		f.access()
+		v.offerMirror(f)
 		f.until("90d", "WHEN", untilHint)
 		if play.Current() == nil {
 			f.add(field{Name: "address", Label: "Address of the control plane", flag: "address", Hint: "HOST:PORT, if the other account reaches it at another address than its nodes advertise."})
@@ -164,6 +165,9 @@ func (v *visit) grantForm(f *form) {
 	f.add(field{Name: "group", Label: "Group", flag: "group", Needed: "GROUP", Suggest: suggestions(slices.Sorted(maps.Keys(v.cluster.groups))), known: v.knownGroups})
 	if v.needsOwner(f, v.shareAndTopic(f, v.ownedShare())) {
 		f.access()
+		if v.offerMirror(f) {
+			f.printRole()
+		}
 		f.until("90d", "WHEN", "A duration such as 30d, a day such as 2027-03-20, or never.")
 	}
 }
@@ -298,9 +302,10 @@ func (v *visit) approveForm(f *form) {
 	if r, ok := v.chosenRequest(f); ok && v.needsOwner(f, r.Share) {
 		f.Title, f.Button, f.words = fmt.Sprintf("Approve request %d", r.Number), "Approve", []string{"request", "approve"}
 		f.Warnings = append(sharingtext.Opens(r.Ask, r.ShareTopics), sharingtext.DirectAccess(r)...)
+		mirrored := r.Access == fetch && r.Topic != "" && !r.Prefix && v.offerMirror(f)
 		f.until("", "", fmt.Sprintf("Leave it empty for %s, as asked.", words.ShortDay(r.Ends)))
 		hasRole := r.Details != nil && slices.ContainsFunc(r.Details.Share.Roles, func(role client.ShareRole) bool { return role.Role == r.Access })
-		if r.Renews == "" && !hasRole || r.Access == tableAccess { // a table role has the topics and ends of its grants
+		if mirrored || r.Renews == "" && !hasRole || r.Access == tableAccess { // a table role has the topics and ends of its grants
 			f.printRole()
 		}
 	}
@@ -332,6 +337,10 @@ func (v *visit) reviewForm(f *form) {
 	var lines []client.ReviewLine
 	for _, r := range v.readReviews(client.ReviewQuery{Share: share}) {
 		lines = where(r.Lines, func(l client.ReviewLine) bool { return !l.Ended })
+		f.Warnings = first(sharingtext.Mirrors(r), partRows)
+		if more := len(r.Mirrors) - partRows; more > 0 {
+			f.Warnings = append(f.Warnings, fmt.Sprintf("The page to sign has %s.", plural(more, "more mirror")))
+		}
 	}
 	// Lines that the person has sent stay in the form, even if somebody else has decided meanwhile. Then come those without a decision.
 	rank := func(l client.ReviewLine) int {

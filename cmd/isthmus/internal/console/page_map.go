@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -25,6 +26,8 @@ type drawing struct {
 	*mesh.Map
 	Left, Middle, Right []box
 	List                []listed // in place of the map, on a phone
+	Edges               []edge
+	Labels              map[string]edgeLabel // by share
 }
 
 type box struct {
@@ -59,6 +62,7 @@ func (v *visit) draw(uses []use, shares []string) *drawing {
 	}
 	m := mesh.Draw(plain, shares, first(strings.Split(v.query.Get("order"), ","), 3*mesh.MaxRows))
 	d := &drawing{Map: m, Left: v.boxes(m.Writers, "w"), Right: v.boxes(m.Readers, "r")}
+	d.drawMirrors(v.cluster.Mirrors)
 	for _, b := range m.Shares {
 		row := b.Rows[0]
 		n := v.shareNode(row)
@@ -174,18 +178,23 @@ func (v *visit) ends(side []mesh.Box, lines []mesh.Line, share int) (nodes []nod
 }
 
 type mapPage struct {
-	Filter  filter
-	Views   []choice
-	Map     *drawing // nil: the page shows the table
-	Table   table[use]
-	Share   *sharePage // the chosen one
-	Account account    // the chosen one
-	Narrow  bool       // the address has a filter
+	Filter      filter
+	Views       []choice
+	Map         *drawing // nil: the page shows the table
+	Table       table[use]
+	Mirrors     table[mirrorRow]
+	OnlyMirrors bool
+	Share       *sharePage // the chosen one
+	Account     account    // the chosen one
+	Narrow      bool       // the address has a filter
 }
 
 func (v *visit) meshPage() *page {
 	c := v.cluster
 	p := mapPage{Views: v.choices("view", "", "Map", "table", "Table"), Account: c.accounts[v.param("account")]}
+	if len(c.Mirrors) > 0 {
+		p.Views = v.choices("view", "", "Map", "table", "Table", "mirrors", "Mirrors")
+	}
 	word, chosenShare, chosenAccount := v.param("q"), v.param("share"), v.param("account")
 	holding := map[string]bool{} // shares that have a topic with the word
 	for _, t := range c.TopicList {
@@ -221,9 +230,16 @@ func (v *visit) meshPage() *page {
 		p.Share = v.describeShare(chosenShare)
 	}
 	answer := &page{Template: "map", Title: headcount(uses), Tab: "map", Data: &p}
-	if v.param("view") == "table" {
+	mirrored := mirrorRows(where(c.Mirrors, func(m mirrortext.Mirror) bool {
+		return !p.Narrow || slices.Contains(shares, m.Share) || slices.Contains(shares, m.SourceShare)
+	}))
+	switch v.param("view") {
+	case "table":
 		p.Table = useColumns.paged(v, "", urgentFirst(uses))
-	} else {
+	case "mirrors":
+		p.Mirrors, p.OnlyMirrors = paged(v, mirrored), true
+	default:
+		p.Mirrors = top(mirrored, glanceRows, v.here("view", "mirrors"))
 		p.Map = v.draw(uses, shares)
 		answer.order = p.Map.Order
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -28,6 +29,8 @@ type topicPage struct {
 	Readers, Writers  table[userRow]
 	Table             *topicTable  // nil: there is none that the person may see
 	Schema            *topicSchema // likewise
+	Mirror            *mirrorRow   // nil: the topic is none
+	Mirrors           table[mirrorRow]
 	Queriers          table[userRow]
 	Outsiders         table[outsiderRow]
 	Consumers         table[readerRow]
@@ -94,6 +97,7 @@ func (v *visit) topic() *page {
 		p.Actions = []choice{
 			{Label: "Invite an account", Link: link("/do/invite", "share", entry.Share, "topic", name), Class: "primary"},
 			{Label: "Let a group in", Link: link("/do/grant", "share", entry.Share, "topic", name)},
+			{Label: "Mirror it", Link: link("/do/mirror", "from", name)},
 			{Label: "Delete", Link: link("/do/delete-topic", "topic", name), Class: "danger"},
 		}
 	}
@@ -112,6 +116,10 @@ func (v *visit) topic() *page {
 		p.TableActions = []choice{{Label: "Ask to query it", Link: link("/do/ask", "share", entry.Share, "topic", name, "access", tableAccess)}}
 	}
 	p.Table, p.Schema = v.topicTable(entry), v.topicSchema(entry)
+	self, copies := mirrortext.Around(v.cluster.Mirrors, name)
+	if p.Mirrors = top(mirrorRows(copies), partRows, link("/map", "view", "mirrors")); self != nil {
+		p.Mirror = new(mirrorRowOf(*self))
+	}
 	v.addUsers(p)
 	return &page{Template: "topic", Title: short(name), Tab: "catalogue", Data: p}
 }

@@ -37,6 +37,8 @@ type world struct {
 	flows    []client.Flow
 	reviews  []client.Review
 	text     string // of descriptions, reasons and details
+
+	noMirrors error // why they can't be listed
 }
 
 func padded(prefix string, n, length int) string {

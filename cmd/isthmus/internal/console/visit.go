@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/why"
@@ -36,6 +37,7 @@ type source interface {
 	overview.Source
 	why.Source
 	schemas.Source
+	mirrortext.Source
 	ListSubjects(context.Context, *controlpb.ListSubjectsRequest) (*controlpb.ListSubjectsResponse, error)
 	Rights(context.Context) (client.Rights, error)
 	GroupAccounts(context.Context) (map[string]client.Account, error)

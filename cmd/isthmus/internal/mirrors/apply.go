@@ -127,7 +127,7 @@ func (p *Plan) createRoles(o *cli.Operator, cmd *cobra.Command, cloud *setup.Fla
 	own := *cloud
 	own.Yes = own.Yes || play.Current() != nil // its cloud is made up
 	// These flags are about a reader's role.
-	if own.Principals, own.ExternalID = nil, ""; p.order.Reader != "" {
+	if own.Principals, own.ExternalID = nil, ""; !strings.EqualFold(strings.TrimSpace(own.Role), "none") {
 		own.Role = ""
 	}
 	for _, r := range p.roles {

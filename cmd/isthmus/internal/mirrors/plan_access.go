@@ -155,7 +155,7 @@ func (p *Plan) named(c *cluster, g client.AccessGrant) client.AccessGrant {
 // keepAccess plans for the cluster's first grant, which would take the share default from the source's own producers.
 func (p *Plan) keepAccess(c *cluster, lost []grants.LostAccess) {
 	for _, l := range lost {
-		if (l.Group != p.order.Reader || l.Access == control.RoleProduce) && l.Access != control.RoleMirror && c.runs(l.Group, l.Access) {
+		if (l.Group != p.order.Reader || l.Access == control.RoleProduce) && c.runs(l.Group, l.Access) {
 			p.kept = append(p.kept, p.named(c, client.AccessGrant{Group: l.Group, Access: l.Access, Share: topic.DefaultShare, Create: l.Access == control.RoleProduce}))
 		}
 	}
@@ -201,6 +201,12 @@ func (p *Plan) noteReaders(c *cluster) {
 	for _, g := range all {
 		if reads(g, p.share.Name) {
 			readers = append(readers, g.Group)
+		}
+	}
+	for name, share := range c.shareOf {
+		if p.order.Reader != "" && share == p.share.Name && !slices.Contains(p.Names(), name) {
+			p.note("the agents of group %s can also read the other topics of share %s", p.order.Reader, share)
+			break
 		}
 	}
 	for _, m := range p.mirrors {

@@ -124,6 +124,8 @@ func (m Mirror) Progress() string {
 		return "keeps its records, and gets no more: " + m.Reason
 	case m.State == Promoted && m.Late > 0:
 		return "its source has got " + words.CountOf(m.Late, "offset") + " since the promotion"
+	case m.State == Promoted && m.Fault != "":
+		return "an ordinary topic, whose source can't be watched: " + m.Fault
 	case m.State == Promoted:
 		return "an ordinary topic since " + words.Day(m.Ended)
 	case m.Fault != "":

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/meter"
 )
@@ -42,7 +43,8 @@ type Report struct {
 	ConsumerGroups []ConsumerGroup `json:"consumer_groups"` // furthest behind first
 	ConsumerTotal  int64           `json:"consumer_groups_total"`
 
-	TableList []Table `json:"tables,omitempty"`
+	TableList []Table             `json:"tables,omitempty"`
+	Mirrors   []mirrortext.Mirror `json:"mirrors,omitempty"`
 
 	Reminders   client.Reminders    `json:"reminders"`
 	Invitations []client.Invitation `json:"invitations"` // those that are new, or lack something
@@ -176,12 +178,16 @@ func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
 	var reminders client.Reminders
 	var invited []client.Invitation
 	var tables []Table
+	var mirrors []mirrortext.Mirror
 	older := false
 	ask, ctx := errgroup.WithContext(ctx)
 	ask.Go(func() (err error) { access, err = from.AccessConfig(ctx); return err })
 	ask.Go(func() (err error) { reminders, err = gatherReminders(ctx, from); return err })
 	ask.Go(func() (err error) { invited, err = gatherInvitations(ctx, from); return err })
 	ask.Go(func() (err error) { tables, err = gatherTables(ctx, from); return err })
+	if source, ok := from.(mirrortext.Source); ok {
+		ask.Go(func() (err error) { mirrors, err = mirrortext.Seen(ctx, source); return err })
+	}
 	ask.Go(func() (err error) { used, err = from.Meter(ctx, recent); return err })
 	ask.Go(func() (err error) {
 		activity, err = from.Activity(ctx, most, most)
@@ -194,7 +200,7 @@ func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
 		return nil, err
 	}
 	r := newReport(&status, &activity)
-	r.older, r.open, r.Reminders, r.Invitations, r.TableList = older, access.Open, reminders, invited, tables
+	r.older, r.open, r.Reminders, r.Invitations, r.TableList, r.Mirrors = older, access.Open, reminders, invited, tables, mirrors
 	r.offers = len(access.Offers)
 	r.addGroups(cli.GroupsOf(access))
 	r.addShares(access.Shares, &used)

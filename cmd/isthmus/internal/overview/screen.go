@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
@@ -147,6 +148,9 @@ func (r *Report) summary() []string {
 	labelled := [][2]string{{"control", control}, {"records", records}, {"traffic", r.traffic()}, {"readers", readers}}
 	if len(r.TableList) > 0 {
 		labelled = append(labelled, [2]string{"tables", r.tableSummary()})
+	}
+	if len(r.Mirrors) > 0 {
+		labelled = append(labelled, [2]string{"mirrors", mirrortext.Summary(r.Mirrors)})
 	}
 	var lines []string
 	for _, l := range labelled {

@@ -134,6 +134,14 @@ func Caution(r client.Review) string {
 	return ""
 }
 
+// Mirrors says who can read records of a share in other shares.
+func Mirrors(r client.Review) (lines []string) {
+	for _, m := range r.Mirrors {
+		lines = append(lines, fmt.Sprintf("The mirror %s in share %s has the records of %s. It can be read by %s.", m.Topic, m.Share, m.Source, cmp.Or(strings.Join(m.Readers, ", "), "no group")))
+	}
+	return lines
+}
+
 // ChangesHeading introduces the changes of a review.
 func ChangesHeading(r client.Review) string {
 	switch {
@@ -149,7 +157,7 @@ func ChangesHeading(r client.Review) string {
 var pageText string
 
 var page = template.Must(template.New("").Funcs(template.FuncMap{
-	"rows": Rows, "facts": Facts, "caution": Caution, "changes": ChangesHeading, "day": words.Day, "text": printable.Line,
+	"rows": Rows, "facts": Facts, "caution": Caution, "mirrors": Mirrors, "changes": ChangesHeading, "day": words.Day, "text": printable.Line,
 }).Parse(pageText))
 
 // WritePage writes reviews as a page to print and sign. It loads nothing and runs no script. The page names the SHA-256 of the reviews as

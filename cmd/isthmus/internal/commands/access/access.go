@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -32,6 +33,7 @@ may be up to a minute later than the actual use.
 
 With --group, access also explains why that group has no access, and how to grant it. isthmus why checks its agents and users too. A client has at most the access of the group whose agents
 it connects to. If groups have users or ACLs, a second table shows which users can write and read the topic, and by which ACL.
+A last table shows the mirrors that have its records, and the groups that can read those.
 
 access does not contact the bucket. isthmus doctor checks what a role may do there.
 
@@ -76,6 +78,9 @@ For a topic named review, write isthmus access -- review, with any flags before 
 			return err
 		}
 		report.Users = append([]client.TopicUser{}, users...)
+		if err := report.addMirrors(ctx, o, q.Group); err != nil {
+			return err
+		}
 		if err := printAccess(o, report); err != nil {
 			return err
 		}
@@ -96,6 +101,18 @@ type accessReport struct {
 	ShareReaders []string `json:"share_readers"`
 	// Users can use the topic through their groups.
 	Users []client.TopicUser `json:"users"`
+	// Mirrors have the topic's records, and readers of their own.
+	Mirrors  []mirrortext.Mirror `json:"mirrors,omitempty"`
+	ReadOnly bool                `json:"read_only,omitempty"` // the topic is a mirror
+}
+
+// addMirrors adds the mirrors of the topic: all, or those that a group reads.
+func (r *accessReport) addMirrors(ctx context.Context, o *cli.Operator, group string) error {
+	all, err := mirrortext.Seen(ctx, o.Client)
+	self, copies := mirrortext.Around(all, r.Topic)
+	r.ReadOnly = self != nil && self.State != mirrortext.Promoted
+	r.Mirrors = slices.DeleteFunc(copies, func(m mirrortext.Mirror) bool { return group != "" && !slices.Contains(m.Readers, group) })
+	return err
 }
 
 // accessRow is the access of one identity in one role.
@@ -211,7 +228,14 @@ func printAccess(o *cli.Operator, r accessReport) error {
 	if err := o.Print(nil, "", lines); err != nil {
 		return err
 	}
-	return printTopicUsers(o, r.Users)
+	if err := printTopicUsers(o, r.Users); err != nil || len(r.Mirrors) == 0 {
+		return err
+	}
+	rows = nil
+	for _, m := range r.Mirrors {
+		rows = append(rows, []any{m.Topic, m.Share, m.State, words.List(m.Readers)})
+	}
+	return o.Print(nil, "\nMIRROR\tSHARE\tSTATE\tREAD BY", rows)
 }
 
 func printTopicUsers(o *cli.Operator, users []client.TopicUser) error {
@@ -240,6 +264,9 @@ func noteAccess(o *cli.Operator, r accessReport, q client.AccessQuery, w client.
 			idle = append(idle, row.Access)
 			o.Note("no agent of group %s runs with the role %s", row.Group, row.Access)
 		}
+	}
+	if r.ReadOnly {
+		o.Note("%s is a mirror, so no client can write to it, whatever grants say", r.Topic)
 	}
 	if len(r.ShareReaders) > 0 {
 		o.Note("objects of share %s hold records of all its topics, so a compromised agent of these groups can read this one, too: %s", r.Share, strings.Join(r.ShareReaders, ", "))

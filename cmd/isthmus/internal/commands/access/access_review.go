@@ -154,7 +154,7 @@ func openReviews(ctx context.Context, o *cli.Operator, share string) ([]client.R
 	case share != "":
 		return reviews, nil
 	}
-	return slices.DeleteFunc(reviews, func(r client.Review) bool { return len(r.Lines)+len(r.Changes) == 0 && !r.Unenforced }), nil
+	return slices.DeleteFunc(reviews, func(r client.Review) bool { return len(r.Lines)+len(r.Changes)+len(r.Mirrors) == 0 && !r.Unenforced }), nil
 }
 
 func finishedReviews(ctx context.Context, o *cli.Operator, numbers []string) (all []client.Review, err error) {
@@ -330,6 +330,9 @@ func printReview(o *cli.Operator, r client.Review) (open int, err error) {
 	var rows, after [][]any
 	if caution := sharingtext.Caution(r); caution != "" {
 		after = append(after, []any{caution})
+	}
+	for _, line := range sharingtext.Mirrors(r) {
+		after = append(after, []any{line})
 	}
 	for _, row := range sharingtext.Rows(r) {
 		rows = append(rows, []any{

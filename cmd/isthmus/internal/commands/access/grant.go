@@ -12,6 +12,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -86,9 +88,11 @@ agents get nothing from the grant. isthmus share role then creates its role at t
 outlast a deleted grant at Google and Azure, and at AWS while no agent with the role jobs reaches IAM. isthmus iam revoke stops them.
 
 Other grants for single topics do not protect against a compromised agent. Each object in the bucket holds records of many topics of a share, so
-such an agent can read all of them. Use separate shares for data that must stay separate.`,
+such an agent can read all of them. Use separate shares for data that must stay separate. --mirror does that for readers: it copies each
+--topic into a share for the group, and creates the roles at the bucket. The flags about clouds are for those roles.`,
 		Example: `  isthmus grant create --group prod --access produce --share orders --create-topics
   isthmus grant create auditors --group audit --access fetch --share orders --prefix paid- --until 2026-12-31T18:00:00Z
+  isthmus grant create --group acme --access read --topic paid --mirror
   isthmus grant create --group maintenance --access jobs --share orders
   isthmus grant create --group prod --access offsets --share orders --consumer-group analytics-etl
   isthmus grant create --group lake --access table --share orders --topic paid --until 90d`,
@@ -96,7 +100,8 @@ such an agent can read all of them. Use separate shares for data that must stay 
 	cmd.Flags().StringVar(&f.Group, "group", "", "group of agents")
 	cmd.Flags().StringVar(&f.Access, "access", "", "read (or fetch), write (or produce), jobs, offsets or table")
 	cmd.Flags().StringVar(&f.Share, "share", "default", "share that the group may use; a --topic that exists brings its own")
-	yes := cli.AddYesFlag(cmd)
+	cloud, instead := setup.AddAgentFlags(cmd), mirrors.AddInstead(cmd)
+	cmd.Flags().Lookup("yes").Usage = "go on after a warning, and create what --mirror needs, without asking"
 	f.Add(cmd.Flags())
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		if f.Group == "" {
@@ -108,6 +113,12 @@ such an agent can read all of them. Use separate shares for data that must stay 
 		}
 		if f.Create && access != "produce" {
 			return usage.Error{Err: errors.New("--create-topics needs --access produce")}
+		}
+		if !instead.Wanted() && cloud.Print+cloud.Role != "" {
+			return usage.Error{Err: errors.New("--print and --bucket-role need --mirror: without it, isthmus share role creates the role at the bucket")}
+		}
+		if err := cloud.Check(); err != nil {
+			return err
 		}
 		g := client.AccessGrant{Group: strings.TrimSpace(f.Group), Access: access}
 		if cmd.Flags().Changed("share") {
@@ -121,13 +132,23 @@ such an agent can read all of them. Use separate shares for data that must stay 
 		if err != nil {
 			return err
 		}
+		if instead.Wanted() {
+			if err := grants.TakeShares(ctx, o, all, grants.LeaveOutShare); err != nil {
+				return err
+			}
+			if err := confirmGrants(ctx, o, cmd, cloud.Yes, w, all); err != nil {
+				return err
+			}
+			return grantMirrors(o, cmd, cloud, instead, w, all)
+		}
 		if err := placeGrants(ctx, o, w, all, f.Share); err != nil {
 			return err
 		}
 		if err := nameGrants(w, all, args); err != nil {
 			return err
 		}
-		if err := confirmGrants(ctx, o, cmd, *yes, w, all); err != nil {
+		noteWholeShare(ctx, o, w, all)
+		if err := confirmGrants(ctx, o, cmd, cloud.Yes, w, all); err != nil {
 			return err
 		}
 		return putGrants(o, w, all, func(old, g client.AccessGrant) error {

@@ -20,6 +20,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/awsconfig"
@@ -67,7 +68,7 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 	}
 	f := cmd.Flags()
 	f.StringVar(&group, "group", "", "group of agents")
-	f.StringVar(&role, "role", "", "produce, fetch, jobs or table (default: all of the group's)")
+	f.StringVar(&role, "role", "", "produce, fetch, jobs, mirror or table (default: all of the group's)")
 	f.StringVar(&endpoint, "iam-endpoint", "", "URL of IAM, if it is not AWS's")
 	f.BoolVar(&apply, "apply", false, "make the changes instead of only printing them")
 	f.BoolVar(&restore, "restore", false, "remove the policy that denies everything from the roles")
@@ -81,7 +82,9 @@ prints these changes. It also prints a file for isthmus binding apply that resto
 		if f.Changed("share") && !restore {
 			return usage.Error{Err: errors.New("--share goes only with --restore, because a group is revoked in all shares")}
 		}
-		if role != "" {
+		if role == control.RoleMirror {
+			defer o.Note("the role mirror uses the group's grants and bucket roles of fetch and produce, which stay as they are: leave out --role to include them")
+		} else if role != "" {
 			if err := cli.CheckOneOf(grants.NamedRoles, role); err != nil {
 				return usage.Error{Err: fmt.Errorf("--role %w", err)}
 			}

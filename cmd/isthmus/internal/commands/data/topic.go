@@ -12,12 +12,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -156,13 +158,17 @@ offsets. A partition has fewer records if it was compacted, or if transactions w
 		if trimmed {
 			data["erasing_objects"] = erasing
 		}
+		mirrored, err := describeMirrors(ctx, o, t.Name, data)
+		if err != nil {
+			return err
+		}
 		rows := make([][]any, len(states))
 		for i, p := range states {
 			rows[i] = []any{p.Partition, p.LogStart, p.LogEnd, p.LogEnd - p.LogStart}
 		}
 		if !o.JSON {
 			fmt.Fprintf(o.Out, "topic  %s\nid     %s\nshare  %s\n", t.Name, t.ID, t.Share)
-			for _, line := range append(shares.ListingLines(listing), schemaLines(registered)...) {
+			for _, line := range slices.Concat(shares.ListingLines(listing), schemaLines(registered), mirrored) {
 				fmt.Fprintf(o.Out, "%-6s %s\n", line...)
 			}
 			for _, key := range slices.Sorted(maps.Keys(t.Overrides)) {
@@ -302,4 +308,17 @@ func parsePairs(args []string) (map[string]string, error) {
 		pairs[key] = plain
 	}
 	return pairs, nil
+}
+
+// describeMirrors adds a topic's source and its mirrors to data, and returns them as lines.
+func describeMirrors(ctx context.Context, o *cli.Operator, name string, data map[string]any) (lines [][]any, err error) {
+	all, err := mirrortext.Seen(ctx, o.Client)
+	self, copies := mirrortext.Around(all, name)
+	if self != nil {
+		data["mirror"], lines = self, [][]any{{"mirror", printable.Line("of " + self.Origin() + ": " + self.Progress())}}
+	}
+	for _, m := range copies {
+		data["mirrors"], lines = copies, append(lines, []any{"copied", printable.Line(fmt.Sprintf("to mirror %s in share %s: %s", m.Topic, m.Share, m.Progress()))})
+	}
+	return lines, err
 }

@@ -64,7 +64,9 @@ func newDelete() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "delete NAME [NAME]...", Short: "Delete mirrors and their records, and leave their sources as they are", Args: cobra.MinimumNArgs(1),
 		Long: `delete deletes the topics of mirrors. A * in a name matches anything. Shares and grants stay. A mirror that isthmus topic undelete
-brings back has its records, but doesn't follow its source again. It needs admin, or own for the share of the mirror or of its source.`,
+brings back has its records, but doesn't follow its source again. It needs admin, or own for the share of the mirror or of its source.
+
+For a promoted mirror, it only ends the watch for late records at Kafka. The topic stays.`,
 		Example: "  isthmus mirror delete copy\n  isthmus mirror delete '*-us'",
 	}
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
@@ -73,23 +75,24 @@ brings back has its records, but doesn't follow its source again. It needs admin
 			return err
 		}
 		all := mirrortext.OfAll(chosen)
-		if i := slices.IndexFunc(all, func(m mirrortext.Mirror) bool { return m.State == mirrortext.Promoted }); i >= 0 {
-			return fmt.Errorf("nothing was deleted: %s was promoted, so its records may exist nowhere else (isthmus topic delete %[1]s deletes it)", all[i].Topic)
-		}
 		// A mirror of a mirror is younger, and must go first.
 		slices.SortStableFunc(all, func(a, b mirrortext.Mirror) int { return b.Created.Compare(a.Created) })
-		deleted, rows := []string{}, [][]any{}
+		deleted, unwatched, rows := []string{}, []string{}, [][]any{}
 		for _, m := range all {
 			if err = mirrors.Change(o, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Delete{Delete: m.Topic}}); err != nil {
 				err = fmt.Errorf("delete mirror %s: %w", m.Topic, err)
 				break
 			}
+			if m.State == mirrortext.Promoted {
+				unwatched, rows = append(unwatched, m.Topic), append(rows, []any{"topic " + m.Topic + " stays, and its former source is no longer watched"})
+				continue
+			}
 			deleted, rows = append(deleted, m.Topic), append(rows, []any{"deleted mirror " + m.Topic})
 		}
-		if len(deleted) == 0 {
+		if len(rows) == 0 {
 			return err
 		}
 		defer o.Note("shares and grants stay (isthmus grant list shows them)")
-		return errors.Join(err, o.Print(map[string]any{"deleted": deleted}, "", rows))
+		return errors.Join(err, o.Print(map[string]any{"deleted": deleted, "unwatched": unwatched}, "", rows))
 	})
 }

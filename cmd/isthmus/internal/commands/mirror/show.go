@@ -100,6 +100,7 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 		return err
 	}
 	fmt.Fprintf(o.Out, "\nRecords have reached %s after the promotion. Stop their producer. Then run this once, with Kafka's\n"+
-		"address and login. It appends them here at new offsets, and this report stays.\n  %s\n", m.Origin(), strings.Join(late, "\n  "))
+		"address and login. It appends them here at new offsets.\n  %s\nThis then ends the report and the watch, and keeps the topic:\n  isthmus mirror delete %s\n",
+		m.Origin(), strings.Join(late, "\n  "), m.Topic)
 	return nil
 }

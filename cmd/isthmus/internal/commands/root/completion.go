@@ -31,6 +31,8 @@ var commonCompletions = cli.Completions{
 		"login":              cli.OneOf(login.Methods()...),
 		"login-cert":         cli.AnyFile,
 		"login-key":          cli.AnyFile,
+		"mirror-group":       cli.Asked(cli.AgentGroups),
+		"mirror-share":       cli.Asked(cli.ShareNames),
 		"out":                cli.AnyFile,
 		"output":             cli.OneOf("table", "json"),
 		"owner":              cli.Freely,

@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
@@ -51,6 +52,7 @@ With several topics, the invitation has the first. Each other gets a grant of it
 Run it again to get a new line. The old one stops working. It needs admin, or own for the share.`,
 		Example: `  isthmus invite create analytics --account 333333333333 --share orders --access fetch --until 90d
   isthmus invite create lab --account acme-lab --share orders
+  isthmus invite create acme --account 333333333333 --topic paid --mirror
   isthmus invite create lake --account 333333333333 --share orders --access table --topic paid
   isthmus invite create partner --account 0b0f7a5c-3c1e-4d52-9a5e-6d3f0a1b2c3d --share inbox --access produce --create-topics`,
 	}
@@ -64,7 +66,7 @@ Run it again to get a new line. The old one stops working. It needs admin, or ow
 	flags.BoolVar(&f.Create, "create-topics", false, "with --access produce: let the group create topics whose names begin with GROUP-")
 	flags.StringVar(&f.name, "name", "", "name of the invitation and its grant (default GROUP-ACCESS-SHARE)")
 	flags.StringSliceVar(&f.addresses, "address", nil, "HOST:PORT at which the other account reaches the control plane (default: as you do, or as its nodes advertise)")
-	cloud := setup.AddFlags(cmd)
+	cloud, instead := setup.AddFlags(cmd), mirrors.AddInstead(cmd)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		request, all, err := f.request(flags, args[0])
 		if err = cmp.Or(err, cloud.Check()); err != nil {
@@ -72,6 +74,15 @@ Run it again to get a new line. The old one stops working. It needs admin, or ow
 		}
 		if err := f.place(ctx, o, all); err != nil {
 			return err
+		}
+		var made mirrors.Made
+		if instead.Wanted() {
+			if made, err = f.mirror(ctx, o, cmd, cloud, instead, request, all); err != nil {
+				return err
+			}
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(o.Life, cli.Timeout) // questions have come in between
+			defer cancel()
 		}
 		w, err := o.Client.AccessConfig(ctx)
 		if err != nil {
@@ -94,9 +105,35 @@ Run it again to get a new line. The old one stops working. It needs admin, or ow
 			}
 		}
 		noteClosedRole(o, w, draft.Bucket)
-		schemas.SuggestContract(ctx, o, all...)
-		return createInvitation(o, cmd, cloud, draft, route, all[1:])
+		if !instead.Wanted() {
+			schemas.SuggestContract(ctx, o, all...)
+		}
+		err = createInvitation(ctx, o, cmd, cloud, draft, route, all[1:], made)
+		if errors.Is(err, setup.ErrDeclined) && instead.Wanted() {
+			return fmt.Errorf("nobody was invited without a yes, and the mirrors in share %s stay (in a script, give --yes or --print)", all[0].Share)
+		}
+		return err
 	})
+}
+
+// mirror creates mirrors of an invitation's topics, and changes its grants to be for them.
+func (f *inviteFlags) mirror(ctx context.Context, o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, instead *mirrors.Instead, r client.InviteRequest, all []client.AccessGrant) (made mirrors.Made, err error) {
+	r.Grant = all[0]
+	r.Grant.Name = invite.Name(r.Grant)
+	plan, err := instead.Prepare(o, all)
+	if err != nil {
+		return made, err
+	}
+	// The mirror's share may not exist yet, so the source shows whether the account can be invited at all.
+	draft, err := invite.Preview(ctx, o.Client, r)
+	if err != nil {
+		return made, err
+	}
+	if _, err := f.route(cmd, draft); err != nil {
+		return made, err
+	}
+	all[0].Name = cmp.Or(f.name, invite.Name(all[0]))
+	return plan.Apply(o, cmd, cloud)
 }
 
 var errNoShare = usage.Error{Err: errors.New("--share is missing: name the share that the account may use (isthmus share list shows them)")}
@@ -188,6 +225,7 @@ type invited struct {
 	Printed string `json:"printed,omitempty"` // commands or Terraform that somebody must still apply
 
 	MoreGrants []client.AccessGrant `json:"more_grants,omitempty"` // for the topics after the first
+	Created    mirrors.Made         `json:"created,omitzero"`      // by --mirror
 }
 
 // noteClosedRole warns of what isthmus iam revoke leaves: a role without a grant. Only IAM knows whether it still denies everything.
@@ -201,8 +239,8 @@ func noteClosedRole(o *cli.Operator, w client.AccessConfig, b client.BucketRoleF
 }
 
 // createInvitation asks, and creates an invitation with its role at the bucket.
-func createInvitation(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, draft *invite.Draft, route invite.Line, more []client.AccessGrant) error {
-	opens := draft.Opens()
+func createInvitation(ctx context.Context, o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, draft *invite.Draft, route invite.Line, more []client.AccessGrant, made mirrors.Made) error {
+	opens := append(draft.Opens(), mirrors.Offer(ctx, o, draft.Invitation.Grant)...)
 	for i, g := range more {
 		opens = slices.Insert(opens, 1+i, fmt.Sprintf("It may also %s, by the grant %s.", invite.Allows(g), g.Name))
 		if g.Access == grants.Table {
@@ -234,7 +272,7 @@ func createInvitation(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, d
 		grants.NoteWaiting(o.Life, o, func(offer client.AccessGrant) bool { return offer.Name == g.Name })
 	}
 	if o.JSON {
-		return o.Print(invited{i, line.String(), result.Printed, more}, "", nil)
+		return o.Print(invited{i, line.String(), result.Printed, more, made}, "", nil)
 	}
 	who := map[string]string{client.CloudAWS: "roles", client.CloudGoogle: "service accounts", client.CloudAzure: "apps and managed identities"}[i.Account.Cloud]
 	can := "create " + who

@@ -85,6 +85,7 @@ func newRequestCreate() *cobra.Command {
 		Long: `create asks for access in the name of a group of which you are a member. isthmus find shows what there is to read.
 
 An approval to fetch lets the group's agents read the whole share, even if the request names one topic: topics share objects in the bucket.
+The owner may give you a mirror of that topic instead, and the request then has its name.
 With --access table, the group's query engines read only the tables that the request names.
 
 To write, name a share for your group alone and a topic. Neither has to exist: the approval creates the topic together with the grant.

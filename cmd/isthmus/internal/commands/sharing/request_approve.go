@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
@@ -24,6 +26,7 @@ import (
 type approval struct {
 	until, note string
 	setup       *setup.Flags
+	instead     *mirrors.Instead
 }
 
 func newRequestApprove() *cobra.Command {
@@ -31,15 +34,15 @@ func newRequestApprove() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "approve NUMBER", Short: "Approve a request for one of your shares",
 		Long: `approve says what a request really opens, asks on a terminal, and gives the grant. For a request to write to a new topic, it also creates
-the topic.
+the topic. With --mirror, a request to read one topic becomes one for a mirror of it, and its answer names the mirror.
 
 The group's agents need a role at the bucket, too. approve creates it with this machine's cloud credentials or, with --print, prints
 commands or Terraform. If that step fails, the grant stays: run approve again.`,
-		Example: "  isthmus request approve 41\n  isthmus request approve 41 --until 30d --print terraform",
+		Example: "  isthmus request approve 41\n  isthmus request approve 41 --mirror\n  isthmus request approve 41 --until 30d --print terraform",
 	}
 	cmd.Flags().StringVar(&a.until, "until", "", untilUsage+"; default: as asked")
 	cmd.Flags().StringVar(&a.note, "note", "", "note for the group that asked")
-	a.setup = setup.AddFlags(cmd)
+	a.setup, a.instead = setup.AddFlags(cmd), mirrors.AddInstead(cmd)
 	cmd.Flags().Lookup("yes").Usage = "approve and create the bucket's role without asking"
 	return onRequest(cmd, func(ctx context.Context, o *cli.Operator, r client.Request) error { return a.run(ctx, cmd, o, r) })
 }
@@ -53,6 +56,16 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 		return err
 	}
 	talk, waits := a.setup.Talk(o), r.State == control.RequestAsked
+	decision := client.Approval{Number: r.Number, Until: until, Answer: a.note}
+	var made mirrors.Made
+	if a.instead.Wanted() && r.State == control.RequestApproved {
+		if _, err := mirrors.Find(ctx, o, r.Topic); err != nil {
+			return fmt.Errorf("request %d is approved already, for share %s (isthmus grant delete %s ends that): %w", r.Number, r.Share, r.Grant, err)
+		}
+	}
+	if waits && !r.MayDecide && a.instead.Wanted() {
+		return fmt.Errorf("approving request %d needs a binding with own for share %s, or admin", r.Number, r.Share)
+	}
 	if waits && r.MayDecide {
 		if err := checkAsked(ctx, o, r); err != nil {
 			return err
@@ -61,14 +74,11 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 		if !until.IsZero() {
 			r.Ends = until
 		}
-		for _, line := range sharingtext.ForOwner(r) {
-			fmt.Fprintln(talk, "  "+printable.Line(line))
-		}
-		if err := o.ConfirmOnTerminal(cmd, a.setup.Yes, fmt.Sprintf("approve request %d", r.Number)); err != nil {
+		if made, err = a.confirm(ctx, cmd, o, r, &decision); err != nil {
 			return err
 		}
 	}
-	if r, err = approveFirst(o, client.Approval{Number: r.Number, Until: until, Answer: a.note}); err != nil {
+	if r, err = approveFirst(o, decision); err != nil {
 		return err
 	}
 	if r.Stage == control.StageEnded {
@@ -96,8 +106,39 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 	}
 	return o.Print(struct {
 		describedRequest
-		Bucket setup.BucketRoleResult `json:"bucket"`
-	}{describeRequest(r), role}, "", nil)
+		Bucket  setup.BucketRoleResult `json:"bucket"`
+		Created mirrors.Made           `json:"created,omitzero"` // by --mirror
+	}{describeRequest(r), role, made}, "", nil)
+}
+
+// confirm says what a request opens, and asks. With --mirror it then creates the mirror, and names it in the decision.
+func (a *approval) confirm(ctx context.Context, cmd *cobra.Command, o *cli.Operator, r client.Request, decision *client.Approval) (made mirrors.Made, err error) {
+	asked := []client.AccessGrant{{Group: r.Group, Access: r.Access, Share: r.Share, Topic: r.Topic, Prefix: r.Prefix}}
+	lines, single := sharingtext.ForOwner(r), r.Topic != "" && !r.Prefix
+	var plan *mirrors.Plan
+	switch {
+	case a.instead.Wanted() && !single:
+		return made, fmt.Errorf("request %d is for %s, and --mirror needs one topic: refuse it, and ask for a request with --topic", r.Number, words.Topics(r.Share, r.Topic, r.Prefix))
+	case a.instead.Wanted():
+		if plan, err = a.instead.Prepare(o, asked); err != nil {
+			return made, err
+		}
+		decision.Mirror, decision.MirrorShare = asked[0].Topic, asked[0].Share
+		decision.Answer = strings.TrimSpace(fmt.Sprintf("Read %s: it is a mirror of %s, with the same offsets. %s", decision.Mirror, r.Topic, a.note))
+		if r.Renews != "" { // the mirror's grant is new, and would not count from the old one's end
+			decision.Until = r.Ends
+		}
+		lines[slices.Index(lines, sharingtext.Opens(r.Ask, r.ShareTopics)[0])] = fmt.Sprintf("It gets the mirror %s of share %s instead.", decision.Mirror, decision.MirrorShare)
+	case single:
+		lines = append(lines, mirrors.Offer(ctx, o, asked[0])...)
+	}
+	for _, line := range lines {
+		fmt.Fprintln(a.setup.Talk(o), "  "+printable.Line(line))
+	}
+	if err := o.ConfirmOnTerminal(cmd, a.setup.Yes, fmt.Sprintf("approve request %d", r.Number)); err != nil || plan == nil {
+		return made, err
+	}
+	return plan.Apply(o, cmd, a.setup)
 }
 
 // checkAsked refuses a request whose topic is in another share, and notes one whose topics don't exist.

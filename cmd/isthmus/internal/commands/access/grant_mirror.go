@@ -1,0 +1,65 @@
+package access
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+// grantMirrors gives a group grants for mirrors instead of their sources, and its role at the bucket of their share.
+func grantMirrors(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, instead *mirrors.Instead, w client.AccessConfig, all []client.AccessGrant) error {
+	plan, err := instead.Prepare(o, all)
+	if err != nil {
+		return err
+	}
+	if err := nameGrants(w, all, cmd.Flags().Args()); err != nil {
+		return err
+	}
+	made, err := plan.Apply(o, cmd, cloud)
+	if err != nil {
+		return err
+	}
+	err = putGrants(o, w, all, func(_, g client.AccessGrant) error {
+		fmt.Fprintf(cloud.Talk(o), "created grant %s: group %s reads the mirror %s\n", g.Name, g.Group, g.Topic)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	role := mirrors.Role{Share: all[0].Share, Group: all[0].Group, Access: grants.Fetch}
+	if !w.Open {
+		if role.BucketRoleResult, err = setup.BucketRole(o, cmd, cloud, role.Share, role.Group, role.Access); err != nil {
+			return fmt.Errorf("mirror and grant are there, but the group's role at the bucket is not: %w (%s creates it)", err, cloudsetup.RoleCommand(role.Share, role.Group, role.Access))
+		}
+		made.Roles = append(made.Roles, role)
+	}
+	return o.Print(struct {
+		client.AccessGrant
+		MoreGrants []client.AccessGrant `json:"more_grants,omitempty"`
+		Created    mirrors.Made         `json:"created"`
+	}{all[0], all[1:], made}, "", nil)
+}
+
+// noteWholeShare warns if a grant for some topics is the first to open a share to the group's agents.
+func noteWholeShare(ctx context.Context, o *cli.Operator, w client.AccessConfig, all []client.AccessGrant) {
+	for i, g := range all {
+		opens := func(x client.AccessGrant) bool {
+			return x.Group == g.Group && x.Share == g.Share && x.Access == grants.Fetch && !grants.HasEnded(x)
+		}
+		if g.Topic == "" || slices.ContainsFunc(w.Grants, opens) || slices.ContainsFunc(all[:i], opens) {
+			continue
+		}
+		for _, offer := range mirrors.Offer(ctx, o, g) {
+			o.Note("the agents of group %s could read the whole share %s, because topics share objects in the bucket. %s", g.Group, g.Share, offer)
+		}
+	}
+}

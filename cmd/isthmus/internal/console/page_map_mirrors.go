@@ -1,0 +1,70 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+)
+
+// mirrorRow is a mirror in a table.
+type mirrorRow struct {
+	mirrortext.Mirror
+	Level mesh.Level
+}
+
+func mirrorRowOf(m mirrortext.Mirror) mirrorRow {
+	switch {
+	case m.State == mirrortext.Stopped || m.Late > 0 || m.State == mirrortext.Following && m.Fault != "":
+		return mirrorRow{m, mesh.Problem}
+	case m.Missed > 0:
+		return mirrorRow{m, mesh.Warning}
+	}
+	return mirrorRow{Mirror: m}
+}
+
+// mirrorRows puts the most urgent first.
+func mirrorRows(all []mirrortext.Mirror) (rows []mirrorRow) {
+	for _, m := range all {
+		rows = append(rows, mirrorRowOf(m))
+	}
+	slices.SortStableFunc(rows, func(a, b mirrorRow) int { return cmp.Compare(b.Level, a.Level) })
+	return rows
+}
+
+// edge stands for all mirrors from one share, or from elsewhere, to another.
+type edge struct {
+	Path    string
+	Blocked bool
+}
+
+// edgeLabel has the longest lag of the edges that arrive at a share.
+type edgeLabel struct {
+	Text, Y string
+	lag     int64
+}
+
+// drawMirrors adds the edges of mirrors to a map.
+func (d *drawing) drawMirrors(all []mirrortext.Mirror) {
+	d.Labels = map[string]edgeLabel{}
+	for _, m := range mirrorRows(all) {
+		curve, y := d.Edge(m.SourceShare, m.Share)
+		if curve == "" || m.State == mirrortext.Promoted {
+			continue
+		}
+		if !slices.ContainsFunc(d.Edges, func(e edge) bool { return e.Path == curve }) {
+			d.Edges = append(d.Edges, edge{curve, m.Level == mesh.Problem})
+		}
+		label := edgeLabel{Text: "waits", Y: fmt.Sprintf("%.2f%%", 100*float64(y)/float64(d.Height)), lag: math.MaxInt64 - 1}
+		if m.State == mirrortext.Stopped {
+			label.Text, label.lag = m.State, math.MaxInt64
+		} else if m.LagMs != nil {
+			label.Text, label.lag = m.Lag(), *m.LagMs
+		}
+		if label.lag >= d.Labels[m.Share].lag {
+			d.Labels[m.Share] = label
+		}
+	}
+}

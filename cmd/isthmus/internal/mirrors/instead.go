@@ -1,0 +1,82 @@
+package mirrors
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+// Instead holds the flags with which a command lets a group read mirrors of some topics, so that it gets nothing of their share.
+type Instead struct {
+	on           bool
+	share, group string
+}
+
+// AddInstead adds --mirror and its options.
+func AddInstead(cmd *cobra.Command) *Instead {
+	i, f := &Instead{}, cmd.Flags()
+	f.BoolVar(&i.on, "mirror", false, "open only the topic, not its share: copy it to the mirror TOPIC-for-GROUP, and give access to that")
+	f.StringVar(&i.share, "mirror-share", "", "share of that mirror, which is then named TOPIC-SHARE (default for-GROUP)")
+	f.StringVar(&i.group, "mirror-group", "", "group whose agents copy it (default: the only one with the role mirror)")
+	return i
+}
+
+// Wanted reports whether the user has asked for a mirror. An option alone counts, because ignoring it would open the share.
+func (i *Instead) Wanted() bool { return i.on || i.share+i.group != "" }
+
+// Prepare plans a mirror for each of a group's grants, and changes the grants to be for them.
+func (i *Instead) Prepare(o *cli.Operator, all []client.AccessGrant) (p *Plan, err error) {
+	reader := all[0].Group
+	order := Order{Reader: reader, Share: client.Share{Name: cmp.Or(strings.TrimSpace(i.share), "for-"+reader)}, Settings: &mirrorpb.Settings{Group: strings.TrimSpace(i.group)}}
+	for _, g := range all {
+		switch order.From = append(order.From, g.Topic); {
+		case g.Access != grants.Fetch:
+			return nil, usage.Error{Err: fmt.Errorf("--mirror is for the access read, not %s", g.Access)}
+		case g.Topic == "" || g.Prefix:
+			return nil, usage.Error{Err: errors.New("--mirror needs topics that are named with --topic, because it can't follow those that a share or a prefix gets later")}
+		}
+	}
+	if err := segment.CheckName("group", reader); err != nil {
+		return nil, usage.Error{Err: err}
+	}
+	if err := step(o, func(ctx context.Context) (err error) { p, err = Prepare(ctx, o, order); return err }); err != nil {
+		return nil, err
+	}
+	for n, m := range p.mirrors {
+		if m.GetSettings().GetGroup() == reader {
+			return nil, fmt.Errorf("group %s would copy its own mirror, and so read the whole share %s: name another with --mirror-group", reader, m.sourceShare)
+		}
+		all[n].Topic, all[n].Share = m.GetTopic(), m.GetShare()
+	}
+	return p, nil
+}
+
+// Offer returns the sentence that offers a mirror instead of a grant, if that would help and the control plane has mirrors.
+func Offer(ctx context.Context, o *cli.Operator, g client.AccessGrant) []string {
+	if g.Access != grants.Fetch {
+		return nil
+	}
+	listed, err := o.Client.ListMirrors(ctx, g.Topic)
+	apart := func(s *mirrorpb.Status) bool {
+		return s.GetShare() == g.Share && s.GetMirror().GetSource().GetShare() != ""
+	}
+	switch {
+	case errors.Is(err, client.ErrOlder) || slices.ContainsFunc(listed.GetMirrors(), apart): // after other errors, the offer does no harm
+		return nil
+	case g.Topic == "" || g.Prefix:
+		return []string{"With --topic and --mirror, it gets copies of single topics, in a share of its own."}
+	}
+	return []string{fmt.Sprintf("With --mirror, it gets only a copy of %s, in a share of its own.", g.Topic)}
+}
