@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 )
 

@@ -120,6 +120,7 @@ func TestPeopleFindAskApproveAndReview(t *testing.T) {
 	lab.says("request describe 4", "ended")
 	admin.says("access review --history", "clicks", "spiffe://lab/owner")
 	checksTopics(t, admin, owner, ads)
+	checksMirrors(t, admin, owner, ads)
 }
 
 // TestBothSidesSeeReadingAndTheEnd: a request shows that its group reads, and the group's own agents report the end of its grant.

@@ -133,13 +133,7 @@ such an agent can read all of them. Use separate shares for data that must stay 
 			return err
 		}
 		if instead.Wanted() {
-			if err := grants.TakeShares(ctx, o, all, grants.LeaveOutShare); err != nil {
-				return err
-			}
-			if err := confirmGrants(ctx, o, cmd, cloud.Yes, w, all); err != nil {
-				return err
-			}
-			return grantMirrors(o, cmd, cloud, instead, w, all)
+			return grantMirrors(ctx, o, cmd, cloud, instead, w, all)
 		}
 		if err := placeGrants(ctx, o, w, all, f.Share); err != nil {
 			return err

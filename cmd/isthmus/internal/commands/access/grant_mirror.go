@@ -16,7 +16,11 @@ import (
 )
 
 // grantMirrors gives a group grants for mirrors instead of their sources, and its role at the bucket of their share.
-func grantMirrors(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, instead *mirrors.Instead, w client.AccessConfig, all []client.AccessGrant) error {
+func grantMirrors(ctx context.Context, o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, instead *mirrors.Instead, w client.AccessConfig, all []client.AccessGrant) error {
+	if err := grants.TakeShares(ctx, o, all, grants.LeaveOutShare); err != nil {
+		return err
+	}
+	o.NoteUnknown(ctx, "group", all[0].Group) // before the plan asks
 	plan, err := instead.Prepare(o, all)
 	if err != nil {
 		return err

@@ -44,6 +44,7 @@ mirror reads them, so you need no login at Kafka. It needs admin.`,
 	}
 	cmd.Flags().StringVar(&from, "from", "", "Kafka cluster, by its name in the agents' --source (default: the only one)")
 	cmd.Flags().StringSliceVar(&names, "topic", nil, "only this mirror, in which * matches anything; can be repeated")
+	yes := cmd.Flags().BoolP("yes", "y", false, "do not ask for confirmation, as when there is no terminal")
 	units.DurationVar(cmd.Flags(), &timeout, "timeout", 10*time.Minute, "how long to wait for the mirrors")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		if args[0] == "" {
@@ -55,6 +56,9 @@ mirror reads them, so you need no login at Kafka. It needs admin.`,
 		}
 		w, err := o.Client.AccessConfig(ctx)
 		if err != nil {
+			return err
+		}
+		if err := o.ConfirmOnTerminal(cmd, *yes, "import the positions of consumer group "+args[0]); err != nil {
 			return err
 		}
 		var done importedGroup

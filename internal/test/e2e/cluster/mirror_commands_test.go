@@ -1,0 +1,160 @@
+//go:build e2e
+
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/test/docpage"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+)
+
+const mirrorsPage = "docs/use/mirrors.md"
+
+// followsMirrors is follows, but repeats a command that reads: agents copy a moment later.
+func (d *desk) followsMirrors(text string) {
+	d.t.Helper()
+	steps := docpage.Commands(text)
+	if len(steps) == 0 {
+		d.t.Fatal("the page has no commands")
+	}
+	for _, c := range steps {
+		if strings.Contains(c.Text, "consume") {
+			eventually.Succeeds(d.t, c.Text, func() error { return d.check(c) })
+		} else if err := d.check(c); err != nil {
+			d.t.Fatal(err)
+		}
+	}
+}
+
+func TestThePageAboutMirrors(t *testing.T) {
+	t.Parallel()
+	d, page := deskWithRealAccount(t), readPage(t, mirrorsPage)
+	startAccounts(d, regexp.MustCompile("`isthmus (playground [^`]*)`").FindStringSubmatch(page)[1])
+	d = d.playing("shop")
+	d.followsMirrors(page)
+
+	if said := d.runs("share describe default"); strings.Contains(said, "lab/") {
+		t.Errorf("the partner has a role at the source's share:\n%s", said)
+	}
+	d.runs("mirror create --from eu.* --share audit -o json", `"created":{}`)
+	d.runs("request approve 1 --mirror --yes")
+	d.runs("topic describe orders", "to mirror orders-for-lab in share for-lab")
+	d.playing("lab").runs("topic describe orders-for-lab", "of a topic that you may not see")
+	d.types("no\n", "invite create analytics --account analytics --topic orders", 1, "With --mirror")
+	d.runs("grant create --group lab --access read --topic orders", "whole share default", "With --mirror")
+	d.runs("mirror create --from orders --share for-lab", "group lab can read both shares")
+	for line, want := range map[string]string{
+		"mirror create --from ordrs --share x":                       "did you mean orders?",
+		"mirror create --from orders --share default":                "another share",
+		"mirror create eu.carts --from orders --share x":             "exists already",
+		"mirror create --from orders --share audit --bucket s3://us": "exists already",
+		"mirror create --from eu.carts --share audit --freshness 5s": "other settings",
+		"mirror promote orders-for-lab":                              "only for mirrors of Kafka",
+		"mirror delete orders":                                       "no mirror",
+	} {
+		d.types("", line, 1, want)
+	}
+	d.types("", "mirror create one --from eu.* --share x", 2, "both be named one")
+	d.types("", "grant create --group lab --access read --prefix eu. --mirror", 2, "--topic")
+	d.types("", "share describe x", 1, "no share")
+
+	_, submit := playedConsole(d)
+	submit("mirror", url.Values{"from": {"orders"}, "share": {"us"}}, "created mirror orders-us")
+	submit("invite", url.Values{"group": {"analytics"}, "account": {"analytics"}, "topic": {"orders"}, "mirror": {"on"}}, "orders-for-analytics", "<h2>Run this line")
+}
+
+// TestCommandsMoveOverFromKafka has a second playground in the place of Kafka.
+func TestCommandsMoveOverFromKafka(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	at := func(p *playing) *desk {
+		return newDesk(t, "ISTHMUS_CONTROL="+p.control, "ISTHMUS_BROKERS="+p.kafka, "PATH="+dir+":"+os.Getenv("PATH"))
+	}
+	prod, file := play(t), filepath.Join(dir, "prod.yaml")
+	source := fmt.Appendf(nil, "kafka: {brokers: [%q], topics: [carts, refunds]}", prod.kafka)
+	if err := errors.Join(os.WriteFile(file, source, 0o600), os.Symlink(programPath(), filepath.Join(dir, "isthmus"))); err != nil {
+		t.Fatal(err)
+	}
+	old, d := at(prod), at(play(t, "--source", "prod="+file))
+	d.followsMirrors(docpage.Section(readPage(t, mirrorsPage), "Create"))
+
+	old.runs("topic create carts refunds secret --partitions 1")
+	old.types("a\nb\n", "produce carts", 0)
+	old.runs("consumer-group reset billing --topic carts --to 1")
+	old.runs("consumer-group reset billing --topic secret --to earliest")
+	d.types("", "mirror create --from prd/carts --share shop", 1, "only prod")
+	d.types("", "mirror create --from prod/secret --share shop", 1, "secret")
+	d.runs("mirror create --from prod/* --share shop --wait 0", "created mirror carts", "created mirror refunds")
+	d.types("", "consumer-group import biling", 1, "check its name")
+	d.runs("consumer-group import billing", "imported 1 position", "1 other topic")
+	d.types("", "consumer-group import billing", 1, "already has a position")
+	d.types("", "mirror promote carts --timeout 0", 1, "nothing was promoted", "--deny-principal")
+	d.runs("mirror promote carts refunds", "promoted carts", "promoted refunds")
+	d.runs("mirror promote carts", "promoted already")
+
+	old.types("late\n", "produce carts", 0)
+	var copies string
+	eventually.True(t, "the late record is reported", func() bool {
+		copies = regexp.MustCompile(`isthmus consume .*`).FindString(d.runs("mirror describe carts"))
+		return copies != ""
+	})
+	d.types("", "status", 1, "2 promoted")
+	d.follows([]docpage.Command{{Text: strings.Replace(copies, "KAFKA:9092", prod.kafka, 1)}})
+	d.runs("mirror delete carts", "topic carts stays")
+	if got := d.runs("consume carts --consumer-group billing"); got != "b\nlate\n" {
+		t.Errorf("the consumer group continues with %q", got)
+	}
+}
+
+func TestAMirrorsFirstGrantTakesNothingAway(t *testing.T) {
+	t.Parallel()
+	l := startControl(t)
+	l.addAgent("prod-1", "prod", rolesOf("produce"))
+	l.operate("topic", "create", "events", "other")
+	l.prints("mirror create copy --from events --share out --group export --wait 0", "first grant", "no group maintains share out", "nothing is copied without one")
+	l.prints("access events", "prod-produce-default", "export-fetch-events")
+	l.prints("mirror alter copy --group other", "other-fetch-events", "other-produce-copy", "altered mirror copy")
+
+	// The control plane takes a mirror only in place of its own source.
+	c := l.dialControl()
+	for _, ask := range []client.Ask{{Access: "fetch", Topic: "other"}, {Access: "fetch", Topic: "events", Prefix: true}, {Access: "produce", Topic: "events"}} {
+		ask.Group, ask.Share = "lab", "default"
+		number, err := c.CreateRequest(t.Context(), ask)
+		l.must(err)
+		if err := c.ApproveRequest(t.Context(), client.Approval{Number: number, Mirror: "copy", MirrorShare: "out"}); err == nil || !strings.Contains(err.Error(), "has no mirror") {
+			t.Errorf("approve %+v: %v", ask, err)
+		}
+	}
+}
+
+// checksMirrors: an owner gets the commands for what only others may do, and they work. The people are those of checksTopics.
+func checksMirrors(t *testing.T, admin, owner, member sharingPerson) {
+	admin.says("binding create export --uri spiffe://lab/export --group export --roles mirror")
+	number := decode[client.Request](t, member.says("request create --topic views -o json")).Number
+	approve := fmt.Sprintf("request approve %d --mirror --mirror-group export", number)
+	member.fails(1, approve, "own for share clicks")
+	owner.fails(1, "mirror create --from hidden --share clicks --group export", "that you may see")
+	for _, lacks := range []string{"only an admin creates", "must agree"} {
+		code, _, stderr := command(t, owner.args(approve)...)
+		if code != 1 || !strings.Contains(stderr, lacks) {
+			t.Fatalf("exit code %d, want 1 and %q:\n%s", code, lacks, stderr)
+		}
+		for _, line := range regexp.MustCompile(`(?m)^  isthmus (.*)`).FindAllStringSubmatch(stderr, -1) {
+			succeeds(t, append(strings.Fields(strings.ReplaceAll(line[1], "'", "")), admin.login...)...)
+		}
+	}
+	owner.says(approve, "created mirror views-for-ads")
+	r := decode[client.Request](t, member.says(fmt.Sprintf("request describe %d -o json", number)))
+	if r.State != "approved" || r.Topic != "views-for-ads" || r.Share != "for-ads" {
+		t.Errorf("the asker sees %+v", r)
+	}
+}
