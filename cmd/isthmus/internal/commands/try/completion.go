@@ -13,5 +13,5 @@ var Completions = cli.Completions{
 		"dir":               cli.OnlyFolders,
 		"playground --user": cli.Freely,
 	},
-	Free: []string{"groups"},
+	Free: []string{"groups", "source"},
 }
