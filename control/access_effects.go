@@ -60,14 +60,20 @@ func (h accessHost) DropTasksOf(share uint16) {
 	h.s.garbage.dropShare(share)
 }
 
+// handOver makes a topic count against the budgets of another group, or of none. It returns the topic's new entry.
+func (s *State) handOver(t *topicEntry, group string) *topicEntry {
+	next := &topicEntry{topic: t.topic, slots: t.slots, creator: group}
+	s.budgets.chargeTopic(t, -1)
+	s.putTopic(next)
+	s.budgets.chargeTopic(next, 1)
+	return next
+}
+
 // releaseTopics takes the topics that a group has created off its budgets.
 func (s *State) releaseTopics(group string) {
 	for _, t := range s.topics.byName.Values() {
 		if t.creator == group {
-			free := &topicEntry{topic: t.topic, slots: t.slots}
-			s.budgets.chargeTopic(t, -1)
-			s.putTopic(free)
-			s.budgets.chargeTopic(free, 1)
+			s.handOver(t, "")
 		}
 	}
 	for _, d := range s.deleted.byID.Values() {

@@ -282,7 +282,14 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 	case q.GetWas() != nil && !proto.Equal(q.GetWas(), was) && !proto.Equal(next, was):
 		return nil, base.Refuse(kafka.PolicyViolation, "somebody has changed mirror %s in the meantime: try again", t.topic.Name)
 	}
+	moves := next.GetGroup() != was.GetGroup()
+	if why = c.checkSettings(next, was, &t.topic, s.sourceOf(m)); why.Code == 0 && moves {
+		why = s.roomForTopic(next.GetGroup(), len(t.slots))
+	}
 	return func(r *Result) {
+		if moves { // or the new group's agents could add partitions at the cost of the old one
+			t = s.handOver(t, next.GetGroup())
+		}
 		m = proto.CloneOf(m)
 		if m.Settings = next; !proto.Equal(was.GetFilter(), next.GetFilter()) {
 			m.Version++
@@ -295,7 +302,7 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 		}
 		source := cmp.Or(s.sourceOf(m), t) // agents bring a longer retention back from Kafka
 		s.followShape(m, t, source.topic.Partitions, source.topic.Overrides, r)
-	}, c.checkSettings(next, was, &t.topic, s.sourceOf(m))
+	}, why
 }
 
 // empty deletes all records of a mirror, even of a compacted one.

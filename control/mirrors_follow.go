@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
@@ -27,6 +30,11 @@ const (
 
 // startsRaised makes the mirrors of a topic follow its log starts.
 func (s *State) startsRaised(source topic.ID, starts []*controlpb.LogStart, why removal, r *Result) {
+	// A request may name a partition many times, and each mirror would multiply that work.
+	starts = slices.SortedFunc(slices.Values(starts), func(a, b *controlpb.LogStart) int {
+		return cmp.Or(cmp.Compare(a.GetIndex(), b.GetIndex()), cmp.Compare(b.GetOffset(), a.GetOffset()))
+	})
+	starts = slices.CompactFunc(starts, func(a, b *controlpb.LogStart) bool { return a.GetIndex() == b.GetIndex() })
 	for m, t := range s.mirrorsOf(source) {
 		s.followStarts(m, t, starts, why, r)
 	}
@@ -207,10 +215,10 @@ func (s *State) checkMirrored(c *controlpb.Command) base.Status {
 	if n := len(s.mirrors.ofSource[string(c.GetDeleteTopic().GetId())]); n > 0 {
 		return base.Refuse(kafka.PolicyViolation, "the topic has mirrors, which would keep its records: delete them first (isthmus mirror list)")
 	}
-	for _, raw := range [][]byte{c.GetCreatePartitions().GetId(), c.GetAlterTopicConfig().GetId()} {
-		if id, _ := topicID(raw); s.mirrors.of(id).GetState() == following {
-			return base.Refuse(kafka.PolicyViolation, "a mirror has the partitions and configs of its source: change them there, or shorten its retention with isthmus mirror alter")
-		}
+	grown, _ := topicID(c.GetCreatePartitions().GetId()) // even if it has stopped: each of its partitions must exist at the source
+	altered, _ := topicID(c.GetAlterTopicConfig().GetId())
+	if s.mirrors.readOnly(grown) != nil || s.mirrors.of(altered).GetState() == following {
+		return base.Refuse(kafka.PolicyViolation, "a mirror has the partitions and configs of its source: change them there, or shorten its retention with isthmus mirror alter")
 	}
 	return base.Status{}
 }
@@ -234,11 +242,14 @@ func (s *State) mirrorRestored(id topic.ID, r *Result) {
 	if m == nil {
 		return
 	}
-	s.putMirror(m)
 	source := s.sourceOf(m)
 	if source == nil {
+		s.putMirror(m)
 		return
 	}
+	m = proto.CloneOf(m)
+	m.Source.Topic = source.topic.Name // it may have been restored under another name
+	s.putMirror(m)
 	why := byRetention
 	if last, _ := s.erasure.trims.Get(deletedKey(source.topic.ID)); last.at >= m.GetEnded() {
 		why = byTrim

@@ -136,6 +136,7 @@ func (s *State) positionsIn(x seenMirror, group string) (offsets []*controlpb.Gr
 	id, name := x.topic.topic.ID, x.topic.topic.Name
 	for i, p := range x.source {
 		_, hasPosition := s.Offset(group, topic.Partition{Topic: id, Index: int32(i)})
+		here := s.index.partitions.At(x.topic.slots[i])
 		switch next := s.mirrors.position(id, int32(i)).GetNext(); {
 		case hasPosition:
 			return nil, base.Refuse(kafka.PolicyViolation, "consumer group %.250q already has a position in %s, and an import could move it back", group, name)
@@ -143,6 +144,11 @@ func (s *State) positionsIn(x seenMirror, group string) (offsets []*controlpb.Gr
 			continue
 		case p.GetPosition() > p.GetEnd():
 			return nil, base.Refuse(kafka.OffsetOutOfRange, "the position %d in partition %d of %s is beyond its end: reset it at Kafka", p.GetPosition(), i, name)
+		case x.mirror.GetState() == stopped: // after a truncation, the same offset means another record
+			return nil, base.Refuse(kafka.PolicyViolation, "mirror %s has stopped, so the consumer group would miss records: isthmus mirror describe %[1]s", name)
+		case max(p.GetPosition(), p.GetStart()) < here.logStart:
+			return nil, base.Refuse(kafka.PolicyViolation, "partition %d of mirror %s starts at offset %d, and the consumer group is at %d: let it catch up at Kafka first",
+				i, name, here.logStart, p.GetPosition())
 		case p.GetPosition() > next:
 			return nil, behind(x.mirror, "partition %d of mirror %s is at offset %d, and the consumer group at %d", i, name, next, p.GetPosition())
 		case len(p.GetMetadata()) > s.limits.MaxOffsetMetadata:
@@ -150,7 +156,7 @@ func (s *State) positionsIn(x seenMirror, group string) (offsets []*controlpb.Gr
 		}
 		offsets = append(offsets, &controlpb.GroupOffset{
 			Group: group, TopicId: id[:], Partition: int32(i), LeaderEpoch: mirroring.NoEpoch, Metadata: p.GetMetadata(),
-			Offset: min(p.GetPosition(), s.index.partitions.At(x.topic.slots[i]).end), // a filtered mirror ends before next
+			Offset: min(p.GetPosition(), here.end), // a filtered mirror ends before next
 		})
 	}
 	return offsets, base.Status{}

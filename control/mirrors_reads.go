@@ -96,12 +96,12 @@ func (s *State) MirrorReaders(r Rights, name string, visited func(int)) []string
 	return nil
 }
 
-// MirrorGroup implements access.Lookups.
-func (h accessHost) MirrorGroup(name string) string {
+// Mirror implements access.Lookups.
+func (h accessHost) Mirror(name string) *mirrorpb.Mirror {
 	if t, ok := h.s.topics.byName.Get(name); ok {
-		return h.s.mirrors.of(t.topic.ID).GetSettings().GetGroup()
+		return h.s.mirrors.of(t.topic.ID)
 	}
-	return ""
+	return nil
 }
 
 // MirrorsFrom implements access.Lookups.

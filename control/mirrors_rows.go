@@ -154,6 +154,16 @@ func (pl *placement) placeSpan(i int, r *segment.Row, sp *mirrorpb.Span) (code i
 	return 0
 }
 
+// copiesDeleted reports whether a row has a span that begins before the log start of its mirror or its source. A trim has overtaken it.
+func (pl *placement) copiesDeleted(i int, at topic.Partition) bool {
+	s, spans := pl.state, pl.mirrored.spans
+	if spans == nil || spans[i] == nil {
+		return false
+	}
+	p, exists := s.partition(at)
+	return exists && spans[i].GetBase() < max(p.logStart, s.mirrors.position(at.Topic, at.Index).GetSourceStart())
+}
+
 // placeGap applies a span without a row. A refusal needs no answer, because the agent reads the position afterwards.
 func (s *State) placeGap(x *session, m *mirrorpb.Mirror, t *topicEntry, index int32, sp *mirrorpb.Span, r *Result) {
 	pl := placement{state: s, group: x.group, placed: true, started: true, topic: t, partitionSlot: t.slots[index], log: s.index.partitions.Mut(t.slots[index])}

@@ -19,8 +19,8 @@ type Lookups interface {
 	// Topics yields the stored topics by name. The state may change between two of them.
 	Topics() iter.Seq[*topic.Topic]
 	HasTable(id topic.ID) bool
-	// MirrorGroup returns the group that copies a topic, or "". MirrorsFrom describes the mirrors with records of a share, for its review.
-	MirrorGroup(topic string) string
+	// Mirror returns nil for other topics. MirrorsFrom describes the mirrors with records of a share, for its review.
+	Mirror(topic string) *mirrorpb.Mirror
 	MirrorsFrom(share string, visited func(int)) []*mirrorpb.Status
 	// FieldWords returns the words of the fields in a topic's schema, and whether people without a grant may search them.
 	FieldWords(id topic.ID) (words string, listed bool)

@@ -3,8 +3,12 @@ package access
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -27,7 +31,7 @@ func (s *Reader) mirrorAccess(pr *principal, what Call) string {
 	case !s.config.hasRole(pr, RoleMirror):
 	case what.Kind == CallPlan, what.Kind == CallWatch:
 		return RoleFetch
-	case what.Kind == CallCommit && (what.Topic == "" || s.rest.MirrorGroup(what.Topic) == pr.group):
+	case what.Kind == CallCommit && (what.Topic == "" || s.rest.Mirror(what.Topic).GetSettings().GetGroup() == pr.group):
 		return RoleProduce
 	case what.Kind == CallBucketToken && base.ValidName(what.Share) && (what.Role == RoleFetch || what.Role == RoleProduce):
 		return what.Role
@@ -77,4 +81,19 @@ func (s *State) RunsMirrors(group, share string) bool {
 	return base.AnyWith(&s.config.bindings, "", func(b *Binding) bool {
 		return b.pb.GetGroup() == group && b.Covers(share) && hasName(b.pb.GetRoles(), RoleMirror)
 	})
+}
+
+// forMirror returns a copy of a request that asks for the mirror of an approval, instead of its source.
+func (s *Reader) forMirror(r *controlpb.GrantRequest, c *controlpb.Approve) (*controlpb.GrantRequest, base.Status) {
+	r = proto.CloneOf(r)
+	a, m := r.GetAsk(), s.rest.Mirror(c.GetMirror())
+	switch source := m.GetSource(); {
+	case m == nil, s.rest.Topic(c.GetMirror()).Share != c.GetMirrorShare(),
+		source.GetShare() != a.GetShare(), source.GetTopic() != a.GetTopic(), a.GetAccess() != RoleFetch, a.GetPrefix():
+		return nil, base.Refuse(kafka.InvalidRequest, "share %.80q has no mirror %.250q of a topic that request %d asks to read", c.GetMirrorShare(), c.GetMirror(), c.GetNumber())
+	case m.GetState() != mirrorpb.State_STATE_FOLLOWING:
+		return nil, base.Refuse(kafka.PolicyViolation, "mirror %s has stopped, so the group would get no new records: isthmus mirror describe %[1]s", c.GetMirror())
+	}
+	a.Topic, a.Share, a.Renews = c.GetMirror(), c.GetMirrorShare(), ""
+	return r, base.Status{}
 }

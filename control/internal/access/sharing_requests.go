@@ -266,20 +266,6 @@ func (s *State) approveRequest(c *controlpb.Approve, topicID []byte, by string) 
 	return base.Status{}
 }
 
-// forMirror returns a copy of a request that asks for the mirror of an approval, instead of its source.
-func (s *Reader) forMirror(r *controlpb.GrantRequest, c *controlpb.Approve) (*controlpb.GrantRequest, base.Status) {
-	r = proto.CloneOf(r)
-	a := r.GetAsk()
-	for _, m := range s.rest.MirrorsFrom(a.GetShare(), func(int) {}) {
-		named := m.GetTopic() == c.GetMirror() && m.GetShare() == c.GetMirrorShare()
-		if named && a.GetAccess() == RoleFetch && !a.GetPrefix() && m.GetMirror().GetSource().GetTopic() == a.GetTopic() {
-			a.Topic, a.Share, a.Renews = m.GetTopic(), m.GetShare(), ""
-			return r, base.Status{}
-		}
-	}
-	return nil, base.Refuse(kafka.InvalidRequest, "share %.80q has no mirror %.250q of a topic that request %d asks to read", c.GetMirrorShare(), c.GetMirror(), c.GetNumber())
-}
-
 // grantRequest creates or extends the grant of a request, and creates its topic if necessary.
 func (s *State) grantRequest(r *controlpb.GrantRequest, until int64, topicID []byte, by string) (*controlpb.Grant, base.Status) {
 	a := r.GetAsk()

@@ -1,0 +1,119 @@
+package control
+
+import (
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+func TestAStoppedMirrorDoesNotOutgrowItsSource(t *testing.T) {
+	b := newMirrorBed(t)
+	b.ok(b.creation("copy", "orders", "acme"))
+	b.report("copy", &mirrorpb.Progress{Stop: "gone"})
+	b.refused(&controlpb.CreatePartitionsCommand{Id: b.id("copy"), Partitions: 2}, "of its source")
+	b.ok(&controlpb.AlterTopicConfigCommand{Id: b.id("copy"), Config: map[string]string{"retention.ms": "9000"}})
+	b.has("copy", "0 to 0, next 0, missed 0")
+}
+
+func TestAMirroredRowThatATrimOvertakesIsErased(t *testing.T) {
+	for _, stop := range []string{"", "gone"} {
+		b := newMirrorBed(t)
+		b.write("orders", 100)
+		b.ok(b.creation("copy", "orders", "acme"))
+		b.ok(b.creation("carts", "carts", "acme"))
+		b.report("copy", &mirrorpb.Progress{Stop: stop})
+		b.trimTo("orders", 50)
+		b.now += 1000
+
+		commit, m := &controlpb.CommitRequest{Session: b.session, Share: "acme", Sequence: 1, Nonce: make([]byte, 12)}, &segment.Manifest{}
+		for i, name := range []string{"copy", "carts"} {
+			m.Rows = append(m.Rows, segment.Row{
+				Partition: topic.Partition{Topic: b.topic(name).ID}, Position: m.Size, Length: 100, Records: 5, Producer: segment.Producer{ID: segment.NoProducer},
+			})
+			m.Size, commit.Spans = m.Size+100, append(commit.Spans, spanOf(0, 0, 5, 5))
+			commit.Spans[i].Row = uint32(i)
+		}
+		commit.Manifest = segment.AppendManifest(nil, m)
+		answers := b.do(commit).Reply.Answers
+		objects, _ := b.Erasing(b.topic("copy").ID, unpaced)
+		b.equal([]any{answers[0].Verdict, answers[1].Verdict, objects}, []any{segment.Refused, segment.Placed, 1})
+	}
+}
+
+func TestMirrorsFollowARepeatedPartitionOnce(t *testing.T) {
+	b := newMirrorBed(t)
+	b.write("orders", 100)
+	b.ok(b.creation("copy", "orders", "acme"))
+	r := b.ok(&controlpb.DeleteRecordsCommand{
+		Partition: &controlpb.Partition{TopicId: b.id("orders")}, Offset: 1, More: []*controlpb.LogStart{{Offset: 2}, {Offset: 9}, {Offset: 3}},
+	})
+	b.equal(len(r.Events), 3+1)
+	b.has("copy", "9 to 9, next 9, missed 9")
+}
+
+func TestAMirrorCountsAgainstItsNewGroup(t *testing.T) {
+	b := newMirrorBed(t)
+	change := func(c proto.Message) {
+		b.ok(&controlpb.ChangeWallsCommand{Change: inOneof(&controlpb.WallChange{}, c)})
+	}
+	b.ok(b.creation("carts", "carts", "acme"))
+	b.report("carts", &mirrorpb.Progress{SourcePartitions: 2})
+	change(&controlpb.Grant{Name: "heir", Group: "heir", Share: "acme", Access: RoleProduce})
+	move := b.change(&controlpb.AlterMirror{Topic: "carts", Settings: &mirrorpb.Settings{Group: "heir", FreshnessMs: mirroring.DefaultFreshness.Milliseconds()}})
+	change(&controlpb.AgentGroup{Name: "heir", Quota: &controlpb.Quota{Partitions: 1}})
+	b.refused(move, "by its quota")
+	change(&controlpb.AgentGroup{Name: "heir", Quota: &controlpb.Quota{Partitions: 2}})
+	b.ok(move)
+	b.ok(move)
+	b.equal([]int64{b.budgets.used("export", partitionsBudget), b.budgets.used("heir", partitionsBudget)}, "[0 2]")
+}
+
+func TestAnImportSkipsNoRecordThatTheMirrorLacks(t *testing.T) {
+	b := newMirrorBed(t)
+	b.ok(b.creation("carts", "carts", "acme"))
+	b.write("carts", 10, spanOf(0, 0, 10, 10))
+	b.trimTo("carts", 5)
+	importing := func(group string, start, position int64) proto.Message {
+		seen := seenAtKafka(&mirrorpb.SourcePartition{Start: start, End: 10, Position: &position})
+		return b.change(&controlpb.ImportPositions{ConsumerGroup: group, Topics: []string{"carts"}, Seen: seen})
+	}
+	b.refused(importing("slow", 0, 4), "starts at offset 5")
+	b.ok(importing("fast", 0, 5))
+	b.ok(importing("out-of-range-there-too", 5, 4))
+	b.report("carts", &mirrorpb.Progress{Stop: "truncated"})
+	b.refused(importing("late", 0, 7), "has stopped")
+}
+
+func TestARequestIsApprovedOnlyWithAMirrorThatFollowsItsTopic(t *testing.T) {
+	b := newMirrorBed(t)
+	b.ok(b.creation("copy", "orders", "acme"))
+	b.ok(b.creation("old", "orders", "acme"))
+	b.ok(b.creation("carts", "carts", "acme"))
+	b.report("old", &mirrorpb.Progress{Stop: "gone"})
+	sharing := func(c proto.Message) proto.Message {
+		return &controlpb.SharingCommand{Identity: "ann", Change: inOneof(&controlpb.ChangeSharingRequest{}, c)}
+	}
+	number := b.ok(sharing(&controlpb.Ask{Group: "lab", Share: "default", Access: RoleFetch, Topic: "orders", Reason: "tests", Contact: "ann"})).Number
+	for _, c := range [][3]string{{"old", "acme", "has stopped"}, {"copy", "more", "no mirror"}, {"carts", "acme", "no mirror"}, {"orders", "default", "no mirror"}, {"x", "acme", "no mirror"}} {
+		b.refused(sharing(&controlpb.Approve{Number: number, Mirror: c[0], MirrorShare: c[1]}), c[2])
+	}
+	b.ok(sharing(&controlpb.Approve{Number: number, Mirror: "copy", MirrorShare: "acme"}))
+	b.equal([]bool{b.access.MayFetch("lab", b.topic("copy")), b.access.MayFetch("lab", b.topic("orders"))}, "[true false]")
+}
+
+func TestARestoredMirrorKnowsTheNewNameOfItsSource(t *testing.T) {
+	b := newMirrorBed(t)
+	b.ok(b.creation("copy", "orders", "acme"))
+	source, mirror := b.id("orders"), b.id("copy")
+	b.ok(mirrorDeletion("copy"))
+	b.ok(&controlpb.DeleteTopicCommand{Id: source})
+	b.ok(&controlpb.RestoreTopicCommand{Id: source, Name: "sales"})
+	b.ok(&controlpb.RestoreTopicCommand{Id: mirror})
+	b.equal(b.MirrorOf(b.topic("copy").ID).GetSource().GetTopic(), "sales")
+}
