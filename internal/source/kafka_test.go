@@ -29,6 +29,8 @@ func TestErrorsOfKafkaNameTheCauseAndNoSecret(t *testing.T) {
 		{kafkaStart + "tls-ca: absent", "kafka: tls-ca"},
 		{kafkaStart + "tls-ca: c\n  tls: false", "need TLS"},
 		{kafkaStart + "user: u\n  password-file: absent", "absent"},
+		{kafkaStart + "tls-cert: s.yaml\n  tls-key: |\n    -----BEGIN X-----\n    hunter2", "path of a file"},
+		{kafkaStart + "tls-ca: -----BEGIN X----- hunter2", "path of a file"},
 		{user + "password-file: f", "only one"},
 		{user + "mechanism: PLAIN", "readable"},
 		{user + "mechanism: aws-msk-iam", "leave out user"},

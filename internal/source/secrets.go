@@ -2,6 +2,7 @@ package source
 
 import (
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -15,6 +16,9 @@ func locate(folder string, paths ...*string) error {
 	for _, path := range paths {
 		if *path == "" {
 			continue
+		}
+		if strings.Contains(*path, "-----BEGIN") || strings.Contains(*path, "\n") { // later errors quote the path
+			return errors.New("tls-ca, tls-cert, tls-key and the keys that end in -file take the path of a file, not its text")
 		}
 		if !filepath.IsAbs(*path) {
 			*path = filepath.Join(folder, *path)
