@@ -130,11 +130,12 @@ func (w *Watch) Complete(x *mirrorpb.Status, now int64) {
 	}
 }
 
-// complete adds the report of a partition, and returns whether the partition's lag is known for now.
+// complete adds the report of a partition, and returns false if it needs an agent and none reports on it.
 func (m *mirror) complete(index int, p *mirrorpb.PartitionStatus, now int64) (recent bool) {
 	inside := p.SourceEnd != nil
+	fresh := inside && p.GetLagMs() <= 2*reportLife
 	if index >= len(m.partitions) || m.partitions[index].at == 0 {
-		return inside
+		return fresh
 	}
 	last := m.partitions[index]
 	switch recent = now-last.at <= reportLife; {
@@ -146,7 +147,7 @@ func (m *mirror) complete(index int, p *mirrorpb.PartitionStatus, now int64) (re
 	default: // a record may have arrived right after the report
 		p.SourceEnd, p.LagMs = &last.end, last.lag+now-last.at
 	}
-	return inside || recent
+	return fresh || recent
 }
 
 // timeLeft takes a sample if one is due, and estimates when nothing will be behind.
@@ -169,7 +170,7 @@ func (w *Watch) absence(m *mirrorpb.Mirror, unreported bool, now int64) string {
 		switch {
 		case now-a.at > reportLife || !a.reaches(kafka):
 		case unreported && m.GetState() == mirrorpb.State_STATE_FOLLOWING:
-			return fmt.Sprintf("no agent of group %s reports on some of its partitions: see their logs", group)
+			return fmt.Sprintf("no agent of group %s reports on some of its partitions: see their logs, and check that the bindings of all allow its topics", group)
 		default:
 			return ""
 		}

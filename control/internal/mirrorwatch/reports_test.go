@@ -62,3 +62,18 @@ func TestAQuestionReachesOnlyItsGroupAndSource(t *testing.T) {
 		t.Error(a)
 	}
 }
+
+func TestAPartitionOfThisClusterThatNobodyCopiesIsAFault(t *testing.T) {
+	var w Watch
+	w.Reset(0)
+	w.Poll("export", 1, &mirrorpb.Report{}, 60_000)
+	for lag, want := range map[int64]bool{1000: false, 40_000: true} {
+		x := &mirrorpb.Status{
+			Mirror:     &mirrorpb.Mirror{TopicId: make([]byte, 16), State: mirrorpb.State_STATE_FOLLOWING, Settings: &mirrorpb.Settings{Group: "export"}},
+			Partitions: []*mirrorpb.PartitionStatus{{SourceEnd: new(int64(5)), LagMs: lag}},
+		}
+		if w.Complete(x, 60_000); strings.Contains(x.GetFault(), "some of its partitions") != want {
+			t.Errorf("%d ms behind: fault %q", lag, x.GetFault())
+		}
+	}
+}
