@@ -99,8 +99,9 @@ type Agent struct {
 	fetcher        *fetch.Handler
 	chunks         *fetch.PeerServer
 	worker         *jobs.Worker
-	stopMirrors    func()        // returns once the role mirror has ended
-	grantsChanged  chan struct{} // wakes tableRoles
+	schemaDoubts   map[string]func() error // see mirror.Deps
+	stopMirrors    func()                  // returns once the role mirror has ended
+	grantsChanged  chan struct{}           // wakes tableRoles
 
 	// Its Kafka clients: apis.go.
 	server   *wire.Server

@@ -26,7 +26,7 @@ func (a *Agent) startMirrors(_, life context.Context) error {
 			work, err := a.client.PollMirrors(ctx, r)
 			return work, unsupported(err)
 		},
-		Log: a.log, Registry: a.deps.Registry,
+		SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
 	})
 	if err != nil {
 		return err

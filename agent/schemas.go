@@ -22,9 +22,12 @@ func (a *Agent) serveSchemas(_, life context.Context) (err error) {
 	if a.config.has("fetch") {
 		a.running.Go(a.registry.WatchBreaks)
 	}
+	a.schemaDoubts = map[string]func() error{}
 	for name, s := range a.sources {
 		if s.Registry != nil {
-			a.running.Go(func() { copier.New(name, s.Registry, a.client, a.log).Run(life) })
+			c := copier.New(name, s.Registry, a.client, a.log)
+			a.schemaDoubts[name] = c.Doubt
+			a.running.Go(func() { c.Run(life) })
 		}
 	}
 	return nil

@@ -30,10 +30,12 @@ type Config struct {
 	MaxInflated int   // of a batch from Kafka, decompressed
 }
 
-// Deps is what the role gets from its agent. All but Sources are required.
+// Deps is what the role gets from its agent. All but the maps are required.
 type Deps struct {
 	ClusterID string
 	Sources   map[string]source.Source // by name
+	// SchemaDoubts say for each outside registry why its ids may not mean the schemas that were copied. Its mirrors wait meanwhile.
+	SchemaDoubts map[string]func() error
 	// Poll fails with errors.ErrUnsupported if the control plane is too old for mirrors.
 	Poll func(context.Context, *mirrorpb.Report) (*mirrorpb.Work, error)
 	// Owns reports whether this agent copies a partition of a source. kafka is empty for this cluster.
@@ -61,7 +63,7 @@ func New(config Config, deps Deps) (_ *Runner, err error) {
 	}
 	r := &Runner{deps: deps, clusters: map[string]*remote.Cluster{}, urgent: make(chan struct{}, 1)}
 	r.follower, err = follow.New(follow.Config(config), follow.Deps{
-		Owns: deps.Owns, Read: deps.Read, Write: deps.Write, Hurry: r.hurry, Log: deps.Log, Registry: deps.Registry,
+		Owns: deps.Owns, Read: deps.Read, Write: deps.Write, SchemaDoubts: deps.SchemaDoubts, Hurry: r.hurry, Log: deps.Log, Registry: deps.Registry,
 		Kafka: func(name string) (follow.Kafka, bool) { return r.clusters[name], r.clusters[name] != nil },
 	})
 	return r, err

@@ -106,7 +106,9 @@ func (c *Copier) compareID(ctx context.Context, id int32) error {
 	}
 	if got, err := normalForms(theirs); err != nil || !slices.Equal(got, want) {
 		c.known.differs = id
-		return anotherSchema(id, err)
+		differs := anotherSchema(id, err)
+		c.doubt.Store(faultOf(differs))
+		return differs
 	}
 	c.known.equal[builtIn] = sum
 	return nil

@@ -47,7 +47,8 @@ type Copier struct {
 	control  Control
 	log      *slog.Logger
 	rate     *wire.RateLog
-	reported atomic.Value // a string: what polls say is wrong
+	reported atomic.Value          // a string: what polls say is wrong
+	doubt    atomic.Pointer[fault] // see Doubt
 
 	// Only round uses the rest.
 	trusted   bool // all known ids were compared, and nothing has failed since
@@ -87,7 +88,19 @@ func New(name string, from *source.Registry, control Control, log *slog.Logger) 
 		marks: rate.NewLimiter(marksPerSecond, marksAtOnce),
 	}
 	c.reported.Store("")
+	c.doubt.Store(errUncompared)
 	return c
+}
+
+var errUncompared = &fault{public: "the agent has not yet compared the registry with the schemas that were copied: see its log"}
+
+// Doubt returns why new records may mean other schemas by their ids than those that were copied, or nil. A registry that is away raises
+// no doubt, and ends none that a difference has raised.
+func (c *Copier) Doubt() error {
+	if f := c.doubt.Load(); f != nil {
+		return errors.New(f.public)
+	}
+	return nil
 }
 
 // Run copies until ctx ends. Polls go on while a round waits for the registry, or the control plane would miss this agent.
@@ -134,6 +147,7 @@ func (c *Copier) round(ctx context.Context, topics []*controlpb.TopicSchemas) {
 			c.log.Info("the outside registry works again")
 		}
 		c.trusted, c.broken = true, nil
+		c.doubt.Store(nil)
 		err = c.copyWanted(ctx, wants)
 	}
 	if err == nil {
@@ -146,6 +160,7 @@ func (c *Copier) round(ctx context.Context, topics []*controlpb.TopicSchemas) {
 	key := "control"
 	if f := faultOf(err); f != nil {
 		c.trusted, c.broken, key = false, f, f.public
+		c.doubt.CompareAndSwap(errUncompared, nil)
 	}
 	c.rate.Warn(key, "cannot copy from the outside registry, retrying", "error", err)
 	c.pause = min(c.pause+pollInterval/2, probeInterval)

@@ -27,7 +27,8 @@ import (
 // plane.
 type rig struct {
 	registry.Server
-	t *testing.T
+	t     *testing.T
+	doubt func() error
 
 	mu     sync.Mutex
 	topic  *controlpb.TopicSchemas
@@ -42,6 +43,9 @@ func withRig(t *testing.T, test func(*rig)) {
 		from := &source.Registry{URL: "https://corp.invalid", User: registry.User, Password: registry.Password, Subjects: []string{"$topic-value", "public.*"}}
 		c := New("corp", from, r, slog.New(slog.DiscardHandler))
 		c.registry.client.Transport = r
+		if r.doubt = c.Doubt; r.doubt() == nil {
+			t.Error("mirrors may copy before the first comparison")
+		}
 		go c.Run(t.Context())
 		time.Sleep(pollInterval / 2) // the test acts between rounds
 		test(r)
@@ -164,6 +168,25 @@ func TestAFaultyRegistryIsNotBelieved(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestOnlyAnotherSchemaHoldsUpMirrors(t *testing.T) {
+	withRig(t, func(r *rig) {
+		other := orders(1)
+		other.Schema = `"long"`
+		away := func() { r.Fail(http.NotFound) }
+		right := func() { r.Set(orders(1)) }
+		r.want(1)
+		for i, step := range []struct {
+			event func()
+			doubt bool
+		}{{right, false}, {away, false}, {func() { r.Set(other) }, true}, {away, true}, {right, false}} {
+			step.event()
+			if time.Sleep(time.Minute); (r.doubt() != nil) != step.doubt {
+				t.Errorf("step %d: the doubt is %v", i, r.doubt())
+			}
+		}
+	})
 }
 
 func TestEveryIDIsComparedNowAndThen(t *testing.T) {

@@ -35,6 +35,8 @@ type mirror struct {
 	config             map[string]string
 	looking, surveying trouble
 	missing            time.Time // since when all brokers lack the topic
+	schemaDoubt        error
+	waiting            time.Time // since when it has had one
 }
 
 func (m *mirror) follows() bool {
@@ -62,7 +64,26 @@ func (f *Follower) Apply(ctx context.Context, work *mirrorpb.Work) {
 	}
 	f.divide(ctx)
 	f.position(work)
+	for _, m := range f.mirrors {
+		f.awaitSchemas(m)
+	}
 	f.reroute(ctx)
+}
+
+// awaitSchemas keeps a mirror from copying records that its readers might decode with the wrong schema.
+func (f *Follower) awaitSchemas(m *mirror) {
+	doubt := f.deps.SchemaDoubts[m.GetRegistry()]
+	if doubt == nil || m.watcher == nil || !m.follows() {
+		return
+	}
+	if m.schemaDoubt == nil {
+		m.waiting = time.Now()
+	}
+	if m.schemaDoubt = doubt(); m.schemaDoubt != nil {
+		for _, c := range m.cursors {
+			f.drop(c)
+		}
+	}
 }
 
 func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {

@@ -39,6 +39,8 @@ type Deps struct {
 	Hurry    func() // asks for an early call of Report
 	Log      *slog.Logger
 	Registry prometheus.Registerer
+
+	SchemaDoubts map[string]func() error
 }
 
 // Kafka is a remote.Cluster.

@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -137,4 +138,39 @@ func TestMarksErrOnTheSafeSide(t *testing.T) {
 			t.Fatalf("at %d: %v", next, m)
 		}
 	}
+}
+
+func TestAMirrorWaitsWhileItsRegistryHasOtherSchemas(t *testing.T) {
+	scenario(t, func(r *rig) {
+		var doubt error
+		r.f.deps.SchemaDoubts = map[string]func() error{"prod": func() error { return doubt }}
+		m := r.mirror(0)
+		m.Registry = "prod"
+		plain := r.caughtUp()
+		doubt = errors.New("another schema")
+		r.stream(2, 10, plain)
+		r.says(m, "", "")
+		r.pass(10 * time.Second)
+		r.says(m, "another schema", "")
+		r.expect(m.positions[0].Next == 10 && m.progress.Partitions[0].LagMs > 0, "at %d, with %v", m.positions[0].Next, m.progress)
+		doubt = nil
+		r.pass(2 * time.Second)
+		r.same(m, plain)
+	})
+}
+
+func TestAnAnswerThatIsTooLargeHoldsUpOnlyItsPartition(t *testing.T) {
+	scenario(t, func(r *rig) {
+		other := &fakeLog{}
+		r.kafka.logs, r.kafka.maxResponse = append(r.kafka.logs, other), testMemory/8
+		m := r.caughtUp()
+		other.append(1, 10)
+		r.pass(3 * time.Second)
+		r.kafka.logs[0].append(1, testMemory/8)
+		r.pass(10 * time.Second)
+		other.append(5, 10)
+		r.pass(10 * time.Second)
+		r.says(m, "too large", "")
+		r.expect(m.positions[1].Next == 6, "the other partition is at %d", m.positions[1].Next)
+	})
 }

@@ -29,6 +29,8 @@ type fakeKafka struct {
 	denied  bool
 	lagging bool // one broker doesn't know the topic, and gets all questions for any broker
 	served  int  // batches
+
+	maxResponse int // 0: any size
 }
 
 // fakeLog has one record in each batch.
@@ -134,6 +136,9 @@ func (k *fakeKafka) Fetch(ctx context.Context, broker int32, _ bool, req *kmsg.F
 			got.RecordBatches, size, k.served = append(got.RecordBatches, b...), size+len(b), k.served+1
 		}
 		t.Partitions = append(t.Partitions, got)
+	}
+	if k.maxResponse > 0 && size > k.maxResponse {
+		return nil, remote.ErrTooLarge
 	}
 	return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{t}}, k.down
 }

@@ -68,6 +68,9 @@ func (f *Follower) progress(m *mirror) *mirrorpb.Progress {
 
 func (m *mirror) filtered() bool { return m.GetMirror().GetSettings().GetFilter() != nil }
 
+// schemaPatience is how long a mirror waits for its registry without a fault, since each agent compares schemas when it starts.
+const schemaPatience = 5 * time.Second
+
 // fault returns the trouble that is closest to the cause.
 func (m *mirror) fault() error {
 	if m.filtered() {
@@ -75,6 +78,9 @@ func (m *mirror) fault() error {
 	}
 	if !m.follows() && len(m.leaders) > int(m.GetPartitions()) {
 		return fmt.Errorf("%s has got new partitions, whose records are neither copied nor counted", mirroring.Name(m.source))
+	}
+	if m.schemaDoubt != nil && time.Since(m.waiting) > schemaPatience {
+		return fmt.Errorf("readers might decode new records wrongly, because %w", m.schemaDoubt)
 	}
 	err := m.looking.lasting()
 	for i := int32(0); err == nil && i < m.GetPartitions(); i++ {

@@ -3,6 +3,7 @@ package follow
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/topic"
+	"github.com/isthmusdata/isthmus/mirror/internal/remote"
 )
 
 type lane int
@@ -193,6 +195,12 @@ func (f *Follower) ready(r *route, l lane, now time.Time) (ready []*cursor) {
 	slices.SortFunc(ready, func(a, b *cursor) int {
 		return cmp.Or(cmp.Compare(a.mirror.served, b.mirror.served), cmp.Compare(a.served, b.served))
 	})
+	// An answer that is too large doesn't say which partition is to blame, so each of them is tried alone.
+	if i := slices.IndexFunc(ready, func(c *cursor) bool { return errors.Is(c.reading.err, remote.ErrTooLarge) }); i >= 0 {
+		f.turn++
+		ready[i].served, ready[i].mirror.served = f.turn, f.turn
+		return ready[i : i+1]
+	}
 	return ready
 }
 

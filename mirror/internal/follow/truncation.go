@@ -98,6 +98,9 @@ func (f *Follower) judge(c *cursor, now remote.Partition) {
 	case now.Start == p.next: // all that could differ is erased
 		p.checked = now.Epoch
 	case s.diverged || now.End < p.next:
+		if p.next > p.from { // only a pass that has read nothing knows that the lost records were placed
+			c.doubted = -1
+		}
 		f.doubt(c, fmt.Sprintf("partition %d of %s was truncated before offset %d, so the mirror has records that its source has lost",
 			c.index, mirroring.Name(c.mirror.source), p.next))
 	}

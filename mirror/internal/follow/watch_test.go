@@ -136,3 +136,19 @@ func TestTheSourceOfAPromotedMirrorIsOnlyWatched(t *testing.T) {
 		r.says(m, "", "")
 	})
 }
+
+func TestTwoTruncationsOfWhatIsNotPlacedStopNothing(t *testing.T) {
+	scenario(t, func(r *rig) {
+		m, l := r.caughtUp(), r.kafka.logs[0]
+		m.Mirror.Settings = &mirrorpb.Settings{FreshnessMs: 60_000}
+		l.append(5, 10)
+		r.pass(time.Second)
+		l.elect(14)
+		l.append(1, 10)
+		l.batches[14][16] = 1 // so the second pass doesn't catch up
+		r.pass(5 * time.Second)
+		l.elect(12)
+		r.pass(90 * time.Second)
+		r.same(m)
+	})
+}

@@ -18,6 +18,9 @@ import (
 
 const tooOld = "is too old: mirrors need the topic ids of Kafka 2.8 or later"
 
+// ErrTooLarge fails a whole fetch, though one partition is its cause.
+var ErrTooLarge = fmt.Errorf("has sent more than %d MiB at once: a batch is too large, or the port is not Kafka's", maxResponse>>20)
+
 // explain rewords the error of a request. Only the agent's log gets the original, which has addresses and a broker's own words.
 func (c *Cluster) explain(err error) error {
 	if errors.Is(err, context.Canceled) {
@@ -28,6 +31,9 @@ func (c *Cluster) explain(err error) error {
 		detail = kerr.SaslAuthenticationFailed.Message // a broker may quote what it was sent
 	}
 	c.log.Warn(cause, "a request to a source has failed", "source", c.name, "error", detail)
+	if cause == ErrTooLarge.Error() {
+		return fmt.Errorf("source %s %w", c.name, ErrTooLarge)
+	}
 	return fmt.Errorf("source %s %s", c.name, cause)
 }
 
@@ -55,7 +61,7 @@ func (c *Cluster) cause(err error) string {
 	case says("too old"), says("below the user defined min"), errors.Is(err, kerr.UnsupportedVersion):
 		return tooOld
 	case says("invalid large response"):
-		return fmt.Sprintf("has sent more than %d MiB at once: a batch is too large, or the port is not Kafka's", maxResponse>>20)
+		return ErrTooLarge.Error()
 	case is[*net.DNSError](err):
 		return "can't be reached: the agent can't resolve a broker's name. Check brokers in the source's file, and advertised.listeners at Kafka"
 	case errors.Is(err, syscall.ECONNREFUSED):
