@@ -87,6 +87,7 @@ func TestValidate(t *testing.T) {
 			binary.BigEndian.PutUint32(b[23:], math.MaxUint32)
 		}), 87, "count"},
 		{"wrong count", &events, 9, withChange(good(recordtest.Options{Records: 3}), func(b record.Batch) { b[60] = 2 }), 87, "count"},
+		{"marked as mirrored", &events, 9, record.Detach(good(recordtest.Options{})), 87, "mirrors"},
 		{"control", &events, 9, good(recordtest.Options{Control: true}), 87, "control"},
 		{"transaction", &events, 9, good(recordtest.Options{Transactional: true, Idempotent: true}), 0, ""},
 		{"transaction without a producer", &events, 9, good(recordtest.Options{Transactional: true}), 87, "without a producer id"},
