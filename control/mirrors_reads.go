@@ -116,6 +116,14 @@ func (h accessHost) MirrorsFrom(share string, visited func(int)) (all []*mirrorp
 	return all
 }
 
+// OutsideName implements registry.Host.
+func (h registryHost) OutsideName(t *topic.Topic) string {
+	if m := h.s.mirrors.readOnly(t.ID); fromKafka(m) {
+		return m.GetSource().GetTopic()
+	}
+	return t.Name
+}
+
 // Mirrored implements registry.Host.
 func (h registryHost) Mirrored(id topic.ID) (mirror, inherits bool) {
 	m := h.s.mirrors.readOnly(id)

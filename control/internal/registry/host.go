@@ -16,6 +16,8 @@ type Host interface {
 	ShareOf(id topic.ID) string
 	// Mirrored reports whether a topic is a mirror, and whether its source is in this cluster.
 	Mirrored(id topic.ID) (mirror, inherits bool)
+	// OutsideName returns the name by which an outside registry knows a topic. For a mirror of Kafka, that is its source's.
+	OutsideName(t *topic.Topic) string
 	Time() int64
 
 	// Room returns a refusal unless a payer's budget has room for more bytes.

@@ -88,7 +88,8 @@ func (v View) ToCopy(registry string, all bool) (topics []*controlpb.TopicSchema
 	for id := range v.r.topicsOf(registry) {
 		if x := v.r.Of(id); all || x.GetImporting() || len(x.GetWanted()) > 0 {
 			if t := v.topicWithID(id[:]); t != nil && v.mayCopy(t, registry) == nil {
-				topics = append(topics, v.describeTopic(t, all))
+				described := v.describeTopic(t, all)
+				described.Topic, topics = v.r.host.OutsideName(t), append(topics, described)
 				v.visited(len(x.GetSchemas()))
 			}
 		}

@@ -49,10 +49,10 @@ func TestTheRoleMirror(t *testing.T) {
 	}
 	l.create("orders", mirroredPartitions)
 	id, _ := bound.registryAt("prod-1", "").registers("orders-value", registration("Order", "int"))
-	for name, from := range map[string]string{"copy": "orders", "carts": "old/carts"} {
+	for name, from := range map[string]string{"copy": "orders", "baskets": "old/carts"} {
 		l.operate("mirror", "create", name, "--from", from, "--share", "out", "--group", "prod", "--freshness", "100ms", "--yes")
 	}
-	both := []*mirrored{l.mirrored("orders", "copy", l.address("prod-1")), l.mirrored("carts", "carts", kafka.ListenAddrs()[0])}
+	both := []*mirrored{l.mirrored("orders", "copy", l.address("prod-1")), l.mirrored("carts", "baskets", kafka.ListenAddrs()[0])}
 	for _, m := range both {
 		m.transact(mirroredPartitions, kgo.TryCommit, kgo.TryAbort, kgo.TryCommit)
 	}
