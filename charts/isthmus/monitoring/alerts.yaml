@@ -241,6 +241,30 @@ groups:
         annotations:
           runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmustablesnotwritten
           summary: Tables of cluster {{ $labels.isthmus_cluster }} fail, or are far behind their topics.
+      - alert: IsthmusMirrorsNotCopied
+        expr: max by (isthmus_cluster) (isthmus_control_findings{kind="mirrors"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusmirrorsnotcopied
+          summary: Mirrors of cluster {{ $labels.isthmus_cluster }} have stopped, or don't advance.
+      - alert: IsthmusMirrorBehind
+        expr: max by (isthmus_cluster, topic) (isthmus_control_mirror_lag_seconds) > 300
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusmirrorbehind
+          summary: Mirror {{ $labels.topic }} is more than 5 minutes behind its source.
+      - alert: IsthmusMirrorMayLackRecords
+        expr: max by (isthmus_cluster) (isthmus_control_findings{kind="mirror_records"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusmirrormaylackrecords
+          summary: A mirror of cluster {{ $labels.isthmus_cluster }} has missed records, or its source isn't watched.
       - alert: IsthmusForeignObject
         expr: increase(isthmus_produce_alarms_total[10m]) > 0
         labels:
