@@ -54,7 +54,7 @@ topics:
 	c.says("apply --prune --delete-records -f " + c.file("cluster.yaml", "label: none"))
 	c.says("export", "!topics", "!near")
 
-	seen := &mirrorpb.Answer{ClusterId: "kafka", Topics: []*mirrorpb.SourceTopic{{Name: "carts", Partitions: []*mirrorpb.SourcePartition{{}, {}}}}}
+	seen := &mirrorpb.Answer{ClusterId: "kafka", HasRegistry: true, Topics: []*mirrorpb.SourceTopic{{Name: "carts", Partitions: []*mirrorpb.SourcePartition{{}, {}}}}}
 	change := func(r *controlpb.ChangeMirrorRequest) {
 		other.byHand(func(ctx context.Context, o *cli.Operator) error { return o.Client.ChangeMirror(ctx, r) })
 	}
@@ -62,7 +62,11 @@ topics:
 		Topic: "carts", Share: "near", Kafka: "prod", Source: "carts", Seen: seen, Settings: &mirrorpb.Settings{Group: "export", FreshnessMs: 2000},
 	}}})
 	file := other.file("all.yaml", strings.Replace(other.says("export", "from: prod/carts"), "freshness: 2s", "freshness: 3s", 1))
-	other.says("apply -f "+file, "2s -> 3s")
+	other.says("apply -f "+file, "2s -> 3s", "!--registry-group")
+	other.says("apply -f "+other.file("heir.yaml", `groups: [{name: heir}]
+grants: [{name: d, group: heir, access: write, share: near}]
+topics: [{name: carts, share: near, mirror: {from: prod/carts, group: heir}}]
+`), "isthmus topic alter carts --registry prod --registry-group heir")
 	change(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Promote{Promote: &controlpb.PromoteMirrors{Topics: []string{"carts"}, Seen: seen}}})
 	other.exits(1, "apply -f "+file, "If it was promoted")
 	other.says("export", "partitions: 2", "!prod/carts")
