@@ -3,10 +3,12 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,6 +21,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/standin"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
@@ -46,9 +49,24 @@ func (x terminal) start(line string) *process {
 	return start(x.t, nil, "env", slices.Concat([]string{"-i", "-C", x.dir}, x.env, []string{"sh", "-c", "exec env " + line})...)
 }
 
+// answered runs a command until it isn't told that Kafka or an agent was too slow. They have only seconds, which a cold broker on a busy
+// machine may need for one login.
+func (x terminal) answered(line string) (p *process) {
+	x.t.Helper()
+	eventually.Succeeds(x.t, line, func() error {
+		if p = x.start(line); p.wait() != nil && tooSlow.MatchString(p.output()) {
+			return errors.New(p.output())
+		}
+		return nil
+	})
+	return p
+}
+
+var tooSlow = regexp.MustCompile(`a broker doesn't answer|has answered in time`)
+
 func (x terminal) run(line string) string {
 	x.t.Helper()
-	p := x.start(line)
+	p := x.answered(line)
 	p.ends()
 	return p.output()
 }
@@ -56,7 +74,7 @@ func (x terminal) run(line string) string {
 // refused runs a command that must fail with a text.
 func (x terminal) refused(line, text string) {
 	x.t.Helper()
-	if p := x.start(line); p.wait() == nil || !strings.Contains(p.output(), text) {
+	if p := x.answered(line); p.wait() == nil || !strings.Contains(p.output(), text) {
 		x.t.Errorf("%s should fail with %q:\n%s", line, text, p.output())
 	}
 }

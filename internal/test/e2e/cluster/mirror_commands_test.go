@@ -94,6 +94,15 @@ func TestCommandsMoveOverFromKafka(t *testing.T) {
 	d.types("", "mirror create --from prd/carts --share shop", 1, "only prod")
 	d.types("", "mirror create --from prod/secret --share shop", 1, "secret")
 	d.runs("mirror create --from prod/* --share shop --wait 0", "created mirror carts", "created mirror refunds")
+	entry := func(from string) string {
+		return "topics: [{name: baskets, share: shop, mirror: {from: " + from + ", group: playground}}]\n" +
+			"grants: [{name: baskets, group: playground, access: write, share: shop, topic: baskets}]"
+	}
+	d.types(entry("prod/secret"), "apply -f -", 1, "may not leave")
+	d.types(entry("prod/carts"), "apply -f -", 0, "prod/carts")
+	d.types(entry("prod/carts"), "diff -f -", 0, "nothing to change")
+	eventually.True(t, "the mirror of the file copies", func() bool { return strings.Contains(d.runs("mirror describe baskets"), "caught up") })
+	d.runs("mirror delete baskets")
 	d.types("", "consumer-group import biling", 1, "check its name")
 	d.runs("consumer-group import billing", "imported 1 position", "1 other topic")
 	d.types("", "consumer-group import billing", 1, "already has a position")
