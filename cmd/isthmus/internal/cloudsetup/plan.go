@@ -13,8 +13,10 @@ import (
 	"encoding/hex"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 
+	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclwrite"
 	"github.com/zclconf/go-cty/cty"
 
@@ -98,6 +100,27 @@ func (p *Plan) Terraform() string {
 		notes.WriteString("# " + strings.Join(strings.Fields(text), " ") + " Keep the resources of that trust.\n")
 	}
 	return string(hclwrite.Format([]byte(notes.String() + p.terraform)))
+}
+
+// Blocks are the blocks of Terraform that a command has printed. Roles may share one, and Terraform refuses a file that has it twice.
+type Blocks []string
+
+// LeaveOut removes the known blocks from a plan, and notes its others.
+func (known *Blocks) LeaveOut(p *Plan) error {
+	file, faults := hclwrite.ParseConfig([]byte(p.terraform), "role.tf", hcl.InitialPos)
+	if faults.HasErrors() {
+		return fmt.Errorf("write Terraform: %w", faults)
+	}
+	for _, b := range file.Body().Blocks() {
+		text := fmt.Sprintln(b.Type(), b.Labels(), string(hclwrite.Format(b.Body().BuildTokens(nil).Bytes())))
+		if slices.Contains(*known, text) {
+			file.Body().RemoveBlock(b)
+		} else {
+			*known = append(*known, text)
+		}
+	}
+	p.terraform = string(file.Bytes())
+	return nil
 }
 
 // nothing returns a plan that creates nothing.

@@ -111,6 +111,11 @@ func (f *Flags) PlanBucketRole(cmd *cobra.Command, facts client.BucketRoleFacts)
 
 // CarryOut applies or prints the plan for a bucket's role. It returns the role that the share must name, as far as it is known.
 func (f *Flags) CarryOut(o *cli.Operator, plan *cloudsetup.Plan, form string, facts client.BucketRoleFacts) (role client.ShareRole, result BucketRoleResult, err error) {
+	if form == AsTerraform {
+		if err := f.printed.LeaveOut(plan); err != nil {
+			return role, result, err
+		}
+	}
 	if form != "" || plan.Empty() {
 		f.ShowPlan(o, plan, form)
 		return plan.Role, BucketRoleResult{Printed: Printed(plan, form)}, nil

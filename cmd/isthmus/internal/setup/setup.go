@@ -35,6 +35,7 @@ type Flags struct {
 	Role  string // of the bucket
 
 	answers *bufio.Reader // of standard input
+	printed cloudsetup.Blocks
 }
 
 // Add adds the flags that the owner of a bucket and an invited account both have.
