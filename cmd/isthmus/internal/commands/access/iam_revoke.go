@@ -297,7 +297,8 @@ func printRevocation(o *cli.Operator, r revocation, restore bool, did string) er
 		return err
 	}
 	var b strings.Builder
-	if restore {
+	switch {
+	case restore:
 		if len(r.Roles) == 0 {
 			fmt.Fprintf(&b, "no role at AWS is opened: isthmus share describe SHARE shows the roles of a share\n")
 		} else {
@@ -310,7 +311,12 @@ func printRevocation(o *cli.Operator, r revocation, restore bool, did string) er
 		for _, command := range r.Retag {
 			fmt.Fprintf(&b, "then let its engines read tables again: %s\n", command)
 		}
-	} else {
+	case r.Role == control.RoleMirror: // it has no grants and bucket roles of its own
+		fmt.Fprintf(&b, "control plane, %s: take the role mirror from bindings %s\n", did, words.List(r.Bindings))
+		if r.Undo != "" {
+			fmt.Fprintf(&b, "to undo this: isthmus binding apply with\n%s", r.Undo)
+		}
+	default:
 		fmt.Fprintf(&b, "control plane, %s: delete bindings %s, grants %s\n", did, words.List(r.Bindings), words.List(r.Grants))
 		fmt.Fprintf(&b, "bucket, %s: add the policy %s to\n", did, r.Name)
 		for _, arn := range r.Roles {
