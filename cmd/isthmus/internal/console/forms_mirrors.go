@@ -27,7 +27,7 @@ func (v *visit) mirrorForm(f *form) {
 
 // copierField asks for the group that copies a mirror.
 func (v *visit) copierField(flag string) field {
-	x := field{Name: flag, Label: "Group that copies", flag: flag, Hint: "Leave it empty if only one group has agents with the role mirror."}
+	x := field{Name: flag, Label: "Group that copies", flag: flag, Hint: "Leave it empty if only one group has agents with the role mirror, and it can read the source already."}
 	for _, g := range v.cluster.sortedGroups() {
 		if g.runs(control.RoleMirror) {
 			x.Suggest = append(x.Suggest, g.Name)
@@ -43,8 +43,11 @@ func (v *visit) offerMirror(f *form) bool {
 		Kind: checkField, Name: "mirror", Label: "Open only this topic for reading, as a mirror", flag: "mirror",
 		Hint: "The group reads a copy, TOPIC-for-GROUP, in the share for-GROUP. This creates both, with grants for the groups that copy and maintain them.",
 	}).Value != ""
-	if x := v.copierField("mirror-group"); len(x.Suggest) > 1 || chosen && len(x.Suggest) == 0 {
+	if x := v.copierField("mirror-group"); len(x.Suggest) > 1 || chosen {
 		f.add(x)
+	}
+	if chosen {
+		f.add(field{Name: "mirror-share", Label: "Share of the mirror", flag: "mirror-share", Hint: "Leave it empty for the share for-GROUP."})
 	}
 	return chosen
 }

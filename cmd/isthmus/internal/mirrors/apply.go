@@ -38,7 +38,11 @@ func (p *Plan) lines() (all []string) {
 		}
 	}
 	for _, g := range slices.Concat(p.grants, p.kept) {
-		all = append(all, fmt.Sprintf("the grant %s: group %s may %s %s", g.Name, g.Group, words.Verb(g.Access), words.Topics(g.Share, g.Topic, false)))
+		line := fmt.Sprintf("the grant %s: group %s may %s %s", g.Name, g.Group, words.Verb(g.Access), words.Topics(g.Share, g.Topic, false))
+		if g.Create {
+			line += ", and create topics"
+		}
+		all = append(all, line)
 	}
 	for _, r := range p.roles {
 		all = append(all, fmt.Sprintf("the role %s/%s at the bucket of %s, if the bucket needs one", r.Group, r.Access, r.Share))
@@ -51,9 +55,6 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 	lines := p.lines()
 	if len(lines) > 0 {
 		fmt.Fprintf(cloud.Talk(o), "\n  This creates\n    %s\n\n", strings.Join(lines, "\n    "))
-	}
-	if len(p.kept) > 0 {
-		o.Note("after the cluster's first grant every group needs one, so running groups get grants for what they may do in the share default now")
 	}
 	for _, text := range p.notes {
 		o.Note("%s", text)
@@ -69,6 +70,9 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 	}
 	made.Grants = slices.Concat(p.kept, p.grants)
 	if err := putGrants(o, made.Grants); err != nil {
+		if len(p.kept) > 0 { // the next plan no longer makes the first grant
+			o.Note("running this again does not give groups their access to the share default back: compare isthmus grant list with the list above")
+		}
 		return made, err
 	}
 	if made.Roles, err = p.createRoles(o, cmd, cloud); err != nil {
@@ -123,15 +127,16 @@ func putGrants(o *cli.Operator, all []client.AccessGrant) error {
 }
 
 func (p *Plan) createRoles(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (made []Role, err error) {
-	cloud.Input(cmd) // before the copy, so that both read one buffer
-	own := *cloud
-	own.Yes = own.Yes || play.Current() != nil // its cloud is made up
+	defer func(was setup.Flags) {
+		cloud.Yes, cloud.Role, cloud.Options = was.Yes, was.Role, was.Options
+	}(*cloud)
+	cloud.Yes = cloud.Yes || play.Current() != nil // its cloud is made up
 	// These flags are about a reader's role.
-	if own.Principals, own.ExternalID = nil, ""; !strings.EqualFold(strings.TrimSpace(own.Role), "none") {
-		own.Role = ""
+	if cloud.Principals, cloud.ExternalID = nil, ""; !strings.EqualFold(strings.TrimSpace(cloud.Role), "none") {
+		cloud.Role = ""
 	}
 	for _, r := range p.roles {
-		if r.BucketRoleResult, err = setup.BucketRole(o, cmd, &own, r.Share, r.Group, r.Access); errors.Is(err, setup.ErrDeclined) {
+		if r.BucketRoleResult, err = setup.BucketRole(o, cmd, cloud, r.Share, r.Group, r.Access); errors.Is(err, setup.ErrDeclined) {
 			err = errors.New("it got no yes (in a script, give --yes or --print)")
 		}
 		if err != nil {

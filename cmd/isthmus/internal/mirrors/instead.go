@@ -40,6 +40,7 @@ func (i *Instead) Wanted() bool { return i.on || i.share+i.group != "" }
 func (i *Instead) Prepare(o *cli.Operator, all []client.AccessGrant) (p *Plan, err error) {
 	reader := all[0].Group
 	order := Order{Reader: reader, Share: client.Share{Name: cmp.Or(strings.TrimSpace(i.share), "for-"+reader)}, Settings: &mirrorpb.Settings{Group: strings.TrimSpace(i.group)}}
+	order.unnamedShare = strings.TrimSpace(i.share) == ""
 	for _, g := range all {
 		switch order.From = append(order.From, g.Topic); {
 		case g.Access != grants.Fetch:

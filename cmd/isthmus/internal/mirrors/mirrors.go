@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 // Names are the names of the mirrors that the caller sees.
@@ -98,6 +99,9 @@ func Ask(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status, consumerG
 	var seen *mirrorpb.Answer
 	for by, names := range topics {
 		got, err := o.Client.AskSource(ctx, by[0], &mirrorpb.Question{Kafka: by[1], Topics: names, ConsumerGroup: consumerGroup})
+		if err == nil {
+			err = keepAsked(got, names)
+		}
 		switch {
 		case err != nil:
 			return nil, fmt.Errorf("look at %s: %w", by[1], err)
@@ -116,6 +120,22 @@ func Ask(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status, consumerG
 	}
 	slices.SortFunc(seen.GetTopics(), func(a, b *mirrorpb.SourceTopic) int { return cmp.Compare(a.GetName(), b.GetName()) })
 	return seen, nil
+}
+
+// keepAsked leaves an answer with exactly the topics of its question. One group's agent must not speak for the mirrors of another, and
+// an import must not pass over a topic.
+func keepAsked(a *mirrorpb.Answer, names []string) error {
+	var kept []*mirrorpb.SourceTopic
+	for _, name := range names {
+		i := slices.IndexFunc(a.GetTopics(), func(t *mirrorpb.SourceTopic) bool { return t.GetName() == name })
+		if i < 0 {
+			return fmt.Errorf("the agent says nothing about topic %s: see its log", name)
+		}
+		t := a.GetTopics()[i]
+		t.Fault, kept = printable.Line(t.GetFault()), append(kept, t)
+	}
+	a.Topics = kept
+	return nil
 }
 
 // Positions counts the partitions of a topic in which the consumer group of a question has a position.

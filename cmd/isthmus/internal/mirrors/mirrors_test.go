@@ -1,6 +1,7 @@
 package mirrors
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
 func TestABackfillEndsAlthoughItsSourceIsBusy(t *testing.T) {
@@ -41,6 +43,69 @@ func TestTheGroupThatCopiesGetsNoOtherRecordsOfTheTarget(t *testing.T) {
 			t.Errorf("in share %s it gets %v, want %v", share, got, want)
 		}
 	}
+}
+
+func TestDefaultsOpenNothingElse(t *testing.T) {
+	grant := func(c *cluster, group, access string) {
+		c.Grants = append(c.Grants, client.AccessGrant{Group: group, Access: access, Share: "for-lab"})
+	}
+	for want, change := range map[string]func(*cluster){
+		"":                      func(c *cluster) { c.shareOf["carts-for-lab"] = "for-lab"; grant(c, "lab", "fetch") },
+		"--mirror-group export": func(c *cluster) { c.Grants = nil },
+		"the topic salaries":    func(c *cluster) { c.shareOf["salaries"] = "for-lab" },
+		"read by group ads":     func(c *cluster) { grant(c, "ads", "fetch") },
+		"read by group lake":    func(c *cluster) { grant(c, "lake", "table") },
+		"binding others":        func(c *cluster) { c.Bindings = []client.Binding{{Name: "others", Own: []string{"for-lab"}}} },
+	} {
+		c := &cluster{shareOf: map[string]string{"orders": "shop"}}
+		c.Grants = []client.AccessGrant{{Group: "export", Access: "fetch", Share: "shop"}}
+		change(c)
+		share := client.Share{Name: "for-lab"}
+		p := &Plan{order: Order{Share: share, Reader: "lab", unnamedShare: true}, share: share}
+		p.add("export", "shop", &controlpb.CreateMirror{Topic: "orders-for-lab", Source: "orders"})
+		if err := p.checkDefaults(c); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+		p.order.unnamedShare, p.order.Settings = false, &mirrorpb.Settings{Group: "export"}
+		if err := p.checkDefaults(c); err != nil {
+			t.Errorf("with a named share and group: %v", err)
+		}
+	}
+}
+
+func TestASourceWithTheSameNameMayBeAnother(t *testing.T) {
+	have := &mirrorpb.Mirror{Source: &mirrorpb.Source{Kafka: "prod", Topic: "orders", ClusterId: "a", TopicId: []byte("1")}, Settings: &mirrorpb.Settings{}}
+	c := &cluster{shareOf: map[string]string{"orders": "shop"}, mirrors: map[string]*mirrorpb.Status{"orders": {Mirror: have}}}
+	for _, ids := range []string{"a1", "a2", "b1"} {
+		p := &Plan{order: Order{Share: client.Share{Name: "shop"}}}
+		seen := &mirrorpb.Answer{ClusterId: ids[:1], Topics: []*mirrorpb.SourceTopic{{Id: []byte(ids[1:])}}}
+		p.add("export", "", &controlpb.CreateMirror{Kafka: "prod", Source: "orders", Seen: seen})
+		if err := p.name(c); (err == nil) != (ids == "a1") {
+			t.Errorf("cluster and topic %s: %v", ids, err)
+		}
+	}
+}
+
+func TestAnAgentAnswersOnlyItsQuestion(t *testing.T) {
+	a := &mirrorpb.Answer{Topics: []*mirrorpb.SourceTopic{{Name: "foreign"}, {Name: "orders", Fault: "no\npromoted orders"}, {Name: "orders"}}}
+	if err := keepAsked(a, []string{"orders"}); err != nil || len(a.GetTopics()) != 1 || strings.Contains(a.GetTopics()[0].GetFault(), "\n") {
+		t.Errorf("got %v, %v", a, err)
+	}
+	if keepAsked(a, []string{"orders", "carts"}) == nil {
+		t.Error("an answer may leave a topic out")
+	}
+}
+
+func TestReportsDoWithoutMirrorsAtAnOlderControlPlane(t *testing.T) {
+	if all, err := mirrortext.Seen(t.Context(), older{}); all != nil || err != nil {
+		t.Errorf("got %v, %v", all, err)
+	}
+}
+
+type older struct{}
+
+func (older) ListMirrors(context.Context, string) (*controlpb.ListMirrorsResponse, error) {
+	return nil, client.ErrOlder
 }
 
 func FuzzParseSources(f *testing.F) {

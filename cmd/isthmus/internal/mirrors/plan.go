@@ -32,6 +32,8 @@ type Order struct {
 	Settings  *mirrorpb.Settings // what is zero gets its default
 	JobsGroup string
 	Reader    string // the group that is about to get the mirrors instead of their sources, if any
+
+	unnamedShare bool // the user hasn't chosen Share
 }
 
 // Plan is what an order still lacks.
@@ -119,6 +121,9 @@ func Prepare(ctx context.Context, o *cli.Operator, order Order) (*Plan, error) {
 	if err = cmp.Or(err, segment.CheckName("share", order.Share.Name)); err != nil {
 		return nil, usage.Error{Err: err}
 	}
+	if err := segment.CheckName("group", order.JobsGroup); order.JobsGroup != "" && err != nil {
+		return nil, usage.Error{Err: fmt.Errorf("--jobs-group: %w", err)}
+	}
 	c, err := look(ctx, o)
 	if err != nil {
 		return nil, err
@@ -138,6 +143,9 @@ func Prepare(ctx context.Context, o *cli.Operator, order Order) (*Plan, error) {
 		return nil, err
 	}
 	if err := p.place(c); err != nil {
+		return nil, err
+	}
+	if err := p.checkDefaults(c); err != nil {
 		return nil, err
 	}
 	if p.planAccess(c); c.enforcement.UntilFirstGrant && (len(p.grants) > 0 || order.Reader != "") {
@@ -188,7 +196,9 @@ func (p *Plan) name(c *cluster) error {
 		case share != m.GetShare() || mirroring.Name(have.GetSource()) != m.source():
 			return fmt.Errorf("topic %s exists already, in share %s: give the mirror another name, as in isthmus mirror create %s-copy --from %s --share %s", name, share, name, m.source(), m.GetShare())
 		case have.GetState() == mirrorpb.State_STATE_STOPPED:
-			return fmt.Errorf("mirror %s has stopped for good: %s (isthmus mirror delete %[1]s frees its name)", name, have.GetReason())
+			return fmt.Errorf("mirror %s has stopped for good: %s (isthmus mirror delete %[1]s frees its name)", name, printable.Line(have.GetReason()))
+		case m.GetKafka() != "" && (have.GetSource().GetClusterId() != m.GetSeen().GetClusterId() || !slices.Equal(have.GetSource().GetTopicId(), m.GetSeen().GetTopics()[0].GetId())):
+			return fmt.Errorf("mirror %s exists already, of another topic with the name %s: give the new one another name", name, m.source())
 		}
 		asked := proto.CloneOf(have.GetSettings())
 		if asked.Filter = nil; want != nil {

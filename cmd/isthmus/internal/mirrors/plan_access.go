@@ -47,10 +47,14 @@ func (p *Plan) planAccess(c *cluster) {
 }
 
 func (p *Plan) needToCopy(c *cluster, m planned) {
+	group := m.GetSettings().GetGroup()
 	if m.sourceShare != "" {
-		p.need(c, m.GetSettings().GetGroup(), grants.Fetch, m.sourceShare, m.GetSource())
+		p.need(c, group, grants.Fetch, m.sourceShare, m.GetSource())
+		if !c.hasRecords(group, m.sourceShare) {
+			p.note("the agents of group %s can then read the whole share %s, because topics share objects in the bucket", group, m.sourceShare)
+		}
 	}
-	p.need(c, m.GetSettings().GetGroup(), control.RoleProduce, m.GetShare(), m.GetTopic())
+	p.need(c, group, control.RoleProduce, m.GetShare(), m.GetTopic())
 }
 
 func (c *cluster) needsNoGrant(share string) bool {
@@ -155,10 +159,15 @@ func (p *Plan) named(c *cluster, g client.AccessGrant) client.AccessGrant {
 // keepAccess plans for the cluster's first grant, which would take the share default from the source's own producers.
 func (p *Plan) keepAccess(c *cluster, lost []grants.LostAccess) {
 	for _, l := range lost {
-		if (l.Group != p.order.Reader || l.Access == control.RoleProduce) && c.runs(l.Group, l.Access) {
+		switch {
+		case !c.runs(l.Group, l.Access):
+		case l.Group == p.order.Reader && l.Access != control.RoleProduce:
+			p.note("group %s loses the access %s to the share default; this grants it: %s", l.Group, l.Access, l.Command)
+		default:
 			p.kept = append(p.kept, p.named(c, client.AccessGrant{Group: l.Group, Access: l.Access, Share: topic.DefaultShare, Create: l.Access == control.RoleProduce}))
 		}
 	}
+	p.note("after the cluster's first grant every group needs one: running groups get grants for what they may do in the share default now, and others get none")
 	c.enforcement = client.Enforcement{}
 	for _, m := range p.mirrors {
 		p.needToCopy(c, m)
@@ -184,43 +193,16 @@ func PrepareGroup(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status, 
 	p := &Plan{order: Order{Settings: &mirrorpb.Settings{Group: group}}}
 	for _, s := range all {
 		m := existing(s, p.order.Settings)
+		switch { // the control plane refuses these too, but the group would keep its grants
+		case !c.rights.Decides(m.GetShare()) || !c.rights.Decides(cmp.Or(m.sourceShare, m.GetShare())):
+			return nil, fmt.Errorf("altering mirror %s needs a binding with own for its share and its source's, or admin", m.GetTopic())
+		case s.GetMirror().GetState() != mirrorpb.State_STATE_FOLLOWING:
+			return nil, fmt.Errorf("mirror %s no longer follows its source, so no group can take it over (isthmus mirror describe %[1]s says why)", m.GetTopic())
+		}
 		if _, err := p.copier(c, m.GetKafka()); err != nil {
 			return nil, err
 		}
 		p.needToCopy(c, m)
 	}
 	return p, nil
-}
-
-// noteReaders says who gets the records at once, and from whom the mirror hides nothing.
-func (p *Plan) noteReaders(c *cluster) {
-	reads := func(g client.AccessGrant, share string) bool {
-		return g.Share == share && g.Access == grants.Fetch && !grants.HasEnded(g)
-	}
-	all, readers := slices.Concat(c.Grants, p.kept), []string{p.order.Reader}
-	for _, g := range all {
-		if reads(g, p.share.Name) {
-			readers = append(readers, g.Group)
-		}
-	}
-	for name, share := range c.shareOf {
-		if p.order.Reader != "" && share == p.share.Name && !slices.Contains(p.Names(), name) {
-			p.note("the agents of group %s can also read the other topics of share %s", p.order.Reader, share)
-			break
-		}
-	}
-	for _, m := range p.mirrors {
-		if c.needsNoGrant(m.sourceShare) {
-			p.note("access is not enforced, so every group can read the sources too (isthmus grant enforce changes that)")
-		}
-		for _, group := range readers {
-			switch at := slices.IndexFunc(all, func(g client.AccessGrant) bool { return g.Group == group && reads(g, m.sourceShare) }); {
-			case group == m.GetSettings().GetGroup():
-			case at >= 0:
-				p.note("group %s can read both shares, so the mirror hides nothing of %s from it (isthmus grant delete %s changes that)", group, m.sourceShare, all[at].Name)
-			case group != p.order.Reader && !m.exists:
-				p.note("group %s reads share %s, so its agents get the mirrored records", group, p.share.Name)
-			}
-		}
-	}
 }

@@ -65,6 +65,9 @@ func TestThePageAboutMirrors(t *testing.T) {
 	}
 	d.types("", "mirror create one --from eu.* --share x", 2, "both be named one")
 	d.types("", "grant create --group lab --access read --prefix eu. --mirror", 2, "--topic")
+	d.types("", "mirror create --from orders --share x --jobs-group a/b", 2, "--jobs-group")
+	d.runs("mirror create --from eu.carts --share for-ads --wait 0")
+	d.types("", "grant create --group ads --access read --topic orders --mirror --yes", 1, "has the topic eu.carts-for-ads")
 	d.types("", "share describe x", 1, "no share")
 
 	_, submit := playedConsole(d)
@@ -104,11 +107,13 @@ func TestCommandsMoveOverFromKafka(t *testing.T) {
 	eventually.True(t, "the mirror of the file copies", func() bool { return strings.Contains(d.runs("mirror describe baskets"), "caught up") })
 	d.runs("mirror delete baskets")
 	d.types("", "consumer-group import biling", 1, "check its name")
+	d.types("", "consumer-group import billing --from prod --topic carts,copy", 1, "copy is no mirror of prod")
 	d.runs("consumer-group import billing", "imported 1 position", "1 other topic")
 	d.types("", "consumer-group import billing", 1, "already has a position")
 	d.types("", "mirror promote carts --timeout 0", 1, "nothing was promoted", "--deny-principal")
 	d.runs("mirror promote carts refunds", "promoted carts", "promoted refunds")
 	d.runs("mirror promote carts", "promoted already")
+	d.types("", "mirror alter carts --group other", 1, "no group can take it over")
 
 	old.types("late\n", "produce carts", 0)
 	var copies string
@@ -129,7 +134,7 @@ func TestAMirrorsFirstGrantTakesNothingAway(t *testing.T) {
 	l := startControl(t)
 	l.addAgent("prod-1", "prod", rolesOf("produce"))
 	l.operate("topic", "create", "events", "other")
-	l.prints("mirror create copy --from events --share out --group export --wait 0", "first grant", "no group maintains share out", "nothing is copied without one")
+	l.prints("mirror create copy --from events --share out --group export --wait 0", "first grant", "and create topics", "whole share default", "no group maintains share out", "nothing is copied without one")
 	l.prints("access events", "prod-produce-default", "export-fetch-events")
 	l.prints("mirror alter copy --group other", "other-fetch-events", "other-produce-copy", "altered mirror copy")
 
@@ -166,4 +171,16 @@ func checksMirrors(t *testing.T, admin, owner, member sharingPerson) {
 	if r.State != "approved" || r.Topic != "views-for-ads" || r.Share != "for-ads" {
 		t.Errorf("the asker sees %+v", r)
 	}
+
+	// Both roles of agents at Azure trust one provider.
+	const id = "0b0f7a5c-3c1e-4d52-9a5e-6d3f0a1b2c3d"
+	admin.says("binding create far --azure-identity " + id + "/" + id + " --group far --roles mirror,jobs")
+	admin.says("share create us --bucket s3://acme-us --region us-east-1 --account 222222222222")
+	printed := admin.says("mirror create --from views --share us --group far --jobs-group far --print terraform")
+	if strings.Count(printed, `resource "aws_iam_role" `) < 2 || strings.Count(printed, `resource "aws_iam_openid_connect_provider" `) != 1 {
+		t.Errorf("want several roles and one provider:\n%s", printed)
+	}
+	admin.says("mirror create --from views --share eu --bucket s3://acme-eu --region eu-west-1 --group far --bucket-role none --wait 0", "created mirror views-eu")
+	admin.says("share describe eu", "s3://acme-eu", "eu-west-1")
+	admin.says("iam revoke --group export --role mirror --apply", "done: take the role mirror from bindings export", "stay as they are")
 }

@@ -32,7 +32,9 @@ func grantMirrors(ctx context.Context, o *cli.Operator, cmd *cobra.Command, clou
 	if err != nil {
 		return err
 	}
+	var put []client.AccessGrant // these say whether the group has yet to accept them
 	err = putGrants(o, w, all, func(_, g client.AccessGrant) error {
+		put = append(put, g)
 		fmt.Fprintf(cloud.Talk(o), "created grant %s: group %s reads the mirror %s\n", g.Name, g.Group, g.Topic)
 		return nil
 	})
@@ -50,7 +52,7 @@ func grantMirrors(ctx context.Context, o *cli.Operator, cmd *cobra.Command, clou
 		client.AccessGrant
 		MoreGrants []client.AccessGrant `json:"more_grants,omitempty"`
 		Created    mirrors.Made         `json:"created"`
-	}{all[0], all[1:], made}, "", nil)
+	}{put[0], put[1:], made}, "", nil)
 }
 
 // noteWholeShare warns if a grant for some topics is the first to open a share to the group's agents.

@@ -88,6 +88,11 @@ func mirrorsToImport(ctx context.Context, o *cli.Operator, from string, names []
 	if err != nil {
 		return nil, err
 	}
+	for _, s := range all {
+		if from != "" && slices.Contains(names, s.GetTopic()) && s.GetMirror().GetSource().GetKafka() != from {
+			return nil, fmt.Errorf("%s is no mirror of %s: import from one Kafka cluster at a time", s.GetTopic(), from)
+		}
+	}
 	clusters, same := map[string]string{}, map[string]bool{}
 	all = slices.DeleteFunc(all, func(s *mirrorpb.Status) bool {
 		at := s.GetMirror().GetSource().GetKafka()

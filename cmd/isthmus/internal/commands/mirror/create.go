@@ -96,6 +96,6 @@ func printCreated(w io.Writer, all []mirrortext.Mirror) {
 	if slices.Contains(m.Readers, m.Group) {
 		fmt.Fprintf(w, "  Read it at an agent of group %s\n    isthmus consume %s\n", m.Group, m.Topic)
 	}
-	fmt.Fprintf(w, "  Let a group or another account read it\n    isthmus grant create --group GROUP --access read --share %s\n"+
+	fmt.Fprintf(w, "  Let a group or another account read all topics of share %s\n    isthmus grant create --group GROUP --access read --share %[1]s\n"+
 		"    isthmus invite create GROUP --account ACCOUNT --share %[1]s\n", m.Share)
 }

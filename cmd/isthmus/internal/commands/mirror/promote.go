@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
@@ -58,7 +59,7 @@ mirror describe reports records that still arrive there.`,
 		for _, s := range chosen {
 			switch names = append(names, s.GetTopic()); s.GetMirror().GetState() {
 			case mirrorpb.State_STATE_STOPPED:
-				return fmt.Errorf("mirror %s has stopped, so it can't be promoted: %s", s.GetTopic(), s.GetMirror().GetReason())
+				return fmt.Errorf("mirror %s has stopped, so it can't be promoted: %s", s.GetTopic(), printable.Line(s.GetMirror().GetReason()))
 			case mirrorpb.State_STATE_PROMOTED:
 				rows = append(rows, []any{s.GetTopic() + " is promoted already"})
 			default:
