@@ -25,6 +25,7 @@ func (*world) Group() string                        { return "prod" }
 func (*world) Time() int64                          { return 0 }
 func (*world) Charge(string, int64)                 {}
 func (*world) TopicWithID(id topic.ID) *topic.Topic { return &topic.Topic{ID: id} }
+func (*world) Mirrored(topic.ID) (bool, bool)       { return false, false }
 func (w *world) Sees(*topic.Topic) bool             { w.sights++; return !w.hidden }
 func (w *world) Room(string, int64) error           { w.room++; return w.full }
 
