@@ -195,6 +195,7 @@ var prerequisites = []struct {
 	{regexp.MustCompile(`isthmus binding apply .*-(?:f|-file) (\S+\.yaml)`), "echo 'groups: [{name: example}]' > $1"},
 	{regexp.MustCompile(`isthmus cost .*--prices (\S+)`), "isthmus cost prices > $1"},
 	{regexp.MustCompile(`isthmus agent .*--config (\S+)`), "echo '{group: example, roles: [fetch]}' > $1"},
+	{regexp.MustCompile(`isthmus agent .*--source \S+=(\S+\.yaml)`), "echo 'kafka: {brokers: [127.0.0.1:1], topics: [orders]}' > $1"},
 }
 
 func (r *pageReader) prepare(text string) {
