@@ -9,12 +9,16 @@ import (
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/source"
 )
+
+// maxAnswer bounds an encoded answer, in bytes. The control plane takes 24 MiB for a whole report.
+const maxAnswer = 16 << 20
 
 // Answer answers a person's question.
 func (c *Cluster) Answer(ctx context.Context, q *mirrorpb.Question) (*mirrorpb.Answer, error) {
@@ -43,7 +47,16 @@ func (c *Cluster) Answer(ctx context.Context, q *mirrorpb.Question) (*mirrorpb.A
 		return nil, fmt.Errorf("these topics have %d partitions: name topics with at most %d at once", partitions, mirroring.MaxPartitions)
 	}
 	if group := q.GetConsumerGroup(); group != "" {
-		return a, c.addGroup(ctx, a, group)
+		if err := c.addGroup(ctx, a, group); err != nil {
+			return nil, err
+		}
+	}
+	// An answer stays in the agent's reports until one arrives. If that can't happen, none of its mirrors gets a position again.
+	switch encoded, err := proto.Marshal(a); {
+	case err != nil:
+		return nil, fmt.Errorf("source %s has a cluster id or a topic's name that is not UTF-8: %w", c.name, err)
+	case len(encoded) > maxAnswer:
+		return nil, fmt.Errorf("source %s has told more than %d MiB about these topics and their positions: name fewer topics at once", c.name, maxAnswer>>20)
 	}
 	return a, nil
 }

@@ -34,6 +34,7 @@ type Cluster struct {
 	file  source.Source
 	ownID string
 	log   *wire.RateLog
+	wait  time.Duration // patience, except in tests
 	// A broker answers a connection's requests in order, so old records have connections of their own.
 	client, history *kgo.Client
 }
@@ -48,7 +49,7 @@ func Open(name string, file source.Source, ownID string, log *slog.Logger) (_ *C
 		kgo.MinVersions(&oldest), kgo.BrokerMaxReadBytes(maxResponse), kgo.DisableClientMetrics(),
 		kgo.RequestRetries(len(file.Kafka.Brokers) + 2), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }),
 	}
-	c := &Cluster{name: name, file: file, ownID: ownID, log: wire.NewRateLog(log, time.Minute)}
+	c := &Cluster{name: name, file: file, ownID: ownID, log: wire.NewRateLog(log, time.Minute), wait: patience}
 	if c.client, err = kgo.NewClient(options...); err != nil {
 		return nil, fmt.Errorf("source %s: %w", name, err)
 	}
@@ -67,7 +68,7 @@ func (c *Cluster) Close() {
 
 // ask sends a request that a broker answers at once.
 func ask[R kmsg.Response](ctx context.Context, c *Cluster, to kmsg.Requestor, req kmsg.Request) (none R, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, c.wait)
 	defer cancel()
 	resp, err := to.Request(ctx, req)
 	if err != nil {

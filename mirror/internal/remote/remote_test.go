@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -49,6 +50,7 @@ func open(t *testing.T, address, keys string) *Cluster {
 	var log bytes.Buffer
 	c, err := Open("prod", file, "own", slog.New(slog.NewTextHandler(&log, nil)))
 	must(t, err)
+	c.wait = time.Hour // a busy machine may need seconds for a login
 	t.Cleanup(func() {
 		if c.Close(); strings.Contains(log.String(), "hunter") {
 			t.Error("the log has a password")
@@ -171,6 +173,24 @@ func TestAnswers(t *testing.T) {
 	all, err := c.LookEverywhere(t.Context(), v, []string{"orders", "other", "salaries"})
 	if id := v.Topics["orders"].ID; len(all) != 3 || all[2].Topics["orders"].Lacks(id) || !all[2].Topics["other"].Lacks(id) || all[2].Topics["salaries"].Lacks(id) {
 		t.Errorf("%v, %v", all, err)
+	}
+}
+
+func TestAnAnswerFitsIntoAReport(t *testing.T) {
+	t.Parallel()
+	_, address := startKafka(t, kfake.ClusterID("\xff"))
+	asks(t, open(t, address, ""), "orders", "UTF-8")
+
+	k, address := startKafka(t)
+	k.ControlKey(kmsg.OffsetFetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		position := kmsg.OffsetFetchResponseGroupTopicPartition{Metadata: new(strings.Repeat("x", 24<<20))}
+		return &kmsg.OffsetFetchResponse{Version: req.GetVersion(), Groups: []kmsg.OffsetFetchResponseGroup{{
+			Group: "billing", Topics: []kmsg.OffsetFetchResponseGroupTopic{{Topic: "orders", TopicID: k.TopicInfo("orders").TopicID, Partitions: []kmsg.OffsetFetchResponseGroupTopicPartition{position}}},
+		}}}, nil, true
+	})
+	_, err := open(t, address, "").Answer(t.Context(), &mirrorpb.Question{Topics: []string{"orders"}, ConsumerGroup: "billing"})
+	if err == nil || !strings.Contains(err.Error(), "fewer topics") {
+		t.Errorf("positions with much metadata: %v", err)
 	}
 }
 
