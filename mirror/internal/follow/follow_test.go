@@ -174,3 +174,20 @@ func TestAnAnswerThatIsTooLargeHoldsUpOnlyItsPartition(t *testing.T) {
 		r.expect(m.positions[1].Next == 6, "the other partition is at %d", m.positions[1].Next)
 	})
 }
+
+// Kafka exceeds the size of a response only for its first batch.
+func TestBusyPartitionsDoNotKeepALargeBatchWaiting(t *testing.T) {
+	scenario(t, func(r *rig) {
+		busy, quiet := r.kafka.logs[0], &fakeLog{}
+		r.kafka.logs = append(r.kafka.logs, quiet)
+		r.mirror(1).Mirror.Source = &mirrorpb.Source{Kafka: "prod", Topic: "carts", TopicId: cartsID[:], ClusterId: r.kafka.cluster}
+		r.pass(time.Second)
+		r.kafka.onFetch = func() { busy.append(1, 10) }
+		r.pass(time.Second)
+		m := r.mirror(0) // so it comes after carts in each fetch
+		r.pass(5 * time.Second)
+		quiet.append(1, testMemory/5)
+		r.pass(3 * time.Second)
+		r.expect(m.positions[1].Next == 1, "the large batch is not copied: %v", m.progress)
+	})
+}

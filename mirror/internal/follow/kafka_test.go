@@ -17,7 +17,10 @@ import (
 	"github.com/isthmusdata/isthmus/mirror/internal/remote"
 )
 
-// fakeKafka has the topic orders.
+// cartsID is that of the topic carts.
+var cartsID = topic.ID{98}
+
+// fakeKafka has the topic orders, and carts with the records of its first partition.
 type fakeKafka struct {
 	mu      *sync.Mutex
 	cluster string
@@ -30,7 +33,8 @@ type fakeKafka struct {
 	lagging bool // one broker doesn't know the topic, and gets all questions for any broker
 	served  int  // batches
 
-	maxResponse int // 0: any size
+	maxResponse int    // 0: any size
+	onFetch     func() // may be nil
 }
 
 // fakeLog has one record in each batch.
@@ -73,12 +77,13 @@ func (k *fakeKafka) view(lagging bool) *remote.View {
 	for _, l := range k.logs {
 		t.Partitions = append(t.Partitions, remote.Partition{Leader: l.leader, Epoch: l.epoch, Start: l.start, Stable: l.end, End: l.end})
 	}
+	carts := &remote.Topic{ID: cartsID, Partitions: t.Partitions[:1]}
 	if k.denied {
 		t = &remote.Topic{Err: errors.New("denied")}
 	} else if lagging || k.id.IsZero() {
 		t = &remote.Topic{Err: errors.New("no such topic"), Absent: true}
 	}
-	return &remote.View{ClusterID: k.cluster, Topics: map[string]*remote.Topic{"orders": t}}
+	return &remote.View{ClusterID: k.cluster, Topics: map[string]*remote.Topic{"orders": t, "carts": carts}}
 }
 
 func (k *fakeKafka) Look(context.Context, []string) (*remote.View, error) {
@@ -115,51 +120,63 @@ func (k *fakeKafka) Fetch(ctx context.Context, broker int32, _ bool, req *kmsg.F
 	Sleep(ctx, 5*time.Millisecond, nil)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	asked, until := req.Topics[0], time.Now().Add(time.Duration(req.MaxWaitMillis)*time.Millisecond)
+	if k.onFetch != nil {
+		k.onFetch()
+	}
+	until := time.Now().Add(time.Duration(req.MaxWaitMillis) * time.Millisecond)
 	while(ctx, k.mu, func() bool {
-		return time.Now().Before(until) &&
-			!slices.ContainsFunc(asked.Partitions, func(p kmsg.FetchRequestTopicPartition) bool { return p.FetchOffset != k.logs[p.Partition].end })
+		return time.Now().Before(until) && !slices.ContainsFunc(req.Topics, func(t kmsg.FetchRequestTopic) bool {
+			return slices.ContainsFunc(t.Partitions, func(p kmsg.FetchRequestTopicPartition) bool { return p.FetchOffset != k.logs[p.Partition].end })
+		})
 	})
-	t, size := kmsg.FetchResponseTopic{TopicID: asked.TopicID}, 0
-	for _, p := range asked.Partitions {
-		l := k.logs[p.Partition]
-		got := kmsg.FetchResponseTopicPartition{Partition: p.Partition, HighWatermark: l.end, LastStableOffset: l.end}
-		if got.ErrorCode = k.admit(l, broker, p.CurrentLeaderEpoch); asked.TopicID != k.id {
-			got.ErrorCode = kafka.UnknownTopicID
-		} else if got.ErrorCode == 0 && (p.FetchOffset < l.start || p.FetchOffset > l.end) {
-			got.ErrorCode = kafka.OffsetOutOfRange
-		}
-		for _, b := range l.from(p.FetchOffset) {
-			if got.ErrorCode != 0 || size > 0 && size+len(b) > int(req.MaxBytes) {
-				break
+	resp, size := &kmsg.FetchResponse{}, 0
+	for _, asked := range req.Topics {
+		t := kmsg.FetchResponseTopic{TopicID: asked.TopicID}
+		for _, p := range asked.Partitions {
+			l := k.logs[p.Partition]
+			got := kmsg.FetchResponseTopicPartition{Partition: p.Partition, HighWatermark: l.end, LastStableOffset: l.end}
+			if got.ErrorCode = k.admit(l, broker, p.CurrentLeaderEpoch); asked.TopicID != k.id && asked.TopicID != cartsID {
+				got.ErrorCode = kafka.UnknownTopicID
+			} else if got.ErrorCode == 0 && (p.FetchOffset < l.start || p.FetchOffset > l.end) {
+				got.ErrorCode = kafka.OffsetOutOfRange
 			}
-			got.RecordBatches, size, k.served = append(got.RecordBatches, b...), size+len(b), k.served+1
+			for _, b := range l.from(p.FetchOffset) {
+				if got.ErrorCode != 0 || size > 0 && size+len(b) > int(req.MaxBytes) {
+					break
+				}
+				got.RecordBatches, size, k.served = append(got.RecordBatches, b...), size+len(b), k.served+1
+			}
+			t.Partitions = append(t.Partitions, got)
 		}
-		t.Partitions = append(t.Partitions, got)
+		resp.Topics = append(resp.Topics, t)
 	}
 	if k.maxResponse > 0 && size > k.maxResponse {
 		return nil, remote.ErrTooLarge
 	}
-	return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{t}}, k.down
+	return resp, k.down
 }
 
 func (k *fakeKafka) EndsOfEpochs(_ context.Context, broker int32, req *kmsg.OffsetForLeaderEpochRequest) (*kmsg.OffsetForLeaderEpochResponse, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	t := kmsg.OffsetForLeaderEpochResponseTopic{Topic: "orders"}
-	for _, p := range req.Topics[0].Partitions {
-		l := k.logs[p.Partition]
-		got := kmsg.OffsetForLeaderEpochResponseTopicPartition{
-			Partition: p.Partition, ErrorCode: k.admit(l, broker, p.CurrentLeaderEpoch), LeaderEpoch: p.LeaderEpoch, EndOffset: l.end,
-		}
-		for _, b := range l.batches {
-			if b.Epoch() > p.LeaderEpoch {
-				got.EndOffset = b.BaseOffset()
-				break
+	resp := &kmsg.OffsetForLeaderEpochResponse{}
+	for _, asked := range req.Topics {
+		t := kmsg.OffsetForLeaderEpochResponseTopic{Topic: asked.Topic}
+		for _, p := range asked.Partitions {
+			l := k.logs[p.Partition]
+			got := kmsg.OffsetForLeaderEpochResponseTopicPartition{
+				Partition: p.Partition, ErrorCode: k.admit(l, broker, p.CurrentLeaderEpoch), LeaderEpoch: p.LeaderEpoch, EndOffset: l.end,
 			}
-			got.LeaderEpoch = b.Epoch()
+			for _, b := range l.batches {
+				if b.Epoch() > p.LeaderEpoch {
+					got.EndOffset = b.BaseOffset()
+					break
+				}
+				got.LeaderEpoch = b.Epoch()
+			}
+			t.Partitions = append(t.Partitions, got)
 		}
-		t.Partitions = append(t.Partitions, got)
+		resp.Topics = append(resp.Topics, t)
 	}
-	return &kmsg.OffsetForLeaderEpochResponse{Topics: []kmsg.OffsetForLeaderEpochResponseTopic{t}}, k.down
+	return resp, k.down
 }

@@ -142,6 +142,10 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 		r.move(ps, tail)
 		return false
 	}
+	// A large batch comes only at the start of a response, where busy partitions of the tail may always be.
+	if ps.next == one.next && one.next == lowest(p.readers[c.source()]).next {
+		r.move(ps, history)
+	}
 	return ps.next > one.next
 }
 

@@ -88,6 +88,9 @@ func (f *Follower) look(ctx context.Context, w *watcher, mirrors []*mirror) (fai
 			m.looking, m.leaders = trouble{}, nil // people delete the source of a promoted mirror
 		} else if err != nil {
 			m.looking.fail(err, 0) // the known leaders may still answer
+			if lookErr == nil && v.Topics[m.source.GetTopic()].Err == nil {
+				m.leaders = nil // the name means another topic now. An old broker would mix up the two in one fetch
+			}
 			failed = true
 		} else {
 			m.looking, m.leaders, m.missing = trouble{}, t.Partitions, time.Time{}

@@ -152,3 +152,16 @@ func TestTwoTruncationsOfWhatIsNotPlacedStopNothing(t *testing.T) {
 		r.same(m)
 	})
 }
+
+// Before Kafka 3.1 a fetch goes by names. A mirror of the new topic could get the records that were asked for at the old one's offset.
+func TestAMirrorFetchesNothingOnceItsSourceHasASuccessor(t *testing.T) {
+	scenario(t, func(r *rig) {
+		m, fetches := r.caughtUp(), 0
+		r.kafka.id[1] = 1
+		r.pass(2 * time.Second)
+		r.kafka.onFetch = func() { fetches++ }
+		r.pass(5 * time.Second)
+		r.says(m, "another topic id", "")
+		r.expect(fetches == 0, "%d fetches", fetches)
+	})
+}
