@@ -94,6 +94,7 @@ func TestMirroredRowsGetTheirOwnAnswers(t *testing.T) {
 		if got := r.mirror(typed); got[0] != kafka.KafkaStorageError {
 			t.Errorf("an abandoned row: %v", got)
 		}
+		synctest.Wait() // the commit that names it as abandoned follows the answer
 		r.bucket.fault, r.seq.loseNext = nil, true
 		if got := r.mirror(stale, typed); !slices.Equal(got, []int16{mirroring.Stale, 0}) || !slices.Contains(r.notedIDs(), schema.FirstID) {
 			t.Errorf("codes %v, schemas %v", got, r.notedIDs())
