@@ -1,11 +1,13 @@
 package control
 
 import (
+	"fmt"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -116,4 +118,28 @@ func TestARestoredMirrorKnowsTheNewNameOfItsSource(t *testing.T) {
 	b.ok(&controlpb.RestoreTopicCommand{Id: source, Name: "sales"})
 	b.ok(&controlpb.RestoreTopicCommand{Id: mirror})
 	b.equal(b.MirrorOf(b.topic("copy").ID).GetSource().GetTopic(), "sales")
+}
+
+func TestAReviewDoesNotMultiplyMirrorsByGroups(t *testing.T) {
+	b := newMirrorBed(t)
+	const groups, mirrors = 25, 10
+	for i := range groups {
+		name := fmt.Sprintf("lab-%02d", i)
+		grant := &controlpb.Grant{Name: name, Group: name, Share: "acme", Access: RoleFetch}
+		if i == 0 {
+			grant.Access, grant.Topic = access.AccessTable, "copy-1"
+		}
+		b.ok(&controlpb.ChangeWallsCommand{Change: inOneof(&controlpb.WallChange{}, grant)})
+	}
+	for i := range mirrors {
+		b.ok(b.creation(fmt.Sprint("copy-", i), "orders", "acme"))
+	}
+	visits := 0
+	got := b.access.Reviews(&access.Viewer{Rights: Rights{Admin: true}}, &controlpb.ReviewsRequest{Share: "default"}, func(n int) { visits += n }).GetReviews()[0].GetMirrors()
+	b.equal(got[0].GetReaders()[19:], "[lab-19 and 5 more]")
+	b.equal(got[1].GetReaders()[19:], "[lab-18 and 6 more]")
+	b.equal(len(b.MirrorReaders(Rights{Admin: true}, "copy-1", unpaced)), groups+1)
+	if visits >= groups*mirrors {
+		t.Errorf("the review visits %d entries", visits)
+	}
 }

@@ -3,6 +3,7 @@ package control
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/internal/base"
@@ -91,7 +92,7 @@ func (s *State) MirrorStatus(r Rights, name string, now int64) *mirrorpb.Status 
 // MirrorReaders returns the groups that can read a mirror, if it has records of a share that the person sees.
 func (s *State) MirrorReaders(r Rights, name string, visited func(int)) []string {
 	if t, ok := s.topics.byName.Get(name); ok && slices.ContainsFunc(s.sharesOf(t), r.SeesShare) {
-		return s.access.Readers(&t.topic, visited)
+		return s.access.Readers(math.MaxInt, visited)(&t.topic)
 	}
 	return nil
 }
@@ -105,10 +106,10 @@ func (h accessHost) Mirror(name string) *mirrorpb.Mirror {
 }
 
 // MirrorsFrom implements access.Lookups.
-func (h accessHost) MirrorsFrom(share string, visited func(int)) (all []*mirrorpb.Status) {
+func (h accessHost) MirrorsFrom(share string, readers func(*topic.Topic) []string, visited func(int)) (all []*mirrorpb.Status) {
 	for _, m := range base.Each(&h.s.mirrors.byID, "") {
 		if t := h.s.topics.byID[idOfMirror(m)]; t != nil && slices.Contains(h.s.sharesOf(t)[1:], share) {
-			all = append(all, &mirrorpb.Status{Mirror: m, Topic: t.topic.Name, Share: t.topic.Share, Readers: h.s.access.Readers(&t.topic, visited)})
+			all = append(all, &mirrorpb.Status{Mirror: m, Topic: t.topic.Name, Share: t.topic.Share, Readers: readers(&t.topic)})
 		}
 		visited(1)
 	}

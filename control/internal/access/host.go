@@ -21,7 +21,7 @@ type Lookups interface {
 	HasTable(id topic.ID) bool
 	// Mirror returns nil for other topics. MirrorsFrom describes the mirrors with records of a share, for its review.
 	Mirror(topic string) *mirrorpb.Mirror
-	MirrorsFrom(share string, visited func(int)) []*mirrorpb.Status
+	MirrorsFrom(share string, readers func(*topic.Topic) []string, visited func(int)) []*mirrorpb.Status
 	// FieldWords returns the words of the fields in a topic's schema, and whether people without a grant may search them.
 	FieldWords(id topic.ID) (words string, listed bool)
 

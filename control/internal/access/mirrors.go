@@ -1,6 +1,8 @@
 package access
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -58,17 +60,42 @@ func (s *State) MayFetch(group string, t *topic.Topic) bool {
 	return s.clock.Now() < s.config.grantsOf[group].until(t.Share, t.Name, RoleFetch)
 }
 
-// Readers returns the sorted groups that can read a topic's records: by its table, or by a grant to fetch any topic of its share.
-func (s *State) Readers(t *topic.Topic, visited func(int)) (groups []string) {
-	now := s.clock.Now()
-	for group, of := range s.config.grantsOf {
-		if of.shares[t.Share] != nil && (of.find(t.Share, "", RoleFetch, false, now) != nil || of.find(t.Share, t.Name, AccessTable, false, now) != nil) {
-			groups = append(groups, group)
-		}
+// Readers returns a function that lists the groups that can read a topic's records: by its table, or by a grant to fetch any topic of its
+// share. It names the first most of them, and counts the others. It scans the groups once for each share.
+func (s *Reader) Readers(most int, visited func(int)) func(*topic.Topic) []string {
+	type reader struct {
+		group   string
+		fetches bool
 	}
-	visited(len(s.config.grantsOf))
-	slices.Sort(groups)
-	return groups
+	now, ofShare := s.clock.Now(), map[string][]reader{}
+	return func(t *topic.Topic) (groups []string) {
+		all, known := ofShare[t.Share]
+		if !known {
+			for group, of := range s.config.grantsOf {
+				if fetches := of.find(t.Share, "", RoleFetch, false, now) != nil; fetches || of.find(t.Share, "", AccessTable, false, now) != nil {
+					all = append(all, reader{group, fetches})
+				}
+			}
+			slices.SortFunc(all, func(a, b reader) int { return cmp.Compare(a.group, b.group) })
+			ofShare[t.Share] = all
+			visited(len(s.config.grantsOf))
+		}
+		n, lookups := 0, 0
+		for _, r := range all {
+			if !r.fetches {
+				if lookups++; s.config.grantsOf[r.group].find(t.Share, t.Name, AccessTable, false, now) == nil {
+					continue
+				}
+			}
+			if n++; n <= most {
+				groups = append(groups, r.group)
+			}
+		}
+		if visited(lookups); n > most {
+			groups = append(groups, fmt.Sprintf("and %d more", n-most))
+		}
+		return groups
+	}
 }
 
 // AgreedTo reports whether one of a person's groups has agreed to a grant in a share.

@@ -11,12 +11,13 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 const (
 	// reviewPageLines is the number of lines after which an answer takes no further review.
 	reviewPageLines = 5000
-	// maxLineIdentities is the most identities in a line. Each join token makes one.
+	// maxLineIdentities is the most identities in a line, and the most readers of a mirror. Each join token makes an identity.
 	maxLineIdentities = 20
 )
 
@@ -75,10 +76,12 @@ type reviewer struct {
 	grants   map[string][]*grant // by share
 	bindings map[string][]*Binding
 	topics   map[string]int32
+	readers  func(*topic.Topic) []string
 }
 
 func (s *Reader) newReviewer(v *Viewer, wanted func(share string) bool, visited func(int)) *reviewer {
 	x := &reviewer{s: s, v: v, visited: visited, grants: map[string][]*grant{}, bindings: s.bindingsByGroup(visited), topics: s.topicsByShare(visited)}
+	x.readers = s.Readers(maxLineIdentities, visited)
 	for _, g := range base.Each(&s.config.grants, "") {
 		if share := g.pb.GetShare(); wanted(share) {
 			x.grants[share] = append(x.grants[share], g)
@@ -94,7 +97,7 @@ func (x *reviewer) review(share string) *controlpb.Review {
 	sh, _ := s.config.shares.Get(share)
 	r := &controlpb.Review{
 		Share: share, Listing: s.listingOfShare(share), Bucket: sh.PB.GetBucket(), Topics: x.topics[share], At: s.clock.At(x.v.Now),
-		Unenforced: s.config.needsNoGrant(share), Mirrors: s.rest.MirrorsFrom(share, x.visited),
+		Unenforced: s.config.needsNoGrant(share), Mirrors: s.rest.MirrorsFrom(share, x.readers, x.visited),
 	}
 	r.Due, _ = s.sharing.reviewDue.Get(share)
 	var previous *controlpb.Review
