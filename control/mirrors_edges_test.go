@@ -143,3 +143,26 @@ func TestAReviewDoesNotMultiplyMirrorsByGroups(t *testing.T) {
 		t.Errorf("the review visits %d entries", visits)
 	}
 }
+
+func TestARestoredMirrorsTableLosesRowsOnlyForATrimThatItHasMissed(t *testing.T) {
+	for missed, want := range map[bool]int64{false: 10, true: 100} {
+		b := newMirrorBed(t)
+		b.write("orders", 100)
+		b.ok(b.creation("copy", "orders", "acme"))
+		b.write("copy", 100, spanOf(0, 0, 100, 100))
+		create := &controlpb.ChangeTableRequest_Create{Create: &controlpb.TableSettings{Format: "raw", FreshnessMs: 60_000, RetentionMs: -1}}
+		b.ok(&controlpb.TablesCommand{Op: &controlpb.TablesCommand_Change{Change: &controlpb.ChangeTableRequest{Topic: "copy", Change: create}}, Uuid: b.newID()})
+		b.report("copy", &mirrorpb.Progress{Stop: "gone"})
+		b.trimTo("orders", 10)
+		b.ok(&controlpb.AlterTopicConfigCommand{Id: b.id("orders"), Config: map[string]string{"retention.ms": "9000"}})
+		b.now += 9000
+		b.ok(&controlpb.TickCommand{})
+
+		id := b.id("copy")
+		if b.ok(mirrorDeletion("copy")); missed {
+			b.trimTo("orders", 100)
+		}
+		b.ok(&controlpb.RestoreTopicCommand{Id: id})
+		b.equal(b.tables.of(topic.ID(id)).GetPartitions()[0].GetDeleted(), want)
+	}
+}

@@ -236,8 +236,8 @@ func (s *State) mirrorDeleted(id topic.ID, by *controlpb.Author) {
 	}
 }
 
-// mirrorRestored removes what the source of a restored mirror has removed in the meantime.
-func (s *State) mirrorRestored(id topic.ID, r *Result) {
+// mirrorRestored removes what the source of a restored mirror has removed since the mirror was deleted.
+func (s *State) mirrorRestored(id topic.ID, deleted int64, r *Result) {
 	m := s.mirrors.of(id)
 	if m == nil {
 		return
@@ -251,7 +251,7 @@ func (s *State) mirrorRestored(id topic.ID, r *Result) {
 	m.Source.Topic = source.topic.Name // it may have been restored under another name
 	s.putMirror(m)
 	why := byRetention
-	if last, _ := s.erasure.trims.Get(deletedKey(source.topic.ID)); last.at >= m.GetEnded() {
+	if last, _ := s.erasure.trims.Get(deletedKey(source.topic.ID)); last.at >= deleted {
 		why = byTrim
 	}
 	s.followStarts(m, s.topics.byID[id], s.logStarts(source), why, r)

@@ -52,10 +52,12 @@ func (s *State) changeTopic(c *controlpb.Command, r *Result) {
 		}
 	case *controlpb.Command_RestoreTopic:
 		was := s.topicWithID(op.RestoreTopic.GetId())
+		id, _ := topicID(op.RestoreTopic.GetId())
+		d, _ := s.deleted.byID.Get(deletedKey(id))
 		if r.setStatus(s.restoreTopic(op.RestoreTopic)); r.Code == 0 {
 			t := s.topicWithID(op.RestoreTopic.GetId())
 			s.recordTopic(c.GetBy(), t, "restore topic %s as %s", was.Name, t.Name)
-			s.mirrorRestored(t.ID, r)
+			s.mirrorRestored(t.ID, d.at, r)
 		}
 	case *controlpb.Command_PurgeTopic:
 		t := s.topicWithID(op.PurgeTopic.GetId())
