@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -86,9 +87,8 @@ func (x *topicObject) checkMirror(p *Plan, c *Change) error {
 		return x.Faultf("mirror", "the mirror has stopped, and can't be changed: isthmus mirror describe %s", x.Name)
 	default:
 		c.DeletesRecords = x.Mirror.Retention > 0 && (was.Mirror.Retention == 0 || x.Mirror.Retention < was.Mirror.Retention)
-		if s := p.cluster.registry.topics[x.Name]; !x.Mirror.Inside() && s.GetRegistry() != "" && s.GetRegistryGroup() != x.Mirror.Group && was.Mirror.Group != x.Mirror.Group {
-			p.warn(x.Mirror.Faultf("group", "the registry %s stays with group %s, so readers may get no new schemas. "+
-				"This moves it with all its topics: isthmus topic alter %s --registry %[1]s --registry-group %[4]s", s.GetRegistry(), s.GetRegistryGroup(), x.Name, x.Mirror.Group))
+		if text := schemas.StaysBehind(p.cluster.registry.topics[x.Name], x.Mirror.Group); text != "" && !x.Mirror.Inside() && was.Mirror.Group != x.Mirror.Group {
+			p.warn(x.Mirror.Faultf("group", "%s", text))
 		}
 	}
 	switch {

@@ -79,6 +79,15 @@ func Registry(t *controlpb.TopicSchemas) string {
 	return text
 }
 
+// StaysBehind is the warning for a mirror of Kafka that another group takes over. It is empty if no registry stays with an earlier group.
+func StaysBehind(t *controlpb.TopicSchemas, group string) string {
+	if t.GetRegistry() == "" || t.GetRegistryGroup() == group {
+		return ""
+	}
+	return fmt.Sprintf("the registry %s stays with group %s, so readers may get no new schemas. This moves it with all its topics: "+
+		"isthmus topic alter %s --registry %[1]s --registry-group %[4]s", t.GetRegistry(), t.GetRegistryGroup(), t.GetTopic(), group)
+}
+
 // NoSchemaYet is the warning for a topic with a contract and without a schema for its values.
 func NoSchemaYet(topic, registry string) string {
 	remedy := "isthmus schema add " + topic + " FILE"

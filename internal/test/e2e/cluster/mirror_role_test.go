@@ -76,6 +76,8 @@ func TestTheRoleMirror(t *testing.T) {
 		m.awaitSameBounds()
 	}
 	l.must(l.running(other).Stop(l.ctx))
+	l.prints("mirror alter baskets --group heir", "isthmus topic alter baskets --registry old --registry-group heir")
+	l.operate("topic", "alter", "baskets", "--registry", "old", "--registry-group", "heir")
 }
 
 // mirroredPartitions makes two runs.

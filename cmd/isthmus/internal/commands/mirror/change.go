@@ -11,7 +11,9 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
@@ -54,10 +56,26 @@ where the first has stopped. Partitions and other configs follow the source.`,
 			fmt.Fprintf(s.cloud.Talk(o), "altered mirror %s\n", m.GetTopic())
 			if s.group != "" && s.group != was.GetGroup() {
 				o.Note("group %s keeps its grants (isthmus grant list --group %[1]s shows them)", was.GetGroup())
+				noteRegistry(o, m, s.group)
 			}
 		}
 		return o.Print(map[string]any{"mirrors": mirrortext.OfAll(all), "created": made}, "", nil)
 	})
+}
+
+// noteRegistry warns if a mirror of Kafka has left the group that copies its schemas. An error only costs the note.
+func noteRegistry(o *cli.Operator, m *mirrorpb.Status, group string) {
+	if m.GetMirror().GetSource().GetKafka() == "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // questions have come in between
+	defer cancel()
+	t, err := schemas.OfTopic(ctx, o.Client, m.GetTopic(), false)
+	if err != nil {
+		o.Note("cannot check which group copies the schemas: %v", err)
+	} else if text := schemas.StaysBehind(t, group); text != "" {
+		o.Note("%s", text)
+	}
 }
 
 func newDelete() *cobra.Command {
