@@ -33,7 +33,7 @@ func parseSources(from []string) (map[string][]string, error) {
 		if !outside {
 			at, name = "", text
 		}
-		at, name = strings.TrimSpace(at), strings.TrimSpace(name)
+		at, name = strings.ToLower(strings.TrimSpace(at)), strings.TrimSpace(name) // as agents read --source
 		if outside && segment.CheckName("source", at) != nil {
 			return nil, fmt.Errorf("--from %q: write KAFKA/TOPIC, where KAFKA is the name in an agent's --source, not an address", text)
 		}

@@ -87,7 +87,7 @@ func TestCommandsMoveOverFromKafka(t *testing.T) {
 	if err := errors.Join(os.WriteFile(file, source, 0o600), os.Symlink(programPath(), filepath.Join(dir, "isthmus"))); err != nil {
 		t.Fatal(err)
 	}
-	old, d := at(prod), at(play(t, "--source", "prod="+file))
+	old, d := at(prod), at(play(t, "--source", "Prod="+file))
 	d.followsMirrors(docpage.Section(readPage(t, mirrorsPage), "Create"))
 
 	old.runs("topic create carts refunds secret --partitions 1")
@@ -96,7 +96,7 @@ func TestCommandsMoveOverFromKafka(t *testing.T) {
 	old.runs("consumer-group reset billing --topic secret --to earliest")
 	d.types("", "mirror create --from prd/carts --share shop", 1, "only prod")
 	d.types("", "mirror create --from prod/secret --share shop", 1, "secret")
-	d.runs("mirror create --from prod/* --share shop --wait 0", "created mirror carts", "created mirror refunds")
+	d.runs("mirror create --from Prod/* --share shop --wait 0", "created mirror carts", "created mirror refunds")
 	entry := func(from string) string {
 		return "topics: [{name: baskets, share: shop, mirror: {from: " + from + ", group: playground}}]\n" +
 			"grants: [{name: baskets, group: playground, access: write, share: shop, topic: baskets}]"
@@ -108,7 +108,7 @@ func TestCommandsMoveOverFromKafka(t *testing.T) {
 	d.runs("mirror delete baskets")
 	d.types("", "consumer-group import biling", 1, "check its name")
 	d.types("", "consumer-group import billing --from prod --topic carts,copy", 1, "copy is no mirror of prod")
-	d.runs("consumer-group import billing", "imported 1 position", "1 other topic")
+	d.runs("consumer-group import billing --from Prod", "imported 1 position", "1 other topic")
 	d.types("", "consumer-group import billing", 1, "already has a position")
 	d.types("", "mirror promote carts --timeout 0", 1, "nothing was promoted", "--deny-principal")
 	d.runs("mirror promote carts refunds", "promoted carts", "promoted refunds")

@@ -50,7 +50,7 @@ mirror reads them, so you need no login at Kafka. It needs admin.`,
 		if args[0] == "" {
 			return usage.Error{Err: errors.New("the name of the consumer group is empty")}
 		}
-		all, err := mirrorsToImport(ctx, o, strings.TrimSpace(from), names)
+		all, err := mirrorsToImport(ctx, o, strings.ToLower(strings.TrimSpace(from)), names)
 		if err != nil {
 			return err
 		}
