@@ -53,5 +53,11 @@ func TestOneClickChoosesAMirror(t *testing.T) {
 		if len(s.ran) != 1 || !slices.Contains(s.ran[0], "--mirror") || !slices.Contains(s.ran[0], "--print") {
 			t.Errorf("%s ran %q", name, s.ran)
 		}
+		// The command refuses defaults that would open more, and asks for these.
+		s.ran = nil
+		s.post("admin", link("/do/"+name, "group", groupName(1), "account", "555555555555", "topic", topicName(1), "mirror", "on", "mirror-share", "apart", "mirror-group", "copier"))
+		if ran := strings.Join(slices.Concat(s.ran...), " "); !strings.Contains(ran, "apart") || !strings.Contains(ran, "copier") {
+			t.Errorf("%s ran %q", name, s.ran)
+		}
 	}
 }

@@ -171,6 +171,7 @@ func checksMirrors(t *testing.T, admin, owner, member sharingPerson) {
 	if r.State != "approved" || r.Topic != "views-for-ads" || r.Share != "for-ads" {
 		t.Errorf("the asker sees %+v", r)
 	}
+	member.fails(1, "mirror alter views-for-ads --group ads", "altering mirror views-for-ads needs")
 
 	// Both roles of agents at Azure trust one provider.
 	const id = "0b0f7a5c-3c1e-4d52-9a5e-6d3f0a1b2c3d"
