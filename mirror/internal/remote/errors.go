@@ -70,6 +70,8 @@ func (c *Cluster) cause(err error) string {
 		return "has closed the connection: if that goes on, check tls, mechanism, user and password in the source's file"
 	case is[net.Error](err):
 		return "can't be reached: a broker doesn't answer. Check the network between it and the agent"
+	case errors.Is(err, kerr.GroupAuthorizationFailed): // already the search for its coordinator fails
+		return "denies access to the consumer group: allow the agent's login the operation Describe on it"
 	case errors.As(err, &coded):
 		return "answers " + coded.Message
 	}

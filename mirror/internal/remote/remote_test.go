@@ -214,3 +214,18 @@ func TestOnlyAcceptedConfigsAreTaken(t *testing.T) {
 		}
 	}
 }
+
+func TestAConsumerGroupThatMayNotBeDescribed(t *testing.T) {
+	t.Parallel()
+	k, address := startKafka(t)
+	k.ControlKey(kmsg.FindCoordinator.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		k.KeepControl()
+		return &kmsg.FindCoordinatorResponse{Version: req.GetVersion(), Coordinators: []kmsg.FindCoordinatorResponseCoordinator{{
+			Key: "billing", ErrorCode: kafka.GroupAuthorizationFailed,
+		}}}, nil, true
+	})
+	_, err := open(t, address, "").Answer(t.Context(), &mirrorpb.Question{Topics: []string{"orders"}, ConsumerGroup: "billing"})
+	if !strings.Contains(fmt.Sprint(err), "operation Describe") {
+		t.Error(err)
+	}
+}
