@@ -71,6 +71,7 @@ func clusterOfTable(t testing.TB) *script {
 		{Name: "late", Group: "late", Roles: []string{RoleProduce, RoleFetch}, IdPrefixes: []string{"late-"}},
 		{Name: "partner", Group: "partner", Roles: []string{RoleProduce, RoleFetch}, IdPrefixes: []string{"partner-"}},
 		{Name: "streams", Group: "streams", Roles: []string{RoleProduce, RoleFetch}, IdPrefixes: []string{"streams-"}},
+		{Name: "copies", Group: "streams", Roles: []string{RoleMirror}, IdPrefixes: []string{"streams-"}},
 	} {
 		b.Match = &controlpb.Match{Method: MethodMTLS, Uri: fmt.Sprintf("spiffe://test/%d", i)}
 		must(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: b}})
@@ -93,6 +94,7 @@ func tableCallers() []tableCaller {
 		{"fetch", Caller{Agent: "2", Binding: "analytics", Group: "analytics", Roles: []string{RoleFetch}}, "analytics-"},
 		{"jobs", Caller{Agent: "3", Binding: "sweepers", Group: "sweepers", Roles: []string{RoleJobs}}, "sweepers-"},
 		{"both", Caller{Agent: "7", Binding: "streams", Group: "streams", Roles: []string{RoleProduce, RoleFetch}}, "streams-"},
+		{"mirror", Caller{Agent: "8", Binding: "copies", Group: "streams", Roles: []string{RoleMirror}}, "streams-"},
 		{"expired", Caller{Agent: "4", Binding: "late", Group: "late", Roles: []string{RoleProduce, RoleFetch}}, "late-"},
 		{"admin", Caller{Binding: "root", Admin: true}, "admin-"},
 		{"view", Caller{Binding: "viewer"}, "streams-"},
