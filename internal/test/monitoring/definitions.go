@@ -60,7 +60,7 @@ func Define(ctx context.Context, dir string, parts ...Part) (d Definitions, err 
 		return nil, err
 	}
 	a := agent.Default()
-	a.Group, a.Roles, a.Login.Addresses = "all", []string{"produce", "fetch", "jobs"}, []string{control.Server().Addr().String()}
+	a.Group, a.Roles, a.Login.Addresses = "all", []string{"produce", "fetch", "jobs", "mirror"}, []string{control.Server().Addr().String()}
 	a.Kafka, a.Gossip, a.HTTP = "127.0.0.1:0", "127.0.0.1:0", ""
 	if err := a.Validate(); err != nil {
 		return nil, err

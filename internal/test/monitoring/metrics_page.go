@@ -27,6 +27,7 @@ var subjects = []subject{
 	{"Fetching", "Only agents with the role `fetch` export these.", "fetch_"},
 	{"Schemas", "", "registry_ control_schema"},
 	{"Jobs", "Only agents with the role `jobs` export these.", "jobs_"},
+	{"Mirrors", "Only agents with the role `mirror` and the leader export these.", "mirror_ control_mirror_"},
 	{"Usage of groups and shares", "", "meter_"},
 	{"Metrics that clients push", "Clients push nothing without [a subscription](../operate/monitoring.md#metrics-of-clients).", "client_"},
 	{"Tracing", "An agent exports this only while it sends [traces](../operate/monitoring.md#traces).", "tracing_"},

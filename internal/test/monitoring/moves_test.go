@@ -20,7 +20,9 @@ import (
 
 	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/node"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
@@ -32,14 +34,15 @@ var atRest = map[string]string{
 	"clients that push metrics": "client_counter_total client_dropped_total client_gauge_sum client_gauge_values client_pushes_total",
 	"proofs of identity, or credentials": `control_logins_total iam_clock_skew_seconds iam_credentials_expiry_seconds iam_denied_total
 		iam_refresh_duration_seconds iam_refresh_total`,
-	"minutes or days": "control_access_reviews_missed control_notices_total control_table_missed_records logins_renewals_total registry_recent_breaks",
+	"minutes or days": `control_access_reviews_missed control_mirror_missed_records control_notices_total control_table_missed_records
+		logins_renewals_total registry_recent_breaks`,
 	"another load": `fetch_leads_total fetch_memory_waits_total fetch_peer_read_bytes_total fetch_peer_reads_total fetch_peer_seconds
 		fetch_peer_sent_bytes_total fetch_peer_served_total produce_blocked_seconds produce_relayed_batches_total`,
 	"slow requests": "fetch_get_hedges_total fetch_throttle_waits_total meter_s3_hedges_total produce_hedges_total",
 	"an outage": `agent_control_unreachable agent_share_faults agent_waiting agentgroup_cut_off_members agentgroup_health control_bucket_unfit
 		control_client_retries_total control_clock_frozen control_sessions_expired_total control_watch_resets_total fetch_watch_restarts_total`,
-	"damage, or a race": `agentgroup_refused_total fetch_corrupt_total fetch_gone_total jobs_damaged_total jobs_refused_total produce_alarms_total
-		wire_refused_total`,
+	"damage, or a race": `agentgroup_refused_total fetch_corrupt_total fetch_gone_total jobs_damaged_total jobs_refused_total mirror_refused_rows_total
+		produce_alarms_total wire_refused_total`,
 	"a look at the right moment": "control_garbage_overdue_seconds control_group_parked_requests control_group_queue_bytes control_queue_bytes",
 }
 
@@ -121,6 +124,9 @@ func startBusyCluster(t *testing.T) *busyCluster {
 	for _, role := range a.Roles {
 		must(t, c.operator.PutGrant(ctx, client.AccessGrant{Name: role, Group: a.Group, Share: "default", Access: role, Until: time.Now().Add(time.Hour)}))
 	}
+	a.Roles = append(a.Roles, "mirror")
+	must(t, c.operator.PutShare(ctx, client.Share{Name: "copies", Bucket: config.BucketURL}),
+		c.operator.PutGrant(ctx, client.AccessGrant{Name: "copies", Group: a.Group, Share: "copies", Access: "produce"}))
 	must(t, c.operator.PutGroup(ctx, client.AgentGroup{Name: "asks"}), c.operator.CreateUser(ctx, "ada", []string{a.Group}, password))
 	_, err = c.operator.CreateRequest(ctx, client.Ask{Group: "asks", Share: "default", Access: "fetch", Reason: "reports"})
 	must(t, err)
@@ -162,6 +168,9 @@ func (c *busyCluster) keepBusy(t *testing.T) {
 		kgo.RecordPartitioner(kgo.RoundRobinPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	_, err := kadm.NewClient(connect()).CreateTopics(ctx, 8, -1, nil, "events", "open")
 	must(t, err, c.operator.CreateTable(ctx, "events", &client.TableSettings{Format: "json", Freshness: time.Minute}))
+	must(t, c.operator.ChangeMirror(ctx, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: &controlpb.CreateMirror{
+		Topic: "copy", Source: "events", Share: "copies", Settings: &mirrorpb.Settings{Group: "all", FreshnessMs: 1000},
+	}}}))
 	repeat(func() { producer.TryProduce(ctx, &kgo.Record{Value: make([]byte, 8000)}, nil) })
 
 	registry, err := sr.NewClient(sr.URLs("http://" + c.open[0]))

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/testutil"
+
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
@@ -59,6 +61,7 @@ func TestStuckAndRefusedMirrorsTakeBoundedMemoryAndHoldUpNobody(t *testing.T) {
 		refused.refusal, r.shares[1].stuck = kafka.NotEnoughReplicas, true
 		r.stream(40, 40_000, a)
 		r.says(refused, "no room", "")
+		r.expect(testutil.ToFloat64(r.f.refused) > 0, "no refusal is counted")
 		r.expect(r.f.held[tail]+r.f.held[history] < testMemory*3/4, "holds %v", r.f.held)
 		r.expect(stuck.progress.Partitions[0].LagMs/1000 == 39, "%v", stuck.progress)
 		refused.refusal, r.shares[1].stuck = 0, false
