@@ -3,28 +3,28 @@ package records
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/tidwall/gjson"
+
+	"github.com/isthmusdata/isthmus/internal/field"
 )
 
 // Field names a field of a JSON value, such as user.id or items.0.name.
 type Field struct{ name, path string }
 
-// ParseField reads the name of a field. It may be written as in jq or JSONPath: .items[0].name, $.user.id. A dot that belongs
-// to a name is written \. Nothing else has a special meaning.
+// ParseField reads the name of a field, as field.ParsePath does.
 func ParseField(text string) (Field, error) {
-	name := strings.TrimPrefix(strings.TrimPrefix(strings.TrimSpace(text), "$."), ".")
-	const dot = "\x00"
-	parts := strings.Split(strings.TrimPrefix(strings.NewReplacer(`\.`, dot, "[", ".", "]", "").Replace(name), "."), ".")
-	if slices.Contains(parts, "") {
-		return Field{}, fmt.Errorf("%q does not name a field: write it as in id, user.id or items.0.name", text)
+	path, err := field.ParsePath(text)
+	return fieldAt(path), err
+}
+
+func fieldAt(path field.Path) Field {
+	parts := make([]string, len(path))
+	for i, part := range path {
+		parts[i] = gjson.Escape(part)
 	}
-	for i, part := range parts {
-		parts[i] = gjson.Escape(strings.ReplaceAll(part, dot, "."))
-	}
-	return Field{name, strings.Join(parts, ".")}, nil
+	return Field{path.String(), strings.Join(parts, ".")}
 }
 
 func (f Field) String() string { return f.name }

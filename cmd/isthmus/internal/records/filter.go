@@ -2,16 +2,13 @@ package records
 
 import (
 	"bytes"
-	"encoding/json"
-	"fmt"
-	"math"
 	"regexp"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/tidwall/gjson"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/internal/field"
 )
 
 // Filter selects records. A record must meet all conditions, so the zero Filter selects every record.
@@ -47,66 +44,21 @@ func anywhere(r *kgo.Record, has func([]byte) bool) bool {
 
 // Condition compares a field of a JSON value. It never holds for a value without that field.
 type Condition struct {
-	field    Field
-	operator string
-	text     string
-	quoted   bool // matches only strings
-	number   float64
-	numeric  bool // text is a number
+	parsed field.Condition
+	field  Field
 }
 
-var comparison = regexp.MustCompile(`(?s)^(.*?)\s*(!=|<=|>=|==|=|<|>)\s*(.*?)\s*$`)
+// ParseCondition reads a condition, as field.ParseCondition does.
+func ParseCondition(text string) (Condition, error) {
+	c, err := field.ParseCondition(text)
+	return Condition{c, fieldAt(c.Path)}, err
+}
 
-// ParseCondition reads FIELD=VALUE, or the same with !=, <, <=, > or >=.
-func ParseCondition(text string) (c Condition, err error) {
-	parts := comparison.FindStringSubmatch(text)
-	if parts == nil {
-		return c, fmt.Errorf("%q is not a comparison: write it as in user.id=42 or 'amount>100', with quotes around < and >", text)
-	}
-	if c.field, err = ParseField(parts[1]); err != nil {
-		return c, err
-	}
-	c.operator, c.text = strings.Replace(parts[2], "==", "=", 1), parts[3]
-	if strings.HasPrefix(c.text, `"`) {
-		c.quoted = json.Unmarshal([]byte(c.text), &c.text) == nil
-	}
-	if n, err := strconv.ParseFloat(c.text, 64); err == nil && !c.quoted && json.Valid([]byte(c.text)) {
-		c.number, c.numeric = n, true
-	}
-	if !c.numeric && strings.ContainsAny(c.operator, "<>") {
-		return c, fmt.Errorf("%q: %s compares numbers, such as 100 or 2.5", text, c.operator)
-	}
-	return c, nil
+var kinds = [...]field.Kind{
+	gjson.Null: field.Null, gjson.False: field.Bool, gjson.True: field.Bool, gjson.Number: field.Number, gjson.String: field.String, gjson.JSON: field.Composite,
 }
 
 func (c Condition) holds(value []byte) bool {
 	found := c.field.in(value)
-	switch {
-	case !found.Exists():
-		return false
-	case c.operator == "=":
-		return c.equals(found)
-	case c.operator == "!=":
-		return !c.equals(found)
-	}
-	n, err := strconv.ParseFloat(plain(found), 64) // amounts are often strings
-	if err != nil {
-		return false
-	}
-	if c.equals(found) || found.Type == gjson.String && n == c.number {
-		return strings.HasSuffix(c.operator, "=")
-	}
-	if n == c.number { // too large for a float to distinguish
-		exact, err := strconv.ParseInt(c.text, 10, 64)
-		return err == nil && (found.Int() < exact) == (c.operator[0] == '<')
-	}
-	return c.operator[0] == '<' && n < c.number || c.operator[0] == '>' && n > c.number
-}
-
-func (c Condition) equals(found gjson.Result) bool {
-	if c.quoted && found.Type != gjson.String {
-		return false
-	}
-	// 2.50 equals 2.5. From 2^53 on, different ids map to the same float, so their digits are compared.
-	return plain(found) == c.text || c.numeric && found.Type == gjson.Number && found.Num == c.number && math.Abs(c.number) < 1<<53
+	return found.Exists() && c.parsed.Holds(field.Value{Kind: kinds[found.Type], Text: []byte(plain(found))})
 }

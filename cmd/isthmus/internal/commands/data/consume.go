@@ -129,7 +129,7 @@ func (s *searchFlags) add(f *pflag.FlagSet) {
 	f.StringVarP(&s.key, "key", "k", "", "only records with this key")
 	f.StringArrayVar(&s.contains, "contains", nil, "only records with this text in their key, value or a header; can be repeated")
 	f.StringVar(&s.pattern, "grep", "", "like --contains, with a regular expression; a leading (?i) ignores case")
-	f.StringArrayVar(&s.where, "where", nil, "only JSON values with a matching field: user.id=42, or with !=, <, <=, >, >=; can be repeated")
+	f.StringArrayVar(&s.where, "where", nil, "only JSON values with a matching field: user.id=42, the same with !=, <, <=, >, >=, or 'region in eu,uk'; can be repeated")
 	for _, name := range []string{"filter", "search", "find"} {
 		addAdvice(f, name, "", "search with --key KEY, --contains TEXT, --grep PATTERN or --where FIELD=VALUE")
 	}

@@ -1,0 +1,176 @@
+package field
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
+)
+
+// Kind is the type of a value in JSON.
+type Kind uint8
+
+// The kinds.
+const (
+	Missing Kind = iota
+	Null
+	Bool
+	Number
+	String
+	Composite // an object or a list
+)
+
+// Value is a field of a record.
+type Value struct {
+	Kind Kind
+	Text []byte // as in JSON, but a string has neither quotes nor escapes
+}
+
+// Condition compares a field. It never holds if the field is missing.
+type Condition struct {
+	Field    string // as it was written
+	Path     Path
+	operator string    // in is stored as =
+	operands []operand // several only for in
+}
+
+type operand struct {
+	text    string
+	quoted  bool // matches only strings
+	number  float64
+	numeric bool // text is a number
+}
+
+const quotedText = `"(?:[^"\\]|\\.)*"`
+
+var (
+	comparison = lazyregexp.New(`(?s)^(.*?)\s*(!=|<=|>=|==|=|<|>)\s*(.*?)\s*$`)
+	membership = lazyregexp.New(`(?s)^([^=<>]*?)\s+(?i:in)\s+((?:[^=<>"]|` + quotedText + `)*?)\s*$`)
+	firstItem  = lazyregexp.New(`(?s)^\s*(` + quotedText + `|[^,]*?)\s*(,|$)`)
+)
+
+// ParseCondition reads FIELD=VALUE, the same with !=, <, <=, > or >=, or FIELD in VALUE,VALUE.
+func ParseCondition(text string) (c Condition, err error) {
+	if parts := membership.FindStringSubmatch(text); parts != nil {
+		c.Field, c.operator, c.operands = parts[1], "=", parseList(parts[2])
+	} else if parts := comparison.FindStringSubmatch(text); parts != nil {
+		c.Field, c.operator, c.operands = parts[1], strings.Replace(parts[2], "==", "=", 1), []operand{parseOperand(parts[3])}
+	} else {
+		return c, fmt.Errorf("%q is not a comparison: write it as in user.id=42, 'region in eu,uk' or 'amount>100', with quotes around < and >", text)
+	}
+	c.Field = strings.TrimSpace(c.Field)
+	if c.Path, err = ParsePath(c.Field); err == nil && c.orders() && !c.operands[0].numeric {
+		err = fmt.Errorf("%q: %s compares numbers, such as 100 or 2.5", text, c.operator)
+	}
+	return c, err
+}
+
+func parseList(text string) (list []operand) {
+	if n := len(text); n > 1 && (text[0] == '(' && text[n-1] == ')' || text[0] == '[' && text[n-1] == ']') {
+		text = text[1 : n-1]
+	}
+	for more := true; more; {
+		item := firstItem.FindStringSubmatch(text)
+		list, text, more = append(list, parseOperand(item[1])), text[len(item[0]):], item[2] != ""
+	}
+	return list
+}
+
+func parseOperand(text string) operand {
+	o := operand{text: text}
+	if strings.HasPrefix(text, `"`) {
+		o.quoted = json.Unmarshal([]byte(text), &o.text) == nil
+	}
+	if n, err := strconv.ParseFloat(o.text, 64); err == nil && !o.quoted && json.Valid([]byte(o.text)) {
+		o.number, o.numeric = n, true
+	}
+	return o
+}
+
+func (c Condition) orders() bool { return c.operator[0] == '<' || c.operator[0] == '>' }
+
+var ambiguous = lazyregexp.New(`(?i)^$|[\s,=<>'"‘’“”*]|&&|\|\|`)
+
+// Unambiguous refuses what people write when they mean something else than a condition says, such as tenant!=a,b or tenant!='a'. Both
+// would hold for nearly every record.
+func (c Condition) Unambiguous() error {
+	if strings.HasSuffix(strings.ToLower(c.Field), " not") {
+		return errors.New(`there is no "not in": write one condition with != for each value`)
+	}
+	if slices.Contains(c.Path, "*") {
+		return fmt.Errorf("%s names several fields, and a condition is about one", c.Field)
+	}
+	for _, o := range c.operands {
+		if !o.quoted && ambiguous.MatchString(o.text) {
+			return fmt.Errorf("put the value in double quotes if it is meant letter by letter, as in '%s=%q'. Otherwise write one condition for each comparison, or '%[1]s in A,B'", c.Field, o.text)
+		}
+	}
+	return nil
+}
+
+// Holds reports whether a value meets the condition.
+func (c Condition) Holds(v Value) bool {
+	if v.Kind == Missing {
+		return false
+	}
+	equal := slices.ContainsFunc(c.operands, func(o operand) bool { return o.equals(v) })
+	if !c.orders() {
+		return equal == (c.operator == "=")
+	}
+	o := c.operands[0]
+	n, err := strconv.ParseFloat(string(v.Text), 64) // amounts are often strings
+	switch {
+	case err != nil:
+		return false
+	case equal || v.Kind == String && n == o.number:
+		return strings.HasSuffix(c.operator, "=")
+	case n == o.number: // too large for a float to distinguish
+		want, wantErr := strconv.ParseInt(o.text, 10, 64)
+		got, gotErr := strconv.ParseInt(string(v.Text), 10, 64)
+		return wantErr == nil && gotErr == nil && (got < want) == (c.operator[0] == '<')
+	}
+	return c.operator[0] == '<' && n < o.number || c.operator[0] == '>' && n > o.number
+}
+
+func (o operand) equals(v Value) bool {
+	if o.quoted && v.Kind != String {
+		return false
+	}
+	if same := string(v.Text) == o.text; same || !o.numeric || v.Kind != Number {
+		return same
+	}
+	// 2.50 equals 2.5. From 2^53 on, different ids map to the same float, so their digits are compared.
+	n, err := strconv.ParseFloat(string(v.Text), 64)
+	return err == nil && n == o.number && math.Abs(n) < 1<<53
+}
+
+// Judge is Holds for those who must not guess. A null counts as missing unless the condition asks for it. ok is false for a value of
+// another type than the condition expects.
+func (c Condition) Judge(v Value) (holds, ok bool) {
+	switch {
+	case v.Kind == Missing:
+		return false, true
+	case v.Kind == Null:
+		return c.operator == "=" && c.Holds(Value{Null, []byte("null")}), true
+	case v.Kind == Composite, v.Kind != String && !slices.ContainsFunc(c.operands, func(o operand) bool { return o.suits(v.Kind) }):
+		return false, false
+	case c.orders() && v.Kind == String && !parseOperand(string(v.Text)).numeric:
+		return false, false
+	}
+	return c.Holds(v), true
+}
+
+// suits reports whether an operand can be compared with a number or a boolean.
+func (o operand) suits(k Kind) bool {
+	return !o.quoted && (o.text == "null" || k == Number && o.numeric || k == Bool && (o.text == "true" || o.text == "false"))
+}
+
+// Implies reports whether other, about the same field, holds whenever c does. It knows equal conditions, and shorter lists.
+func (c Condition) Implies(other Condition) bool {
+	return c.operator == other.operator && !slices.ContainsFunc(c.operands, func(o operand) bool { return !slices.Contains(other.operands, o) })
+}

@@ -1,0 +1,137 @@
+package field
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// Action is what becomes of a field.
+type Action uint8
+
+// The actions. A field without a Selection is dropped.
+const (
+	Open Action = iota // it is an object, whose fields have selections of their own
+	Keep               // it is a leaf, and passes as it is
+	Hash               // it is a leaf, and passes as its hash
+)
+
+// Selection says which parts of a value pass. It applies to each item of a list. A null passes wherever there is a selection.
+type Selection struct {
+	Action Action
+	Path   string // as its owner would write it; empty for the value itself
+	Fields map[string]*Selection
+	// Rest means that the fields without a selection of their own pass whole.
+	Rest bool
+	// Numbered means that one of Fields is a number. A list here is a misfit, since the owner may have meant a position in it.
+	Numbered bool
+}
+
+var whole = &Selection{Rest: true}
+
+// Whole reports whether everything passes, whatever its type.
+func (s *Selection) Whole() bool { return s.Rest && len(s.Fields) == 0 }
+
+// Of returns the selection of a field, or nil if the field is dropped.
+func (s *Selection) Of(name string) *Selection {
+	if inner := s.Fields[name]; inner != nil || !s.Rest {
+		return inner
+	}
+	return whole
+}
+
+// At returns the selection at the end of a path, or nil.
+func (s *Selection) At(path Path) *Selection {
+	for i := 0; s != nil && i < len(path); i++ {
+		s = s.Of(path[i])
+	}
+	return s
+}
+
+// Add lets a leaf pass. If the path ends with *, everything below it is kept.
+func (s *Selection) Add(path Path, action Action) error {
+	rest := path[len(path)-1] == "*"
+	if rest && action == Hash {
+		return fmt.Errorf("%s names several fields: name each one to hash", path)
+	}
+	leaf := path
+	if rest {
+		leaf, action = path[:len(path)-1], Open
+	}
+	if slices.Contains(leaf, "*") {
+		return fmt.Errorf("%s has a * that is not at its end: paths go through lists by themselves, as in items.sku", path)
+	}
+	for i, name := range leaf {
+		want := Open
+		if i == len(leaf)-1 {
+			want = action
+		}
+		if s.Fields == nil {
+			s.Fields = map[string]*Selection{}
+		}
+		if s.Fields[name] == nil {
+			_, number := Index(name)
+			s.Fields[name], s.Numbered = &Selection{Action: want, Path: path[:i+1].String()}, s.Numbered || number
+		}
+		switch s = s.Fields[name]; {
+		case s.Action == want:
+		case s.Action != Open && want != Open:
+			return fmt.Errorf("%s is to be kept and to be hashed: choose one", s.Path)
+		default:
+			return fmt.Errorf("%s is named both as a single value and as an object with fields: remove one of the paths", s.Path)
+		}
+	}
+	s.Rest = s.Rest || rest
+	return nil
+}
+
+// Beyond returns a path that s lets pass and limit doesn't, if there is one. A hash shows less than the field.
+func (s *Selection) Beyond(limit *Selection) (path string, found bool) {
+	switch {
+	case s == nil || limit != nil && limit.Whole():
+		return "", false
+	case limit == nil || s.Action != limit.Action && (s.Action != Hash || limit.Action != Keep) || s.Rest && !limit.Rest:
+		return cmp.Or(s.Path, "*"), true
+	}
+	for _, fields := range []map[string]*Selection{s.Fields, limit.Fields} {
+		for name, named := range fields {
+			if inner, beyond := s.Of(name).Beyond(limit.Of(name)); beyond {
+				if inner == "*" {
+					inner = named.Path
+				}
+				path, found = min(cmp.Or(path, inner), inner), true
+			}
+		}
+	}
+	return path, found
+}
+
+// Misfit says why a record is withheld. It never quotes the record: neither its values, nor its names, nor its numbers.
+type Misfit string
+
+func (m Misfit) Error() string { return string(m) }
+
+// MaxBytes bounds a record before and after a filter. Hashes and empty fields can be longer than what they replace.
+const MaxBytes = 32 << 20
+
+// TooLarge is the misfit beyond MaxBytes.
+const TooLarge Misfit = "it has more than 32 MiB before or after the filter"
+
+// Unexpected is the misfit for a field of a type that its action doesn't take. found is such as "an object".
+func (s *Selection) Unexpected(found string) Misfit {
+	name := cmp.Or(s.Path, "the value")
+	switch s.Action {
+	case Keep:
+		return Misfit(fmt.Sprintf("%s is %s, and is kept only as a single value: name its fields, or %[1]s.*", name, found))
+	case Hash:
+		return Misfit(fmt.Sprintf("%s is %s, which can't be hashed", name, found))
+	}
+	return Misfit(fmt.Sprintf("%s is %s, where the filter expects an object with fields", name, found))
+}
+
+// Digest is a keyed hash. It is written as 32 hex digits, or as a long from its first eight bytes.
+type Digest [16]byte
+
+// Hasher hashes the text of a field: a string or bytes as they are, and a number as its decimal digits. So equal ids give equal digests in
+// keys and in all formats.
+type Hasher func(text []byte) Digest
