@@ -47,8 +47,13 @@ func next(b Batch, body []byte) (Record, []byte, error) {
 	if c.bad {
 		return Record{}, nil, fmt.Errorf("%w: record length", ErrCorrupt)
 	}
-	rest := c.b
-	c = cursor{b: one}
+	r, err := parse(b, one)
+	return r, c.b, err
+}
+
+// parse reads a record of b without its length.
+func parse(b Batch, one []byte) (Record, error) {
+	c := cursor{b: one}
 	c.take(1) // attributes: unused by Kafka
 	r := Record{Timestamp: b.FirstTimestamp() + c.varint()}
 	delta := c.varint()
@@ -68,12 +73,12 @@ func next(b Batch, body []byte) (Record, []byte, error) {
 	}
 	r.Headers = int(n)
 	if c.bad || len(c.b) > 0 || int64(r.OffsetDelta) != delta {
-		return Record{}, nil, fmt.Errorf("%w: record fields", ErrCorrupt)
+		return Record{}, fmt.Errorf("%w: record fields", ErrCorrupt)
 	}
 	if b.LogAppendTime() {
 		r.Timestamp = b.MaxTimestamp()
 	}
-	return r, rest, nil
+	return r, nil
 }
 
 // cursor reads Kafka's varints and byte strings. After the first error, bad is set and it reads nothing more.

@@ -39,6 +39,10 @@ type scanner struct {
 	// each is called for every record. It may be nil.
 	each func(index int32, timestamp int64)
 
+	// whole takes the place of the check. It is called for every record.
+	whole func(Record) bool
+	large int64 // limit for the bytes of such a record
+
 	Visitor
 	key, value            field
 	valueHeader           []byte // of the current record
@@ -48,6 +52,9 @@ type scanner struct {
 // scan checks that the batch has as many records as its header says, that each is well formed and as long as its
 // length says, that their offset deltas are 0, 1, 2 … apart from empty ones, and that nothing follows the last.
 func (s *scanner) scan(b Batch) (Times, error) {
+	if s.whole != nil {
+		return Times{}, s.stream(b)
+	}
 	base := b.FirstTimestamp()
 	times := Times{First: math.MaxInt64, Last: math.MinInt64}
 	s.key.lowest, s.value.lowest = s.LowestID, s.LowestID

@@ -121,14 +121,20 @@ func (s *scanner) take(n int64, buffer *[]byte) []byte {
 		return nil
 	case n == 0:
 		return []byte{}
-	case s.more == nil:
+	case s.more != nil && n > maxCopied:
+		s.fail(malformed(fmt.Sprintf("it has a compressed field of %d bytes, and at most %d can be checked against a schema", n, maxCopied)))
+		return nil
+	}
+	return s.bytes(n, buffer)
+}
+
+// bytes reads n bytes. While the window may move, the result is in buffer.
+func (s *scanner) bytes(n int64, buffer *[]byte) []byte {
+	if s.more == nil {
 		if s.skip(n); s.err != nil {
 			return nil
 		}
 		return s.window[s.at-int(n) : s.at]
-	case n > maxCopied:
-		s.fail(malformed(fmt.Sprintf("it has a compressed field of %d bytes, and at most %d can be checked against a schema", n, maxCopied)))
-		return nil
 	}
 	*buffer = (*buffer)[:0]
 	for {
