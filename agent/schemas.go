@@ -45,8 +45,9 @@ func (a *Agent) readSources(_, _ context.Context) error {
 			return fmt.Errorf("--source %s: %w", name, err)
 		}
 		if a.sources[name].Registry == nil && !a.config.has("mirror") {
-			return fmt.Errorf("--source %s: the file has only the section kafka, which needs the role mirror: add it to --roles", name)
+			return fmt.Errorf("--source %s: the file has no section registry, and its other sections need the role mirror: add it to --roles", name)
 		}
 	}
-	return nil
+	_, err = source.FiltersOf(a.sources)
+	return err
 }

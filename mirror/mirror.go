@@ -14,8 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/source"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
@@ -27,7 +29,7 @@ import (
 type Config struct {
 	Memory      int64 // for records between source and bucket
 	FlushBytes  int   // of a share, which are stored without waiting for the freshness
-	MaxInflated int   // of a batch from Kafka, decompressed
+	MaxInflated int   // of a batch from Kafka or for a filter, decompressed
 }
 
 // Deps is what the role gets from its agent. All but the maps are required.
@@ -36,6 +38,9 @@ type Deps struct {
 	Sources   map[string]source.Source // by name
 	// SchemaDoubts say for each outside registry why its ids may not mean the schemas that were copied. Its mirrors wait meanwhile.
 	SchemaDoubts map[string]func() error
+	// Schema returns a schema of a source's values for a filter. It returns nil only if an answer since a time says that there is none. It
+	// returns what it has at hand even after ctx has ended, and then goes on loading the others for a later call.
+	Schema func(ctx context.Context, from *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error)
 	// Poll fails with errors.ErrUnsupported if the control plane is too old for mirrors.
 	Poll func(context.Context, *mirrorpb.Report) (*mirrorpb.Work, error)
 	// Owns reports whether this agent copies a partition of a source. kafka is empty for this cluster.
@@ -53,6 +58,7 @@ type Runner struct {
 	deps     Deps
 	clusters map[string]*remote.Cluster // open while Run runs
 	follower *follow.Follower
+	filters  *source.Filters
 	urgent   chan struct{} // the next report shouldn't wait
 }
 
@@ -62,7 +68,11 @@ func New(config Config, deps Deps) (_ *Runner, err error) {
 		return nil, fmt.Errorf("the limits of the role mirror must be positive: %+v", config)
 	}
 	r := &Runner{deps: deps, clusters: map[string]*remote.Cluster{}, urgent: make(chan struct{}, 1)}
+	if r.filters, err = source.FiltersOf(deps.Sources); err != nil {
+		return nil, err
+	}
 	r.follower, err = follow.New(follow.Config(config), follow.Deps{
+		Schema: deps.Schema, Filters: r.filters,
 		Owns: deps.Owns, Read: deps.Read, Write: deps.Write, SchemaDoubts: deps.SchemaDoubts, Hurry: r.hurry, Log: deps.Log, Registry: deps.Registry,
 		Kafka: func(name string) (follow.Kafka, bool) { return r.clusters[name], r.clusters[name] != nil },
 	})
@@ -112,6 +122,7 @@ func (r *Runner) Run(ctx context.Context) error {
 func (r *Runner) poll(ctx context.Context, asked *questions) error {
 	report := r.follower.Report()
 	report.Sources, report.Answers = slices.Sorted(maps.Keys(r.clusters)), asked.answers()
+	report.SecretFingerprint = r.filters.Secret().Fingerprint()
 	// A report has ages, so a late one would say what is no longer true.
 	bounded, cancel := context.WithTimeout(ctx, mirroring.ReportLife/3)
 	defer cancel()

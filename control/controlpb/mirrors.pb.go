@@ -589,11 +589,12 @@ func (x *ListMirrorsResponse) GetGroups() []*MirrorGroup {
 
 // MirrorGroup has running agents with the role mirror.
 type MirrorGroup struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Sources       []string               `protobuf:"bytes,2,rep,name=sources,proto3" json:"sources,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Name               string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Sources            []string               `protobuf:"bytes,2,rep,name=sources,proto3" json:"sources,omitempty"`
+	SecretFingerprints []string               `protobuf:"bytes,3,rep,name=secret_fingerprints,json=secretFingerprints,proto3" json:"secret_fingerprints,omitempty"` // of the agents' secrets for hashes. The empty one stands for agents without a secret
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *MirrorGroup) Reset() {
@@ -636,6 +637,13 @@ func (x *MirrorGroup) GetName() string {
 func (x *MirrorGroup) GetSources() []string {
 	if x != nil {
 		return x.Sources
+	}
+	return nil
+}
+
+func (x *MirrorGroup) GetSecretFingerprints() []string {
+	if x != nil {
+		return x.SecretFingerprints
 	}
 	return nil
 }
@@ -966,10 +974,11 @@ const file_control_controlpb_mirrors_proto_rawDesc = "" +
 	"\x13ListMirrorsResponse\x123\n" +
 	"\amirrors\x18\x01 \x03(\v2\x19.isthmus.mirror.v1.StatusR\amirrors\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next\x127\n" +
-	"\x06groups\x18\x03 \x03(\v2\x1f.isthmus.control.v1.MirrorGroupR\x06groups\";\n" +
+	"\x06groups\x18\x03 \x03(\v2\x1f.isthmus.control.v1.MirrorGroupR\x06groups\"l\n" +
 	"\vMirrorGroup\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\asources\x18\x02 \x03(\tR\asources\"a\n" +
+	"\asources\x18\x02 \x03(\tR\asources\x12/\n" +
+	"\x13secret_fingerprints\x18\x03 \x03(\tR\x12secretFingerprints\"a\n" +
 	"\x10AskSourceRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x127\n" +
 	"\bquestion\x18\x02 \x01(\v2\x1b.isthmus.mirror.v1.QuestionR\bquestion\"F\n" +

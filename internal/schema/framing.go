@@ -37,6 +37,16 @@ func CutTag(b []byte) (tag Tag, rest []byte, ok bool) {
 	return Tag{}, nil, false
 }
 
+// AreIndexes reports whether b is a count and exactly that many numbers. Those follow the tag in a header for Protobuf.
+func AreIndexes(b []byte) bool {
+	count, n := binary.Varint(b)
+	for ; n > 0 && count > 0; count-- {
+		b = b[n:]
+		_, n = binary.Varint(b)
+	}
+	return n > 0 && n == len(b) && count == 0
+}
+
 // AppendID appends the prefix that names a schema by its id.
 func AppendID(b []byte, id int32) []byte {
 	return binary.BigEndian.AppendUint32(append(b, 0), uint32(id))

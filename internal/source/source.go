@@ -20,6 +20,7 @@ import (
 type Source struct {
 	Kafka    *Kafka    `yaml:"kafka"`
 	Registry *Registry `yaml:"registry"`
+	Filters  *Filters  `yaml:"filters"`
 }
 
 // Files takes the values of --source, and returns the paths by name.
@@ -53,10 +54,13 @@ func Read(path string) (Source, error) {
 	}
 	s, err := parse(raw)
 	if err == nil && s.Kafka != nil {
-		err = inKafka(s.Kafka.open(filepath.Dir(path)))
+		err = inSection("kafka", s.Kafka.open(filepath.Dir(path)))
 	}
 	if err == nil && s.Registry != nil {
 		err = s.Registry.open(filepath.Dir(path))
+	}
+	if err == nil && s.Filters != nil {
+		err = inSection("filters", s.Filters.open(filepath.Dir(path)))
 	}
 	if err != nil {
 		return Source{}, fmt.Errorf("%s: %w", path, err)
@@ -84,22 +88,25 @@ func parse(raw []byte) (s Source, _ error) {
 	if err := userfile.Strictly(text, &s); err != nil {
 		return s, withoutValues(err)
 	}
-	if s.Kafka == nil && s.Registry == nil {
-		return s, errors.New("add the section registry, with the key url, or the section kafka, with brokers and topics")
+	if s == (Source{}) {
+		return s, errors.New("add the section registry, with the key url, or the section kafka, with brokers and topics, or the section filters")
 	}
 	if s.Kafka != nil {
-		err = inKafka(s.Kafka.check())
+		err = inSection("kafka", s.Kafka.check())
 	}
 	if err == nil && s.Registry != nil {
 		err = s.Registry.check()
 	}
+	if err == nil && s.Filters != nil {
+		err = inSection("filters", s.Filters.check())
+	}
 	return s, err
 }
 
-// inKafka names the section in an error, because both have keys of the same names.
-func inKafka(err error) error {
+// inSection names the section in an error, because several have keys of the same names.
+func inSection(name string, err error) error {
 	if err != nil {
-		return fmt.Errorf("kafka: %w", err)
+		return fmt.Errorf("%s: %w", name, err)
 	}
 	return nil
 }
@@ -129,11 +136,12 @@ var (
 // withoutValues rewords an error of the YAML parser, which may quote a password.
 func withoutValues(err error) error {
 	if m := unknownKey.FindStringSubmatch(err.Error()); m != nil {
-		return fmt.Errorf("%s: unknown key %s: the file has the section registry, with %s; and the section kafka, with %s", m[1], m[2], registryKeys, kafkaKeys)
+		return fmt.Errorf("%s: unknown key %s: the file has the section registry, with %s; the section kafka, with %s; and the section filters, with %s",
+			m[1], m[2], registryKeys, kafkaKeys, filtersKeys)
 	}
 	place := "the file"
 	if m := faultyLine.FindStringSubmatch(err.Error()); m != nil {
 		place = m[0]
 	}
-	return fmt.Errorf("%s is not as expected: write each key once as KEY: VALUE, indent with spaces, write brokers, topics and subjects as lists, and put quotes around passwords and patterns", place)
+	return fmt.Errorf("%s is not as expected: write each key once as KEY: VALUE, indent with spaces, write brokers, topics, subjects, allow, where, keep and hash as lists, and put quotes around passwords, patterns and names with @", place)
 }

@@ -696,13 +696,14 @@ func (x *Span) GetMisfits() *Misfits {
 
 // Report is what an agent tells the leader about twice a second. Repeating one is harmless.
 type Report struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Sources       []string               `protobuf:"bytes,1,rep,name=sources,proto3" json:"sources,omitempty"` // the Kafka clusters that it has files for
-	Digest        []byte                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`   // of the assignments that it has
-	Mirrors       []*Progress            `protobuf:"bytes,3,rep,name=mirrors,proto3" json:"mirrors,omitempty"`
-	Answers       []*Answer              `protobuf:"bytes,4,rep,name=answers,proto3" json:"answers,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Sources           []string               `protobuf:"bytes,1,rep,name=sources,proto3" json:"sources,omitempty"` // the Kafka clusters that it has files for
+	Digest            []byte                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`   // of the assignments that it has
+	Mirrors           []*Progress            `protobuf:"bytes,3,rep,name=mirrors,proto3" json:"mirrors,omitempty"`
+	Answers           []*Answer              `protobuf:"bytes,4,rep,name=answers,proto3" json:"answers,omitempty"`
+	SecretFingerprint string                 `protobuf:"bytes,5,opt,name=secret_fingerprint,json=secretFingerprint,proto3" json:"secret_fingerprint,omitempty"` // of its secret for hashes; empty: it has none
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
@@ -761,6 +762,13 @@ func (x *Report) GetAnswers() []*Answer {
 		return x.Answers
 	}
 	return nil
+}
+
+func (x *Report) GetSecretFingerprint() string {
+	if x != nil {
+		return x.SecretFingerprint
+	}
+	return ""
 }
 
 // Progress is about the partitions of a mirror that an agent copies. The leader forgets it after mirroring.ReportLife.
@@ -1248,17 +1256,16 @@ func (x *Question) GetConsumerGroup() string {
 }
 
 type Answer struct {
-	state             protoimpl.MessageState `protogen:"open.v1"`
-	Number            uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
-	Fault             string                 `protobuf:"bytes,2,opt,name=fault,proto3" json:"fault,omitempty"` // why there is no answer
-	ClusterId         string                 `protobuf:"bytes,3,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	HasRegistry       bool                   `protobuf:"varint,4,opt,name=has_registry,json=hasRegistry,proto3" json:"has_registry,omitempty"`                  // the source's file has one
-	Topics            []*SourceTopic         `protobuf:"bytes,5,rep,name=topics,proto3" json:"topics,omitempty"`                                                // sorted. A pattern finds only those that may leave
-	Members           int32                  `protobuf:"varint,6,opt,name=members,proto3" json:"members,omitempty"`                                             // of the consumer group
-	OtherTopics       int32                  `protobuf:"varint,7,opt,name=other_topics,json=otherTopics,proto3" json:"other_topics,omitempty"`                  // in which the consumer group has positions too
-	SecretFingerprint string                 `protobuf:"bytes,8,opt,name=secret_fingerprint,json=secretFingerprint,proto3" json:"secret_fingerprint,omitempty"` // see Filter
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	Fault         string                 `protobuf:"bytes,2,opt,name=fault,proto3" json:"fault,omitempty"` // why there is no answer
+	ClusterId     string                 `protobuf:"bytes,3,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	HasRegistry   bool                   `protobuf:"varint,4,opt,name=has_registry,json=hasRegistry,proto3" json:"has_registry,omitempty"` // the source's file has one
+	Topics        []*SourceTopic         `protobuf:"bytes,5,rep,name=topics,proto3" json:"topics,omitempty"`                               // sorted. A pattern finds only those that may leave
+	Members       int32                  `protobuf:"varint,6,opt,name=members,proto3" json:"members,omitempty"`                            // of the consumer group
+	OtherTopics   int32                  `protobuf:"varint,7,opt,name=other_topics,json=otherTopics,proto3" json:"other_topics,omitempty"` // in which the consumer group has positions too
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Answer) Reset() {
@@ -1338,13 +1345,6 @@ func (x *Answer) GetOtherTopics() int32 {
 		return x.OtherTopics
 	}
 	return 0
-}
-
-func (x *Answer) GetSecretFingerprint() string {
-	if x != nil {
-		return x.SecretFingerprint
-	}
-	return ""
 }
 
 type SourceTopic struct {
@@ -1803,12 +1803,13 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\aversion\x18\b \x01(\rR\aversion\x12 \n" +
 	"\vincarnation\x18\t \x01(\rR\vincarnation\x124\n" +
 	"\amisfits\x18\n" +
-	" \x01(\v2\x1a.isthmus.mirror.v1.MisfitsR\amisfits\"\xa6\x01\n" +
+	" \x01(\v2\x1a.isthmus.mirror.v1.MisfitsR\amisfits\"\xd5\x01\n" +
 	"\x06Report\x12\x18\n" +
 	"\asources\x18\x01 \x03(\tR\asources\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\x125\n" +
 	"\amirrors\x18\x03 \x03(\v2\x1b.isthmus.mirror.v1.ProgressR\amirrors\x123\n" +
-	"\aanswers\x18\x04 \x03(\v2\x19.isthmus.mirror.v1.AnswerR\aanswers\"\xd7\x02\n" +
+	"\aanswers\x18\x04 \x03(\v2\x19.isthmus.mirror.v1.AnswerR\aanswers\x12-\n" +
+	"\x12secret_fingerprint\x18\x05 \x01(\tR\x11secretFingerprint\"\xd7\x02\n" +
 	"\bProgress\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12D\n" +
 	"\n" +
@@ -1863,7 +1864,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05kafka\x18\x02 \x01(\tR\x05kafka\x12\x16\n" +
 	"\x06topics\x18\x03 \x03(\tR\x06topics\x12%\n" +
-	"\x0econsumer_group\x18\x04 \x01(\tR\rconsumerGroup\"\x9c\x02\n" +
+	"\x0econsumer_group\x18\x04 \x01(\tR\rconsumerGroup\"\xed\x01\n" +
 	"\x06Answer\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05fault\x18\x02 \x01(\tR\x05fault\x12\x1d\n" +
@@ -1872,8 +1873,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\fhas_registry\x18\x04 \x01(\bR\vhasRegistry\x126\n" +
 	"\x06topics\x18\x05 \x03(\v2\x1e.isthmus.mirror.v1.SourceTopicR\x06topics\x12\x18\n" +
 	"\amembers\x18\x06 \x01(\x05R\amembers\x12!\n" +
-	"\fother_topics\x18\a \x01(\x05R\votherTopics\x12-\n" +
-	"\x12secret_fingerprint\x18\b \x01(\tR\x11secretFingerprint\"\x8a\x02\n" +
+	"\fother_topics\x18\a \x01(\x05R\votherTopics\"\x8a\x02\n" +
 	"\vSourceTopic\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05fault\x18\x02 \x01(\tR\x05fault\x12\x0e\n" +

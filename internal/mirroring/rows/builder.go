@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/schema/noted"
@@ -46,6 +47,8 @@ type Config struct {
 	Checker *record.Checker
 	// Registry is the mirror's outside registry. Without one, only ids of the built-in registry are noted.
 	Registry string
+	// Filter is nil if everything passes. With one, the Builder takes only what Sift has examined.
+	Filter *filter.Filter
 }
 
 // Builder collects the rows of one partition of one mirror, over any number of fetches. Each span continues the one before. After a
@@ -54,8 +57,9 @@ type Builder struct {
 	cfg       Config
 	taken, at position // the end of the last span that was handed out, and of what was examined
 	rows      []Row
-	bytes     int // of all rows
-	lastBytes int // of the last row
+	bytes     int               // of all rows
+	lastBytes int               // of the last row
+	misfits   *mirrorpb.Misfits // that are in no row's span yet
 	collector noted.Collector
 }
 
@@ -82,11 +86,17 @@ func (b *Builder) Epoch() int32 { return b.at.epoch }
 // Bytes returns the size of the batches that Take would return.
 func (b *Builder) Bytes() int { return b.bytes }
 
+// HasMisfits reports whether TakeGap would tell of misfits.
+func (b *Builder) HasMisfits() bool { return b.misfits != nil }
+
 // Add examines the answer to a fetch with read_committed, which began at Next or before. It neither changes nor keeps p, so several
 // mirrors can share it. compacted reports that it met offsets whose records the source has removed.
 //
 // After an error, the rows before the faulty batch can still be taken, and Next stays before it.
 func (b *Builder) Add(p *kmsg.FetchResponseTopicPartition) (compacted bool, err error) {
+	if b.cfg.Filter != nil {
+		return false, errors.New("the mirror has a filter, and takes no whole batches")
+	}
 	aborted := newAborts(p.AbortedTransactions)
 	for data := p.RecordBatches; len(data) > 0; {
 		batch, rest, err := split(data)
@@ -112,9 +122,6 @@ func (b *Builder) examine(batch record.Batch, aborted *aborts) (compacted bool, 
 	if err != nil || end.next <= b.at.next {
 		return false, err
 	}
-	if end.next-b.taken.next > mirroring.MaxGap {
-		return false, fmt.Errorf("the source jumps here from offset %d, and a mirror can skip at most %d offsets", b.taken.next, int64(mirroring.MaxGap))
-	}
 	if b.cfg.Kafka {
 		end.epoch = max(batch.Epoch(), mirroring.NoEpoch)
 	}
@@ -124,19 +131,48 @@ func (b *Builder) examine(batch record.Batch, aborted *aborts) (compacted bool, 
 		}
 	}
 	compacted = batch == nil || base > b.at.next || int64(batch.NumRecords()) < offsets(batch)
+	x := step{end: end}
 	if !hidden && batch != nil {
-		own := record.Detach(batch)
-		tags, err := b.check(own)
-		if err != nil {
-			return false, err
-		}
-		b.keep(own, batch.BaseOffset(), tags)
+		x.batch, x.base = record.Detach(batch), batch.BaseOffset()
 	}
-	if b.at = end; len(b.rows) > 0 {
-		span := b.rows[len(b.rows)-1].Span
-		span.Next, span.Epoch = end.next, end.epoch
+	if err := b.advance(x); err != nil {
+		return false, err
 	}
 	return compacted, nil
+}
+
+// step is what a mirror gets for some offsets of its source.
+type step struct {
+	batch   record.Batch // detached, or nil
+	base    int64
+	end     position
+	misfits *mirrorpb.Misfits
+}
+
+func (b *Builder) advance(x step) error {
+	if x.end.next-b.taken.next > mirroring.MaxGap {
+		return fmt.Errorf("the source jumps here from offset %d, and a mirror can skip at most %d offsets", b.taken.next, int64(mirroring.MaxGap))
+	}
+	if x.batch != nil {
+		tags, err := b.check(x.batch)
+		if err != nil {
+			return err
+		}
+		b.keep(x.batch, x.base, tags)
+	}
+	if b.at, b.misfits = x.end, sum(b.misfits, x.misfits); len(b.rows) > 0 {
+		span := b.rows[len(b.rows)-1].Span
+		span.Next, span.Epoch, span.Misfits, b.misfits = x.end.next, x.end.epoch, sum(span.GetMisfits(), b.misfits), nil
+	}
+	return nil
+}
+
+func sum(earlier, later *mirrorpb.Misfits) *mirrorpb.Misfits {
+	if later == nil {
+		return earlier
+	}
+	later.Count += earlier.GetCount()
+	return later
 }
 
 // check checks the records of a copied batch, if that is asked for. It corrects the maximum timestamp, which searches by time use.
@@ -199,6 +235,6 @@ func (b *Builder) TakeGap() *mirrorpb.Span {
 		return nil
 	}
 	span := b.span(b.taken)
-	b.taken = b.at
+	b.taken, span.Misfits, b.misfits = b.at, b.misfits, nil
 	return span
 }

@@ -2,7 +2,6 @@ package contract
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -57,7 +56,7 @@ func (b *Batch) Check(value, header []byte) error {
 	case header == nil:
 	case b.last.Type() != schema.Protobuf:
 		payload = value
-	case !areIndexes(payload):
+	case !schema.AreIndexes(payload):
 		return errIndexes
 	default:
 		b.payload = append(append(b.payload[:0], payload...), value...)
@@ -67,16 +66,6 @@ func (b *Batch) Check(value, header []byte) error {
 		return fmt.Errorf("its value doesn't fit schema %s: %w", name(tag), err)
 	}
 	return nil
-}
-
-// areIndexes reports whether b is a count and exactly that many numbers. Otherwise readers would decode other bytes than Check does.
-func areIndexes(b []byte) bool {
-	count, n := binary.Varint(b)
-	for ; n > 0 && count > 0; count-- {
-		b = b[n:]
-		_, n = binary.Varint(b)
-	}
-	return n > 0 && n == len(b) && count == 0
 }
 
 // find returns neither a schema nor an error if the value must be skipped.

@@ -7,7 +7,10 @@ import (
 	"math"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/mirror/internal/remote"
@@ -20,8 +23,10 @@ type mirror struct {
 	source       *mirrorpb.Source
 	created      time.Time
 	freshness    time.Duration
-	compacted    bool          // and at Kafka
-	tombstones   time.Duration // how long Kafka then keeps them
+	compacted    bool           // and at Kafka
+	tombstones   time.Duration  // how long Kafka then keeps them
+	filter       *filter.Filter // nil: everything passes
+	forbidden    error          // why this agent must not copy it
 
 	cursors map[int32]*cursor
 	outbox  *outbox
@@ -92,7 +97,8 @@ func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {
 	for _, a := range work.GetAssignments() {
 		id, from := idOf(a.GetMirror().GetTopicId()), a.GetMirror().GetSource()
 		m := before[id]
-		if m == nil || !sameRows(m.Assignment, a) {
+		fresh := m == nil || !sameRows(m.Assignment, a)
+		if fresh {
 			m = &mirror{id: id, sourceID: idOf(from.GetTopicId()), source: from, cursors: map[int32]*cursor{}}
 			m.created = time.Now().Add(-time.Duration(work.GetTime()-a.GetMirror().GetCreated()) * time.Millisecond)
 		}
@@ -108,6 +114,9 @@ func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {
 			f.deps.Log.Error("cannot copy a mirror with configs of a newer version", "mirror", a.GetTopic(), "error", err)
 			delete(f.mirrors, id)
 		}
+		if fresh && m.follows() {
+			m.filter, m.forbidden = f.filterOf(m, config.Cleanup.Keyed())
+		}
 		m.compacted = m.watcher != nil && config.Cleanup.Keyed()
 		m.tombstones = time.Duration(min(config.DeleteRetentionMs, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
 	}
@@ -120,7 +129,9 @@ func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {
 
 // sameRows reports whether rows that were built for one assignment suit the other.
 func sameRows(a, b *mirrorpb.Assignment) bool {
-	return a.GetShareId() == b.GetShareId() && a.GetRegistry() == b.GetRegistry() &&
+	return a.GetShareId() == b.GetShareId() && a.GetShare() == b.GetShare() && a.GetRegistry() == b.GetRegistry() &&
+		proto.Equal(a.GetMirror().GetSettings().GetFilter(), b.GetMirror().GetSettings().GetFilter()) &&
+		a.GetConfig()["cleanup.policy"] == b.GetConfig()["cleanup.policy"] &&
 		a.GetMirror().GetVersion() == b.GetMirror().GetVersion() && a.GetMirror().GetState() == b.GetMirror().GetState()
 }
 
@@ -180,7 +191,7 @@ func (f *Follower) divide(ctx context.Context) {
 func (f *Follower) position(work *mirrorpb.Work) {
 	got := map[*cursor]*mirrorpb.Position{}
 	for _, list := range work.GetPositions() {
-		if m := f.mirrors[idOf(list.GetTopicId())]; m != nil && m.follows() && m.GetMirror().GetVersion() == list.GetVersion() {
+		if m := f.mirrors[idOf(list.GetTopicId())]; m != nil && m.follows() && m.forbidden == nil && m.GetMirror().GetVersion() == list.GetVersion() {
 			for _, at := range list.GetPartitions() {
 				got[m.cursors[at.GetIndex()]] = at
 			}

@@ -20,7 +20,7 @@ type cursor struct {
 	reading, writing trouble
 	doubted          int64 // the position at which the last pass found a reason to stop; -1: none
 	served, reported uint64
-	gapAfter         time.Time // no gap is reported earlier, because each is a command in the log
+	lastGap          time.Time // gaps are reported at intervals, because each is a command in the log
 
 	start    int64     // the log start at Kafka
 	ends     marks     // the source's high watermarks
@@ -59,7 +59,7 @@ func (f *Follower) begin(c *cursor, at *mirrorpb.Position, now int64) {
 	m := c.mirror
 	config := rows.Config{
 		Partition: topic.Partition{Topic: m.id, Index: c.index}, From: at.GetNext(), Epoch: at.GetEpoch(),
-		Version: m.GetMirror().GetVersion(), Incarnation: f.incarnation,
+		Version: m.GetMirror().GetVersion(), Incarnation: f.incarnation, Filter: m.filter,
 	}
 	if m.watcher != nil {
 		config.Kafka, config.Checker, config.Registry = true, f.checker, m.GetRegistry()
@@ -109,11 +109,15 @@ func (c *cursor) saw(stable, end int64, asked, answered time.Time) {
 
 // lag returns how long the oldest record that isn't placed has waited. Producers choose timestamps, so they count only for the backlog.
 func (c *cursor) lag(now time.Time) time.Duration {
-	since, behind := c.ends.beyond(c.placed)
+	done := c.placed
+	if p := c.pass; p != nil && c.mirror.filter != nil && c.flying == 0 && !c.mirror.outbox.waiting[c] {
+		done = p.next // nothing has passed since
+	}
+	since, behind := c.ends.beyond(done)
 	if !behind {
 		return 0
 	}
-	if written := later(c.stamp, c.mirror.created); c.placed < c.backlog && !c.stamp.IsZero() && written.Before(since) {
+	if written := later(c.stamp, c.mirror.created); done < c.backlog && !c.stamp.IsZero() && written.Before(since) {
 		since = written
 	}
 	return max(now.Sub(since), time.Millisecond)

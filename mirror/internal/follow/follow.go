@@ -17,8 +17,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
 	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/source"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/mirror/internal/remote"
 )
@@ -41,6 +45,8 @@ type Deps struct {
 	Registry prometheus.Registerer
 
 	SchemaDoubts map[string]func() error
+	Schema       func(context.Context, *mirrorpb.Source, schema.Tag, time.Time) (filter.Schema, error)
+	Filters      *source.Filters
 }
 
 // Kafka is a remote.Cluster.

@@ -124,9 +124,9 @@ func TestARestoreTakesAnIdleMirrorBack(t *testing.T) {
 func TestNothingPassesAnUnknownFilter(t *testing.T) {
 	scenario(t, func(r *rig) {
 		m := r.mirror(1)
-		m.Mirror.Settings = &mirrorpb.Settings{Filter: &mirrorpb.Filter{Keep: []string{"id"}}}
+		m.Mirror.Settings = &mirrorpb.Settings{Filter: &mirrorpb.Filter{Format: "xml", Keep: []string{"id"}}}
 		r.caughtUp()
-		r.says(m, "upgrade", "")
+		r.says(m, "neither json nor registry", "")
 		r.expect(r.shares[1].puts == 0, "records were stored")
 	})
 }

@@ -29,7 +29,7 @@ func (f *Follower) fetch(ctx context.Context, r *route, p *plan) (more bool) {
 	} else {
 		resp, err = f.deps.Read(bounded, p.request())
 	}
-	if ctx.Err() != nil {
+	if p.answered = time.Now(); ctx.Err() != nil {
 		return false
 	}
 	for i := 0; err == nil && i < len(resp.Topics); i++ {
@@ -39,6 +39,7 @@ func (f *Follower) fetch(ctx context.Context, r *route, p *plan) (more bool) {
 			if got.ErrorCode != kafka.None {
 				f.refusedRead(r, p.readers[at], got.ErrorCode)
 			} else {
+				f.sift(ctx, p, p.readers[at], &got)
 				for _, one := range p.readers[at] {
 					more = f.deliver(r, p, one, got) || more
 				}
@@ -108,11 +109,15 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 	defer one.outbox.building.RUnlock()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !one.valid() || got.LastStableOffset < 0 {
+	if !one.valid() || got.LastStableOffset < 0 || m.filter != nil && one.sieve == nil {
 		return false
 	}
 	c.saw(got.LastStableOffset, got.HighWatermark, p.asked, time.Now())
-	if data := fit(got.RecordBatches, one.next, f.room(one.outbox, p.lane)); len(data) < len(got.RecordBatches) {
+	if one.sieve != nil {
+		if one.sieve.Full() {
+			r.move(ps, history)
+		}
+	} else if data := fit(got.RecordBatches, one.next, f.room(one.outbox, p.lane)); len(data) < len(got.RecordBatches) {
 		got.RecordBatches = data
 		r.move(ps, history)
 	}
@@ -159,7 +164,11 @@ func (f *Follower) add(one reader, l lane, got *kmsg.FetchResponseTopicPartition
 	ps.adding = true
 	f.hold(one.outbox, l, reserved)
 	f.mu.Unlock()
-	removed, err = ps.builder.Add(got)
+	if one.sieve != nil {
+		removed, err = ps.builder.AddSifted(one.sieve)
+	} else {
+		removed, err = ps.builder.Add(got)
+	}
 	f.mu.Lock()
 	f.hold(one.outbox, l, -reserved)
 	ps.adding, ps.next, ps.epoch, ps.checked = false, ps.builder.Next(), ps.builder.Epoch(), one.leaderEpoch

@@ -2,7 +2,6 @@ package follow
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,9 +10,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
-
-// errFilter keeps an agent from copying whole records where a newer control plane wants only parts of them.
-var errFilter = errors.New("the mirror has a filter, which this agent's version can't apply: upgrade the agents")
 
 // Report returns what to tell the control plane now. Partitions take turns if there are too many for one report.
 func (f *Follower) Report() *mirrorpb.Report {
@@ -66,15 +62,13 @@ func (f *Follower) progress(m *mirror) *mirrorpb.Progress {
 	return p
 }
 
-func (m *mirror) filtered() bool { return m.GetMirror().GetSettings().GetFilter() != nil }
-
 // schemaPatience is how long a mirror waits for its registry without a fault, since each agent compares schemas when it starts.
 const schemaPatience = 5 * time.Second
 
 // fault returns the trouble that is closest to the cause.
 func (m *mirror) fault() error {
-	if m.filtered() {
-		return errFilter
+	if m.forbidden != nil {
+		return m.forbidden
 	}
 	if !m.follows() && len(m.leaders) > int(m.GetPartitions()) {
 		return fmt.Errorf("%s has got new partitions, whose records are neither copied nor counted", mirroring.Name(m.source))
@@ -91,16 +85,24 @@ func (m *mirror) fault() error {
 	return cmp.Or(err, m.surveying.lasting())
 }
 
+// gapPause returns the time between two gaps. An owner may be waiting to see misfits.
+func (c *cursor) gapPause() time.Duration {
+	if c.mirror.filter == nil || c.pass.builder.HasMisfits() {
+		return c.mirror.freshness
+	}
+	return max(c.mirror.freshness, quietGap)
+}
+
 func (c *cursor) progress(now time.Time) *mirrorpb.PartitionProgress {
 	m, out := c.mirror, &mirrorpb.PartitionProgress{Index: c.index, SourceStart: c.start}
 	switch p := c.pass; {
-	case !m.follows() || m.filtered() || c.flying > 0:
+	case !m.follows() || m.forbidden != nil || c.flying > 0:
 	case p == nil:
 		out.WantsPosition = !now.Before(c.writing.retry)
 	default:
-		if p.gap == nil && !p.adding && !now.Before(c.gapAfter) {
+		if p.gap == nil && !p.adding && now.Sub(c.lastGap) >= c.gapPause() {
 			if p.gap = p.builder.TakeGap(); p.gap != nil {
-				c.gapAfter = now.Add(m.freshness)
+				c.lastGap = now
 			}
 		}
 		out.Gap, out.WantsPosition = p.gap, p.gap != nil

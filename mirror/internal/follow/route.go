@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/mirror/internal/remote"
 )
@@ -132,6 +133,7 @@ type reader struct {
 	next        int64
 	epoch       int32
 	leaderEpoch int32
+	sieve       *rows.Sieve // what the mirror's filter has made of the answer
 }
 
 // valid reports whether the answer still concerns the cursor.
@@ -148,6 +150,8 @@ type plan struct {
 	bytes     int64
 	pace      time.Duration
 	asked     time.Time
+	answered  time.Time
+	waited    time.Duration // for schemas
 }
 
 // plan chooses whom to read for. A request has one offset for a partition. In the tail that is the lowest, and serves all its cursors. In

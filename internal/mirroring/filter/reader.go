@@ -1,0 +1,200 @@
+package filter
+
+import (
+	"github.com/isthmusdata/isthmus/internal/field"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter/strictjson"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/schema"
+)
+
+// Schema is a parsed schema, as in package formats. A payload is what follows the tag. The errors are of the type field.Misfit.
+type Schema interface {
+	Type() string
+	// Vet says why readers might not all decode a payload alike. Find and Select take only what it has accepted. JSON needs none of them.
+	Vet(payload []byte) error
+	Find(payload []byte, path field.Path) (field.Value, error)
+	Select(out, payload []byte, s *field.Selection, hash field.Hasher) ([]byte, error)
+}
+
+// Schemas returns a schema of the source's values, or nil if there is none with that tag. After an error nobody knows, and the mirror waits.
+type Schemas func(schema.Tag) (Schema, error)
+
+// MaxHeaders bounds the headers of a record that passes. Callers may leave out all but one of the further ones.
+const MaxHeaders = 10_000
+
+const (
+	errHeaders     field.Misfit = "it has more than 10,000 headers"
+	errHeaderTwice field.Misfit = "it has a header twice that the filter must read"
+	errTagged      field.Misfit = "the value names a schema, so it needs the format registry"
+	errNoTag       field.Misfit = "the value names no schema: if it is plain JSON, it needs the format json"
+	errBadHeader   field.Misfit = "its header for the id of a schema has something else"
+	errNoSchema    field.Misfit = "the value names a schema that the source doesn't have"
+)
+
+// Reader holds one record at a time. It is not safe for concurrent use.
+type Reader struct {
+	lookup  Schemas
+	schemas map[schema.Tag]foundSchema
+	hashers map[*Filter]field.Hasher
+
+	record          record.Content
+	json, withTag   value
+	out             record.Content
+	written, hashes []byte // the memory of out
+}
+
+type foundSchema struct {
+	Schema
+	err error
+}
+
+// NewReader returns a Reader for some records of one source. It remembers what lookup has answered.
+func NewReader(lookup Schemas) *Reader {
+	return &Reader{lookup: lookup, schemas: map[schema.Tag]foundSchema{}, hashers: map[*Filter]field.Hasher{}, written: []byte{}}
+}
+
+// Reset moves on to a record, which must not change until the next call.
+func (r *Reader) Reset(c record.Content) {
+	r.record, r.json.parsed, r.withTag.parsed = c, false, false
+}
+
+// value is the record's value in one format.
+type value struct {
+	parsed bool
+	err    error
+	json   strictjson.Document
+	schema Schema // nil: it is JSON
+	// Of Avro and Protobuf. If the tag is in a header, the payload begins with some bytes from there.
+	prefix, payload []byte
+	inHeader        int
+	joined          []byte
+
+	lastID string // many mirrors differ only in what they compare one field with
+	last   field.Value
+}
+
+// value parses the value when the first filter needs it.
+func (r *Reader) value(format string) (*value, error) {
+	v := &r.json
+	if format == Registry {
+		v = &r.withTag
+	}
+	if !v.parsed {
+		v.parsed, v.lastID, v.schema = true, "", nil
+		v.err = r.parse(v, format)
+	}
+	return v, v.err
+}
+
+func (r *Reader) parse(v *value, format string) error {
+	data := r.record.Value
+	if format == JSON {
+		if _, _, tagged := schema.CutTag(data); tagged {
+			return errTagged
+		}
+		return v.json.Parse(data)
+	}
+	tag, rest, ok := schema.CutTag(data)
+	header, err := r.schemaHeader(schema.ValueHeader)
+	switch {
+	case err != nil:
+		return err
+	case header != nil:
+		tag, rest, _ = schema.CutTag(header)
+	case !ok:
+		return errNoTag
+	}
+	s, err := r.schema(tag)
+	switch {
+	case err != nil:
+		return err
+	case header == nil:
+		v.prefix, v.payload, v.inHeader = data[:len(data)-len(rest)], rest, 0
+	case (s.Type() == schema.Protobuf) != (len(rest) > 0):
+		return errBadHeader
+	default:
+		v.joined = append(append(v.joined[:0], rest...), data...)
+		v.prefix, v.payload, v.inHeader = nil, v.joined, len(rest)
+	}
+	if s.Type() == schema.JSON {
+		return v.json.Parse(v.payload)
+	}
+	v.schema = s
+	return s.Vet(v.payload)
+}
+
+func (r *Reader) schema(tag schema.Tag) (Schema, error) {
+	found, known := r.schemas[tag]
+	if !known {
+		if found.Schema, found.err = r.lookup(tag); found.Schema == nil && found.err == nil {
+			found.err = errNoSchema
+		}
+		if len(r.schemas) == schema.MaxOfRow {
+			clear(r.schemas)
+		}
+		r.schemas[tag] = found
+	}
+	return found.Schema, found.err
+}
+
+// header returns the only header with a name.
+func (r *Reader) header(name string) (v field.Value, _ error) {
+	if len(r.record.Headers) > MaxHeaders {
+		return v, errHeaders
+	}
+	for _, h := range r.record.Headers {
+		if string(h.Key) != name {
+			continue
+		}
+		if v.Kind != field.Missing {
+			return v, errHeaderTwice
+		}
+		v = textOf(h.Value)
+	}
+	return v, nil
+}
+
+func textOf(b []byte) field.Value {
+	if b == nil {
+		return field.Value{Kind: field.Null}
+	}
+	return field.Value{Kind: field.String, Text: b}
+}
+
+// schemaHeader returns a header that names a schema, or nil. It passes without being named, so it may have nothing but a tag and the
+// indexes of a Protobuf message.
+func (r *Reader) schemaHeader(name string) ([]byte, error) {
+	h, err := r.header(name)
+	if err != nil || h.Text == nil {
+		return nil, err
+	}
+	if _, rest, ok := schema.CutTag(h.Text); !ok || len(rest) > 0 && !schema.AreIndexes(rest) {
+		return nil, errBadHeader
+	}
+	return h.Text, nil
+}
+
+func (v *value) find(c *condition) (_ field.Value, err error) {
+	switch {
+	case v.lastID == c.id:
+	case v.schema == nil:
+		v.last, err = v.json.Find(c.about.Path)
+	default:
+		v.last, err = v.schema.Find(v.payload, c.about.Path)
+	}
+	if v.lastID = c.id; err != nil {
+		v.lastID = ""
+	}
+	return v.last, err
+}
+
+// selected writes what passes into the memory of out. JSON loses its tag, because fields that its schema requires may be gone.
+func (v *value) selected(out []byte, s *field.Selection, hash field.Hasher) (_ []byte, err error) {
+	if v.schema == nil {
+		return v.json.Select(out[:0], s, hash)
+	}
+	if out, err = v.schema.Select(append(out[:0], v.prefix...), v.payload, s, hash); err != nil {
+		return nil, err
+	}
+	return append(out[:0], out[v.inHeader:]...), nil
+}

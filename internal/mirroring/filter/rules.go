@@ -1,0 +1,279 @@
+package filter
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/field"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+)
+
+// The formats of values.
+const (
+	JSON     = "json"
+	Registry = "registry" // Avro, Protobuf or JSON, each with the id of its schema
+)
+
+// maxConditions bounds the work for each record.
+const maxConditions = 32
+
+// Part is the key, a header, or a field of the value.
+type Part struct {
+	Key    bool
+	Header string     // * stands for all
+	Path   field.Path // of a field
+}
+
+const headerPrefix = "@header."
+
+// parsePart takes other names with an @ for fields, such as @timestamp. A field with the name @key is written .@key.
+func parsePart(text string) (p Part, err error) {
+	switch lower := strings.ToLower(text); {
+	case lower == "@key":
+		p.Key = true
+	case len(text) > len(headerPrefix) && strings.EqualFold(text[:len(headerPrefix)], headerPrefix):
+		p.Header = text[len(headerPrefix):]
+	case lower == "@value", lower == "@header", lower == "@headers", lower == headerPrefix, strings.HasPrefix(lower, "@headers."),
+		strings.HasPrefix(lower, "@key."), strings.HasPrefix(lower, "@value."):
+		err = fmt.Errorf("%s is no part of a record: write @key, @header.NAME, a field such as customer.id, or * for all fields", text)
+	default:
+		p.Path, err = field.ParsePath(text)
+	}
+	return p, err
+}
+
+func (p Part) equal(other Part) bool {
+	return p.Key == other.Key && p.Header == other.Header && slices.Equal(p.Path, other.Path)
+}
+
+type condition struct {
+	field.Condition
+	about  Part
+	id     string // equal for equal paths
+	misfit error
+}
+
+// Rules are the parsed form of a filter. They don't change. The nil Rules let everything pass.
+type Rules struct {
+	format     string
+	conditions []condition // those about the value come last
+	selects    bool        // or else whole records pass
+	value      field.Selection
+	headers    field.Selection
+	key        *field.Selection
+	hashes     bool
+}
+
+// Normalize returns a filter as it is stored, from what people have typed. It is nil if it would let everything pass.
+func Normalize(typed *mirrorpb.Filter) *mirrorpb.Filter {
+	clean := func(texts []string) (out []string) {
+		for _, text := range texts {
+			if text = strings.TrimSpace(text); !slices.Contains(out, text) {
+				out = append(out, text)
+			}
+		}
+		return out
+	}
+	f := &mirrorpb.Filter{Format: strings.ToLower(strings.TrimSpace(typed.GetFormat())), Where: clean(typed.GetWhere()), Keep: clean(typed.GetKeep()), Hash: clean(typed.GetHash())}
+	if f.GetFormat() == "avro" || f.GetFormat() == "protobuf" {
+		f.Format = Registry
+	}
+	if len(f.GetHash()) > 0 {
+		f.SecretFingerprint = strings.ToLower(strings.TrimSpace(typed.GetSecretFingerprint()))
+	}
+	if len(f.GetWhere())+len(f.GetKeep())+len(f.GetHash()) == 0 {
+		return nil
+	}
+	return f
+}
+
+// ErrNoFormat refuses a filter that looks into values, and doesn't say how to read them.
+var ErrNoFormat = errors.New("format: say how the values are written: json, or registry for Avro, Protobuf or JSON with the id of a schema")
+
+// Parse checks a filter. It returns nil for nil. An error begins with the name of the setting.
+func Parse(f *mirrorpb.Filter) (*Rules, error) {
+	if f == nil {
+		return nil, nil
+	}
+	r := &Rules{format: f.GetFormat(), selects: len(f.GetKeep())+len(f.GetHash()) > 0, hashes: len(f.GetHash()) > 0}
+	switch {
+	case len(f.ProtoReflect().GetUnknown()) > 0:
+		return nil, errors.New("filter: it has settings of a newer version: upgrade")
+	case r.format == "glue":
+		return nil, errors.New("format: filters can't read records of Glue's registry")
+	case r.format != "" && r.format != JSON && r.format != Registry:
+		return nil, fmt.Errorf("format: %.40q is neither json nor registry", r.format)
+	case len(f.GetWhere()) > maxConditions:
+		return nil, fmt.Errorf("where: a filter has at most %d conditions, and 'FIELD in A,B' counts as one", maxConditions)
+	case len(f.GetWhere()) == 0 && !r.selects:
+		return nil, errors.New("filter: it needs where, keep or hash")
+	}
+	for _, text := range f.GetWhere() {
+		if err := r.addCondition(text); err != nil {
+			return nil, fmt.Errorf("where: %w", err)
+		}
+	}
+	slices.SortStableFunc(r.conditions, func(a, b condition) int { return min(len(a.about.Path), 1) - min(len(b.about.Path), 1) })
+	for _, text := range f.GetKeep() {
+		if err := r.addPart(text, field.Keep); err != nil {
+			return nil, fmt.Errorf("keep: %w", err)
+		}
+	}
+	for _, text := range f.GetHash() {
+		if err := r.addPart(text, field.Hash); err != nil {
+			return nil, fmt.Errorf("hash: %w", err)
+		}
+	}
+	if r.format == "" && r.readsValues() {
+		return nil, ErrNoFormat
+	}
+	return r, nil
+}
+
+func (r *Rules) addCondition(text string) (err error) {
+	var c condition
+	if c.Condition, err = field.ParseCondition(text); err != nil {
+		return err
+	}
+	if c.about, err = parsePart(c.Field); err != nil {
+		return err
+	}
+	c.id, c.misfit = c.about.Path.String(), field.Misfit(c.Field+" has another type than its condition expects")
+	r.conditions = append(r.conditions, c)
+	return c.Unambiguous()
+}
+
+// ParseSelected reads an entry of keep or hash. Paths go through lists by themselves, so items[].sku is items.sku.
+func ParseSelected(text string) (Part, error) {
+	p, err := parsePart(strings.NewReplacer("[]", "", "[*]", "").Replace(text))
+	if len(p.Path) > 0 && strings.Contains(text, "[") && strings.Count(text, "[") != strings.Count(text, "[]")+strings.Count(text, "[*]") {
+		err = fmt.Errorf("%s names a position in a list, but a path stands for all items: write it as in items.sku", text)
+	}
+	return p, err
+}
+
+func (r *Rules) addPart(text string, action field.Action) error {
+	switch p, err := ParseSelected(text); {
+	case err != nil:
+		return err
+	case p.Header != "":
+		return r.headers.Add(field.Path{p.Header}, action)
+	case !p.Key:
+		return r.value.Add(p.Path, action)
+	case r.key != nil && r.key.Action != action:
+		return errors.New("@key is to be kept and to be hashed: choose one")
+	}
+	r.key = &field.Selection{Action: action, Path: "@key"}
+	return nil
+}
+
+func (r *Rules) readsValues() bool {
+	return r.selects || slices.ContainsFunc(r.conditions, func(c condition) bool { return len(c.about.Path) > 0 })
+}
+
+// Whole reports whether the records that pass are unchanged.
+func (r *Rules) Whole() bool { return r == nil || !r.selects }
+
+// Hashes reports whether the rules need a secret.
+func (r *Rules) Hashes() bool { return r != nil && r.hashes }
+
+var everything = &field.Selection{Rest: true}
+
+// Of returns what passes of a part, or nil if it is dropped.
+func (r *Rules) Of(p Part) *field.Selection {
+	switch {
+	case r.Whole():
+		return everything
+	case p.Key:
+		return r.key
+	case p.Header != "":
+		return r.headers.Of(p.Header)
+	}
+	return r.value.At(p.Path)
+}
+
+// Shows reports whether readers get a part as it is.
+func (r *Rules) Shows(p Part) bool {
+	s := r.Of(p)
+	return s != nil && (s.Action == field.Keep || s.Whole())
+}
+
+// Conditions returns the parts that the conditions are about.
+func (r *Rules) Conditions() (parts []Part) {
+	for _, c := range r.conditions {
+		parts = append(parts, c.about)
+	}
+	return parts
+}
+
+// SuitCompaction says why the rules would leave a compacted mirror wrong, or reveal the keys of others.
+func (r *Rules) SuitCompaction() error {
+	switch key := r.Of(Part{Key: true}); {
+	case r == nil:
+	case key == nil:
+		return errors.New("the source is compacted, so its records need their keys: add @key to keep or hash")
+	case key.Action != field.Hash && slices.ContainsFunc(r.conditions, func(c condition) bool { return !c.about.Key }):
+		return errors.New("the source is compacted, so a record that fails a condition must delete its key in the mirror. That would reveal the key: " +
+			"hash @key, and keep the fields that are to pass. Only conditions on @key need no hash")
+	}
+	return nil
+}
+
+// SameKeys reports whether two rules give a mirror the same keys, with the same secret. Otherwise no later record of a compacted source
+// would replace the earlier ones.
+func (r *Rules) SameKeys(other *Rules) bool {
+	key := Part{Key: true}
+	return r.Shows(key) == other.Shows(key) && r.impliesKeyConditions(other) && other.impliesKeyConditions(r)
+}
+
+func (r *Rules) impliesKeyConditions(other *Rules) bool {
+	return other == nil || !slices.ContainsFunc(other.conditions, func(c condition) bool { return c.about.Key && !r.implies(c) })
+}
+
+func (r *Rules) implies(wider condition) bool {
+	return r != nil && slices.ContainsFunc(r.conditions, func(c condition) bool { return c.narrows(wider) })
+}
+
+func (c condition) narrows(wider condition) bool {
+	return c.about.equal(wider.about) && c.Implies(wider.Condition)
+}
+
+// Within says how the rules tell readers more than a limit would. Further conditions must be about parts that the limit shows, or readers
+// could learn a hidden field from the records that pass.
+func (r *Rules) Within(limit *Rules) error {
+	switch {
+	case limit == nil:
+		return nil
+	case r == nil:
+		return errors.New("it has no filter")
+	case r.format != limit.format && limit.format != "":
+		return fmt.Errorf("its format is not %s", limit.format)
+	case r.Whole() && !limit.Whole():
+		return errors.New("it lets whole records pass")
+	}
+	for _, c := range limit.conditions {
+		if !r.implies(c) {
+			return fmt.Errorf("it lacks the condition on %s", c.Field)
+		}
+	}
+	for _, c := range r.conditions {
+		if !limit.Shows(c.about) && !slices.ContainsFunc(limit.conditions, c.narrows) {
+			return fmt.Errorf("its condition on %s would tell readers about that part", c.Field)
+		}
+	}
+	if limit.Whole() {
+		return nil
+	}
+	if path, found := r.value.Beyond(&limit.value); found {
+		return fmt.Errorf("it shows more of %s", path)
+	}
+	if name, found := r.headers.Beyond(&limit.headers); found {
+		return fmt.Errorf("it shows more of %s%s", headerPrefix, name)
+	}
+	if _, found := r.key.Beyond(limit.key); found {
+		return errors.New("it shows more of @key")
+	}
+	return nil
+}

@@ -1,0 +1,120 @@
+package strictjson
+
+import (
+	"bytes"
+	"encoding/hex"
+	"encoding/json"
+
+	"github.com/isthmusdata/isthmus/internal/field"
+)
+
+func (d *Document) raw(i int) []byte { return d.text[d.nodes[i].start:d.nodes[i].end] }
+
+// Find returns the field at the end of a path. If the path meets a list without naming a position, it returns that list.
+func (d *Document) Find(path field.Path) (field.Value, error) {
+	at := 0
+	for _, part := range path {
+		opening := d.raw(at)[0]
+		index, numbered := field.Index(part)
+		if opening == '[' && !numbered {
+			break
+		}
+		end := int(d.nodes[at].after)
+		for at++; at < end && (opening == '[' && index > 0 || opening == '{' && string(d.name(at)) != part); index-- {
+			at = int(d.nodes[at].after)
+		}
+		if at == end {
+			return field.Value{}, nil
+		}
+	}
+	return d.valueOf(at)
+}
+
+func (d *Document) valueOf(i int) (field.Value, error) {
+	v := field.Value{Kind: field.Number, Text: d.raw(i)}
+	switch v.Text[0] {
+	case '{', '[':
+		v.Kind = field.Composite
+	case 't', 'f':
+		v.Kind = field.Bool
+	case 'n':
+		v.Kind = field.Null
+	case '"':
+		if bytes.IndexByte(v.Text, '\\') < 0 {
+			return field.Value{Kind: field.String, Text: v.Text[1 : len(v.Text)-1]}, nil
+		}
+		var text string
+		if json.Unmarshal(v.Text, &text) != nil {
+			return field.Value{}, errSyntax
+		}
+		return field.Value{Kind: field.String, Text: []byte(text)}, nil
+	}
+	return v, nil
+}
+
+// Select appends what passes of the document. It stops soon after out has more than field.MaxBytes.
+func (d *Document) Select(out []byte, s *field.Selection, hash field.Hasher) ([]byte, error) {
+	w := selector{d, out, hash}
+	err := w.write(0, s)
+	return w.out, err
+}
+
+type selector struct {
+	*Document
+	out  []byte
+	hash field.Hasher
+}
+
+var found = [...]string{field.Bool: "a boolean", field.Number: "a number", field.String: "a string"}
+
+func (w *selector) write(i int, s *field.Selection) error {
+	switch raw := w.raw(i); {
+	case len(w.out) > field.MaxBytes:
+		return field.TooLarge
+	case raw[0] == '[' && s.Numbered:
+		return s.Unexpected("a list")
+	case raw[0] == 'n', s.Whole(), s.Action == field.Keep && raw[0] != '[' && raw[0] != '{':
+		w.out = append(w.out, raw...)
+		return nil
+	case raw[0] == '[', raw[0] == '{' && s.Action == field.Open:
+		return w.members(i, s)
+	case raw[0] == '{':
+		return s.Unexpected("an object")
+	}
+	v, err := w.valueOf(i)
+	if err != nil {
+		return err
+	}
+	if s.Action != field.Hash || v.Kind == field.Bool {
+		return s.Unexpected(found[v.Kind])
+	}
+	digest := w.hash(v.Text)
+	w.out = append(hex.AppendEncode(append(w.out, '"'), digest[:]), '"')
+	return nil
+}
+
+// members writes an object or a list.
+func (w *selector) members(i int, s *field.Selection) error {
+	raw := w.raw(i)
+	w.out = append(w.out, raw[0])
+	empty := len(w.out)
+	for member := i + 1; member < int(w.nodes[i].after); member = int(w.nodes[member].after) {
+		inner := s
+		if raw[0] == '{' {
+			if inner = s.Of(string(w.name(member))); inner == nil {
+				continue
+			}
+		}
+		if len(w.out) > empty {
+			w.out = append(w.out, ',')
+		}
+		if raw[0] == '{' {
+			w.out = append(append(append(w.out, '"'), w.name(member)...), '"', ':')
+		}
+		if err := w.write(member, inner); err != nil {
+			return err
+		}
+	}
+	w.out = append(w.out, raw[len(raw)-1])
+	return nil
+}
