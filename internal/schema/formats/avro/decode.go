@@ -37,10 +37,16 @@ type decoder struct {
 	at      int
 	steps   int // left. Nulls and empty records take no bytes, so the payload's length alone bounds nothing
 	prints  bool
+
+	vets  bool  // refuses a map with a key twice
+	keys  int   // of all maps so far, if it vets
+	doubt error // why only vetting has failed
 }
 
+func stepsFor(payload []byte) int { return 1024 + 16*len(payload) }
+
 func (d *decoder) whole(s *Schema) error {
-	d.steps = 1024 + 16*len(d.in)
+	d.steps = stepsFor(d.in)
 	if err := d.value(s, 0); err != nil {
 		return err
 	}
@@ -88,7 +94,8 @@ func (d *decoder) value(s *Schema, depth int) error {
 		d.emit("null")
 		return nil
 	case kindString:
-		return d.text()
+		_, err := d.text()
+		return err
 	case kindBoolean:
 		return d.bytes(s, 1)
 	case kindFloat:
@@ -124,19 +131,23 @@ func (d *decoder) value(s *Schema, depth int) error {
 	return nil
 }
 
-func (d *decoder) text() error {
+func (d *decoder) sized() ([]byte, error) {
 	n, err := d.long()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	b, err := d.take(n)
+	return d.take(n)
+}
+
+func (d *decoder) text() ([]byte, error) {
+	b, err := d.sized()
 	if !utf8.Valid(b) {
-		return errors.New("a string is not UTF-8")
+		return nil, errors.New("a string is not UTF-8")
 	}
 	if d.prints {
 		d.out = jsontree.AppendString(d.out, string(b))
 	}
-	return err
+	return b, err
 }
 
 func (d *decoder) bytes(s *Schema, n int64) error {
@@ -183,6 +194,10 @@ func (d *decoder) blocks(s *Schema, depth int) error {
 		brackets = "{}"
 	}
 	d.emit(brackets[:1])
+	var keys map[string]bool
+	if d.vets && s.kind == kindMap {
+		keys = map[string]bool{}
+	}
 	for i := 0; ; {
 		count, err := d.long()
 		sized, size := count < 0, int64(0)
@@ -196,7 +211,7 @@ func (d *decoder) blocks(s *Schema, depth int) error {
 		}
 		from := d.at
 		for range uint64(count) {
-			if err := d.item(s, depth); err != nil {
+			if err := d.item(s, keys, depth); err != nil {
 				return bounded.AtIndex(i, err)
 			}
 			i++
@@ -207,13 +222,19 @@ func (d *decoder) blocks(s *Schema, depth int) error {
 	}
 }
 
-func (d *decoder) item(s *Schema, depth int) error {
+func (d *decoder) item(s *Schema, keys map[string]bool, depth int) error {
 	if d.prints {
 		d.out = jsontree.Comma(d.out)
 	}
 	if s.kind == kindMap {
-		if err := d.text(); err != nil {
+		key, err := d.text()
+		if err != nil {
 			return err
+		}
+		if d.vets {
+			if d.doubt = bounded.NoteKey(keys, string(key), &d.keys); d.doubt != nil {
+				return d.doubt
+			}
 		}
 		d.emit(":")
 	}

@@ -37,6 +37,7 @@ func Parse(files []*source.File) (root *Schema, forms []source.Form, err error) 
 		}
 		forms = append(forms, form)
 	}
+	chooseBlanks(root)
 	return root, forms, nil
 }
 
@@ -265,7 +266,7 @@ func (s *Schema) enum(v jsontree.Value) error {
 	}
 	s.shape.Name, s.shape.Symbols = "enum "+s.name, s.symbols
 	fallback := v.Get("default")
-	if _, s.lenient = s.places[fallback.Str()]; !s.lenient && fallback.Kind() == jsontree.String {
+	if s.blank, s.lenient = s.places[fallback.Str()]; !s.lenient && fallback.Kind() == jsontree.String {
 		return fmt.Errorf("the default %s is no symbol of %s", fallback, s.name)
 	}
 	return nil

@@ -42,8 +42,10 @@ type Schema struct {
 	item     *Schema        // of an array or map
 	size     int
 	lenient  bool // an enum with a default
+	blank    int  // the symbol or branch that a dropped value gets
 
-	precision, scale int // of a valid decimal
+	logical          string // the logical type, valid or not, or else Kafka Connect's name for it
+	precision, scale int    // of a valid decimal
 	clock            *clock
 	shape            shape.Type
 }
@@ -69,7 +71,7 @@ func splitName(full string) (space, short string) {
 func (s *Schema) annotate(v jsontree.Value) {
 	if !s.named() { // Kafka Connect and Debezium state time units here
 		if name := v.Get("connect.name").Str(); name != "" {
-			s.shape.Rules = append(s.shape.Rules, name)
+			s.logical, s.shape.Rules = name, append(s.shape.Rules, name)
 		}
 	}
 	if scale := v.Get("connect.parameters").Get("scale"); scale != nil && v.Get("scale") == nil {
@@ -79,7 +81,7 @@ func (s *Schema) annotate(v jsontree.Value) {
 	if logical == "" {
 		return
 	}
-	if logical == "decimal" {
+	if s.logical = logical; logical == "decimal" {
 		precision, _ := v.Get("precision").Int(32) // 0 if it is missing
 		scale, _ := v.Get("scale").Int(32)
 		logical = fmt.Sprintf("decimal(%d,%d)", precision, scale)

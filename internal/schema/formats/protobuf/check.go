@@ -52,14 +52,18 @@ func (s *Schema) Check(payload []byte) error {
 	return new(walker).message(s.plans[m], body, 0)
 }
 
-// plan has what checking needs of a message.
+// plan has what checking and filters need of a message.
 type plan struct {
+	of       protoreflect.MessageDescriptor
+	notation notation
 	numbers  []protowire.Number // rising
 	slots    []slot
 	required []string
 }
 
 type slot struct {
+	of         protoreflect.FieldDescriptor
+	place      int // equal for the fields of a oneof, and for no others
 	name       string
 	wire       protowire.Type
 	text, list bool
@@ -74,7 +78,7 @@ func (ps plans) of(m protoreflect.MessageDescriptor) *plan {
 	if m == nil || ps[m] != nil {
 		return ps[m]
 	}
-	p := new(plan)
+	p := &plan{of: m, notation: notationOf(m)}
 	ps[m] = p
 	for f := range each(m.Fields()) {
 		p.numbers = append(p.numbers, f.Number())
@@ -83,12 +87,13 @@ func (ps plans) of(m protoreflect.MessageDescriptor) *plan {
 	for _, number := range p.numbers {
 		f := m.Fields().ByNumber(number)
 		s := slot{name: string(f.Name()), wire: wireType(f.Kind()), list: f.IsList(), required: -1, message: ps.of(f.Message())}
+		s.of, s.place = f, f.Index()
 		s.text = f.Kind() == protoreflect.StringKind && f.Syntax() != protoreflect.Proto2
 		if f.Cardinality() == protoreflect.Required {
 			s.required, p.required = len(p.required), append(p.required, s.name)
 		}
 		if oneof := f.ContainingOneof(); oneof != nil {
-			s.rivals = oneof.Fields().Len()
+			s.rivals, s.place = oneof.Fields().Len(), oneof.Fields().Get(0).Index()
 		}
 		p.slots = append(p.slots, s)
 	}

@@ -1,0 +1,153 @@
+package avro
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"strconv"
+
+	fields "github.com/isthmusdata/isthmus/internal/field"
+	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
+)
+
+// Select appends a payload that has only what passes of a vetted one. It stops soon after out has more than field.MaxBytes.
+func (s *Schema) Select(out, payload []byte, passes *fields.Selection, hash fields.Hasher) ([]byte, error) {
+	w := selector{decoder{in: payload, steps: stepsFor(payload)}, out, hash, stepsFor(payload)}
+	err := w.value(s, passes)
+	return w.out, err
+}
+
+type selector struct {
+	from       decoder
+	out        []byte
+	hash       fields.Hasher
+	blankSteps int // left. A blank may have another branch than the value that it replaces, and so be far larger
+}
+
+func (w *selector) long(n int64) { w.out = binary.AppendVarint(w.out, n) }
+
+func (w *selector) value(s *Schema, passes *fields.Selection) error {
+	switch {
+	case len(w.out) > fields.MaxBytes:
+		return fields.TooLarge
+	case passes == nil:
+		if err := w.from.skip(s); err != nil {
+			return err
+		}
+		return w.blank(s, 0)
+	case s.kind == kindNull, passes.Whole():
+		return w.keep(s)
+	case s.kind == kindUnion:
+		branch, n, err := w.from.branch(s)
+		if err != nil {
+			return err
+		}
+		w.long(n)
+		return w.value(branch, passes)
+	case s.kind == kindArray && !passes.Numbered, s.kind == kindMap && passes.Action == fields.Open:
+		return w.items(s, passes)
+	case s.kind == kindRecord && passes.Action == fields.Open:
+		for i := range s.fields {
+			if err := w.value(s.fields[i].schema, passes.Of(s.fields[i].name)); err != nil {
+				return err
+			}
+		}
+		return nil
+	case passes.Action == fields.Keep && s.kind != kindRecord && s.item == nil:
+		return w.keep(s)
+	case passes.Action == fields.Hash && s.hashable():
+		return w.hashed(s)
+	}
+	return passes.Unexpected(s.called(passes.Action))
+}
+
+func (w *selector) keep(s *Schema) error {
+	start := w.from.at
+	err := w.from.skip(s)
+	w.out = append(w.out, w.from.in[start:w.from.at]...)
+	return err
+}
+
+func (w *selector) items(s *Schema, passes *fields.Selection) error {
+	for {
+		count, err := w.from.block()
+		if count == 0 || err != nil {
+			w.long(0)
+			return err
+		}
+		if s.kind == kindArray {
+			w.long(count)
+		}
+		for range count {
+			if s.kind == kindArray {
+				err = w.value(s.item, passes)
+			} else {
+				err = w.entry(s.item, passes)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// entry gives each entry that passes a block of its own, because their number isn't known before.
+func (w *selector) entry(s *Schema, ofMap *fields.Selection) error {
+	key, err := w.from.sized()
+	if err != nil {
+		return err
+	}
+	passes := ofMap.Of(string(key))
+	if passes == nil {
+		return w.from.skip(s)
+	}
+	w.long(1)
+	w.long(int64(len(key)))
+	w.out = append(w.out, key...)
+	return w.value(s, passes)
+}
+
+func (s *Schema) hashable() bool {
+	return s.kind == kindString || s.kind == kindBytes && s.zero() == "" || s.kind == kindLong && s.logical == ""
+}
+
+func (w *selector) hashed(s *Schema) error {
+	if s.kind == kindLong {
+		n, err := w.from.long()
+		digest := w.hash(strconv.AppendInt(nil, n, 10))
+		w.long(int64(binary.BigEndian.Uint64(digest[:])))
+		return err
+	}
+	text, err := w.from.sized()
+	digest := w.hash(text)
+	if s.zero() != zeroUUID {
+		w.long(32)
+		w.out = hex.AppendEncode(w.out, digest[:])
+		return err
+	}
+	w.long(int64(len(zeroUUID)))
+	for _, group := range [][]byte{digest[:4], digest[4:6], digest[6:8], digest[8:10]} {
+		w.out = append(hex.AppendEncode(w.out, group), '-')
+	}
+	w.out = hex.AppendEncode(w.out, digest[10:])
+	return err
+}
+
+var called = [...]string{
+	kindBoolean: "a boolean", kindInt: "a number", kindLong: "a number", kindFloat: "a float", kindDouble: "a float", kindBytes: "bytes",
+	kindString: "a string", kindRecord: "an object", kindEnum: "an enum", kindFixed: "of a fixed size", kindArray: "a list", kindMap: "an object",
+}
+
+// called names a type that doesn't suit an action.
+func (s *Schema) called(action fields.Action) string {
+	switch {
+	case s.clock != nil:
+		return "a date or time"
+	case s.precision > 0, s.kind == kindBytes && s.zero() != "":
+		return "a decimal"
+	case s.kind == kindLong && s.logical != "":
+		return "a number with a logical type"
+	case s.kind == kindInt && action == fields.Hash:
+		return bounded.Narrow
+	}
+	return called[s.kind]
+}

@@ -1,0 +1,78 @@
+package protobuf
+
+import (
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/isthmusdata/isthmus/internal/field"
+	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
+)
+
+const (
+	errUnknown field.Misfit = "the value has a field or extension that its schema doesn't know"
+	errSymbol  field.Misfit = "the value has a number that its closed enum doesn't know"
+	errTwice   field.Misfit = "the value has a field twice that is not repeated, or two fields of one oneof"
+)
+
+// Vet is Check, and also refuses what readers merge, overwrite or pass on unseen.
+func (s *Schema) Vet(payload []byte) error {
+	if err := s.Check(payload); err != nil {
+		return err
+	}
+	m, body, err := s.Message(payload)
+	if err != nil {
+		return err
+	}
+	return s.plans[m].vet(body, new(int))
+}
+
+// mark is a key of one of a message's maps, or a field without the key.
+type mark struct {
+	place int
+	key   string
+}
+
+func (p *plan) vet(body []byte, keys *int) error {
+	var early uint64 // the first places need no map
+	var seen map[mark]bool
+	for it := range p.items(body) {
+		s := it.slot
+		if s == nil {
+			return errUnknown
+		}
+		if seen == nil && (s.place >= 64 || s.message != nil && s.of.IsMap()) {
+			seen = map[mark]bool{}
+		}
+		switch {
+		case s.list:
+		case s.message != nil && s.of.IsMap():
+			key, _ := it.entry()
+			if err := bounded.NoteKey(seen, mark{s.place, key.name()}, keys); err != nil {
+				return err
+			}
+		case early&(1<<s.place) != 0, s.place >= 64 && seen[mark{place: s.place}]:
+			return errTwice
+		case s.place >= 64:
+			seen[mark{place: s.place}] = true
+		default:
+			early |= 1 << s.place
+		}
+		if err := it.vet(keys); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (it item) vet(keys *int) error {
+	if it.slot.message != nil {
+		return it.slot.message.vet(it.value, keys)
+	}
+	if enum := it.slot.of.Enum(); enum != nil && enum.IsClosed() { // most readers take another number for an unknown field
+		for one := range it.unpacked {
+			if enum.Values().ByNumber(protoreflect.EnumNumber(one.bits())) == nil {
+				return errSymbol
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,134 @@
+package protobuf
+
+import (
+	"iter"
+	"math"
+
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/reflect/protoreflect"
+)
+
+// item is a field as it is written once in a message that has passed Check.
+type item struct {
+	slot  *slot // nil: it is unknown
+	wire  protowire.Type
+	value []byte // without its tag, its length and the end of a group
+}
+
+func (p *plan) items(body []byte) iter.Seq[item] {
+	return func(yield func(item) bool) {
+		for len(body) > 0 {
+			number, wire, n := protowire.ConsumeTag(body)
+			if n < 0 {
+				return
+			}
+			it := item{slot: p.slot(number), wire: wire}
+			switch body = body[n:]; wire {
+			case protowire.BytesType:
+				it.value, n = protowire.ConsumeBytes(body)
+			case protowire.StartGroupType:
+				it.value, n = protowire.ConsumeGroup(number, body)
+			default:
+				n = protowire.ConsumeFieldValue(number, wire, body)
+				it.value = body[:max(n, 0)]
+			}
+			if n < 0 || !yield(it) {
+				return
+			}
+			body = body[n:]
+		}
+	}
+}
+
+// unpacked yields the numbers of a packed item, or else the item itself.
+func (it item) unpacked(yield func(item) bool) {
+	if it.wire == it.slot.wire {
+		yield(it)
+		return
+	}
+	for rest := it.value; len(rest) > 0; {
+		n := protowire.ConsumeFieldValue(0, it.slot.wire, rest)
+		if n < 0 || !yield(item{it.slot, it.slot.wire, rest[:n]}) {
+			return
+		}
+		rest = rest[n:]
+	}
+}
+
+var zeros = map[protowire.Type][]byte{protowire.VarintType: {0}, protowire.Fixed32Type: make([]byte, 4), protowire.Fixed64Type: make([]byte, 8)}
+
+func (s *slot) zero() item { return item{s, s.wire, zeros[s.wire]} }
+
+// single returns a field that is no list. If it is absent, that is its zero.
+func (p *plan) single(body []byte, s *slot) (_ item, present bool) {
+	for it := range p.items(body) {
+		if it.slot == s {
+			return it, true
+		}
+	}
+	return s.zero(), false
+}
+
+// entry returns the parts of a map's entry.
+func (it item) entry() (key, value item) {
+	p := it.slot.message
+	key, _ = p.single(it.value, &p.slots[0])
+	value, _ = p.single(it.value, &p.slots[1])
+	return key, value
+}
+
+// name returns a map's key as it is printed. All ways to write one number have one name.
+func (it item) name() string {
+	if it.wire == protowire.BytesType {
+		return string(it.value)
+	}
+	return it.scalar().String()
+}
+
+func (p *plan) named(name string) *slot {
+	if f := p.of.Fields().ByName(protoreflect.Name(name)); f != nil {
+		return p.slot(f.Number())
+	}
+	return nil
+}
+
+// bits returns a number as it is written.
+func (it item) bits() (n uint64) {
+	switch it.wire {
+	case protowire.Fixed32Type:
+		short, _ := protowire.ConsumeFixed32(it.value)
+		n = uint64(short)
+	case protowire.Fixed64Type:
+		n, _ = protowire.ConsumeFixed64(it.value)
+	case protowire.VarintType:
+		n, _ = protowire.ConsumeVarint(it.value)
+	}
+	return n
+}
+
+// scalar decodes what is neither a string nor a message.
+func (it item) scalar() protoreflect.Value {
+	switch n := it.bits(); it.slot.of.Kind() {
+	case protoreflect.BoolKind:
+		return protoreflect.ValueOfBool(n != 0)
+	case protoreflect.EnumKind:
+		return protoreflect.ValueOfEnum(protoreflect.EnumNumber(n))
+	case protoreflect.Int32Kind, protoreflect.Sfixed32Kind:
+		return protoreflect.ValueOfInt32(int32(n))
+	case protoreflect.Sint32Kind:
+		return protoreflect.ValueOfInt32(int32(protowire.DecodeZigZag(n & math.MaxUint32)))
+	case protoreflect.Uint32Kind, protoreflect.Fixed32Kind:
+		return protoreflect.ValueOfUint32(uint32(n))
+	case protoreflect.Int64Kind, protoreflect.Sfixed64Kind:
+		return protoreflect.ValueOfInt64(int64(n))
+	case protoreflect.Sint64Kind:
+		return protoreflect.ValueOfInt64(protowire.DecodeZigZag(n))
+	case protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
+		return protoreflect.ValueOfUint64(n)
+	case protoreflect.FloatKind:
+		return protoreflect.ValueOfFloat32(math.Float32frombits(uint32(n)))
+	case protoreflect.DoubleKind:
+		return protoreflect.ValueOfFloat64(math.Float64frombits(n))
+	}
+	return protoreflect.ValueOfBytes(it.value)
+}
