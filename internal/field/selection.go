@@ -71,7 +71,7 @@ func (s *Selection) Add(path Path, action Action) error {
 		}
 		if s.Fields[name] == nil {
 			_, number := Index(name)
-			s.Fields[name], s.Numbered = &Selection{Action: want, Path: path[:i+1].String()}, s.Numbered || number
+			s.Fields[name], s.Numbered = &Selection{Action: want, Path: path[:i+1].String(), Rest: s.Rest && want == Open}, s.Numbered || number
 		}
 		switch s = s.Fields[name]; {
 		case s.Action == want:
@@ -81,8 +81,17 @@ func (s *Selection) Add(path Path, action Action) error {
 			return fmt.Errorf("%s is named both as a single value and as an object with fields: remove one of the paths", s.Path)
 		}
 	}
-	s.Rest = s.Rest || rest
+	if rest {
+		s.keepRest()
+	}
 	return nil
+}
+
+func (s *Selection) keepRest() {
+	s.Rest = s.Action == Open
+	for _, inner := range s.Fields {
+		inner.keepRest()
+	}
 }
 
 // Beyond returns a path that s lets pass and limit doesn't, if there is one. A hash shows less than the field.

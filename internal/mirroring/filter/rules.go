@@ -140,6 +140,9 @@ func (r *Rules) addCondition(text string) (err error) {
 	if c.about, err = parsePart(c.Field); err != nil {
 		return err
 	}
+	if c.about.Header == "*" {
+		return fmt.Errorf("%s names several headers, and a condition is about one", c.Field)
+	}
 	c.id, c.misfit = c.about.Path.String(), field.Misfit(c.Field+" has another type than its condition expects")
 	r.conditions = append(r.conditions, c)
 	return c.Unambiguous()
@@ -196,8 +199,12 @@ func (r *Rules) Of(p Part) *field.Selection {
 
 // Shows reports whether readers get a part as it is.
 func (r *Rules) Shows(p Part) bool {
-	s := r.Of(p)
-	return s != nil && (s.Action == field.Keep || s.Whole())
+	shown := func(path field.Path) bool {
+		s := r.Of(Part{p.Key, p.Header, path})
+		return s != nil && (s.Action == field.Keep || s.Whole())
+	}
+	// A number in a path may be a name, or a position in a list.
+	return shown(p.Path) && shown(slices.DeleteFunc(slices.Clone(p.Path), func(name string) bool { _, number := field.Index(name); return number }))
 }
 
 // Conditions returns the parts that the conditions are about.

@@ -113,16 +113,21 @@ type source struct {
 	end     int64
 }
 
-func drawSource(t *rapid.T) (s source) {
+// drawSource takes the values of a batch from draw, if that is not nil.
+func drawSource(t *rapid.T, draw func(t *rapid.T, n int) []string) (s source) {
 	pick := func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "choice") }
 	open := map[int64]*segment.AbortedTransaction{} // nil: it will be committed
 	for i := range 1 + pick(20) {
 		s.end += []int64{0, 0, 0, 0, 3, math.MaxInt32 - 4, 1 << 33}[pick(7)]
 		producer := int64(pick(3))
-		b := recordtest.Batch(recordtest.Options{
+		o := recordtest.Options{
 			BaseOffset: s.end, LeaderEpoch: int32(i), Records: 3 + pick(3), Size: 20, Seed: uint64(i), Time: 100, Step: 1, LogAppendTime: pick(4) == 0,
 			Idempotent: true, ProducerID: producer, Transactional: producer > 0,
-		})
+		}
+		if draw != nil {
+			o.Values, o.Codec = draw(t, o.Records), int8(pick(3))*record.CodecSnappy
+		}
+		b := recordtest.Batch(o)
 		doomed, began := open[producer]
 		if producer > 0 && !began {
 			if pick(2) == 0 {
@@ -142,7 +147,7 @@ func drawSource(t *rapid.T) (s source) {
 		case pick(3) == 0:
 			b = cleaned(b, []byte("k"), [][]int32{nil, {0}, {1}, {0, 2}}[pick(4)]...)
 		case pick(3) == 0:
-			b, _ = record.Retain(b, len(b), func(i int, _ record.Record) bool { return i != 1 })
+			b, _ = record.Retain(b, 1<<20, func(i int, _ record.Record) bool { return i != 1 })
 		}
 		if doomed == nil && !b.IsControl() {
 			s.visible = append(s.visible, show(t, b, s.end)...)
@@ -168,7 +173,7 @@ func (s *source) fetch(from int64, more int) *kmsg.FetchResponseTopicPartition {
 // Two mirrors begin anywhere, and share the fetches of the one that is behind.
 func TestI16RowsHaveTheCommittedRecords(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := drawSource(t)
+		s := drawSource(t, nil)
 		var builders [2]*Builder
 		var mirrors [2]placed
 		for i, cfg := range []Config{{Kafka: true, Epoch: 77, Checker: checker}, {Epoch: mirroring.NoEpoch}} {

@@ -1,0 +1,78 @@
+package field
+
+import (
+	"strings"
+	"testing"
+)
+
+func valueOf(json string) Value {
+	switch {
+	case json == "":
+		return Value{}
+	case json[0] == '"':
+		return Value{String, []byte(strings.Trim(json, `"`))}
+	case json[0] == '{' || json[0] == '[':
+		return Value{Composite, []byte(json)}
+	case json == "null":
+		return Value{Kind: Null}
+	case json == "true" || json == "false":
+		return Value{Bool, []byte(json)}
+	}
+	return Value{Number, []byte(json)}
+}
+
+func TestJudge(t *testing.T) {
+	for text, want := range map[string][3]string{ // values that meet it, that don't, and that can't be judged
+		"a=acme":                {`"acme"`, `"Acme" "acme2" null`, `1 true ["acme"] {}`},
+		"a != internal":         {`"acme" ""`, `"internal" null`, `1 ["internal"]`},
+		"a==42":                 {`42 42.0 4.2e1 "42"`, `43 "42.0"`, `true`},
+		`a="42"`:                {`"42"`, `"43"`, `42`},
+		"a=null":                {`null "null"`, `1 false "x"`, `{}`},
+		"a!=null":               {`1 "x" true`, `null`, `[]`},
+		"a=true":                {`true "true"`, `false`, `1`},
+		"a>=100":                {`100 1e3 "100.5"`, `99.9 "-1" null`, `"many" "NaN" true`},
+		"a<9007199254740993":    {`9007199254740992`, `9007199254740993`, ``},
+		"a=9007199254740993":    {`9007199254740993`, `9007199254740992`, ``},
+		"a in eu,uk":            {`"eu" "uk"`, `"us" "eu,uk" null`, `1`},
+		`a IN ( 1 , "x=,y" )`:   {`1 1.0 "x=,y"`, `2 "x="`, `true`},
+		" a in [null,eu]\r\n":   {`null "eu"`, `"us"`, ``},
+		`a="logged-in,in,away"`: {`"logged-in,in,away"`, `"away"`, ``},
+	} {
+		c, err := ParseCondition(text)
+		if err != nil || c.Unambiguous() != nil || c.Field != "a" {
+			t.Fatalf("%q: %+v, %v", text, c, err)
+		}
+		for i, values := range want {
+			for v := range strings.FieldsSeq(values) {
+				if holds, ok := c.Judge(valueOf(v)); holds != (i == 0) || ok != (i < 2) {
+					t.Errorf("%q of %s: holds %t, ok %t", text, v, holds, ok)
+				}
+			}
+		}
+		if holds, ok := c.Judge(Value{}); holds || !ok {
+			t.Errorf("%q holds without the field", text)
+		}
+	}
+}
+
+func TestConditionsThatMeanSomethingElseAreRefused(t *testing.T) {
+	for _, text := range []string{"a!=x,y", "a!='x'", "a!=“x”", "a!=", "a!=x and b=y", "a!=x&&b", "a not in x,y", "a in x,,y", "a!=x*", "a.*=x", `a!="x`, "a!==x"} {
+		if c, err := ParseCondition(text); err == nil && c.Unambiguous() == nil {
+			t.Errorf("%q is accepted", text)
+		}
+	}
+}
+
+func FuzzParseCondition(f *testing.F) {
+	f.Add(`a.b[0] in (1,"x\"",)`, "1")
+	f.Fuzz(func(t *testing.T, text, value string) {
+		c, err := ParseCondition(text)
+		if err != nil {
+			return
+		}
+		v := valueOf(value)
+		if holds, _ := c.Judge(v); holds && v.Kind != Null && !c.Holds(v) || !c.Implies(c) {
+			t.Errorf("%q of %q", text, value)
+		}
+	})
+}
