@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
@@ -48,8 +50,25 @@ func (f *Filters) check() (err error) {
 		if a.From, a.Share = strings.TrimSpace(a.From), strings.TrimSpace(a.Share); a.From == "" || a.Share == "" {
 			return fmt.Errorf(`entry %d of allow needs from and share, which may be "*"`, i+1)
 		}
-		if a.limit, err = filter.Parse(filter.Normalize(&mirrorpb.Filter{Format: a.Format, Where: a.Where, Keep: a.Keep, Hash: a.Hash})); err != nil {
+		a.limit, err = filter.Parse(filter.Normalize(&mirrorpb.Filter{Format: a.Format, Where: a.Where, Keep: a.Keep, Hash: a.Hash}))
+		if err == nil && a.limit == nil && a.Format != "" {
+			err = errors.New("it has only a format, and so allows whole records: add where, keep or hash, or remove format")
+		}
+		if err != nil {
 			return fmt.Errorf("entry %d of allow: %w", i+1, err)
+		}
+	}
+	return nil
+}
+
+// refuseEmpty finds a key of the section without a value, as when a list is commented out. Taking it for absent would allow more.
+func refuseEmpty(n *yaml.Node) error {
+	if n.Tag == "!!null" || n.Kind == yaml.SequenceNode && len(n.Content) == 0 {
+		return fmt.Errorf("line %d has no value: write one, or remove the key", n.Line)
+	}
+	for _, inner := range n.Content {
+		if err := refuseEmpty(inner); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -87,6 +89,13 @@ func parse(raw []byte) (s Source, _ error) {
 	}
 	if err := userfile.Strictly(text, &s); err != nil {
 		return s, withoutValues(err)
+	}
+	var nodes struct{ Filters yaml.Node }
+	if err := yaml.Unmarshal(text, &nodes); err != nil {
+		return s, withoutValues(err)
+	}
+	if err := refuseEmpty(&nodes.Filters); err != nil {
+		return s, inSection("filters", err)
 	}
 	if s == (Source{}) {
 		return s, errors.New("add the section registry, with the key url, or the section kafka, with brokers and topics, or the section filters")
