@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/isthmusdata/isthmus/agent/internal/copier"
 	"github.com/isthmusdata/isthmus/agent/internal/logins"
 	"github.com/isthmusdata/isthmus/agent/internal/registry"
 	"github.com/isthmusdata/isthmus/agentgroup"
@@ -29,6 +30,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/obs"
 	"github.com/isthmusdata/isthmus/internal/obs/tracing"
 	"github.com/isthmusdata/isthmus/internal/relay"
+	"github.com/isthmusdata/isthmus/internal/schema/contract"
 	"github.com/isthmusdata/isthmus/internal/source"
 	"github.com/isthmusdata/isthmus/internal/table/columns"
 	"github.com/isthmusdata/isthmus/internal/wire"
@@ -99,9 +101,11 @@ type Agent struct {
 	fetcher        *fetch.Handler
 	chunks         *fetch.PeerServer
 	worker         *jobs.Worker
-	schemaDoubts   map[string]func() error // see mirror.Deps
-	stopMirrors    func()                  // returns once the role mirror has ended
-	grantsChanged  chan struct{}           // wakes tableRoles
+	schemaDoubts   map[string]func() error   // see mirror.Deps
+	outsideSchemas map[string]*copier.Values // by the name of the source
+	contracts      *contract.Cache
+	stopMirrors    func()        // returns once the role mirror has ended
+	grantsChanged  chan struct{} // wakes tableRoles
 
 	// Its Kafka clients: apis.go.
 	server   *wire.Server
@@ -162,10 +166,11 @@ func Start(ctx context.Context, config Config, deps Deps) (*Agent, error) {
 // role produce can't write them, unless it has the role mirror.
 func (a *Agent) buildRoles(_, _ context.Context) (err error) {
 	if a.config.has("produce") || a.config.has("mirror") {
+		a.contracts = a.newContracts()
 		a.producer, err = produce.NewRunner(a.config.Produce, produce.Deps{
 			Sequencer: sequencer{a.client, a.membership, a.config.Group}, Uploader: a.stores.putter, Log: a.log, Metrics: a.deps.Registry, Meter: a.meter, Wall: a.deps.Wall,
 			Transactions: a.client, Group: a.config.Group, ACLs: a.rules.gate, Tracer: a.deps.Tracer, Peers: relayPeers{a}, Changes: a.membership,
-			Contracts: a.newContracts(),
+			Contracts: a.contracts,
 		})
 		if err != nil {
 			return err

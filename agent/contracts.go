@@ -29,6 +29,11 @@ func (s contractSource) Values(ctx context.Context, t *topic.Topic) (map[int32]c
 		return nil, err
 	}
 	ids := map[int32]contract.Listed{}
+	for _, w := range found[0].GetWanted() {
+		if !w.GetKey() && !w.GetMissing() {
+			ids[w.GetId()] = contract.Listed{Wanted: true}
+		}
+	}
 	for _, e := range found[0].GetSchemas() {
 		if e.GetKey() {
 			continue

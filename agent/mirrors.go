@@ -26,7 +26,7 @@ func (a *Agent) startMirrors(_, life context.Context) error {
 			work, err := a.client.PollMirrors(ctx, r)
 			return work, unsupported(err)
 		},
-		SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
+		Schema: a.filterSchemas().find, SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
 	})
 	if err != nil {
 		return err

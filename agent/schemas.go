@@ -22,11 +22,11 @@ func (a *Agent) serveSchemas(_, life context.Context) (err error) {
 	if a.config.has("fetch") {
 		a.running.Go(a.registry.WatchBreaks)
 	}
-	a.schemaDoubts = map[string]func() error{}
+	a.schemaDoubts, a.outsideSchemas = map[string]func() error{}, map[string]*copier.Values{}
 	for name, s := range a.sources {
 		if s.Registry != nil {
 			c := copier.New(name, s.Registry, a.client, a.log)
-			a.schemaDoubts[name] = c.Doubt
+			a.schemaDoubts[name], a.outsideSchemas[name] = c.Doubt, c.Values(life, int(a.config.Memory/32)/len(a.sources))
 			a.running.Go(func() { c.Run(life) })
 		}
 	}

@@ -108,6 +108,7 @@ func (c *Copier) compareID(ctx context.Context, id int32) error {
 		c.known.differs = id
 		differs := anotherSchema(id, err)
 		c.doubt.Store(faultOf(differs))
+		c.differences.Add(1)
 		return differs
 	}
 	c.known.equal[builtIn] = sum

@@ -1,4 +1,5 @@
-// Package copier copies schemas from an outside registry to the topics whose records name them.
+// Package copier copies schemas from an outside registry to the topics whose records name them. It also reads them for the filters of
+// mirrors.
 //
 // # Guarantees
 //
@@ -42,13 +43,15 @@ const (
 
 // Copier copies from one registry.
 type Copier struct {
-	name     string
-	registry *outside
-	control  Control
-	log      *slog.Logger
-	rate     *wire.RateLog
-	reported atomic.Value          // a string: what polls say is wrong
-	doubt    atomic.Pointer[fault] // see Doubt
+	name        string
+	registry    *outside
+	control     Control
+	log         *slog.Logger
+	rate        *wire.RateLog
+	reported    atomic.Value          // a string: what polls say is wrong
+	doubt       atomic.Pointer[fault] // see Doubt
+	failing     atomic.Pointer[fault] // broken, for Values
+	differences atomic.Uint64         // how often a doubt was raised
 
 	// Only round uses the rest.
 	trusted   bool // all known ids were compared, and nothing has failed since
@@ -147,6 +150,7 @@ func (c *Copier) round(ctx context.Context, topics []*controlpb.TopicSchemas) {
 			c.log.Info("the outside registry works again")
 		}
 		c.trusted, c.broken = true, nil
+		c.failing.Store(nil)
 		c.doubt.Store(nil)
 		err = c.copyWanted(ctx, wants)
 	}
@@ -160,6 +164,7 @@ func (c *Copier) round(ctx context.Context, topics []*controlpb.TopicSchemas) {
 	key := "control"
 	if f := faultOf(err); f != nil {
 		c.trusted, c.broken, key = false, f, f.public
+		c.failing.Store(f)
 		c.doubt.CompareAndSwap(errUncompared, nil)
 	}
 	c.rate.Warn(key, "cannot copy from the outside registry, retrying", "error", err)

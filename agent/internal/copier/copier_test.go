@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -27,8 +28,11 @@ import (
 // plane.
 type rig struct {
 	registry.Server
-	t     *testing.T
-	doubt func() error
+	t        *testing.T
+	doubt    func() error
+	values   *Values
+	requests atomic.Int64
+	delay    atomic.Int64 // of answers
 
 	mu     sync.Mutex
 	topic  *controlpb.TopicSchemas
@@ -42,7 +46,7 @@ func withRig(t *testing.T, test func(*rig)) {
 		r := &rig{t: t, topic: &controlpb.TopicSchemas{Topic: "orders"}, stored: map[int32]*schemapb.Bundle{}}
 		from := &source.Registry{URL: "https://corp.invalid", User: registry.User, Password: registry.Password, Subjects: []string{"$topic-value", "public.*"}}
 		c := New("corp", from, r, slog.New(slog.DiscardHandler))
-		c.registry.client.Transport = r
+		c.registry.client.Transport, r.values = r, c.Values(t.Context(), 64<<10)
 		if r.doubt = c.Doubt; r.doubt() == nil {
 			t.Error("mirrors may copy before the first comparison")
 		}
@@ -56,6 +60,8 @@ func (r *rig) RoundTrip(q *http.Request) (*http.Response, error) {
 	if q.URL.Scheme != "https" || q.URL.Host != "corp.invalid" {
 		r.t.Errorf("a request goes to %s", q.URL)
 	}
+	r.requests.Add(1)
+	time.Sleep(time.Duration(r.delay.Load()))
 	w := httptest.NewRecorder()
 	r.ServeHTTP(w, q)
 	return w.Result(), nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
 
 // Keys that are numbers look like ids, so a topic may want new ones without end. They must neither flood the registry, nor use up the
@@ -124,11 +125,20 @@ func (c *Copier) try(ctx context.Context, w want) (attempt, error) {
 }
 
 func (c *Copier) copyID(ctx context.Context, w want) error {
-	var versions []version
-	if err := c.registry.get(ctx, idPath(w.id)+"/versions"+withDeleted, &versions); err != nil {
+	b, number, err := c.read(ctx, w)
+	if err != nil {
 		return err
 	}
-	mayLeave, number := false, int32(0)
+	return c.store(ctx, w, b, number)
+}
+
+// read returns a schema that may leave for the topic, and its version in the topic's own subject, if any.
+func (c *Copier) read(ctx context.Context, w want) (_ *schemapb.Bundle, number int32, _ error) {
+	var versions []version
+	if err := c.registry.get(ctx, idPath(w.id)+"/versions"+withDeleted, &versions); err != nil {
+		return nil, 0, err
+	}
+	mayLeave := false
 	for _, v := range versions {
 		if mayLeave = mayLeave || c.registry.MayLeave(v.Subject, w.topic); v.Subject == schema.SubjectOf(w.topic, w.key) {
 			number = max(number, v.Version)
@@ -139,11 +149,8 @@ func (c *Copier) copyID(ctx context.Context, w want) error {
 			c.rate.Warn(fmt.Sprint(w.topic, w.key), "records name a schema that may not leave the registry: if it should, add its subject to the source's file",
 				"topic", w.topic, "id", w.id, "of_keys", w.key, "subject", fmt.Sprintf("%.200s", versions[0].Subject))
 		}
-		return errAbsent
+		return nil, 0, errAbsent
 	}
 	b, _, err := c.registry.bundle(ctx, idPath(w.id))
-	if err != nil {
-		return err
-	}
-	return c.store(ctx, w, b, number)
+	return b, number, err
 }

@@ -34,7 +34,11 @@ type Source interface {
 // Listed describes an id of a topic.
 type Listed struct {
 	Lasting bool // the topic keeps it, and it keeps its meaning (I18)
+	Wanted  bool // the topic doesn't have it yet, and waits for its outside registry
 }
+
+// ErrWanted is the error of Cache.Schema for an id that is Listed.Wanted.
+var ErrWanted = errors.New("the source's schema has not been copied from its outside registry yet")
 
 // Schema is a parsed schema, as in package formats.
 type Schema interface {
@@ -163,9 +167,31 @@ func (c *Cache) renew(t *topic.Topic, tag schema.Tag, e *entry) context.Context 
 	return e.renewal
 }
 
+// Schema is for filters, which can wait, and must not guess. It returns one of the topic's schemas for values, or nil if an answer since a
+// time says that there is none. What is at hand is returned even after ctx has ended. The rest is then read for a later call.
+func (c *Cache) Schema(ctx context.Context, t *topic.Topic, tag schema.Tag, since time.Time) (_ Schema, err error) {
+	s, old := c.cached(key{t.ID, tag})
+	if s == nil || old != nil {
+		if s, err = c.read(ctx, t, tag, since); errors.Is(err, errLate) {
+			go func() {
+				ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readTimeout)
+				defer cancel()
+				_, _ = c.read(ctx, t, tag, since) // the next call meets the same error
+			}()
+		}
+	}
+	if u, ok := s.(unreadable); ok {
+		return nil, fmt.Errorf("%w: %w", ErrUnreadable, u.err)
+	}
+	return s, err
+}
+
 func (c *Cache) readUntil(ctx context.Context, t *topic.Topic, tag schema.Tag, since time.Time) (Schema, error) {
 	for {
 		s, err := c.read(ctx, t, tag, since)
+		if errors.Is(err, ErrWanted) { // a contract allows only what the topic has
+			return nil, nil
+		}
 		if err == nil || errors.Is(err, topic.ErrUnknown) {
 			return s, err
 		}
@@ -179,8 +205,10 @@ func (c *Cache) readUntil(ctx context.Context, t *topic.Topic, tag schema.Tag, s
 
 func (c *Cache) read(ctx context.Context, t *topic.Topic, tag schema.Tag, since time.Time) (Schema, error) {
 	l, err := c.list(ctx, t, since)
-	if _, listed := l.ids[tag.ID]; err != nil || tag.ID != 0 && !listed {
+	if id, listed := l.ids[tag.ID]; err != nil || tag.ID != 0 && !listed {
 		return nil, err
+	} else if id.Wanted {
+		return nil, ErrWanted
 	}
 	k := key{t.ID, tag}
 	for {
@@ -279,8 +307,13 @@ type unreadable struct{ err error }
 func (unreadable) Type() string { return "" }
 
 func (u unreadable) Check([]byte) error {
-	return fmt.Errorf("this agent can't read that schema, and may need an upgrade: %w", u.err)
+	return fmt.Errorf("%w: %w", ErrUnreadable, u.err)
 }
+
+// ErrUnreadable is about a schema that only a newer version can parse.
+var ErrUnreadable = errors.New("this agent can't read that schema, and may need an upgrade")
+
+var errLate = errors.New("the control plane has not answered in time")
 
 // shared joins a read with the same name, or starts it. The read continues if ctx ends, so a client's next try finds its result.
 func shared[T any](ctx context.Context, c *Cache, name string, read func(context.Context) (T, error)) (result T, _ error) {
@@ -294,6 +327,6 @@ func shared[T any](ctx context.Context, c *Cache, name string, read func(context
 		result, _ = r.Val.(T) // a nil interface has no type
 		return result, r.Err
 	case <-ctx.Done():
-		return result, errors.New("the control plane has not answered in time")
+		return result, errLate
 	}
 }

@@ -28,8 +28,8 @@ type Source struct {
 
 // Schema is one of a topic. Without a text, it can't be parsed.
 type Schema struct {
-	Type, Text string
-	Key, Used  bool
+	Type, Text        string
+	Key, Used, Wanted bool
 }
 
 // GUID returns that of an id.
@@ -48,7 +48,7 @@ func (s *Source) Values(context.Context, *topic.Topic) (map[int32]contract.Liste
 	ids := map[int32]contract.Listed{}
 	for id, x := range s.Schemas.Range {
 		if !x.(Schema).Key {
-			ids[id.(int32)] = contract.Listed{Lasting: x.(Schema).Used}
+			ids[id.(int32)] = contract.Listed{Lasting: x.(Schema).Used, Wanted: x.(Schema).Wanted}
 		}
 	}
 	return ids, s.answer()

@@ -1,0 +1,71 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/isthmusdata/isthmus/agent/internal/copier"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/contract"
+	"github.com/isthmusdata/isthmus/internal/topic"
+	"github.com/isthmusdata/isthmus/internal/wire"
+)
+
+// filterSchemas finds the schemas of records for the filters of mirrors. Owners in other accounts see its errors, so only the log has
+// addresses.
+type filterSchemas struct {
+	inside  *contract.Cache
+	outside map[string]*copier.Values
+	log     *wire.RateLog
+}
+
+func (a *Agent) filterSchemas() filterSchemas {
+	return filterSchemas{a.contracts, a.outsideSchemas, wire.NewRateLog(a.log, 10*time.Minute)}
+}
+
+// find implements mirror.Deps.Schema.
+func (f filterSchemas) find(ctx context.Context, from *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error) {
+	if from.GetKafka() == "" {
+		return f.findInside(ctx, from, tag, since)
+	}
+	values := f.outside[from.GetKafka()]
+	if values == nil {
+		return nil, fmt.Errorf("the agent's file for --source %s has no section registry: add it", from.GetKafka())
+	}
+	if tag.ID == 0 { // only ids are copied, so the mirror's readers couldn't decode the record either
+		return nil, nil
+	}
+	s, err := values.Schema(ctx, from.GetTopic(), tag.ID, since)
+	if s == nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+func (f filterSchemas) findInside(ctx context.Context, from *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error) {
+	t := &topic.Topic{Name: from.GetTopic()}
+	copy(t.ID[:], from.GetTopicId())
+	s, err := f.inside.Schema(ctx, t, tag, since)
+	switch {
+	case err == nil && s == nil:
+		return nil, nil
+	case err == nil:
+		return s.(filter.Schema), nil // contractSource parses with package formats
+	case errors.Is(err, contract.ErrWanted):
+		return nil, contract.ErrWanted
+	case errors.Is(err, topic.ErrUnknown):
+		return nil, errors.New("the source is gone, or the agent's group may not see its schemas")
+	case ctx.Err() != nil && !errors.Is(err, contract.ErrUnreadable):
+		return nil, errors.New("the control plane has not answered yet")
+	}
+	public := errors.New("the control plane doesn't tell the source's schemas, and the agent's log says why")
+	if errors.Is(err, contract.ErrUnreadable) {
+		public = contract.ErrUnreadable
+	}
+	f.log.Warn(t.Name, "cannot read a schema for a filter", "topic", t.Name, "error", err)
+	return nil, public
+}

@@ -1,0 +1,53 @@
+package contract_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/contract"
+	"github.com/isthmusdata/isthmus/internal/schema/contract/contracttest"
+)
+
+func TestAFilterWaitsForWhatIsWanted(t *testing.T) {
+	run(t, func(r *rig) {
+		r.Schemas.Store(int32(7), contracttest.Schema{Wanted: true})
+		if s, err := r.cache.Schema(r.t.Context(), &r.topic, schema.Tag{ID: 7}, time.Now()); s != nil || !errors.Is(err, contract.ErrWanted) {
+			r.t.Errorf("got %v, %v", s, err)
+		}
+		r.expect(id(7)+"ok", "", lacks)
+		r.Schemas.Store(int32(7), contracttest.Schema{Text: "ok"})
+		if s, err := r.cache.Schema(r.t.Context(), &r.topic, schema.Tag{ID: 7}, time.Now()); s == nil {
+			r.t.Errorf("after it was copied: %v", err)
+		}
+	})
+}
+
+func TestAFilterThatCantWaitFindsItsSchemaLater(t *testing.T) {
+	run(t, func(r *rig) {
+		ended, cancel := context.WithCancel(r.t.Context())
+		cancel()
+		began, tag := time.Now(), schema.Tag{ID: used}
+		for range 2 { // after a restore, the id may mean another schema
+			if s, err := r.cache.Schema(ended, &r.topic, tag, time.Now()); s != nil || err == nil {
+				r.t.Errorf("at first: %v, %v", s, err)
+			}
+			time.Sleep(time.Second)
+			if s, err := r.cache.Schema(ended, &r.topic, tag, time.Now()); s == nil {
+				r.t.Errorf("later: %v", err)
+			}
+			r.Restores.Add(1)
+		}
+		before := r.Reads.Load()
+		for n := range int32(1000) {
+			if s, err := r.cache.Schema(ended, &r.topic, schema.Tag{ID: 1 + n}, began); s != nil || err != nil {
+				r.t.Fatalf("an unknown id: %v, %v", s, err)
+			}
+		}
+		if n := r.Reads.Load() - before; n > 0 {
+			r.t.Errorf("unknown ids cost %d reads", n)
+		}
+	})
+}
