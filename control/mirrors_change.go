@@ -213,8 +213,19 @@ func (c mirrorChange) checkTarget(q *controlpb.CreateMirror) base.Status {
 	return base.Refuse(kafka.UnsupportedVersion, "some agents are too old to read mirrors: ask an operator to upgrade them")
 }
 
-// maxFilterBytes bounds an encoded filter.
-const maxFilterBytes = 16 << 10
+// maxFilterBytes bounds an encoded filter, and maxGroupFilterBytes those of a group, whose agents get them all in one answer.
+const maxFilterBytes, maxGroupFilterBytes = 16 << 10, 2 << 20
+
+// filtersFit reports whether a group can take a filter in the place of the one that a mirror has now, if any.
+func (s *State) filtersFit(x *mirrorpb.Settings, mirror topic.ID) bool {
+	size := proto.Size(x.GetFilter())
+	for m := range s.eachMirror(s.mirrors.ofGroup[x.GetGroup()]) {
+		if idOfMirror(m) != mirror {
+			size += proto.Size(m.GetSettings().GetFilter())
+		}
+	}
+	return size <= maxGroupFilterBytes
+}
 
 // checkSettings checks the settings of a mirror. was is nil for a new one.
 func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, source *topicEntry) base.Status {
@@ -236,6 +247,9 @@ func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, s
 		return base.Refuse(kafka.PolicyViolation, "no binding gives group %s the role mirror in share %s: ask an operator", group, t.Share)
 	case len(s.mirrors.ofGroup[group]) >= mirroring.MaxOfGroup:
 		return base.Refuse(kafka.PolicyViolation, "group %s copies %d mirrors, which is the limit: use another group", group, mirroring.MaxOfGroup)
+	}
+	if x.GetFilter() != nil && !c.s.filtersFit(x, t.ID) {
+		return base.Refuse(kafka.PolicyViolation, "the filters of group %s would have more than %d MiB: use another group", x.GetGroup(), maxGroupFilterBytes>>20)
 	}
 	return base.Status{}
 }
@@ -265,6 +279,9 @@ func describeSettings(x *mirrorpb.Settings) string {
 	if f := x.GetFilter(); f != nil {
 		text += fmt.Sprintf(", format %q, where %q, keep %q, hash %q", f.GetFormat(), f.GetWhere(), f.GetKeep(), f.GetHash())
 	}
+	if secret := x.GetFilter().GetSecretFingerprint(); secret != "" {
+		text += ", secret with the fingerprint " + secret
+	}
 	return text
 }
 
@@ -291,7 +308,8 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 			t = s.handOver(t, next.GetGroup())
 		}
 		m = proto.CloneOf(m)
-		if m.Settings = next; !proto.Equal(was.GetFilter(), next.GetFilter()) {
+		refilters := !proto.Equal(was.GetFilter(), next.GetFilter())
+		if m.Settings = next; refilters {
 			m.Version++
 		}
 		if s.putMirror(m); !proto.Equal(was, next) {
@@ -300,6 +318,9 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 		if q.GetTrim() {
 			c.empty(m, t, r)
 		}
+		if refilters || q.GetTrim() && everFiltered(m) {
+			s.filterChanged(m, t, q.GetTrim())
+		}
 		source := cmp.Or(s.sourceOf(m), t) // agents bring a longer retention back from Kafka
 		s.followShape(m, t, source.topic.Partitions, source.topic.Overrides, r)
 	}, why
@@ -307,11 +328,14 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 
 // empty deletes all records of a mirror, even of a compacted one.
 func (c mirrorChange) empty(m *mirrorpb.Mirror, t *topicEntry, r *Result) {
-	ends := c.s.logStarts(t)
+	ends, sourceStarts := c.s.logStarts(t), make([]int64, len(t.slots))
 	for i, slot := range t.slots {
-		ends[i].Offset = c.s.index.partitions.At(slot).end
+		ends[i].Offset, sourceStarts[i] = c.s.index.partitions.At(slot).end, c.s.mirrors.position(t.topic.ID, int32(i)).GetSourceStart()
 	}
 	c.s.followStarts(m, t, ends, byTrim, r)
+	for i, start := range sourceStarts { // the source still has these records
+		c.s.mirrors.move(t.topic.ID, int32(i), func(at *mirrorpb.Position) { at.SourceStart = start })
+	}
 	c.s.recordTopic(c.by, &t.topic, "%s", describeTrim(t.topic.Name, ends))
 }
 

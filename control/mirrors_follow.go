@@ -138,6 +138,12 @@ func (s *State) sourceChanged(id topic.ID, r *Result) {
 // followShape gives a mirror the partitions and configs of its source, as far as they fit. Status reports what doesn't, and the agents'
 // reports make the state try again. So a mirror never keeps its source from changing.
 func (s *State) followShape(m *mirrorpb.Mirror, t *topicEntry, partitions int32, config map[string]string, r *Result) {
+	if everFiltered(m) && !t.topic.Config.Cleanup.Keyed() {
+		if c, why := s.parseConfig(config); why.Code == 0 && c.Cleanup.Keyed() {
+			s.failMirror(m, t, "its source has turned compaction on, and what its filter has withheld so far has deleted no keys: create another mirror")
+			return
+		}
+	}
 	id, had := t.topic.ID, t.topic.Partitions
 	if config = mirrorConfig(config, m.GetSettings()); !maps.Equal(config, t.topic.Overrides) &&
 		s.alterTopicConfig(&controlpb.AlterTopicConfigCommand{Id: id[:], Config: config}).Code == 0 {
@@ -180,6 +186,15 @@ func (s *State) schemasChanged(id topic.ID) {
 		if s.inheritSchemas(m, t) { // otherwise its next row is refused, which its agent reports
 			s.schemasChanged(t.topic.ID)
 		}
+	}
+}
+
+// filterChanged makes the schemas of a mirror fit its filter, and those of its own mirrors.
+func (s *State) filterChanged(m *mirrorpb.Mirror, t *topicEntry, emptied bool) {
+	s.schemas.Refilter(t.topic.ID, emptied)
+	s.inheritSchemas(m, t) // if they don't fit, the next row is refused
+	for next, t := range s.mirrorsOf(t.topic.ID) {
+		s.filterChanged(next, t, emptied)
 	}
 }
 

@@ -125,6 +125,15 @@ func (h registryHost) OutsideName(t *topic.Topic) string {
 	return t.Name
 }
 
+// Filter implements registry.Host.
+func (h registryHost) Filter(id topic.ID) (_ *mirrorpb.Filter, source *topic.Topic) {
+	m := h.s.mirrors.of(id)
+	if t := h.s.sourceOf(m); t != nil {
+		source = &t.topic
+	}
+	return m.GetSettings().GetFilter(), source
+}
+
 // Mirrored implements registry.Host.
 func (h registryHost) Mirrored(id topic.ID) (mirror, inherits bool) {
 	m := h.s.mirrors.readOnly(id)

@@ -90,7 +90,11 @@ func (s *State) lackingGrant(group string, t *topic.Topic, source *topicEntry) s
 
 // promotable reports whether clients may be able to write to a mirror soon.
 func promotable(m *mirrorpb.Mirror) bool {
-	return m.GetState() == following && fromKafka(m) && m.GetVersion() == 1 && m.GetSettings().GetFilter() == nil
+	return m.GetState() == following && fromKafka(m) && !everFiltered(m)
+}
+
+func everFiltered(m *mirrorpb.Mirror) bool {
+	return m.GetVersion() > 1 || m.GetSettings().GetFilter() != nil
 }
 
 // mirrorRows is what a placement knows about mirrors.
@@ -155,13 +159,15 @@ func (pl *placement) placeSpan(i int, r *segment.Row, sp *mirrorpb.Span) (code i
 }
 
 // copiesDeleted reports whether a row has a span that begins before the log start of its mirror or its source. A trim has overtaken it.
+// So it has a row of an earlier filter, which may have what the trim was to erase.
 func (pl *placement) copiesDeleted(i int, at topic.Partition) bool {
 	s, spans := pl.state, pl.mirrored.spans
 	if spans == nil || spans[i] == nil {
 		return false
 	}
 	p, exists := s.partition(at)
-	return exists && spans[i].GetBase() < max(p.logStart, s.mirrors.position(at.Topic, at.Index).GetSourceStart())
+	return exists && (spans[i].GetVersion() < s.mirrors.of(at.Topic).GetVersion() ||
+		spans[i].GetBase() < max(p.logStart, s.mirrors.position(at.Topic, at.Index).GetSourceStart()))
 }
 
 // placeGap applies a span without a row. A refusal needs no answer, because the agent reads the position afterwards.

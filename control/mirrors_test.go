@@ -414,7 +414,7 @@ func (b *mirrorBed) anything(c *generator) (placed int) {
 	case 10:
 		b.do(b.change(&controlpb.PromoteMirrors{Topics: []string{name}, Seen: seenAtKafka(&mirrorpb.SourcePartition{Stable: base, End: base})}))
 	case 11:
-		b.do(b.change(&controlpb.AlterMirror{Topic: name, Settings: exportSettings(), Trim: true}))
+		b.do(b.refilter(name, []*mirrorpb.Filter{nil, nil, keeping("json", "id"), keeping("registry", "@key")}[c.n(4)], c.n(3) > 0))
 	case 12:
 		b.do(c.schemas(b.State).Schemas)
 	case 13, 14, 15:

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
 // Proof is what isthmus doctor found when it used the bucket of a share, in one role of a group.
@@ -51,6 +52,8 @@ type ReviewMirror struct {
 	Share   string   `json:"share"`
 	Source  string   `json:"source"`
 	Readers []string `json:"readers"` // groups
+
+	Filter *mirrorpb.Filter `json:"filter,omitempty"` // nil: everything passes
 }
 
 // ReviewLine is one grant in a review.
@@ -132,7 +135,9 @@ func reviewOf(r *controlpb.Review) Review {
 		review.Lines = append(review.Lines, line)
 	}
 	for _, m := range r.GetMirrors() {
-		review.Mirrors = append(review.Mirrors, ReviewMirror{m.GetTopic(), m.GetShare(), m.GetMirror().GetSource().GetTopic(), append([]string{}, m.GetReaders()...)})
+		review.Mirrors = append(review.Mirrors, ReviewMirror{
+			m.GetTopic(), m.GetShare(), m.GetMirror().GetSource().GetTopic(), append([]string{}, m.GetReaders()...), m.GetMirror().GetSettings().GetFilter(),
+		})
 	}
 	for _, c := range r.GetChanges() {
 		review.Changes = append(review.Changes, ReviewChange{c.GetGrant(), c.GetGroup(), c.GetKind(), c.GetDetail()})

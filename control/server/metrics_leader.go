@@ -31,7 +31,10 @@ var (
 
 // Describe implements prometheus.Collector.
 func (m leaderMetrics) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{findingsDesc, agentsDesc, lagSecondsDesc, lagRecordsDesc, tableRecords, tableErrors, tableBytes, tableLag, tableMissed, mirrorLag, mirrorBehind, mirrorMissed} {
+	for _, d := range []*prometheus.Desc{
+		findingsDesc, agentsDesc, lagSecondsDesc, lagRecordsDesc, tableRecords, tableErrors, tableBytes, tableLag, tableMissed,
+		mirrorLag, mirrorBehind, mirrorMissed, mirrorMisfit,
+	} {
 		to <- d
 	}
 }

@@ -1,12 +1,12 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/mirrorwatch"
+	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -32,9 +33,6 @@ func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMi
 	if err != nil {
 		return nil, err
 	}
-	if cmp.Or(r.GetCreate().GetSettings(), r.GetAlter().GetSettings()).GetFilter() != nil {
-		return nil, fmt.Errorf("%w: this control plane has no filters", errInvalid)
-	}
 	c := &controlpb.MirrorsCommand{Change: r, NewId: make([]byte, len(topic.ID{}))}
 	rand.Read(c.GetNewId()) // never fails
 	if !rights.Admin {
@@ -43,7 +41,12 @@ func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMi
 	var code int16
 	var reason string
 	if err := s.turn(ctx, true, func(st *control.State) {
-		if code, reason = st.CheckMirrorChange(c); code == 0 && r.GetCreate() != nil {
+		if code, reason = st.CheckMirrorChange(c); code != 0 {
+			return
+		}
+		if err := admitFilter(st, r); err != nil {
+			code, reason = kafka.InvalidConfig, strings.ToValidUTF8(err.Error(), "")
+		} else if r.GetCreate() != nil {
 			code, reason = ownersRoom(st, who, r.GetCreate())
 		}
 	}); err != nil || code != 0 {
@@ -102,26 +105,37 @@ func (s *mirrorsService) ListMirrors(ctx context.Context, r *controlpb.ListMirro
 			answer.Groups, _ = s.mirrorGroups(st, func(group string) bool { return rights.SeesGroup(group) || st.UsesOwnShare(rights, group) }, visited)
 		}
 		for _, g := range answer.GetGroups() {
-			if !rights.SeesGroup(g.GetName()) {
-				g.Sources = nil
+			if rights.SeesGroup(g.GetName()) {
+				continue
+			}
+			if g.Sources = nil; !mayUseGroup(st, rights, g.GetName()) {
+				g.SecretFingerprints = nil
 			}
 		}
 	})
 }
 
+// maxFingerprints is how many secrets of a group are listed. Two are already a mistake.
+const maxFingerprints = 16
+
 // mirrorGroups returns some of the groups that have agents with the role mirror. complete is false if one of those has not reported yet.
 func (s *service) mirrorGroups(st *control.State, wanted func(group string) bool, visited func(int)) (groups []*controlpb.MirrorGroup, complete bool) {
-	sources := map[string][]string{}
+	sources, secrets := map[string][]string{}, map[string][]string{}
 	complete = true
 	for x := range st.ActiveSessions() {
 		if slices.Contains(x.Roles, control.RoleMirror) && wanted(x.Group) {
-			more, known := s.mirrors.Sources(x.Group, x.ID)
-			sources[x.Group], complete = append(sources[x.Group], more...), complete && known
+			more, fingerprint, known := s.mirrors.Agent(x.Group, x.ID)
+			if sources[x.Group], complete = append(sources[x.Group], more...), complete && known; known {
+				secrets[x.Group] = append(secrets[x.Group], fingerprint)
+			}
 		}
 		visited(1)
 	}
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
-		groups = append(groups, &controlpb.MirrorGroup{Name: name, Sources: base.Sorted(sources[name])})
+		fingerprints := base.Sorted(secrets[name])
+		groups = append(groups, &controlpb.MirrorGroup{
+			Name: name, Sources: base.Sorted(sources[name]), SecretFingerprints: fingerprints[:min(len(fingerprints), maxFingerprints)],
+		})
 	}
 	return groups, complete
 }

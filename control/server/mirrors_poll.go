@@ -68,6 +68,9 @@ func checkReport(r *mirrorpb.Report) error {
 	if partitions > mirroring.MaxPartitions || len(r.GetMirrors()) > mirroring.MaxOfGroup || len(r.GetSources()) > schema.MaxRegistries {
 		return fmt.Errorf("%w: a report may have %d partitions, %d mirrors and %d sources", errInvalid, mirroring.MaxPartitions, mirroring.MaxOfGroup, schema.MaxRegistries)
 	}
+	if !validFingerprint(r.GetSecretFingerprint()) {
+		return fmt.Errorf("%w: the fingerprint of a secret has %d hex digits", errInvalid, fingerprintDigits)
+	}
 	seen := map[string]bool{}
 	for _, p := range r.GetMirrors() {
 		if seen[string(p.GetTopicId())] {

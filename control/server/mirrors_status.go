@@ -54,7 +54,7 @@ func forReader(x *mirrorpb.Status) {
 	}
 }
 
-// missedFor is how long status warns of missed offsets.
+// missedFor is how long status warns of missed offsets, and of misfits.
 const missedFor = 24 * time.Hour
 
 // mirrorWarnings says which mirrors don't do what they should. Only the leader knows all of that.
@@ -82,8 +82,22 @@ func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited fu
 		if slices.ContainsFunc(x.GetPartitions(), func(p *mirrorpb.PartitionStatus) bool { return p.GetPosition().GetMissedAt() > recently }) {
 			notable.add("mirror %s has missed %d offsets of its source (isthmus mirror describe %[1]s)", x.GetTopic(), x.GetMissed())
 		}
+		if at := lastMisfit(x); at.GetMisfits().GetLastAt() > recently {
+			notable.add("the filter of mirror %s has withheld records that it can't judge: %d so far, the last in partition %d at offset %d: %s",
+				x.GetTopic(), x.GetMisfits(), at.GetIndex(), at.GetMisfits().GetLastOffset(), printable.Line(at.GetMisfits().GetLastReason()))
+		}
 	}
 	return broken.all("mirrors have problems: isthmus mirror list"), notable.all("warnings about mirrors: isthmus mirror list")
+}
+
+// lastMisfit returns the position with the latest misfit, or nil.
+func lastMisfit(x *mirrorpb.Status) (last *mirrorpb.Position) {
+	for _, p := range x.GetPartitions() {
+		if p.GetPosition().GetMisfits().GetLastAt() > last.GetMisfits().GetLastAt() {
+			last = p.GetPosition()
+		}
+	}
+	return last
 }
 
 func mirrorDesc(name, help string) *prometheus.Desc {
@@ -94,6 +108,7 @@ var (
 	mirrorLag    = mirrorDesc("lag_seconds", "How long the oldest record has waited that each mirror has yet to copy.")
 	mirrorBehind = mirrorDesc("lag_records", "Offsets of its source that it has yet to copy.")
 	mirrorMissed = mirrorDesc("missed_records", "Offsets that were gone before it had copied them.")
+	mirrorMisfit = mirrorDesc("misfit_records", "Records that its filter has withheld because it couldn't judge them.")
 )
 
 // collectMirrors sends the metrics of all mirrors.
@@ -109,6 +124,7 @@ func (m leaderMetrics) collectMirrors(to chan<- prometheus.Metric) {
 		gauge := func(d *prometheus.Desc, v float64) {
 			to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, x.GetShare(), x.GetTopic())
 		}
+		gauge(mirrorMisfit, float64(x.GetMisfits()))
 		if gauge(mirrorMissed, float64(x.GetMissed())); x.LagMs != nil {
 			gauge(mirrorLag, float64(x.GetLagMs())/1000)
 			gauge(mirrorBehind, float64(x.GetOffsetsBehind()))

@@ -229,7 +229,7 @@ func (c schemaCall) addFields(ctx context.Context, x registry.Described) error {
 		return step(func() error {
 			x.Record, x.Type = x.LatestText.Stored.GetRecord(), x.LatestText.Stored.GetSchema().GetType()
 			if parsed, err := formats.Parse(x.LatestText.Bundle()); err == nil {
-				x.Fields = parsed.Fields()
+				x.Fields = schemacheck.Fields(parsed, x.Filters)
 			} else { // a refusal would let one account's topic stop everybody's list
 				x.Fields = []*schemapb.Field{{Path: shape.More, Doc: "The fields can't be listed: " + err.Error()}}
 			}

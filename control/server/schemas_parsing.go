@@ -3,15 +3,18 @@ package server
 import (
 	"context"
 	"runtime"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/semaphore"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/control/internal/schemacheck"
 	"github.com/isthmusdata/isthmus/internal/fair"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
@@ -81,11 +84,22 @@ func (s *service) runComparisons(ctx context.Context) {
 
 func (s *service) compare(ctx context.Context, u registry.Unread) error {
 	_, err := s.recoverPanic("CompareSchemas", func() (any, error) {
-		var command *controlpb.SchemasCommand
-		if err := s.parsers.run(ctx, func() error { command = schemacheck.Read(u); return nil }); err != nil {
-			return nil, err
+		var used []*mirrorpb.Filter
+		for first := true; ; first = false { // again if a filter has changed meanwhile, or the words would stay those of the old one
+			var filters []*mirrorpb.Filter
+			s.node.Peek(func(st *control.State) { filters = st.Registry().Selecting(u.Topic) })
+			if !first && slices.EqualFunc(filters, used, func(a, b *mirrorpb.Filter) bool { return proto.Equal(a, b) }) {
+				return nil, nil
+			}
+			var command *controlpb.SchemasCommand
+			if err := s.parsers.run(ctx, func() error { command = schemacheck.Read(u, filters); return nil }); err != nil {
+				return nil, err
+			}
+			if err := s.proposeSchemas(ctx, command, nil); err != nil {
+				return nil, err
+			}
+			used = filters
 		}
-		return nil, s.proposeSchemas(ctx, command, nil)
 	})
 	return err
 }

@@ -98,6 +98,15 @@ func (s *Reader) Readers(most int, visited func(int)) func(*topic.Topic) []strin
 	}
 }
 
+// mirrorLines is how many lines the mirrors of a review count as. A filter can be as long as many lines.
+func mirrorLines(r *controlpb.Review) (lines int) {
+	const lineBytes = 256
+	for _, x := range r.GetMirrors() {
+		lines += 1 + proto.Size(x.GetMirror().GetSettings().GetFilter())/lineBytes
+	}
+	return lines
+}
+
 // AgreedTo reports whether one of a person's groups has agreed to a grant in a share.
 func (s *Reader) AgreedTo(r Rights, share string) bool {
 	return slices.ContainsFunc(r.Member, func(group string) bool { return s.config.hasGrantIn(group, share) && !s.IsUnasked(group, share) })

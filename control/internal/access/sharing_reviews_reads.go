@@ -44,7 +44,7 @@ func (s *Reader) Reviews(v *Viewer, q *controlpb.ReviewsRequest, visited func(en
 			break
 		}
 		answer.Reviews = append(answer.Reviews, x.review(share))
-		lines += 1 + len(x.grants[share]) + len(answer.GetReviews()[len(answer.GetReviews())-1].GetMirrors())
+		lines += 1 + len(x.grants[share]) + mirrorLines(answer.GetReviews()[len(answer.GetReviews())-1])
 	}
 	return answer
 }

@@ -29,8 +29,9 @@ type Watch struct {
 }
 
 type agent struct {
-	at      int64
-	sources []string
+	at          int64
+	sources     []string
+	fingerprint string
 }
 
 type mirror struct {
@@ -71,12 +72,12 @@ func (w *Watch) Prune(now int64, exists func(topic.ID) bool) {
 	})
 }
 
-// Sources returns the sources of an agent, if it has reported.
-func (w *Watch) Sources(group string, session uint64) (sources []string, known bool) {
+// Agent returns the sources of an agent and the fingerprint of its secret, if it has reported.
+func (w *Watch) Agent(group string, session uint64) (sources []string, fingerprint string, known bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	a, known := w.agents[group][session]
-	return a.sources, known
+	return a.sources, a.fingerprint, known
 }
 
 // The time left is estimated from this many samples, which are this many milliseconds apart.
@@ -110,9 +111,13 @@ func (w *Watch) Complete(x *mirrorpb.Status, now int64) {
 	for i, p := range x.GetPartitions() {
 		unreported = !m.complete(i, p, now) || unreported
 		at := p.GetPosition()
+		next := at.GetNext()
+		if x.GetMirror().GetSettings().GetFilter() != nil && x.GetMirror().GetState() == mirrorpb.State_STATE_FOLLOWING {
+			next = m.withheld(i, p, now)
+		}
 		lag, known = max(lag, p.GetLagMs()), known && p.SourceEnd != nil
-		x.OffsetsBehind += max(p.GetSourceEnd()-at.GetNext(), 0)
-		x.OffsetsCopied += max(at.GetNext()-at.GetSourceStart(), 0)
+		x.OffsetsBehind += max(p.GetSourceEnd()-next, 0)
+		x.OffsetsCopied += max(next-at.GetSourceStart(), 0)
 		x.Missed, x.Misfits, x.Late = x.GetMissed()+at.GetMissed(), x.GetMisfits()+at.GetMisfits().GetCount(), x.GetLate()+at.GetLate()
 	}
 	left := m.timeLeft(x.GetOffsetsBehind(), now)
@@ -148,6 +153,19 @@ func (m *mirror) complete(index int, p *mirrorpb.PartitionStatus, now int64) (re
 		p.SourceEnd, p.LagMs = &last.end, last.lag+now-last.at
 	}
 	return fresh || recent
+}
+
+// withheld returns how far the filter of a partition has come. While nothing passes, its agent moves the position only now and then, and
+// reports that no record waits.
+func (m *mirror) withheld(index int, p *mirrorpb.PartitionStatus, now int64) (next int64) {
+	next = p.GetPosition().GetNext()
+	if index >= len(m.partitions) || m.partitions[index].lag > 0 || now-m.partitions[index].at > reportLife {
+		return next
+	}
+	if next = max(next, min(m.partitions[index].end, p.GetSourceEnd())); next >= p.GetSourceEnd() {
+		p.LagMs = 0
+	}
+	return next
 }
 
 // timeLeft takes a sample if one is due, and estimates when nothing will be behind.

@@ -77,3 +77,28 @@ func TestAPartitionOfThisClusterThatNobodyCopiesIsAFault(t *testing.T) {
 		}
 	}
 }
+
+func TestAMirrorHasCaughtUpAlthoughItsLastRecordsWereWithheld(t *testing.T) {
+	for _, c := range []struct {
+		end, lag, now int64 // the report is from 1000, and the source ends at 100
+		want          string
+	}{
+		{100, 0, 1400, "0 ms, 0 behind, 100 copied"},
+		{90, 0, 1400, "400 ms, 10 behind, 90 copied"},
+		{100, 5, 1400, "900 ms, 80 behind, 20 copied"},
+		{100, 0, 20_000, "900 ms, 80 behind, 20 copied"},
+	} {
+		var w Watch
+		w.Reset(0)
+		id := make([]byte, 16)
+		w.Note(1, &mirrorpb.Progress{TopicId: id, Partitions: []*mirrorpb.PartitionProgress{{SourceEnd: &c.end, LagMs: c.lag}}}, 1, "", 1000)
+		x := &mirrorpb.Status{
+			Mirror:     &mirrorpb.Mirror{TopicId: id, State: mirrorpb.State_STATE_FOLLOWING, Settings: &mirrorpb.Settings{Filter: &mirrorpb.Filter{}}},
+			Partitions: []*mirrorpb.PartitionStatus{{Position: &mirrorpb.Position{Next: 20}, SourceEnd: new(int64(100)), LagMs: 900}},
+		}
+		w.Complete(x, c.now)
+		if got := fmt.Sprintf("%d ms, %d behind, %d copied", x.GetLagMs(), x.GetOffsetsBehind(), x.GetOffsetsCopied()); got != c.want {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}

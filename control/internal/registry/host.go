@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -16,6 +17,8 @@ type Host interface {
 	ShareOf(id topic.ID) string
 	// Mirrored reports whether a topic is a mirror, and whether its source is in this cluster.
 	Mirrored(id topic.ID) (mirror, inherits bool)
+	// Filter returns the filter of a mirror, and its source if that is in this cluster. Both may be nil.
+	Filter(id topic.ID) (_ *mirrorpb.Filter, source *topic.Topic)
 	// OutsideName returns the name by which an outside registry knows a topic. For a mirror of Kafka, that is its source's.
 	OutsideName(t *topic.Topic) string
 	Time() int64

@@ -16,21 +16,22 @@ func (r *Registry) UseRegistry(t *topic.Topic, name, group string) {
 	r.setTopic(&controlpb.TopicSchemas{TopicId: slices.Clone(t.ID[:]), Registry: name, RegistryGroup: group})
 }
 
-// Inherit gives a mirror the schemas, subjects and outside registry of its source, and reports whether they fit. It keeps all schemas,
-// because its records aren't examined. A mirror that no longer follows gets only those that it has wanted.
+// Inherit gives a mirror the schemas, subjects and outside registry of its source, and reports whether they fit. It gets all schemas that
+// pass its filter, because its records aren't examined. A mirror that no longer follows gets only those that it has wanted.
 func (r *Registry) Inherit(t *topic.Topic, source topic.ID, payer string, follows bool) bool {
 	from, old := r.Of(source), r.Of(t.ID)
 	if from.GetRegistry() != old.GetRegistry() && slices.ContainsFunc(old.GetSchemas(), func(e *controlpb.TopicSchema) bool { return e.GetOutsideId() != 0 }) {
 		return false // I18
 	}
-	concerns := func(outside int32, key bool) bool {
-		return follows || slices.ContainsFunc(old.GetWanted(), wants(outside, key))
+	f, _ := r.host.Filter(t.ID)
+	concerns := func(outside int32, key bool, text *Text) bool {
+		return follows && passes(f, key, text) || slices.ContainsFunc(old.GetWanted(), wants(outside, key))
 	}
-	wanted := base.Those(from.GetWanted(), func(w *controlpb.WantedSchema) bool { return concerns(w.GetId(), w.GetKey()) })
+	wanted := base.Those(from.GetWanted(), func(w *controlpb.WantedSchema) bool { return concerns(w.GetId(), w.GetKey(), nil) })
 	var lacking []*controlpb.TopicSchema
 	cost, counted := int64(0), map[*Text]bool{}
 	for _, e := range from.GetSchemas() {
-		if r.entries[keyOf(t.ID, e)] == nil && concerns(e.GetOutsideId(), e.GetKey()) {
+		if r.entries[keyOf(t.ID, e)] == nil && concerns(e.GetOutsideId(), e.GetKey(), r.texts[e.GetId()]) {
 			text := r.texts[e.GetId()]
 			lacking, cost = append(lacking, e), cost+linkCost(text)+r.unpaid(text, payer, counted)
 		}
@@ -68,13 +69,20 @@ func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer str
 	name := schema.SubjectOf("", key)
 	from, _ := r.subjects.Get(topicHolder(source) + name)
 	old, _ := r.subjects.Get(topicHolder(mirror) + name)
-	if slices.EqualFunc(from.GetVersions(), old.GetVersions(), func(a, b *controlpb.SubjectVersion) bool {
+	f, _ := r.host.Filter(mirror)
+	versions := from.GetVersions()
+	if !passes(f, key, nil) {
+		versions = base.Those(versions, func(v *controlpb.SubjectVersion) bool {
+			return passes(f, key, r.texts[v.GetId()]) || r.has(mirror, key, v.GetId(), v.GetOutsideId()) // from an earlier filter
+		})
+	}
+	if slices.EqualFunc(versions, old.GetVersions(), func(a, b *controlpb.SubjectVersion) bool {
 		return a.GetVersion() == b.GetVersion() && a.GetId() == b.GetId() && a.GetOutsideId() == b.GetOutsideId() && a.GetDeleted() == b.GetDeleted()
 	}) {
 		return nil, 0
 	}
 	s := &controlpb.Subject{Name: name, Payer: payer}
-	for _, v := range from.GetVersions() { // without references, which name the subjects of another account
+	for _, v := range versions { // without references, which name the subjects of another account
 		v = &controlpb.SubjectVersion{Version: v.GetVersion(), Id: v.GetId(), OutsideId: v.GetOutsideId(), Deleted: v.GetDeleted(), Payer: payer}
 		s.Versions, cost = append(s.Versions, v), cost+versionCost(v, r.texts[v.GetId()])
 	}

@@ -140,6 +140,9 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 	if lacks && x.GetContract() && !wanted && !x.GetImporting() {
 		return nil, schema.Errorf(schema.Forbidden, "topic %s has a contract, so it takes new schemas only from isthmus schema import", c.topic.Name)
 	}
+	if f, _ := c.r.host.Filter(c.topic.ID); lacks && !wanted && !passes(f, key, draft) { // an import offers all schemas of the source
+		return nil, nil
+	}
 	var version *controlpb.SubjectVersion
 	if _, err := p.version(q.GetVersion(), true); err != nil && q.GetVersion() > 0 && (lacks || !x.GetPromoted()) {
 		version = &controlpb.SubjectVersion{Version: q.GetVersion(), OutsideId: outside, Payer: c.payer}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -15,7 +16,8 @@ import (
 // Described is a topic's part as a caller sees it.
 type Described struct {
 	*controlpb.TopicSchemas
-	LatestText *Text // nil: it has no schema for values
+	LatestText *Text              // nil: it has no schema for values
+	Filters    []*mirrorpb.Filter // that say which of its fields pass
 }
 
 // Topics describes one topic, or a page of them. now is the leader's time.
@@ -50,7 +52,10 @@ func (v View) Topics(q *controlpb.ListTopicSchemasRequest, now int64) (page []De
 		if q.GetRecentBreaks() {
 			x.Breaks, x.Wanted = recent(x.GetBreaks(), now), nil
 		}
-		page, size = append(page, Described{x, v.r.texts[v.r.latest(v.r.Of(t.ID))]}), size+proto.Size(x)
+		if !q.GetFields() && v.r.plainJSON(t) { // a type without fields says that the values name no schema
+			x.Type = schema.JSON
+		}
+		page, size = append(page, Described{x, v.r.texts[v.r.latest(v.r.Of(t.ID))], v.r.Selecting(t)}), size+proto.Size(x)
 		v.visited(1 + len(x.GetSchemas()))
 	}
 	return page, false, nil

@@ -7,7 +7,9 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -49,14 +51,14 @@ func unparsed(t *registry.Text, err error) *controlpb.SchemaBreak {
 	return &controlpb.SchemaBreak{Changes: []string{line(fmt.Sprintf("the changes are unknown, because schema %d can't be parsed: %v", t.ID(), err))}}
 }
 
-// Read returns the command that notes the breaks and the words of a schema.
-func Read(u registry.Unread) *controlpb.SchemasCommand {
+// Read returns the command that notes the breaks and the words of a schema. Only fields that pass the filters have words.
+func Read(u registry.Unread, filters []*mirrorpb.Filter) *controlpb.SchemasCommand {
 	c := &controlpb.SchemasCommand{TopicId: u.Topic.ID[:], Words: &controlpb.FieldWords{Id: u.Text.ID()}}
 	var b *controlpb.SchemaBreak
 	if parsed, err := formats.Parse(u.Text.Bundle()); err != nil {
 		b = unparsed(u.Text, err)
 	} else {
-		b, c.Words.Text = compare(u.Before, u.Text.Stored.GetRecord(), parsed), words(parsed)
+		b, c.Words.Text = compare(u.Before, u.Text.Stored.GetRecord(), parsed), words(Fields(parsed, filters))
 	}
 	b.Id, b.Key = u.Text.ID(), u.Key
 	c.Op = &controlpb.SchemasCommand_Compared{Compared: b}
@@ -64,9 +66,9 @@ func Read(u registry.Unread) *controlpb.SchemasCommand {
 }
 
 // words lists the paths of the fields, and then the words of their docs, as far as there is room.
-func words(s *formats.Schema) string {
+func words(fields []*schemapb.Field) string {
 	var paths, docs []string
-	for _, f := range s.Fields() {
+	for _, f := range fields {
 		paths, docs = append(paths, f.GetPath()), append(docs, f.GetDoc())
 	}
 	var all strings.Builder

@@ -82,7 +82,7 @@ func (c *Candidate) command(q *controlpb.SubmitSchemaRequest, s *registry.Submis
 	}
 	command := &controlpb.SchemasCommand{TopicId: s.TopicID, Op: &controlpb.SchemasCommand_Add{Add: add}}
 	if s.TopicID != nil && !s.Key {
-		command.Words = &controlpb.FieldWords{Text: words(c.parsed)}
+		command.Words = &controlpb.FieldWords{Text: words(c.parsed.Fields())}
 	}
 	return command
 }

@@ -171,6 +171,10 @@ func (c *busyCluster) keepBusy(t *testing.T) {
 	must(t, c.operator.ChangeMirror(ctx, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: &controlpb.CreateMirror{
 		Topic: "copy", Source: "events", Share: "copies", Settings: &mirrorpb.Settings{Group: "all", FreshnessMs: 1000},
 	}}}))
+	must(t, c.operator.ChangeMirror(ctx, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: &controlpb.CreateMirror{
+		Topic: "misfits", Source: "events", Share: "copies",
+		Settings: &mirrorpb.Settings{Group: "all", FreshnessMs: 1000, Filter: &mirrorpb.Filter{Format: "json", Keep: []string{"id"}}},
+	}}}))
 	repeat(func() { producer.TryProduce(ctx, &kgo.Record{Value: make([]byte, 8000)}, nil) })
 
 	registry, err := sr.NewClient(sr.URLs("http://" + c.open[0]))

@@ -1,0 +1,96 @@
+package registry
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// A filtered mirror has only the schemas that its records can name. What this file reads from a filter decides about the replicated state
+// (I4). So it uses no parser, and must not change.
+
+// The formats of filters.
+const plainFormat, registryFormat = "json", "registry"
+
+// whole reports whether the records that pass a filter are unchanged. The filter may be nil.
+func whole(f *mirrorpb.Filter) bool { return len(f.GetKeep())+len(f.GetHash()) == 0 }
+
+// ShowsKey reports whether keys pass a filter as they are. The leader refuses other spellings.
+func ShowsKey(f *mirrorpb.Filter) bool {
+	return whole(f) || slices.ContainsFunc(f.GetKeep(), func(part string) bool { return strings.EqualFold(part, "@key") })
+}
+
+// passes reports whether records can name a schema after a filter. t is nil if it has yet to be copied. A filter that selects fields
+// waits for the schema of a value, so nothing has passed with that one.
+func passes(f *mirrorpb.Filter, key bool, t *Text) bool {
+	if key {
+		return ShowsKey(f)
+	}
+	return whole(f) || f.GetFormat() == registryFormat && t != nil && t.Stored.GetSchema().GetType() != schema.JSON
+}
+
+// Selecting returns the filters that have dropped or hashed fields of a topic's records: its own, that of its source, and so on.
+func (r *Registry) Selecting(t *topic.Topic) (all []*mirrorpb.Filter) {
+	for t != nil {
+		var f *mirrorpb.Filter
+		if f, t = r.host.Filter(t.ID); !whole(f) {
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+// plainJSON reports whether a filter has made sure that a topic's values are JSON without the id of a schema.
+func (r *Registry) plainJSON(t *topic.Topic) bool {
+	for t != nil {
+		var f *mirrorpb.Filter
+		if f, t = r.host.Filter(t.ID); f.GetFormat() == plainFormat {
+			return true
+		}
+		if t != nil && !whole(f) {
+			if latest := r.texts[r.latest(r.Of(t.ID))]; latest != nil {
+				return !passes(f, false, latest)
+			}
+		}
+	}
+	return false
+}
+
+// Refilter follows a new filter of a mirror or of its source. The leader then lists the words of its fields again. If the mirror was
+// emptied, it loses the schemas that later records can't name.
+func (r *Registry) Refilter(id topic.ID, emptied bool) {
+	if r.Of(id) == nil {
+		return
+	}
+	x := r.editTopic(id)
+	if x.Words = nil; emptied {
+		r.narrow(id, x)
+	}
+	r.setTopic(x)
+}
+
+func (r *Registry) narrow(id topic.ID, x *controlpb.TopicSchemas) {
+	f, source := r.host.Filter(id)
+	goes := func(key bool, builtIn, outside int32) bool {
+		return !passes(f, key, r.texts[builtIn]) || source != nil && !r.has(source.ID, key, builtIn, outside)
+	}
+	x.Schemas = slices.DeleteFunc(x.Schemas, func(e *controlpb.TopicSchema) bool { return goes(e.GetKey(), e.GetId(), e.GetOutsideId()) })
+	x.Breaks = slices.DeleteFunc(x.Breaks, func(b *controlpb.SchemaBreak) bool { return len(r.side(x.GetSchemas(), b.GetKey())) == 0 })
+	x.Wanted = nil // no record is left to name them
+	for _, key := range []bool{false, true} {
+		if s, ok := r.subjects.Get(topicHolder(id) + schema.SubjectOf("", key)); ok {
+			s = editSubject(s, s.GetName(), "")
+			s.Versions = slices.DeleteFunc(s.Versions, func(v *controlpb.SubjectVersion) bool { return goes(key, v.GetId(), v.GetOutsideId()) })
+			r.setSubject(topicHolder(id), s)
+		}
+	}
+}
+
+// has reports whether a topic has a schema.
+func (r *Registry) has(id topic.ID, key bool, builtIn, outside int32) bool {
+	return r.entries[keyOf(id, &controlpb.TopicSchema{Id: builtIn, OutsideId: outside, Key: key})] != nil
+}

@@ -1,0 +1,121 @@
+package server
+
+import (
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/registry"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Only the leader parses filters. A later version may parse them differently, and must still replay the log to the same state (I4).
+
+// admitFilter says why the filter of a change is refused, which the state has checked otherwise. It binds an alteration to the settings
+// that it has compared it with.
+func admitFilter(st *control.State, r *controlpb.ChangeMirrorRequest) error {
+	if q := r.GetCreate(); q.GetSettings().GetFilter() != nil {
+		_, err := parseFilter(q.GetSettings().GetFilter(), sourceIsCompacted(st, q))
+		return err
+	}
+	q := r.GetAlter()
+	if q == nil {
+		return nil
+	}
+	t, _ := st.TopicByName(q.GetTopic())
+	q.Was = st.MirrorOf(t.ID).GetSettings()
+	was, next, compacted := q.GetWas().GetFilter(), q.GetSettings().GetFilter(), t.Config.Cleanup.Keyed()
+	if proto.Equal(was, next) {
+		return nil
+	}
+	rules, err := parseFilter(next, compacted)
+	if err != nil || !compacted || q.GetTrim() {
+		return err
+	}
+	if why := leavesRows(was, next, rules); why != "" {
+		return fmt.Errorf("the source is compacted, and %s, so earlier records would stay for good. Add --trim, which deletes them: "+
+			"a key then returns with its next record. To get all keys, create another mirror", why)
+	}
+	return nil
+}
+
+func sourceIsCompacted(st *control.State, q *controlpb.CreateMirror) bool {
+	if q.GetKafka() == "" {
+		source, _ := st.TopicByName(q.GetSource())
+		return source.Config.Cleanup.Keyed()
+	}
+	return slices.ContainsFunc(q.GetSeen().GetTopics(), func(t *mirrorpb.SourceTopic) bool {
+		if t.GetName() != q.GetSource() {
+			return false
+		}
+		config, err := topic.ParseConfig(t.GetConfig())
+		return err != nil || config.Cleanup.Keyed()
+	})
+}
+
+var keyPart = filter.Part{Key: true}
+
+func parseFilter(f *mirrorpb.Filter, compacted bool) (*filter.Rules, error) {
+	rules, err := filter.Parse(f)
+	switch {
+	case err != nil:
+		return nil, err
+	case rules.Shows(keyPart) != registry.ShowsKey(f):
+		return nil, errors.New("keep: write the key as @key")
+	case rules.Hashes() && f.GetSecretFingerprint() == "":
+		return nil, errors.New("hash: it needs the fingerprint of the agents' secret: add the section filters to a file of their --source")
+	case !validFingerprint(f.GetSecretFingerprint()):
+		return nil, fmt.Errorf("hash: %.40q is not the fingerprint of a secret, which has %d hex digits", f.GetSecretFingerprint(), fingerprintDigits)
+	case compacted:
+		return rules, rules.SuitCompaction()
+	}
+	return rules, nil
+}
+
+const fingerprintDigits = 16
+
+// validFingerprint also accepts the empty one, which stands for no secret.
+func validFingerprint(text string) bool {
+	if len(text) != fingerprintDigits {
+		return text == ""
+	}
+	raw, err := hex.DecodeString(text)
+	return err == nil && hex.EncodeToString(raw) == text
+}
+
+// leavesRows says why no later record would replace some that a compacted mirror has from an earlier filter, or returns "".
+func leavesRows(was, next *mirrorpb.Filter, rules *filter.Rules) string {
+	before, err := filter.Parse(was)
+	switch {
+	case err != nil:
+		return "this version can't read the old filter"
+	case !rules.SameKeys(before):
+		return "the new filter gives the mirror other keys"
+	case !rules.Shows(keyPart) && was.GetSecretFingerprint() != next.GetSecretFingerprint():
+		return "another secret gives the mirror other keys"
+	case len(next.GetWhere()) == 0:
+		return ""
+	}
+	conditions, err := filter.Parse(&mirrorpb.Filter{Where: next.GetWhere()})
+	if errors.Is(err, filter.ErrNoFormat) {
+		conditions, err = filter.Parse(&mirrorpb.Filter{Where: next.GetWhere(), Format: next.GetFormat()})
+	}
+	if err != nil || before.Within(conditions) != nil {
+		return "the new conditions exclude records that the old ones let pass"
+	}
+	return ""
+}
+
+// mayUseGroup reports whether a group has agreed to work in a share that the person owns. Any owner can give any group a grant.
+func mayUseGroup(st *control.State, r control.Rights, group string) bool {
+	return slices.ContainsFunc(r.Own, func(share string) bool {
+		return st.UsesOwnShare(control.Rights{Own: []string{share}}, group) && !st.IsUnasked(group, share)
+	})
+}

@@ -1,0 +1,244 @@
+package server
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+)
+
+const aFingerprint, otherFingerprint = "0123456789abcdef", "fedcba9876543210"
+
+// filterOf takes conditions that are joined by "and", and parts with spaces between them.
+func filterOf(format, where, keep, hash string) *mirrorpb.Filter {
+	f := &mirrorpb.Filter{Format: format, Keep: strings.Fields(keep), Hash: strings.Fields(hash)}
+	if where != "" {
+		f.Where = strings.Split(where, " and ")
+	}
+	if hash != "" {
+		f.SecretFingerprint = aFingerprint
+	}
+	return f
+}
+
+func withFingerprint(f *mirrorpb.Filter, fingerprint string) *mirrorpb.Filter {
+	f.SecretFingerprint = fingerprint
+	return f
+}
+
+func filteredMirror(name, source string, f *mirrorpb.Filter) *controlpb.ChangeMirrorRequest {
+	r := mirrorOf(name, source, "for-lab")
+	r.GetCreate().GetSettings().Filter = f
+	return r
+}
+
+// ofKafka creates a mirror of a topic at Kafka.
+func ofKafka(name, policy string, f *mirrorpb.Filter) *controlpb.ChangeMirrorRequest {
+	r := filteredMirror(name, "carts", f)
+	r.GetCreate().Kafka, r.GetCreate().Seen = "prod", &mirrorpb.Answer{ClusterId: "kafka", Topics: []*mirrorpb.SourceTopic{{
+		Name: "carts", Config: map[string]string{"cleanup.policy": policy}, Partitions: []*mirrorpb.SourcePartition{{}},
+	}}}
+	return r
+}
+
+func refiltered(name string, f *mirrorpb.Filter, trim bool) *controlpb.ChangeMirrorRequest {
+	return &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{Alter: &controlpb.AlterMirror{
+		Topic: name, Trim: trim, Settings: &mirrorpb.Settings{Group: "hidden-export", FreshnessMs: 1000, Filter: f},
+	}}}
+}
+
+// wantRefusal wants no error if words is empty.
+func wantRefusal(t *testing.T, about any, err error, words string) {
+	t.Helper()
+	if (err == nil) != (words == "") || err != nil && !strings.Contains(err.Error(), words) {
+		t.Errorf("%v: got %v, want %q", about, err, words)
+	}
+}
+
+func TestARefusedFilterNamesTheCause(t *testing.T) {
+	t.Parallel()
+	w, ctx := newPartners(t).withMirror(), t.Context()
+	for i, c := range []struct {
+		policy string
+		filter *mirrorpb.Filter
+		want   string
+	}{
+		{"delete", filterOf("json", "tenant=acme", "id", "@key"), ""},
+		{"delete", filterOf("json", "", "", ""), "needs where, keep or hash"},
+		{"delete", filterOf("", "", "id", ""), "say how the values are written"},
+		{"delete", filterOf("json", "tenant", "", ""), "is not a comparison"},
+		{"delete", filterOf("json", "", "@key[]", ""), "write the key as @key"},
+		{"delete", withFingerprint(filterOf("json", "", "", "id"), ""), "needs the fingerprint"},
+		{"delete", withFingerprint(filterOf("json", "", "", "id"), "0123456789ABCDEF"), "16 hex digits"},
+		{"compact", filterOf("json", "", "id", ""), "need their keys"},
+		{"compact,delete", filterOf("json", "tenant=acme", "@key", ""), "would reveal the key"},
+		{"compact", filterOf("json", "tenant=acme", "id", "@key"), ""},
+	} {
+		wantRefusal(t, c.filter, w.op.ChangeMirror(ctx, ofKafka(fmt.Sprint("new-", i), c.policy, c.filter)), c.want)
+		must(t, w.op.ChangeMirror(ctx, ofKafka(fmt.Sprint("old-", i), c.policy, nil)))
+		wantRefusal(t, c.filter, w.op.ChangeMirror(ctx, refiltered(fmt.Sprint("old-", i), c.filter, true)), c.want)
+	}
+	inside := mirrorOf("inside", "new-9", "hidden")
+	inside.GetCreate().GetSettings().Filter = filterOf("json", "", "id", "")
+	must(t, w.op.PutGrant(ctx, client.AccessGrant{Name: "back-1", Group: "hidden-export", Share: "for-lab", Access: "fetch"}),
+		w.op.PutGrant(ctx, client.AccessGrant{Name: "back-2", Group: "hidden-export", Share: "hidden", Access: "produce"}))
+	wantRefusal(t, inside, w.op.ChangeMirror(ctx, inside), "need their keys")
+}
+
+func TestACompactedMirrorKeepsNoRowThatNothingWouldReplace(t *testing.T) {
+	t.Parallel()
+	w, ctx := newPartners(t).withMirror(), t.Context()
+	hashed := func(where string) *mirrorpb.Filter { return filterOf("json", where, "id", "@key") }
+	for i, c := range []struct {
+		was, next *mirrorpb.Filter
+		want      string
+	}{
+		{nil, filterOf("json", "", "@key id", ""), ""},
+		{filterOf("", "@key=a", "", ""), filterOf("json", "@key=a", "@key id", ""), ""},
+		{hashed("tenant=a"), hashed("tenant in a,b"), ""},
+		{hashed("tenant=a"), hashed(""), ""},
+		{filterOf("json", "", "@key", "id"), withFingerprint(filterOf("json", "", "@key", "id"), otherFingerprint), ""},
+		{nil, hashed(""), "other keys"},
+		{hashed(""), nil, "other keys"},
+		{nil, filterOf("", "@key=a", "", ""), "other keys"},
+		{hashed(""), withFingerprint(hashed(""), otherFingerprint), "another secret"},
+		{hashed(""), hashed("@header.tenant=a"), "exclude records"},
+		{hashed("tenant in a,b"), hashed("tenant=a"), "exclude records"},
+		{hashed("tenant=a"), hashed("tenant=a and total>5"), "exclude records"},
+	} {
+		compacted, other := fmt.Sprint("compacted-", i), fmt.Sprint("other-", i)
+		must(t, w.op.ChangeMirror(ctx, ofKafka(compacted, "compact", c.was)), w.op.ChangeMirror(ctx, ofKafka(other, "delete", c.was)))
+		wantRefusal(t, c, w.op.ChangeMirror(ctx, refiltered(compacted, c.next, false)), c.want)
+		must(t, w.op.ChangeMirror(ctx, refiltered(compacted, c.next, true)), w.op.ChangeMirror(ctx, refiltered(other, c.next, false)))
+	}
+}
+
+// withMisfits gives the mirror part a hidden condition, three misfits, and five missed offsets.
+func (w *partners) withMisfits() *partners {
+	t, ctx, agent := w.t, w.t.Context(), w.agents["hidden-export"]
+	must(t, w.op.ChangeMirror(ctx, ofKafka("part", "delete", filterOf("json", "hidden=1", "id", "email"))))
+	work, err := agent.PollMirrors(ctx, nil)
+	must(t, err)
+	gap := &mirrorpb.Span{
+		Next: 10, FromEpoch: -1, Version: 1, Incarnation: work.GetIncarnation(), Misfits: &mirrorpb.Misfits{Count: 3, LastOffset: 7, LastReason: "hidden is\nodd"},
+	}
+	must(t, errOf(agent.PollMirrors(ctx, &mirrorpb.Report{SecretFingerprint: aFingerprint, Sources: []string{"prod"}, Mirrors: []*mirrorpb.Progress{{
+		TopicId: work.GetAssignments()[0].GetMirror().GetTopicId(), Partitions: []*mirrorpb.PartitionProgress{{Gap: gap, SourceStart: 15}},
+	}}})))
+	return w
+}
+
+func TestOwnersSeeMisfits(t *testing.T) {
+	t.Parallel()
+	w := newPartners(t).withMirror().withMisfits()
+	const want = "the filter of mirror part has withheld records that it can't judge: 3 so far, the last in partition 0 at offset 7: hidden is"
+	if got := warningsOf(t, w.op.Client); !strings.Contains(got, want) || strings.Contains(got, "is\nodd") {
+		t.Error(got)
+	}
+	gauges := gaugesOf(t, leaderMetrics{w.node.service})
+	if gauges["isthmus_control_mirror_misfit_records for-lab part"] != 3 || gauges["isthmus_control_mirror_missed_records for-lab part"] != 5 {
+		t.Error(gauges)
+	}
+}
+
+func TestReadersSeeOnlyTheFieldsOfAFilter(t *testing.T) {
+	t.Parallel()
+	w, ctx := newPartners(t).withMirror().withMisfits(), t.Context()
+	second := mirrorOf("second", "part", "orders")
+	must(t, w.op.PutGrant(ctx, client.AccessGrant{Name: "second-1", Group: "hidden-export", Share: "for-lab", Access: "fetch"}),
+		w.op.PutGrant(ctx, client.AccessGrant{Name: "second-2", Group: "hidden-export", Share: "orders", Access: "produce"}),
+		w.op.PutGrant(ctx, client.AccessGrant{Name: "second-3", Group: "lab", Share: "orders", Access: "fetch"}), w.op.ChangeMirror(ctx, second))
+	for _, person := range []string{"member", "own"} { // own decides about the mirror of the filtered mirror
+		sharing := controlpb.NewSharingServiceClient(w.connectAs(person))
+		mirrors, err := w.person(person).ListMirrors(ctx, "")
+		must(t, err)
+		reviews, err := sharing.Reviews(ctx, &controlpb.ReviewsRequest{})
+		must(t, err)
+		found, err := sharing.Find(ctx, &controlpb.FindRequest{})
+		must(t, err)
+		var events []*controlpb.AuditEvent
+		rights := map[string]control.Rights{"member": {Member: []string{"lab"}}, "own": {Own: []string{"orders"}}}[person]
+		w.node.service.node.Peek(func(st *control.State) {
+			all, _ := st.Audit(&controlpb.AuditRequest{})
+			for _, e := range all {
+				events = append(events, rights.AuditEvent(e))
+			}
+		})
+		seen := fmt.Sprint(mirrors.GetMirrors(), reviews, found, events, warningsOf(t, w.person(person).Client))
+		for _, secret := range []string{"hidden=1", "hidden is", "misfits", "withheld", aFingerprint} {
+			if strings.Contains(seen, secret) {
+				t.Errorf("%s sees %q: %s", person, secret, seen)
+			}
+		}
+		if strings.Contains(seen, `"email"`) != (person == "member") {
+			t.Errorf("%s sees %s", person, seen)
+		}
+	}
+}
+
+func TestOwnersLearnTheFingerprintsOfAGroupThatWorksForThem(t *testing.T) {
+	t.Parallel()
+	w, ctx := newPartners(t).withMirror(), t.Context()
+	const group = "hidden-export"
+	must(t, errOf(w.agents[group].PollMirrors(ctx, &mirrorpb.Report{SecretFingerprint: aFingerprint})),
+		errOf(w.member("second", group, control.RoleMirror).PollMirrors(ctx, nil)),
+		w.person("own").PutGrant(ctx, client.AccessGrant{Name: "unasked", Group: group, Share: "orders", Access: "fetch"}))
+	w.member("silent", group, control.RoleMirror)
+	both := []string{"", aFingerprint}
+	for person, want := range map[string][]string{"ops": both, "consultant": both, "own": nil, "member": nil} {
+		got, err := w.person(person).ListMirrors(ctx, "")
+		var all []string
+		for _, g := range got.GetGroups() {
+			all = append(all, g.GetSecretFingerprints()...)
+		}
+		if err != nil || !slices.Equal(all, want) {
+			t.Errorf("%s: %q %v", person, all, err)
+		}
+	}
+	wantRefusal(t, "report", errOf(w.agents[group].PollMirrors(ctx, &mirrorpb.Report{SecretFingerprint: strings.Repeat("a", 99)})), "16 hex digits")
+}
+
+func TestTheCatalogueHasOnlyTheFieldsThatPass(t *testing.T) {
+	t.Parallel()
+	w, ctx := newPartners(t).withMirror(), t.Context()
+	id := w.register("rival", "hidden-source-value", avro("Order", "total", "customer", "voucher"))
+	must(t, w.op.ChangeMirror(ctx, filteredMirror("part", "hidden-source", filterOf("registry", "", "total", "customer"))))
+	check := func(fields string, finds ...string) {
+		t.Helper()
+		got, err := w.person("member").ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: "part", Fields: true})
+		must(t, err)
+		if got := namesOfFields(got[0]); got != fields {
+			t.Errorf("got %q, want %q", got, fields)
+		}
+		member := controlpb.NewSharingServiceClient(w.connectAs("member"))
+		eventually.True(t, "the search finds just these fields", func() bool {
+			return slices.Equal(finds, slices.DeleteFunc([]string{"total", "customer", "voucher"}, func(word string) bool {
+				found, err := member.Find(ctx, &controlpb.FindRequest{Words: word})
+				must(t, err)
+				return len(found.GetEntries()) == 0
+			}))
+		})
+	}
+	check("total customer(hashed)", "total", "customer")
+	must(t, w.op.ChangeMirror(ctx, refiltered("part", filterOf("registry", "", "voucher", ""), false)))
+	check("voucher", "voucher")
+
+	copier := w.agents["hidden-export"] // it has only the role mirror
+	source, err := copier.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: "hidden-source"})
+	must(t, err)
+	must(t, errOf(copier.FindSchema(ctx, &controlpb.FindSchemaRequest{TopicId: source[0].GetTopicId(), Id: id})))
+}
+
+func namesOfFields(x *controlpb.TopicSchemas) string {
+	var names []string
+	for _, f := range x.GetFields() {
+		names = append(names, f.GetPath()+f.GetDoc())
+	}
+	return strings.Join(names, " ")
+}
