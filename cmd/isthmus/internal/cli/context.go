@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -38,6 +39,10 @@ func IsConnection(option string) bool {
 
 // OnlyAsked marks the --context of commands that ignore the context in use, because they put load on a cluster.
 const OnlyAsked = "isthmus_only_asked"
+
+// AnyCluster marks the --brokers of commands that work on the control plane, and may read from another Kafka cluster. The context still
+// applies to the control plane then, but those brokers don't get its login.
+const AnyCluster = "isthmus_any_cluster"
 
 // chosenContext is the context that applies to a command. Without one it is empty.
 type chosenContext struct {
@@ -80,18 +85,31 @@ func chooseContext(flags *pflag.FlagSet, file optionsFile) (chosen chosenContext
 	if err != nil {
 		return chosen, err
 	}
-	return chosenContext{name, path, options}, checkOptions(name, path, options)
+	err = checkOptions(name, path, options)
+	if f := flags.Lookup("brokers"); isGiven(f, file) && f.Annotations[AnyCluster] != nil {
+		options = maps.Clone(options)
+		for option := range options {
+			if strings.HasPrefix(option, "tls") || strings.HasPrefix(option, "sasl") {
+				delete(options, option)
+			}
+		}
+	}
+	return chosenContext{name, path, options}, err
 }
 
 func namesCluster(flags *pflag.FlagSet, file optionsFile) bool {
 	return slices.ContainsFunc(AddressOptions, func(option string) bool {
 		flag := flags.Lookup(option)
-		if flag == nil {
-			return false
-		}
-		_, set := os.LookupEnv(EnvName(option))
-		return set || flag.Changed || file.has(option)
+		return isGiven(flag, file) && flag.Annotations[AnyCluster] == nil
 	})
+}
+
+func isGiven(f *pflag.Flag, file optionsFile) bool {
+	if f == nil {
+		return false
+	}
+	_, set := os.LookupEnv(EnvName(f.Name))
+	return set || f.Changed || file.has(f.Name)
 }
 
 // checkOptions rejects options in an edited file that a context cannot have.

@@ -13,13 +13,17 @@ import (
 // Mirror is the field that makes a topic a mirror.
 type Mirror struct {
 	Place
-	From      string `yaml:"from,required" doc:"A topic of another share, or SOURCE/TOPIC at Kafka, with the name in the agents' --source. It can't change."`
-	Group     string `yaml:"group,required" doc:"The group whose agents copy. It needs grants to write the mirror, and to read a source in this cluster."`
-	Freshness span   `yaml:"freshness" doc:"How long agents collect records for one object, 100ms to 1m. Default: 1s."`
-	Retention span   `yaml:"retention" doc:"How long records stay, if that is shorter than at the source."`
+	From      string  `yaml:"from,required" doc:"A topic of another share, or SOURCE/TOPIC at Kafka, with the name in the agents' --source. It can't change."`
+	Group     string  `yaml:"group,required" doc:"The group whose agents copy. It needs grants to write the mirror, and to read a source in this cluster."`
+	Freshness span    `yaml:"freshness" doc:"How long agents collect records for one object, 100ms to 1m. Default: 1s."`
+	Retention span    `yaml:"retention" doc:"How long records stay, if that is shorter than at the source."`
+	Filter    *Filter `yaml:"filter" doc:"Which records and fields pass. Default: all. A wider one needs apply --widen-filters."`
 }
 
 func (m *Mirror) tidy() error {
+	if err := m.refuseEmpty("filter"); err != nil {
+		return err
+	}
 	from := m.Origin()
 	if strings.Contains(m.From, "/") {
 		if err := schema.CheckRegistry(from.GetKafka()); err != nil {
@@ -44,7 +48,7 @@ func (m *Mirror) Inside() bool { return m != nil && m.Origin().GetKafka() == "" 
 
 // Settings converts the entry for the control plane.
 func (m *Mirror) Settings() *mirrorpb.Settings {
-	return &mirrorpb.Settings{Group: m.Group, FreshnessMs: int64(m.Freshness), RetentionMs: int64(m.Retention)}
+	return &mirrorpb.Settings{Group: m.Group, FreshnessMs: int64(m.Freshness), RetentionMs: int64(m.Retention), Filter: m.Filter.Proto()}
 }
 
 // SetMirror makes the entry of a topic that of a mirror.
@@ -52,6 +56,7 @@ func (t *Topic) SetMirror(m *mirrorpb.Mirror) {
 	s := m.GetSettings()
 	t.Partitions, t.Config = nil, nil
 	t.Mirror = &Mirror{From: mirroring.Name(m.GetSource()), Group: s.GetGroup(), Freshness: span(s.GetFreshnessMs()), Retention: span(s.GetRetentionMs())}
+	t.Mirror.Filter = filterOf(s.GetFilter())
 }
 
 // checkMirror refuses the fields about which a mirror's source decides.

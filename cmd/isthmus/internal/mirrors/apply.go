@@ -12,11 +12,13 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 // Made is what a plan has created.
@@ -56,9 +58,13 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 	if len(lines) > 0 {
 		fmt.Fprintf(cloud.Talk(o), "\n  This creates\n    %s\n\n", strings.Join(lines, "\n    "))
 	}
-	for _, text := range p.notes {
-		o.Note("%s", text)
+	for _, m := range p.mirrors {
+		// Not to standard output: people pass that on with an invitation, and readers must not see the conditions.
+		if f := mirrortext.FilterOf(m.GetSettings().GetFilter()); f != nil {
+			fmt.Fprintf(o.Err, "  %s gets only this of %s\n    %s\n\n", m.GetTopic(), m.source(), printable.Line(f.String()))
+		}
 	}
+	p.Note(o)
 	if err := o.ConfirmOnTerminal(cmd, cloud.Yes || len(lines) == 0, "create this"); err != nil {
 		return made, err
 	}

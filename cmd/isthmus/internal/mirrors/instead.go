@@ -22,31 +22,50 @@ import (
 type Instead struct {
 	on           bool
 	share, group string
+	filter       *FilterFlags
 }
 
-// AddInstead adds --mirror and its options.
+// AddInstead adds --mirror and its options, which include a filter.
 func AddInstead(cmd *cobra.Command) *Instead {
-	i, f := &Instead{}, cmd.Flags()
-	f.BoolVar(&i.on, "mirror", false, "open only the topic, not its share: copy it to the mirror TOPIC-for-GROUP, and give access to that")
+	i, f := &Instead{filter: AddFilterFlags(cmd)}, cmd.Flags()
+	f.BoolVar(&i.on, "mirror", false, "open only the topic, not its share: copy it to the mirror TOPIC-for-GROUP, and give access to that; --where, --keep and --hash imply it")
 	f.StringVar(&i.share, "mirror-share", "", "share of that mirror, which is then named TOPIC-SHARE (default for-GROUP)")
 	f.StringVar(&i.group, "mirror-group", "", "group whose agents copy it (default: the only one with the role mirror)")
 	return i
 }
 
 // Wanted reports whether the user has asked for a mirror. An option alone counts, because ignoring it would open the share.
-func (i *Instead) Wanted() bool { return i.on || i.share+i.group != "" }
+func (i *Instead) Wanted() bool { return i.on || i.share+i.group != "" || i.filter.Given() }
+
+// Filters reports whether the reader gets only a part of the topic.
+func (i *Instead) Filters() bool { return i.filter.Given() }
+
+// Check refuses a mirror that the group reads already, if the user asks for another filter than it has.
+func (i *Instead) Check(s *mirrorpb.Status) error {
+	asked, err := i.filter.Over(nil)
+	if err != nil || asked == nil {
+		return err
+	}
+	return otherFilter(s.GetTopic(), s.GetMirror().GetSettings().GetFilter(), asked, "end the grant")
+}
 
 // Prepare plans a mirror for each of a group's grants, and changes the grants to be for them.
 func (i *Instead) Prepare(o *cli.Operator, all []client.AccessGrant) (p *Plan, err error) {
 	reader := all[0].Group
 	order := Order{Reader: reader, Share: client.Share{Name: cmp.Or(strings.TrimSpace(i.share), "for-"+reader)}, Settings: &mirrorpb.Settings{Group: strings.TrimSpace(i.group)}}
 	order.unnamedShare = strings.TrimSpace(i.share) == ""
+	if order.Settings.Filter, err = i.filter.Over(nil); err != nil {
+		return nil, err
+	}
 	for _, g := range all {
 		switch order.From = append(order.From, g.Topic); {
+		case g.Access == grants.Table:
+			return nil, usage.Error{Err: errors.New("--mirror and filters are for the access read, not table: " +
+				"run isthmus mirror create with the filter, then isthmus table create for the mirror, and give access to that table")}
 		case g.Access != grants.Fetch:
-			return nil, usage.Error{Err: fmt.Errorf("--mirror is for the access read, not %s", g.Access)}
+			return nil, usage.Error{Err: fmt.Errorf("--mirror and filters are for the access read, not %s", g.Access)}
 		case g.Topic == "" || g.Prefix:
-			return nil, usage.Error{Err: errors.New("--mirror needs topics that are named with --topic, because it can't follow those that a share or a prefix gets later")}
+			return nil, usage.Error{Err: errors.New("--mirror and filters need topics that are named with --topic, because a mirror can't follow those that a share or a prefix gets later")}
 		}
 	}
 	if err := segment.CheckName("group", reader); err != nil {

@@ -87,6 +87,8 @@ func Ask(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status, consumerG
 		switch {
 		case s.GetLimited():
 			return nil, fmt.Errorf("you may only read mirror %s: ask an owner of share %s", s.GetTopic(), s.GetShare())
+		case s.GetMirror().GetSettings().GetFilter() != nil:
+			return nil, fmt.Errorf("mirror %s has a filter, so it can't take the place of its source: promote and import need a mirror that never had one", s.GetTopic())
 		case from.GetKafka() == "":
 			return nil, fmt.Errorf("the source of mirror %s is in this cluster, and this works only for mirrors of Kafka", s.GetTopic())
 		case from.GetClusterId() != all[0].GetMirror().GetSource().GetClusterId():

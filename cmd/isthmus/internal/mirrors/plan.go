@@ -32,6 +32,7 @@ type Order struct {
 	Settings  *mirrorpb.Settings // what is zero gets its default
 	JobsGroup string
 	Reader    string // the group that is about to get the mirrors instead of their sources, if any
+	DryRun    bool   // only the filter is planned, so Share may be missing
 
 	unnamedShare bool // the user hasn't chosen Share
 }
@@ -46,6 +47,7 @@ type Plan struct {
 	grants   []client.AccessGrant
 	roles    []Role
 	notes    []string
+	trials   []Trial
 }
 
 type planned struct {
@@ -66,6 +68,7 @@ type cluster struct {
 	agents      []client.Agent
 	groups      []*controlpb.MirrorGroup
 	shareOf     map[string]string // by topic
+	compacted   map[string]bool
 	mirrors     map[string]*mirrorpb.Status
 }
 
@@ -74,7 +77,7 @@ func look(ctx context.Context, o *cli.Operator) (*cluster, error) {
 	if o.Answered(); err != nil {
 		return nil, err
 	}
-	c := &cluster{groups: listed.GetGroups(), shareOf: map[string]string{}, mirrors: map[string]*mirrorpb.Status{}}
+	c := &cluster{groups: listed.GetGroups(), shareOf: map[string]string{}, compacted: map[string]bool{}, mirrors: map[string]*mirrorpb.Status{}}
 	for _, s := range listed.GetMirrors() {
 		c.mirrors[s.GetTopic()] = s
 	}
@@ -98,7 +101,7 @@ func look(ctx context.Context, o *cli.Operator) (*cluster, error) {
 	found, err := o.Client.Topics(ctx, topic.Query{All: true})
 	for _, f := range found {
 		if !f.Topic.Internal {
-			c.shareOf[f.Topic.Name] = f.Topic.Share
+			c.shareOf[f.Topic.Name], c.compacted[f.Topic.Name] = f.Topic.Share, f.Topic.Config.Cleanup.Keyed()
 		}
 	}
 	return c, err
@@ -118,7 +121,10 @@ func (c *cluster) runs(group, role string) bool {
 // Prepare plans an order, and changes nothing.
 func Prepare(ctx context.Context, o *cli.Operator, order Order) (*Plan, error) {
 	from, err := parseSources(order.From)
-	if err = cmp.Or(err, segment.CheckName("share", order.Share.Name)); err != nil {
+	if !order.DryRun || order.Share.Name != "" {
+		err = cmp.Or(err, segment.CheckName("share", order.Share.Name))
+	}
+	if err != nil {
 		return nil, usage.Error{Err: err}
 	}
 	if err := segment.CheckName("group", order.JobsGroup); order.JobsGroup != "" && err != nil {
@@ -139,7 +145,17 @@ func Prepare(ctx context.Context, o *cli.Operator, order Order) (*Plan, error) {
 			return nil, err
 		}
 	}
+	if order.DryRun {
+		err := p.planFilters(ctx, o, c)
+		for _, m := range p.mirrors {
+			p.addTrial(c, m, m.GetSeen().GetClusterId())
+		}
+		return p, err
+	}
 	if err := p.name(c); err != nil {
+		return nil, err
+	}
+	if err := p.planFilters(ctx, o, c); err != nil {
 		return nil, err
 	}
 	if err := p.place(c); err != nil {
@@ -173,6 +189,13 @@ func (p *Plan) note(format string, args ...any) {
 	}
 }
 
+// Note prints the plan's warnings.
+func (p *Plan) Note(o *cli.Operator) {
+	for _, text := range p.notes {
+		o.Note("%s", text)
+	}
+}
+
 // name names the mirrors, and finds those that exist.
 func (p *Plan) name(c *cluster) error {
 	sources := map[string]string{}
@@ -200,11 +223,16 @@ func (p *Plan) name(c *cluster) error {
 		case m.GetKafka() != "" && (have.GetSource().GetClusterId() != m.GetSeen().GetClusterId() || !slices.Equal(have.GetSource().GetTopicId(), m.GetSeen().GetTopics()[0].GetId())):
 			return fmt.Errorf("mirror %s exists already, of another topic with the name %s: give the new one another name", name, m.source())
 		}
-		asked := proto.CloneOf(have.GetSettings())
-		if asked.Filter = nil; want != nil {
-			proto.Merge(asked, want)
+		remedy := "choose another name and share"
+		if p.order.Reader != "" {
+			remedy = "name another share with --mirror-share"
 		}
-		if !proto.Equal(asked, have.GetSettings()) {
+		if err := otherFilter(name, have.GetSettings().GetFilter(), want.GetFilter(), remedy); err != nil {
+			return err
+		}
+		asked := proto.CloneOf(have.GetSettings())
+		proto.Merge(asked, want)
+		if asked.Filter = have.GetSettings().GetFilter(); !proto.Equal(asked, have.GetSettings()) {
 			return fmt.Errorf("mirror %s exists with other settings (isthmus mirror alter %[1]s changes them)", name)
 		}
 		m.exists, m.Settings = true, have.GetSettings()

@@ -193,11 +193,8 @@ func PrepareGroup(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status, 
 	p := &Plan{order: Order{Settings: &mirrorpb.Settings{Group: group}}}
 	for _, s := range all {
 		m := existing(s, p.order.Settings)
-		switch { // the control plane refuses these too, but the group would keep its grants
-		case !c.rights.Decides(m.GetShare()) || !c.rights.Decides(cmp.Or(m.sourceShare, m.GetShare())):
-			return nil, fmt.Errorf("altering mirror %s needs a binding with own for its share and its source's, or admin", m.GetTopic())
-		case s.GetMirror().GetState() != mirrorpb.State_STATE_FOLLOWING:
-			return nil, fmt.Errorf("mirror %s no longer follows its source, so no group can take it over (isthmus mirror describe %[1]s says why)", m.GetTopic())
+		if err := c.mayAlter(s, m); err != nil {
+			return nil, err
 		}
 		if _, err := p.copier(c, m.GetKafka()); err != nil {
 			return nil, err

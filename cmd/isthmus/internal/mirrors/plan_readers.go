@@ -79,6 +79,7 @@ func (p *Plan) noteReaders(c *cluster) {
 	reads := func(g client.AccessGrant, share string) bool {
 		return g.Share == share && g.Access == grants.Fetch && !grants.HasEnded(g)
 	}
+	p.noteUndone(c)
 	all, readers := slices.Concat(c.Grants, p.kept), []string{p.order.Reader}
 	for _, g := range all {
 		if slices.ContainsFunc(p.mirrors, func(m planned) bool { return m.readBy(g) }) {

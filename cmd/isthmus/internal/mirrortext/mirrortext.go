@@ -33,6 +33,7 @@ type Mirror struct {
 	Ended       time.Time `json:"ended,omitzero"`
 	FreshnessMs int64     `json:"freshness_ms,omitempty"`
 	RetentionMs int64     `json:"retention_ms,omitempty"`
+	Filter      *Filter   `json:"filter,omitempty"` // nil: everything passes
 
 	LagMs      *int64 `json:"lag_ms"` // nil: unknown
 	Behind     int64  `json:"offsets_behind"`
@@ -40,6 +41,7 @@ type Mirror struct {
 	TimeLeftMs int64  `json:"time_left_ms,omitempty"`
 	Missed     int64  `json:"missed"`
 	Late       int64  `json:"late"`
+	Misfits    int64  `json:"misfits,omitempty"` // records that the filter has withheld, because it couldn't judge them
 	Bytes      int64  `json:"bytes"`
 
 	Readers    []string    `json:"readers,omitempty"`
@@ -57,6 +59,8 @@ type Partition struct {
 	Missed    int64  `json:"missed"`
 	Late      int64  `json:"late"`
 	CopyLate  string `json:"copy_late,omitempty"` // the command that copies the late records
+
+	Misfits *Misfits `json:"misfits,omitempty"`
 }
 
 // Of describes a mirror.
@@ -69,12 +73,13 @@ func Of(s *mirrorpb.Status) Mirror {
 		Created: timeOf(pb.GetCreated()), Ended: timeOf(pb.GetEnded()),
 		LagMs: s.LagMs, Behind: s.GetOffsetsBehind(), Copied: s.GetOffsetsCopied(), TimeLeftMs: s.GetTimeLeftMs(),
 		Missed: s.GetMissed(), Late: s.GetLate(), Bytes: s.GetBytes(), Readers: s.GetReaders(),
+		Filter: FilterOf(pb.GetSettings().GetFilter()), Misfits: s.GetMisfits(),
 	}
 	for _, x := range s.GetPartitions() {
 		at := x.GetPosition()
 		p := Partition{
 			Index: at.GetIndex(), Start: x.GetStart(), End: x.GetEnd(), Next: at.GetNext(), SourceEnd: x.SourceEnd,
-			LagMs: x.GetLagMs(), Missed: at.GetMissed(), Late: at.GetLate(),
+			LagMs: x.GetLagMs(), Missed: at.GetMissed(), Late: at.GetLate(), Misfits: misfitsOf(at.GetMisfits()),
 		}
 		if p.Late > 0 && m.Source != "" {
 			p.CopyLate = fmt.Sprintf("isthmus consume %s --brokers KAFKA:9092 --partition %d --from %d --until %d --raw --output json | isthmus produce %s --format json",

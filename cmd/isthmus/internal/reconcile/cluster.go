@@ -29,7 +29,7 @@ type Cluster struct {
 	offers      map[string]*grant
 	belongings  map[string]string // by group: something that no file can name, and that would go with the group
 	registry    registry
-	mirrors     mirrors
+	mirrors     knownMirrors
 
 	file      clusterfile.File
 	objects   world

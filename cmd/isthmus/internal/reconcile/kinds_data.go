@@ -106,9 +106,9 @@ func (x *topicObject) ties(world) ties {
 	return t
 }
 
-func (x *topicObject) complete(_ *Plan, old object) error {
+func (x *topicObject) complete(p *Plan, old object) error {
 	if x.Mirror != nil {
-		return nil
+		return x.completeFilter(p, old)
 	}
 	if was, exists := old.(*topicObject); exists {
 		x.Share, x.Partitions = cmp.Or(x.Share, was.Share), cmp.Or(x.Partitions, was.Partitions)

@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -19,11 +21,12 @@ import (
 // A mirror is a topicObject with the field Mirror. So it has listings, tables and grants like any topic, and keeps its label when it is
 // promoted.
 
-// mirrors is what a Cluster knows about mirrors beyond its objects.
-type mirrors struct {
+// knownMirrors is what a Cluster knows about mirrors beyond its objects.
+type knownMirrors struct {
 	tooOld  error                       // why the control plane has none
 	byTopic map[string]*mirrorpb.Mirror // without the promoted ones
 	foreign map[string]string           // by source: a mirror in a share that the caller doesn't see
+	groups  []*controlpb.MirrorGroup
 }
 
 func (x *Cluster) readMirrors(ctx context.Context, c *client.Client) error {
@@ -33,6 +36,7 @@ func (x *Cluster) readMirrors(ctx context.Context, c *client.Client) error {
 		return nil
 	}
 	x.mirrors.byTopic, x.mirrors.foreign = map[string]*mirrorpb.Mirror{}, map[string]string{}
+	x.mirrors.groups = all.GetGroups()
 	for _, s := range all.GetMirrors() {
 		if m := s.GetMirror(); !x.sees(s.GetShare()) {
 			x.mirrors.foreign[mirroring.Name(m.GetSource())] = s.GetTopic()
@@ -74,6 +78,25 @@ func isMirror(x object) bool {
 	return is && t.Mirror != nil
 }
 
+// completeFilter leaves a mirror its secret, and gives one that begins to hash that of its agents.
+func (x *topicObject) completeFilter(p *Plan, old object) error {
+	f := x.Mirror.Filter
+	if f == nil || len(f.Hash) == 0 {
+		return nil
+	}
+	if isMirror(old) {
+		f.SecretFingerprint = cmp.Or(f.SecretFingerprint, old.(*topicObject).Mirror.Filter.Proto().GetSecretFingerprint())
+	}
+	has, err := mirrors.Fingerprint(p.cluster.mirrors.groups, x.Mirror.Group)
+	if f.SecretFingerprint = cmp.Or(f.SecretFingerprint, has); f.SecretFingerprint == "" {
+		return f.Fault("hash", err)
+	}
+	if has != "" && has != f.SecretFingerprint {
+		p.warn(f.Faultf("secret_fingerprint", "the mirror needs the secret %s, and gets no records while the agents of group %s have %s", f.SecretFingerprint, x.Mirror.Group, has))
+	}
+	return nil
+}
+
 func (x *topicObject) checkMirror(p *Plan, c *Change) error {
 	switch was, exists := c.old.(*topicObject); {
 	case !exists:
@@ -87,6 +110,11 @@ func (x *topicObject) checkMirror(p *Plan, c *Change) error {
 		return x.Faultf("mirror", "the mirror has stopped, and can't be changed: isthmus mirror describe %s", x.Name)
 	default:
 		c.DeletesRecords = x.Mirror.Retention > 0 && (was.Mirror.Retention == 0 || x.Mirror.Retention < was.Mirror.Retention)
+		if why := mirrors.Widens(was.Mirror.Filter.Proto(), x.Mirror.Filter.Proto()); why != nil {
+			if c.Widens = why.Error(); !p.options.WidenFilters && !p.options.OnlyShow {
+				return x.Mirror.Faultf("filter", "the mirror would tell its readers more than now, because %w: take its filter from isthmus export, or allow that with --widen-filters", why)
+			}
+		}
 		if text := schemas.StaysBehind(p.cluster.registry.topics[x.Name], x.Mirror.Group); text != "" && !x.Mirror.Inside() && was.Mirror.Group != x.Mirror.Group {
 			p.warn(x.Mirror.Faultf("group", "%s", text))
 		}

@@ -18,6 +18,7 @@ import (
 type Options struct {
 	Prune         bool // remove what the files have created and no longer name
 	DeleteRecords bool // also if records go with it
+	WidenFilters  bool // mirrors may show more than before
 	Adopt         bool // count all that the files name as created by them
 	OnlyShow      bool // the plan won't be applied, so the right view is enough
 }
@@ -55,7 +56,8 @@ type Change struct {
 	Name           string  `json:"name"`
 	Fields         []Field `json:"fields,omitempty"` // that an alteration changes, or that a new mirror or lasting object has
 	DeletesRecords bool    `json:"deletes_records,omitempty"`
-	CreatedBy      string  `json:"created_by,omitempty"` // of a deletion: the file, as the cluster knows it
+	Widens         string  `json:"widens_filter,omitempty"` // how a mirror will show more than before
+	CreatedBy      string  `json:"created_by,omitempty"`    // of a deletion: the file, as the cluster knows it
 
 	old, wanted object // either may be nil
 }

@@ -40,6 +40,8 @@ type Consume struct {
 
 	Notes         io.Writer // for the user
 	NotesTerminal bool      // Notes is a terminal, on which progress overwrites itself
+
+	sample func(*decoder, []printout) error // with Last: gets the records themselves, after they are printed
 }
 
 // Validate returns an error for conflicting options.

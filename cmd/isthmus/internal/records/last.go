@@ -30,8 +30,9 @@ type tail struct {
 
 // printout is a record as it is printed. The record itself would keep its whole batch in memory.
 type printout struct {
-	at   time.Time
-	text []byte
+	at     time.Time
+	text   []byte
+	record *kgo.Record // only for Consume.sample
 }
 
 // printLast prints the newest Last records of the part of the log that is read, the oldest first.
@@ -65,6 +66,9 @@ func (r *reading) printLast(ctx context.Context) error {
 			return err
 		}
 	}
+	if r.sample != nil {
+		return r.sample(r.decoder, newest)
+	}
 	return r.out.Flush()
 }
 
@@ -84,7 +88,11 @@ func (r *reading) readWindows(ctx context.Context, tails []*tail, size int64) er
 			t.oldest, t.fresh = record.Timestamp, false
 		}
 		if text, found := r.render(ctx, nil, p, record); found {
-			t.window = append(t.window, printout{record.Timestamp, text})
+			line := printout{at: record.Timestamp, text: text}
+			if r.sample != nil {
+				line.record = record
+			}
+			t.window = append(t.window, line)
 			if int64(len(t.window)+len(t.lines)) > r.Last {
 				t.window[0], t.window = printout{}, t.window[1:]
 			}

@@ -33,7 +33,7 @@ may be up to a minute later than the actual use.
 
 With --group, access also explains why that group has no access, and how to grant it. isthmus why checks its agents and users too. A client has at most the access of the group whose agents
 it connects to. If groups have users or ACLs, a second table shows which users can write and read the topic, and by which ACL.
-A last table shows the mirrors that have its records, and the groups that can read those.
+A last table shows the mirrors that have its records, the groups that can read those, and what their filters let pass.
 
 access does not contact the bucket. isthmus doctor checks what a role may do there.
 
@@ -104,6 +104,7 @@ type accessReport struct {
 	// Mirrors have the topic's records, and readers of their own.
 	Mirrors  []mirrortext.Mirror `json:"mirrors,omitempty"`
 	ReadOnly bool                `json:"read_only,omitempty"` // the topic is a mirror
+	Filter   *mirrortext.Filter  `json:"filter,omitempty"`    // of that mirror
 }
 
 // addMirrors adds the mirrors of the topic: all, or those that a group reads.
@@ -111,6 +112,9 @@ func (r *accessReport) addMirrors(ctx context.Context, o *cli.Operator, group st
 	all, err := mirrortext.Seen(ctx, o.Client)
 	self, copies := mirrortext.Around(all, r.Topic)
 	r.ReadOnly = self != nil && self.State != mirrortext.Promoted
+	if self != nil {
+		r.Filter = self.Filter
+	}
 	r.Mirrors = slices.DeleteFunc(copies, func(m mirrortext.Mirror) bool { return group != "" && !slices.Contains(m.Readers, group) })
 	return err
 }
@@ -233,9 +237,9 @@ func printAccess(o *cli.Operator, r accessReport) error {
 	}
 	rows = nil
 	for _, m := range r.Mirrors {
-		rows = append(rows, []any{m.Topic, m.Share, m.State, words.List(m.Readers)})
+		rows = append(rows, []any{m.Topic, m.Share, m.State, words.List(m.Readers), m.Filter})
 	}
-	return o.Print(nil, "\nMIRROR\tSHARE\tSTATE\tREAD BY", rows)
+	return o.Print(nil, "\nMIRROR\tSHARE\tSTATE\tREAD BY\tGETS", rows)
 }
 
 func printTopicUsers(o *cli.Operator, users []client.TopicUser) error {
@@ -267,6 +271,9 @@ func noteAccess(o *cli.Operator, r accessReport, q client.AccessQuery, w client.
 	}
 	if r.ReadOnly {
 		o.Note("%s is a mirror, so no client can write to it, whatever grants say", r.Topic)
+	}
+	if r.Filter != nil {
+		o.Note("its readers get only this of its source: %s", r.Filter)
 	}
 	if len(r.ShareReaders) > 0 {
 		o.Note("objects of share %s hold records of all its topics, so a compromised agent of these groups can read this one, too: %s", r.Share, strings.Join(r.ShareReaders, ", "))

@@ -93,6 +93,7 @@ such an agent can read all of them. Use separate shares for data that must stay 
 		Example: `  isthmus grant create --group prod --access produce --share orders --create-topics
   isthmus grant create auditors --group audit --access fetch --share orders --prefix paid- --until 2026-12-31T18:00:00Z
   isthmus grant create --group acme --access read --topic paid --mirror
+  isthmus grant create --group acme --access read --topic paid --where tenant=acme --keep id,total
   isthmus grant create --group maintenance --access jobs --share orders
   isthmus grant create --group prod --access offsets --share orders --consumer-group analytics-etl
   isthmus grant create --group lake --access table --share orders --topic paid --until 90d`,

@@ -98,6 +98,11 @@ func mirrorsToImport(ctx context.Context, o *cli.Operator, from string, names []
 		at := s.GetMirror().GetSource().GetKafka()
 		return at == "" && len(names) == 0 || from != "" && at != from
 	})
+	// A partner's filtered mirror must not keep the others from their import. If there are only such mirrors, Ask says why they won't do.
+	filtered := func(s *mirrorpb.Status) bool { return s.GetMirror().GetSettings().GetFilter() != nil }
+	if whole := slices.DeleteFunc(slices.Clone(all), filtered); len(names) == 0 && len(whole) > 0 {
+		all = whole
+	}
 	for _, s := range all {
 		if at := s.GetMirror().GetSource(); at.GetKafka() != "" {
 			clusters[at.GetClusterId()], same[s.GetTopic()] = at.GetKafka(), s.GetTopic() == at.GetTopic()

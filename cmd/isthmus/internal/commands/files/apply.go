@@ -30,6 +30,7 @@ func (p *planFlags) add(cmd *cobra.Command) {
 		f.StringArrayVarP(&p.paths, "file", "f", nil, "a file, a folder with YAML files, or - for standard input; can be repeated")
 		f.BoolVar(&p.Prune, "prune", false, "delete what these files have created and no longer name")
 		f.BoolVar(&p.DeleteRecords, "delete-records", false, "allow a shorter retention, and let --prune delete topics, tables and shares")
+		f.BoolVar(&p.WidenFilters, "widen-filters", false, "allow a mirror to lose its filter, or to get one that tells its readers more")
 	})
 }
 
@@ -133,7 +134,9 @@ On a terminal, apply asks before it deletes something, and after a warning.`,
 }
 
 func isRisky(p *reconcile.Plan) bool {
-	return len(p.Warnings) > 0 || slices.ContainsFunc(p.Changes, func(c *reconcile.Change) bool { return c.Action == reconcile.Delete || c.DeletesRecords })
+	return len(p.Warnings) > 0 || slices.ContainsFunc(p.Changes, func(c *reconcile.Change) bool {
+		return c.Action == reconcile.Delete || c.DeletesRecords || c.Widens != ""
+	})
 }
 
 // confirm asks, and returns a fresh plan with the same changes. The answer may take hours.

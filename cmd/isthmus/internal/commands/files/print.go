@@ -3,6 +3,7 @@ package files
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reconcile"
@@ -25,6 +26,9 @@ func linesOf(p *reconcile.Plan) (lines []string) {
 		if c.DeletesRecords {
 			line += " (DELETES RECORDS)"
 		}
+		if c.Widens != "" {
+			line += " (WIDENS THE FILTER: " + c.Widens + ")"
+		}
 		if c.CreatedBy != "" {
 			line += ", from " + c.CreatedBy
 		}
@@ -36,6 +40,8 @@ func linesOf(p *reconcile.Plan) (lines []string) {
 	switch {
 	case len(p.Changes) == 0:
 		lines = append(lines, "nothing to change in "+words.CountOf(int64(p.Unchanged), "object"))
+	case len(p.Access) == 0 && slices.ContainsFunc(p.Changes, func(c *reconcile.Change) bool { return c.Widens != "" }):
+		lines = append(lines, "", "No grant changes, but the readers of a wider filter get more.")
 	case len(p.Access) == 0:
 		lines = append(lines, "", "Nobody gains or loses access.")
 	default:

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
@@ -19,36 +20,69 @@ import (
 
 func newAlter() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "alter NAME [NAME]...", Short: "Change the group, freshness or retention of mirrors", Args: cobra.MinimumNArgs(1),
+		Use: "alter NAME [NAME]...", Short: "Change the filter, group, freshness or retention of mirrors", Args: cobra.MinimumNArgs(1),
 		Long: `alter changes mirrors. A * in a name matches anything. Another group gets the grants and bucket roles that it lacks, and continues
-where the first has stopped. Partitions and other configs follow the source.`,
-		Example: "  isthmus mirror alter copy --freshness 10s --retention 1d\n  isthmus mirror alter 'orders*' --group export",
+where the first has stopped. Partitions and other configs follow the source.
+
+Each of --where, --keep and --hash replaces that list of the filter, and the others stay. A new filter applies from now on. If it tells
+readers more than the old one, alter asks, and a script needs --yes.`,
+		Example: `  isthmus mirror alter copy --freshness 10s --retention 1d
+  isthmus mirror alter 'orders*' --group export
+  isthmus mirror alter orders-acme --keep id,total --trim`,
 	}
-	s := addSettings(cmd)
+	s, trim := addSettings(cmd), false
+	refilter := mirrors.Refilter{Flags: s.filter}
+	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
+		f.BoolVar(&refilter.Remove, "remove-filter", false, "let everything pass; with --where, --keep or --hash, these are the whole new filter")
+		f.BoolVar(&refilter.NewSecret, "new-secret", false, "hash with the secret that the agents have now, which changes all hashes")
+		f.BoolVar(&trim, "trim", false, "delete all records that the mirror has so far; they are not copied again")
+	})
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		if err := s.check(); err != nil {
+		if err := s.check(cmd); err != nil {
 			return err
 		}
-		if s.group == "" && s.freshness == 0 && !cmd.Flags().Changed("retention") {
-			return usage.Error{Err: errors.New("nothing to change: give --group, --freshness or --retention")}
+		refilter.DryRun = s.dry.on
+		concernsFilter := refilter.Asked() || trim || s.dry.on
+		if s.group == "" && s.freshness == 0 && !cmd.Flags().Changed("retention") && !concernsFilter {
+			return usage.Error{Err: errors.New("nothing to change: give --group, --freshness, --retention, --where, --keep or --hash")}
 		}
 		all, err := mirrors.Select(ctx, o, args)
 		if err != nil {
 			return err
 		}
-		var made mirrors.Made
+		var changes []*controlpb.AlterMirror
+		for _, m := range all {
+			was := m.GetMirror().GetSettings()
+			changes = append(changes, &controlpb.AlterMirror{Topic: m.GetTopic(), Settings: s.over(was), Was: was, Trim: trim})
+		}
+		var takeOver *mirrors.Plan
 		if s.group != "" {
-			plan, err := mirrors.PrepareGroup(ctx, o, all, s.group)
-			if err != nil {
-				return err
-			}
-			if made, err = plan.Apply(o, cmd, s.cloud); err != nil {
+			if takeOver, err = mirrors.PrepareGroup(ctx, o, all, s.group); err != nil {
 				return err
 			}
 		}
-		for _, m := range all {
-			was := m.GetMirror().GetSettings()
-			change := &controlpb.AlterMirror{Topic: m.GetTopic(), Settings: s.over(was), Was: was}
+		if concernsFilter || s.group != "" { // another group needs the same secret
+			plan, err := mirrors.PrepareFilters(ctx, o, all, changes, refilter)
+			if err != nil {
+				return err
+			}
+			wider := tellFilters(o, changes)
+			if s.dry.on {
+				return s.dry.run(o, plan)
+			}
+			plan.Note(o)
+			if err := confirmFilters(o, cmd, s.cloud.Yes, wider, changes); err != nil {
+				return err
+			}
+		}
+		var made mirrors.Made
+		if takeOver != nil {
+			if made, err = takeOver.Apply(o, cmd, s.cloud); err != nil {
+				return err
+			}
+		}
+		for i, m := range all {
+			change, was := changes[i], changes[i].GetWas()
 			if err := mirrors.Change(o, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{Alter: change}}); err != nil {
 				return fmt.Errorf("alter mirror %s: %w", m.GetTopic(), err)
 			}

@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -32,11 +33,15 @@ a topic of this cluster, or KAFKA/TOPIC, where KAFKA is the name in an agent's -
 A mirror of Kafka has its source's name, and a mirror inside the cluster is named TOPIC-SHARE. NAME gives it another. For several
 topics, a * in NAME stands for each source's name. A pattern finds the topics that exist now.
 
+With --where, only some records pass. With --keep or --hash, only the named parts pass, so keys, headers and future fields don't. A record
+that the filter can't judge is withheld. --dry-run shows recent records before and after.
+
 It says what is missing, asks on a terminal, and creates that. You can run it again. It creates roles at the bucket with this machine's
 cloud credentials or, with --print, prints commands or Terraform.
 
 It needs admin, or own for both shares. For Kafka, an owner must be a member of the group. Only an admin creates a share.`,
 		Example: `  isthmus mirror create copy --from orders --share for-acme
+  isthmus mirror create --from orders --share for-acme --where tenant=acme --keep id,items.sku --hash @key --dry-run
   isthmus mirror create --from prod/orders,prod/carts --share shop
   isthmus mirror create '*-us' --from 'orders*' --share us --bucket s3://acme-us --region us-east-1`,
 	}
@@ -50,19 +55,26 @@ It needs admin, or own for both shares. For Kafka, an owner must be a member of 
 	f.Lookup("group").Usage += " (default: the only one)"
 	f.Lookup("freshness").Usage += fmt.Sprintf(" (default %v)", mirroring.DefaultFreshness)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		if err := s.check(); err != nil {
+		if err := s.check(cmd); err != nil {
 			return err
 		}
 		order.Name, order.Settings = cmp.Or(args...), s.over(nil)
 		for _, text := range []*string{&order.Name, &order.Share.Name, &order.Share.Bucket, &order.Share.Region, &order.JobsGroup} {
 			*text = strings.TrimSpace(*text)
 		}
-		if order.Share.Name == "" && len(order.From) > 0 {
+		var err error
+		if order.Settings.Filter, err = s.filter.Over(nil); err != nil {
+			return err
+		}
+		if order.DryRun = s.dry.on; order.Share.Name == "" && len(order.From) > 0 && !order.DryRun {
 			return usage.Error{Err: errors.New("--share is missing: name the share for the mirror, which may be new, such as for-acme")}
 		}
 		plan, err := mirrors.Prepare(ctx, o, order)
 		if err != nil {
 			return err
+		}
+		if order.DryRun {
+			return s.dry.run(o, plan)
 		}
 		o.NoteUnknown(ctx, "group", order.JobsGroup)
 		made, err := plan.Apply(o, cmd, s.cloud)
@@ -90,6 +102,9 @@ It needs admin, or own for both shares. For Kafka, an owner must be a member of 
 func printCreated(w io.Writer, all []mirrortext.Mirror) {
 	for _, m := range all {
 		fmt.Fprintf(w, "%s: %s\n", m.Topic, printable.Line(m.Progress()))
+		if m.Misfits > 0 {
+			fmt.Fprintf(w, "  its filter has withheld %s (isthmus mirror describe %s says why)\n", words.CountOf(m.Misfits, "misfit"), m.Topic)
+		}
 	}
 	m := all[0]
 	fmt.Fprintln(w)

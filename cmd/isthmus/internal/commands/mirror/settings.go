@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -24,11 +25,13 @@ type settings struct {
 	freshness, retention cli.Milliseconds
 	cloud                *setup.Flags
 	flags                *pflag.FlagSet
+	filter               *mirrors.FilterFlags
+	dry                  *dryRun
 }
 
 func addSettings(cmd *cobra.Command) *settings {
 	f := cmd.Flags()
-	s := &settings{flags: f, cloud: setup.AddAgentFlags(cmd)}
+	s := &settings{flags: f, cloud: setup.AddAgentFlags(cmd), filter: mirrors.AddFilterFlags(cmd), dry: addDryRun(cmd)}
 	f.StringVar(&s.group, "group", "", "group whose agents with the role mirror copy")
 	f.Var(&s.freshness, "freshness", "how long agents collect records for one object; longer is cheaper")
 	f.Var(&s.retention, "retention", "keep records only this long, if the source keeps them longer; 0: as the source")
@@ -36,7 +39,7 @@ func addSettings(cmd *cobra.Command) *settings {
 	return s
 }
 
-func (s *settings) check() error {
+func (s *settings) check(cmd *cobra.Command) error {
 	s.group = strings.TrimSpace(s.group)
 	if d := time.Duration(s.freshness) * time.Millisecond; s.flags.Changed("freshness") && (d < mirroring.MinFreshness || d > mirroring.MaxFreshness) {
 		return usage.Error{Err: fmt.Errorf("--freshness %v: write a time from %v to %v", d, mirroring.MinFreshness, mirroring.MaxFreshness)}
@@ -44,10 +47,10 @@ func (s *settings) check() error {
 	if role := strings.TrimSpace(s.cloud.Role); role != "" && !strings.EqualFold(role, "none") {
 		return usage.Error{Err: errors.New("--bucket-role takes only none here, because a mirror needs several roles: name each with isthmus share alter --role")}
 	}
-	return s.cloud.Check()
+	return cmp.Or(s.dry.check(cmd), s.cloud.Check())
 }
 
-// over returns settings as the flags change them.
+// over returns settings as the flags change them, apart from the filter.
 func (s *settings) over(was *mirrorpb.Settings) *mirrorpb.Settings {
 	next := &mirrorpb.Settings{}
 	proto.Merge(next, was)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,18 +34,29 @@ func newList() *cobra.Command {
 			return err
 		}
 		var rows [][]any
-		for _, m := range all {
-			rows = append(rows, []any{m.Topic, m.Share, words.OrDash(m.Source), words.OrDash(m.Group), m.State, m.Lag(), m.Progress()})
+		heading := "MIRROR\tSHARE\tSOURCE\tGROUP\tSTATE\tLAG\tPROGRESS"
+		filters := slices.ContainsFunc(all, func(m mirrortext.Mirror) bool { return m.Filter != nil || m.Misfits > 0 })
+		if filters {
+			heading += "\tMISFITS\tGETS"
 		}
-		return o.Print(all, "MIRROR\tSHARE\tSOURCE\tGROUP\tSTATE\tLAG\tPROGRESS", rows)
+		for _, m := range all {
+			row := []any{m.Topic, m.Share, words.OrDash(m.Source), words.OrDash(m.Group), m.State, m.Lag(), m.Progress()}
+			if filters && m.Group == "" { // a reader isn't told of misfits
+				row = append(row, "-", m.Filter)
+			} else if filters {
+				row = append(row, m.Misfits, m.Filter)
+			}
+			rows = append(rows, row)
+		}
+		return o.Print(all, heading, rows)
 	})
 }
 
 func newDescribe() *cobra.Command {
 	var wait time.Duration
 	cmd := &cobra.Command{
-		Use: "describe NAME", Short: "Show a mirror's source, readers and partitions", Args: cobra.ExactArgs(1),
-		Long: `describe shows how far each partition of a mirror has been copied. For a week after a promotion, it also reports records that have
+		Use: "describe NAME", Short: "Show a mirror's source, filter, readers and partitions", Args: cobra.ExactArgs(1),
+		Long: `describe shows how far each partition of a mirror has been copied, and why its filter has withheld records. For a week after a promotion, it also reports records that have
 still reached the source, with the commands that copy them.`,
 		Example: "  isthmus mirror describe copy\n  isthmus mirror describe copy --wait 1h",
 	}
@@ -79,10 +91,22 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 		}
 		rows = append(rows, [][]any{{"group", m.Group}, {"freshness", time.Duration(m.FreshnessMs) * time.Millisecond}, {"retention", retention}, {"readers", words.List(m.Readers)}}...)
 	}
+	if f := m.Filter; f != nil {
+		rows = append(rows, [][]any{{"gets", f}, {"format", words.OrDash(f.Format)}}...)
+		if f.SecretFingerprint != "" {
+			rows = append(rows, []any{"secret", f.SecretFingerprint})
+		}
+	}
+	if m.Misfits > 0 || m.Filter != nil && m.Group != "" {
+		rows = append(rows, []any{"withheld", words.CountOf(m.Misfits, "misfit") + ", which the filter couldn't judge"})
+	}
 	if m.Missed > 0 {
 		rows = append(rows, []any{"missed", words.CountOf(m.Missed, "offset") + " of the source"})
 	}
 	if err := o.Print(m, "", rows); err != nil || o.JSON {
+		return err
+	}
+	if err := printMisfits(o, m); err != nil {
 		return err
 	}
 	var late []string
@@ -92,15 +116,36 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 		if p.SourceEnd != nil {
 			end, lag = fmt.Sprint(*p.SourceEnd), mirrortext.Seconds(p.LagMs)
 		}
-		if rows = append(rows, []any{p.Index, p.Start, p.End, end, lag, p.Missed}); p.CopyLate != "" {
+		row := []any{p.Index, p.Start, p.End, end, lag, p.Missed}
+		if m.Filter != nil { // it ends at its last record, which may be long before the source's end
+			row = slices.Insert(row, 3, any(p.Next))
+		}
+		if rows = append(rows, row); p.CopyLate != "" {
 			late = append(late, printable.Line(p.CopyLate))
 		}
 	}
-	if err := o.Print(nil, "\nPARTITION\tSTART\tEND\tSOURCE END\tLAG\tMISSED", rows); err != nil || len(late) == 0 {
+	heading := "\nPARTITION\tSTART\tEND\tSOURCE END\tLAG\tMISSED"
+	if m.Filter != nil {
+		heading = strings.Replace(heading, "SOURCE END", "EXAMINED\tSOURCE END", 1)
+	}
+	if err := o.Print(nil, heading, rows); err != nil || len(late) == 0 {
 		return err
 	}
 	fmt.Fprintf(o.Out, "\nRecords have reached %s after the promotion. Stop their producer. Then run this once, with Kafka's\n"+
 		"address and login. It appends them here at new offsets.\n  %s\nThis then ends the report and the watch, and keeps the topic:\n  isthmus mirror delete %s\n",
 		m.Origin(), strings.Join(late, "\n  "), m.Topic)
 	return nil
+}
+
+func printMisfits(o *cli.Operator, m mirrortext.Mirror) error {
+	var rows [][]any
+	for _, p := range m.Partitions {
+		if x := p.Misfits; x != nil {
+			rows = append(rows, []any{p.Index, x.Count, x.LastOffset, words.TimeOrDash(x.LastAt), x.LastReason})
+		}
+	}
+	if len(rows) == 0 {
+		return nil
+	}
+	return o.Print(nil, "\nPARTITION\tMISFITS\tLAST OFFSET\tWITHHELD AT\tWHY", rows)
 }

@@ -26,6 +26,7 @@ var commonCompletions = cli.Completions{
 		"control-ca":         cli.AnyFile,
 		"description":        cli.Freely,
 		"file":               cli.AnyFile,
+		"format":             cli.OneOf("json", "registry"),
 		"group":              cli.Asked(cli.AgentGroups),
 		"log-level":          cli.OneOf("debug", "info", "warn", "error"),
 		"login":              cli.OneOf(login.Methods()...),
@@ -55,7 +56,7 @@ var commonCompletions = cli.Completions{
 		"account", "account-name", "advertise", "aws-issuer", "azure-identity", "brokers", "bucket", "bucket-role", "cluster",
 		"contains", "control", "control-pin", "external-id", "http", "iam-endpoint", "kafka", "kms-key", "listen", "login-as",
 		"login-audience", "login-region", "name", "note", "partition", "pattern", "permissions-boundary", "prefix", "principal",
-		"project", "region", "resource-group", "sasl-user", "sts-endpoint", "subscription", "zones",
+		"project", "region", "resource-group", "sasl-user", "sts-endpoint", "subscription", "zones", "where", "keep", "hash",
 	},
 }
 

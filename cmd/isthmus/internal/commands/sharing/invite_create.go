@@ -53,6 +53,7 @@ Run it again to get a new line. The old one stops working. It needs admin, or ow
 		Example: `  isthmus invite create analytics --account 333333333333 --share orders --access fetch --until 90d
   isthmus invite create lab --account acme-lab --share orders
   isthmus invite create acme --account 333333333333 --topic paid --mirror
+  isthmus invite create acme --account 333333333333 --topic paid --where tenant=acme --keep id,total
   isthmus invite create lake --account 333333333333 --share orders --access table --topic paid
   isthmus invite create partner --account 0b0f7a5c-3c1e-4d52-9a5e-6d3f0a1b2c3d --share inbox --access produce --create-topics`,
 	}

@@ -34,7 +34,8 @@ func newRequestApprove() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "approve NUMBER", Short: "Approve a request for one of your shares",
 		Long: `approve says what a request really opens, asks on a terminal, and gives the grant. For a request to write to a new topic, it also creates
-the topic. With --mirror, a request to read one topic becomes one for a mirror of it, and its answer names the mirror.
+the topic. With --mirror, a request to read one topic becomes one for a mirror of it, and its answer names the mirror. With --where,
+--keep or --hash, that mirror has only a part of the topic.
 
 The group's agents need a role at the bucket, too. approve creates it with this machine's cloud credentials or, with --print, prints
 commands or Terraform. If that step fails, the grant stays: run approve again.`,
@@ -59,7 +60,11 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 	decision := client.Approval{Number: r.Number, Until: until, Answer: a.note}
 	var made mirrors.Made
 	if a.instead.Wanted() && r.State == control.RequestApproved {
-		if _, err := mirrors.Find(ctx, o, r.Topic); err != nil {
+		s, err := mirrors.Find(ctx, o, r.Topic)
+		if err == nil {
+			err = a.instead.Check(s)
+		}
+		if err != nil {
 			return fmt.Errorf("request %d is approved already, for share %s (isthmus grant delete %s ends that): %w", r.Number, r.Share, r.Grant, err)
 		}
 	}
@@ -124,7 +129,11 @@ func (a *approval) confirm(ctx context.Context, cmd *cobra.Command, o *cli.Opera
 			return made, err
 		}
 		decision.Mirror, decision.MirrorShare = asked[0].Topic, asked[0].Share
-		decision.Answer = strings.TrimSpace(fmt.Sprintf("Read %s: it is a mirror of %s, with the same offsets. %s", decision.Mirror, r.Topic, a.note))
+		of := r.Topic
+		if a.instead.Filters() {
+			of = "a part of " + of
+		}
+		decision.Answer = strings.TrimSpace(fmt.Sprintf("Read %s: it is a mirror of %s, with the same offsets. %s", decision.Mirror, of, a.note))
 		if r.Renews != "" { // the mirror's grant is new, and would not count from the old one's end
 			decision.Until = r.Ends
 		}

@@ -138,6 +138,9 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("create the folder of --dir: %w", err)
 	}
+	if agents[0].Sources, err = withSecret(p.sources, dir); err != nil {
+		return err
+	}
 	if len(p.accounts) > 0 {
 		if p.stage, err = startStage(cmd.Context(), &p, dir, logger); err != nil {
 			return err

@@ -54,7 +54,7 @@ func (p *playground) agents() (all []agent.Config, err error) {
 			return nil, err
 		}
 		if i == 0 {
-			config.Roles, config.HTTP, config.Sources = []string{"produce", "fetch", "jobs", "mirror"}, p.http, p.sources
+			config.Roles, config.HTTP = []string{"produce", "fetch", "jobs", "mirror"}, p.http
 			config.Jobs.Poll = playgroundPoll
 			if config.SchemaRegistry, err = p.registry.URL(); err != nil {
 				return nil, err

@@ -1,0 +1,69 @@
+package mirror
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+)
+
+// tellFilters says what becomes of the filters, and returns the mirrors whose readers may then learn more.
+func tellFilters(o *cli.Operator, changes []*controlpb.AlterMirror) (wider []string) {
+	for _, c := range changes {
+		was, next := c.GetWas().GetFilter(), c.GetSettings().GetFilter()
+		if proto.Equal(was, next) {
+			continue
+		}
+		fmt.Fprintf(o.Err, "\n  The filter of %s\n    was      %s\n    will be  %s\n", c.GetTopic(), inFull(was), inFull(next))
+		if why := mirrors.Widens(was, next); why != nil {
+			wider = append(wider, c.GetTopic())
+			fmt.Fprintf(o.Err, "  The new one is wider: %s.\n", printable.Line(why.Error()))
+		}
+		if c.GetTrim() {
+			fmt.Fprint(o.Err, "  It applies from now on, and --trim deletes all records that the mirror has so far.\n\n")
+		} else {
+			fmt.Fprint(o.Err, "  It applies from now on. What the old one let through stays, unless you add --trim.\n\n")
+		}
+	}
+	return wider
+}
+
+func inFull(f *mirrorpb.Filter) string {
+	text := mirrortext.FilterOf(f).String()
+	if f.GetFormat() != "" {
+		text += "; format " + f.GetFormat()
+	}
+	if f.GetSecretFingerprint() != "" {
+		text += "; secret " + f.GetSecretFingerprint()
+	}
+	return printable.Line(text)
+}
+
+// confirmFilters takes no silence for a yes to a wider filter, because what readers have got can't be taken back.
+func confirmFilters(o *cli.Operator, cmd *cobra.Command, yes bool, wider []string, changes []*controlpb.AlterMirror) error {
+	var what, trimmed []string
+	if len(wider) > 0 {
+		if !yes && (!cli.IsTerminal(cmd.InOrStdin()) || !cli.IsTerminal(cmd.ErrOrStderr())) {
+			return errors.New("nothing was changed: a wider filter needs a yes (in a script, give --yes)")
+		}
+		what = append(what, "widen the filter of "+strings.Join(wider, ", "))
+	}
+	for _, c := range changes {
+		if c.GetTrim() {
+			trimmed = append(trimmed, c.GetTopic())
+		}
+	}
+	if len(trimmed) > 0 {
+		what = append(what, "delete all records of "+strings.Join(trimmed, ", "))
+	}
+	return o.ConfirmOnTerminal(cmd, yes || len(what) == 0, strings.Join(what, ", and "))
+}

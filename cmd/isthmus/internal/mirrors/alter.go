@@ -1,0 +1,123 @@
+package mirrors
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+)
+
+// Refilter says what becomes of the filters of mirrors that exist.
+type Refilter struct {
+	Flags     *FilterFlags
+	Remove    bool // the flags don't start from the mirror's filter
+	NewSecret bool
+	DryRun    bool
+}
+
+// Asked reports whether the user wants another filter.
+func (r Refilter) Asked() bool { return r.Flags.Given() || r.Remove || r.NewSecret }
+
+// PrepareFilters puts the new filter into each change, and checks it. The plan creates nothing, but has notes and trials.
+func PrepareFilters(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status, changes []*controlpb.AlterMirror, r Refilter) (*Plan, error) {
+	c, err := look(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	p := &Plan{}
+	for i, s := range all {
+		m := existing(s, changes[i].GetSettings())
+		if err := c.mayAlter(s, m); err != nil {
+			return nil, err
+		}
+		if err := p.refilter(ctx, o, c, m, changes[i], r); err != nil {
+			return nil, fmt.Errorf("mirror %s: %w", m.GetTopic(), err)
+		}
+		p.addTrial(c, m, s.GetMirror().GetSource().GetClusterId())
+	}
+	for i, s := range all { // each is compared with what the others will be
+		c.mirrors[s.GetTopic()].GetMirror().Settings = changes[i].GetSettings()
+	}
+	for i, s := range all {
+		if r.Asked() {
+			p.mirrors = []planned{existing(s, changes[i].GetSettings())}
+			p.share, _ = c.share(s.GetShare())
+			p.noteReaders(c)
+		}
+	}
+	return p, nil
+}
+
+// mayAlter refuses what the control plane would refuse too, but only after a group has got its grants.
+func (c *cluster) mayAlter(s *mirrorpb.Status, m planned) error {
+	switch {
+	case s.GetLimited() || !c.rights.Decides(m.GetShare()) || m.sourceShare != "" && !c.rights.Decides(m.sourceShare):
+		return fmt.Errorf("altering mirror %s needs a binding with own for its share and its source's, or admin", m.GetTopic())
+	case c.mirrors[m.GetTopic()].GetMirror().GetState() != mirrorpb.State_STATE_FOLLOWING:
+		return fmt.Errorf("mirror %s no longer follows its source, so it can't change, and no group can take it over (isthmus mirror describe %[1]s says why)", m.GetTopic())
+	}
+	return nil
+}
+
+func (p *Plan) refilter(ctx context.Context, o *cli.Operator, c *cluster, m planned, change *controlpb.AlterMirror, r Refilter) (err error) {
+	was, next := change.GetWas().GetFilter(), change.GetSettings()
+	from := was
+	if r.Remove {
+		from = nil
+	}
+	if next.Filter, err = r.Flags.Over(from); err != nil {
+		return err
+	}
+	if sameFilter(was, next.GetFilter()) { // another order is no change
+		next.Filter = proto.CloneOf(was)
+	}
+	rules, err := p.completeFilter(ctx, o, c, m)
+	if err != nil {
+		return err
+	}
+	if err := c.chooseSecret(change, r); err != nil && !r.DryRun {
+		return err
+	} else if err != nil {
+		p.note("%v", err)
+	}
+	old, err := filter.Parse(was)
+	if err != nil {
+		return err
+	}
+	otherSecret := old.Hashes() && rules.Hashes() && was.GetSecretFingerprint() != next.GetFilter().GetSecretFingerprint()
+	if otherSecret {
+		p.note("with the new secret, hashes in %s no longer equal the earlier ones", m.GetTopic())
+	}
+	if c.compacts(m) && !change.GetTrim() && (!rules.SameKeys(old) || otherSecret && !rules.Shows(filter.Part{Key: true})) {
+		return errors.New("the source is compacted, and this changes the mirror's keys, so later records would not replace the earlier ones: add --trim, or create another mirror")
+	}
+	return nil
+}
+
+// chooseSecret leaves a mirror its secret unless the user asks for the new one, because that changes every hash.
+func (c *cluster) chooseSecret(change *controlpb.AlterMirror, r Refilter) (err error) {
+	f, group, had := change.GetSettings().GetFilter(), change.GetSettings().GetGroup(), change.GetWas().GetFilter().GetSecretFingerprint()
+	switch {
+	case len(f.GetHash()) == 0 && r.NewSecret:
+		return errors.New("it hashes nothing, so it needs no secret: leave out --new-secret")
+	case len(f.GetHash()) == 0:
+		return nil
+	case had == "" || r.NewSecret:
+		f.SecretFingerprint, err = Fingerprint(c.groups, group)
+		return err
+	}
+	if f.SecretFingerprint = had; len(fingerprints(c.groups, group)) == 0 { // an owner can narrow a filter while no agent runs
+		return nil
+	}
+	has, err := Fingerprint(c.groups, group)
+	if err == nil && has != had {
+		err = fmt.Errorf("its hashes need the secret %s, and the agents of group %s have %s: give them the earlier one, or add --new-secret, which changes all hashes", had, group, has)
+	}
+	return err
+}

@@ -1,0 +1,88 @@
+package mirrors
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+// FilterFlags holds the flags that describe a filter.
+type FilterFlags struct {
+	flags             *pflag.FlagSet
+	format            string
+	where, keep, hash []string
+}
+
+// AddFilterFlags adds them. Variables don't set them, because ISTHMUS_FORMAT and ISTHMUS_WHERE are meant for other commands.
+func AddFilterFlags(cmd *cobra.Command) *FilterFlags {
+	x := &FilterFlags{flags: cmd.Flags()}
+	cli.AddOnlyTyped(x.flags, func(f *pflag.FlagSet) {
+		f.StringVar(&x.format, "format", "", "how the mirror's filter reads values: json, or registry for those with the id of a schema (default: registry if the source has schemas)")
+		f.StringArrayVar(&x.where, "where", nil, "mirror only records with tenant=acme, the same with !=, <, <=, >, >=, or 'region in eu,uk'; can be repeated, and all must hold")
+		// The lists are split here, because other lists drop an empty item in silence.
+		f.StringArrayVar(&x.keep, "keep", nil, "mirror only these parts, such as id,items.sku,@key,@header.trace; * and customer.* include future fields; can be repeated")
+		f.StringArrayVar(&x.hash, "hash", nil, "mirror these parts as keyed hashes, such as @key,customer.id, and drop what is not kept or hashed; can be repeated")
+	})
+	return x
+}
+
+// Given reports whether one of the flags is there, even with an empty value.
+func (x *FilterFlags) Given() bool {
+	return slices.ContainsFunc([]string{"format", "where", "keep", "hash"}, x.flags.Changed)
+}
+
+// Over returns a filter in which each given flag has replaced its part of was. The result may still lack format and fingerprint.
+func (x *FilterFlags) Over(was *mirrorpb.Filter) (*mirrorpb.Filter, error) {
+	if !x.Given() {
+		return filter.Normalize(was), nil
+	}
+	var faults []error
+	take := func(name, example string, typed, otherwise []string) []string {
+		if !x.flags.Changed(name) {
+			return otherwise
+		}
+		if slices.ContainsFunc(typed, func(text string) bool { return strings.TrimSpace(text) == "" }) {
+			faults = append(faults, fmt.Errorf("--%s has an empty value, as from a variable that isn't set or a comma too many: write it as in --%[1]s %s", name, example))
+		}
+		return typed
+	}
+	f := filter.Normalize(&mirrorpb.Filter{
+		Format: take("format", "json", []string{x.format}, []string{was.GetFormat()})[0], Where: take("where", "tenant=acme", x.where, was.GetWhere()),
+		Keep: take("keep", "id,total", splitLists(x.keep), was.GetKeep()), Hash: take("hash", "@key,customer.id", splitLists(x.hash), was.GetHash()),
+		SecretFingerprint: was.GetSecretFingerprint(),
+	})
+	switch _, err := filter.Parse(f); {
+	case len(faults) > 0:
+		return nil, usage.Error{Err: errors.Join(faults...)}
+	case f == nil:
+		return nil, usage.Error{Err: errors.New("--format alone filters nothing: add --where, --keep or --hash")}
+	case err != nil && !errors.Is(err, filter.ErrNoFormat):
+		return nil, usage.Error{Err: fmt.Errorf("--%w", err)}
+	}
+	return f, nil
+}
+
+func splitLists(lists []string) (items []string) {
+	for _, list := range lists {
+		items = append(items, strings.Split(cli.OneLine(strings.TrimSpace(list)), ",")...)
+	}
+	return items
+}
+
+// sameFilter reports whether a mirror has the filter that was asked for. Order and secret don't count, nor does a format that is left out.
+func sameFilter(have, asked *mirrorpb.Filter) bool {
+	same := func(a, b []string) bool {
+		return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
+	}
+	return (have == nil) == (asked == nil) && (asked.GetFormat() == "" || asked.GetFormat() == have.GetFormat()) &&
+		same(have.GetWhere(), asked.GetWhere()) && same(have.GetKeep(), asked.GetKeep()) && same(have.GetHash(), asked.GetHash())
+}

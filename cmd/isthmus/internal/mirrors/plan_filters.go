@@ -1,0 +1,204 @@
+package mirrors
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+)
+
+// planFilters completes and checks the filters of the new mirrors.
+func (p *Plan) planFilters(ctx context.Context, o *cli.Operator, c *cluster) error {
+	for _, m := range p.mirrors {
+		f := m.GetSettings().GetFilter()
+		if f == nil || m.exists {
+			continue
+		}
+		if _, err := p.completeFilter(ctx, o, c, m); err != nil {
+			return err
+		}
+		if len(f.GetHash()) == 0 {
+			continue
+		}
+		var err error
+		if f.SecretFingerprint, err = Fingerprint(c.groups, m.GetSettings().GetGroup()); err != nil && !p.order.DryRun {
+			return err
+		} else if err != nil {
+			p.note("%v", err)
+		}
+	}
+	return nil
+}
+
+// completeFilter gives a mirror's filter a format if it needs one, and checks that it suits the source.
+func (p *Plan) completeFilter(ctx context.Context, o *cli.Operator, c *cluster, m planned) (*filter.Rules, error) {
+	f := m.GetSettings().GetFilter()
+	rules, err := filter.Parse(f)
+	if errors.Is(err, filter.ErrNoFormat) {
+		if f.Format, err = p.usualFormat(ctx, o, m); err == nil {
+			rules, err = filter.Parse(f)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := rules.SuitCompaction(); err != nil && c.compacts(m) {
+		return nil, usage.Error{Err: fmt.Errorf("%s: %w (as in --hash @key --keep id,total)", m.source(), err)}
+	}
+	return rules, nil
+}
+
+func (p *Plan) usualFormat(ctx context.Context, o *cli.Operator, m planned) (string, error) {
+	format, why, other := filter.JSON, "has no schemas for values", filter.Registry
+	if m.GetSeen().GetHasRegistry() {
+		format, why, other = other, "has a registry", format
+	} else if m.GetSeen() == nil {
+		t, err := schemas.OfTopic(ctx, o.Client, m.local(), false)
+		if err != nil {
+			return "", err
+		}
+		if t.GetLatest() != 0 || t.GetRegistry() != "" {
+			format, why, other = other, "has schemas", format
+		}
+	}
+	p.note("%s %s, so the filter reads the format %s (--format %s changes that)", m.source(), why, format, other)
+	return format, nil
+}
+
+// local returns a topic of this cluster that has the source's configs and schemas. A new mirror of Kafka has none.
+func (m planned) local() string {
+	if m.GetKafka() != "" {
+		return m.GetTopic()
+	}
+	return m.GetSource()
+}
+
+func (c *cluster) compacts(m planned) bool {
+	if seen := m.GetSeen().GetTopics(); len(seen) > 0 {
+		return strings.Contains(strings.ToLower(seen[0].GetConfig()["cleanup.policy"]), "compact")
+	}
+	return c.compacted[m.local()]
+}
+
+// Fingerprint returns that of the one secret with which a group's agents hash.
+func Fingerprint(groups []*controlpb.MirrorGroup, group string) (string, error) {
+	const how = `write "filters: {secret-file: secret.txt}" into filters.yaml, run openssl rand -hex 32 > secret.txt, and start each with --source filters=filters.yaml`
+	switch all := fingerprints(groups, group); {
+	case len(all) == 0:
+		return "", fmt.Errorf("hashes need the secret of the agents of group %s, and you see none that runs with the role mirror: %s", group, how)
+	case len(all) > 1:
+		return "", fmt.Errorf("the agents of group %s don't all have the same secret for hashes: give each the same section filters in a file of its --source, and restart it", group)
+	case all[0] == "":
+		return "", fmt.Errorf("the agents of group %s have no secret for hashes: %s", group, how)
+	default:
+		return all[0], nil
+	}
+}
+
+func fingerprints(groups []*controlpb.MirrorGroup, group string) []string {
+	for _, g := range groups {
+		if g.GetName() == group {
+			return g.GetSecretFingerprints()
+		}
+	}
+	return nil
+}
+
+// otherFilter refuses to take a mirror for one that lets something else pass.
+func otherFilter(name string, have, asked *mirrorpb.Filter, remedy string) error {
+	if sameFilter(have, asked) {
+		return nil
+	}
+	passes := func(f *mirrorpb.Filter) string {
+		if f.GetFormat() != "" {
+			return fmt.Sprintf("%s; format %s", mirrortext.FilterOf(f), f.GetFormat())
+		}
+		return mirrortext.FilterOf(f).String()
+	}
+	return fmt.Errorf("mirror %s exists with another filter.\n  it passes:   %s\n  you ask for: %s\nRepeat its filter, change that with isthmus mirror alter %[1]s, or %[4]s",
+		name, printable.Line(passes(have)), printable.Line(passes(asked)), remedy)
+}
+
+// origin returns the first source of which a topic has all records, by way of mirrors without a filter.
+func (c *cluster) origin(name string) string {
+	for range mirroring.MaxChain {
+		m := c.mirrors[name].GetMirror()
+		if m.GetSettings().GetFilter() != nil || m.GetSource().GetTopic() == "" {
+			break
+		}
+		name = mirroring.Name(m.GetSource())
+	}
+	return name
+}
+
+// noteUndone warns of topics that show a mirror's readers what its filter hides, and of filters that the mirror undoes in that way.
+func (p *Plan) noteUndone(c *cluster) {
+	for _, m := range p.mirrors {
+		own, origin := m.GetSettings().GetFilter(), c.origin(m.source())
+		readers := append([]string{p.order.Reader}, c.mirrors[m.GetTopic()].GetReaders()...)
+		for _, g := range c.Grants {
+			if m.readBy(g) {
+				readers = append(readers, g.Group)
+			}
+		}
+		for _, name := range slices.Sorted(maps.Keys(c.shareOf)) {
+			other := c.mirrors[name]
+			theirs, from := other.GetMirror().GetSettings().GetFilter(), name
+			if theirs != nil {
+				from = mirroring.Name(other.GetMirror().GetSource())
+			}
+			if name == m.GetTopic() || c.origin(from) != origin {
+				continue
+			}
+			both := slices.IndexFunc(other.GetReaders(), func(group string) bool { return group != m.GetSettings().GetGroup() && slices.Contains(readers, group) })
+			switch beside := c.shareOf[name] == m.GetShare(); {
+			case beside && Widens(own, theirs) != nil:
+				p.note("share %s also has %s, which shows more of %s. That undoes the filter of %s for the share's readers: use another share", m.GetShare(), name, m.source(), m.GetTopic())
+			case beside && Widens(theirs, own) != nil:
+				p.note("%s shows more of %s than %s in the same share. That undoes its filter for the share's readers: use another share", m.GetTopic(), m.source(), name)
+			case both >= 0 && Widens(own, theirs) != nil:
+				p.note("group %s also reads %s, which shows more of %s. That undoes the filter of %s for it", other.GetReaders()[both], name, m.source(), m.GetTopic())
+			}
+		}
+	}
+}
+
+// Widens says how a filter tells readers more than another one did, or may. It is nil if it doesn't.
+func Widens(was, next *mirrorpb.Filter) error {
+	if was == nil {
+		return nil
+	}
+	limit, wasErr := filter.Parse(was)
+	rules, err := filter.Parse(next)
+	if err = cmp.Or(err, wasErr); err != nil {
+		return fmt.Errorf("it can't be compared: %w", err)
+	}
+	return rules.Within(limit)
+}
+
+// Trial is a filter to try on the records of a source.
+type Trial struct {
+	Source    *mirrorpb.Source
+	Filter    *mirrorpb.Filter
+	Compacted bool
+}
+
+// Trials returns one for each mirror.
+func (p *Plan) Trials() []Trial { return p.trials }
+
+func (p *Plan) addTrial(c *cluster, m planned, clusterID string) {
+	p.trials = append(p.trials, Trial{&mirrorpb.Source{Kafka: m.GetKafka(), Topic: m.GetSource(), ClusterId: clusterID}, m.GetSettings().GetFilter(), c.compacts(m)})
+}

@@ -1,0 +1,286 @@
+package records
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/tidwall/gjson"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
+	"github.com/isthmusdata/isthmus/internal/field"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
+)
+
+// Trial applies a mirror's filter to the newest records of its source. It hashes with a key that it then forgets.
+type Trial struct {
+	Brokers   brokers.Config
+	Source    *mirrorpb.Source
+	Filter    *mirrorpb.Filter
+	Compacted bool
+	Last      int64
+	Notes     io.Writer
+}
+
+// Tried is the outcome of a Trial.
+type Tried struct {
+	Records   []TriedRecord `json:"records"`
+	Passed    int64         `json:"passed"`
+	Unmet     int64         `json:"failed_a_condition"`
+	Misfits   int64         `json:"misfits"`
+	Unmatched []Unmatched   `json:"unmatched"`
+}
+
+// TriedRecord is a record before and after a filter.
+type TriedRecord struct {
+	Partition int32  `json:"partition"`
+	Offset    int64  `json:"offset"`
+	Before    Shown  `json:"before"`
+	After     *Shown `json:"after"`              // nil: the mirror gets nothing
+	Withheld  string `json:"withheld,omitempty"` // why. After is then nil, or a tombstone
+	Misfit    bool   `json:"misfit,omitempty"`
+}
+
+// Unmatched is a path that none of the records has.
+type Unmatched struct {
+	In   string `json:"in"` // where, keep or hash
+	Path string `json:"path"`
+}
+
+// Shown is a record with its key and value as JSON, where they have schemas.
+type Shown struct {
+	raw        *kgo.Record
+	key, value []byte // nil without a schema
+}
+
+// MarshalJSON writes the record as isthmus consume --output json does.
+func (s Shown) MarshalJSON() ([]byte, error) {
+	return appendDecoded(appendJSON(nil, s.raw), s.key, s.value), nil
+}
+
+func (s Shown) valueText() []byte {
+	if s.value != nil {
+		return s.value
+	}
+	return s.raw.Value
+}
+
+// String returns one line that is safe for a terminal.
+func (s Shown) String() string {
+	var line []byte
+	if key := s.key; s.raw.Key != nil {
+		if key == nil {
+			key = s.raw.Key
+		}
+		line = fmt.Appendf(line, "@key=%s ", key)
+	}
+	for _, h := range s.raw.Headers {
+		line = fmt.Appendf(line, "@header.%s=%s ", h.Key, h.Value)
+	}
+	if s.raw.Value == nil {
+		line = append(line, "(no value)"...)
+	}
+	return string(appendVisible(nil, append(line, s.valueText()...), ""))
+}
+
+// Run reads the records and tries the filter.
+func (t Trial) Run(ctx context.Context) (tried Tried, err error) {
+	if err := t.checkCluster(ctx); err != nil {
+		return tried, err
+	}
+	tried = Tried{Records: []TriedRecord{}, Unmatched: []Unmatched{}}
+	c := Consume{
+		Brokers: t.Brokers, Topics: []string{t.Source.GetTopic()}, Last: t.Last, Raw: true, Layout: Layout{Format: "text"}, Notes: t.Notes,
+		From: Position{Timed: true, Timestamp: Earliest}, Until: Position{Timed: true, Timestamp: Latest},
+		sample: func(d *decoder, newest []printout) error { return t.try(ctx, d, newest, &tried) },
+	}
+	err = c.Run(ctx, io.Discard)
+	return tried, err
+}
+
+// checkCluster keeps a topic of this cluster from being taken for the one with its name at Kafka.
+func (t Trial) checkCluster(ctx context.Context) error {
+	if t.Source.GetKafka() == "" {
+		return nil
+	}
+	hint := fmt.Sprintf("the source is at Kafka: give the address of %s with --brokers, and its login", t.Source.GetKafka())
+	client, err := brokers.Connect(ctx, t.Brokers)
+	if err != nil {
+		return fmt.Errorf("%s: %w", hint, err)
+	}
+	defer client.Close()
+	found, err := kadm.NewClient(client.Client).BrokerMetadata(ctx)
+	if err == nil && found.Cluster != t.Source.GetClusterId() {
+		err = fmt.Errorf("%s: these brokers belong to another cluster", hint)
+	}
+	return err
+}
+
+func (t Trial) try(ctx context.Context, d *decoder, newest []printout, tried *Tried) error {
+	rules, err := filter.Parse(t.Filter)
+	if err != nil {
+		return err
+	}
+	whole, err := filter.New(rules, []byte(rand.Text()), t.Compacted)
+	if err != nil {
+		return err
+	}
+	conditions, err := t.conditions()
+	if err != nil {
+		return err
+	}
+	reader := filter.NewReader(t.schemas(ctx, d))
+	show := func(r *kgo.Record) Shown { return Shown{r, d.decode(ctx, r, true), d.decode(ctx, r, false)} }
+	for _, line := range newest {
+		r := line.record
+		reader.Reset(contentOf(r))
+		x := TriedRecord{Partition: r.Partition, Offset: r.Offset, Before: show(r)}
+		for i, one := range conditions {
+			v, err := reader.Apply(one)
+			if err != nil {
+				return err
+			}
+			if v.Passed == nil && v.Misfit == "" {
+				x.Withheld = "it doesn't meet " + t.Filter.GetWhere()[i]
+				break
+			}
+		}
+		v, err := reader.Apply(whole)
+		switch {
+		case err != nil:
+			return err
+		case v.Misfit != "":
+			x.Withheld, x.Misfit = string(v.Misfit), true
+			tried.Misfits++
+		case x.Withheld != "":
+			tried.Unmet++
+		default:
+			tried.Passed++
+		}
+		if v.Passed != nil {
+			x.After = new(show(withContent(r, v.Passed)))
+		}
+		tried.Records = append(tried.Records, x)
+	}
+	return tried.findUnmatched(t.Filter)
+}
+
+// conditions returns a filter for each condition, to say which one a record fails.
+func (t Trial) conditions() (all []*filter.Filter, _ error) {
+	for _, text := range t.Filter.GetWhere() {
+		rules, err := filter.Parse(&mirrorpb.Filter{Format: t.Filter.GetFormat(), Where: []string{text}})
+		if err != nil {
+			return nil, err
+		}
+		one, err := filter.New(rules, nil, false)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, one)
+	}
+	return all, nil
+}
+
+// schemas tells a schema that doesn't exist from one that can't be read now. Only the first makes a misfit.
+func (t Trial) schemas(ctx context.Context, d *decoder) filter.Schemas {
+	k := &known{schemas: map[schema.Tag]*formats.Schema{}}
+	return func(tag schema.Tag) (filter.Schema, error) {
+		switch s, err := d.ask(ctx, side{topic: t.Source.GetTopic()}, k, tag); {
+		case err == nil:
+			return s, nil
+		case schema.CodeOf(err) == schema.NoSchema:
+			return nil, nil
+		case t.Source.GetKafka() != "":
+			return nil, fmt.Errorf("only agents serve schemas for --dry-run: mirror the topic into a share of your own, and try the filter on that mirror: %w", err)
+		default:
+			return nil, fmt.Errorf("read the schema of a record: %w", err)
+		}
+	}
+}
+
+func contentOf(r *kgo.Record) record.Content {
+	c := record.Content{Key: r.Key, Value: r.Value}
+	for _, h := range r.Headers {
+		c.Headers = append(c.Headers, record.Header{Key: []byte(h.Key), Value: h.Value})
+	}
+	return c
+}
+
+// withContent copies the content, because the filter's reader uses its memory again.
+func withContent(r *kgo.Record, c *record.Content) *kgo.Record {
+	out := *r
+	out.Key, out.Value, out.Headers = slices.Clone(c.Key), slices.Clone(c.Value), nil
+	for _, h := range c.Headers {
+		out.Headers = append(out.Headers, kgo.RecordHeader{Key: string(h.Key), Value: slices.Clone(h.Value)})
+	}
+	return &out
+}
+
+func (t *Tried) findUnmatched(f *mirrorpb.Filter) error {
+	if len(t.Records) == 0 {
+		return nil
+	}
+	look := func(in, text string, part filter.Part) {
+		if !slices.ContainsFunc(t.Records, func(r TriedRecord) bool { return r.Before.has(part, in != "where") }) {
+			t.Unmatched = append(t.Unmatched, Unmatched{in, text})
+		}
+	}
+	for _, text := range f.GetWhere() {
+		c, err := field.ParseCondition(text)
+		if err != nil {
+			return err
+		}
+		rules, err := filter.Parse(&mirrorpb.Filter{Format: f.GetFormat(), Where: []string{text}})
+		if err != nil {
+			return err
+		}
+		look("where", c.Field, rules.Conditions()[0])
+	}
+	for i, text := range slices.Concat(f.GetKeep(), f.GetHash()) {
+		part, err := filter.ParseSelected(text)
+		if err != nil {
+			return err
+		}
+		if i < len(f.GetKeep()) {
+			look("keep", text, part)
+		} else {
+			look("hash", text, part)
+		}
+	}
+	return nil
+}
+
+// has reports whether a record has a part. Only the paths of keep and hash go through lists by themselves.
+func (s Shown) has(p filter.Part, throughLists bool) bool {
+	switch {
+	case p.Key:
+		return s.raw.Key != nil
+	case p.Header != "":
+		return slices.ContainsFunc(s.raw.Headers, func(h kgo.RecordHeader) bool { return h.Key == p.Header || throughLists && p.Header == "*" })
+	}
+	return json.Valid(s.valueText()) && reaches(gjson.ParseBytes(s.valueText()), p.Path, throughLists)
+}
+
+func reaches(v gjson.Result, path field.Path, throughLists bool) bool {
+	switch {
+	case len(path) == 0 || path[0] == "*":
+		return true
+	case v.IsArray() && throughLists:
+		return slices.ContainsFunc(v.Array(), func(item gjson.Result) bool { return reaches(item, path, true) })
+	case v.IsArray():
+		i, isIndex := field.Index(path[0])
+		items := v.Array()
+		return isIndex && i < len(items) && reaches(items[i], path[1:], false)
+	}
+	inner, found := v.Map()[path[0]]
+	return found && reaches(inner, path[1:], throughLists)
+}
