@@ -20,6 +20,7 @@ type Version struct {
 	Version    int         `json:"version,omitempty"`
 	ID         int         `json:"id,omitempty"`
 	Schema     string      `json:"schema,omitempty"`
+	Type       string      `json:"schemaType,omitempty"` // empty: Avro
 	References []Reference `json:"references,omitempty"`
 	Deleted    bool        `json:"-"`
 }
@@ -91,7 +92,7 @@ func (s *Server) answers(deleted bool) map[string]any {
 	}
 	for _, v := range s.versions {
 		id, versions := fmt.Sprint("/schemas/ids/", v.ID), "/subjects/"+url.PathEscape(v.Subject)+"/versions"
-		if all[id] = (Version{Schema: v.Schema, References: v.References}); v.Deleted && !deleted {
+		if all[id] = (Version{Schema: v.Schema, Type: v.Type, References: v.References}); v.Deleted && !deleted {
 			continue
 		}
 		if !slices.Contains(all["/subjects"].([]any), any(v.Subject)) {
