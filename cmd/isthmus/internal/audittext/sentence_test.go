@@ -47,6 +47,7 @@ func TestSentences(t *testing.T) {
 		{"topic", `alter subject "a b": compatibility FULL`, "changed the subject “a b”: compatibility FULL"},
 		{"topic", `create mirror m of prod/t in share s: group g`, `created the mirror m of prod/t in the share s, with “group g”`},
 		{"topic", `alter mirror m: group g`, `changed the mirror m to “group g”`},
+		{"topic", `alter mirror m: group g, format "json", where ["a=1"], keep ["id"], hash []`, `changed the mirror m to “group g, format "json", where ["a=1"], keep ["id"], hash []”`},
 		{"topic", `stop mirror m: gone`, `stopped the mirror m: “gone”`},
 		{"topic", `source topic t: create mirror m of t in share s: group g`, `let records leave t: created the mirror m of t in the share s, with “group g”`},
 		{"topic", `source topic t: alter mirror m: group g`, `changed the mirror m of t to “group g”`},

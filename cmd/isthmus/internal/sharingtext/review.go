@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -137,7 +138,11 @@ func Caution(r client.Review) string {
 // Mirrors says who can read records of a share in other shares.
 func Mirrors(r client.Review) (lines []string) {
 	for _, m := range r.Mirrors {
-		lines = append(lines, fmt.Sprintf("The mirror %s in share %s has the records of %s. It can be read by %s.", m.Topic, m.Share, m.Source, cmp.Or(strings.Join(m.Readers, ", "), "no group")))
+		has := "has the records of " + m.Source
+		if m.Filter != nil {
+			has = fmt.Sprintf("gets a part of %s: %s", m.Source, mirrortext.FilterOf(m.Filter))
+		}
+		lines = append(lines, fmt.Sprintf("The mirror %s in share %s %s. It can be read by %s.", m.Topic, m.Share, has, cmp.Or(strings.Join(m.Readers, ", "), "no group")))
 	}
 	return lines
 }

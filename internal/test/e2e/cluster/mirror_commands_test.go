@@ -106,6 +106,12 @@ func TestCommandsMoveOverFromKafka(t *testing.T) {
 	d.types(entry("prod/carts"), "diff -f -", 0, "nothing to change")
 	eventually.True(t, "the mirror of the file copies", func() bool { return strings.Contains(d.runs("mirror describe baskets"), "caught up") })
 	d.runs("mirror delete baskets")
+	const part = "mirror create part --from prod/carts --share for-acme --where @key=1"
+	d.types("", part+" --dry-run", 1, "the source is at Kafka", "another cluster")
+	d.runs(part+" --dry-run --brokers "+prod.kafka, "2 records: 0 passed, 2 failed")
+	d.runs(part + " --wait 0")
+	d.types("", "mirror promote part", 1, "part has a filter")
+	d.types("", "consumer-group import billing --topic part", 1, "part has a filter")
 	d.types("", "consumer-group import biling", 1, "check its name")
 	d.types("", "consumer-group import billing --from prod --topic carts,copy", 1, "copy is no mirror of prod")
 	d.runs("consumer-group import billing --from Prod", "imported 1 position", "1 other topic")

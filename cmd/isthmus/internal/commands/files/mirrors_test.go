@@ -71,3 +71,40 @@ topics: [{name: carts, share: near, mirror: {from: prod/carts, group: heir}}]
 	other.exits(1, "apply -f "+file, "If it was promoted")
 	other.says("export", "partitions: 2", "!prod/carts")
 }
+
+func TestFilters(t *testing.T) {
+	t.Parallel()
+	const (
+		secret = ", secret_fingerprint: 0123456789abcdef"
+		filter = ", filter: {format: JSON, where: ['region in eu,uk'], keep: [id, total], hash: ['@key']" + secret + "}"
+		text   = `shares: [{name: far, bucket: s3://far}]
+groups: [{name: export, roles: [mirror]}]
+grants: [{name: a, group: export, access: read, topic: orders}, {name: b, group: export, access: write, share: far}]
+topics: [{name: orders}, {name: copy, share: far, mirror: {from: orders, group: export` + filter + "}}]"
+	)
+	c := startCluster(t)
+	with := func(changes ...string) string {
+		return " -f " + c.file("cluster.yaml", strings.NewReplacer(changes...).Replace(text))
+	}
+	for _, empty := range []string{"", "[]", "[null]", "['']", "''"} {
+		c.exits(2, "apply"+with("['region in eu,uk']", empty), "where", "empty")
+	}
+	c.exits(2, "apply"+with(filter, ", filter: "), "filter", "empty")
+	c.exits(2, "apply"+with("'region in eu,uk'", "region in eu,uk"), "each in quotes")
+	c.exits(2, "apply"+with("format: JSON, ", ""), "format", "json, or registry")
+	c.exits(2, "apply"+with(secret, ""), "secret of the agents of group export")
+
+	c.says("apply"+with(), "mirror.filter.keep: (not set) -> [id, total]")
+	c.says("diff"+with(secret, ""), "nothing to change")
+	exported, other := c.says("export", "region in eu,uk", "0123456789abcdef"), startCluster(t)
+	if other.says("apply -f " + other.file("all.yaml", exported)); other.says("export") != exported {
+		t.Errorf("another cluster exports\n%s\nwant\n%s", other.says("export"), exported)
+	}
+
+	c.exits(3, "diff"+with(filter, ""), "WIDENS THE FILTER: it has no filter", "!Nobody gains")
+	c.exits(1, "apply"+with(filter, ""), "--widen-filters")
+	c.exits(1, "apply"+with("total", "total, email"), "more of email")
+	c.says("apply"+with("eu,uk", "eu", secret, ""), "!WIDENS")
+	c.says("apply --widen-filters" + with(filter, ""))
+	c.says("export", "!filter")
+}

@@ -131,3 +131,14 @@ func TestContextCommands(t *testing.T) {
 	refusal(t, 2, []string{"topic", "list"}, file, "context prod", `did you mean "control"?`)
 	wantOptions(t, "topic list --control 127.0.0.1:5", "# flag") // needs no contexts, so a fault in their file does no harm
 }
+
+// TestBrokersOfADryRunKeepTheContext: they may be Kafka's, so they neither choose the control plane nor get the context's login.
+func TestBrokersOfADryRunKeepTheContext(t *testing.T) {
+	ownContexts(t)
+	does(t, "context create lab --control 127.0.0.1:1 --brokers 127.0.0.1:2 --tls")
+	control := "control: [127.0.0.1:1] # context lab"
+	wantOptions(t, "mirror create", control, "brokers: [127.0.0.1:2] # context lab", "tls: true # context lab")
+	wantOptions(t, "mirror create --brokers 127.0.0.1:3", control, "tls: false # default")
+	t.Setenv("ISTHMUS_BROKERS", "127.0.0.1:3")
+	wantOptions(t, "mirror alter copy", control, "tls: false # default")
+}
