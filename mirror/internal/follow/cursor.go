@@ -45,6 +45,7 @@ type pass struct {
 
 	checked   int32 // the epoch of a leader whose log continues this pass, or unchecked
 	suspicion *suspicion
+	awaited   awaitedSchema
 }
 
 const unchecked = mirroring.NoEpoch - 1

@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,14 +42,22 @@ func (f *Follower) filterOf(m *mirror, compacted bool) (*filter.Filter, error) {
 	return filter.New(rules, own.Secret().Key(m.GetShare(), m.GetShareId()), compacted)
 }
 
+// awaitedSchema remembers when a pass first met a tag. If each try wanted an answer since its own fetch, a slow "there is none" would never count.
+type awaitedSchema struct {
+	tag   schema.Tag
+	since time.Time
+}
+
 // sift examines the answer for a partition once for all of its readers with a filter. It holds no lock meanwhile.
 func (f *Follower) sift(ctx context.Context, p *plan, readers []reader, got *kmsg.FetchResponseTopicPartition) {
 	var sieves []*rows.Sieve
+	var awaited awaitedSchema
+	asked := map[schema.Tag]time.Time{}
 	f.mu.Lock()
 	for i, one := range readers {
 		if one.cursor.mirror.filter != nil && one.valid() {
 			readers[i].sieve = one.pass.builder.Sieve(f.room(one.outbox, p.lane))
-			sieves = append(sieves, readers[i].sieve)
+			sieves, asked[one.pass.awaited.tag] = append(sieves, readers[i].sieve), one.pass.awaited.since
 		}
 	}
 	f.mu.Unlock()
@@ -60,10 +69,16 @@ func (f *Follower) sift(ctx context.Context, p *plan, readers []reader, got *kms
 		defer func() { p.waited += time.Since(began) }()
 		ctx, cancel := context.WithTimeout(ctx, schemaWait-p.waited)
 		defer cancel()
-		s, err := f.deps.Schema(ctx, readers[0].cursor.mirror.source, tag, p.answered)
+		since := cmp.Or(asked[tag], p.answered)
+		s, err := f.deps.Schema(ctx, readers[0].cursor.mirror.source, tag, since)
 		if err != nil {
-			err = fmt.Errorf("the filter waits for the schema of this record: %w", err)
+			awaited, err = awaitedSchema{tag, since}, fmt.Errorf("the filter waits for the schema of this record: %w", err)
 		}
 		return s, err
 	})
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, one := range readers {
+		one.pass.awaited = awaited
+	}
 }

@@ -120,6 +120,21 @@ func TestNothingPassesWhatTheAgentsFileForbids(t *testing.T) {
 	})
 }
 
+func TestASlowAnswerThatThereIsNoSchemaCounts(t *testing.T) {
+	scenario(t, func(r *rig) {
+		r.f.deps.Schema = func(ctx context.Context, _ *mirrorpb.Source, _ schema.Tag, since time.Time) (filter.Schema, error) {
+			if Sleep(ctx, time.Until(since.Add(time.Second)), nil); time.Since(since) < time.Second {
+				return nil, ctx.Err()
+			}
+			return nil, nil
+		}
+		m := r.filtered(0, &mirrorpb.Filter{Format: filter.Registry, Keep: []string{"a"}})
+		r.kafka.logs[0].add(0, kmsg.Record{Value: schema.AppendID(nil, 7)})
+		r.pass(10 * time.Second)
+		r.expect(m.positions[0].Next == 1, "%v", m.progress)
+	})
+}
+
 func TestAFilterWaitsForItsSchemaAndHoldsUpNobody(t *testing.T) {
 	scenario(t, func(r *rig) {
 		away := true
