@@ -86,9 +86,11 @@ func writeKeys(ctx context.Context, broker string, n, times int) error {
 }
 
 // writeRecords writes n records to a topic, without compression.
-func writeRecords(ctx context.Context, broker, topic string, n int, record func(i int) *kgo.Record) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(broker), kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.MaxBufferedRecords(200_000), kgo.ProducerLinger(10*time.Millisecond))
+func writeRecords(ctx context.Context, broker, topic string, n int, record func(i int) *kgo.Record, options ...kgo.Opt) error {
+	client, err := kgo.NewClient(append([]kgo.Opt{
+		kgo.SeedBrokers(broker), kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.MaxBufferedRecords(200_000), kgo.ProducerLinger(10 * time.Millisecond),
+	}, options...)...)
 	if err != nil {
 		return err
 	}

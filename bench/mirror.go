@@ -17,7 +17,12 @@ import (
 )
 
 func mirrorCases() []Case {
-	return []Case{{"mirror-kafka", "copy 20 MB/s from Apache Kafka into a bucket as slow as S3 Standard, and with MirrorMaker 2 to a second Kafka", []System{Isthmus}, mirrorKafka}}
+	only := []System{Isthmus}
+	return []Case{
+		{"mirror-kafka", "copy 20 MB/s from Apache Kafka into a bucket as slow as S3 Standard, and with MirrorMaker 2 to a second Kafka", only, mirrorKafka},
+		{"mirror-filter", "filter 20 MB/s of zstd JSON: half of the records pass, with 3 of 13 fields dropped and one hashed", only, filterHalf},
+		{"mirror-twenty", "twenty mirrors that each pass a twentieth of that load, beside one of them alone", only, filterTwenty},
+	}
 }
 
 // mirrorKafka lets a mirror and then MirrorMaker 2 copy the same load. The mirror's CPU time is that of its agent and the control plane.
