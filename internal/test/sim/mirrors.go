@@ -10,12 +10,13 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// mirrors is the scenario for I16. Two agents without a lease copy one partition, from this cluster or from a model of Kafka. Meanwhile
-// the source is trimmed or truncated, a worker merges, the filter changes, the control plane is restored, and clients move over.
+// mirrors is the scenario for I16 and I17. Two agents without a lease copy one partition, from this cluster or from a model of Kafka.
+// Meanwhile the source is trimmed or truncated, a worker merges, the filter changes, the control plane is restored, and clients move over.
 type mirrors struct {
 	*loneState
 	objects map[string][]byte
@@ -26,7 +27,7 @@ type mirrors struct {
 	client  mirrorSession
 	worker  *mirrorWorker
 
-	filtered  bool
+	filter    *mirrorFilter // nil: everything passes
 	retention time.Duration
 
 	facts, backupFacts mirrorFacts
@@ -50,8 +51,13 @@ func runMirrors(seed uint64) Outcome {
 	}
 	if seed%3 == 2 {
 		m.move = &mirrorMove{m: m}
-	} else if m.filtered = w.chance(0.5); w.chance(0.3) {
-		m.retention = 8 * time.Second
+	} else {
+		if w.chance(0.5) {
+			m.filter = newMirrorFilter(m)
+		}
+		if w.chance(0.3) {
+			m.retention = 8 * time.Second
+		}
 	}
 	m.agents = [2]*mirrorAgent{{m: m}, {m: m}}
 	m.worker = newMirrorWorker(m)
@@ -76,7 +82,7 @@ func (m *mirrors) create() {
 		}
 	}
 	m.login()
-	q := &controlpb.CreateMirror{Topic: mirrorName, Share: mirrorName, Source: sourceName, Settings: m.settings()}
+	q := &controlpb.CreateMirror{Topic: mirrorName, Share: mirrorName, Source: sourceName, Settings: m.settings(1)}
 	if m.kafka != nil {
 		q.Kafka, q.Seen = "prod", m.kafka.describe()
 	} else {
@@ -85,7 +91,7 @@ func (m *mirrors) create() {
 		}}})
 	}
 	m.must(changeMirror(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: q}}))
-	m.facts.last = m.read(mirrorPartition)
+	m.facts.last, m.facts.next = m.read(mirrorPartition), m.position().GetNext()
 }
 
 func (m *mirrors) config() map[string]string {
@@ -96,26 +102,25 @@ func changeMirror(q *controlpb.ChangeMirrorRequest) *controlpb.Command {
 	return &controlpb.Command{Op: &controlpb.Command_Mirrors{Mirrors: &controlpb.MirrorsCommand{Change: q, NewId: mirrorPartition.Topic[:]}}}
 }
 
-// settings returns settings with a new filter, if the mirror has one.
-func (m *mirrors) settings() *mirrorpb.Settings {
+// settings returns settings with a version of the filter, if the mirror has one.
+func (m *mirrors) settings(version uint32) *mirrorpb.Settings {
 	x := &mirrorpb.Settings{Group: mirrorGroup, FreshnessMs: 1000}
-	if m.filtered {
-		x.Filter = &mirrorpb.Filter{Where: []string{fmt.Sprint("class=", m.number())}}
+	if m.filter != nil {
+		x.Filter = m.filter.version(version)
 	}
 	return x
 }
 
-// passes stands in for a version of the filter. All values of a batch begin with the same letter.
-func (m *mirrors) passes(version uint32, value string) bool {
-	return !m.filtered || uint32(value[0])%3 != version%3
-}
-
-// newValues returns values that no other batch has.
-func (m *mirrors) newValues(n int) (values []string) {
-	for class := 'a' + m.w.rng.Int32N(3); len(values) < n; {
-		values = append(values, fmt.Sprintf("%c%d", class, m.number()))
+// newBatch returns a batch with values that no other batch has.
+func (m *mirrors) newBatch(o recordtest.Options, n int) record.Batch {
+	if o.Time = m.w.unix(); m.filter != nil {
+		m.filter.fill(&o, n)
+		return recordtest.Batch(o)
 	}
-	return values
+	for class := 'a' + m.w.rng.Int32N(3); len(o.Values) < n; {
+		o.Values = append(o.Values, fmt.Sprintf("%c%d", class, m.number()))
+	}
+	return recordtest.Batch(o)
 }
 
 func (m *mirrors) position() *mirrorpb.Position {
@@ -169,10 +174,8 @@ func (m *mirrors) disturb() {
 		m.login()
 		m.source.write() // at offsets that were read before
 		m.source.write()
-	case n == 4 && m.filtered && m.is(mirrorpb.State_STATE_FOLLOWING):
-		m.w.saw("filter changed")
-		m.facts.changes = append(slices.Clip(m.facts.changes), m.position().GetNext())
-		m.must(changeMirror(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{Alter: &controlpb.AlterMirror{Topic: mirrorName, Settings: m.settings()}}}))
+	case n == 4 && m.filter != nil && m.is(mirrorpb.State_STATE_FOLLOWING):
+		m.filter.change()
 	case n > 9 && m.kafka != nil:
 		m.agents[0].readAhead()
 		m.kafka.truncate()
@@ -188,6 +191,7 @@ func (m *mirrors) settle() {
 	m.source.endTransaction()
 	a := m.agents[0]
 	a.report(nil)
+	m.check()
 	for a.read(); len(a.rows) > 0; {
 		a.commit()
 	}

@@ -12,18 +12,15 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
-	"github.com/isthmusdata/isthmus/internal/record"
-	"github.com/isthmusdata/isthmus/internal/segment"
-	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/jobs"
 )
 
-// mirrorAgent copies with the real Builder. It is less careful than the role: it keeps its rows after a refusal, a restore or a promotion.
+// mirrorAgent copies with the real Builder and filter. It is less careful than the role: it keeps its rows after a refusal, a restore or
+// a promotion.
 type mirrorAgent struct {
 	m       *mirrors
 	session mirrorSession
 	builder *rows.Builder
-	version uint32     // of the builder's filter
 	rows    []rows.Row // in flight
 }
 
@@ -66,11 +63,14 @@ func (a *mirrorAgent) report(gap *mirrorpb.Span) {
 	if news, _ := m.state.MirrorNews(a.session.id, p, m.w.unix()); news != nil {
 		m.must(&controlpb.Command{Op: &controlpb.Command_Mirrors{Mirrors: &controlpb.MirrorsCommand{Session: a.session.id, Progress: []*mirrorpb.Progress{news}}}})
 	}
-	at := m.position()
-	a.version = m.state.MirrorOf(mirrorPartition.Topic).GetVersion()
-	a.builder = rows.NewBuilder(rows.Config{
-		Partition: mirrorPartition, From: at.GetNext(), Epoch: at.GetEpoch(), Version: a.version, Incarnation: m.limits.Meta.Incarnation, Kafka: m.kafka != nil,
-	})
+	at, x := m.position(), m.state.MirrorOf(mirrorPartition.Topic)
+	c := rows.Config{
+		Partition: mirrorPartition, From: at.GetNext(), Epoch: at.GetEpoch(), Version: x.GetVersion(), Incarnation: m.limits.Meta.Incarnation, Kafka: m.kafka != nil,
+	}
+	if m.filter != nil {
+		c.Filter = m.filter.real(x)
+	}
+	a.builder = rows.NewBuilder(c)
 	if !m.w.chance(0.3) {
 		a.rows = nil
 	}
@@ -79,7 +79,7 @@ func (a *mirrorAgent) report(gap *mirrorpb.Span) {
 // read fetches some batches with read_committed.
 func (a *mirrorAgent) read() {
 	m, l, from := a.m, a.m.source.log(), a.builder.Next()
-	if from < l.start || m.kafka != nil && m.kafka.diverges(from, a.builder.Epoch()) {
+	if !a.continues(l.start) {
 		return
 	}
 	var p kmsg.FetchResponseTopicPartition
@@ -92,14 +92,13 @@ func (a *mirrorAgent) read() {
 		if endOfBatch(b) <= from || b.BaseOffset() >= l.stable {
 			continue
 		}
-		if !b.IsControl() && !m.passes(a.version, appendRecords(m.w, nil, b)[0].value) {
-			b = record.AppendMarker(nil, record.Marker{Producer: segment.NoProducer, First: topic.Offset(b.BaseOffset()), Last: topic.Offset(endOfBatch(b) - 1), LeaderEpoch: b.Epoch()})
-		}
 		if p.RecordBatches = append(p.RecordBatches, b...); m.w.chance(0.5) {
 			break
 		}
 	}
-	if _, err := a.builder.Add(&p); err != nil {
+	if m.filter != nil {
+		a.sift(&p)
+	} else if _, err := a.builder.Add(&p); err != nil {
 		m.w.violated("a sound answer can't be mirrored: %v", err)
 	}
 	if !m.w.chance(0.2) {
@@ -107,9 +106,41 @@ func (a *mirrorAgent) read() {
 	}
 }
 
+// continues reports whether the agent can use an answer that begins at an offset.
+func (a *mirrorAgent) continues(from int64) bool {
+	return a.builder != nil && a.builder.Next() >= from && (a.m.kafka == nil || !a.m.kafka.diverges(a.builder.Next(), a.builder.Epoch()))
+}
+
+// sift filters an answer. At times it has little room, or shares the answer with the other agent, as mirrors of one source do.
+func (a *mirrorAgent) sift(p *kmsg.FetchResponseTopicPartition) {
+	w := a.m.w
+	var builders []*rows.Builder
+	var sieves []*rows.Sieve
+	for _, x := range a.m.agents {
+		if x == a || w.chance(0.2) && x.continues(a.builder.Next()) {
+			room := int64(1 << 20)
+			if w.chance(0.3) {
+				room = w.rng.Int64N(100)
+			}
+			builders, sieves = append(builders, x.builder), append(sieves, x.builder.Sieve(room))
+		}
+	}
+	rows.Sift(p, sieves, a.m.filter.checker, nil) // no record names a schema
+	for i, s := range sieves {
+		if _, err := builders[i].AddSifted(s); err != nil {
+			w.violated("a sound answer can't be filtered: %v", err)
+		}
+		if s.Full() {
+			w.saw("sieve full")
+		}
+	}
+}
+
 func (a *mirrorAgent) commit() {
 	m, r := a.m, a.rows[0]
-	a.rows = a.rows[1:]
+	if a.rows = a.rows[1:]; m.filter != nil {
+		m.filter.checkRow(r)
+	}
 	switch m.commit(&a.session, r.Partition, r.Batches, r.Span).Code {
 	case 0:
 		m.w.saw("mirrored")

@@ -20,6 +20,10 @@ type mirrorFacts struct {
 	last    mirrorLog // the mirror at the last check
 	missed  int64
 	ends    []mirrorEnd // those that it has had
+
+	next, misfits int64          // of a filtered mirror, at the last check
+	emptied       int64          // its end when it was last trimmed for a new filter
+	erased        []mirrorRecord // what it had then
 }
 
 type mirrorEnd struct {
@@ -37,7 +41,8 @@ type mirrorLog struct {
 
 type mirrorRecord struct {
 	offset, time int64
-	value        string
+	key, value   string
+	headers      int
 }
 
 func endOfBatch(b record.Batch) int64 { return b.BaseOffset() + int64(b.LastOffsetDelta()) + 1 }
@@ -47,7 +52,7 @@ func appendRecords(w *World, all []mirrorRecord, b record.Batch) []mirrorRecord 
 		if err != nil {
 			w.violated("the batch at %d is damaged: %v", b.BaseOffset(), err)
 		}
-		all = append(all, mirrorRecord{b.BaseOffset() + int64(r.OffsetDelta), r.Timestamp, string(r.Value)})
+		all = append(all, mirrorRecord{b.BaseOffset() + int64(r.OffsetDelta), r.Timestamp, string(r.Key), string(r.Value), r.Headers})
 	}
 	return all
 }
@@ -109,23 +114,31 @@ func (m *mirrors) read(p topic.Partition) mirrorLog {
 func (m *mirrors) check() {
 	w, at, source, mirror := m.w, m.position(), m.source.log(), m.read(mirrorPartition)
 	deleted, histories := source.start, [][]mirrorRecord{source.committed(w)}
+	all := histories
 	if m.kafka != nil {
+		all = slices.Concat(histories, m.kafka.earlier)
 		if deleted = m.facts.told; m.kafka.diverges(at.GetNext(), at.GetEpoch()) { // then it will stop, with one history and not parts of two
 			histories = m.kafka.earlier
 		}
 	}
+	if m.filter != nil {
+		m.filter.check(&mirror, at, all)
+	}
+	deleted = max(deleted, m.facts.emptied)
 	has := recordsBetween(mirror.committed(w), mirror.start, mirror.end)
 	if len(has) > 0 && has[0].offset < deleted {
-		w.violated("erasure: the mirror has %v, and its source starts at %d", has[0], deleted)
+		w.violated("erasure: the mirror has %v, and all before %d is deleted", has[0], deleted)
 	}
 	if m.is(mirrorpb.State_STATE_PROMOTED) {
 		has = m.move.checkPromoted(has)
-	} else if !m.filtered && mirror.end != at.GetNext() {
+	} else if m.filter == nil && mirror.end != at.GetNext() {
 		w.violated("I16: the mirror ends at %d, and has examined all before %d", mirror.end, at.GetNext())
 	}
 	var want []mirrorRecord
 	if !slices.ContainsFunc(histories, func(all []mirrorRecord) bool {
-		want = slices.DeleteFunc(slices.Clone(recordsBetween(all, max(mirror.start, deleted), at.GetNext())), m.withheld)
+		if want = recordsBetween(all, max(mirror.start, deleted), at.GetNext()); m.filter != nil {
+			want, _ = m.filter.expected(want)
+		}
 		return slices.Equal(has, want)
 	}) {
 		w.violated("I16: from %d to %d the mirror has %v, and its source %v", mirror.start, at.GetNext(), has, want)
@@ -138,12 +151,6 @@ func (m *mirrors) check() {
 		w.saw("mirror merged")
 	}
 	m.facts.last, m.facts.missed = mirror, at.GetMissed()
-}
-
-// withheld reports whether a record fails the filter that was current when the mirror reached it.
-func (m *mirrors) withheld(r mirrorRecord) bool {
-	changes, _ := slices.BinarySearch(m.facts.changes, r.offset+1)
-	return !m.passes(1+uint32(changes), r.value)
 }
 
 // checkStart checks a move of the mirror's log start. Any entry begins where a reader may have caught up.

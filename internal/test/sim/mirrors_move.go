@@ -31,7 +31,7 @@ func (v *mirrorMove) step() {
 	case 0, 1:
 		v.promote()
 	case 2:
-		b := recordtest.Batch(recordtest.Options{Values: m.newValues(1), Time: m.w.unix()})
+		b := m.newBatch(recordtest.Options{}, 1)
 		if a := m.commit(&m.client, mirrorPartition, []record.Batch{b}); a.Verdict == segment.Placed {
 			record.Stamp((*[record.HeaderSize]byte)(b), b, a.Offset, 0)
 			v.written = appendRecords(m.w, v.written, b)

@@ -37,11 +37,11 @@ func (s *insideSource) write() {
 		}
 		o = s.open
 	}
-	o.Values, o.Time = m.newValues(1+m.w.rng.IntN(3)), m.w.unix()
-	if m.commit(&m.client, sourcePartition, []record.Batch{recordtest.Batch(*o)}).Code != 0 {
+	b := m.newBatch(*o, 1+m.w.rng.IntN(3))
+	if m.commit(&m.client, sourcePartition, []record.Batch{b}).Code != 0 {
 		s.open = nil // a restore has ended it
 	}
-	o.Sequence += int32(len(o.Values))
+	o.Sequence += b.NumRecords()
 }
 
 func (s *insideSource) endTransaction() {
@@ -76,10 +76,9 @@ func (k *kafkaSource) log() mirrorLog { return k.mirrorLog }
 func (k *kafkaSource) trim(to int64)  { k.start = to }
 
 func (k *kafkaSource) batch(base int64, records int, transactional bool) record.Batch {
-	return recordtest.Batch(recordtest.Options{
-		BaseOffset: base, LeaderEpoch: k.epoch, Values: k.m.newValues(records), Time: k.m.w.unix(),
-		Idempotent: transactional, Transactional: transactional, ProducerID: kafkaProducer,
-	})
+	return k.m.newBatch(recordtest.Options{
+		BaseOffset: base, LeaderEpoch: k.epoch, Idempotent: transactional, Transactional: transactional, ProducerID: kafkaProducer,
+	}, records)
 }
 
 func (k *kafkaSource) write() {

@@ -28,7 +28,8 @@ func Mutants() []Mutant {
 		playedIn(runRestores, restoreMutants), playedIn(runTakeovers, disklessMutants), playedIn(runElection, quorumMutants),
 		playedIn(runTransactions, transactionMutants), copiesMutants,
 		playedIn(runLosses, lossMutants), playedIn(runTables, tableMutants), playedIn(runShareGroups, shareGroupMutants),
-		playedIn(runIsolation, isolationMutants), trimMutants, playedIn(runSchemas, schemaMutants), playedIn(runMirrors, mirrorMutants))
+		playedIn(runIsolation, isolationMutants), trimMutants, playedIn(runSchemas, schemaMutants), playedIn(runMirrors, mirrorMutants),
+		playedIn(runMirrors, filterMutants))
 }
 
 func playedIn(world func(seed uint64) Outcome, mutants []Mutant) []Mutant {

@@ -25,10 +25,12 @@ var requiredEvents = []struct {
 		"late table result refused", "aborted record left out of a table", "column promoted", "row deleted",
 		"schema noted", "schema copied", "hashes collide", "subject purged", "tags relayed",
 		"mirrored", "stale row", "mirror merged", "mirror restored", "mirror trimmed", "filter changed",
+		"misfit counted", "sieve full",
 		"outcome 1", "outcome 2", "outcome 3", "outcome 4", // answered, gone, session ended, out of order
 	}},
 	{400, []string{"partitions trimmed together", "trimmed after a refused partition", "schemas restored", "schemas don't fit", "more tags than a commit takes"}},
 	{400, []string{"mirror missed offsets", "mirror stopped", "promoted", "late records", "position imported"}},
+	{400, []string{"filter changed with a trim", "tombstone for a withheld record"}},
 	{500, []string{"frozen target", "success concluded", "late sweep refused", "finished by another process", "index nearly full with transactions", "compaction refused", "code 46", "clock not trusted", "index full", "object gone", "tail lost", "time found", "gone", "row expired", "table missed records", "log compacted beside a table"}},
 }
 

@@ -41,7 +41,7 @@ func TestI18I19Schemas(t *testing.T) {
 	check(t, Series{Seeds: *seeds, First: *first, Scenario: runSchemas})
 }
 
-func TestI16Mirrors(t *testing.T) {
+func TestI16I17Mirrors(t *testing.T) {
 	check(t, Series{Seeds: 4 * *seeds, First: *first, Scenario: runMirrors})
 }
 

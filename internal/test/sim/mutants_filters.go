@@ -1,0 +1,92 @@
+package sim
+
+// filterMutants each leave out one rule of filters.
+var filterMutants = []Mutant{
+	{
+		Name: "skip the record that fills a sieve", Breaks: "I16: a full sieve stops before the record that it has no room for",
+		File: "internal/mirroring/rows/sieve.go", In: "(*sifter).apply", Seeds: 200,
+		Old: "<= 0; s.full {", New: "<= 0; s.full {\nif $on {\ns.reach(offset+1, b)\n}",
+	},
+	{
+		Name: "skip the rest of a batch in a full sieve", Breaks: "I16: a full sieve stays inside its batch",
+		File: "internal/mirroring/rows/sieve.go", In: "(*sifter).batch", Seeds: 200,
+		Old: "!s.wants(end - 1)", New: "!s.wants(end - 1) && !($on && s.full && s.at.next < end)",
+	},
+	{
+		Name: "sift a record twice", Breaks: "I16: a sieve begins at its position, also inside a batch",
+		File: "internal/mirroring/rows/sieve.go", In: "(*sifter).record", Seeds: 200,
+		Old: "s.wants(offset)", New: "s.wants(offset) || $on && !s.stopped()",
+	},
+	{
+		Name: "sift an aborted batch", Breaks: "I16: a filtered mirror has only committed records",
+		File: "internal/mirroring/rows/sieve.go", In: "(*sifter).batch", Seeds: 200,
+		Old: "wanted && !hidden", New: "wanted && (!hidden || $on && !b.IsControl())",
+	},
+	{
+		Name: "count no misfit", Breaks: "owners see each misfit",
+		File: "internal/mirroring/rows/sieve.go", In: "(*sifter).apply", Seeds: 200,
+		Old: "verdict.Misfit != \"\"", New: "verdict.Misfit != \"\" && !$on",
+	},
+	{
+		Name: "ignore a condition", Breaks: "I17: only records that meet all conditions pass",
+		File: "internal/mirroring/filter/filter.go", In: "(*Reader).meets", Seeds: 200,
+		Old: "err == nil && !holds", New: "err == nil && !holds && !$on",
+	},
+	{
+		Name: "take doubt for a condition that holds", Breaks: "I17: in doubt, nothing passes",
+		File: "internal/mirroring/filter/filter.go", In: "(*Reader).meets", Seeds: 200,
+		Old: "return doubt == nil, doubt", New: "if $on {\nreturn true, nil\n}\nreturn doubt == nil, doubt",
+	},
+	{
+		Name: "let a misfit pass", Breaks: "I17: in doubt, nothing passes",
+		File: "internal/mirroring/filter/filter.go", In: "(*Reader).Apply", Seeds: 200,
+		Old: "if err != nil && !isMisfit {",
+		New: "if $on && isMisfit {\nreturn Verdict{Passed: &r.record, Misfit: misfit}, nil\n}\nif err != nil && !isMisfit {",
+	},
+	{
+		Name: "let all fields pass", Breaks: "I17: only named fields pass",
+		File: "internal/mirroring/filter/filter.go", In: "(*Reader).pass", Seeds: 200,
+		Old: "rules.Whole()", New: "rules.Whole() || $on",
+	},
+	{
+		Name: "let the name of a header pass", Breaks: "I17: only named headers pass",
+		File: "internal/mirroring/filter/filter.go", In: "(*Reader).pass", Seeds: 200,
+		Old: "s != nil &&", New: "(s != nil || $on) &&",
+	},
+	{
+		Name: "let an unnamed key pass", Breaks: "I17: a key passes only if it is named",
+		File: "internal/mirroring/filter/filter.go", In: "(*Reader).part", Seeds: 200,
+		Old: "case s == nil || b == nil:", New: "case $on && s == nil:\nreturn b\ncase s == nil || b == nil:",
+	},
+	{
+		Name: "keep a key that is to be hashed", Breaks: "I17: a hashed part passes only as its hash",
+		File: "internal/mirroring/filter/filter.go", In: "(*Reader).part", Seeds: 200,
+		Old: "s.Action != field.Hash", New: "s.Action != field.Hash || $on",
+	},
+	{
+		Name: "write no tombstone for a record that fails", Breaks: "a compacted mirror loses a key whose record fails a condition",
+		File: "internal/mirroring/filter/filter.go", In: "(*Reader).Apply", Seeds: 200,
+		Old: "holds || !f.compacted", New: "holds || !f.compacted || $on",
+	},
+	{
+		Name: "write no tombstone for a misfit", Breaks: "a compacted mirror loses a key whose record is a misfit",
+		File: "internal/mirroring/filter/filter.go", In: "(*Reader).Apply", Seeds: 200,
+		Old: "return Verdict{Passed: r.tombstone(f)",
+		New: "if $on && isMisfit {\nreturn Verdict{Misfit: misfit}, nil\n}\nreturn Verdict{Passed: r.tombstone(f)",
+	},
+	{
+		Name: "write a tombstone for another's key", Breaks: "I17: a key that fails a condition leaves no trace",
+		File: "internal/mirroring/filter/filter.go", In: "(*Reader).tombstone", Seeds: 200,
+		Old: "; !holds", New: "; !holds && !$on",
+	},
+	{
+		Name: "end a filtered mirror with a gap", Breaks: "a filtered mirror ends at its last record",
+		File: "control/mirrors_rows.go", In: "endAfter", Seeds: 200,
+		Old: "GetFilter() != nil", New: "GetFilter() != nil && !$on",
+	},
+	{
+		Name: "keep an old filter's records despite a trim", Breaks: "I17: a new filter with a trim leaves nothing of the old one",
+		File: "control/mirrors_change.go", In: "mirrorChange.alter", Seeds: 200,
+		Old: "c.empty(m, t, r)", New: "if !$on {\nc.empty(m, t, r)\n}",
+	},
+}
