@@ -100,7 +100,10 @@ version came with records whose producer has registered it under another subject
 		}
 		switch s.choose(int32(version), id); {
 		case s.ID != 0:
-			err = s.readSchema(ctx, o, subject)
+			if err = s.readSchema(ctx, o, subject); s.ID == t.GetLatest() && !s.ofKeys() {
+				s.Fields = []shownField{}
+				s.setFields(t.GetFields()) // of a filtered mirror, only those that pass
+			}
 		case version > 0 || id != 0:
 			err = fmt.Errorf("subject %s has no such schema: leave out --version and --id to see all", subject)
 		case text || t == nil && len(s.Versions) == 0 && s.Compatibility == "":

@@ -148,6 +148,8 @@ func usualFormat(ctx context.Context, o *cli.Operator, name string) (string, err
 	case errors.Is(err, client.ErrOlder), schema.CodeOf(err) == schema.NoSubject: // creating the table says what is missing
 	case err != nil:
 		return "", err
+	case len(topics) == 1 && topics[0].GetType() == schema.JSON: // a filter has left values without a schema
+		return table.JSON, nil
 	case len(topics) == 1 && (topics[0].GetLatest() != 0 || topics[0].GetRegistry() != ""):
 		return table.Registry, nil
 	}
