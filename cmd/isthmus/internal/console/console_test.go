@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -24,7 +25,7 @@ var pages = []string{
 	"/readers?page=2", readerLink(readerName(0)), readerLink(readerName(1999)), "/groups", "/groups/" + groupName(0),
 	"/access", "/access?show=ended", "/access/requests", "/access/invitations", "/access/reviews", "/access/people",
 	"/topics?sort=-stored", "/consumer-groups?sort=group", "/access/requests?sort=state", "/groups/" + groupName(0) + "?show=acls",
-	"/map?view=mirrors", "/topics/" + topicName(1), "/audit", "/cost", "/cost?by=share", link("/search", "q", hostile),
+	"/map?view=mirrors", "/access?q=" + shareName(1), "/topics/" + topicName(1), "/audit", "/cost", "/cost?by=share", link("/search", "q", hostile),
 }
 
 // changes has a filled-in address for each form, and its command.
@@ -39,6 +40,7 @@ var changes = map[string]string{
 	link("/do/ask", "group", groupName(1), "share", "s", "reason", "it's $HOME"):                                                 "request create --group " + groupName(1) + ` --share s --access read --until 90d --reason 'it'\''s $HOME'`,
 	link("/do/ask-renewal", "grant", groupName(1)+"-9"):                                                                          "request renew " + groupName(1) + "-9",
 	link("/do/mirror", "from", topicName(0), "share", "us", "name", "*-us"):                                                      "mirror create '*-us' --from " + topicName(0) + " --share us --print sh",
+	link("/do/filter", "topic", topicName(2), "keep", "id") + confirmation:                                                       keepID,
 	link("/do/withdraw", "number", "41"):                                                                                         "request withdraw 41",
 	link("/do/approve", "number", "41", "until", "30d"):                                                                          "request approve 41 --until 30d --print sh",
 	link("/do/refuse", "number", "41", "reason", "--help"):                                                                       "request refuse 41 --reason --help",
@@ -49,6 +51,12 @@ var changes = map[string]string{
 	link("/do/delete-topic", "topic", topicName(0), "confirm", topicName(0)):                                                     "topic delete " + topicName(0),
 	link("/do/reset", "name", "<b>`id`", "to", "-10"):                                                                            "consumer-group reset '<b>`id`' --to -10",
 }
+
+// The form for a filter needs the checksums of the old filter and of its command.
+var (
+	keepID       = "mirror alter " + topicName(2) + " --remove-filter --yes --format registry --keep id"
+	confirmation = "&was=" + sumOf(fmt.Sprintf("%q", mirrortext.Filter{})) + "&seen=" + sumOf(fmt.Sprintf("%q", strings.Fields(keepID)))
+)
 
 var foreign = regexp.MustCompile(`<img src=x|<style|style=|<script>|(?:src|href|action)="[^/#]|(?:src|href|action)="//`)
 

@@ -20,7 +20,7 @@ const (
 	answerPerByte, answerBase = 8, 16 << 10
 )
 
-var inputs = regexp.MustCompile(`<input [^>]*name="([^"]+)"`)
+var inputs = regexp.MustCompile(`<(?:input|textarea) [^>]*name="([^"]+)"`)
 
 // TestI10EveryFormHasABoundedCost fills each field of each form to the limit of a request, and repeats equal and different fields in forms
 // and pages. Whatever they send, the control plane gets one command, of a bounded size.

@@ -37,12 +37,15 @@ type form struct {
 	Notes         []string // what the change does
 	Warnings      []string
 	Fields        []*field
+	Filter        *filterForm // nil: the form has none
 	Doubts        []doubt
 	Remains       *remainder // nil: the command does all
 	Back          string     // where the person goes afterwards
 	Next          string     // replaces Back after the change; it may be empty
 	Fault         string     // why the change wasn't made
 	Result        *result    // nil: the change hasn't been made
+	Full          string     // the address of an embedded form's own page, if that has more fields
+	embedded      bool       // in another page
 	words         []string   // of the command
 	refusal       *page      // shown in place of the form
 	outdated      bool       // the values have other terms than the form
@@ -79,6 +82,7 @@ const (
 	fixedField   = "fixed" // the address sets it
 	radioField   = "radio"
 	checkField   = "check"
+	filterField  = "filter"  // the place of form.Filter
 	confirmField = "confirm" // the person must type its default. It is no argument
 )
 
@@ -188,7 +192,7 @@ func (f *form) check() error {
 			return fmt.Errorf("choose one of the options of “%s”", label)
 		}
 	}
-	return nil
+	return f.Filter.check()
 }
 
 // suggestions limits the names that a field suggests.
@@ -208,22 +212,21 @@ func (v *visit) form(name string, pairs ...string) *form {
 	for pair := range slices.Chunk(pairs, 2) {
 		values.Set(pair[0], pair[1])
 	}
-	if f := v.fill(name, values); f.refusal == nil {
+	if f := v.fill(&form{Name: name, values: values, embedded: true}); f.refusal == nil {
 		return f
 	}
 	return nil
 }
 
-func (v *visit) fill(name string, values url.Values) *form {
-	f := &form{Name: name, values: values}
-	describe := forms[name]
+func (v *visit) fill(f *form) *form {
+	describe := forms[f.Name]
 	if describe == nil {
-		f.refusal = v.missing("form", name)
+		f.refusal = v.missing("form", f.Name)
 		return f
 	}
 	describe(v, f)
 	// Browsers treat a backslash as a slash, and skip control characters.
-	if back := values.Get("back"); strings.HasPrefix(back, "/") && !strings.HasPrefix(back, "//") && !strings.Contains(back, `\`) && printable.Line(back) == back {
+	if back := f.values.Get("back"); strings.HasPrefix(back, "/") && !strings.HasPrefix(back, "//") && !strings.Contains(back, `\`) && printable.Line(back) == back {
 		f.Back = back
 	}
 	return f
@@ -234,7 +237,7 @@ func (f *form) page(status int) *page {
 }
 
 func (v *visit) showForm() *page {
-	f := v.fill(v.r.PathValue("form"), v.query)
+	f := v.fill(&form{Name: v.r.PathValue("form"), values: v.query})
 	if v.r.Header.Get("Accept") == "text/plain" && f.refusal == nil { // the script asks while the person types
 		return &page{file: &file{contentType: "text/plain; charset=utf-8", body: []byte(shownCommand(f.Args()))}}
 	}
@@ -245,7 +248,7 @@ func (v *visit) submitForm() *page {
 	if err := v.r.ParseForm(); err != nil {
 		return v.failed(fmt.Errorf("%w: read the form: %w", client.ErrInvalid, err))
 	}
-	f := v.fill(v.r.PathValue("form"), v.r.PostForm)
+	f := v.fill(&form{Name: v.r.PathValue("form"), values: v.r.PostForm})
 	if f.refusal != nil || v.err != nil {
 		return f.page(http.StatusOK)
 	}
@@ -255,6 +258,9 @@ func (v *visit) submitForm() *page {
 	if err := f.check(); err != nil {
 		f.Fault = err.Error()
 		return f.page(http.StatusUnprocessableEntity)
+	}
+	if f.askAboutFilter() {
+		return f.page(http.StatusOK)
 	}
 	// A command may make several calls. It finishes them even if the browser leaves, and has its own timeout.
 	out, err := v.console.Run(context.WithoutCancel(v.ctx), v.person.Client, f.Args())

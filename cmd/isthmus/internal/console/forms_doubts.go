@@ -35,7 +35,7 @@ func (v *visit) raiseDoubts(f *form) (open bool) {
 			continue
 		}
 		d.Text = fmt.Sprintf("There is no %s %s%s.", x.Name, short(x.Value), classIf(!v.rights.SeesAll(), " that you can see"))
-		pairs := []string{"back", f.Back}
+		pairs := append(f.Filter.pairs(), "back", f.Back)
 		for _, other := range f.Fields {
 			pairs = append(pairs, other.Name, other.Value)
 		}

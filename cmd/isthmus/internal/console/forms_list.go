@@ -26,7 +26,7 @@ var forms = map[string]func(*visit, *form){
 	"ask": (*visit).askForm, "ask-renewal": (*visit).askRenewalForm, "withdraw": (*visit).withdrawForm,
 	"approve": (*visit).approveForm, "refuse": (*visit).refuseForm,
 	"create-topic": (*visit).createTopicForm, "describe-topic": (*visit).describeTopicForm, "delete-topic": (*visit).deleteTopicForm, "reset": (*visit).resetForm,
-	"contract": (*visit).contractForm, "compatibility": (*visit).compatibilityForm, "mirror": (*visit).mirrorForm,
+	"contract": (*visit).contractForm, "compatibility": (*visit).compatibilityForm, "mirror": (*visit).mirrorForm, "filter": (*visit).alterFilterForm,
 }
 
 // needs refuses a form unless the person has a right. The control plane checks the command's calls in any case.
@@ -134,7 +134,7 @@ func (v *visit) inviteForm(f *form) {
 	v.invitedAccount(f, group.Value)
 	if v.needsOwner(f, v.shareAndTopic(f, v.ownedShare())) {
 		f.access()
-		v.offerMirror(f)
+		v.offerMirror(f, strings.TrimSpace(f.values.Get("topic")), true)
 		f.until("90d", "WHEN", untilHint)
 		if play.Current() == nil {
 			f.add(field{Name: "address", Label: "Address of the control plane", flag: "address", Hint: "HOST:PORT, if the other account reaches it at another address than its nodes advertise."})
@@ -165,7 +165,7 @@ func (v *visit) grantForm(f *form) {
 	f.add(field{Name: "group", Label: "Group", flag: "group", Needed: "GROUP", Suggest: suggestions(slices.Sorted(maps.Keys(v.cluster.groups))), known: v.knownGroups})
 	if v.needsOwner(f, v.shareAndTopic(f, v.ownedShare())) {
 		f.access()
-		if v.offerMirror(f) {
+		if v.offerMirror(f, strings.TrimSpace(f.values.Get("topic")), true) {
 			f.printRole()
 		}
 		f.until("90d", "WHEN", "A duration such as 30d, a day such as 2027-03-20, or never.")
@@ -302,7 +302,7 @@ func (v *visit) approveForm(f *form) {
 	if r, ok := v.chosenRequest(f); ok && v.needsOwner(f, r.Share) {
 		f.Title, f.Button, f.words = fmt.Sprintf("Approve request %d", r.Number), "Approve", []string{"request", "approve"}
 		f.Warnings = append(sharingtext.Opens(r.Ask, r.ShareTopics), sharingtext.DirectAccess(r)...)
-		mirrored := r.Access == fetch && r.Topic != "" && !r.Prefix && v.offerMirror(f)
+		mirrored := r.Access == fetch && r.Topic != "" && !r.Prefix && v.offerMirror(f, r.Topic, false)
 		f.until("", "", fmt.Sprintf("Leave it empty for %s, as asked.", words.ShortDay(r.Ends)))
 		hasRole := r.Details != nil && slices.ContainsFunc(r.Details.Share.Roles, func(role client.ShareRole) bool { return role.Role == r.Access })
 		if mirrored || r.Renews == "" && !hasRole || r.Access == tableAccess { // a table role has the topics and ends of its grants
@@ -399,6 +399,7 @@ func (v *visit) describeLine(l client.ReviewLine) string {
 	if l.Proof != nil {
 		all = append(all, map[bool]string{true: "doctor passed ", false: "doctor failed "}[l.Proof.OK]+ago(v.now, l.Proof.At))
 	}
+	all = append(all, v.filtersOf(l.Grant)...)
 	if l.Decision != nil {
 		all = append(all, "decided: "+l.Decision.Action)
 	}

@@ -1,7 +1,16 @@
 package console
 
 import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 func (v *visit) mirrorForm(f *form) {
@@ -22,6 +31,7 @@ func (v *visit) mirrorForm(f *form) {
 		f.add(field{Name: "bucket", Label: "Bucket of a new share", flag: "bucket", Hint: "A URL, for another region or cloud. Leave it empty for the source's bucket."})
 	}
 	f.add(v.copierField("group"))
+	v.offerFilter(f, from.Value, true)
 	f.printRole()
 }
 
@@ -37,17 +47,75 @@ func (v *visit) copierField(flag string) field {
 	return x
 }
 
-// offerMirror adds the choice to open a mirror instead of the topic's share, and returns it.
-func (v *visit) offerMirror(f *form) bool {
-	chosen := f.add(field{
+// offerMirror adds the choice to open a mirror instead of the topic's share, and returns it. A filter implies a mirror.
+func (v *visit) offerMirror(f *form, topic string, typed bool) bool {
+	box := f.add(field{
 		Kind: checkField, Name: "mirror", Label: "Open only this topic for reading, as a mirror", flag: "mirror",
 		Hint: "The group reads a copy, TOPIC-for-GROUP, in the share for-GROUP. This creates both, with grants for the groups that copy and maintain them.",
-	}).Value != ""
+	})
+	if f.embedded { // Home has several forms, and no room for their schemas
+		f.Full = "/do/" + f.Name + "?filter=on&" + f.values.Encode()
+	} else if v.offerFilter(f, topic, typed) {
+		box.Value = "on"
+	}
+	chosen := box.Value != ""
 	if x := v.copierField("mirror-group"); len(x.Suggest) > 1 || chosen {
 		f.add(x)
 	}
 	if chosen {
+		f.Warnings = where(f.Warnings, func(text string) bool { return text != wholeShare })
 		f.add(field{Name: "mirror-share", Label: "Share of the mirror", flag: "mirror-share", Hint: "Leave it empty for the share for-GROUP."})
 	}
 	return chosen
+}
+
+// readMirror returns a mirror with its partitions, or nil.
+func (v *visit) readMirror(name string) *mirrortext.Mirror {
+	if self, _ := mirrortext.Around(v.cluster.Mirrors, name); self == nil {
+		return nil
+	}
+	self, _ := mirrortext.Around(read(v, fresh, "mirror", name, func() ([]mirrortext.Mirror, error) {
+		listed, err := v.source.ListMirrors(v.ctx, name)
+		return mirrortext.OfAll(listed.GetMirrors()), err
+	}), name)
+	return self
+}
+
+func (v *visit) alterFilterForm(f *form) {
+	e, ok := v.ownedTopic(f)
+	if !ok {
+		return
+	}
+	m := v.readMirror(e.Topic)
+	if m == nil {
+		f.refusal = v.missing("mirror", e.Topic)
+		return
+	}
+	if !v.needsOwner(f, cmp.Or(m.SourceShare, m.Share)) {
+		return
+	}
+	f.Title, f.Button, f.words = "The filter of "+short(m.Topic), "Change the filter", []string{"mirror", "alter"}
+	f.Notes = []string{"What passes now: " + printable.Line(m.Filter.String()) + ".", "A new filter applies to the records that are copied from now on."}
+	now := cmp.Or(m.Filter, &mirrortext.Filter{})
+	if strings.Contains(strings.Join(slices.Concat(now.Keep, now.Hash), ""), ",") || strings.Contains(strings.Join(now.Where, ""), "\n") {
+		f.refusal = &page{Template: "problem", Title: "This filter doesn't fit the form", Status: http.StatusUnprocessableEntity, Still: true, Data: problem{
+			Text: "It has a comma in a name, or a condition of several lines. Change it with isthmus export and isthmus apply.",
+		}}
+		return
+	}
+	// --remove-filter makes the other flags the whole filter. Otherwise a list without ticks would stay as it is.
+	f.term(field{Name: "was", args: func(string) []string { return []string{"--remove-filter", "--yes"} }}, sumOf(fmt.Sprintf("%q", *now)))
+	if f.outdated { // also at first
+		whole := m.Filter != nil && len(now.Keep)+len(now.Hash) == 0
+		f.values = url.Values{
+			"keep": now.Keep, "hash": now.Hash, "where": now.Where, "format": {now.Format}, "whole": {classIf(whole, "on")},
+		}
+	}
+	f.values.Set("filter", "on")
+	v.offerFilter(f, cmp.Or(classIf(m.SourceShare != "", m.Source), m.Topic), false)
+	f.Filter.Optional = false
+	f.Filter.trims = f.add(field{
+		Kind: checkField, Name: "trim", Label: "Delete the records that the mirror has so far", flag: "trim",
+		Hint: "Otherwise readers keep what the old filter has let through. They are not copied again.",
+	}).Value != ""
 }

@@ -62,6 +62,7 @@ type grantRow struct {
 	Of            *group
 	Ended, Ending bool
 	Ends, Used    string             // in words
+	Filters       []string           // of the mirrors that it opens
 	Line          *client.ReviewLine // nil: the person doesn't review the share
 	Actions       []choice
 }
@@ -98,6 +99,7 @@ func (v *visit) grantRows(keep func(client.AccessGrant) bool) (rows []grantRow) 
 	}
 	for _, g := range where(slices.Concat(v.cluster.config.Offers, v.cluster.config.Grants), keep) {
 		row := grantRow{AccessGrant: g, Of: v.cluster.group(g.Group), Ended: ended(g, v.now), Ending: endsSoon(g.Until, v.now), Line: lines[g.Name]}
+		row.Filters = v.filtersOf(g)
 		switch {
 		case g.Waits && !row.Ended:
 			row.Ends, row.Line = "waits until "+g.Group+" accepts it", nil
@@ -265,6 +267,7 @@ func (v *visit) readInvitations() []client.Invitation {
 type invitationRow struct {
 	client.Invitation
 	Text, Command string
+	Filters       []string
 	Actions       []choice
 }
 
@@ -284,7 +287,7 @@ func (v *visit) invitations() *page {
 	shown := invitationColumns.paged(v, "", all)
 	t := table[invitationRow]{Total: shown.Total, Pager: shown.Pager, sorting: shown.sorting}
 	for _, i := range shown.Rows {
-		row := invitationRow{Invitation: i}
+		row := invitationRow{Invitation: i, Filters: v.filtersOf(i.Grant)}
 		row.Text, row.Command = invite.Progress(i)
 		if v.rights.Decides(i.Grant.Share) {
 			row.Actions = []choice{{Label: "Delete", Link: link("/do/delete-invitation", "name", i.Name), Class: "danger"}}
@@ -297,6 +300,7 @@ func (v *visit) invitations() *page {
 type reviewRow struct {
 	client.Review
 	Grants, Open int
+	Copies       []string // who reads the share's records in mirrors
 }
 
 var reviewColumns = columns[reviewRow]{
@@ -316,7 +320,7 @@ func (v *visit) reviews() *page {
 	}
 	var rows []reviewRow
 	for _, r := range v.readReviews(client.ReviewQuery{}) {
-		row := reviewRow{Review: r}
+		row := reviewRow{Review: r, Copies: first(sharingtext.Mirrors(r), 2)}
 		for _, l := range where(r.Lines, func(l client.ReviewLine) bool { return !l.Ended }) {
 			if row.Grants++; l.Decision == nil {
 				row.Open++

@@ -8,6 +8,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/control/client"
 )
 
 // mirrorRow is a mirror in a table.
@@ -33,6 +34,38 @@ func mirrorRows(all []mirrortext.Mirror) (rows []mirrorRow) {
 	}
 	slices.SortStableFunc(rows, func(a, b mirrorRow) int { return cmp.Compare(b.Level, a.Level) })
 	return rows
+}
+
+// filtersOf says what passes the filtered mirrors that a grant opens.
+func (v *visit) filtersOf(g client.AccessGrant) []string {
+	const most = 2
+	var lines []string
+	found := 0
+	for _, m := range v.cluster.Mirrors {
+		if m.Filter == nil || m.Share != g.Share || g.Access != fetch && g.Access != tableAccess || !grantCovers(g, m.Topic) {
+			continue
+		}
+		if found++; found <= most {
+			lines = append(lines, short(m.Topic)+": "+brief(m.Filter.String()))
+		}
+	}
+	if found > most {
+		lines = append(lines, plural(found-most, "more filtered mirror"))
+	}
+	return lines
+}
+
+// addMirror describes the mirror that a topic is.
+func (v *visit) addMirror(p *topicPage) {
+	m := v.readMirror(p.Topic)
+	if m == nil {
+		return
+	}
+	p.Mirror = new(mirrorRowOf(*m))
+	withheld := where(m.Partitions, func(x mirrortext.Partition) bool { return x.Misfits != nil })
+	slices.SortStableFunc(withheld, func(a, b mirrortext.Partition) int { return b.Misfits.LastAt.Compare(a.Misfits.LastAt) })
+	p.Withheld = top(withheld, partRows, "")
+	p.Refilters = m.State == mirrortext.Following && v.rights.Decides(m.Share) && v.rights.Decides(cmp.Or(m.SourceShare, m.Share))
 }
 
 // edge stands for all mirrors from one share, or from elsewhere, to another.

@@ -30,6 +30,8 @@ type topicPage struct {
 	Table             *topicTable  // nil: there is none that the person may see
 	Schema            *topicSchema // likewise
 	Mirror            *mirrorRow   // nil: the topic is none
+	Refilters         bool         // the person may change its filter
+	Withheld          table[mirrortext.Partition]
 	Mirrors           table[mirrorRow]
 	Queriers          table[userRow]
 	Outsiders         table[outsiderRow]
@@ -116,10 +118,9 @@ func (v *visit) topic() *page {
 		p.TableActions = []choice{{Label: "Ask to query it", Link: link("/do/ask", "share", entry.Share, "topic", name, "access", tableAccess)}}
 	}
 	p.Table, p.Schema = v.topicTable(entry), v.topicSchema(entry)
-	self, copies := mirrortext.Around(v.cluster.Mirrors, name)
-	if p.Mirrors = top(mirrorRows(copies), partRows, link("/map", "view", "mirrors")); self != nil {
-		p.Mirror = new(mirrorRowOf(*self))
-	}
+	_, copies := mirrortext.Around(v.cluster.Mirrors, name)
+	p.Mirrors = top(mirrorRows(copies), partRows, link("/map", "view", "mirrors"))
+	v.addMirror(p)
 	v.addUsers(p)
 	return &page{Template: "topic", Title: short(name), Tab: "catalogue", Data: p}
 }

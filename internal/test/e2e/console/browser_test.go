@@ -169,8 +169,8 @@ func (b *tab) fill(pairs ...string) {
 	b.t.Helper()
 	for i := 0; i < len(pairs); i += 2 {
 		value[bool](b, fmt.Sprintf(`((name, value) => {
-			const all = [...document.querySelectorAll("form.change input")].filter(e => e.name === name);
-			if (all[0].type !== "text") return all.find(e => e.value === value).click(), true;
+			const all = [...document.querySelectorAll("form.change :is(input, textarea)")].filter(e => e.name === name);
+			if (!all[0].type.startsWith("text")) return all.find(e => e.value === value).click(), true;
 			all[0].value = value;
 			return all[0].dispatchEvent(new Event("input", { bubbles: true }));
 		})(%s, %s)`, quote(pairs[i]), quote(pairs[i+1])))
@@ -193,7 +193,7 @@ const flaws = `(() => {
 	for (const e of shown("section, article")) if (e.scrollWidth > e.clientWidth + 1) found.push("this doesn't fit: " + e.innerText.slice(0, 40));
 	if (document.title === "run" || document.querySelector("main img")) found.push("a name became markup");
 	if (shown("h1").length !== 1) found.push("it needs one main heading");
-	for (const e of shown("input")) if (!e.labels.length && !e.ariaLabel) found.push("a field has no label: " + e.name);
+	for (const e of shown("input, textarea")) if (!e.labels.length && !e.ariaLabel) found.push("a field has no label: " + e.name);
 	for (const e of shown("a, button")) if (!e.innerText.trim()) found.push("a link has no text: " + e.outerHTML);
 	for (const r of performance.getEntriesByType("resource")) if (!r.name.startsWith(location.origin)) found.push("it loads " + r.name);
 	const light = colour => colour.match(/[\d.]+/g).slice(0, 3).map(n => n / 255).map(c => c <= .04045 ? c / 12.92 : ((c + .055) / 1.055) ** 2.4)

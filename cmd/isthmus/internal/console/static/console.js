@@ -104,7 +104,7 @@ document.addEventListener("click", async event => {
 });
 
 document.addEventListener("keydown", event => {
-  if (event.key !== "/" || event.ctrlKey || event.metaKey || event.target.closest("input")) return;
+  if (event.key !== "/" || event.ctrlKey || event.metaKey || event.target.closest("input, textarea")) return;
   event.preventDefault();
   document.getElementById("search").focus();
 });

@@ -1,0 +1,173 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	rules "github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+)
+
+// maxFilter is the maximum size of a filter's fields, and of its conditions, in bytes.
+const maxFilter = 8 << 10
+
+// filterForm is the part of a form that says what passes a mirror. A check box and the text input beside it have the same name, so a tick
+// for which the form has no row any more shows up as text.
+type filterForm struct {
+	Optional, On bool
+	Topic        string
+	Reloads      bool // the person can type another topic
+	Rows         []tick
+	Unlisted     int    // fields of the schema without a row
+	Keep, Hash   string // what no row has
+	Where        string
+	Format       string
+	Whole        bool
+	Passes       []string // what the person is asked to confirm; nil: nothing yet
+	Seen         string   // the answer that accepts this command, and no other
+
+	keep, hash, where []string
+	trims             bool // the command deletes the mirror's records
+}
+
+// offerFilter adds a filter for the records of a topic, and reports whether the person wants one. Any sign of that counts, because
+// ignoring it would let everything pass.
+func (v *visit) offerFilter(f *form, topic string, reloads bool) bool {
+	p := &filterForm{
+		Optional: true, Topic: topic, Reloads: reloads, Whole: f.values.Get("whole") != "", Format: f.values.Get("format"),
+		keep: split(f.values["keep"], ","), hash: split(f.values["hash"], ","), where: split(f.values["where"], "\n"),
+	}
+	p.On = f.values.Get("filter") != "" || p.Whole || len(p.keep)+len(p.hash)+len(p.where) > 0
+	p.Rows = []tick{{Path: "@key", Type: "the record's key"}}
+	if _, ok := v.entryOf(topic); ok {
+		if t := v.schemasOf(topic, true); len(t.GetFields()) > 0 {
+			rows, unlisted := ticksOf(t)
+			p.Rows, p.Unlisted = append(p.Rows, rows...), unlisted
+			if p.Format == "" || f.values.Has("listed") && f.values.Get("listed") != topic { // the choice was for another topic
+				p.Format = rules.Registry
+			}
+		}
+	}
+	keep, hash := slices.Clone(p.keep), slices.Clone(p.hash)
+	for i := range p.Rows {
+		row := &p.Rows[i]
+		row.Keep, row.Hash = take(&keep, row.Path), !row.Open && take(&hash, row.Path)
+	}
+	p.Keep, p.Hash, p.Where, p.Format = strings.Join(keep, ", "), strings.Join(hash, ", "), strings.Join(p.where, "\n"), cmp.Or(p.Format, rules.JSON)
+	f.Filter = p
+	f.Fields = append(f.Fields, &field{Kind: filterField, Name: "filter", Value: classIf(p.On, "on"), args: p.args})
+	return p.On
+}
+
+// split returns the different items in some lists.
+func split(lists []string, separator string) (items []string) {
+	seen := map[string]bool{"": true}
+	for item := range strings.SplitSeq(strings.Join(lists, separator), separator) {
+		if item = strings.TrimSpace(item); !seen[item] {
+			seen[item], items = true, append(items, item)
+		}
+	}
+	return items
+}
+
+// take removes an item from a list, and reports whether it was there.
+func take(list *[]string, item string) bool {
+	i := slices.Index(*list, item)
+	if i >= 0 {
+		*list = slices.Delete(*list, i, i+1)
+	}
+	return i >= 0
+}
+
+func (p *filterForm) selects() bool { return len(p.keep)+len(p.hash) > 0 }
+
+func (p *filterForm) chosen() *mirrorpb.Filter {
+	return rules.Normalize(&mirrorpb.Filter{Format: p.Format, Where: p.where, Keep: p.keep, Hash: p.hash})
+}
+
+func (p *filterForm) args(string) []string {
+	if p.Whole && !p.Optional && p.chosen() == nil { // the filter goes
+		return nil
+	}
+	args := []string{"--format", p.Format}
+	for _, condition := range p.where {
+		args = append(args, "--where", condition)
+	}
+	if len(p.keep) > 0 {
+		args = append(args, "--keep", strings.Join(p.keep, ","))
+	} else if !p.selects() && (!p.Whole || len(p.where) == 0) {
+		args = append(args, "--keep", "FIELDS") // people copy the command of an unfinished form
+	}
+	if len(p.hash) > 0 {
+		args = append(args, "--hash", strings.Join(p.hash, ","))
+	}
+	return args
+}
+
+// pairs returns the values for a link to the form.
+func (p *filterForm) pairs() []string {
+	if p == nil || !p.On {
+		return nil
+	}
+	return []string{"keep", strings.Join(p.keep, ","), "hash", strings.Join(p.hash, ","), "where", p.Where, "format", p.Format, "whole", classIf(p.Whole, "on")}
+}
+
+func (p *filterForm) check() error {
+	if p == nil || !p.On {
+		return nil
+	}
+	names, conditions := strings.Join(slices.Concat(p.keep, p.hash), ","), strings.Join(p.where, " ")
+	switch all := names + conditions; {
+	case max(len(names), len(conditions)) > maxFilter:
+		return fmt.Errorf("the filter's fields, and its conditions, may have at most %d bytes: use the command line", maxFilter)
+	case printable.Line(all) != all || strings.ToValidUTF8(all, "") != all:
+		return errors.New("the filter has an invisible character: remove it, or use the command line")
+	case p.Whole && p.selects():
+		return errors.New("nothing was changed: choose either fields or “Keep whole records”")
+	case !p.Whole && !p.selects():
+		return errors.New("nothing was changed: tick or name the fields that pass, or tick “Keep whole records”")
+	case p.Whole && len(p.where) == 0 && p.Optional:
+		return errors.New("nothing was changed: whole records without a condition are the whole topic. Write a condition, or untick the filter")
+	}
+	_, err := rules.Parse(p.chosen())
+	return err
+}
+
+// askAboutFilter reports whether the person has yet to confirm what passes.
+func (f *form) askAboutFilter() bool {
+	p := f.Filter
+	if p == nil || !p.On {
+		return false
+	}
+	p.Passes, p.Seen = p.describe(), sumOf(fmt.Sprintf("%q", f.Args()))
+	if p.trims {
+		p.Passes = append(p.Passes, "All records that the mirror had before are deleted.")
+	}
+	return f.values.Get("seen") != p.Seen
+}
+
+// describe says what passes, without shortening anything.
+func (p *filterForm) describe() []string {
+	lines := []string{"All records pass."}
+	if len(p.where) > 0 {
+		lines[0] = "Only records pass for which this holds: " + strings.Join(p.where, ", and ")
+	}
+	if !p.selects() {
+		return append(lines, "They pass whole: all fields, the key and the headers, also those that are added later.")
+	}
+	var kept []string
+	for _, name := range p.keep {
+		kept = append(kept, name+classIf(strings.HasSuffix(strings.TrimRight(name, "[]"), "*"), " (all of it, also what is added later)"))
+	}
+	if len(kept) > 0 {
+		lines = append(lines, "Kept: "+strings.Join(kept, ", "))
+	}
+	if len(p.hash) > 0 {
+		lines = append(lines, "Hashed: "+strings.Join(p.hash, ", "))
+	}
+	return append(lines, "All else is dropped. Records that don't fit the format "+p.Format+" are withheld.")
+}
