@@ -96,6 +96,8 @@ func browse(t *testing.T, url string) {
 	waitFor("latency is shown", `parseInt(document.getElementById("e2e_p99").textContent) > 0`)
 	place := func(n string) string { return `document.getElementById("event").dataset.place === "` + n + `"` }
 	waitFor("an event with a name reaches analytics", place("2")+` && document.getElementById("event").textContent !== "" && document.getElementById("topic").textContent === "game-events"`)
+	waitFor("a sign-up loses its email address", `document.querySelector("#filtered_sent del")?.textContent.includes("@example.com") &&
+		/^[^@]*"country"[^@]*$/.test(document.getElementById("filtered_read").textContent)`)
 	click := func() {
 		t.Helper()
 		if _, err := chromedp.Run(ctx, chromedp.Click("#agent_prod-1 button")); err != nil {
@@ -107,7 +109,7 @@ func browse(t *testing.T, url string) {
 	waitFor("events are still produced", `(() => { window.before ??= `+number("produced")+`; return `+number("produced")+` > window.before + 300; })()`)
 	click()
 	waitFor("the agent is back", `document.querySelector("#agent_prod-1:not(.down)") !== null`)
-	waitFor("the thief is denied", number("attempts")+" >= 16 && "+number("attempts")+" === "+number("denied"))
+	waitFor("the thief is denied", number("attempts")+" >= 17 && "+number("attempts")+" === "+number("denied"))
 	press := func() {
 		t.Helper()
 		if _, err := chromedp.Run(ctx, chromedp.Click("#revoke")); err != nil {
@@ -122,5 +124,5 @@ func browse(t *testing.T, url string) {
 	if _, err := chromedp.Run(ctx, chromedp.Navigate(url+"map")); err != nil {
 		t.Fatalf("open the map: %v", err)
 	}
-	waitFor("the console's map shows both accounts with traffic", `document.querySelectorAll('.mesh path:not([stroke-width="1"])').length === 2`)
+	waitFor("the console's map shows both accounts with traffic", `["in", "out"].every(side => document.querySelector(".mesh svg." + side + ' path:not(.mirror, [stroke-width="1"])'))`)
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/standin"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // One account owns the bucket, each group has an account of its own, and the stranger's account has no access at all.
@@ -34,30 +35,45 @@ const (
 	adminName       = "demo"
 	bucketName      = "isthmus-demo"
 	shareName       = "default"
-	agentRole       = "isthmus-agent" // of each group's agents, in their account
 )
 
-// group is a group of agents with an account of its own. It has two agents, so that one can be killed.
+// group is a group of agents with a role of its own. Those with clients have two agents, so that one can be killed.
 type group struct {
 	name, account string
 	role          iam.Role
 	ids           []string // prefixes that the names of its consumer groups may have
+	uses          []use
+}
+
+// use is an access to a share. It has a grant, and a role in the bucket's account.
+type use struct {
+	share string
+	role  iam.Role
 }
 
 var (
-	prod      = group{name: "prod", account: "222222222222", role: iam.Produce, ids: []string{"prod-"}}
-	analytics = group{name: "analytics", account: "333333333333", role: iam.Fetch, ids: []string{"*"}}
+	prod      = group{name: "prod", account: "222222222222", role: iam.Produce, ids: []string{"prod-"}, uses: []use{{shareName, iam.Produce}, {privateShare, iam.Produce}}}
+	analytics = group{name: "analytics", account: "333333333333", role: iam.Fetch, ids: []string{"*"}, uses: []use{{shareName, iam.Fetch}}}
 	groups    = []group{prod, analytics}
 	// jobsGroup deletes objects that are no longer referenced. It runs in the account of the bucket.
-	jobsGroup = group{name: "jobs", account: dataAccount, role: iam.Jobs}
+	jobsGroup = group{name: "jobs", account: dataAccount, role: iam.Jobs, uses: []use{{shareName, iam.Jobs}, {privateShare, iam.Jobs}}}
+	// mirrorGroup filters the sign-ups, also in the account of the bucket.
+	mirrorGroup = group{name: "mirror", account: dataAccount, role: "mirror", uses: []use{{privateShare, iam.Fetch}, {shareName, iam.Produce}}}
+	allGroups   = []group{jobsGroup, mirrorGroup, prod, analytics}
 )
 
 func (g group) externalID() string { return clusterName + "/" + g.name }
 
-// shareRole is the role in the bucket's account that the group's agents assume.
-func (g group) shareRole() string {
-	return fmt.Sprintf("isthmus-%s-%s-%s-%s", clusterName, shareName, g.name, g.role)
+// agentRole is the role of the group's agents, in their account. Two groups share the bucket's account.
+func (g group) agentRole() string { return "isthmus-agent-" + g.name }
+
+// bucketRole is a role in the bucket's account that the group's agents assume.
+func (g group) bucketRole(u use) string {
+	return fmt.Sprintf("isthmus-%s-%s-%s-%s", clusterName, u.share, g.name, u.role)
 }
+
+// shareRole is the group's role for the share of the game's events.
+func (g group) shareRole() string { return g.bucketRole(use{shareName, g.role}) }
 
 func layout(group string) policy.Layout {
 	return policy.Layout{Bucket: bucketName, Cluster: clusterName, Share: shareName, Group: group, Region: region, Account: dataAccount}
@@ -70,7 +86,7 @@ type accounts struct {
 	server   *http.Server // S3 and STS
 	url      string
 	own      map[string]aws.CredentialsProvider // of each group's agents, in their account
-	allowed  map[string]policy.Document         // what each group's role in the bucket's account may do
+	allowed  map[string]policy.Document         // what each role in the bucket's account may do
 	stranger aws.CredentialsProvider
 	member   aws.CredentialsProvider // of a person in the analytics account
 	request  atomic.Pointer[Request]
@@ -116,7 +132,7 @@ func (w *accounts) createAccounts(ctx context.Context) error {
 	}}
 	w.member = w.createUser(analytics.account, memberName, everything)
 	w.stranger = w.createUser(strangerAccount, "admin", everything)
-	for _, g := range append([]group{jobsGroup}, groups...) {
+	for _, g := range allGroups {
 		if err := w.createGroup(ctx, g); err != nil {
 			return fmt.Errorf("create the account of group %s: %w", g.name, err)
 		}
@@ -130,19 +146,26 @@ func (w *accounts) createUser(account, name string, permission policy.Document) 
 	return credentials.NewStaticCredentialsProvider(key, secret, "")
 }
 
-// createGroup creates two roles: one in the group's account, which a platform such as ECS gives to its agents, and one in the
-// bucket's account, which the agents assume.
+// createGroup creates a role in the group's account, which a platform such as ECS gives to its agents, and the roles in the bucket's
+// account, which the agents assume.
 func (w *accounts) createGroup(ctx context.Context, g group) error {
-	agent, share := w.world.RoleARN(g.account, agentRole), w.world.RoleARN(dataAccount, g.shareRole())
-	source, err := policy.Source(policy.SourceSpec{Roles: []string{share}})
-	if err != nil {
-		return err
-	}
+	agent := w.world.RoleARN(g.account, g.agentRole())
 	trust, err := policy.Trust(policy.TrustSpec{Principals: []string{agent}, ExternalID: g.externalID(), Group: g.name})
 	if err != nil {
 		return err
 	}
-	if w.allowed[g.name], err = policy.Permission(g.role, layout(g.name)); err != nil {
+	var roles []string
+	for _, u := range g.uses {
+		name, l := g.bucketRole(u), layout(g.name)
+		l.Share = u.share
+		if w.allowed[name], err = policy.Permission(u.role, l); err != nil {
+			return err
+		}
+		w.world.Role(dataAccount, name, trust, w.allowed[name])
+		roles = append(roles, w.world.RoleARN(dataAccount, name))
+	}
+	source, err := policy.Source(policy.SourceSpec{Roles: roles})
+	if err != nil {
 		return err
 	}
 	platform, err := policy.Source(policy.SourceSpec{Roles: []string{agent}})
@@ -152,9 +175,8 @@ func (w *accounts) createGroup(ctx context.Context, g group) error {
 	tasks := policy.Document{Version: policy.Version, Statement: []policy.Statement{{
 		Effect: "Allow", Action: policy.Strings{"sts:AssumeRole"}, Principal: &policy.Principal{AWS: policy.Strings{"arn:aws:iam::" + g.account + ":root"}},
 	}}}
-	w.world.Role(g.account, agentRole, tasks, source)
-	w.world.Role(dataAccount, g.shareRole(), trust, w.allowed[g.name])
-	w.own[g.name], err = w.assume(ctx, w.createUser(g.account, "platform", platform), agent, "", g.name, "platform")
+	w.world.Role(g.account, g.agentRole(), tasks, source)
+	w.own[g.name], err = w.assume(ctx, w.createUser(g.account, "platform-"+g.name, platform), agent, "", g.name, "platform")
 	return err
 }
 
@@ -174,8 +196,8 @@ func (w *accounts) bucketURL() string {
 	return "s3://" + bucketName + "?endpoint=" + w.url + "&region=" + region
 }
 
-// configure gives the control plane its bindings, the share, the grants and the topic. The operator's binding comes first, because the
-// first binding locks out everyone without one.
+// configure gives the control plane its bindings, the shares, the grants and the topics. The operator's binding comes first, because
+// the first binding locks out everyone without one.
 func (w *accounts) configure(ctx context.Context, c Cluster) (err error) {
 	if w.operator, err = c.Operator(); err != nil {
 		return err
@@ -186,47 +208,71 @@ func (w *accounts) configure(ctx context.Context, c Cluster) (err error) {
 	if err != nil {
 		return err
 	}
-	share := client.Share{Name: shareName, Bucket: w.bucketURL(), Region: region, Account: dataAccount}
-	all := append([]group{jobsGroup}, groups...)
-	for _, g := range all {
-		share.Roles = append(share.Roles, client.ShareRole{
-			Group: g.name, Role: string(g.role), ARN: w.world.RoleARN(dataAccount, g.shareRole()), ExternalID: g.externalID(),
-		})
-	}
-	if err := w.operator.PutShare(ctx, share); err != nil {
+	if err := errors.Join(w.putShare(ctx, shareName), w.putShare(ctx, privateShare)); err != nil {
 		return err
 	}
-	for _, g := range all {
+	for _, g := range allGroups {
 		if err := w.bind(ctx, g); err != nil {
 			return err
 		}
 	}
-	for _, g := range []group{jobsGroup, prod} {
-		grant := client.AccessGrant{Name: g.name, Group: g.name, Share: shareName, Access: string(g.role), Create: g.role == iam.Produce}
-		if err := w.operator.PutGrant(ctx, grant); err != nil {
+	for _, g := range []group{jobsGroup, mirrorGroup, prod} {
+		if err := w.grant(ctx, g); err != nil {
 			return err
 		}
 	}
 	if err := w.operator.SetListing(ctx, client.ListingChange{Share: shareName, Listed: new(true)}); err != nil {
 		return err
 	}
-	if err := w.createTopic(ctx); err != nil {
+	if err := w.createTopic(ctx, topicName, shareName, partitions); err != nil {
 		return err
+	}
+	if err := w.createMirror(ctx); err != nil {
+		return fmt.Errorf("create mirror %s: %w", signupMirror, err)
 	}
 	return w.requestAccess(ctx, c, "a live dashboard of matches")
 }
 
-func (w *accounts) createTopic(ctx context.Context) error {
-	topic := kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = topicName, partitions, -1
+func (w *accounts) putShare(ctx context.Context, name string) error {
+	share := client.Share{Name: name, Bucket: w.bucketURL(), Region: region, Account: dataAccount}
+	for _, g := range allGroups {
+		for _, u := range g.uses {
+			if u.share == name {
+				arn := w.world.RoleARN(dataAccount, g.bucketRole(u))
+				share.Roles = append(share.Roles, client.ShareRole{Group: g.name, Role: string(u.role), ARN: arn, ExternalID: g.externalID()})
+			}
+		}
+	}
+	return w.operator.PutShare(ctx, share)
+}
+
+func (w *accounts) grant(ctx context.Context, g group) error {
+	for _, u := range g.uses {
+		grant := client.AccessGrant{Name: g.name, Group: g.name, Share: u.share, Access: string(u.role)}
+		if u.share == shareName {
+			grant.Create = g.role == iam.Produce
+		} else {
+			grant.Name += "-" + u.share
+		}
+		if err := w.operator.PutGrant(ctx, grant); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *accounts) createTopic(ctx context.Context, name, share string, partitions int32) error {
+	t := kmsg.NewCreateTopicsRequestTopic()
+	t.Topic, t.NumPartitions, t.ReplicationFactor = name, partitions, -1
+	t.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: topic.ShareConfig, Value: &share}}
 	request := kmsg.NewPtrCreateTopicsRequest()
-	request.Topics = append(request.Topics, topic)
+	request.Topics = append(request.Topics, t)
 	answer, err := controlkafka.Ask[*kmsg.CreateTopicsResponse](ctx, w.operator, 7, request)
 	if err == nil {
 		err = kerr.ErrorForCode(answer.Topics[0].ErrorCode)
 	}
 	if err != nil {
-		return fmt.Errorf("create topic %s: %w", topicName, err)
+		return fmt.Errorf("create topic %s: %w", name, err)
 	}
 	return nil
 }
@@ -235,19 +281,19 @@ func (w *accounts) createTopic(ctx context.Context) error {
 func (w *accounts) bind(ctx context.Context, g group) error {
 	return w.operator.PutBinding(ctx, client.Binding{
 		Name: g.name, Group: g.name, Roles: []string{string(g.role)}, IDPrefixes: g.ids,
-		Match: client.Match{Method: identity.MethodSigV4, ARN: w.world.RoleARN(g.account, agentRole)},
+		Match: client.Match{Method: identity.MethodSigV4, ARN: w.world.RoleARN(g.account, g.agentRole())},
 	})
 }
 
 // revoke ends a group's access in two places: its role is denied everything, and the control plane removes its grants and bindings.
 func (w *accounts) revoke(ctx context.Context, g group) error {
-	w.world.SetPermission(w.world.RoleARN(dataAccount, g.shareRole()), w.allowed[g.name], policy.DenyAll())
+	w.world.SetPermission(w.world.RoleARN(dataAccount, g.shareRole()), w.allowed[g.shareRole()], policy.DenyAll())
 	return w.operator.RevokeGroup(ctx, g.name)
 }
 
 // restore gives group analytics its access back. The binding comes last, so that its agents find their grant when they log in.
 func (w *accounts) restore(ctx context.Context, c Cluster) error {
-	w.world.SetPermission(w.world.RoleARN(dataAccount, analytics.shareRole()), w.allowed[analytics.name])
+	w.world.SetPermission(w.world.RoleARN(dataAccount, analytics.shareRole()), w.allowed[analytics.shareRole()])
 	if err := w.requestAccess(ctx, c, "our dashboard has stopped"); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package demo
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -78,6 +79,16 @@ type traffic struct {
 	mu     sync.Mutex
 	counts trafficCounts
 	recent []object // oldest first
+	loot   loot
+}
+
+// loot has the keys of the latest objects that group prod has stored.
+type loot struct{ events, signups string }
+
+func (t *traffic) latest() loot {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.loot
 }
 
 type trafficCounts struct {
@@ -126,6 +137,12 @@ func (s *observedStore) PutNew(ctx context.Context, key string, body [][]byte, c
 		o.Bytes += int64(len(part))
 	}
 	t.counts.written += o.Bytes
+	switch {
+	case strings.Contains(key, "/data/"+shareName+"/prod/"):
+		t.loot.events = key
+	case strings.Contains(key, "/data/"+privateShare+"/prod/"):
+		t.loot.signups = key
+	}
 	t.recent = append(t.recent, o)
 	if extra := len(t.recent) - recentObjects; extra > 0 {
 		t.recent = slices.Delete(t.recent, 0, extra)

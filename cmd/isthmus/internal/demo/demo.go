@@ -12,7 +12,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/isthmusdata/isthmus/internal/obs"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 const (
@@ -38,6 +41,7 @@ type Demo struct {
 	traffic  traffic
 	thief    *thief
 	load     *load
+	signups  signups
 	page     *obs.Server
 	start    time.Time
 	over     chan struct{} // closed when the numbers are final
@@ -93,7 +97,10 @@ func (d *Demo) boot(ctx context.Context, page string, log *slog.Logger, startCon
 			}
 		}
 	}
-	if err := d.startAgent(ctx, jobsGroup, 1); err != nil {
+	var both errgroup.Group
+	both.Go(func() error { return d.startAgent(ctx, jobsGroup, 1) })
+	both.Go(func() error { return d.startAgent(ctx, mirrorGroup, 1) })
+	if err := both.Wait(); err != nil {
 		return err
 	}
 	if d.thief, err = newThief(ctx, d, log); err != nil {
@@ -197,7 +204,7 @@ type Output struct {
 }
 
 // Run runs the load for a duration, or until ctx ends if it is 0. Then it stops the demo and prints the result. It returns an
-// error if an event was lost, duplicated or reordered, or if the thief got anything.
+// error if an event was lost, duplicated or reordered, if an email address passed the filter, or if the thief got anything.
 func (d *Demo) Run(ctx context.Context, duration time.Duration, o Output) error {
 	if !o.JSON {
 		fmt.Fprintf(o.Out, "page       %s\nproduce    bootstrap.servers=%s (group prod, produce-only)\nconsume    bootstrap.servers=%s (group analytics, fetch-only)\nbucket     %s\n%s\n",
@@ -250,6 +257,9 @@ func (d *Demo) runLoad(ctx context.Context, duration time.Duration, o Output) er
 		wrote <- d.load.write(writing, settling, d.brokers(prod)...)
 	}()
 
+	filtered := make(chan error, 1)
+	go func() { filtered <- d.signups.run(writing, d.load, d.brokers(prod), d.brokers(analytics)) }()
+
 	var stealing sync.WaitGroup
 	stealing.Go(func() { d.thief.run(writing) })
 	d.showProgress(writing, o)
@@ -264,7 +274,7 @@ func (d *Demo) runLoad(ctx context.Context, duration time.Duration, o Output) er
 	}
 	d.cutShort.Store(interrupted(settling))
 	settled(nil)
-	return errors.Join(err, <-read)
+	return errors.Join(err, <-read, <-filtered)
 }
 
 // showProgress prints the numbers every second until ctx ends.
@@ -273,17 +283,27 @@ func (d *Demo) showProgress(ctx context.Context, o Output) {
 	defer ticker.Stop()
 	up := "" // moves the cursor back to the first line of the last report
 	var shown *Request
+	var filtered Filtered // the first
+	tell := func(format string, args ...any) {
+		w := o.Out
+		if o.JSON {
+			w = o.Err
+		}
+		if up != "" {
+			fmt.Fprint(w, "\n\n")
+		}
+		fmt.Fprintf(w, format+"\n\n", args...)
+		up = ""
+	}
 	for {
 		if r := d.accounts.request.Load(); r != shown {
-			w := o.Out
-			if o.JSON {
-				w = o.Err
-			}
-			if up != "" {
-				fmt.Fprint(w, "\n\n")
-			}
-			fmt.Fprintf(w, "request    %s\napproval   %s\n\n", r.Asked, r.Approved)
-			shown, up = r, ""
+			tell("request    %s\napproval   %s", r.Asked, r.Approved)
+			shown = r
+		}
+		if f := d.signups.now(); f.Read != "" && filtered.Read == "" {
+			tell("filter     the mirror %s keeps %s of the topic %s\nprod sent  %s\nit became  %s at analytics",
+				signupMirror, strings.Join(signupFields, ", "), signupTopic, f.Sent, printable.Line(f.Read))
+			filtered = f
 		}
 		select {
 		case <-ctx.Done():
@@ -362,6 +382,7 @@ type Result struct {
 	Thief      ThiefCounts `json:"thief"`
 	Revocation Revocation  `json:"revocation"`
 	Request    *Request    `json:"request"`
+	Filtered   Filtered    `json:"filtered"`
 }
 
 func (d *Demo) result() Result {
@@ -375,5 +396,6 @@ func (d *Demo) result() Result {
 		Produced: counts.Acked, Consumed: counts.Consumed, Lost: counts.Lost - unread, Unread: unread, Duplicated: counts.Duplicated, Reordered: counts.Reordered,
 		ProduceP50: produce.P50, ProduceP99: produce.P99, EndToEndP50: endToEnd.P50, EndToEndP99: endToEnd.P99,
 		Puts: requests.puts, Gets: requests.gets, Thief: d.thief.count(), Revocation: d.revocation(), Request: d.accounts.request.Load(),
+		Filtered: d.signups.now(),
 	}
 }

@@ -21,7 +21,7 @@ const svg = (name, attributes, text) => {
   if (text !== undefined) e.textContent = text;
   return e;
 };
-function chart(id, second, value, color) {
+function chart(id, second, value) {
   const points = seen[id], box = byId(id);
   points.push([second, value]);
   while (points[0][0] < second - 60) points.shift();
@@ -35,7 +35,7 @@ function chart(id, second, value, color) {
     svg("text", { x: left - 5, y: y(v) + 4, "text-anchor": "end" }, count(v)),
   ]);
   parts.push(svg("text", { x: left, y: height - 3 }, Math.round(span) + " s ago"), svg("text", { x: width - 2, y: height - 3, "text-anchor": "end" }, "now"));
-  parts.push(svg("path", { stroke: `var(${color})`, d: points.map((p, i) => (i ? "L" : "M") + x(p[0]).toFixed(1) + " " + y(p[1]).toFixed(1)).join("") }));
+  parts.push(svg("path", { d: points.map((p, i) => (i ? "L" : "M") + x(p[0]).toFixed(1) + " " + y(p[1]).toFixed(1)).join("") }));
   box.replaceChildren(...parts);
 }
 
@@ -103,12 +103,12 @@ function showObjects(objects) {
   const list = byId("objects");
   for (const o of objects.filter(o => o.number > newest)) {
     newest = o.number;
-    const [, , , group, ...rest] = o.key.split("/");
+    const [, , share, group, ...rest] = o.key.split("/");
     if (rest.length === 0) continue; // it has no events
     const row = document.createElement("li"), name = document.createElement("span");
     row.title = o.key;
     name.className = "key";
-    name.textContent = group === "prod" ? "new events from prod" : "older events, merged";
+    name.textContent = group === "mirror" ? "a sign-up, filtered" : group !== "prod" ? "older events, merged" : share === "players" ? "a sign-up from prod" : "new events from prod";
     row.append(new Date(o.at).toLocaleTimeString("en-GB"), name, bytes(o.bytes));
     list.prepend(row);
     while (list.children.length > 7) list.lastChild.remove();
@@ -137,6 +137,17 @@ function showJourney(s) {
   const shut = journey.place === 1 && reached === 1 && s.analytics_revoked;
   put("step_read", journey.place === 2 ? `read after ${took(e.read_ms)}` : shut ? "no access, so the event waits" : "");
   byId("step_read").className = shut ? "warn" : "";
+}
+
+// showFiltered marks the fields that were sent and didn't arrive.
+function showFiltered({ sent, read }) {
+  if (!read || byId("filtered_read").textContent === read) return;
+  const arrived = JSON.parse(read);
+  const fields = Object.entries(JSON.parse(sent)).flatMap(([name, value], i) => [
+    i ? "," : "{", Object.assign(document.createElement(name in arrived ? "span" : "del"), { textContent: JSON.stringify(name) + ":" + JSON.stringify(value) }),
+  ]);
+  byId("filtered_sent").replaceChildren(...fields, "}");
+  put("filtered_read", read);
 }
 
 function flow(id, label, rate) {
@@ -168,11 +179,12 @@ function show(s) {
   put("control_entries", s.control.entries_rate.toFixed(1));
   put("control_index", count(s.control.index_entries));
   put("control_agents", s.control.agents);
-  chart("produce_chart", s.elapsed_seconds, s.produce_rate, "--in");
-  chart("consume_chart", s.elapsed_seconds, s.consume_rate, "--out");
+  chart("produce_chart", s.elapsed_seconds, s.produce_rate);
+  chart("consume_chart", s.elapsed_seconds, s.consume_rate);
   showAgents("prod", s.agents, false);
   showAgents("analytics", s.agents, s.analytics_revoked);
   showJourney(s);
+  showFiltered(s.filtered);
   showObjects(s.objects);
   showThief(s);
   showAccess(s);

@@ -108,10 +108,10 @@ type attempt struct {
 func (t *thief) run(ctx context.Context) {
 	for {
 		pause := thiefPause
-		if objects := t.traffic.objects(); len(objects) > 0 {
-			t.round(ctx, objects[len(objects)-1].Key)
+		if keys := t.traffic.latest(); keys.events != "" && keys.signups != "" {
+			t.round(ctx, keys)
 		} else {
-			pause = 100 * time.Millisecond // the first object is stored soon
+			pause = 100 * time.Millisecond // the first objects are stored soon
 		}
 		select {
 		case <-ctx.Done():
@@ -121,10 +121,10 @@ func (t *thief) run(ctx context.Context) {
 	}
 }
 
-// round makes each attempt once. The key is that of a stored object.
-func (t *thief) round(ctx context.Context, key string) {
+// round makes each attempt once.
+func (t *thief) round(ctx context.Context, keys loot) {
 	var rows []thiefRow
-	for _, a := range t.attempts(key) {
+	for _, a := range t.attempts(keys) {
 		limited, cancel := context.WithTimeout(ctx, attemptTimeout)
 		answer, result := judge(a.try(limited))
 		cancel()
@@ -202,8 +202,9 @@ func judge(err error) (answer, result string) {
 	return answer[:min(len(answer), 120)], thiefUnanswered
 }
 
-// attempts lists what the thief tries in a round. The key is that of an object that group prod has stored.
-func (t *thief) attempts(key string) []attempt {
+// attempts lists what the thief tries in a round.
+func (t *thief) attempts(keys loot) []attempt {
+	key := keys.events
 	prod, analytics := t.buckets["prod"], t.buckets["analytics"]
 	otherGroup := layout("").Key("data/" + shareName + "/analytics/planted")
 	sameGroup := layout("").Key("data/" + shareName + "/prod/planted")
@@ -217,6 +218,7 @@ func (t *thief) attempts(key string) []attempt {
 		{produceRole, "overwrite an object of its own", layerS3, putObject(prod, key, false)},
 		{produceAgent, "Plan: ask where records are stored", layerControl, t.plan},
 		{produceAgent, "DeleteTopics", layerControl, t.deleteTopic("prod")},
+		{fetchRole, "GET a sign-up with its email address", layerS3, getObject(analytics, keys.signups)},
 		{fetchRole, "PUT a new object", layerS3, putObject(analytics, sameGroup, true)},
 		{fetchRole, "overwrite an object that it reads", layerS3, putObject(analytics, key, false)},
 		{fetchRole, "DELETE an object", layerS3, deleteObject(analytics, key)},

@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"encoding/json"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +16,7 @@ import (
 )
 
 // thiefTries is the number of attempts in one round of the demo's thief.
-const thiefTries = 16
+const thiefTries = 17
 
 // TestTheDemoIsSoundAndLeavesNothing runs the demo, uses all buttons of its page, and checks its result.
 func TestTheDemoIsSoundAndLeavesNothing(t *testing.T) {
@@ -34,6 +35,11 @@ func TestTheDemoIsSoundAndLeavesNothing(t *testing.T) {
 	}
 	live := demoEvents(t, page)
 	eventually.True(t, "events flow from one account to the other", func() bool { s := live(); return s.Produced > 100 && s.Consumed > 100 && s.Puts > 0 && s.Gets > 0 })
+	eventually.True(t, "a sign-up reaches analytics, and the terminal shows it", func() bool { return live().Filtered.Read != "" && d.logs("at analytics") })
+	before := live().Filtered
+	if want := regexp.MustCompile(`"email":"\w+@example.com",`).ReplaceAllString(before.Sent, ""); before.Read != want || want == before.Sent {
+		t.Errorf("%s arrived as %s, want all but its email address", before.Sent, before.Read)
+	}
 	order := func(what string) int {
 		response, err := http.Post("http://"+page+"/agents/prod-1/"+what, "", nil)
 		if err != nil {
@@ -85,6 +91,8 @@ func TestTheDemoIsSoundAndLeavesNothing(t *testing.T) {
 		s := live()
 		return s.Consumed > revokedAt && s.Topic == "game-events" && s.Followed.Text != "" && s.Followed.Stored > 0 && s.Followed.Read > 0
 	})
+	before = live().Filtered
+	eventually.True(t, "sign-ups arrive again", func() bool { return live().Filtered != before })
 	// An interrupt doesn't wait for a consumer without access, and what it hasn't read is not lost.
 	if got := open("revoke"); got != http.StatusNoContent {
 		t.Errorf("revoke: status %d", got)

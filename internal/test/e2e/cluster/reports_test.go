@@ -139,6 +139,7 @@ type demoSnapshot struct {
 	Thief       struct{ Attempts, Denied int64 }
 	Request     struct{ Asked, Approved string }
 	Revocation  struct{ Count int }
+	Filtered    struct{ Sent, Read string }
 	Followed    struct {
 		Text   string
 		Stored float64 `json:"stored_ms"`

@@ -44,13 +44,15 @@ process stand in for those of AWS and enforce the policies. The bucket is in mem
 
 A member of analytics requests access, and the operator approves it.
 
-A producer of game events and a consumer run against the agents. A thief who has every agent's
-credentials tries forbidden requests every few seconds. The page follows individual events from one
+A producer of game events and a consumer run against the agents. A thief who has the credentials of both
+groups' agents tries forbidden requests every few seconds. The page follows individual events from one
 account through the bucket to the other. It can kill agents, and revoke and restore the access of the analytics account.
 
-The command exits with 1 if an acknowledged event was lost, duplicated or reordered, or if one of the
-thief's attempts was allowed. With --for it waits until the consumer has read every event. Ctrl-C waits only
-a second for that, and reports the rest as unread.`,
+Sign-ups are in a share that analytics can't read. It reads them from a filtered mirror, without their email addresses.
+
+The command exits with 1 if an acknowledged event was lost, duplicated or reordered, if an email address
+reached analytics, or if one of the thief's attempts was allowed. With --for it waits until the consumer has
+read every game event. Ctrl-C waits only a second for that, and reports the rest as unread.`,
 		Example: "  isthmus demo\n  isthmus demo --user alice\n  isthmus demo --for 30s --open=false --output json",
 	}
 	out := cli.AddOutputFlag(cmd)
@@ -173,7 +175,7 @@ func (c *demoCluster) Start(ctx context.Context, a demo.Agent) error {
 	config := local.AgentConfig(a.Group, string(a.Role))
 	config.Login = c.awsLogin(a.Credentials)
 	config.Credentials.STSEndpoint, config.Credentials.Own = c.settings.STS, a.Credentials
-	if a.Role != iam.Jobs {
+	if a.Role == iam.Produce || a.Role == iam.Fetch {
 		c.user.require(&config)
 	}
 	return c.Add(ctx, a.Name, config)
