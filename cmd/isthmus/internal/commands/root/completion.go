@@ -26,7 +26,10 @@ var commonCompletions = cli.Completions{
 		"control-ca":         cli.AnyFile,
 		"description":        cli.Freely,
 		"file":               cli.AnyFile,
-		"format":             cli.OneOf("json", "registry"),
+		"grant --format":     filterFormats,
+		"invite --format":    filterFormats,
+		"mirror --format":    filterFormats,
+		"request --format":   filterFormats,
 		"group":              cli.Asked(cli.AgentGroups),
 		"log-level":          cli.OneOf("debug", "info", "warn", "error"),
 		"login":              cli.OneOf(login.Methods()...),
@@ -59,6 +62,8 @@ var commonCompletions = cli.Completions{
 		"project", "region", "resource-group", "sasl-user", "sts-endpoint", "subscription", "zones", "where", "keep", "hash",
 	},
 }
+
+var filterFormats = cli.OneOf("json", "registry")
 
 func contextNames(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 	f, err := cli.ReadContexts()
