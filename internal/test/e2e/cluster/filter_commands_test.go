@@ -133,3 +133,39 @@ func TestADryRunShowsRecordsBeforeAndAfter(t *testing.T) {
 	d.runs("mirror alter users-x --keep email --dry-run", "is wider", `"email":"ada","items":[]`, "nothing was changed")
 	d.runs("mirror describe users-x", "keeps items.sku;")
 }
+
+func TestAMirrorKeepsItsSecret(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	start := func() (*playing, *desk) {
+		p := play(t, "--dir", dir)
+		return p, newDesk(t, "ISTHMUS_CONTROL="+p.control, "ISTHMUS_BROKERS="+p.kafka)
+	}
+	says := func(d *desk, line, text string) {
+		eventually.True(t, line+" says "+text, func() bool { return strings.Contains(d.runs(line), text) })
+	}
+	p, d := start()
+	d.types(`{"id":1}`, "produce orders --create", 0)
+	d.runs("mirror create copy --from orders --share x --hash id --wait 0")
+	says(d, "consume copy", "id")
+	first := d.runs("consume copy")
+	p.stops()
+
+	p, d = start()
+	d.types(`{"id":1}`, "produce orders", 0)
+	says(d, "consume copy", first+first)
+	p.stops()
+
+	if err := os.Remove(filepath.Join(dir, "filters.yaml")); err != nil {
+		t.Fatal(err)
+	}
+	_, d = start()
+	d.types(`{"id":1}`, "produce orders", 0)
+	says(d, "mirror describe copy", "give all agents the same one")
+	d.types("", "mirror alter copy --keep total --yes", 1, "--new-secret")
+	d.runs("mirror alter copy --new-secret", "no longer equal")
+	says(d, "consume copy", first+first+`{"id":"`)
+	if got := d.runs("consume copy"); strings.Count(got, first) != 2 {
+		t.Errorf("the new secret gives the old hash:\n%s", got)
+	}
+}
