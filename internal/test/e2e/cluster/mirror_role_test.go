@@ -113,7 +113,7 @@ func (m *mirrored) transact(partitions int32, ends ...kgo.TransactionEndTry) {
 	}
 	list := func(records []*kgo.Record) (all []string) {
 		for _, r := range records {
-			all = append(all, fmt.Sprint(r.Partition, r.Offset, r.Value, r.Timestamp.UnixMilli()))
+			all = append(all, fmt.Sprintf("%d %d %x %d", r.Partition, r.Offset, r.Value, r.Timestamp.UnixMilli()))
 		}
 		slices.Sort(all)
 		return all
