@@ -72,8 +72,8 @@ func (v *Values) Schema(ctx context.Context, topic string, id int32, since time.
 			return nil, err
 		}
 		last, known := v.last(l)
-		if last.schema != nil || known && !last.began.Before(since) {
-			return last.schema, last.err
+		if last.schema != nil || known && last.err == nil && !last.began.Before(since) { // who waits asks again with the same time
+			return last.schema, nil
 		}
 		select {
 		case done := <-v.flight.DoChan(fmt.Sprint(l), func() (any, error) { return v.keep(l, v.read(l)), nil }):

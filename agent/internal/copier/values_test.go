@@ -58,6 +58,23 @@ func TestFiltersWaitForARegistryThatIsSlowOrFails(t *testing.T) {
 	})
 }
 
+func TestAWaitingFilterNoticesThatTheRegistryIsBack(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.Set(orders(1), orders(2))
+		r.finds("orders", 1, soon, "F1")
+		r.Fail(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
+		since := time.Now()
+		if _, err := r.values.Schema(r.t.Context(), "orders", 2, since); err == nil {
+			r.t.Fatal("the registry has answered")
+		}
+		r.Set(orders(1), orders(2))
+		time.Sleep(2 * probeInterval)
+		if s, err := r.values.Schema(r.t.Context(), "orders", 2, since); s == nil {
+			r.t.Errorf("it still waits: %v", err)
+		}
+	})
+}
+
 func TestFiltersWaitForARegistryThatWasWipedOrReplaced(t *testing.T) {
 	withRig(t, func(r *rig) {
 		r.Set(orders(1), orders(2))

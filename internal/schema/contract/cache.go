@@ -172,7 +172,11 @@ func (c *Cache) renew(t *topic.Topic, tag schema.Tag, e *entry) context.Context 
 func (c *Cache) Schema(ctx context.Context, t *topic.Topic, tag schema.Tag, since time.Time) (_ Schema, err error) {
 	s, old := c.cached(key{t.ID, tag})
 	if s == nil || old != nil {
-		if s, err = c.read(ctx, t, tag, since); errors.Is(err, errLate) {
+		if s, err = c.read(ctx, t, tag, since); errors.Is(err, ErrWanted) { // who waits asks again with the same time
+			since = time.Now().Add(-maxAge)
+			s, err = c.read(ctx, t, tag, since)
+		}
+		if errors.Is(err, errLate) {
 			go func() {
 				ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readTimeout)
 				defer cancel()

@@ -14,12 +14,14 @@ import (
 func TestAFilterWaitsForWhatIsWanted(t *testing.T) {
 	run(t, func(r *rig) {
 		r.Schemas.Store(int32(7), contracttest.Schema{Wanted: true})
-		if s, err := r.cache.Schema(r.t.Context(), &r.topic, schema.Tag{ID: 7}, time.Now()); s != nil || !errors.Is(err, contract.ErrWanted) {
+		since := time.Now() // a mirror keeps it while it waits
+		if s, err := r.cache.Schema(r.t.Context(), &r.topic, schema.Tag{ID: 7}, since); s != nil || !errors.Is(err, contract.ErrWanted) {
 			r.t.Errorf("got %v, %v", s, err)
 		}
 		r.expect(id(7)+"ok", "", lacks)
 		r.Schemas.Store(int32(7), contracttest.Schema{Text: "ok"})
-		if s, err := r.cache.Schema(r.t.Context(), &r.topic, schema.Tag{ID: 7}, time.Now()); s == nil {
+		time.Sleep(2 * time.Second)
+		if s, err := r.cache.Schema(r.t.Context(), &r.topic, schema.Tag{ID: 7}, since); s == nil {
 			r.t.Errorf("after it was copied: %v", err)
 		}
 	})
