@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"math/big"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,6 +24,7 @@ const (
 	Number
 	String
 	Composite // an object or a list
+	Binary    // a key or header that is not text
 )
 
 // Value is a field of a record.
@@ -127,14 +129,21 @@ func (c Condition) Holds(v Value) bool {
 	switch {
 	case err != nil:
 		return false
-	case equal || v.Kind == String && n == o.number:
+	case equal || n == o.number && math.Abs(n) < 1<<53:
 		return strings.HasSuffix(c.operator, "=")
 	case n == o.number: // too large for a float to distinguish
-		want, wantErr := strconv.ParseInt(o.text, 10, 64)
-		got, gotErr := strconv.ParseInt(string(v.Text), 10, 64)
-		return wantErr == nil && gotErr == nil && (got < want) == (c.operator[0] == '<')
+		got, want := exactly(string(v.Text)), exactly(o.text)
+		return got != nil && want != nil && strings.IndexByte(c.operator, "<=>"[got.Cmp(want)+1]) >= 0
 	}
 	return c.operator[0] == '<' && n < o.number || c.operator[0] == '>' && n > o.number
+}
+
+// exactly returns a number that a float can come close to, or nil if it has so many digits that reading them would be slow.
+func exactly(text string) (n *big.Rat) {
+	if len(text) <= 400 {
+		n, _ = new(big.Rat).SetString(text)
+	}
+	return n
 }
 
 func (o operand) equals(v Value) bool {
@@ -165,7 +174,7 @@ func (c Condition) Judge(v Value) (holds, ok bool) {
 	return c.Holds(v), true
 }
 
-// suits reports whether an operand can be compared with a number or a boolean.
+// suits reports whether an operand can be compared with a number, a boolean or binary data.
 func (o operand) suits(k Kind) bool {
 	return !o.quoted && (o.text == "null" || k == Number && o.numeric || k == Bool && (o.text == "true" || o.text == "false"))
 }
