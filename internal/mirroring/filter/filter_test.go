@@ -128,6 +128,10 @@ func TestI17OnlyWhatIsNamedPasses(t *testing.T) {
 		{"where a=1", false, `k|{"a": 1, "b":2}|h=v`, `k|{"a": 1, "b":2}|h=v`, ""},
 		{"format ; where @KEY=k; where @Header.a.b in x,y", false, "k|\xff|a.b=y", "k|\xff|a.b=y", ""},
 		{"format ; where @header.h=x", false, `k|SECRET|h=x|h=y`, "", "header twice"},
+		{"where @key!=own", false, tag + "\x02\x06own|SECRET", "", "@key has another type"},
+		{"where @key!=own", true, tag + "\x02\x06own|SECRET", "", "@key has another type"},
+		{"where @header.h!=255", false, "k|SECRET|h=\xff", "", "@header.h has another type"},
+		{"where @key!=null; where @header.h!=x", false, "\x00|v|h=\u00e4\n", "\x00|v|h=\u00e4\n", ""},
 		{"where a=1; where @key=k", false, `other|SECRET`, "", ""},
 		{"keep a", false, `SECRET|-|h=SECRET`, `-|-`, ""},
 		{"keep @key,@timestamp,.@key", false, `|{"@timestamp":1,"@key":2,"a":"SECRET"}`, `|{"@timestamp":1,"@key":2}`, ""},
@@ -229,6 +233,15 @@ func TestWithin(t *testing.T) {
 	} {
 		if err := rulesOf(t, settings).Within(limit); (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v, want %q", settings, err, want)
+		}
+	}
+}
+
+func TestAPositionInAListHidesNoConditionOnAHashedField(t *testing.T) {
+	limit := rulesOf(t, "keep *; hash years.2026.owner")
+	for path, want := range map[string]bool{"years.2026.0.owner": false, "0.years.2026.owner": false, "years.2026.0.total": true, "years.2025.0.owner": true} {
+		if err := rulesOf(t, "keep id; where "+path+"=a").Within(limit); (err == nil) != want {
+			t.Errorf("%s: %v", path, err)
 		}
 	}
 }

@@ -1,6 +1,9 @@
 package filter
 
 import (
+	"slices"
+	"unicode/utf8"
+
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter/strictjson"
 	"github.com/isthmusdata/isthmus/internal/record"
@@ -154,9 +157,13 @@ func (r *Reader) header(name string) (v field.Value, _ error) {
 	return v, nil
 }
 
+// textOf returns what conditions see of a key or a header's value. In Avro or as a binary number it equals no text, so != would always hold.
 func textOf(b []byte) field.Value {
 	if b == nil {
 		return field.Value{Kind: field.Null}
+	}
+	if !utf8.Valid(b) || slices.ContainsFunc(b, func(c byte) bool { return c < ' ' && c != '\t' && c != '\n' && c != '\r' }) {
+		return field.Value{Kind: field.Binary, Text: b}
 	}
 	return field.Value{Kind: field.String, Text: b}
 }

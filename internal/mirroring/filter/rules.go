@@ -199,12 +199,14 @@ func (r *Rules) Of(p Part) *field.Selection {
 
 // Shows reports whether readers get a part as it is.
 func (r *Rules) Shows(p Part) bool {
-	shown := func(path field.Path) bool {
-		s := r.Of(Part{p.Key, p.Header, path})
-		return s != nil && (s.Action == field.Keep || s.Whole())
+	s := r.Of(Part{Key: p.Key, Header: p.Header})
+	for i := 0; s != nil && i < len(p.Path); i++ {
+		// A number that isn't named may be a position in a list, whose items have the list's own selection.
+		if _, number := field.Index(p.Path[i]); !number || s.Fields[p.Path[i]] != nil || !s.Rest {
+			s = s.Of(p.Path[i])
+		}
 	}
-	// A number in a path may be a name, or a position in a list.
-	return shown(p.Path) && shown(slices.DeleteFunc(slices.Clone(p.Path), func(name string) bool { _, number := field.Index(name); return number }))
+	return s != nil && (s.Action == field.Keep || s.Whole())
 }
 
 // Conditions returns the parts that the conditions are about.
