@@ -69,6 +69,9 @@ func (w *Writer) Take() (b Batch, base int64, err error) {
 	binary.BigEndian.PutUint64(header[atFirstTimestamp:], uint64(w.first))
 	binary.BigEndian.PutUint64(header[atMaxTimestamp:], uint64(w.highest))
 	b, err = rebuild(header[:], w.records, w.count, w.highest)
+	if cap(w.records) > 1<<20 { // an agent has a Writer for each mirror, and counts only Len
+		w.records, w.one = nil, nil
+	}
 	if w.records, w.count = w.records[:0], 0; err != nil {
 		return nil, 0, err
 	}
