@@ -264,7 +264,7 @@ groups:
           severity: warning
         annotations:
           runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusmirrormaylackrecords
-          summary: A mirror of cluster {{ $labels.isthmus_cluster }} has missed records, or its source isn't watched.
+          summary: A mirror of cluster {{ $labels.isthmus_cluster }} has missed records or withheld misfits, or its source isn't watched.
       - alert: IsthmusForeignObject
         expr: increase(isthmus_produce_alarms_total[10m]) > 0
         labels:
