@@ -32,6 +32,7 @@ type filterForm struct {
 
 	keep, hash, where []string
 	trims             bool // the command deletes the mirror's records
+	answered          bool // the page that was sent asked to confirm a filter
 }
 
 // offerFilter adds a filter for the records of a topic, and reports whether the person wants one. Any sign of that counts, because
@@ -40,6 +41,7 @@ func (v *visit) offerFilter(f *form, topic string, reloads bool) bool {
 	p := &filterForm{
 		Optional: true, Topic: topic, Reloads: reloads, Whole: f.values.Get("whole") != "", Format: f.values.Get("format"),
 		keep: split(f.values["keep"], ","), hash: split(f.values["hash"], ","), where: split(f.values["where"], "\n"),
+		answered: f.values.Get("seen") != "",
 	}
 	p.On = f.values.Get("filter") != "" || p.Whole || len(p.keep)+len(p.hash)+len(p.where) > 0
 	p.Rows = []tick{{Path: "@key", Type: "the record's key"}}
@@ -117,6 +119,9 @@ func (p *filterForm) pairs() []string {
 }
 
 func (p *filterForm) check() error {
+	if p != nil && p.answered && !p.On {
+		return errors.New("nothing was changed: you have removed the filter, so everything would pass. If you mean that, send the form again")
+	}
 	if p == nil || !p.On {
 		return nil
 	}

@@ -81,11 +81,23 @@ func TestAFilterRunsOnceItIsConfirmed(t *testing.T) {
 		if s.post("admin", answered+"&keep=customer.email"); len(s.ran) > 0 {
 			t.Errorf("%.12s took the answer for a wider filter, and ran %q", form, s.ran)
 		}
+		if _, body := s.post("admin", strings.Replace(answered, choice, "", 1)); len(s.ran) > 0 || seenAnswer.MatchString(body) {
+			t.Errorf("%.12s took the answer for no filter at all, and ran %q, or keeps the answer", form, s.ran)
+		}
+		s.ran = nil
 		_, body = s.post("admin", answered)
 		ran := slices.Concat(s.ran...)
 		if !strings.Contains(strings.Join(ran, "|"), want) || slices.Contains(ran, "--mirror") != (i > 0) || !strings.Contains(body, "Hashed: @key") {
 			t.Errorf("%.12s ran %q, or its result doesn't say what passes", form, ran)
 		}
+	}
+}
+
+func TestAFormWithAMirrorDoesNotSayThatItOpensTheShare(t *testing.T) {
+	s := siteWith(t, orders)
+	for _, form := range filtering[1:] {
+		s.has("admin", form, "topics share objects")
+		s.has("admin", form+"&keep=id", "!topics share objects")
 	}
 }
 

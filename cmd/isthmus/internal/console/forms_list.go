@@ -303,6 +303,9 @@ func (v *visit) approveForm(f *form) {
 		f.Title, f.Button, f.words = fmt.Sprintf("Approve request %d", r.Number), "Approve", []string{"request", "approve"}
 		f.Warnings = append(sharingtext.Opens(r.Ask, r.ShareTopics), sharingtext.DirectAccess(r)...)
 		mirrored := r.Access == fetch && r.Topic != "" && !r.Prefix && v.offerMirror(f, r.Topic, false)
+		if mirrored { // the group gets nothing of the share
+			f.Warnings = nil
+		}
 		f.until("", "", fmt.Sprintf("Leave it empty for %s, as asked.", words.ShortDay(r.Ends)))
 		hasRole := r.Details != nil && slices.ContainsFunc(r.Details.Share.Roles, func(role client.ShareRole) bool { return role.Role == r.Access })
 		if mirrored || r.Renews == "" && !hasRole || r.Access == tableAccess { // a table role has the topics and ends of its grants
