@@ -124,5 +124,10 @@ func browse(t *testing.T, url string) {
 	if _, err := chromedp.Run(ctx, chromedp.Navigate(url+"map")); err != nil {
 		t.Fatalf("open the map: %v", err)
 	}
-	waitFor("the console's map shows both accounts with traffic", `["in", "out"].every(side => document.querySelector(".mesh svg." + side + ' path:not(.mirror, [stroke-width="1"])'))`)
+	// The group mirror has lines on both sides too. A line's classes are the places of its ends.
+	waitFor("the console's map shows both accounts with traffic", `(() => {
+		const place = (column, name) => [...document.querySelectorAll(".mesh > .column")[column].querySelectorAll(".node b")].findIndex(e => e.textContent === name);
+		const busy = end => document.querySelector(".mesh path." + end + ".s" + place(1, "default") + ':not([stroke-width="1"])');
+		return !!(document.querySelector(".mesh") && busy("w" + place(0, "prod")) && busy("r" + place(2, "analytics")));
+	})()`)
 }
