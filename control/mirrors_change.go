@@ -9,6 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -37,9 +38,22 @@ func (s *State) changeMirrors(c *controlpb.MirrorsCommand, by *controlpb.Author,
 		return
 	}
 	execute, why := s.prepareMirrorChange(c, by)
-	if r.setStatus(why); why.Code == 0 {
+	if r.setStatus(cmp.Or(why, s.checkFirstFilter(c.GetChange().GetAlter()))); r.Code == 0 {
 		execute(r)
 	}
+}
+
+// checkFirstFilter refuses a first filter that would leave records in a compacted mirror for good. The leader does so in better words,
+// but compaction may have been turned on since. That stops a mirror that has had a filter, so later filters need no such check.
+func (s *State) checkFirstFilter(q *controlpb.AlterMirror) base.Status {
+	t, ok := s.topics.byName.Get(q.GetTopic())
+	if !ok || q.GetTrim() || !t.topic.Config.Cleanup.Keyed() || s.mirrors.of(t.topic.ID).GetSettings().GetFilter() != nil {
+		return base.Status{}
+	}
+	if f := q.GetSettings().GetFilter(); len(f.GetWhere()) > 0 || !registry.ShowsKey(f) {
+		return base.Refuse(kafka.PolicyViolation, "the source of mirror %s has turned compaction on in the meantime: try again", t.topic.Name)
+	}
+	return base.Status{}
 }
 
 // prepareMirrorChange changes nothing. The function that it returns may be called only without a refusal.

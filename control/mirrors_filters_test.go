@@ -205,3 +205,33 @@ func TestAMirrorSaysThatItsValuesArePlainJSON(t *testing.T) {
 		b.equal([]any{name, page[0].GetType(), err}, []any{name, want, nil})
 	}
 }
+
+func TestAFirstFilterNeedsATrimIfCompactionHasOvertakenIt(t *testing.T) {
+	b := newMirrorBed(t)
+	b.ok(b.creation("copy", "orders", "acme"))
+	b.ok(b.creation("other", "orders", "acme"))
+	b.ok(&controlpb.AlterTopicConfigCommand{Id: b.id("orders"), Config: map[string]string{"cleanup.policy": "compact"}})
+	hashed := &mirrorpb.Filter{Format: "json", Hash: []string{"@key"}}
+	b.refused(b.refilter("copy", hashed, false), "compaction on")
+	b.refused(b.refilter("copy", &mirrorpb.Filter{Where: []string{"@key=a"}}, false), "compaction on")
+	b.ok(b.refilter("copy", nil, false))
+	b.ok(b.refilter("copy", hashed, true))
+	b.ok(b.refilter("copy", hashed, false))
+	b.ok(b.refilter("other", keeping("json", "@key", "id"), false))
+}
+
+func TestARenamedMirrorGetsItsSchemasBeforeItIsPromoted(t *testing.T) {
+	b := newMirrorBed(t)
+	promotion := func(name string) proto.Message {
+		return b.change(&controlpb.PromoteMirrors{Topics: []string{name}, Seen: seenAtKafka(&mirrorpb.SourcePartition{Stable: 10, End: 10})})
+	}
+	for _, name := range []string{"carts", "renamed"} {
+		b.ok(b.creation(name, "carts", "acme"))
+		b.useRegistry(name)
+		b.equal(b.write(name, 10, spanOf(0, 0, 10, 10)), 0)
+	}
+	b.ok(promotion("carts"))
+	b.refused(promotion("renamed"), "yet to get schema 7")
+	b.ok(inOneof(&controlpb.SchemasCommand{TopicId: b.id("renamed"), Group: "export"}, &controlpb.CopySchemaRequest{Registry: "corp", OutsideId: 7, Missing: true}))
+	b.ok(promotion("renamed"))
+}

@@ -92,6 +92,12 @@ func (s *State) checkPromotion(x seenMirror) base.Status {
 			return behind(m, "partition %d of mirror %s is at offset %d, and its source at %d", i, name, next, p.GetStable())
 		}
 	}
+	// Afterwards, schemas are looked up under the topic's own name, as its producers register them.
+	for _, w := range s.schemas.Of(idOfMirror(m)).GetWanted() {
+		if !w.GetMissing() && name != m.GetSource().GetTopic() {
+			return behind(m, "mirror %s has yet to get schema %d from the registry of its source: isthmus schema show %[1]s", name, w.GetId())
+		}
+	}
 	return base.Status{}
 }
 

@@ -158,8 +158,8 @@ func (pl *placement) placeSpan(i int, r *segment.Row, sp *mirrorpb.Span) (code i
 	return 0
 }
 
-// copiesDeleted reports whether a row has a span that begins before the log start of its mirror or its source. A trim has overtaken it.
-// So it has a row of an earlier filter, which may have what the trim was to erase.
+// copiesDeleted reports whether a row may have what a trim was to erase: it is from an earlier filter, or its span begins before the log
+// start of its mirror or its source.
 func (pl *placement) copiesDeleted(i int, at topic.Partition) bool {
 	s, spans := pl.state, pl.mirrored.spans
 	if spans == nil || spans[i] == nil {

@@ -1,14 +1,17 @@
 package server
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
@@ -241,4 +244,57 @@ func namesOfFields(x *controlpb.TopicSchemas) string {
 		names = append(names, f.GetPath()+f.GetDoc())
 	}
 	return strings.Join(names, " ")
+}
+
+func (w *partners) wordsOf(name string) (words string) {
+	w.node.service.node.Peek(func(st *control.State) {
+		t, _ := st.TopicByName(name)
+		words = st.Registry().Words(t.ID)
+	})
+	return words
+}
+
+func TestASchemaThatIsRegisteredForAFilteredMirrorHasOnlyTheWordsThatPass(t *testing.T) {
+	t.Parallel()
+	w := newPartners(t).withMirror()
+	must(t, w.op.ChangeMirror(t.Context(), ofKafka("part", "delete", filterOf("registry", "", "total", ""))))
+	must(t, errOf(w.op.SubmitSchema(t.Context(), registration("part-value", avro("Order", "total", "voucher")))))
+	eventually.True(t, "the schema has words", func() bool { return w.wordsOf("part") != "" })
+	if got := w.wordsOf("part"); strings.TrimSpace(got) != "total" {
+		t.Errorf("got %q", got)
+	}
+}
+
+// meddling calls a function whenever somebody is about to wait.
+type meddling struct {
+	context.Context
+	meddle func()
+}
+
+func (c meddling) Done() <-chan struct{} { c.meddle(); return c.Context.Done() }
+
+func TestI10AFilterThatKeepsChangingStopsNoComparisons(t *testing.T) {
+	t.Parallel()
+	w, ctx := newPartners(t).withMirror(), t.Context()
+	w.register("rival", "hidden-source-value", avro("Order", "total", "voucher"))
+	must(t, w.op.ChangeMirror(ctx, filteredMirror("part", "hidden-source", filterOf("registry", "", "total", ""))))
+	var u registry.Unread
+	w.node.service.node.Peek(func(st *control.State) {
+		page, _, _ := st.SchemasFor(control.Caller{Admin: true}, "", func(int) {}).Topics(&controlpb.ListTopicSchemasRequest{Topic: "part"}, 0)
+		part, _ := st.TopicByName("part")
+		u = registry.Unread{Topic: &part, Text: page[0].LatestText}
+	})
+	for _, most := range []int32{30, 1} { // a single change leaves the old filter's words as the last that were sent
+		must(t, w.op.ChangeMirror(ctx, refiltered("part", filterOf("registry", "", "total", ""), false)))
+		var changes atomic.Int32
+		must(t, w.node.service.compare(meddling{ctx, func() {
+			if n := changes.Add(1); n <= most {
+				must(t, w.op.ChangeMirror(ctx, refiltered("part", filterOf("registry", fmt.Sprint("total=", n), "voucher", ""), false)))
+			}
+		}}, u))
+		if changes.Load() >= 30 {
+			t.Fatal("the comparison went on for as long as the filter changed")
+		}
+		eventually.True(t, "the words are those of the last filter", func() bool { return strings.TrimSpace(w.wordsOf("part")) == "voucher" })
+	}
 }

@@ -84,22 +84,21 @@ func (s *service) runComparisons(ctx context.Context) {
 
 func (s *service) compare(ctx context.Context, u registry.Unread) error {
 	_, err := s.recoverPanic("CompareSchemas", func() (any, error) {
-		var used []*mirrorpb.Filter
-		for first := true; ; first = false { // again if a filter has changed meanwhile, or the words would stay those of the old one
-			var filters []*mirrorpb.Filter
+		selecting := func() (filters []*mirrorpb.Filter) {
 			s.node.Peek(func(st *control.State) { filters = st.Registry().Selecting(u.Topic) })
-			if !first && slices.EqualFunc(filters, used, func(a, b *mirrorpb.Filter) bool { return proto.Equal(a, b) }) {
-				return nil, nil
-			}
-			var command *controlpb.SchemasCommand
-			if err := s.parsers.run(ctx, func() error { command = schemacheck.Read(u, filters); return nil }); err != nil {
-				return nil, err
-			}
-			if err := s.proposeSchemas(ctx, command, nil); err != nil {
-				return nil, err
-			}
-			used = filters
+			return filters
 		}
+		var command *controlpb.SchemasCommand
+		used := selecting()
+		if err := s.parsers.run(ctx, func() error { command = schemacheck.Read(u, used); return nil }); err != nil {
+			return nil, err
+		}
+		err := s.proposeSchemas(ctx, command, nil)
+		if err != nil || slices.EqualFunc(selecting(), used, func(a, b *mirrorpb.Filter) bool { return proto.Equal(a, b) }) {
+			return nil, err
+		}
+		// The words are those of an old filter. New ones wait for the next round, or a filter that keeps changing would stop all shares.
+		return nil, s.proposeSchemas(ctx, &controlpb.SchemasCommand{TopicId: command.GetTopicId(), Op: command.GetOp()}, nil)
 	})
 	return err
 }

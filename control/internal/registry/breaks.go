@@ -62,7 +62,7 @@ func (c change) noteCompared(b *controlpb.SchemaBreak, words *controlpb.FieldWor
 		}
 		c.announce(x, b, b.GetId(), b.GetKey())
 	}
-	if words.GetId() == c.r.latest(x) {
+	if words == nil || words.GetId() == c.r.latest(x) { // without words, the schema is read again
 		x.Words = words
 	}
 	c.r.setTopic(x)

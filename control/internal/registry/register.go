@@ -175,7 +175,7 @@ func (c change) register(add *controlpb.AddSchema, words *controlpb.FieldWords) 
 			x.Schemas = append(x.Schemas, &controlpb.TopicSchema{Id: version.GetId(), Key: p.key, Compared: true, Payer: c.payer})
 			c.announce(x, add.GetBreak(), version.GetId(), p.key)
 		}
-		if !p.key {
+		if !p.key && len(c.r.Selecting(p.topic)) == 0 { // or else the leader lists the words of the fields that pass
 			x.Words = &controlpb.FieldWords{Id: version.GetId(), Text: words.GetText()}
 		}
 		c.r.setTopic(x)
