@@ -2,11 +2,13 @@ package clusterfile
 
 import (
 	"errors"
+	"math"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
@@ -25,6 +27,7 @@ func (f *Filter) tidy() error {
 	if err := f.refuseEmpty("format", "where", "keep", "hash"); err != nil {
 		return err
 	}
+	f.Keep, f.Hash = splitItems(f.Keep...), splitItems(f.Hash...)
 	tidy := filter.Normalize(f.Proto())
 	if tidy == nil {
 		return f.Faultf("", "it filters nothing: add where, keep or hash")
@@ -45,18 +48,30 @@ func (f *Filter) tidy() error {
 
 // refuseEmpty refuses fields and items without a value, as a template leaves them for a variable that isn't set. Elsewhere they count as
 // missing, but here that would let more pass.
-func (p Place) refuseEmpty(names ...string) error {
+func (p Place) refuseEmpty(names ...string) (err error) {
 	empty := func(n *yaml.Node) bool {
 		n = resolved(n)
 		return isNull(n) || len(n.Content) == 0 && strings.TrimSpace(n.Value) == ""
 	}
-	for pair := range slices.Chunk(p.node.Content, 2) {
-		value := resolved(pair[1])
-		if slices.Contains(names, pair[0].Value) && (empty(value) || value.Kind == yaml.SequenceNode && slices.ContainsFunc(value.Content, empty)) {
-			return p.Faultf(pair[0].Value, "it is empty, or has an empty item: give it a value, or remove the field")
+	d := decoder{source: p.Source, faults: &Faults{}, left: math.MaxInt} // the entry is decoded, so its merges are sound and bounded
+	d.pairs(p.node, "", 0, func(key, value *yaml.Node) {
+		lacks := empty(value) || value.Kind == yaml.SequenceNode && slices.ContainsFunc(value.Content, empty) ||
+			value.Kind == yaml.ScalarNode && slices.Contains(splitItems(value.Value), "")
+		if lacks && err == nil && slices.Contains(names, key.Value) {
+			err = p.Faultf(key.Value, "it is empty, or has an empty item: give it a value, or remove the field")
+		}
+	})
+	return err
+}
+
+// splitItems splits at commas, as flags do. Taken for one path, 'email, phone' would hash nothing.
+func splitItems(lists ...string) (items []string) {
+	for _, list := range lists {
+		for item := range strings.SplitSeq(cli.OneLine(strings.TrimSpace(list)), ",") {
+			items = append(items, strings.TrimSpace(item))
 		}
 	}
-	return nil
+	return items
 }
 
 // Proto converts the entry for the control plane. It returns nil for nil.

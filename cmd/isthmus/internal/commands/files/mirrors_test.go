@@ -86,9 +86,12 @@ topics: [{name: orders}, {name: copy, share: far, mirror: {from: orders, group: 
 	with := func(changes ...string) string {
 		return " -f " + c.file("cluster.yaml", strings.NewReplacer(changes...).Replace(text))
 	}
-	for _, empty := range []string{"", "[]", "[null]", "['']", "''"} {
+	for _, empty := range []string{"", "[]", "[null]", "['']", "''", "'a=1,'"} {
 		c.exits(2, "apply"+with("['region in eu,uk']", empty), "where", "empty")
 	}
+	c.exits(2, "apply"+with("where: ['region in eu,uk']", "<<: {where: []}"), "where", "empty")
+	c.exits(2, "apply"+with(filter, ", <<: {filter: }"), "filter", "empty")
+	c.exits(3, "diff"+with("'@key'", "'@key, email'"), "mirror.filter.hash: (not set) -> [@key, email]")
 	c.exits(2, "apply"+with(filter, ", filter: "), "filter", "empty")
 	c.exits(2, "apply"+with("'region in eu,uk'", "region in eu,uk"), "each in quotes")
 	c.exits(2, "apply"+with("format: JSON, ", ""), "format", "json, or registry")
