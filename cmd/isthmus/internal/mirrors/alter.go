@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -112,7 +113,9 @@ func (c *cluster) chooseSecret(change *controlpb.AlterMirror, r Refilter) (err e
 		f.SecretFingerprint, err = Fingerprint(c.groups, group)
 		return err
 	}
-	if f.SecretFingerprint = had; len(fingerprints(c.groups, group)) == 0 { // an owner can narrow a filter while no agent runs
+	// An owner must be able to narrow a filter while no agent runs or only some have its secret, and to trim in any case.
+	all, stays := fingerprints(c.groups, group), group == change.GetWas().GetGroup()
+	if f.SecretFingerprint = had; len(all) == 0 || stays && (!r.Asked() || slices.Contains(all, had)) {
 		return nil
 	}
 	has, err := Fingerprint(c.groups, group)

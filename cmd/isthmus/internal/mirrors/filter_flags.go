@@ -50,6 +50,10 @@ func (x *FilterFlags) Over(was *mirrorpb.Filter) (*mirrorpb.Filter, error) {
 		if !x.flags.Changed(name) {
 			return otherwise
 		}
+		typed = slices.Clone(typed)
+		for i, text := range typed { // $(cat FILE) keeps a byte order mark, with which a path would match nothing
+			typed[i] = strings.ReplaceAll(text, "\ufeff", "")
+		}
 		if slices.ContainsFunc(typed, func(text string) bool { return strings.TrimSpace(text) == "" }) {
 			faults = append(faults, fmt.Errorf("--%s has an empty value, as from a variable that isn't set or a comma too many: write it as in --%[1]s %s", name, example))
 		}

@@ -34,8 +34,10 @@ func AddInstead(cmd *cobra.Command) *Instead {
 	return i
 }
 
-// Wanted reports whether the user has asked for a mirror. An option alone counts, because ignoring it would open the share.
-func (i *Instead) Wanted() bool { return i.on || i.share+i.group != "" || i.filter.Given() }
+// Wanted reports whether the user has asked for a mirror. An option alone counts, even an empty one, because ignoring it would open the share.
+func (i *Instead) Wanted() bool {
+	return i.on || i.filter.flags.Changed("mirror-share") || i.filter.flags.Changed("mirror-group") || i.filter.Given()
+}
 
 // Filters reports whether the reader gets only a part of the topic.
 func (i *Instead) Filters() bool { return i.filter.Given() }

@@ -58,6 +58,9 @@ func (p *Plan) completeFilter(ctx context.Context, o *cli.Operator, c *cluster, 
 	if err := rules.SuitCompaction(); err != nil && c.compacts(m) {
 		return nil, usage.Error{Err: fmt.Errorf("%s: %w (as in --hash @key --keep id,total)", m.source(), err)}
 	}
+	if rules.Hashes() && slices.ContainsFunc(f.GetKeep(), func(path string) bool { return strings.HasSuffix(path, "*") }) {
+		p.note("below a *, a field passes as it is unless --hash has its exact path, with the same letter case (--dry-run of isthmus mirror create or alter shows that)")
+	}
 	return rules, nil
 }
 
