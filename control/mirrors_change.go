@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -343,14 +344,19 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 // empty deletes all records of a mirror, even of a compacted one.
 func (c mirrorChange) empty(m *mirrorpb.Mirror, t *topicEntry, r *Result) {
 	ends, sourceStarts := c.s.logStarts(t), make([]int64, len(t.slots))
+	var removed int64
 	for i, slot := range t.slots {
-		ends[i].Offset, sourceStarts[i] = c.s.index.partitions.At(slot).end, c.s.mirrors.position(t.topic.ID, int32(i)).GetSourceStart()
+		p := c.s.index.partitions.At(slot)
+		removed += p.end - p.logStart
+		ends[i].Offset, sourceStarts[i] = p.end, c.s.mirrors.position(t.topic.ID, int32(i)).GetSourceStart()
 	}
 	c.s.followStarts(m, t, ends, byTrim, r)
 	for i, start := range sourceStarts { // the source still has these records
 		c.s.mirrors.move(t.topic.ID, int32(i), func(at *mirrorpb.Position) { at.SourceStart = start })
 	}
-	c.s.recordTopic(c.by, &t.topic, "%s", describeTrim(t.topic.Name, ends))
+	e := access.TopicEvent(c.by, &t.topic, describeTrim(t.topic.Name, ends))
+	e.Records = removed
+	c.s.access.Record(e)
 }
 
 // delete deletes a mirror with its records. Of a promoted mirror, it only ends the watch.

@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"testing"
 
@@ -42,6 +43,21 @@ func TestAFilteredMirrorEndsAtItsLastRecord(t *testing.T) {
 	_, end, _ := b.Ends(at)
 	plan := b.Plan(at, 0, 1<<20)
 	b.equal([]any{end, plan.LastStable, plan.Locations[len(plan.Locations)-1].End(), b.first("copy").GetLagMs()}, "[20 20 20 0]")
+}
+
+func TestTheAuditCountsWhatAlterTrims(t *testing.T) {
+	b := newMirrorBed(t)
+	b.write("orders", 100)
+	b.ok(b.filtered("copy", "orders", "acme", keeping("json", "id")))
+	b.write("copy", 5, spanOf(0, 10, 20, 30))
+	b.ok(b.refilter("copy", keeping("json", "total"), true))
+	var trims []int64
+	for _, e := range b.access.AuditEvents(0, math.MaxUint64, true, 10) {
+		if strings.HasPrefix(e.GetDetail(), "trim topic copy") {
+			trims = append(trims, e.GetRecords())
+		}
+	}
+	b.equal(trims, "[20]")
 }
 
 func TestAFilteredMirrorStopsBeforeItIsCompacted(t *testing.T) {

@@ -40,8 +40,8 @@ func admitFilter(st *control.State, r *controlpb.ChangeMirrorRequest) error {
 		return err
 	}
 	if why := leavesRows(was, next, rules); why != "" {
-		return fmt.Errorf("the source is compacted, and %s, so earlier records would stay for good. Add --trim, which deletes them: "+
-			"a key then returns with its next record. To get all keys, create another mirror", why)
+		return fmt.Errorf("the source is compacted, and %s, so earlier records would stay for good. Use isthmus mirror alter with --trim, "+
+			"which deletes them: a key then returns with its next record. To get all keys, create another mirror", why)
 	}
 	return nil
 }
