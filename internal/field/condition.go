@@ -109,7 +109,9 @@ func (c Condition) Unambiguous() error {
 	}
 	for _, o := range c.operands {
 		if !o.quoted && ambiguous.MatchString(o.text) {
-			return fmt.Errorf("put the value in double quotes if it is meant letter by letter, as in '%s=%q'. Otherwise write one condition for each comparison, or '%[1]s in A,B'", c.Field, o.text)
+			// The advice doesn't repeat the value. Pasted in double quotes, it would be the mistake that is refused here.
+			return fmt.Errorf("the value %q may not be meant letter by letter: write one plain value in each condition, as in '%s%sA', or a list as in '%[2]s in A,B'. "+
+				`A value that has spaces, commas or quotes needs double quotes, as in '%[2]s%[3]s"Acme, Inc."'`, o.text, c.Field, c.operator)
 		}
 	}
 	return nil

@@ -65,6 +65,13 @@ func TestConditionsThatMeanSomethingElseAreRefused(t *testing.T) {
 	}
 }
 
+func TestTheAdviceKeepsTheOperator(t *testing.T) {
+	c, _ := ParseCondition("tenant!='globex'")
+	if advice := c.Unambiguous().Error(); !strings.Contains(advice, "'tenant!=A'") || strings.Contains(advice, "tenant=") || strings.Contains(advice, `="'globex'"`) {
+		t.Error(advice)
+	}
+}
+
 func FuzzParseCondition(f *testing.F) {
 	f.Add(`a.b[0] in (1,"x\"",)`, "1")
 	f.Fuzz(func(t *testing.T, text, value string) {
