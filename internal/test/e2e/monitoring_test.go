@@ -252,6 +252,8 @@ func startBusyCluster(t *testing.T) (*cluster, []prometheus.Target) {
 	c.isthmus("topic", "create", "events", "--partitions", "16",
 		"--control-ca", admin+"/ca.crt", "--login", "mtls", "--login-cert", admin+"/admin.crt", "--login-key", admin+"/admin.key")
 	c.isthmus("table", "create", "events")
+	ready(t, "agent", c.startAgent("export", "mirror").http)
+	c.isthmus("mirror", "create", "--from", "events", "--share", "copies", "--group", "export", "--bucket-role", "none", "--yes", "--wait", "0s")
 	return c, targets
 }
 
