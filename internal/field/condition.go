@@ -48,12 +48,10 @@ type operand struct {
 	numeric bool // text is a number
 }
 
-const quotedText = `"(?:[^"\\]|\\.)*"`
-
 var (
 	comparison = lazyregexp.New(`(?s)^(.*?)\s*(!=|<=|>=|==|=|<|>)\s*(.*?)\s*$`)
-	membership = lazyregexp.New(`(?s)^([^=<>]*?)\s+(?i:in)\s+((?:[^=<>"]|` + quotedText + `)*?)\s*$`)
-	firstItem  = lazyregexp.New(`(?s)^\s*(` + quotedText + `|[^,]*?)\s*(,|$)`)
+	membership = lazyregexp.New(`(?s)^([^=<>]*?)\s+(?i:in)\s+((?:[^=<>"]|"(?:[^"\\]|\\.)*")*?)\s*$`)
+	firstItem  = lazyregexp.New(`(?s)^\s*("(?:[^"\\]|\\.)*"|[^,]*?)\s*(,|$)`)
 )
 
 // ParseCondition reads FIELD=VALUE, the same with !=, <, <=, > or >=, or FIELD in VALUE,VALUE.
