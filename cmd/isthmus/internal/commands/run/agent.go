@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -48,9 +49,7 @@ given roles. At login it learns which buckets hold the shares that its group may
 		if config.SchemaRegistry, err = registry.URL(); err != nil {
 			return usage.Error{Err: err}
 		}
-		if os.Getenv("GOMEMLIMIT") == "" {
-			debug.SetMemoryLimit(int64(config.Memory))
-		}
+		tuneCollector(&config)
 		return runAgent(cmd.Context(), config, *otlp, logger)
 	}, func(cmd *cobra.Command) error {
 		config.FitMemory(cmd.Flags().Changed)
@@ -60,6 +59,17 @@ given roles. At login it learns which buckets hold the shares that its group may
 		return errors.Join(config.Validate(), otlp.Validate())
 	})
 	return cmd
+}
+
+// tuneCollector sets what the user hasn't set of Go's garbage collector.
+func tuneCollector(config *agent.Config) {
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(int64(config.Memory))
+	}
+	// Such an agent may have no cache, and holds records only for a moment. With so small a heap, collecting took a fifth of its time.
+	if os.Getenv("GOGC") == "" && slices.Equal(config.Roles, []string{"mirror"}) {
+		debug.SetGCPercent(400)
+	}
 }
 
 // runAgent runs an agent until ctx ends or the agent fails, then stops it gracefully.
