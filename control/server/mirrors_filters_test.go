@@ -108,6 +108,7 @@ func TestACompactedMirrorKeepsNoRowThatNothingWouldReplace(t *testing.T) {
 		{hashed("tenant=a"), hashed(""), ""},
 		{filterOf("json", "", "@key", "id"), withFingerprint(filterOf("json", "", "@key", "id"), otherFingerprint), ""},
 		{nil, hashed(""), "other keys"},
+		{nil, hashed(""), "isthmus mirror alter with --trim"}, // apply has no such flag
 		{hashed(""), nil, "other keys"},
 		{nil, filterOf("", "@key=a", "", ""), "other keys"},
 		{hashed(""), withFingerprint(hashed(""), otherFingerprint), "another secret"},
