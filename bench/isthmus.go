@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
@@ -24,6 +25,8 @@ type Options struct {
 	Agent   []string // more flags for every agent
 	Control []string // more flags for the control node
 	Environ []string // more environment variables for every process
+	// Distance is the round trip between the fetch agents and the control plane. Requests of all agents to the folder take as much longer.
+	Distance time.Duration
 	// Diskless is the number of control nodes without a disk. The first one leads. 0: there is one with a disk.
 	Diskless int
 	// Prepare is called after the control plane has started, and before the agents start. It may be nil.
@@ -38,6 +41,7 @@ type Cluster struct {
 	options Options
 	control *proc.Process
 	address string
+	far     *faultnet.Link // from the fetch agents to the control plane; nil: no distance
 
 	standbys []*proc.Process
 	spare    []string // addresses that agents know, for further diskless nodes
@@ -59,10 +63,10 @@ func (e *Env) StartIsthmus(ctx context.Context, o Options) (*Cluster, error) {
 	}
 	c := &Cluster{env: e, dir: dir, bucket: o.Bucket, options: o}
 	if c.bucket == "" {
-		c.bucket = "file://" + filepath.Join(dir, "bucket")
-		if o.Query != "" {
-			c.bucket += "?" + o.Query
+		if o.Distance > 0 {
+			o.Query = strings.TrimPrefix(o.Query+"&distance="+o.Distance.String(), "&")
 		}
+		c.bucket = strings.TrimSuffix("file://"+filepath.Join(dir, "bucket")+"?"+o.Query, "?")
 	}
 	if err := c.start(ctx); err != nil {
 		c.Stop()
@@ -92,6 +96,13 @@ func (c *Cluster) start(ctx context.Context) error {
 	}
 	if err := startControl(ctx); err != nil {
 		return err
+	}
+	if c.options.Distance > 0 {
+		var err error
+		if c.far, err = faultnet.Open("127.0.0.1:0", c.address); err != nil {
+			return err
+		}
+		c.far.Delay(c.options.Distance)
 	}
 	if c.options.Prepare != nil {
 		if err := c.options.Prepare(ctx, c); err != nil {
@@ -127,7 +138,11 @@ func (c *Cluster) AddAgent(ctx context.Context, group, role string) (*Agent, err
 		return nil, err
 	}
 	name := fmt.Sprintf("%s-%d-%d", role, len(c.producers), len(c.fetchers)+len(c.workers))
-	args := append([]string{"agent", "--control", c.address, "--group", group, "--roles", role,
+	control := c.address
+	if c.far != nil && role == "fetch" {
+		control = c.far.Address
+	}
+	args := append([]string{"agent", "--control", control, "--group", group, "--roles", role,
 		"--kafka", addresses[0], "--gossip", addresses[1], "--http", addresses[2]}, c.options.Agent...)
 	p, err := start(c.dir, name, addresses[2], c.options.Environ, c.env.Binary, args...)
 	if err != nil {
@@ -246,6 +261,9 @@ func (c *Cluster) Stop() {
 	for _, p := range c.Processes() {
 		p.Kill()
 		c.env.keepLog(p)
+	}
+	if c.far != nil {
+		c.far.Close()
 	}
 	if err := os.RemoveAll(c.dir); err != nil {
 		c.env.warn("remove %s: %v", c.dir, err)

@@ -22,11 +22,12 @@ type Times struct {
 type Profile struct {
 	Name       string
 	Put, Get   Times
-	Throughput float64 // bytes per second of one request
+	Throughput float64 // bytes per second of one request; 0: no limit
 	TailChance float64 // probability that a request takes TailFactor times as long
 	TailFactor float64
 	PutRate    int // writes per second in one folder, above which they get ErrThrottled
 	GetRate    int
+	Distance   time.Duration // the round trip to a service in another region
 }
 
 // Profiles returns all profiles.
@@ -99,6 +100,9 @@ func (l *latency) around(ctx context.Context, c call, do func(context.Context) (
 }
 
 func (l *latency) transfer(n int64) time.Duration {
+	if l.profile.Throughput == 0 {
+		return 0
+	}
 	return time.Duration(float64(n) / l.profile.Throughput * float64(time.Second))
 }
 
@@ -121,7 +125,7 @@ func (l *latency) draw(c call) (takes time.Duration, throttled bool) {
 	}
 	folder := kind + path.Dir(c.key)
 	l.counts[folder]++
-	return time.Duration(d), rate > 0 && l.counts[folder] > rate
+	return time.Duration(d) + l.profile.Distance, rate > 0 && l.counts[folder] > rate
 }
 
 func (l *latency) close() {}

@@ -21,6 +21,6 @@
 // Those for gs are endpoint, ca, anonymous (send no credentials) and timeout. Those for azblob are account, endpoint,
 // path-style, ca and timeout.
 //
-// All stores have the options latency, faults, throttle and seed, see package faultstore. A URL must not have
+// All stores have the options latency, distance, faults, throttle and seed, see package faultstore. A URL must not have
 // credentials: they come from the usual sources of each cloud.
 package open

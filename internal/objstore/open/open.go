@@ -89,7 +89,8 @@ func (s Spec) Open(ctx context.Context) (objstore.Store, error) {
 		return nil, err
 	}
 	options := faultstore.Options{Seed: s.Seed}
-	if profile, ok := faultstore.FindProfile(s.Latency); ok {
+	if profile, ok := faultstore.FindProfile(s.Latency); ok || s.Distance > 0 {
+		profile.Distance = s.Distance
 		store = faultstore.NewLatency(store, profile, options)
 	}
 	if len(s.Faults) > 0 {

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/filestore"
@@ -63,6 +65,16 @@ func TestPrefixConfinesKeys(t *testing.T) {
 			t.Errorf("put %q: %v", key, err)
 		}
 	}
+}
+
+func TestDistanceIsAddedToEachRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := mustOpen(t, "mem://far?distance=160ms")
+		began := time.Now()
+		if _, err := s.GetRange(t.Context(), "missing", 0, 1); !errors.Is(err, objstore.ErrNotFound) || time.Since(began) != 160*time.Millisecond {
+			t.Fatalf("%v after %v of virtual time", err, time.Since(began))
+		}
+	})
 }
 
 // TestFaultsAndLatencyAreAskedFor by the URL, also of a prefix.

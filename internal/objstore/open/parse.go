@@ -30,10 +30,11 @@ type Spec struct {
 	Name   string            // for mem
 	Prefix string            // for all but file, without slashes at the ends
 
-	Latency string            // name of a profile; empty: none
-	Faults  []faultstore.Rule // nil: none
-	Limit   *faultstore.Limit // nil: none
-	Seed    uint64
+	Latency  string            // name of a profile; empty: none
+	Distance time.Duration     // a round trip that is added to each request
+	Faults   []faultstore.Rule // nil: none
+	Limit    *faultstore.Limit // nil: none
+	Seed     uint64
 }
 
 const maxURL = 8 << 10 // bytes
@@ -225,7 +226,9 @@ func (s *Spec) setters() map[string]func(string) error {
 			return nil
 		}
 	}
-	setters := map[string]func(string) error{"latency": s.setLatency, "faults": s.setFaults, "throttle": s.setLimit, "seed": s.setSeed}
+	setters := map[string]func(string) error{
+		"latency": s.setLatency, "distance": setTimeout(&s.Distance), "faults": s.setFaults, "throttle": s.setLimit, "seed": s.setSeed,
+	}
 	switch s.Scheme {
 	case "s3":
 		setters["region"] = text(&s.S3.Region)

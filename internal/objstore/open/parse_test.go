@@ -67,6 +67,9 @@ func describe(s Spec) string {
 	if s.Faults != nil {
 		add("faults", fmt.Sprint(s.Faults))
 	}
+	if s.Distance != 0 {
+		add("distance", s.Distance.String())
+	}
 	if s.Seed != 0 {
 		add("seed", fmt.Sprint(s.Seed))
 	}

@@ -7,6 +7,7 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
@@ -21,6 +22,7 @@ type Link struct {
 	mu       sync.Mutex
 	target   string        // empty: connections are reset
 	faults   *faults       // of new connections; nil: none
+	delay    time.Duration // of new connections, in each direction
 	listener net.Listener  // nil while refusing
 	silent   chan struct{} // closed when silence ends; nil: not silent
 	conns    map[net.Conn]bool
@@ -110,6 +112,13 @@ func (l *Link) Forward(target string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.target = target
+}
+
+// Delay adds a round trip to new connections, as between two regions. Connecting takes no time.
+func (l *Link) Delay(roundTrip time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.delay = roundTrip / 2
 }
 
 // Cut resets every connection, but still accepts new ones.
@@ -206,17 +215,26 @@ func (l *Link) serve(from net.Conn) {
 		Reset(from)
 		return
 	}
+	l.mu.Lock()
+	delay := l.delay
+	l.mu.Unlock()
 	var back sync.WaitGroup
-	back.Go(func() { l.pump(from, to, f.on(answers)) })
-	l.pump(to, from, f.on(requests))
+	back.Go(func() { l.pump(from, to, f.on(answers), delay) })
+	l.pump(to, from, f.on(requests), delay)
 	back.Wait()
 }
 
 // pump copies one direction until it ends or its fault ends it. It forwards the way the connection ended.
-func (l *Link) pump(to, from net.Conn, f fault) {
+func (l *Link) pump(to, from net.Conn, f fault, delay time.Duration) {
+	var source io.Reader = from
+	if delay > 0 {
+		done := make(chan struct{})
+		defer close(done)
+		source = l.newDelayed(from, delay, done)
+	}
 	buffer := make([]byte, 64<<10)
 	for passed := int64(0); ; {
-		n, err := from.Read(buffer)
+		n, err := source.Read(buffer)
 		l.pass()
 		l.Carried.Add(int64(n))
 		passed += int64(n)
