@@ -4392,6 +4392,7 @@ type HeartbeatRequest struct {
 	SubscriptionsSum uint64                 `protobuf:"fixed64,8,opt,name=subscriptions_sum,json=subscriptionsSum,proto3" json:"subscriptions_sum,omitempty"` // of the MetricsSubscriptions that the agent has
 	Topics           *TopicsVersion         `protobuf:"bytes,9,opt,name=topics,proto3" json:"topics,omitempty"`                                               // up to which the agent knows the changes of topics; absent: it asks for none
 	QuotaWants       *QuotaWants            `protobuf:"bytes,10,opt,name=quota_wants,json=quotaWants,proto3" json:"quota_wants,omitempty"`                    // absent: the agent keeps an equal part of all quotas
+	HeldProducers    []*HeldProducer        `protobuf:"bytes,16,rep,name=held_producers,json=heldProducers,proto3" json:"held_producers,omitempty"`           // all that the agent names at the moment
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -4492,6 +4493,13 @@ func (x *HeartbeatRequest) GetTopics() *TopicsVersion {
 func (x *HeartbeatRequest) GetQuotaWants() *QuotaWants {
 	if x != nil {
 		return x.QuotaWants
+	}
+	return nil
+}
+
+func (x *HeartbeatRequest) GetHeldProducers() []*HeldProducer {
+	if x != nil {
+		return x.HeldProducers
 	}
 	return nil
 }
@@ -4724,6 +4732,91 @@ func (x *ShareFault) GetReason() string {
 	return ""
 }
 
+// HeldProducer is a client that its own settings hold back. See internal/kafka/held.
+type HeldProducer struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	ClientId        string                 `protobuf:"bytes,1,opt,name=client_id,json=clientId,proto3" json:"client_id,omitempty"`
+	Software        string                 `protobuf:"bytes,2,opt,name=software,proto3" json:"software,omitempty"` // as in ApiVersions
+	Cause           string                 `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
+	BytesIn         int64                  `protobuf:"varint,4,opt,name=bytes_in,json=bytesIn,proto3" json:"bytes_in,omitempty"`                           // per second
+	PossibleBytesIn int64                  `protobuf:"varint,5,opt,name=possible_bytes_in,json=possibleBytesIn,proto3" json:"possible_bytes_in,omitempty"` // with other settings; 0: they would only shorten the wait
+	WaitMs          int64                  `protobuf:"varint,6,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`                              // by how much they would shorten the wait of a record; 0: unknown
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *HeldProducer) Reset() {
+	*x = HeldProducer{}
+	mi := &file_control_controlpb_control_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeldProducer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeldProducer) ProtoMessage() {}
+
+func (x *HeldProducer) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeldProducer.ProtoReflect.Descriptor instead.
+func (*HeldProducer) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *HeldProducer) GetClientId() string {
+	if x != nil {
+		return x.ClientId
+	}
+	return ""
+}
+
+func (x *HeldProducer) GetSoftware() string {
+	if x != nil {
+		return x.Software
+	}
+	return ""
+}
+
+func (x *HeldProducer) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *HeldProducer) GetBytesIn() int64 {
+	if x != nil {
+		return x.BytesIn
+	}
+	return 0
+}
+
+func (x *HeldProducer) GetPossibleBytesIn() int64 {
+	if x != nil {
+		return x.PossibleBytesIn
+	}
+	return 0
+}
+
+func (x *HeldProducer) GetWaitMs() int64 {
+	if x != nil {
+		return x.WaitMs
+	}
+	return 0
+}
+
 // ShareMeter is an agent's usage of a share since its session began. The sums only grow, so reporting them twice changes nothing. They are
 // in the order of internal/meter.Count; new ones are added at the end.
 type ShareMeter struct {
@@ -4736,7 +4829,7 @@ type ShareMeter struct {
 
 func (x *ShareMeter) Reset() {
 	*x = ShareMeter{}
-	mi := &file_control_controlpb_control_proto_msgTypes[56]
+	mi := &file_control_controlpb_control_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4748,7 +4841,7 @@ func (x *ShareMeter) String() string {
 func (*ShareMeter) ProtoMessage() {}
 
 func (x *ShareMeter) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[56]
+	mi := &file_control_controlpb_control_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4761,7 +4854,7 @@ func (x *ShareMeter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareMeter.ProtoReflect.Descriptor instead.
 func (*ShareMeter) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{56}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ShareMeter) GetShare() string {
@@ -4787,7 +4880,7 @@ type MeterRequest struct {
 
 func (x *MeterRequest) Reset() {
 	*x = MeterRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[57]
+	mi := &file_control_controlpb_control_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4799,7 +4892,7 @@ func (x *MeterRequest) String() string {
 func (*MeterRequest) ProtoMessage() {}
 
 func (x *MeterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[57]
+	mi := &file_control_controlpb_control_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4812,7 +4905,7 @@ func (x *MeterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRequest.ProtoReflect.Descriptor instead.
 func (*MeterRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{57}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *MeterRequest) GetSpanMs() int64 {
@@ -4834,7 +4927,7 @@ type MeterResponse struct {
 
 func (x *MeterResponse) Reset() {
 	*x = MeterResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[58]
+	mi := &file_control_controlpb_control_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4846,7 +4939,7 @@ func (x *MeterResponse) String() string {
 func (*MeterResponse) ProtoMessage() {}
 
 func (x *MeterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[58]
+	mi := &file_control_controlpb_control_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4859,7 +4952,7 @@ func (x *MeterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterResponse.ProtoReflect.Descriptor instead.
 func (*MeterResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{58}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *MeterResponse) GetFrom() int64 {
@@ -4903,7 +4996,7 @@ type MeterRow struct {
 
 func (x *MeterRow) Reset() {
 	*x = MeterRow{}
-	mi := &file_control_controlpb_control_proto_msgTypes[59]
+	mi := &file_control_controlpb_control_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4915,7 +5008,7 @@ func (x *MeterRow) String() string {
 func (*MeterRow) ProtoMessage() {}
 
 func (x *MeterRow) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[59]
+	mi := &file_control_controlpb_control_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4928,7 +5021,7 @@ func (x *MeterRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRow.ProtoReflect.Descriptor instead.
 func (*MeterRow) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{59}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MeterRow) GetGroup() string {
@@ -4973,7 +5066,7 @@ type ShareStored struct {
 
 func (x *ShareStored) Reset() {
 	*x = ShareStored{}
-	mi := &file_control_controlpb_control_proto_msgTypes[60]
+	mi := &file_control_controlpb_control_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4985,7 +5078,7 @@ func (x *ShareStored) String() string {
 func (*ShareStored) ProtoMessage() {}
 
 func (x *ShareStored) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[60]
+	mi := &file_control_controlpb_control_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4998,7 +5091,7 @@ func (x *ShareStored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareStored.ProtoReflect.Descriptor instead.
 func (*ShareStored) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{60}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ShareStored) GetShare() string {
@@ -5061,7 +5154,7 @@ type HeartbeatResponse struct {
 
 func (x *HeartbeatResponse) Reset() {
 	*x = HeartbeatResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[61]
+	mi := &file_control_controlpb_control_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5073,7 +5166,7 @@ func (x *HeartbeatResponse) String() string {
 func (*HeartbeatResponse) ProtoMessage() {}
 
 func (x *HeartbeatResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[61]
+	mi := &file_control_controlpb_control_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5086,7 +5179,7 @@ func (x *HeartbeatResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatResponse.ProtoReflect.Descriptor instead.
 func (*HeartbeatResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{61}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *HeartbeatResponse) GetEnded() bool {
@@ -5217,7 +5310,7 @@ type EndSessionRequest struct {
 
 func (x *EndSessionRequest) Reset() {
 	*x = EndSessionRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[62]
+	mi := &file_control_controlpb_control_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5229,7 +5322,7 @@ func (x *EndSessionRequest) String() string {
 func (*EndSessionRequest) ProtoMessage() {}
 
 func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[62]
+	mi := &file_control_controlpb_control_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5242,7 +5335,7 @@ func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{62}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *EndSessionRequest) GetSession() uint64 {
@@ -5260,7 +5353,7 @@ type EndSessionResponse struct {
 
 func (x *EndSessionResponse) Reset() {
 	*x = EndSessionResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[63]
+	mi := &file_control_controlpb_control_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5272,7 +5365,7 @@ func (x *EndSessionResponse) String() string {
 func (*EndSessionResponse) ProtoMessage() {}
 
 func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[63]
+	mi := &file_control_controlpb_control_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5285,7 +5378,7 @@ func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{63}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{64}
 }
 
 type BucketTokenRequest struct {
@@ -5299,7 +5392,7 @@ type BucketTokenRequest struct {
 
 func (x *BucketTokenRequest) Reset() {
 	*x = BucketTokenRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[64]
+	mi := &file_control_controlpb_control_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5311,7 +5404,7 @@ func (x *BucketTokenRequest) String() string {
 func (*BucketTokenRequest) ProtoMessage() {}
 
 func (x *BucketTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[64]
+	mi := &file_control_controlpb_control_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5324,7 +5417,7 @@ func (x *BucketTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTokenRequest.ProtoReflect.Descriptor instead.
 func (*BucketTokenRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{64}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *BucketTokenRequest) GetSession() uint64 {
@@ -5358,7 +5451,7 @@ type BucketTokenResponse struct {
 
 func (x *BucketTokenResponse) Reset() {
 	*x = BucketTokenResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[65]
+	mi := &file_control_controlpb_control_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5370,7 +5463,7 @@ func (x *BucketTokenResponse) String() string {
 func (*BucketTokenResponse) ProtoMessage() {}
 
 func (x *BucketTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[65]
+	mi := &file_control_controlpb_control_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5383,7 +5476,7 @@ func (x *BucketTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTokenResponse.ProtoReflect.Descriptor instead.
 func (*BucketTokenResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{65}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *BucketTokenResponse) GetToken() string {
@@ -5420,7 +5513,7 @@ type CallRequest struct {
 
 func (x *CallRequest) Reset() {
 	*x = CallRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[66]
+	mi := &file_control_controlpb_control_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5432,7 +5525,7 @@ func (x *CallRequest) String() string {
 func (*CallRequest) ProtoMessage() {}
 
 func (x *CallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[66]
+	mi := &file_control_controlpb_control_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5445,7 +5538,7 @@ func (x *CallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
 func (*CallRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{66}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *CallRequest) GetSession() uint64 {
@@ -5547,7 +5640,7 @@ type CallId struct {
 
 func (x *CallId) Reset() {
 	*x = CallId{}
-	mi := &file_control_controlpb_control_proto_msgTypes[67]
+	mi := &file_control_controlpb_control_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5559,7 +5652,7 @@ func (x *CallId) String() string {
 func (*CallId) ProtoMessage() {}
 
 func (x *CallId) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[67]
+	mi := &file_control_controlpb_control_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5572,7 +5665,7 @@ func (x *CallId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallId.ProtoReflect.Descriptor instead.
 func (*CallId) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{67}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *CallId) GetCaller() uint64 {
@@ -5621,7 +5714,7 @@ type Moment struct {
 
 func (x *Moment) Reset() {
 	*x = Moment{}
-	mi := &file_control_controlpb_control_proto_msgTypes[68]
+	mi := &file_control_controlpb_control_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5633,7 +5726,7 @@ func (x *Moment) String() string {
 func (*Moment) ProtoMessage() {}
 
 func (x *Moment) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[68]
+	mi := &file_control_controlpb_control_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5646,7 +5739,7 @@ func (x *Moment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Moment.ProtoReflect.Descriptor instead.
 func (*Moment) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{68}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Moment) GetTerm() uint64 {
@@ -5674,7 +5767,7 @@ type CallResponse struct {
 
 func (x *CallResponse) Reset() {
 	*x = CallResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[69]
+	mi := &file_control_controlpb_control_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5686,7 +5779,7 @@ func (x *CallResponse) String() string {
 func (*CallResponse) ProtoMessage() {}
 
 func (x *CallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[69]
+	mi := &file_control_controlpb_control_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5699,7 +5792,7 @@ func (x *CallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
 func (*CallResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{69}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *CallResponse) GetBody() []byte {
@@ -5734,7 +5827,7 @@ type ProducerEpoch struct {
 
 func (x *ProducerEpoch) Reset() {
 	*x = ProducerEpoch{}
-	mi := &file_control_controlpb_control_proto_msgTypes[70]
+	mi := &file_control_controlpb_control_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5746,7 +5839,7 @@ func (x *ProducerEpoch) String() string {
 func (*ProducerEpoch) ProtoMessage() {}
 
 func (x *ProducerEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[70]
+	mi := &file_control_controlpb_control_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5759,7 +5852,7 @@ func (x *ProducerEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerEpoch.ProtoReflect.Descriptor instead.
 func (*ProducerEpoch) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{70}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ProducerEpoch) GetProducerId() int64 {
@@ -5785,7 +5878,7 @@ type CallAllRequest struct {
 
 func (x *CallAllRequest) Reset() {
 	*x = CallAllRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[71]
+	mi := &file_control_controlpb_control_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5797,7 +5890,7 @@ func (x *CallAllRequest) String() string {
 func (*CallAllRequest) ProtoMessage() {}
 
 func (x *CallAllRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[71]
+	mi := &file_control_controlpb_control_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5810,7 +5903,7 @@ func (x *CallAllRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallAllRequest.ProtoReflect.Descriptor instead.
 func (*CallAllRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{71}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *CallAllRequest) GetCalls() []*CallRequest {
@@ -5829,7 +5922,7 @@ type CallAllResponse struct {
 
 func (x *CallAllResponse) Reset() {
 	*x = CallAllResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[72]
+	mi := &file_control_controlpb_control_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5841,7 +5934,7 @@ func (x *CallAllResponse) String() string {
 func (*CallAllResponse) ProtoMessage() {}
 
 func (x *CallAllResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[72]
+	mi := &file_control_controlpb_control_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5854,7 +5947,7 @@ func (x *CallAllResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallAllResponse.ProtoReflect.Descriptor instead.
 func (*CallAllResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{72}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *CallAllResponse) GetAnswers() []*CallResponse {
@@ -5872,7 +5965,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[73]
+	mi := &file_control_controlpb_control_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5884,7 +5977,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[73]
+	mi := &file_control_controlpb_control_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5897,7 +5990,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{73}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{74}
 }
 
 type StatusResponse struct {
@@ -5932,7 +6025,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[74]
+	mi := &file_control_controlpb_control_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5944,7 +6037,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[74]
+	mi := &file_control_controlpb_control_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5957,7 +6050,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{74}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -6141,7 +6234,7 @@ type Throughput struct {
 
 func (x *Throughput) Reset() {
 	*x = Throughput{}
-	mi := &file_control_controlpb_control_proto_msgTypes[75]
+	mi := &file_control_controlpb_control_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6153,7 +6246,7 @@ func (x *Throughput) String() string {
 func (*Throughput) ProtoMessage() {}
 
 func (x *Throughput) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[75]
+	mi := &file_control_controlpb_control_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6166,7 +6259,7 @@ func (x *Throughput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Throughput.ProtoReflect.Descriptor instead.
 func (*Throughput) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{75}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Throughput) GetBytesIn() int64 {
@@ -6207,7 +6300,7 @@ type ActivityRequest struct {
 
 func (x *ActivityRequest) Reset() {
 	*x = ActivityRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[76]
+	mi := &file_control_controlpb_control_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6219,7 +6312,7 @@ func (x *ActivityRequest) String() string {
 func (*ActivityRequest) ProtoMessage() {}
 
 func (x *ActivityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[76]
+	mi := &file_control_controlpb_control_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6232,7 +6325,7 @@ func (x *ActivityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityRequest.ProtoReflect.Descriptor instead.
 func (*ActivityRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{76}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ActivityRequest) GetTopics() int32 {
@@ -6260,7 +6353,7 @@ type ActivityResponse struct {
 
 func (x *ActivityResponse) Reset() {
 	*x = ActivityResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[77]
+	mi := &file_control_controlpb_control_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6272,7 +6365,7 @@ func (x *ActivityResponse) String() string {
 func (*ActivityResponse) ProtoMessage() {}
 
 func (x *ActivityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[77]
+	mi := &file_control_controlpb_control_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6285,7 +6378,7 @@ func (x *ActivityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityResponse.ProtoReflect.Descriptor instead.
 func (*ActivityResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{77}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ActivityResponse) GetTopics() []*TopicActivity {
@@ -6322,7 +6415,7 @@ type TopicActivity struct {
 
 func (x *TopicActivity) Reset() {
 	*x = TopicActivity{}
-	mi := &file_control_controlpb_control_proto_msgTypes[78]
+	mi := &file_control_controlpb_control_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6334,7 +6427,7 @@ func (x *TopicActivity) String() string {
 func (*TopicActivity) ProtoMessage() {}
 
 func (x *TopicActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[78]
+	mi := &file_control_controlpb_control_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6347,7 +6440,7 @@ func (x *TopicActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicActivity.ProtoReflect.Descriptor instead.
 func (*TopicActivity) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{78}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *TopicActivity) GetName() string {
@@ -6399,7 +6492,7 @@ type ConsumerGroupLag struct {
 
 func (x *ConsumerGroupLag) Reset() {
 	*x = ConsumerGroupLag{}
-	mi := &file_control_controlpb_control_proto_msgTypes[79]
+	mi := &file_control_controlpb_control_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6411,7 +6504,7 @@ func (x *ConsumerGroupLag) String() string {
 func (*ConsumerGroupLag) ProtoMessage() {}
 
 func (x *ConsumerGroupLag) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[79]
+	mi := &file_control_controlpb_control_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6424,7 +6517,7 @@ func (x *ConsumerGroupLag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumerGroupLag.ProtoReflect.Descriptor instead.
 func (*ConsumerGroupLag) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{79}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ConsumerGroupLag) GetName() string {
@@ -6476,7 +6569,7 @@ type ControlNode struct {
 
 func (x *ControlNode) Reset() {
 	*x = ControlNode{}
-	mi := &file_control_controlpb_control_proto_msgTypes[80]
+	mi := &file_control_controlpb_control_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6488,7 +6581,7 @@ func (x *ControlNode) String() string {
 func (*ControlNode) ProtoMessage() {}
 
 func (x *ControlNode) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[80]
+	mi := &file_control_controlpb_control_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6501,7 +6594,7 @@ func (x *ControlNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlNode.ProtoReflect.Descriptor instead.
 func (*ControlNode) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{80}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ControlNode) GetId() string {
@@ -6551,7 +6644,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[81]
+	mi := &file_control_controlpb_control_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6563,7 +6656,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[81]
+	mi := &file_control_controlpb_control_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6576,7 +6669,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{81}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *JoinRequest) GetNode() string {
@@ -6619,7 +6712,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[82]
+	mi := &file_control_controlpb_control_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6631,7 +6724,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[82]
+	mi := &file_control_controlpb_control_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6644,7 +6737,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{82}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *JoinResponse) GetClusterId() string {
@@ -6690,7 +6783,7 @@ type MeetRequest struct {
 
 func (x *MeetRequest) Reset() {
 	*x = MeetRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[83]
+	mi := &file_control_controlpb_control_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6702,7 +6795,7 @@ func (x *MeetRequest) String() string {
 func (*MeetRequest) ProtoMessage() {}
 
 func (x *MeetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[83]
+	mi := &file_control_controlpb_control_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6715,7 +6808,7 @@ func (x *MeetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetRequest.ProtoReflect.Descriptor instead.
 func (*MeetRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{83}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *MeetRequest) GetRaftId() string {
@@ -6778,7 +6871,7 @@ type MeetResponse struct {
 
 func (x *MeetResponse) Reset() {
 	*x = MeetResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[84]
+	mi := &file_control_controlpb_control_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6790,7 +6883,7 @@ func (x *MeetResponse) String() string {
 func (*MeetResponse) ProtoMessage() {}
 
 func (x *MeetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[84]
+	mi := &file_control_controlpb_control_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6803,7 +6896,7 @@ func (x *MeetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetResponse.ProtoReflect.Descriptor instead.
 func (*MeetResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{84}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *MeetResponse) GetHighest() uint64 {
@@ -6835,7 +6928,7 @@ type ConfirmRequest struct {
 
 func (x *ConfirmRequest) Reset() {
 	*x = ConfirmRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[85]
+	mi := &file_control_controlpb_control_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6847,7 +6940,7 @@ func (x *ConfirmRequest) String() string {
 func (*ConfirmRequest) ProtoMessage() {}
 
 func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[85]
+	mi := &file_control_controlpb_control_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6860,7 +6953,7 @@ func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{85}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{86}
 }
 
 type ConfirmResponse struct {
@@ -6872,7 +6965,7 @@ type ConfirmResponse struct {
 
 func (x *ConfirmResponse) Reset() {
 	*x = ConfirmResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[86]
+	mi := &file_control_controlpb_control_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6884,7 +6977,7 @@ func (x *ConfirmResponse) String() string {
 func (*ConfirmResponse) ProtoMessage() {}
 
 func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[86]
+	mi := &file_control_controlpb_control_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6897,7 +6990,7 @@ func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{86}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ConfirmResponse) GetIndex() uint64 {
@@ -6917,7 +7010,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[87]
+	mi := &file_control_controlpb_control_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6929,7 +7022,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[87]
+	mi := &file_control_controlpb_control_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6942,7 +7035,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{87}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *InviteRequest) GetNode() string {
@@ -6969,7 +7062,7 @@ type InviteResponse struct {
 
 func (x *InviteResponse) Reset() {
 	*x = InviteResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[88]
+	mi := &file_control_controlpb_control_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6981,7 +7074,7 @@ func (x *InviteResponse) String() string {
 func (*InviteResponse) ProtoMessage() {}
 
 func (x *InviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[88]
+	mi := &file_control_controlpb_control_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6994,7 +7087,7 @@ func (x *InviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteResponse.ProtoReflect.Descriptor instead.
 func (*InviteResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{88}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *InviteResponse) GetToken() string {
@@ -7020,7 +7113,7 @@ type RemoveNodeRequest struct {
 
 func (x *RemoveNodeRequest) Reset() {
 	*x = RemoveNodeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[89]
+	mi := &file_control_controlpb_control_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7032,7 +7125,7 @@ func (x *RemoveNodeRequest) String() string {
 func (*RemoveNodeRequest) ProtoMessage() {}
 
 func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[89]
+	mi := &file_control_controlpb_control_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7045,7 +7138,7 @@ func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{89}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *RemoveNodeRequest) GetNode() string {
@@ -7063,7 +7156,7 @@ type RemoveNodeResponse struct {
 
 func (x *RemoveNodeResponse) Reset() {
 	*x = RemoveNodeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[90]
+	mi := &file_control_controlpb_control_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7075,7 +7168,7 @@ func (x *RemoveNodeResponse) String() string {
 func (*RemoveNodeResponse) ProtoMessage() {}
 
 func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[90]
+	mi := &file_control_controlpb_control_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7088,7 +7181,7 @@ func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{90}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{91}
 }
 
 type TransferRequest struct {
@@ -7100,7 +7193,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[91]
+	mi := &file_control_controlpb_control_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7112,7 +7205,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[91]
+	mi := &file_control_controlpb_control_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7125,7 +7218,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{91}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *TransferRequest) GetNode() string {
@@ -7144,7 +7237,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	mi := &file_control_controlpb_control_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7156,7 +7249,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	mi := &file_control_controlpb_control_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7169,7 +7262,7 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{92}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *TransferResponse) GetLeader() string {
@@ -7192,7 +7285,7 @@ type ShareGarbage struct {
 
 func (x *ShareGarbage) Reset() {
 	*x = ShareGarbage{}
-	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	mi := &file_control_controlpb_control_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7204,7 +7297,7 @@ func (x *ShareGarbage) String() string {
 func (*ShareGarbage) ProtoMessage() {}
 
 func (x *ShareGarbage) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	mi := &file_control_controlpb_control_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7217,7 +7310,7 @@ func (x *ShareGarbage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareGarbage.ProtoReflect.Descriptor instead.
 func (*ShareGarbage) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{93}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ShareGarbage) GetShare() string {
@@ -7257,7 +7350,7 @@ type ObjectsRequest struct {
 
 func (x *ObjectsRequest) Reset() {
 	*x = ObjectsRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[94]
+	mi := &file_control_controlpb_control_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7269,7 +7362,7 @@ func (x *ObjectsRequest) String() string {
 func (*ObjectsRequest) ProtoMessage() {}
 
 func (x *ObjectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[94]
+	mi := &file_control_controlpb_control_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7282,7 +7375,7 @@ func (x *ObjectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectsRequest.ProtoReflect.Descriptor instead.
 func (*ObjectsRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{94}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ObjectsRequest) GetShare() string {
@@ -7303,7 +7396,7 @@ type ObjectsResponse struct {
 
 func (x *ObjectsResponse) Reset() {
 	*x = ObjectsResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[95]
+	mi := &file_control_controlpb_control_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7315,7 +7408,7 @@ func (x *ObjectsResponse) String() string {
 func (*ObjectsResponse) ProtoMessage() {}
 
 func (x *ObjectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[95]
+	mi := &file_control_controlpb_control_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7328,7 +7421,7 @@ func (x *ObjectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectsResponse.ProtoReflect.Descriptor instead.
 func (*ObjectsResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{95}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *ObjectsResponse) GetLive() []string {
@@ -7353,7 +7446,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[96]
+	mi := &file_control_controlpb_control_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7365,7 +7458,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[96]
+	mi := &file_control_controlpb_control_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7378,7 +7471,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{96}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{97}
 }
 
 // BackupResponse has the next part of a backup.
@@ -7391,7 +7484,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[97]
+	mi := &file_control_controlpb_control_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7403,7 +7496,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[97]
+	mi := &file_control_controlpb_control_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7416,7 +7509,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{97}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -7435,7 +7528,7 @@ type ConfirmClockRequest struct {
 
 func (x *ConfirmClockRequest) Reset() {
 	*x = ConfirmClockRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[98]
+	mi := &file_control_controlpb_control_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7447,7 +7540,7 @@ func (x *ConfirmClockRequest) String() string {
 func (*ConfirmClockRequest) ProtoMessage() {}
 
 func (x *ConfirmClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[98]
+	mi := &file_control_controlpb_control_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7460,7 +7553,7 @@ func (x *ConfirmClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmClockRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{98}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ConfirmClockRequest) GetSession() uint64 {
@@ -7479,7 +7572,7 @@ type ConfirmClockResponse struct {
 
 func (x *ConfirmClockResponse) Reset() {
 	*x = ConfirmClockResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[99]
+	mi := &file_control_controlpb_control_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7491,7 +7584,7 @@ func (x *ConfirmClockResponse) String() string {
 func (*ConfirmClockResponse) ProtoMessage() {}
 
 func (x *ConfirmClockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[99]
+	mi := &file_control_controlpb_control_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7504,7 +7597,7 @@ func (x *ConfirmClockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmClockResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{99}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ConfirmClockResponse) GetTime() int64 {
@@ -7524,15 +7617,16 @@ type AgentStatus struct {
 	NodeId        int32                  `protobuf:"varint,6,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	KafkaAddress  string                 `protobuf:"bytes,7,opt,name=kafka_address,json=kafkaAddress,proto3" json:"kafka_address,omitempty"`
 	Version       string                 `protobuf:"bytes,8,opt,name=version,proto3" json:"version,omitempty"`
-	Throughput    *Throughput            `protobuf:"bytes,9,opt,name=throughput,proto3" json:"throughput,omitempty"` // absent: see StatusResponse
-	Faults        []*ShareFault          `protobuf:"bytes,10,rep,name=faults,proto3" json:"faults,omitempty"`        // as the agent reported them to the leader
+	Throughput    *Throughput            `protobuf:"bytes,9,opt,name=throughput,proto3" json:"throughput,omitempty"`                             // absent: see StatusResponse
+	Faults        []*ShareFault          `protobuf:"bytes,10,rep,name=faults,proto3" json:"faults,omitempty"`                                    // as the agent reported them to the leader
+	HeldProducers []*HeldProducer        `protobuf:"bytes,16,rep,name=held_producers,json=heldProducers,proto3" json:"held_producers,omitempty"` // the same, for those who see its group
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AgentStatus) Reset() {
 	*x = AgentStatus{}
-	mi := &file_control_controlpb_control_proto_msgTypes[100]
+	mi := &file_control_controlpb_control_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7544,7 +7638,7 @@ func (x *AgentStatus) String() string {
 func (*AgentStatus) ProtoMessage() {}
 
 func (x *AgentStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[100]
+	mi := &file_control_controlpb_control_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7557,7 +7651,7 @@ func (x *AgentStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentStatus.ProtoReflect.Descriptor instead.
 func (*AgentStatus) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{100}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *AgentStatus) GetAgent() string {
@@ -7630,6 +7724,13 @@ func (x *AgentStatus) GetFaults() []*ShareFault {
 	return nil
 }
 
+func (x *AgentStatus) GetHeldProducers() []*HeldProducer {
+	if x != nil {
+		return x.HeldProducers
+	}
+	return nil
+}
+
 type LeaseRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Session        uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
@@ -7643,7 +7744,7 @@ type LeaseRequest struct {
 
 func (x *LeaseRequest) Reset() {
 	*x = LeaseRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[101]
+	mi := &file_control_controlpb_control_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7655,7 +7756,7 @@ func (x *LeaseRequest) String() string {
 func (*LeaseRequest) ProtoMessage() {}
 
 func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[101]
+	mi := &file_control_controlpb_control_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7668,7 +7769,7 @@ func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequest.ProtoReflect.Descriptor instead.
 func (*LeaseRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{101}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *LeaseRequest) GetSession() uint64 {
@@ -7721,7 +7822,7 @@ type LeaseResponse struct {
 
 func (x *LeaseResponse) Reset() {
 	*x = LeaseResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[102]
+	mi := &file_control_controlpb_control_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7733,7 +7834,7 @@ func (x *LeaseResponse) String() string {
 func (*LeaseResponse) ProtoMessage() {}
 
 func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[102]
+	mi := &file_control_controlpb_control_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7746,7 +7847,7 @@ func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseResponse.ProtoReflect.Descriptor instead.
 func (*LeaseResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{102}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *LeaseResponse) GetTask() uint64 {
@@ -7815,7 +7916,7 @@ type CompactionRun struct {
 
 func (x *CompactionRun) Reset() {
 	*x = CompactionRun{}
-	mi := &file_control_controlpb_control_proto_msgTypes[103]
+	mi := &file_control_controlpb_control_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7827,7 +7928,7 @@ func (x *CompactionRun) String() string {
 func (*CompactionRun) ProtoMessage() {}
 
 func (x *CompactionRun) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[103]
+	mi := &file_control_controlpb_control_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7840,7 +7941,7 @@ func (x *CompactionRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactionRun.ProtoReflect.Descriptor instead.
 func (*CompactionRun) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{103}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *CompactionRun) GetPartition() *Partition {
@@ -7897,7 +7998,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[104]
+	mi := &file_control_controlpb_control_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7909,7 +8010,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[104]
+	mi := &file_control_controlpb_control_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7922,7 +8023,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{104}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -7963,7 +8064,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[105]
+	mi := &file_control_controlpb_control_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7975,7 +8076,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[105]
+	mi := &file_control_controlpb_control_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7988,7 +8089,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{105}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ReportResponse) GetOver() bool {
@@ -8023,7 +8124,7 @@ type FinishRequest struct {
 
 func (x *FinishRequest) Reset() {
 	*x = FinishRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[106]
+	mi := &file_control_controlpb_control_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8035,7 +8136,7 @@ func (x *FinishRequest) String() string {
 func (*FinishRequest) ProtoMessage() {}
 
 func (x *FinishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[106]
+	mi := &file_control_controlpb_control_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8048,7 +8149,7 @@ func (x *FinishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishRequest.ProtoReflect.Descriptor instead.
 func (*FinishRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{106}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *FinishRequest) GetSession() uint64 {
@@ -8135,7 +8236,7 @@ type CompactedPartition struct {
 
 func (x *CompactedPartition) Reset() {
 	*x = CompactedPartition{}
-	mi := &file_control_controlpb_control_proto_msgTypes[107]
+	mi := &file_control_controlpb_control_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8147,7 +8248,7 @@ func (x *CompactedPartition) String() string {
 func (*CompactedPartition) ProtoMessage() {}
 
 func (x *CompactedPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[107]
+	mi := &file_control_controlpb_control_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8160,7 +8261,7 @@ func (x *CompactedPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedPartition.ProtoReflect.Descriptor instead.
 func (*CompactedPartition) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{107}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *CompactedPartition) GetPartition() *Partition {
@@ -8202,7 +8303,7 @@ type CompactedObject struct {
 
 func (x *CompactedObject) Reset() {
 	*x = CompactedObject{}
-	mi := &file_control_controlpb_control_proto_msgTypes[108]
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8214,7 +8315,7 @@ func (x *CompactedObject) String() string {
 func (*CompactedObject) ProtoMessage() {}
 
 func (x *CompactedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[108]
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8227,7 +8328,7 @@ func (x *CompactedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedObject.ProtoReflect.Descriptor instead.
 func (*CompactedObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{108}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *CompactedObject) GetNonce() []byte {
@@ -8263,7 +8364,7 @@ type CompactedRange struct {
 
 func (x *CompactedRange) Reset() {
 	*x = CompactedRange{}
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8275,7 +8376,7 @@ func (x *CompactedRange) String() string {
 func (*CompactedRange) ProtoMessage() {}
 
 func (x *CompactedRange) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8288,7 +8389,7 @@ func (x *CompactedRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedRange.ProtoReflect.Descriptor instead.
 func (*CompactedRange) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *CompactedRange) GetPartition() *Partition {
@@ -8373,7 +8474,7 @@ type DamagedExtent struct {
 
 func (x *DamagedExtent) Reset() {
 	*x = DamagedExtent{}
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8385,7 +8486,7 @@ func (x *DamagedExtent) String() string {
 func (*DamagedExtent) ProtoMessage() {}
 
 func (x *DamagedExtent) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8398,7 +8499,7 @@ func (x *DamagedExtent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedExtent.ProtoReflect.Descriptor instead.
 func (*DamagedExtent) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *DamagedExtent) GetPartition() *Partition {
@@ -8432,7 +8533,7 @@ type FinishResponse struct {
 
 func (x *FinishResponse) Reset() {
 	*x = FinishResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8444,7 +8545,7 @@ func (x *FinishResponse) String() string {
 func (*FinishResponse) ProtoMessage() {}
 
 func (x *FinishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8457,7 +8558,7 @@ func (x *FinishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishResponse.ProtoReflect.Descriptor instead.
 func (*FinishResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *FinishResponse) GetOver() bool {
@@ -8486,7 +8587,7 @@ type IndexEntry struct {
 
 func (x *IndexEntry) Reset() {
 	*x = IndexEntry{}
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8498,7 +8599,7 @@ func (x *IndexEntry) String() string {
 func (*IndexEntry) ProtoMessage() {}
 
 func (x *IndexEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8511,7 +8612,7 @@ func (x *IndexEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexEntry.ProtoReflect.Descriptor instead.
 func (*IndexEntry) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *IndexEntry) GetPartition() *Partition {
@@ -8546,7 +8647,7 @@ type UnreadableRequest struct {
 
 func (x *UnreadableRequest) Reset() {
 	*x = UnreadableRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8558,7 +8659,7 @@ func (x *UnreadableRequest) String() string {
 func (*UnreadableRequest) ProtoMessage() {}
 
 func (x *UnreadableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8571,7 +8672,7 @@ func (x *UnreadableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadableRequest.ProtoReflect.Descriptor instead.
 func (*UnreadableRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *UnreadableRequest) GetSession() uint64 {
@@ -8603,7 +8704,7 @@ type UnreadableResponse struct {
 
 func (x *UnreadableResponse) Reset() {
 	*x = UnreadableResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8615,7 +8716,7 @@ func (x *UnreadableResponse) String() string {
 func (*UnreadableResponse) ProtoMessage() {}
 
 func (x *UnreadableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8628,7 +8729,7 @@ func (x *UnreadableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadableResponse.ProtoReflect.Descriptor instead.
 func (*UnreadableResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
 }
 
 type UncheckedRequest struct {
@@ -8641,7 +8742,7 @@ type UncheckedRequest struct {
 
 func (x *UncheckedRequest) Reset() {
 	*x = UncheckedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8653,7 +8754,7 @@ func (x *UncheckedRequest) String() string {
 func (*UncheckedRequest) ProtoMessage() {}
 
 func (x *UncheckedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8666,7 +8767,7 @@ func (x *UncheckedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncheckedRequest.ProtoReflect.Descriptor instead.
 func (*UncheckedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *UncheckedRequest) GetSession() uint64 {
@@ -8693,7 +8794,7 @@ type UncheckedResponse struct {
 
 func (x *UncheckedResponse) Reset() {
 	*x = UncheckedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8705,7 +8806,7 @@ func (x *UncheckedResponse) String() string {
 func (*UncheckedResponse) ProtoMessage() {}
 
 func (x *UncheckedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8718,7 +8819,7 @@ func (x *UncheckedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncheckedResponse.ProtoReflect.Descriptor instead.
 func (*UncheckedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{116}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *UncheckedResponse) GetObjects() []*Object {
@@ -8747,7 +8848,7 @@ type CheckedRequest struct {
 
 func (x *CheckedRequest) Reset() {
 	*x = CheckedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8759,7 +8860,7 @@ func (x *CheckedRequest) String() string {
 func (*CheckedRequest) ProtoMessage() {}
 
 func (x *CheckedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8772,7 +8873,7 @@ func (x *CheckedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedRequest.ProtoReflect.Descriptor instead.
 func (*CheckedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{117}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *CheckedRequest) GetSession() uint64 {
@@ -8815,7 +8916,7 @@ type CheckedObject struct {
 
 func (x *CheckedObject) Reset() {
 	*x = CheckedObject{}
-	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8827,7 +8928,7 @@ func (x *CheckedObject) String() string {
 func (*CheckedObject) ProtoMessage() {}
 
 func (x *CheckedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8840,7 +8941,7 @@ func (x *CheckedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedObject.ProtoReflect.Descriptor instead.
 func (*CheckedObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{118}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *CheckedObject) GetSlot() uint32 {
@@ -8872,7 +8973,7 @@ type CheckedResponse struct {
 
 func (x *CheckedResponse) Reset() {
 	*x = CheckedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8884,7 +8985,7 @@ func (x *CheckedResponse) String() string {
 func (*CheckedResponse) ProtoMessage() {}
 
 func (x *CheckedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8897,7 +8998,7 @@ func (x *CheckedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedResponse.ProtoReflect.Descriptor instead.
 func (*CheckedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{119}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{120}
 }
 
 type EntriesRequest struct {
@@ -8910,7 +9011,7 @@ type EntriesRequest struct {
 
 func (x *EntriesRequest) Reset() {
 	*x = EntriesRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8922,7 +9023,7 @@ func (x *EntriesRequest) String() string {
 func (*EntriesRequest) ProtoMessage() {}
 
 func (x *EntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8935,7 +9036,7 @@ func (x *EntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntriesRequest.ProtoReflect.Descriptor instead.
 func (*EntriesRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{120}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *EntriesRequest) GetShare() string {
@@ -8962,7 +9063,7 @@ type EntriesResponse struct {
 
 func (x *EntriesResponse) Reset() {
 	*x = EntriesResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8974,7 +9075,7 @@ func (x *EntriesResponse) String() string {
 func (*EntriesResponse) ProtoMessage() {}
 
 func (x *EntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8987,7 +9088,7 @@ func (x *EntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntriesResponse.ProtoReflect.Descriptor instead.
 func (*EntriesResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{121}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *EntriesResponse) GetObjects() []*Object {
@@ -9020,7 +9121,7 @@ type EntryRun struct {
 
 func (x *EntryRun) Reset() {
 	*x = EntryRun{}
-	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9032,7 +9133,7 @@ func (x *EntryRun) String() string {
 func (*EntryRun) ProtoMessage() {}
 
 func (x *EntryRun) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9045,7 +9146,7 @@ func (x *EntryRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRun.ProtoReflect.Descriptor instead.
 func (*EntryRun) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{122}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *EntryRun) GetTopic() string {
@@ -9109,7 +9210,7 @@ type SkipRequest struct {
 
 func (x *SkipRequest) Reset() {
 	*x = SkipRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[123]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9121,7 +9222,7 @@ func (x *SkipRequest) String() string {
 func (*SkipRequest) ProtoMessage() {}
 
 func (x *SkipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[123]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9134,7 +9235,7 @@ func (x *SkipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipRequest.ProtoReflect.Descriptor instead.
 func (*SkipRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{123}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *SkipRequest) GetShare() string {
@@ -9176,7 +9277,7 @@ type SkipResponse struct {
 
 func (x *SkipResponse) Reset() {
 	*x = SkipResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[124]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9188,7 +9289,7 @@ func (x *SkipResponse) String() string {
 func (*SkipResponse) ProtoMessage() {}
 
 func (x *SkipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[124]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9201,7 +9302,7 @@ func (x *SkipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipResponse.ProtoReflect.Descriptor instead.
 func (*SkipResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{124}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *SkipResponse) GetError() int32 {
@@ -9236,7 +9337,7 @@ type SkippedRecords struct {
 
 func (x *SkippedRecords) Reset() {
 	*x = SkippedRecords{}
-	mi := &file_control_controlpb_control_proto_msgTypes[125]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9248,7 +9349,7 @@ func (x *SkippedRecords) String() string {
 func (*SkippedRecords) ProtoMessage() {}
 
 func (x *SkippedRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[125]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9261,7 +9362,7 @@ func (x *SkippedRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedRecords.ProtoReflect.Descriptor instead.
 func (*SkippedRecords) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{125}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *SkippedRecords) GetTopicId() []byte {
@@ -9286,7 +9387,7 @@ type ListDeletedRequest struct {
 
 func (x *ListDeletedRequest) Reset() {
 	*x = ListDeletedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[126]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9298,7 +9399,7 @@ func (x *ListDeletedRequest) String() string {
 func (*ListDeletedRequest) ProtoMessage() {}
 
 func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[126]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9311,7 +9412,7 @@ func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ListDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{126}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{127}
 }
 
 type ListDeletedResponse struct {
@@ -9323,7 +9424,7 @@ type ListDeletedResponse struct {
 
 func (x *ListDeletedResponse) Reset() {
 	*x = ListDeletedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[127]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9335,7 +9436,7 @@ func (x *ListDeletedResponse) String() string {
 func (*ListDeletedResponse) ProtoMessage() {}
 
 func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[127]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9348,7 +9449,7 @@ func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ListDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{127}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ListDeletedResponse) GetTopics() []*DeletedTopic {
@@ -9373,7 +9474,7 @@ type DeletedTopic struct {
 
 func (x *DeletedTopic) Reset() {
 	*x = DeletedTopic{}
-	mi := &file_control_controlpb_control_proto_msgTypes[128]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9385,7 +9486,7 @@ func (x *DeletedTopic) String() string {
 func (*DeletedTopic) ProtoMessage() {}
 
 func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[128]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9398,7 +9499,7 @@ func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedTopic.ProtoReflect.Descriptor instead.
 func (*DeletedTopic) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{128}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *DeletedTopic) GetName() string {
@@ -9460,7 +9561,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[129]
+	mi := &file_control_controlpb_control_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9472,7 +9573,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[129]
+	mi := &file_control_controlpb_control_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9485,7 +9586,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{129}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *RestoreRequest) GetId() []byte {
@@ -9512,7 +9613,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[130]
+	mi := &file_control_controlpb_control_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9524,7 +9625,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[130]
+	mi := &file_control_controlpb_control_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9537,7 +9638,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{130}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *RestoreResponse) GetError() int32 {
@@ -9563,7 +9664,7 @@ type PurgeRequest struct {
 
 func (x *PurgeRequest) Reset() {
 	*x = PurgeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[131]
+	mi := &file_control_controlpb_control_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9575,7 +9676,7 @@ func (x *PurgeRequest) String() string {
 func (*PurgeRequest) ProtoMessage() {}
 
 func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[131]
+	mi := &file_control_controlpb_control_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9588,7 +9689,7 @@ func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeRequest.ProtoReflect.Descriptor instead.
 func (*PurgeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{131}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *PurgeRequest) GetId() []byte {
@@ -9608,7 +9709,7 @@ type PurgeResponse struct {
 
 func (x *PurgeResponse) Reset() {
 	*x = PurgeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[132]
+	mi := &file_control_controlpb_control_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9620,7 +9721,7 @@ func (x *PurgeResponse) String() string {
 func (*PurgeResponse) ProtoMessage() {}
 
 func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[132]
+	mi := &file_control_controlpb_control_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9633,7 +9734,7 @@ func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeResponse.ProtoReflect.Descriptor instead.
 func (*PurgeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{132}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *PurgeResponse) GetError() int32 {
@@ -10033,7 +10134,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05Usage\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\x03R\arecords\"\x86\x04\n" +
+	"\arecords\x18\x03 \x01(\x03R\arecords\"\xcf\x04\n" +
 	"\x10HeartbeatRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1d\n" +
 	"\n" +
@@ -10047,7 +10148,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06topics\x18\t \x01(\v2!.isthmus.control.v1.TopicsVersionR\x06topics\x12?\n" +
 	"\vquota_wants\x18\n" +
 	" \x01(\v2\x1e.isthmus.control.v1.QuotaWantsR\n" +
-	"quotaWants\"=\n" +
+	"quotaWants\x12G\n" +
+	"\x0eheld_producers\x18\x10 \x03(\v2 .isthmus.control.v1.HeldProducerR\rheldProducers\"=\n" +
 	"\rTopicsVersion\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x18\n" +
 	"\achanges\x18\x02 \x01(\x04R\achanges\"\x9c\x01\n" +
@@ -10063,7 +10165,14 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"ShareFault\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\":\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xbd\x01\n" +
+	"\fHeldProducer\x12\x1b\n" +
+	"\tclient_id\x18\x01 \x01(\tR\bclientId\x12\x1a\n" +
+	"\bsoftware\x18\x02 \x01(\tR\bsoftware\x12\x14\n" +
+	"\x05cause\x18\x03 \x01(\tR\x05cause\x12\x19\n" +
+	"\bbytes_in\x18\x04 \x01(\x03R\abytesIn\x12*\n" +
+	"\x11possible_bytes_in\x18\x05 \x01(\x03R\x0fpossibleBytesIn\x12\x17\n" +
+	"\await_ms\x18\x06 \x01(\x03R\x06waitMs\":\n" +
 	"\n" +
 	"ShareMeter\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x16\n" +
@@ -10286,7 +10395,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x13ConfirmClockRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"*\n" +
 	"\x14ConfirmClockResponse\x12\x12\n" +
-	"\x04time\x18\x01 \x01(\x03R\x04time\"\xcd\x02\n" +
+	"\x04time\x18\x01 \x01(\x03R\x04time\"\x96\x03\n" +
 	"\vAgentStatus\x12\x14\n" +
 	"\x05agent\x18\x01 \x01(\tR\x05agent\x12\x18\n" +
 	"\asession\x18\x02 \x01(\x04R\asession\x12\x14\n" +
@@ -10300,7 +10409,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"throughput\x18\t \x01(\v2\x1e.isthmus.control.v1.ThroughputR\n" +
 	"throughput\x126\n" +
 	"\x06faults\x18\n" +
-	" \x03(\v2\x1e.isthmus.control.v1.ShareFaultR\x06faults\"\x95\x01\n" +
+	" \x03(\v2\x1e.isthmus.control.v1.ShareFaultR\x06faults\x12G\n" +
+	"\x0eheld_producers\x18\x10 \x03(\v2 .isthmus.control.v1.HeldProducerR\rheldProducers\"\x95\x01\n" +
 	"\fLeaseRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x12\n" +
 	"\x04skip\x18\x02 \x03(\tR\x04skip\x12\x16\n" +
@@ -10532,7 +10642,7 @@ func file_control_controlpb_control_proto_rawDescGZIP() []byte {
 }
 
 var file_control_controlpb_control_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 136)
+var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 137)
 var file_control_controlpb_control_proto_goTypes = []any{
 	(TaskKind)(0),                // 0: isthmus.control.v1.TaskKind
 	(Fault)(0),                   // 1: isthmus.control.v1.Fault
@@ -10592,104 +10702,105 @@ var file_control_controlpb_control_proto_goTypes = []any{
 	(*TopicsUpdate)(nil),         // 55: isthmus.control.v1.TopicsUpdate
 	(*QuotaWants)(nil),           // 56: isthmus.control.v1.QuotaWants
 	(*ShareFault)(nil),           // 57: isthmus.control.v1.ShareFault
-	(*ShareMeter)(nil),           // 58: isthmus.control.v1.ShareMeter
-	(*MeterRequest)(nil),         // 59: isthmus.control.v1.MeterRequest
-	(*MeterResponse)(nil),        // 60: isthmus.control.v1.MeterResponse
-	(*MeterRow)(nil),             // 61: isthmus.control.v1.MeterRow
-	(*ShareStored)(nil),          // 62: isthmus.control.v1.ShareStored
-	(*HeartbeatResponse)(nil),    // 63: isthmus.control.v1.HeartbeatResponse
-	(*EndSessionRequest)(nil),    // 64: isthmus.control.v1.EndSessionRequest
-	(*EndSessionResponse)(nil),   // 65: isthmus.control.v1.EndSessionResponse
-	(*BucketTokenRequest)(nil),   // 66: isthmus.control.v1.BucketTokenRequest
-	(*BucketTokenResponse)(nil),  // 67: isthmus.control.v1.BucketTokenResponse
-	(*CallRequest)(nil),          // 68: isthmus.control.v1.CallRequest
-	(*CallId)(nil),               // 69: isthmus.control.v1.CallId
-	(*Moment)(nil),               // 70: isthmus.control.v1.Moment
-	(*CallResponse)(nil),         // 71: isthmus.control.v1.CallResponse
-	(*ProducerEpoch)(nil),        // 72: isthmus.control.v1.ProducerEpoch
-	(*CallAllRequest)(nil),       // 73: isthmus.control.v1.CallAllRequest
-	(*CallAllResponse)(nil),      // 74: isthmus.control.v1.CallAllResponse
-	(*StatusRequest)(nil),        // 75: isthmus.control.v1.StatusRequest
-	(*StatusResponse)(nil),       // 76: isthmus.control.v1.StatusResponse
-	(*Throughput)(nil),           // 77: isthmus.control.v1.Throughput
-	(*ActivityRequest)(nil),      // 78: isthmus.control.v1.ActivityRequest
-	(*ActivityResponse)(nil),     // 79: isthmus.control.v1.ActivityResponse
-	(*TopicActivity)(nil),        // 80: isthmus.control.v1.TopicActivity
-	(*ConsumerGroupLag)(nil),     // 81: isthmus.control.v1.ConsumerGroupLag
-	(*ControlNode)(nil),          // 82: isthmus.control.v1.ControlNode
-	(*JoinRequest)(nil),          // 83: isthmus.control.v1.JoinRequest
-	(*JoinResponse)(nil),         // 84: isthmus.control.v1.JoinResponse
-	(*MeetRequest)(nil),          // 85: isthmus.control.v1.MeetRequest
-	(*MeetResponse)(nil),         // 86: isthmus.control.v1.MeetResponse
-	(*ConfirmRequest)(nil),       // 87: isthmus.control.v1.ConfirmRequest
-	(*ConfirmResponse)(nil),      // 88: isthmus.control.v1.ConfirmResponse
-	(*InviteRequest)(nil),        // 89: isthmus.control.v1.InviteRequest
-	(*InviteResponse)(nil),       // 90: isthmus.control.v1.InviteResponse
-	(*RemoveNodeRequest)(nil),    // 91: isthmus.control.v1.RemoveNodeRequest
-	(*RemoveNodeResponse)(nil),   // 92: isthmus.control.v1.RemoveNodeResponse
-	(*TransferRequest)(nil),      // 93: isthmus.control.v1.TransferRequest
-	(*TransferResponse)(nil),     // 94: isthmus.control.v1.TransferResponse
-	(*ShareGarbage)(nil),         // 95: isthmus.control.v1.ShareGarbage
-	(*ObjectsRequest)(nil),       // 96: isthmus.control.v1.ObjectsRequest
-	(*ObjectsResponse)(nil),      // 97: isthmus.control.v1.ObjectsResponse
-	(*BackupRequest)(nil),        // 98: isthmus.control.v1.BackupRequest
-	(*BackupResponse)(nil),       // 99: isthmus.control.v1.BackupResponse
-	(*ConfirmClockRequest)(nil),  // 100: isthmus.control.v1.ConfirmClockRequest
-	(*ConfirmClockResponse)(nil), // 101: isthmus.control.v1.ConfirmClockResponse
-	(*AgentStatus)(nil),          // 102: isthmus.control.v1.AgentStatus
-	(*LeaseRequest)(nil),         // 103: isthmus.control.v1.LeaseRequest
-	(*LeaseResponse)(nil),        // 104: isthmus.control.v1.LeaseResponse
-	(*CompactionRun)(nil),        // 105: isthmus.control.v1.CompactionRun
-	(*ReportRequest)(nil),        // 106: isthmus.control.v1.ReportRequest
-	(*ReportResponse)(nil),       // 107: isthmus.control.v1.ReportResponse
-	(*FinishRequest)(nil),        // 108: isthmus.control.v1.FinishRequest
-	(*CompactedPartition)(nil),   // 109: isthmus.control.v1.CompactedPartition
-	(*CompactedObject)(nil),      // 110: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),       // 111: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),        // 112: isthmus.control.v1.DamagedExtent
-	(*FinishResponse)(nil),       // 113: isthmus.control.v1.FinishResponse
-	(*IndexEntry)(nil),           // 114: isthmus.control.v1.IndexEntry
-	(*UnreadableRequest)(nil),    // 115: isthmus.control.v1.UnreadableRequest
-	(*UnreadableResponse)(nil),   // 116: isthmus.control.v1.UnreadableResponse
-	(*UncheckedRequest)(nil),     // 117: isthmus.control.v1.UncheckedRequest
-	(*UncheckedResponse)(nil),    // 118: isthmus.control.v1.UncheckedResponse
-	(*CheckedRequest)(nil),       // 119: isthmus.control.v1.CheckedRequest
-	(*CheckedObject)(nil),        // 120: isthmus.control.v1.CheckedObject
-	(*CheckedResponse)(nil),      // 121: isthmus.control.v1.CheckedResponse
-	(*EntriesRequest)(nil),       // 122: isthmus.control.v1.EntriesRequest
-	(*EntriesResponse)(nil),      // 123: isthmus.control.v1.EntriesResponse
-	(*EntryRun)(nil),             // 124: isthmus.control.v1.EntryRun
-	(*SkipRequest)(nil),          // 125: isthmus.control.v1.SkipRequest
-	(*SkipResponse)(nil),         // 126: isthmus.control.v1.SkipResponse
-	(*SkippedRecords)(nil),       // 127: isthmus.control.v1.SkippedRecords
-	(*ListDeletedRequest)(nil),   // 128: isthmus.control.v1.ListDeletedRequest
-	(*ListDeletedResponse)(nil),  // 129: isthmus.control.v1.ListDeletedResponse
-	(*DeletedTopic)(nil),         // 130: isthmus.control.v1.DeletedTopic
-	(*RestoreRequest)(nil),       // 131: isthmus.control.v1.RestoreRequest
-	(*RestoreResponse)(nil),      // 132: isthmus.control.v1.RestoreResponse
-	(*PurgeRequest)(nil),         // 133: isthmus.control.v1.PurgeRequest
-	(*PurgeResponse)(nil),        // 134: isthmus.control.v1.PurgeResponse
-	nil,                          // 135: isthmus.control.v1.Topic.ConfigEntry
-	nil,                          // 136: isthmus.control.v1.StatusResponse.StoppedMsEntry
-	nil,                          // 137: isthmus.control.v1.MeetRequest.PlacesEntry
-	(*schemapb.Noted)(nil),       // 138: isthmus.schema.v1.Noted
-	(*mirrorpb.Span)(nil),        // 139: isthmus.mirror.v1.Span
-	(*Budgets)(nil),              // 140: isthmus.control.v1.Budgets
-	(*UsersReport)(nil),          // 141: isthmus.control.v1.UsersReport
-	(*AclsReport)(nil),           // 142: isthmus.control.v1.AclsReport
-	(*UsersUpdate)(nil),          // 143: isthmus.control.v1.UsersUpdate
-	(*AclsUpdate)(nil),           // 144: isthmus.control.v1.AclsUpdate
-	(*MetricsSubscriptions)(nil), // 145: isthmus.control.v1.MetricsSubscriptions
-	(*ClientConnection)(nil),     // 146: isthmus.control.v1.ClientConnection
-	(*LoginRefusal)(nil),         // 147: isthmus.control.v1.LoginRefusal
-	(*BudgetsRequest)(nil),       // 148: isthmus.control.v1.BudgetsRequest
-	(*AccessRequest)(nil),        // 149: isthmus.control.v1.AccessRequest
-	(*BudgetsResponse)(nil),      // 150: isthmus.control.v1.BudgetsResponse
-	(*AccessResponse)(nil),       // 151: isthmus.control.v1.AccessResponse
+	(*HeldProducer)(nil),         // 58: isthmus.control.v1.HeldProducer
+	(*ShareMeter)(nil),           // 59: isthmus.control.v1.ShareMeter
+	(*MeterRequest)(nil),         // 60: isthmus.control.v1.MeterRequest
+	(*MeterResponse)(nil),        // 61: isthmus.control.v1.MeterResponse
+	(*MeterRow)(nil),             // 62: isthmus.control.v1.MeterRow
+	(*ShareStored)(nil),          // 63: isthmus.control.v1.ShareStored
+	(*HeartbeatResponse)(nil),    // 64: isthmus.control.v1.HeartbeatResponse
+	(*EndSessionRequest)(nil),    // 65: isthmus.control.v1.EndSessionRequest
+	(*EndSessionResponse)(nil),   // 66: isthmus.control.v1.EndSessionResponse
+	(*BucketTokenRequest)(nil),   // 67: isthmus.control.v1.BucketTokenRequest
+	(*BucketTokenResponse)(nil),  // 68: isthmus.control.v1.BucketTokenResponse
+	(*CallRequest)(nil),          // 69: isthmus.control.v1.CallRequest
+	(*CallId)(nil),               // 70: isthmus.control.v1.CallId
+	(*Moment)(nil),               // 71: isthmus.control.v1.Moment
+	(*CallResponse)(nil),         // 72: isthmus.control.v1.CallResponse
+	(*ProducerEpoch)(nil),        // 73: isthmus.control.v1.ProducerEpoch
+	(*CallAllRequest)(nil),       // 74: isthmus.control.v1.CallAllRequest
+	(*CallAllResponse)(nil),      // 75: isthmus.control.v1.CallAllResponse
+	(*StatusRequest)(nil),        // 76: isthmus.control.v1.StatusRequest
+	(*StatusResponse)(nil),       // 77: isthmus.control.v1.StatusResponse
+	(*Throughput)(nil),           // 78: isthmus.control.v1.Throughput
+	(*ActivityRequest)(nil),      // 79: isthmus.control.v1.ActivityRequest
+	(*ActivityResponse)(nil),     // 80: isthmus.control.v1.ActivityResponse
+	(*TopicActivity)(nil),        // 81: isthmus.control.v1.TopicActivity
+	(*ConsumerGroupLag)(nil),     // 82: isthmus.control.v1.ConsumerGroupLag
+	(*ControlNode)(nil),          // 83: isthmus.control.v1.ControlNode
+	(*JoinRequest)(nil),          // 84: isthmus.control.v1.JoinRequest
+	(*JoinResponse)(nil),         // 85: isthmus.control.v1.JoinResponse
+	(*MeetRequest)(nil),          // 86: isthmus.control.v1.MeetRequest
+	(*MeetResponse)(nil),         // 87: isthmus.control.v1.MeetResponse
+	(*ConfirmRequest)(nil),       // 88: isthmus.control.v1.ConfirmRequest
+	(*ConfirmResponse)(nil),      // 89: isthmus.control.v1.ConfirmResponse
+	(*InviteRequest)(nil),        // 90: isthmus.control.v1.InviteRequest
+	(*InviteResponse)(nil),       // 91: isthmus.control.v1.InviteResponse
+	(*RemoveNodeRequest)(nil),    // 92: isthmus.control.v1.RemoveNodeRequest
+	(*RemoveNodeResponse)(nil),   // 93: isthmus.control.v1.RemoveNodeResponse
+	(*TransferRequest)(nil),      // 94: isthmus.control.v1.TransferRequest
+	(*TransferResponse)(nil),     // 95: isthmus.control.v1.TransferResponse
+	(*ShareGarbage)(nil),         // 96: isthmus.control.v1.ShareGarbage
+	(*ObjectsRequest)(nil),       // 97: isthmus.control.v1.ObjectsRequest
+	(*ObjectsResponse)(nil),      // 98: isthmus.control.v1.ObjectsResponse
+	(*BackupRequest)(nil),        // 99: isthmus.control.v1.BackupRequest
+	(*BackupResponse)(nil),       // 100: isthmus.control.v1.BackupResponse
+	(*ConfirmClockRequest)(nil),  // 101: isthmus.control.v1.ConfirmClockRequest
+	(*ConfirmClockResponse)(nil), // 102: isthmus.control.v1.ConfirmClockResponse
+	(*AgentStatus)(nil),          // 103: isthmus.control.v1.AgentStatus
+	(*LeaseRequest)(nil),         // 104: isthmus.control.v1.LeaseRequest
+	(*LeaseResponse)(nil),        // 105: isthmus.control.v1.LeaseResponse
+	(*CompactionRun)(nil),        // 106: isthmus.control.v1.CompactionRun
+	(*ReportRequest)(nil),        // 107: isthmus.control.v1.ReportRequest
+	(*ReportResponse)(nil),       // 108: isthmus.control.v1.ReportResponse
+	(*FinishRequest)(nil),        // 109: isthmus.control.v1.FinishRequest
+	(*CompactedPartition)(nil),   // 110: isthmus.control.v1.CompactedPartition
+	(*CompactedObject)(nil),      // 111: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),       // 112: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),        // 113: isthmus.control.v1.DamagedExtent
+	(*FinishResponse)(nil),       // 114: isthmus.control.v1.FinishResponse
+	(*IndexEntry)(nil),           // 115: isthmus.control.v1.IndexEntry
+	(*UnreadableRequest)(nil),    // 116: isthmus.control.v1.UnreadableRequest
+	(*UnreadableResponse)(nil),   // 117: isthmus.control.v1.UnreadableResponse
+	(*UncheckedRequest)(nil),     // 118: isthmus.control.v1.UncheckedRequest
+	(*UncheckedResponse)(nil),    // 119: isthmus.control.v1.UncheckedResponse
+	(*CheckedRequest)(nil),       // 120: isthmus.control.v1.CheckedRequest
+	(*CheckedObject)(nil),        // 121: isthmus.control.v1.CheckedObject
+	(*CheckedResponse)(nil),      // 122: isthmus.control.v1.CheckedResponse
+	(*EntriesRequest)(nil),       // 123: isthmus.control.v1.EntriesRequest
+	(*EntriesResponse)(nil),      // 124: isthmus.control.v1.EntriesResponse
+	(*EntryRun)(nil),             // 125: isthmus.control.v1.EntryRun
+	(*SkipRequest)(nil),          // 126: isthmus.control.v1.SkipRequest
+	(*SkipResponse)(nil),         // 127: isthmus.control.v1.SkipResponse
+	(*SkippedRecords)(nil),       // 128: isthmus.control.v1.SkippedRecords
+	(*ListDeletedRequest)(nil),   // 129: isthmus.control.v1.ListDeletedRequest
+	(*ListDeletedResponse)(nil),  // 130: isthmus.control.v1.ListDeletedResponse
+	(*DeletedTopic)(nil),         // 131: isthmus.control.v1.DeletedTopic
+	(*RestoreRequest)(nil),       // 132: isthmus.control.v1.RestoreRequest
+	(*RestoreResponse)(nil),      // 133: isthmus.control.v1.RestoreResponse
+	(*PurgeRequest)(nil),         // 134: isthmus.control.v1.PurgeRequest
+	(*PurgeResponse)(nil),        // 135: isthmus.control.v1.PurgeResponse
+	nil,                          // 136: isthmus.control.v1.Topic.ConfigEntry
+	nil,                          // 137: isthmus.control.v1.StatusResponse.StoppedMsEntry
+	nil,                          // 138: isthmus.control.v1.MeetRequest.PlacesEntry
+	(*schemapb.Noted)(nil),       // 139: isthmus.schema.v1.Noted
+	(*mirrorpb.Span)(nil),        // 140: isthmus.mirror.v1.Span
+	(*Budgets)(nil),              // 141: isthmus.control.v1.Budgets
+	(*UsersReport)(nil),          // 142: isthmus.control.v1.UsersReport
+	(*AclsReport)(nil),           // 143: isthmus.control.v1.AclsReport
+	(*UsersUpdate)(nil),          // 144: isthmus.control.v1.UsersUpdate
+	(*AclsUpdate)(nil),           // 145: isthmus.control.v1.AclsUpdate
+	(*MetricsSubscriptions)(nil), // 146: isthmus.control.v1.MetricsSubscriptions
+	(*ClientConnection)(nil),     // 147: isthmus.control.v1.ClientConnection
+	(*LoginRefusal)(nil),         // 148: isthmus.control.v1.LoginRefusal
+	(*BudgetsRequest)(nil),       // 149: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 150: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 151: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 152: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
-	138, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
-	139, // 1: isthmus.control.v1.CommitRequest.spans:type_name -> isthmus.mirror.v1.Span
+	139, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
+	140, // 1: isthmus.control.v1.CommitRequest.spans:type_name -> isthmus.mirror.v1.Span
 	5,   // 2: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
 	10,  // 3: isthmus.control.v1.Extent.marker:type_name -> isthmus.control.v1.Marker
 	13,  // 4: isthmus.control.v1.PlanRequest.partitions:type_name -> isthmus.control.v1.PlanPartition
@@ -10711,14 +10822,14 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	22,  // 20: isthmus.control.v1.ListOffsetsResponse.partitions:type_name -> isthmus.control.v1.OffsetFound
 	9,   // 21: isthmus.control.v1.OffsetFound.extent:type_name -> isthmus.control.v1.Extent
 	25,  // 22: isthmus.control.v1.TopicsResponse.topics:type_name -> isthmus.control.v1.Topic
-	135, // 23: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
+	136, // 23: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
 	30,  // 24: isthmus.control.v1.LoginResponse.shares:type_name -> isthmus.control.v1.Share
 	29,  // 25: isthmus.control.v1.LoginResponse.keys:type_name -> isthmus.control.v1.GossipKeys
 	33,  // 26: isthmus.control.v1.LoginResponse.quota:type_name -> isthmus.control.v1.Quota
 	28,  // 27: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
 	31,  // 28: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
 	33,  // 29: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
-	140, // 30: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
+	141, // 30: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
 	36,  // 31: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
 	30,  // 32: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
 	32,  // 33: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
@@ -10737,162 +10848,164 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	34,  // 46: isthmus.control.v1.WallsResponse.offers:type_name -> isthmus.control.v1.Grant
 	47,  // 47: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
 	52,  // 48: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
-	58,  // 49: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
+	59,  // 49: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
 	57,  // 50: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	141, // 51: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
-	142, // 52: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
+	142, // 51: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
+	143, // 52: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
 	54,  // 53: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
 	56,  // 54: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
-	54,  // 55: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
-	25,  // 56: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
-	61,  // 57: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
-	62,  // 58: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
-	29,  // 59: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	33,  // 60: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
-	30,  // 61: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
-	28,  // 62: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	143, // 63: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
-	144, // 64: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
-	34,  // 65: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
-	145, // 66: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
-	55,  // 67: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
-	72,  // 68: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	69,  // 69: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	146, // 70: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
-	72,  // 71: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	147, // 72: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
-	68,  // 73: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
-	71,  // 74: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	102, // 75: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	95,  // 76: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
-	82,  // 77: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
-	77,  // 78: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	136, // 79: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
-	80,  // 80: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	81,  // 81: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	77,  // 82: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	137, // 83: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	77,  // 84: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	57,  // 85: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
-	0,   // 86: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	8,   // 87: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	105, // 88: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	7,   // 89: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 90: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 91: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	110, // 92: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	111, // 93: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	112, // 94: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	110, // 95: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	109, // 96: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	7,   // 97: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 98: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 99: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 100: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
-	114, // 101: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 102: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 103: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
-	120, // 104: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
-	114, // 105: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 106: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 107: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
-	124, // 108: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
-	7,   // 109: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 110: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
-	1,   // 111: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
-	114, // 112: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
-	114, // 113: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
-	127, // 114: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
-	130, // 115: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	2,   // 116: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	4,   // 117: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	12,  // 118: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	16,  // 119: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	19,  // 120: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	23,  // 121: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	115, // 122: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
-	26,  // 123: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	53,  // 124: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	64,  // 125: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	66,  // 126: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	68,  // 127: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	73,  // 128: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	48,  // 129: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	50,  // 130: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	40,  // 131: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	42,  // 132: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	45,  // 133: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	148, // 134: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	149, // 135: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	125, // 136: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	103, // 137: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	106, // 138: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	108, // 139: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	117, // 140: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	119, // 141: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	128, // 142: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	131, // 143: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	133, // 144: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	83,  // 145: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	85,  // 146: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	87,  // 147: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	89,  // 148: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	91,  // 149: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	93,  // 150: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	75,  // 151: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	100, // 152: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	59,  // 153: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	96,  // 154: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	122, // 155: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	78,  // 156: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	98,  // 157: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 158: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 159: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 160: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 161: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 162: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	24,  // 163: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	116, // 164: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	27,  // 165: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	63,  // 166: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	65,  // 167: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	67,  // 168: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	71,  // 169: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	74,  // 170: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	49,  // 171: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	51,  // 172: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	41,  // 173: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	43,  // 174: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	46,  // 175: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	150, // 176: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	151, // 177: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	126, // 178: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	104, // 179: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	107, // 180: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	113, // 181: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	118, // 182: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	121, // 183: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	129, // 184: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	132, // 185: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	134, // 186: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	84,  // 187: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	86,  // 188: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	88,  // 189: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	90,  // 190: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	92,  // 191: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	94,  // 192: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	76,  // 193: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	101, // 194: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	60,  // 195: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	97,  // 196: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	123, // 197: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	79,  // 198: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	99,  // 199: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	158, // [158:200] is the sub-list for method output_type
-	116, // [116:158] is the sub-list for method input_type
-	116, // [116:116] is the sub-list for extension type_name
-	116, // [116:116] is the sub-list for extension extendee
-	0,   // [0:116] is the sub-list for field type_name
+	58,  // 55: isthmus.control.v1.HeartbeatRequest.held_producers:type_name -> isthmus.control.v1.HeldProducer
+	54,  // 56: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
+	25,  // 57: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
+	62,  // 58: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
+	63,  // 59: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
+	29,  // 60: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	33,  // 61: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
+	30,  // 62: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
+	28,  // 63: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	144, // 64: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
+	145, // 65: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
+	34,  // 66: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
+	146, // 67: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
+	55,  // 68: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
+	73,  // 69: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	70,  // 70: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
+	147, // 71: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
+	73,  // 72: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	148, // 73: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
+	69,  // 74: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
+	72,  // 75: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
+	103, // 76: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	96,  // 77: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	83,  // 78: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
+	78,  // 79: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
+	137, // 80: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
+	81,  // 81: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	82,  // 82: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	78,  // 83: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	138, // 84: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	78,  // 85: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	57,  // 86: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	58,  // 87: isthmus.control.v1.AgentStatus.held_producers:type_name -> isthmus.control.v1.HeldProducer
+	0,   // 88: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
+	8,   // 89: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	106, // 90: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	7,   // 91: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 92: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 93: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	111, // 94: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	112, // 95: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	113, // 96: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	111, // 97: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	110, // 98: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	7,   // 99: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 100: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 101: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 102: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
+	115, // 103: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 104: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 105: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
+	121, // 106: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	115, // 107: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 108: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 109: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
+	125, // 110: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	7,   // 111: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 112: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
+	1,   // 113: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
+	115, // 114: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	115, // 115: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	128, // 116: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	131, // 117: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	2,   // 118: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 119: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 120: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 121: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 122: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 123: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	116, // 124: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	26,  // 125: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	53,  // 126: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	65,  // 127: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	67,  // 128: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	69,  // 129: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	74,  // 130: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	48,  // 131: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	50,  // 132: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	40,  // 133: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	42,  // 134: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	45,  // 135: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	149, // 136: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	150, // 137: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	126, // 138: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	104, // 139: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	107, // 140: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	109, // 141: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	118, // 142: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	120, // 143: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	129, // 144: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	132, // 145: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	134, // 146: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	84,  // 147: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	86,  // 148: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	88,  // 149: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	90,  // 150: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	92,  // 151: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	94,  // 152: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	76,  // 153: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	101, // 154: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	60,  // 155: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	97,  // 156: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	123, // 157: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	79,  // 158: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	99,  // 159: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 160: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 161: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 162: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 163: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 164: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	24,  // 165: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	117, // 166: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	27,  // 167: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	64,  // 168: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	66,  // 169: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	68,  // 170: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	72,  // 171: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	75,  // 172: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	49,  // 173: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	51,  // 174: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	41,  // 175: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	43,  // 176: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	46,  // 177: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	151, // 178: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	152, // 179: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	127, // 180: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	105, // 181: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	108, // 182: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	114, // 183: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	119, // 184: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	122, // 185: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	130, // 186: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	133, // 187: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	135, // 188: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	85,  // 189: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	87,  // 190: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	89,  // 191: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	91,  // 192: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	93,  // 193: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	95,  // 194: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	77,  // 195: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	102, // 196: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	61,  // 197: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	98,  // 198: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	124, // 199: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	80,  // 200: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	100, // 201: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	160, // [160:202] is the sub-list for method output_type
+	118, // [118:160] is the sub-list for method input_type
+	118, // [118:118] is the sub-list for extension type_name
+	118, // [118:118] is the sub-list for extension extendee
+	0,   // [0:118] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }
@@ -10927,7 +11040,7 @@ func file_control_controlpb_control_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_control_proto_rawDesc), len(file_control_controlpb_control_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   136,
+			NumMessages:   137,
 			NumExtensions: 0,
 			NumServices:   10,
 		},
