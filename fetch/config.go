@@ -22,7 +22,7 @@ type Config struct {
 	// IdleBufferBytes bounds the buffers kept for later reads, in addition to the limits above. More are kept only in
 	// place of buffers that were in use.
 	IdleBufferBytes int64
-	// PrefetchBytes is how far the bytes of a cold partition are read ahead of its reader.
+	// PrefetchBytes is how far the bytes of a cold partition are read ahead of its reader: at first, and up to eight times as far.
 	PrefetchBytes int64
 	// MaxResponseBytes caps fetch.max.bytes. As in Kafka, the first batch may be larger.
 	MaxResponseBytes int64
@@ -64,7 +64,7 @@ type Config struct {
 	// MaxChunk is the largest object read whole. Larger ones are read in ranges of ChunkAlign bytes.
 	MaxChunk   int64
 	ChunkAlign int64
-	// CoalesceGap is the largest distance between two cold ranges of an object that one GET reads.
+	// CoalesceGap is how many bytes of history cost as much as a GET. So one GET reads ranges that are this far apart.
 	CoalesceGap int64
 	// LongExtent is the size above which an extent of a compacted segment is read in pieces.
 	LongExtent int64
@@ -121,13 +121,13 @@ func Default() Config {
 		SessionIdle:          2 * time.Minute,
 		MaxChunk:             16 << 20,
 		ChunkAlign:           4 << 20,
-		CoalesceGap:          256 << 10,
+		CoalesceGap:          128 << 10,
 		LongExtent:           2 << 20,
 		ReadTimeout:          10 * time.Second,
 		ReadAttempts:         4,
 		RetryBackoff:         50 * time.Millisecond,
 		TailReads:            64,
-		ColdReads:            16,
+		ColdReads:            64,
 		HedgeBudget:          10,
 		HedgeFloor:           5 * time.Millisecond,
 		PeerTimeout:          time.Second,

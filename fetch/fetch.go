@@ -63,7 +63,7 @@ type part struct {
 	reads         []*chunk.Read
 	chosen        int64        // bytes of reads
 	left          bool         // no more locations are chosen
-	reached       topic.Offset // the end of the last location that was returned in full
+	reached       topic.Offset // the end of the last location that was read
 	out           answered
 }
 

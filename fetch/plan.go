@@ -61,6 +61,14 @@ func answerBytes(l *segment.Location) int64 {
 	return int64(l.Length)
 }
 
+// bytesFrom is like answerBytes, for the part of a location from an offset on.
+func bytesFrom(l *segment.Location, offset topic.Offset) int64 {
+	if l.Length == 0 || offset <= l.Base {
+		return answerBytes(l)
+	}
+	return int64(float64(l.Length) * float64(l.End()-offset) / float64(l.Offsets()))
+}
+
 // track is everything that the planner knows about one partition.
 type track struct {
 	partition topic.Partition
@@ -72,6 +80,7 @@ type track struct {
 	read      uint64 // tick of the latest confirmed read
 	negatives []negative
 	scans     []scan
+	history   history
 	removed   bool // the watch has dropped it; if a confirmed read finds it again, it is watched again
 	waiting   waiting
 	used      time.Duration
@@ -192,16 +201,8 @@ func (p *planner) collect(now time.Duration, t *track, offset topic.Offset, maxB
 		if l == nil || (len(v.locations) > 0 && l.Base != at) {
 			break
 		}
-		size := answerBytes(l)
-		if len(v.locations) == 0 {
-			v.tail = recent
-			if l.Length > 0 {
-				size = int64(float64(size) * float64(l.End()-offset) / float64(l.Offsets()))
-			}
-		} else {
-			v.tail = v.tail && recent
-		}
-		v.bytes += size
+		v.tail = recent && (v.tail || len(v.locations) == 0)
+		v.bytes += bytesFrom(l, offset)
 		v.locations = append(v.locations, *l)
 		at = l.End()
 	}
@@ -296,11 +297,12 @@ func (p *planner) following(now time.Duration, part topic.Partition, offset topi
 	return out
 }
 
-// ahead asks for the locations after the saved plans once those hold less than half of PlanBytes from offset on.
+// ahead asks for the locations after the saved plans once those hold less than half of PlanBytes from offset on. It uses only half of
+// a partition's plans, because a further plan would replace the one that is being read.
 func (p *planner) ahead(now time.Duration, t *track, offset topic.Offset) {
 	left := int64(0)
-	for left < p.cfg.PlanBytes/2 {
-		if offset >= t.high || t.find(offset) != nil {
+	for plans := 0; left < p.cfg.PlanBytes/2; plans++ {
+		if offset >= t.high || t.find(offset) != nil || plans == plansPerPartition/2 {
 			return
 		}
 		i := t.planAt(offset)

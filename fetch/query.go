@@ -42,7 +42,7 @@ func (h *Handler) plan(pending []pendingQuery, generation uint64) {
 	}
 	plans, err := h.deps.Index.Plan(ctx, queries)
 	if err == nil && len(plans) != len(queries) {
-		err = fmt.Errorf("%d plans for %d queries", len(plans), len(queries))
+		plans, err = nil, fmt.Errorf("%d plans for %d queries", len(plans), len(queries))
 	}
 	denied := errors.Is(err, topic.ErrDenied)
 	result := "ok"
@@ -54,8 +54,8 @@ func (h *Handler) plan(pending []pendingQuery, generation uint64) {
 	}
 	h.metrics.plans.WithLabelValues(result).Add(float64(len(queries)))
 	unreadable := make([]bool, len(queries))
-	for i := range plans {
-		if err := h.divide(h.ctx, &queries[i], &plans[i]); err != nil {
+	for i, err := range h.divide(queries, plans) {
+		if err != nil {
 			unreadable[i] = true
 			h.report(err)
 			h.rate.Warn("marks", "cannot locate old records, retrying", "error", err)
@@ -75,37 +75,4 @@ func (h *Handler) plan(pending []pendingQuery, generation uint64) {
 		}
 	}
 	h.ask() // look may have raised queries in the meantime
-}
-
-// divide replaces the long locations of a plan by their pieces, from the offset of the query on and up to its number of
-// bytes. Later queries get the rest.
-func (h *Handler) divide(ctx context.Context, q *segment.PlanQuery, plan *segment.PartitionPlan) error {
-	out, left := plan.Locations[:0:0], q.MaxBytes
-	for i := range plan.Locations {
-		l := &plan.Locations[i]
-		if !h.reader.Long(l) {
-			out = append(out, *l)
-			left -= int64(l.Length)
-			continue
-		}
-		if left <= 0 && len(out) > 0 {
-			break
-		}
-		pieces, err := h.reader.Pieces(ctx, l, q.Offset, left)
-		if err != nil && len(out) > 0 && faultOf(err) != segment.NoFault {
-			break // consumers get the records before it
-		}
-		if err != nil {
-			return &readError{*l, err}
-		}
-		out = append(out, pieces...)
-		for k := range pieces {
-			left -= int64(pieces[k].Length)
-		}
-		if pieces[len(pieces)-1].End() < l.End() {
-			break
-		}
-	}
-	plan.Locations = out
-	return nil
 }

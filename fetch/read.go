@@ -20,6 +20,7 @@ func (f *fetch) read(ctx context.Context) {
 	if f.allowed > 0 {
 		f.choose()
 	}
+	began := f.h.now()
 	f.h.reader.Acquire(ctx, f.reads)
 	left := min(f.maxBytes(), f.allowed)
 	some := false // a partition has records
@@ -32,29 +33,7 @@ func (f *fetch) read(ctx context.Context) {
 		left = max(0, left-int64(p.out.records.size))
 		some = some || p.out.records.size > 0
 	}
-	f.ahead()
-}
-
-// aheadRounds is how many locations are read ahead for each GET of history that may run at once. More would only wait,
-// and each response would look at them again: a partition may be spread over thousands of small objects.
-const aheadRounds = 4
-
-// ahead starts reading what the next request for history will want.
-func (f *fetch) ahead() {
-	if f.h.cfg.PrefetchBytes == 0 {
-		return
-	}
-	var next []segment.Location
-	f.h.mu.Lock()
-	for i := range f.parts {
-		if p := &f.parts[i]; p.reached > 0 && !p.view.tail {
-			next = append(next, f.h.planner.following(f.h.now(), p.partition, p.reached, f.h.cfg.PrefetchBytes, aheadRounds*f.h.cfg.ColdReads)...)
-		}
-	}
-	f.h.mu.Unlock()
-	if len(next) > 0 {
-		f.h.reader.ReadAhead(next)
-	}
+	f.ahead(began)
 }
 
 // finish builds the response for a partition. due means that no partition before it has records.
@@ -134,10 +113,9 @@ func (f *fetch) cut(ctx context.Context, p *part, left int64, due bool) error {
 		if p.out.records.referred == before {
 			f.h.reader.Release(read)
 		}
-		if err != nil || full {
+		if p.reached = read.Location.End(); err != nil || full {
 			return err
 		}
-		p.reached = read.Location.End()
 	}
 	return nil
 }

@@ -74,6 +74,7 @@ func (s *shareFetch) read(ctx context.Context, left int64) (progress bool) {
 	if f.trace != nil {
 		f.trace.planned = f.trace.tracer.Now()
 	}
+	began := s.h.now()
 	s.h.reader.Acquire(ctx, f.reads)
 	some := false
 	for i, p := range parts {
@@ -86,7 +87,7 @@ func (s *shareFetch) read(ctx context.Context, left int64) (progress bool) {
 	if f.trace != nil {
 		f.trace.read = f.trace.tracer.Now()
 	}
-	f.ahead()
+	f.ahead(began)
 	return progress
 }
 

@@ -102,6 +102,7 @@ func (h *Handler) applyEvents(events []segment.Event, generation uint64) bool {
 		return false
 	}
 	now := h.now()
+	h.reader.Expect(h.planner.awaited(now, events))
 	for i := range events {
 		h.planner.event(now, &events[i])
 	}

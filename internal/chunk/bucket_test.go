@@ -41,6 +41,7 @@ type bucket struct {
 	mu      sync.Mutex
 	objects map[string][]byte
 	gets    int
+	read    int64 // bytes
 }
 
 func newBucket() *bucket { return &bucket{objects: map[string][]byte{}} }
@@ -75,6 +76,7 @@ func (b *bucket) GetRange(ctx context.Context, key string, position, length int6
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.gets++
+	b.read += length
 	body, ok := b.objects[key]
 	switch {
 	case !ok:

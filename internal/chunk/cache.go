@@ -177,7 +177,7 @@ func (c *cache) use(e *entry) {
 // readable. Entries read ahead take at most half of the cache: more would evict what others are about to read.
 func (c *cache) add(o segment.Object, s span, class Class, peer string, ahead bool) *entry {
 	a, more := &c.accounts[class], c.borrowed(class)
-	if ahead && a.ahead+s.size() > (a.unusedLimit+more)/2 {
+	if ahead && a.ahead+s.size() > c.room(class) {
 		return nil
 	}
 	if !a.mayHold(s.size()) {
@@ -255,6 +255,14 @@ func (c *cache) dropScanned(a *account) {
 		c.dropped[entryKey{e.object, e.from}] = true
 		c.remove(e)
 	}
+}
+
+// room is how many bytes a class may read ahead, and how many that were read it can surely keep beside those. The tail reads nothing ahead.
+func (c *cache) room(class Class) int64 {
+	if class == Tail {
+		return c.accounts[Tail].unusedLimit
+	}
+	return (c.accounts[Cold].unusedLimit + c.borrowed(Cold)) / 2
 }
 
 // borrowed is how much memory a class may take from the other.

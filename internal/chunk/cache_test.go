@@ -191,19 +191,6 @@ func TestChunks(t *testing.T) {
 	if fmt.Sprint(got) != "[{0 20} {26 30} {50 60}]" {
 		t.Errorf("coalesced to %v", got)
 	}
-	for _, c := range []struct {
-		seen  bool
-		asked []span
-		want  string
-	}{
-		{false, []span{{0, 10}, {30, 40}}, "[{0 10} {30 40}]"},
-		{false, []span{{0, 30}, {30, 60}}, "[{0 100}]"},
-		{true, []span{{0, 10}}, "[{0 100}]"},
-	} {
-		if got := fmt.Sprint(coldSpans(&cfg, span{0, 100}, c.asked, c.seen)); got != c.want {
-			t.Errorf("cold read of %v (seen %v): %s, wanted %s", c.asked, c.seen, got, c.want)
-		}
-	}
 }
 
 // TestHistoryTakesMemoryOnlyIfItIsReadAgain: a scan keeps scanBytes. Once a dropped chunk is wanted, the whole cache is used.

@@ -13,10 +13,10 @@ type Config struct {
 	// only in place of buffers that were in use.
 	IdleBufferBytes int64
 
-	// MaxChunk is the largest object read whole. Larger ones are read in ranges of ChunkAlign bytes.
+	// MaxChunk is the largest object that is one chunk. Larger ones have chunks of ChunkAlign bytes.
 	MaxChunk   int64
 	ChunkAlign int64
-	// CoalesceGap is the largest distance between two cold ranges of an object that one GET reads.
+	// CoalesceGap is how many bytes of history cost as much as a GET. So one GET reads ranges that are this far apart.
 	CoalesceGap int64
 
 	// LongExtent is the size above which an extent of a compacted segment is read in pieces.

@@ -23,11 +23,9 @@
 //
 // An entry is a range of an object that is cached or being read. A load fills the missing entries of one chunk.
 //
-// The first reader of a cold chunk loads only the ranges that it needs, bridging gaps of up to 256 KiB. If that is half
-// of the chunk, or someone recently read another part, the whole chunk is loaded, and so are the same writer's next 64.
+// A load reads the whole chunk or only the wanted parts, whichever was cheaper for the same writer's recent chunks; see demand.
 // Consumers of many partitions thus share a GET, while a consumer of one partition doesn't pay for its neighbours.
-// Agents read ahead up to 4 MiB and 64 locations per partition, in up to half of the cold cache, and evict that data
-// last.
+// What is read ahead takes up to half of the cold cache, and is evicted last.
 //
 // The cold cache has an eighth of the agent's memory, and borrows what the tail doesn't need, up to half in total.
 // Borrowed memory holds only idle bytes, so the tail gets it back at once.

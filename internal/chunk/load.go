@@ -37,6 +37,7 @@ var (
 func (r *Reader) lookUp(reads []*Read) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	var hits [classes][]*segment.Location
 	for _, read := range reads {
 		l := &read.Location
 		switch {
@@ -51,8 +52,17 @@ func (r *Reader) lookUp(reads []*Read) {
 			}
 		default:
 			if read.entry = r.cache.find(l.Object, spanOf(l), read.Class); read.entry != nil {
-				r.metrics.hits.WithLabelValues(read.Class.String()).Inc()
+				hits[read.Class] = append(hits[read.Class], l)
 			}
+		}
+	}
+	for c := range Class(classes) {
+		if len(hits[c]) == 0 {
+			continue
+		}
+		r.metrics.hits.WithLabelValues(c.String()).Add(float64(len(hits[c])))
+		for _, w := range r.byChunk(hits[c]) {
+			r.demand.hit(c, w.name, w.spans)
 		}
 	}
 }
@@ -140,12 +150,16 @@ func (r *Reader) reserve(reads []*Read, loads []*load) (full bool, freed <-chan 
 	}
 	enough := true
 	for _, l := range loads {
+		var spans []span
+		if enough {
+			spans = r.spans(l)
+		}
 		var onWanted func()
 		if l.reads[0].ahead {
 			l.wanted = make(chan struct{})
 			onWanted = sync.OnceFunc(func() { close(l.wanted) })
 		}
-		for _, s := range r.spans(l) {
+		for _, s := range spans {
 			if !enough || r.cache.contains(l.object, s) {
 				continue
 			}
@@ -197,8 +211,7 @@ func (r *Reader) giveUpLast(reads []*Read, first *Read) bool {
 	return false
 }
 
-// spans lists the ranges that a load reads: from a peer exactly those wanted, from the
-// bucket the whole chunk, or for history what coldSpans returns.
+// spans lists the ranges that a load reads: from a peer exactly those wanted, and from the bucket what demand decides.
 func (r *Reader) spans(l *load) []span {
 	var wanted []span
 	for _, read := range l.reads {
@@ -206,31 +219,12 @@ func (r *Reader) spans(l *load) []span {
 	}
 	switch {
 	case l.peer != "":
-		return coalesce(wanted, 0, math.MaxInt64)
+		return bridge(wanted, 0)
 	case l.object.ID.Compacted():
 		return distinct(wanted) // all readers want the same pieces
-	case l.class == Tail:
-		return []span{l.chunk}
 	default:
-		return r.cache.missing(l.object, coldSpans(r.cfg, l.chunk, wanted, r.shared(l)), wanted)
+		return r.cache.missing(l.object, r.demand.miss(l, wanted, r.cache.room(l.class)), wanted)
 	}
-}
-
-// shared reports whether a chunk of history should be read as a whole, because consumers want more of it than this load
-// does.
-func (r *Reader) shared(l *load) bool {
-	id, writer := chunkID(l.key, l.chunk), l.object.ID.Session
-	readBefore := r.recent.Contains(id)
-	r.recent.Add(id, struct{}{})
-	if readBefore {
-		r.scanned.Add(writer, scanAhead)
-		return true
-	}
-	left, _ := r.scanned.Get(writer)
-	if left > 0 {
-		r.scanned.Add(writer, left-1) // at 0, the next chunk shows whether consumers still want the rest
-	}
-	return left > 0
 }
 
 // run fills the entries of a load: from the chunk's owner, or from the bucket if there is no owner or it does not
@@ -285,7 +279,7 @@ func (l *load) bytes() (n int64) {
 // so that all have about the same size and can use each other's buffers.
 func (l *load) maxJoined() int64 {
 	if l.object.ID.Compacted() {
-		return pieceBytes
+		return PieceBytes
 	}
 	return math.MaxInt64
 }

@@ -7,12 +7,11 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"github.com/isthmusdata/isthmus/internal/segment"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// pieceBytes is the size of the pieces in which long extents are read. So their readers need little memory, and readers at
+// PieceBytes is the size of the pieces in which long extents are read. So their readers need little memory, and readers at
 // different places share what they read.
-const pieceBytes = 2 << 20
+const PieceBytes = 2 << 20
 
 // maxMarks bounds the marks in memory. They are those of about 16 GiB of history, and take 8 MiB.
 const maxMarks = 1 << 18
@@ -51,15 +50,6 @@ func (c *markCache) add(id extentID, marks []segment.Mark) {
 // marks tell whether the others are correct.
 func (r *Reader) Long(l *segment.Location) bool {
 	return l.Stamped && l.Length > 0 && (int64(l.Length) > r.cfg.LongExtent || l.Empty > 0)
-}
-
-// Pieces returns the pieces of a long location that end after the offset from: up to most bytes, but at least one piece.
-func (r *Reader) Pieces(ctx context.Context, l *segment.Location, from topic.Offset, most int64) ([]segment.Location, error) {
-	marks, err := r.Marks(ctx, l)
-	if err != nil {
-		return nil, err
-	}
-	return l.Pieces(marks, pieceBytes, from, most), nil
 }
 
 // Marks returns the marks of a location in a compacted segment.

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/hashicorp/golang-lru/v2/simplelru"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/internal/objstore/hedge"
@@ -119,25 +118,14 @@ type Reader struct {
 
 	mu        sync.Mutex
 	cache     *cache
-	freed     chan struct{}                    // closed and replaced when memory may have become free
-	wantFreed bool                             // a caller waits for freed
-	closed    bool                             // no load may start
-	recent    *simplelru.LRU[string, struct{}] // chunks of history that were read recently
-	scanned   *simplelru.LRU[uint64, int]      // sessions whose chunks are read as a whole, and how many more
+	freed     chan struct{} // closed and replaced when memory may have become free
+	wantFreed bool          // a caller waits for freed
+	closed    bool          // no load may start
+	demand    *demand
 	marks     *markCache
 	hedges    *hedge.Hedger
 	queues    map[string]*queue // by share
 }
-
-// recentChunks is how many chunks of history the reader remembers as read in part.
-const recentChunks = 4096
-
-// If a chunk was read twice, the reader reads as a whole the next scanAhead chunks of the same writer, of which it knows
-// up to recentWriters.
-const (
-	scanAhead     = 64
-	recentWriters = 1024
-)
 
 // hedgeSizes divide GETs into classes of similar duration.
 var hedgeSizes = [...]int64{256 << 10, 1 << 20, 4 << 20, 16 << 20}
@@ -147,13 +135,9 @@ func New(cfg Config, d Deps) (*Reader, error) {
 	if faults := cfg.Faults(); len(faults) > 0 {
 		return nil, errors.Join(faults...)
 	}
-	recent, err := simplelru.NewLRU[string, struct{}](recentChunks, nil)
+	demand, err := newDemand(&cfg)
 	if err != nil {
-		return nil, fmt.Errorf("make list of read chunks: %w", err)
-	}
-	scanned, err := simplelru.NewLRU[uint64, int](recentWriters, nil)
-	if err != nil {
-		return nil, fmt.Errorf("make list of writers: %w", err)
+		return nil, fmt.Errorf("make lists of read chunks: %w", err)
 	}
 	marks, err := newMarkCache()
 	if err != nil {
@@ -161,7 +145,7 @@ func New(cfg Config, d Deps) (*Reader, error) {
 	}
 	r := &Reader{marks: marks, cfg: &cfg, cluster: d.Cluster, stores: d.Stores, owners: d.Owners, log: d.Log, sched: d.Sched,
 		tls: d.PeerTLS, peerCheck: d.PeerCheck, peers: newPeerClient(&cfg, &d), cache: newCache(&cfg), freed: make(chan struct{}),
-		recent: recent, scanned: scanned, queues: map[string]*queue{},
+		demand: demand, queues: map[string]*queue{},
 		hedges: hedge.New(hedge.Config{Sizes: hedgeSizes[:], Window: 64, Refresh: 1, Budget: float64(cfg.HedgeBudget) / 100})}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.metrics = newMetrics(d.MetricPrefix, r.memory)

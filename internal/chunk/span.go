@@ -25,7 +25,7 @@ func insideObject(l *segment.Location) bool {
 	return l.Length > 0 && l.Records > 0 && uint64(l.Position)+uint64(l.Length) <= uint64(l.Size)
 }
 
-// chunkOf returns the chunk that contains a location: the whole object if it is small, because one GET then reads all
+// chunkOf returns the chunk that contains a location: the whole object if it is small, because one GET can then read all
 // that the zone will want of it, or else the aligned ranges around the location.
 func chunkOf(cfg *Config, l *segment.Location) span {
 	size := int64(l.Size)
@@ -62,17 +62,13 @@ func coalesce(spans []span, gap, most int64) []span {
 	return out
 }
 
-// coldSpans returns the ranges of a chunk to read for history: only the wanted ones if they are less than half of
-// it and nobody has read part of the chunk recently. Otherwise it returns the whole chunk, so that readers of the same
-// history share the GET.
-func coldSpans(cfg *Config, chunk span, wanted []span, readBefore bool) []span {
-	spans := coalesce(wanted, cfg.CoalesceGap, math.MaxInt64)
-	total := int64(0)
+// bridge merges spans of one object that are at most gap bytes apart.
+func bridge(spans []span, gap int64) []span { return coalesce(spans, gap, math.MaxInt64) }
+
+// sizeOf returns the bytes of spans that don't overlap.
+func sizeOf(spans []span) (n int64) {
 	for _, s := range spans {
-		total += s.size()
+		n += s.size()
 	}
-	if readBefore || total*2 >= chunk.size() {
-		return []span{chunk}
-	}
-	return spans
+	return n
 }

@@ -1,0 +1,83 @@
+package fetch
+
+import (
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/segment"
+)
+
+// A consumer of history gets at most as many bytes in the time of one GET as the agent reads ahead. So the agent reads further ahead while
+// the consumer has to wait, as it does for a bucket in another region.
+
+const (
+	// maxWidth is how many times PrefetchBytes a partition is read ahead at most. The partitions of a request share it.
+	maxWidth = 8
+	// longRead is how long a response must wait for records to count as held up by the bucket.
+	longRead = 20 * time.Millisecond
+)
+
+// history is how a partition's history is being read.
+type history struct {
+	width int // how many times PrefetchBytes are read ahead; 0: it was never read
+	at    time.Duration
+}
+
+// active reports whether a consumer is reading it.
+func (h *history) active(now time.Duration) bool { return h.width > 0 && now-h.at <= scanIdle }
+
+// note notes a response that began to read at a time, and returns the width. The first response of a scan always waits, so that
+// doesn't count.
+func (h *history) note(began, now time.Duration, most int) int {
+	switch {
+	case !h.active(began):
+		h.width = 1
+	case now-began >= longRead:
+		h.width *= 2
+	}
+	h.width, h.at = min(h.width, most), now
+	return h.width
+}
+
+// ahead starts reading what the next requests for history will want. began is when this one began to read.
+func (f *fetch) ahead(began time.Duration) {
+	h := f.h
+	var cold []*part
+	for i := range f.parts {
+		if p := &f.parts[i]; p.reached > 0 && !p.view.tail {
+			cold = append(cold, p)
+		}
+	}
+	if len(cold) == 0 || h.cfg.PrefetchBytes == 0 {
+		return
+	}
+	var next []segment.Location
+	h.mu.Lock()
+	now := h.now()
+	for _, p := range cold {
+		t := h.planner.tracks[p.partition]
+		if t == nil {
+			continue
+		}
+		// A partition may be spread over thousands of small objects. More locations than GETs at once would only wait, and each response
+		// would look at them again.
+		width := t.history.note(began, now, max(1, maxWidth/len(cold)))
+		next = append(next, h.planner.following(now, p.partition, p.reached, int64(width)*h.cfg.PrefetchBytes, min(width, 2)*h.cfg.ColdReads)...)
+	}
+	h.mu.Unlock()
+	h.reader.ReadAhead(next)
+}
+
+// awaited returns the locations of events that consumers at the tail will ask for. The caller holds mu.
+func (p *planner) awaited(now time.Duration, events []segment.Event) []*segment.Location {
+	var all []*segment.Location
+	for i := range events {
+		t := p.tracks[events[i].Partition]
+		if t == nil || t.waiting.empty() && (now-t.used > scanIdle || t.history.active(now)) {
+			continue
+		}
+		for k := range events[i].Locations {
+			all = append(all, &events[i].Locations[k])
+		}
+	}
+	return all
+}

@@ -1,0 +1,150 @@
+package chunk
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/internal/record/recordtest"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// The segments of these tests are a 32nd of real ones, and so are the price of a GET and the caches.
+const scale = 32
+
+// scene is a reader of segments that each hold all partitions.
+type scene struct {
+	t         *testing.T
+	bucket    *bucket
+	reader    *Reader
+	segments  [][]segment.Location // by partition
+	delivered int
+}
+
+func newScene(t *testing.T, segments, partitions int) *scene {
+	s := &scene{t: t, bucket: newBucket()}
+	s.reader = s.bucket.reader(t, func(c *Config, _ *Deps) {
+		c.CoalesceGap, c.HedgeBudget = 128<<10/scale, 0
+		c.Tail.CacheBytes, c.Tail.FlightBytes, c.Cold.CacheBytes = 256<<20/scale, 128<<20/scale, 128<<20/scale
+	})
+	for n := range uint64(segments) {
+		builder := segment.NewBuilder(testCluster, testShare)
+		for i := range int32(partitions) {
+			builder.Add(topic.Partition{Index: i}, recordtest.Batch(recordtest.Options{Records: 1, Size: 4 << 20 / scale / partitions, Seed: n}))
+		}
+		o := segment.Object{Share: testShare, Group: "prod", ID: segment.ID{Incarnation: 1, Session: 7, Sequence: n + 1}}
+		sealed, err := builder.Finish(o.ID)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.bucket.objects[segment.Key(testCluster, o)] = bytes.Join(sealed.Body, nil)
+		var all []segment.Location
+		for _, row := range sealed.Manifest.Rows {
+			all = append(all, segment.Location{Partition: row.Partition, Records: row.Records, Object: o, Size: sealed.Manifest.Size, Position: row.Position, Length: row.Length})
+		}
+		s.segments = append(s.segments, all)
+	}
+	return s
+}
+
+// ask reads some partitions of a segment in one request.
+func (s *scene) ask(class Class, n int, partitions ...int) {
+	s.t.Helper()
+	var reads []*Read
+	for _, p := range partitions {
+		reads = append(reads, &Read{Location: s.segments[n][p], Class: class})
+	}
+	s.reader.Acquire(s.t.Context(), reads)
+	defer s.reader.Release(reads...)
+	for _, read := range reads {
+		data, err := s.reader.Await(s.t.Context(), read)
+		if err != nil || !bytes.Equal(data, s.bucket.bytes(read.Location)) {
+			s.t.Fatalf("segment %d, %s: %d bytes, %v", n, read.Location.Partition, len(data), err)
+		}
+		s.delivered += len(data)
+	}
+}
+
+// check compares the GETs and bytes since the last call with their limits.
+func (s *scene) check(about string, gets int, bytesEach float64) {
+	s.t.Helper()
+	b := s.bucket
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if each := float64(b.read) / float64(s.delivered); b.gets > gets || each > bytesEach {
+		s.t.Errorf("%s: %d GETs and %.2f bytes for each delivered; want at most %d and %.2f", about, b.gets, each, gets, bytesEach)
+	}
+	b.gets, b.read, s.delivered = 0, 0, 0
+}
+
+func TestConsumersShareGetsOnlyWhileTheyAreTogether(t *testing.T) {
+	const consumers, apart = 8, 60
+	s := newScene(t, 1000, 3*consumers)
+	steps := func(from, to, distance int) {
+		for n := from; n < to; n++ {
+			for c := range consumers {
+				s.ask(Cold, n+c*distance, c, c+consumers, c+2*consumers)
+			}
+		}
+	}
+	steps(0, 100, 1)
+	s.check("together", 300, 1.1)
+	steps(110, 120, apart)
+	s.check("drifting apart", 10*3*consumers, 4)
+	steps(120, 150, apart)
+	s.check("apart", 30*3*consumers, 1.01)
+	steps(600, 650, 0)
+	s.check("meeting again", 700, 1.2)
+	steps(650, 750, 0)
+	s.check("together again", 101, 1.01)
+}
+
+func TestASmallTopicTakesOneGetOfItsOwnBytes(t *testing.T) {
+	s := newScene(t, 50, 400)
+	rng := rand.New(rand.NewPCG(1, 1))
+	for n, all := range s.segments {
+		var awaited []*segment.Location
+		for p := 100; p < 120; p++ {
+			awaited = append(awaited, &all[p])
+		}
+		s.reader.Expect(awaited)
+		for _, p := range rng.Perm(len(awaited)) {
+			s.ask(Tail, n, 100+p)
+		}
+	}
+	s.check("twenty consumers", 50, 1.01)
+}
+
+// Agents that ask the owner come one by one, and nothing announces them.
+func TestGetsOfAChunkAreBounded(t *testing.T) {
+	s := newScene(t, 50, 400)
+	rng := rand.New(rand.NewPCG(1, 1))
+	for n := range s.segments {
+		for _, p := range rng.Perm(400) {
+			s.ask(Tail, n, p)
+		}
+		if n == 0 {
+			s.check("the first segment", 42, 1.3) // 40 GETs cost as much as the chunk
+		}
+	}
+	s.check("the next segments", 49, 1.2) // the footer is a tenth
+}
+
+func TestDemandForgets(t *testing.T) {
+	cfg := testConfig()
+	d, err := newDemand(&cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for n := range uint64(3 * recentChunks) {
+		l := &load{object: segment.Object{ID: segment.ID{Session: n}}, chunk: span{0, 100}, class: Cold}
+		d.expect(nameOf(&l.object, l.chunk), []span{{10, 20}})
+		d.miss(l, []span{{10, 20}}, 1000)
+		d.miss(l, []span{{0, 100}}, 1000)
+		d.miss(l, []span{{0, 100}}, 1000)
+	}
+	if d.visits[Cold].Len() != 10 || d.bytes[Cold] != 1000 || d.saved.Len() != recentWriters || d.expected.Len() != recentChunks {
+		t.Errorf("%d visits of %d bytes, %d writers, %d expected chunks", d.visits[Cold].Len(), d.bytes[Cold], d.saved.Len(), d.expected.Len())
+	}
+}
