@@ -70,6 +70,7 @@ func (c *costCommand) measure(ctx context.Context, o *cli.Operator, _ []string) 
 	if err != nil {
 		return usage.Error{Err: err}
 	}
+	report.Notes = append(report.Notes, wasteNotes(report.Spent, now.Agents)...)
 	if o.JSON {
 		return o.Print(report, "", nil)
 	}
