@@ -14,12 +14,14 @@ func fetchCases() []Case {
 		{"tail-base", "40 MB/s in, nobody reads", both, tail(0)},
 		{"tail-1", "40 MB/s in, 40 MB/s out", both, tail(1)},
 		{"tail-4", "40 MB/s in, 160 MB/s out", both, tail(4)},
-		{"cold-1", "1 GB from its beginning, one client", both, cold(1, 1, false)},
-		{"cold-8", "1 GB from its beginning, 8 clients that each read all of it", both, cold(8, 1, false)},
-		{"history-1", "8 GB from its beginning, one client", both, cold(1, 8, false)},
-		{"history-8", "8 GB from its beginning, 8 clients that each read all of it", both, cold(8, 8, false)},
-		{"compacted-1", "4 GB of compacted history, one client", []System{Isthmus}, cold(1, 4, true)},
-		{"compacted-8", "4 GB of compacted history, 8 clients that each read all of it", []System{Isthmus}, cold(8, 4, true)},
+		{"cold-1", "1 GB from its beginning, one client", both, cold(1, 1, 1, false)},
+		{"cold-8", "1 GB from its beginning, 8 clients that each read all of it", both, cold(8, 1, 1, false)},
+		{"history-loop", "a bare loop that reads 4 GB in pieces, checks each and writes it to a socket", []System{BareLoop}, bareLoop},
+		{"history-1", "8 GB from its beginning, one client", both, cold(1, 1, 8, false)},
+		{"history-shared", "8 GB from its beginning, 8 clients that share its partitions", both, cold(1, 8, 8, false)},
+		{"history-8", "8 GB from its beginning, 8 clients that each read all of it", both, cold(8, 1, 8, false)},
+		{"compacted-1", "4 GB of compacted history, one client", []System{Isthmus}, cold(1, 1, 4, true)},
+		{"compacted-8", "4 GB of compacted history, 8 clients that each read all of it", []System{Isthmus}, cold(8, 1, 4, true)},
 	}
 }
 
@@ -42,9 +44,9 @@ func tail(n int) func(context.Context, *Env, System) (Sample, error) {
 	}
 }
 
-// cold writes a topic of some GB and then measures n readers that each read all of it. The agents of isthmus have nothing in
+// cold writes a topic of some GB and then measures n groups of readers that each read all of it. The agents of isthmus have nothing in
 // memory then, while Kafka has everything in the page cache.
-func cold(n, gb int, compacted bool) func(context.Context, *Env, System) (Sample, error) {
+func cold(n, members, gb int, compacted bool) func(context.Context, *Env, System) (Sample, error) {
 	return func(ctx context.Context, e *Env, s System) (Sample, error) {
 		options := Options{}
 		if compacted {
@@ -75,8 +77,8 @@ func cold(n, gb int, compacted bool) func(context.Context, *Env, System) (Sample
 			t.Consume, t.PIDs = t.cluster.FetchAddresses(), t.cluster.PIDs()
 		}
 		c = t.Aim(c)
-		c.Clients, c.Fanout, c.Once, c.For = 1, n, true, 2*waitLimit
-		defer e.profile(ctx, t.cluster, fmt.Sprintf("cold-%d-%dgb-%t", n, gb, compacted), 0, e.pick(2*time.Second, time.Second))()
+		c.Clients, c.Fanout, c.Once, c.For = members, n, true, 2*waitLimit
+		defer e.profile(ctx, t.cluster, fmt.Sprintf("cold-%dx%d-%dgb-%t", n, members, gb, compacted), 0, e.pick(2*time.Second, time.Second))()
 		sample, err := e.checked(bench.Fetch(ctx, c, e.log, nil))
 		sample.EndToEndP50Ms, sample.EndToEndP99Ms = 0, 0 // that would be the age of the records
 		if err != nil || t.cluster == nil {
@@ -86,7 +88,10 @@ func cold(n, gb int, compacted bool) func(context.Context, *Env, System) (Sample
 		if err != nil {
 			return Sample{}, err
 		}
-		sample.Extra = map[string]float64{"bucket bytes per byte read": sums.Sum("isthmus_fetch_get_bytes_total") / 1e6 / sample.ConsumedMB}
+		sample.Extra = map[string]float64{
+			"bucket bytes per byte read": sums.Sum("isthmus_fetch_get_bytes_total") / 1e6 / sample.ConsumedMB,
+			"gets per GB read":           sums.Sum("isthmus_fetch_gets_total") * 1e3 / sample.ConsumedMB,
+		}
 		return sample, nil
 	}
 }

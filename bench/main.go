@@ -19,7 +19,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	root := &cobra.Command{Use: "bench", Short: "Compare isthmus with Apache Kafka", SilenceUsage: true}
-	root.AddCommand(newRun(), newTable(), newPage(), newCompare(), newThrottle(), newS3())
+	root.AddCommand(newRun(), newTable(), newPage(), newCompare(), newThrottle(), newS3(), newLoop())
 	if err := root.ExecuteContext(ctx); err != nil {
 		os.Exit(1)
 	}
@@ -150,7 +150,7 @@ func (e *Env) runCase(ctx context.Context, o runOptions, c Case, result *Result)
 	var failed []error
 	for round := 1; round <= o.rounds && (round == 1 || !once(c.Name)); round++ {
 		for _, s := range c.Systems {
-			if s != Isthmus && !o.kafka {
+			if brokers[s] > 0 && !o.kafka {
 				continue
 			}
 			e.round = round

@@ -10,6 +10,7 @@ const (
 	Isthmus  System = "isthmus"
 	KafkaRF1 System = "kafka-rf1" // one broker: the fastest, but it loses data with its disk
 	KafkaRF3 System = "kafka-rf3" // three brokers, min.insync.replicas=2
+	BareLoop System = "bare-loop" // reads, checks and sends history, and does nothing else
 
 	kafkaCopy System = "kafka-copy" // one broker, to which MirrorMaker writes
 )
