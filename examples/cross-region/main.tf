@@ -71,6 +71,7 @@ module "producers" {
   s3_gateway_endpoint = { create = true, route_table_ids = var.production_vpc.route_table_ids }
 }
 
+# These agents name no zone. Each zone would read the bucket for itself, and every byte that they read crosses regions.
 module "consumers" {
   source = "../../terraform/modules/agent-group"
 
