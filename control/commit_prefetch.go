@@ -1,7 +1,6 @@
 package control
 
 import (
-	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -30,13 +29,14 @@ func (s *State) prefetch(rows []segment.Row) {
 	}
 	for _, slot := range slots[:n] {
 		p := s.index.partitions.At(slot)
-		sum += p.number + uint64(p.tail) + uint64(p.lastProducer) + s.index.partitions.Generation(slot)
+		sum += p.number + uint64(p.tail.cells) + uint64(p.lastProducer) + s.index.partitions.Generation(slot)
 	}
 	producers := 0
 	for _, slot := range slots[:n] {
 		p := s.index.partitions.At(slot)
-		if p.tail != cow.None {
-			sum += uint64(s.index.blocks.Block(p.tail)[p.tailLen].base)
+		if n := p.tail.n; n > 0 { // the next entry begins where the last one ends
+			cells := s.index.blocks.Block(p.tail.cells)
+			sum += uint64(cells[n-1][cellEnd] + cells[n][cellCommitted])
 		}
 		if s.producers.list.Has(p.lastProducer) {
 			x := s.producers.list.At(p.lastProducer)

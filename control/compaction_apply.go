@@ -25,10 +25,10 @@ func (ix *recordIndex) inputs(p *partition, start, end int64, rules uint32) (fro
 		if at == end {
 			break
 		}
-		if e.base != at || e.end() > end || n > 0 && e.epoch != merged.epoch || rules >= base.QuarantineRules && ix.isQuarantined(p, e) {
+		if e.base != at || e.end() > end || n > 0 && e.epoch != merged.epoch || rules >= base.QuarantineRules && ix.isQuarantined(p, &e) {
 			return from, 0, 0, merged
 		}
-		sums.Add(ix.input(e))
+		sums.Add(ix.input(&e))
 		merged.epoch, merged.committed = e.epoch, max(merged.committed, e.committed)
 		at = e.end()
 		n++

@@ -111,7 +111,7 @@ type namedEntry struct {
 	topic *topicEntry
 	slot  uint32 // of the partition
 	at    cursor
-	*extent
+	extent
 }
 
 // restorable finds a topic, even if it is deleted and can be restored.

@@ -39,8 +39,8 @@ func (s *State) quarantine(l *lease, damaged []*controlpb.DamagedExtent) {
 		}
 		e := p.entry(&s.index.blocks, p.find(&s.index.blocks, d.GetBase()))
 		switch {
-		case e.segment == cow.None || string(s.index.segments.at(e.segment).nonce[:]) != string(d.GetNonce()) || s.index.isQuarantined(p, e):
-		case s.index.isMissing(e): // compactions leave it alone until the object is back
+		case e.segment == cow.None || string(s.index.segments.at(e.segment).nonce[:]) != string(d.GetNonce()) || s.index.isQuarantined(p, &e):
+		case s.index.isMissing(&e): // compactions leave it alone until the object is back
 		case s.rules < base.QuarantineRules:
 			g := s.index.segments.slab.Mut(e.segment)
 			s.index.segments.count(g, -1)
@@ -85,7 +85,7 @@ func (ix *recordIndex) quarantinedIn(share uint16, p *partition) (all []offsetRa
 		return nil
 	}
 	for _, e := range p.all(&ix.blocks) {
-		if ix.isQuarantined(p, e) {
+		if ix.isQuarantined(p, &e) {
 			all = append(all, offsetRange{e.base, e.end()})
 		}
 	}
@@ -133,7 +133,7 @@ func (ix *recordIndex) restoreQuarantine(d *base.Decoder, p *partition, quaranti
 			return
 		}
 		e := p.entry(&ix.blocks, p.find(&ix.blocks, base))
-		if e.base != base || e.segment == cow.None || ix.isQuarantined(p, e) {
+		if e.base != base || e.segment == cow.None || ix.isQuarantined(p, &e) {
 			d.Fail("a damaged entry at %d", base)
 			return
 		}

@@ -125,7 +125,7 @@ func (s *State) reportWarnings() []string {
 	s.eachReport(func(x *report, n namedEntry) {
 		g := s.index.segments.at(n.segment)
 		key := [3]uint16{g.share, g.group, x.group}
-		if !seen[key] && s.index.segments.faultOf(n.segment) == segment.NoFault && !s.index.isQuarantined(s.index.partitions.At(n.slot), n.extent) {
+		if !seen[key] && s.index.segments.faultOf(n.segment) == segment.NoFault && !s.index.isQuarantined(s.index.partitions.At(n.slot), &n.extent) {
 			seen[key] = true
 			lines = append(lines, line{*x, n})
 		}

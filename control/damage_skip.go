@@ -99,7 +99,7 @@ func (l *EntryList) Next(s *State) iter.Seq[Entry] {
 			}
 			for _, e := range p.from(&s.index.blocks, p.find(&s.index.blocks, max(l.offset, p.logStart, p.first(&s.index.blocks).base))) {
 				l.offset = e.end()
-				if e.segment != cow.None && !yield(l.entry(s, p, e, EntryNotes{Topic: t.topic.Name, Deleted: deleted})) {
+				if e.segment != cow.None && !yield(l.entry(s, p, &e, EntryNotes{Topic: t.topic.Name, Deleted: deleted})) {
 					return
 				}
 				if work--; work <= 0 {
@@ -193,20 +193,20 @@ func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 			break
 		}
 		if !chosen[e.base] {
-			entries, from = append(entries, *e), -1
+			entries, from = append(entries, e), -1
 			continue
 		}
 		if from < 0 {
 			from = len(entries)
 		}
-		for _, left := range p.withoutRecords(e) {
+		for _, left := range p.withoutRecords(&e) {
 			if last := len(entries) - 1; last >= from && entries[last].join(&left) {
 				continue
 			}
 			entries = append(entries, left)
 			s.countEntry(p, &left, 1)
 		}
-		gone = append(gone, *e)
+		gone = append(gone, e)
 	}
 	s.index.unquarantineAll(p, gone)
 	for i := range gone {
@@ -268,7 +268,7 @@ func (s *State) forgetFaults(share string, names []*controlpb.IndexEntry) {
 		readable[entryName{topic.Partition{Topic: p.topic, Index: p.index}, n.base}] = true
 		s.index.segments.note(n.segment, finding{})
 		if _, found := slices.BinarySearch(p.quarantined, n.base); found {
-			quarantined[n.slot] = append(quarantined[n.slot], *n.extent)
+			quarantined[n.slot] = append(quarantined[n.slot], n.extent)
 		}
 	}
 	if len(readable) > 0 {

@@ -79,7 +79,7 @@ func (s *State) trimmed(p *partition) {
 	s.erasure.trims.Set(deletedKey(p.topic), trim{at: s.clock.StateTime, released: s.clock.StateTime})
 	s.askToErase(s.topics.byID[p.topic].topic.Share)
 	if p.logStart < p.end {
-		if e := p.entry(&s.index.blocks, p.find(&s.index.blocks, p.logStart)); p.hasDeleted(e) {
+		if e := p.entry(&s.index.blocks, p.find(&s.index.blocks, p.logStart)); p.hasDeleted(&e) {
 			s.leave(e.segment, p.topic, true)
 		}
 	}
@@ -200,7 +200,7 @@ func (s *State) Erasing(id topic.ID, visited func(int)) (objects int64, trimmed 
 	})
 	for i := range t.slots {
 		if p, _ := s.partition(topic.Partition{Topic: id, Index: int32(i)}); p != nil && p.entries > 0 {
-			if e := p.first(&s.index.blocks); e.end() <= p.logStart || p.hasDeleted(e) {
+			if e := p.first(&s.index.blocks); e.end() <= p.logStart || p.hasDeleted(&e) {
 				objects++
 			}
 		}

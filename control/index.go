@@ -18,7 +18,7 @@ type recordIndex struct {
 	partitions    cow.List[partition, *partition]
 	purged        []uint32 // slots in partitions, of purged topics whose entries are not freed yet; oldest first
 	lastPartition uint64   // the last number given
-	blocks        cow.Pool[extent]
+	blocks        cow.Pool[entryCell]
 	segments      segmentTable
 	reports       btree.Map[string, report] // entries at which consumers are stuck, by reportKey
 
@@ -37,7 +37,7 @@ type recordIndex struct {
 // extent is an index entry: a range of offsets of one partition, whose records are contiguous in one object.
 // Compaction leaves fewer records than offsets, or none. An entry without records has no bytes and no object.
 //
-// An entry has 48 bytes and no pointers, because there are tens of millions of them.
+// The index keeps entries packed (index_blocks.go), and its readers get copies.
 type extent struct {
 	base      int64  // first offset of the range
 	maxTime   int64  // greatest timestamp of the records, or noTime; of a marker: see markerOf
@@ -56,13 +56,6 @@ const noTime = math.MinInt64
 // end returns the offset after the range.
 func (e *extent) end() int64 { return e.base + int64(e.records) + int64(e.empty) }
 
-// fullBlock is a block of a partition's entries that is no longer appended to.
-type fullBlock struct {
-	block   uint32
-	n       int32 // entries, removed ones included
-	maxTime int64 // the greatest of the block; lets a search by time skip the block
-}
-
 // partition is the log of a partition. Its entries are in blocks of the shared pool. They cover its offsets
 // without holes (I1). They are appended at the end and removed at the front, so a snapshot copies no entries.
 // Compaction replaces entries by writing new blocks.
@@ -77,12 +70,10 @@ type partition struct {
 	bytes    int64 // of all entries
 	entries  int
 
-	head         int         // removed entries of the first block
-	full         []fullBlock // snapshots share this slice: change no element
-	tail         uint32      // the block being filled, or cow.None
-	tailLen      int32
-	lastProducer uint32 // slot in the producer table where the next batch's producer probably is; only a hint, and in no snapshot
-	tailMax      int64
+	head         int          // removed entries of the first block
+	full         []entryBlock // no longer appended to; snapshots share this slice: change no element
+	tail         entryBlock   // being filled; it may have no entries
+	lastProducer uint32       // slot in the producer table where the next batch's producer probably is; only a hint, and in no snapshot
 	keys         latestKeys
 	quarantined  []int64 // first offsets of the entries in quarantine, in order; snapshots share this slice: change no element
 
@@ -92,24 +83,19 @@ type partition struct {
 // Chain implements cow.List.
 func (p *partition) Chain() *cow.Links { return &p.links }
 
-// blockReader reads blocks from the pool or from a snapshot of it.
-type blockReader interface {
-	Block(id uint32) *cow.Block[extent]
-}
-
 // blocks returns the number of blocks.
 func (p *partition) blocks() int {
-	if p.tail == cow.None {
+	if p.tail.n == 0 {
 		return len(p.full)
 	}
 	return len(p.full) + 1
 }
 
-func (p *partition) block(i int) fullBlock {
+func (p *partition) block(i int) *entryBlock {
 	if i < len(p.full) {
-		return p.full[i]
+		return &p.full[i]
 	}
-	return fullBlock{block: p.tail, n: p.tailLen, maxTime: p.tailMax}
+	return &p.tail
 }
 
 // cursor points to an entry of a partition: a block, and a place in it.
@@ -123,21 +109,21 @@ func (p *partition) start(block int) cursor {
 	return cursor{block, 0}
 }
 
-func (p *partition) entry(r blockReader, c cursor) *extent {
-	return &r.Block(p.block(c.block).block)[c.at]
+func (p *partition) entry(r blockReader, c cursor) (e extent) {
+	p.block(c.block).open(r).read(c.at, &e)
+	return e
 }
 
 // first returns the oldest entry. There must be one.
-func (p *partition) first(r blockReader) *extent { return p.entry(r, p.start(0)) }
+func (p *partition) first(r blockReader) extent { return p.entry(r, p.start(0)) }
 
 // from yields the entries from a cursor on.
-func (p *partition) from(r blockReader, c cursor) iter.Seq2[cursor, *extent] {
-	return func(yield func(cursor, *extent) bool) {
+func (p *partition) from(r blockReader, c cursor) iter.Seq2[cursor, extent] {
+	return func(yield func(cursor, extent) bool) {
+		var e extent
 		for ; c.block < p.blocks(); c = p.start(c.block + 1) {
-			b := p.block(c.block)
-			entries := r.Block(b.block)
-			for ; c.at < int(b.n); c.at++ {
-				if !yield(c, &entries[c.at]) {
+			for b := p.block(c.block).open(r); c.at < int(b.n); c.at++ {
+				if b.read(c.at, &e); !yield(c, e) {
 					return
 				}
 			}
@@ -146,37 +132,23 @@ func (p *partition) from(r blockReader, c cursor) iter.Seq2[cursor, *extent] {
 }
 
 // all yields all entries, oldest first.
-func (p *partition) all(r blockReader) iter.Seq2[cursor, *extent] { return p.from(r, p.start(0)) }
+func (p *partition) all(r blockReader) iter.Seq2[cursor, extent] { return p.from(r, p.start(0)) }
 
-// find returns the entry whose range has the offset, which must be in [logStart, end).
+// find points to the entry whose range has the offset, which must be in [logStart, end).
 func (p *partition) find(r blockReader, offset int64) cursor {
-	block := sort.Search(p.blocks(), func(i int) bool { return p.entry(r, p.start(i)).base > offset }) - 1
-	c, b := p.start(block), p.block(block)
-	entries := r.Block(b.block)
-	c.at += sort.Search(int(b.n)-c.at, func(i int) bool { return entries[c.at+i].base > offset }) - 1
+	c := p.start(sort.Search(p.blocks(), func(i int) bool { return p.block(i).base > offset }) - 1)
+	b := p.block(c.block).open(r)
+	c.at += sort.Search(int(b.n)-c.at, func(i int) bool { return b.baseOf(c.at+i) > offset }) - 1
 	return c
 }
 
-// append adds an entry at the end. It may write while a snapshot is in use, because snapshots never read
-// beyond their own end.
+// append adds an entry at the end.
 func (s *State) append(p *partition, e extent) {
-	if p.tail == cow.None {
-		p.tail, p.tailLen, p.tailMax = s.index.blocks.Alloc(), 0, e.latest()
-	}
-	s.index.blocks.Block(p.tail)[p.tailLen] = e
-	p.tailLen++
-	p.tailMax = max(p.tailMax, e.latest())
-	if p.tailLen == cow.BlockLen {
-		p.closeTail()
+	if p.tail.add(&s.index.blocks, &e); p.tail.n == cow.BlockLen {
+		p.full, p.tail = append(p.full, p.tail), entryBlock{}
 	}
 	p.end = e.end()
 	s.countEntry(p, &e, 1)
-}
-
-// closeTail ends the block being filled.
-func (p *partition) closeTail() {
-	p.full = append(p.full, p.block(len(p.full)))
-	p.tail, p.tailLen = cow.None, 0
 }
 
 // countEntry adds (sign 1) or subtracts (sign -1) an entry. A segment without entries is queued for deletion.
@@ -198,15 +170,15 @@ func (s *State) countEntry(p *partition, e *extent, sign int64) {
 
 // dropFirst removes the oldest entry.
 func (s *State) dropFirst(p *partition) {
-	e := *p.first(&s.index.blocks)
+	e := p.first(&s.index.blocks)
 	p.head++
 	if b := p.block(0); p.head == int(b.n) {
-		s.index.blocks.Free(b.block)
+		b.free(&s.index.blocks)
 		p.head = 0
 		if len(p.full) > 0 {
 			p.full = p.full[1:]
 		} else {
-			p.tail, p.tailLen = cow.None, 0
+			p.tail = entryBlock{}
 		}
 	}
 	s.countEntry(p, &e, -1)
@@ -233,7 +205,7 @@ func (s *State) replace(p *partition, from cursor, n int, by ...extent) {
 			break
 		}
 		if n == 0 || c.block < from.block || c.block == from.block && c.at < from.at {
-			entries = append(entries, *e)
+			entries = append(entries, e)
 			continue
 		}
 		if c == from {
@@ -242,7 +214,7 @@ func (s *State) replace(p *partition, from cursor, n int, by ...extent) {
 				s.countEntry(p, &by[i], 1)
 			}
 		}
-		s.countEntry(p, e, -1)
+		s.countEntry(p, &e, -1)
 		n--
 	}
 	s.index.rewriteBlocks(p, first, last, entries)
@@ -252,18 +224,17 @@ func (s *State) replace(p *partition, from cursor, n int, by ...extent) {
 func (ix *recordIndex) rewriteBlocks(p *partition, first, last int, entries []extent) {
 	full := slices.Clone(p.full[:first])
 	for part := range slices.Chunk(entries, cow.BlockLen) {
-		b := fullBlock{block: ix.blocks.Alloc(), n: int32(len(part)), maxTime: noTime}
-		copy(ix.blocks.Block(b.block)[:], part)
+		var b entryBlock
 		for i := range part {
-			b.maxTime = max(b.maxTime, part[i].latest())
+			b.add(&ix.blocks, &part[i])
 		}
 		full = append(full, b)
 	}
 	for i := first; i <= last; i++ {
-		ix.blocks.Free(p.block(i).block)
+		p.block(i).free(&ix.blocks)
 	}
 	if last == len(p.full) {
-		p.tail, p.tailLen = cow.None, 0
+		p.tail = entryBlock{}
 	} else {
 		full = append(full, p.full[last+1:]...)
 	}

@@ -67,10 +67,16 @@ func (s *State) PlanSome(p topic.Partition, offset topic.Offset, maxBytes int64,
 	if int64(offset) < x.logStart || int64(offset) >= x.end {
 		return plan
 	}
-	bytes := int64(0)
-	for _, e := range x.from(&s.index.blocks, x.find(&s.index.blocks, int64(offset))) {
-		plan.Locations = append(plan.Locations, s.index.location(x, e))
-		if bytes += int64(e.length); bytes >= maxBytes || len(plan.Locations) >= min(most, MaxPlanLocations) {
+	// Reading the entries twice is faster than a slice of locations that grows.
+	from, n, bytes := x.find(&s.index.blocks, int64(offset)), 0, int64(0)
+	for _, e := range x.from(&s.index.blocks, from) {
+		if n, bytes = n+1, bytes+int64(e.length); bytes >= maxBytes || n >= min(most, MaxPlanLocations) {
+			break
+		}
+	}
+	plan.Locations = make([]segment.Location, 0, n)
+	for _, e := range x.from(&s.index.blocks, from) {
+		if plan.Locations = append(plan.Locations, s.index.location(x, &e)); len(plan.Locations) == n {
 			break
 		}
 	}
@@ -98,7 +104,7 @@ func (s *State) FindOffset(q segment.OffsetQuery) segment.OffsetFound {
 		later.logStart = int64(q.From)
 		x = &later
 	}
-	var e *extent
+	var e extent
 	some := false
 	switch {
 	case q.Timestamp >= 0:
@@ -116,7 +122,7 @@ func (s *State) FindOffset(q segment.OffsetQuery) segment.OffsetFound {
 		found.Code = kafka.InvalidRequest
 	}
 	if some && (!q.ReadCommitted || e.base < x.stable()) {
-		l := s.index.location(x, e)
+		l := s.index.location(x, &e)
 		found.Offset, found.Timestamp, found.In = topic.Offset(max(e.base, x.logStart)), l.MaxTimestamp, &l
 		if q.ReadCommitted {
 			found.Until = topic.Offset(x.stable())
@@ -180,7 +186,7 @@ func (r *entryReader) from(s *State, at topic.Partition, next int64, visited fun
 			n := 0
 			r.p = p
 			for _, e := range p.from(&s.index.blocks, p.find(&s.index.blocks, next)) {
-				r.part[n] = *e
+				r.part[n] = e
 				if n++; n == len(r.part) {
 					break
 				}

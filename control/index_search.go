@@ -10,8 +10,8 @@ import (
 
 // later yields the entries from the log start on, and leaves out blocks whose greatest timestamp is below least, which may rise
 // meanwhile. Timestamps may be out of order, so it checks the blocks one by one; there are 64 entries in each.
-func (p *partition) later(r blockReader, least *int64) iter.Seq[*extent] {
-	return func(yield func(*extent) bool) {
+func (p *partition) later(r blockReader, least *int64) iter.Seq[extent] {
+	return func(yield func(extent) bool) {
 		if p.entries == 0 || p.logStart >= p.end {
 			return
 		}
@@ -25,9 +25,9 @@ func (p *partition) later(r blockReader, least *int64) iter.Seq[*extent] {
 			if i == first.block {
 				at = first.at // the greatest timestamp may be that of an entry before it
 			}
-			entries := r.Block(b.block)
-			for ; at < int(b.n); at++ {
-				if !yield(&entries[at]) {
+			var e extent
+			for entries := b.open(r); at < int(b.n); at++ {
+				if entries.read(at, &e); !yield(e) {
 					return
 				}
 			}
@@ -36,17 +36,17 @@ func (p *partition) later(r blockReader, least *int64) iter.Seq[*extent] {
 }
 
 // byTime returns the first entry from the log start on whose greatest timestamp is at least ts.
-func (p *partition) byTime(r blockReader, ts int64) (*extent, bool) {
+func (p *partition) byTime(r blockReader, ts int64) (extent, bool) {
 	for e := range p.later(r, &ts) {
 		if e.latest() >= ts {
 			return e, true
 		}
 	}
-	return nil, false
+	return extent{}, false
 }
 
 // latest returns the first entry with the greatest timestamp.
-func (p *partition) latest(r blockReader) (found *extent, some bool) {
+func (p *partition) latest(r blockReader) (found extent, some bool) {
 	// Most logs are sorted by time. So it finds the block first, and reads the entries of only a few blocks.
 	least := int64(noTime + 1)
 	if p.entries > 0 && p.logStart < p.end {
@@ -56,10 +56,10 @@ func (p *partition) latest(r blockReader) (found *extent, some bool) {
 	}
 	for e := range p.later(r, &least) {
 		if e.latest() >= least {
-			found, least = e, e.latest()+1
+			found, some, least = e, true, e.latest()+1
 		}
 	}
-	return found, found != nil
+	return found, some
 }
 
 // location converts an entry to the form that agents read.

@@ -197,7 +197,7 @@ func (sn *Snapshot) writePartition(e *base.Encoder, p *partition) {
 
 func (r *topicReader) partition(id topic.ID, index int32) uint32 {
 	s, d := r.s, r.d
-	p := partition{topic: id, index: index, tail: cow.None}
+	p := partition{topic: id, index: index}
 	p.number, p.logStart = d.Uint(), d.Int()
 	if _, twice := r.numbers[p.number]; twice || p.number > s.index.lastPartition {
 		d.Fail("partition number %d", p.number)

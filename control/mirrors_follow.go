@@ -52,7 +52,8 @@ func (s *State) followStarts(m *mirrorpb.Mirror, t *topicEntry, starts []*contro
 		before, inside := p.logStart, false
 		s.followStart(m, p, x.GetOffset())
 		if p.logStart < p.end {
-			inside = p.hasDeleted(p.entry(&s.index.blocks, p.find(&s.index.blocks, p.logStart)))
+			e := p.entry(&s.index.blocks, p.find(&s.index.blocks, p.logStart))
+			inside = p.hasDeleted(&e)
 		}
 		if why == byTrim || p.logStart > before && (why == atKafka || inside) {
 			s.trimmed(p)

@@ -177,7 +177,7 @@ func (s *State) dropRecords(p *partition, slots map[uint32]bool) (records int64)
 	}
 	for _, base := range slices.Backward(lost) {
 		c := p.find(&s.index.blocks, base)
-		e := *p.entry(&s.index.blocks, c)
+		e := p.entry(&s.index.blocks, c)
 		records += int64(e.records)
 		s.replace(p, c, 1, p.withoutRecords(&e)...)
 	}

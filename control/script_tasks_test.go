@@ -307,7 +307,7 @@ func TestSnapshotOfVersion4(t *testing.T) {
 		for _, slot := range entry.slots {
 			for _, e := range s.index.partitions.At(slot).all(&s.index.blocks) {
 				if e.epoch != 1 || e.committed == 0 || e.committed > s.clock.StateTime {
-					t.Errorf("entry %+v", *e)
+					t.Errorf("entry %+v", e)
 				}
 			}
 		}

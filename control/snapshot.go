@@ -36,7 +36,7 @@ type Snapshot struct {
 	deleted           *btree.Map[string, *deletedTopic]
 	tasks             *btree.Map[uint64, *lease]
 	nodeRules         *btree.Map[string, uint32]
-	blocks            cow.PoolView[extent]
+	blocks            cow.PoolView[entryCell]
 	segments          cow.View[segmentEntry]
 	freeSlot          uint32
 	erasure           erasureSnapshot

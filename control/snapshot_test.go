@@ -41,8 +41,7 @@ var derived = map[string][]string{
 	"transactionTable": {"byID", "open", "held", "eviction", "budgets", "schedule"},
 	"groupTable":       {"byName", "records", "byTopic", "budgets", "schedule"},
 	"topicEntry":       {"slots", "grantCache"},
-	"fullBlock":        {"block"},
-	"partition":        {"links", "head", "full", "tail", "tailLen", "tailMax", "transactions", "lastProducer"}, // the layout of its entries may differ
+	"partition":        {"links", "head", "full", "tail", "transactions", "lastProducer"}, // the layout of its entries may differ
 	"producer":         {"links", "prevSame", "nextSame", "idSlot"},
 	"idEntry":          {"links", "first"},
 	"session":          {"gen"},
@@ -161,7 +160,7 @@ func entries(s *State) []any {
 			out = append(out, &named[string]{"transactions", "[] []"})
 		}
 		for _, e := range p.all(&s.index.blocks) {
-			out = append(out, e)
+			out = append(out, &e)
 		}
 	}
 	s.topics.byName.Scan(func(_ string, v *topicEntry) bool {

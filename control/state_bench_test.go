@@ -4,11 +4,13 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"math"
 	"runtime"
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 func benchPlace(b *testing.B, partitions, rows int, idempotent bool) {
@@ -52,37 +54,51 @@ func BenchmarkPlaceExtents(b *testing.B) { benchPlace(b, 1000, 1, false) }
 // A commit of 1,000 batches of as many idempotent producers for 100 partitions.
 func BenchmarkPlaceIdempotent(b *testing.B) { benchPlace(b, 100, 10, true) }
 
-// BenchmarkIndexBytes fills the index and measures its memory.
+// filledIndex has entries of as many commits in each partition.
+func filledIndex(partitions, commits int) *indexFixture {
+	w := newIndexFixture(100, partitions)
+	var rows []segment.Row
+	for i, p := range w.parts {
+		rows = append(rows, segment.Row{
+			Partition: p, Position: uint32(100 * i), Length: 100, Records: 10, Producer: segment.Producer{ID: segment.NoProducer},
+		})
+	}
+	for range commits {
+		w.commit(rows)
+	}
+	return w
+}
+
+// bytesPerEntry fills an index and measures all memory that its state takes.
+func bytesPerEntry() float64 {
+	var before, after runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&before)
+	w := filledIndex(1000, 1000)
+	runtime.GC()
+	runtime.ReadMemStats(&after)
+	return (float64(after.HeapAlloc) - float64(before.HeapAlloc)) / float64(w.s.index.entries)
+}
+
 func BenchmarkIndexBytes(b *testing.B) {
 	for b.Loop() {
-		var before, after runtime.MemStats
-		runtime.GC()
-		runtime.ReadMemStats(&before)
-		w := newIndexFixture(100, 1000)
-		m := segment.Manifest{Size: 100_000}
-		for i := range w.parts {
-			m.Rows = append(m.Rows, segment.Row{Partition: w.parts[i], Position: uint32(100 * i), Length: 100, Records: 10, Producer: segment.Producer{ID: segment.NoProducer}})
+		b.ReportMetric(bytesPerEntry(), "bytes/entry")
+	}
+}
+
+// BenchmarkPlan plans 64 entries at a time, all over an index with a million.
+func BenchmarkPlan(b *testing.B) {
+	w := filledIndex(1000, 1000)
+	for i := 0; b.Loop(); i++ {
+		if plan := w.s.PlanSome(w.parts[i%1000], topic.Offset(i*7919%9000), math.MaxInt64, 64); len(plan.Locations) != 64 {
+			b.Fatalf("%d locations", len(plan.Locations))
 		}
-		for range 1000 {
-			w.commit(m.Rows)
-		}
-		runtime.GC()
-		runtime.ReadMemStats(&after)
-		b.ReportMetric(float64(after.HeapAlloc-before.HeapAlloc)/float64(w.s.index.entries), "bytes/entry")
-		runtime.KeepAlive(w)
 	}
 }
 
 // BenchmarkSnapshot takes and writes a snapshot with a million entries.
 func BenchmarkSnapshot(b *testing.B) {
-	w := newIndexFixture(100, 1000)
-	m := segment.Manifest{Size: 100_000}
-	for i := range w.parts {
-		m.Rows = append(m.Rows, segment.Row{Partition: w.parts[i], Position: uint32(100 * i), Length: 100, Records: 10, Producer: segment.Producer{ID: segment.NoProducer}})
-	}
-	for range 1000 {
-		w.commit(m.Rows)
-	}
+	w := filledIndex(1000, 1000)
 	var written int64
 	for b.Loop() {
 		sn := w.s.Snapshot()

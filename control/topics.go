@@ -8,7 +8,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
-	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -151,7 +150,7 @@ func (s *State) grow(t *topicEntry, n int32) *topicEntry {
 	for i := int32(len(t.slots)); i < n; i++ {
 		s.index.lastPartition++
 		grown.slots = append(grown.slots, s.index.partitions.Push(partition{
-			topic: t.topic.ID, index: i, number: s.index.lastPartition, tail: cow.None,
+			topic: t.topic.ID, index: i, number: s.index.lastPartition,
 		}))
 	}
 	return grown

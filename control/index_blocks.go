@@ -1,0 +1,150 @@
+package control
+
+import "github.com/isthmusdata/isthmus/control/internal/cow"
+
+// The index is what limits a cluster, so its entries are packed. Neighbours in a partition differ little: each begins where the last
+// one ends (I1), and they have the same epoch and similar times. A narrow block keeps what they share once, and 24 bytes for each.
+//
+// An entry that can't be told that way makes its block wide, with all 48 bytes for each entry. Beginning a new block instead would let
+// a producer with wild timestamps spend a block on every entry. Both kinds take their cells from one pool, so either reuses what the
+// other has freed. No decision and no snapshot depends on the kind.
+
+// entryCell is the unit of the pool. It has no pointers, so the garbage collector skips it.
+type entryCell [6]uint32
+
+// The parts of a cell in a narrow block.
+const (
+	cellEnd       = iota // from the block's base. All offsets have a record if the entry has a segment, and else none
+	cellSegment          // as in the entry
+	cellPosition         // as in the entry
+	cellLength           // without a segment: the upper half of maxTime, which a marker needs whole
+	cellTime             // maxTime, from the block's time. Without a segment: its lower half
+	cellCommitted        // from the block's
+)
+
+// entryBlock is up to cow.BlockLen entries of a partition. The zero value has none, and owns no cells.
+type entryBlock struct {
+	cells, more uint32 // in the pool; only a wide block has more
+	n           int16  // entries, removed ones included
+	wide        bool
+	timed       bool // time is set
+
+	// Of the first entry. time is the maxTime of the first one with a segment.
+	epoch                 uint32
+	base, committed, time int64
+
+	maxTime int64 // the greatest of the block; lets a search by time skip the block
+}
+
+// blockReader reads cells from the pool or from a snapshot of it.
+type blockReader interface {
+	Block(id uint32) *cow.Block[entryCell]
+}
+
+// openBlock is a block with its cells.
+type openBlock struct {
+	*entryBlock
+	first, second *cow.Block[entryCell] // second is nil in a narrow block
+}
+
+func (b *entryBlock) open(r blockReader) openBlock {
+	if b.wide {
+		return openBlock{b, r.Block(b.cells), r.Block(b.more)}
+	}
+	return openBlock{b, r.Block(b.cells), nil}
+}
+
+// baseOf returns the first offset of an entry.
+func (b openBlock) baseOf(i int) int64 {
+	switch {
+	case b.second != nil:
+		return joinHalves(b.second[i][0], b.second[i][1])
+	case i == 0:
+		return b.base
+	}
+	return b.base + int64(b.first[i-1][cellEnd])
+}
+
+// read unpacks an entry.
+func (b openBlock) read(i int, e *extent) {
+	c := &b.first[i]
+	e.base = b.baseOf(i)
+	if b.second != nil {
+		d := &b.second[i]
+		e.segment, e.position, e.length, e.records, e.empty, e.epoch = c[0], c[1], c[2], c[3], c[4], c[5]
+		e.maxTime, e.committed = joinHalves(d[2], d[3]), joinHalves(d[4], d[5])
+		return
+	}
+	e.segment, e.position, e.epoch = c[cellSegment], c[cellPosition], b.epoch
+	e.committed = b.committed + int64(int32(c[cellCommitted]))
+	if offsets := c[cellEnd] - uint32(e.base-b.base); e.segment == cow.None {
+		e.length, e.records, e.empty, e.maxTime = 0, 0, offsets, joinHalves(c[cellLength], c[cellTime])
+	} else {
+		e.length, e.records, e.empty, e.maxTime = c[cellLength], offsets, 0, b.time+int64(int32(c[cellTime]))
+	}
+}
+
+// writeNarrow packs an entry, and reports whether it reads back the same.
+func (b openBlock) writeNarrow(i int, e *extent) bool {
+	c := &b.first[i]
+	c[cellEnd], c[cellSegment], c[cellPosition] = uint32(e.end()-b.base), e.segment, e.position
+	c[cellLength], c[cellTime], c[cellCommitted] = e.length, uint32(e.maxTime-b.time), uint32(e.committed-b.committed)
+	if e.segment == cow.None {
+		c[cellLength], c[cellTime] = halves(e.maxTime)
+	}
+	var back extent
+	b.read(i, &back)
+	return back.base == e.base && back.maxTime == e.maxTime && back.committed == e.committed && back.epoch == e.epoch &&
+		back.length == e.length && back.records == e.records && back.empty == e.empty
+}
+
+func (b openBlock) writeWide(i int, e *extent) {
+	b.first[i] = entryCell{e.segment, e.position, e.length, e.records, e.empty, e.epoch}
+	d := &b.second[i]
+	d[0], d[1] = halves(e.base)
+	d[2], d[3] = halves(e.maxTime)
+	d[4], d[5] = halves(e.committed)
+}
+
+func halves(v int64) (upper, lower uint32) { return uint32(v >> 32), uint32(v) }
+
+func joinHalves(upper, lower uint32) int64 { return int64(upper)<<32 | int64(lower) }
+
+// add appends an entry to a block that isn't full. It may write while a snapshot is in use, because a snapshot has its own copy of the
+// entryBlock, and never reads beyond its end.
+func (b *entryBlock) add(pool *cow.Pool[entryCell], e *extent) {
+	if b.n == 0 {
+		*b = entryBlock{cells: pool.Alloc(), epoch: e.epoch, base: e.base, committed: e.committed, maxTime: noTime}
+	}
+	if !b.timed && e.segment != cow.None {
+		b.time, b.timed = e.maxTime, true
+	}
+	if !b.wide && !(openBlock{b, pool.Block(b.cells), nil}).writeNarrow(int(b.n), e) {
+		b.widen(pool)
+	}
+	if b.wide {
+		b.open(pool).writeWide(int(b.n), e)
+	}
+	b.n++
+	b.maxTime = max(b.maxTime, e.latest())
+}
+
+// widen moves the entries to new cells, because snapshots may read the old ones.
+func (b *entryBlock) widen(pool *cow.Pool[entryCell]) {
+	narrow := *b
+	b.cells, b.more, b.wide = pool.Alloc(), pool.Alloc(), true
+	from, to := narrow.open(pool), b.open(pool)
+	for i := range int(b.n) {
+		var e extent
+		from.read(i, &e)
+		to.writeWide(i, &e)
+	}
+	narrow.free(pool)
+}
+
+func (b *entryBlock) free(pool *cow.Pool[entryCell]) {
+	pool.Free(b.cells)
+	if b.wide {
+		pool.Free(b.more)
+	}
+}
