@@ -13,9 +13,12 @@ import (
 )
 
 // loginCases show what a login costs a connection that stands. Both have the same load, with many small requests, because the
-// agent checks the login for each. It has an end, so that check reads the clock.
+// agent checks the login for each. It has an end, so that check reads the clock. The producers connect before the load begins, and
+// the time that this takes is a figure of its own.
 func loginCases() []Case {
-	load := with(func(c *bench.Config) { c.Clients, c.RecordSize, c.Linger, c.Rate = 200, 100, 0, 50_000 })
+	load := with(func(c *bench.Config) {
+		c.Clients, c.RecordSize, c.Linger, c.Rate, c.ConnectFirst = 200, 100, 0, 50_000, true
+	})
 	return []Case{
 		{"logins-none", "200 producers without linger, 50,000 records of 100 B a second", []System{Isthmus}, produce("logins-none", load)},
 		{"logins-scram", "the same, logged in with SCRAM", []System{Isthmus}, produceLoggedIn("logins-scram", load)},

@@ -56,5 +56,8 @@ func from(r bench.Result) Sample {
 	if s.CPUSeconds > 0 {
 		s.MBPerCPUSecond = s.MB / s.CPUSeconds
 	}
+	if c := r.Connecting; c.Seconds > 0 {
+		s.Extra = map[string]float64{"connecting_s": c.Seconds, "connecting_server_cpu_s": c.ServerCPUSeconds, "connecting_load_cpu_s": c.LoadCPUSeconds}
+	}
 	return s
 }

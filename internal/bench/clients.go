@@ -13,10 +13,7 @@ import (
 
 // write is one producer. It sends a record whenever one is due, to all partitions in turn.
 func (r *run) write(ctx context.Context, index int) error {
-	client, err := kgo.NewClient(r.producerOptions(index)...)
-	if err != nil {
-		return fmt.Errorf("start producer %d: %w", index, err)
-	}
+	client := r.producers[index]
 	defer client.Close()
 	if r.config.Burst > 0 {
 		return r.writeBursts(ctx, client, index)

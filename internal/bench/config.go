@@ -35,6 +35,7 @@ type Config struct {
 	Idempotent     bool
 	Burst          int  // records that a producer sends at once before it waits for their acknowledgement; 0: it never waits
 	Transactional  bool // each burst is a transaction
+	ConnectFirst   bool // producers open their connections and log in before the warm-up begins
 	ServerPIDs     []int
 	MetadataAge    time.Duration // how often clients refresh their metadata; 0: their default
 

@@ -28,6 +28,7 @@ type Result struct {
 	Duplicated           int64      `json:"duplicated"`
 	Reordered            int64      `json:"reordered"`
 	Servers              Usage      `json:"servers"`
+	Connecting           Connecting `json:"connecting,omitzero"`
 	MBPerServerCPUSecond float64    `json:"mb_per_server_cpu_second,omitempty"`
 }
 
@@ -56,6 +57,7 @@ func (r *run) result(produce, consume bool, servers Usage) Result {
 		ProducedRecords: p.records, ProducedPerSecond: float64(p.records) / seconds, ProducedMBPerSecond: float64(p.bytes) / 1e6 / seconds,
 		ConsumedRecords: c.records, ConsumedPerSecond: float64(c.records) / seconds, ConsumedMBPerSecond: float64(c.bytes) / 1e6 / seconds,
 		Produce: Percentiles(r.produce), EndToEnd: Percentiles(r.endToEnd), Errors: r.failed, Servers: servers,
+		Connecting: r.connecting,
 	}
 	if r.failure != nil {
 		result.FirstError = r.failure.Error()

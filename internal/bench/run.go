@@ -28,6 +28,9 @@ type run struct {
 	measured time.Time // end of the warm-up
 	end      time.Time
 
+	producers  []*kgo.Client
+	connecting Connecting
+
 	available int64 // records in the topics at the start, from where the readers begin
 	held      int64 // sum of the end offsets before a run that only produces
 	appended  int64 // how much this sum grew during the run, without the ends of transactions
@@ -120,6 +123,11 @@ func execute(ctx context.Context, c Config, log *slog.Logger, progress Progress,
 	}
 	if produce && !consume {
 		if r.held, err = r.ends(ctx); err != nil {
+			return Result{}, err
+		}
+	}
+	if produce {
+		if err := r.startProducers(ctx); err != nil {
 			return Result{}, err
 		}
 	}
