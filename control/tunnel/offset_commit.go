@@ -25,6 +25,9 @@ import (
 // leader epoch are stored; metadata above the limit is answered 12. Unknown topics and
 // partitions are answered 3, each on its own.
 //
+// A request may name a topic or partition again. Each entry is answered, and all are applied
+// in order and in one proposal. Agents rely on that when they join the commits of a connection.
+//
 // Members of the consumer protocol need version 9, and send their epoch as the generation.
 // Version 10 names topics by id; an unknown one is answered 100.
 //

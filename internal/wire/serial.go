@@ -3,6 +3,7 @@ package wire
 import (
 	"context"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -26,25 +27,47 @@ func Serial(serve func(ctx context.Context, r *Request) (kmsg.Response, error)) 
 // SerialReply is like Serial, for handlers that encode answers themselves, for example to send one answer to many
 // clients.
 func SerialReply(serve func(ctx context.Context, r *Request) (Reply, error)) Handler {
-	return HandlerFunc(func(ctx context.Context, r *Request, reply func(Reply)) {
-		c := r.Conn
-		c.serial.push(func() {
-			if !c.unwritten.wait(ctx) {
-				reply(Reply{Close: true})
-				return
+	return &serial{serve: func(ctx context.Context, all []*Request) ([]Reply, error) {
+		answer, err := serve(ctx, all[0])
+		return []Reply{answer}, err
+	}}
+}
+
+// SerialJoined is like Serial, but gives serve several requests at once if they have waited behind each other. No request waits for
+// others to arrive. joins says whether the next waiting request of this handler may be added to those taken so far, and must not block.
+// serve returns an answer for each request, and only then does the connection's next request begin.
+func SerialJoined(joins func(taken []*Request, next *Request) bool, serve func(ctx context.Context, all []*Request) ([]Reply, error)) Handler {
+	return &serial{joins: joins, serve: serve}
+}
+
+// serial is a handler whose requests go through the serialQueue of their connection.
+type serial struct {
+	joins func(taken []*Request, next *Request) bool // nil: never
+	serve func(ctx context.Context, all []*Request) ([]Reply, error)
+}
+
+// Serve implements Handler.
+func (h *serial) Serve(ctx context.Context, r *Request, reply func(Reply)) {
+	r.Conn.serial.push(ctx, queued{h, r, reply})
+}
+
+// answer returns a reply for each of the requests, which are of one connection.
+func (h *serial) answer(ctx context.Context, all []*Request) []Reply {
+	r, c := all[0], all[0].Conn
+	if c.unwritten.wait(ctx) {
+		answers, err := h.serve(ctx, all)
+		if err == nil {
+			for i := range answers {
+				answers[i] = c.unwritten.add(all[i], answers[i])
 			}
-			answer, err := serve(ctx, r)
-			if err != nil {
-				if ctx.Err() == nil {
-					c.server.rate.Warn("failed "+r.name()+" "+c.remote, "connection closed after failed request", "request", r.name(),
-						"version", r.Version, "client_id", r.ClientID, "remote", c.remote, "error", err)
-				}
-				reply(Reply{Close: true})
-				return
-			}
-			reply(c.unwritten.add(r, answer))
-		})
-	})
+			return answers
+		}
+		if ctx.Err() == nil {
+			c.server.rate.Warn("failed "+r.name()+" "+c.remote, "connection closed after failed request", "request", r.name(),
+				"version", r.Version, "client_id", r.ClientID, "remote", c.remote, "error", err)
+		}
+	}
+	return slices.Repeat([]Reply{{Close: true}}, len(all))
 }
 
 // unwritten counts the encoded answers of one connection that are not written yet.
@@ -136,36 +159,58 @@ func (u *unwritten) change(n int64) {
 	}
 }
 
-// serialQueue runs functions one after another. The connection's limit of requests in flight also limits its length.
+// serialQueue serves requests one after another. The connection's limit of requests in flight also limits its length.
 // It has no goroutine while it is empty.
 type serialQueue struct {
 	mu      sync.Mutex
-	waiting []func()
+	waiting []queued
 	running bool
 }
 
-func (q *serialQueue) push(f func()) {
+type queued struct {
+	handler *serial
+	request *Request
+	reply   func(Reply)
+}
+
+// push adds a request. ctx is the connection's.
+func (q *serialQueue) push(ctx context.Context, next queued) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.waiting = append(q.waiting, f)
+	q.waiting = append(q.waiting, next)
 	if !q.running {
 		q.running = true
-		go q.run()
+		go q.run(ctx)
 	}
 }
 
-func (q *serialQueue) run() {
+func (q *serialQueue) run(ctx context.Context) {
 	for {
-		q.mu.Lock()
-		if len(q.waiting) == 0 {
-			q.running = false
-			q.waiting = nil
-			q.mu.Unlock()
+		taken, requests := q.take()
+		if len(taken) == 0 {
 			return
 		}
-		f := q.waiting[0]
-		q.waiting = q.waiting[1:]
-		q.mu.Unlock()
-		f()
+		for i, answer := range taken[0].handler.answer(ctx, requests) {
+			taken[i].reply(answer)
+		}
 	}
+}
+
+// take removes the first request, and those right behind it that join it. If there is none, run must end.
+func (q *serialQueue) take() (taken []queued, requests []*Request) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if len(q.waiting) == 0 {
+		q.running, q.waiting = false, nil
+		return nil, nil
+	}
+	h := q.waiting[0].handler
+	for i, next := range q.waiting {
+		if i > 0 && (next.handler != h || h.joins == nil || !h.joins(requests, next.request)) {
+			break
+		}
+		requests = append(requests, next.request)
+	}
+	taken, q.waiting = q.waiting[:len(requests)], q.waiting[len(requests):]
+	return taken, requests
 }

@@ -143,6 +143,8 @@ type broker struct {
 	metrics *metrics
 	probe   singleflight.Group
 	lists   sharedResponses
+	inOrder wire.Handler        // of all APIs from inVersions
+	serve   map[int16]serveFunc // the same APIs, by key
 }
 
 // APIs returns the APIs for all requests but Produce, Fetch and ApiVersions. Package wire answers ApiVersions itself.
@@ -163,7 +165,8 @@ func APIs(cfg Config, deps Deps) ([]wire.API, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &broker{cfg: cfg, Deps: deps, rate: wire.NewRateLog(deps.Log, 10*time.Second), metrics: m}
+	b := &broker{cfg: cfg, Deps: deps, rate: wire.NewRateLog(deps.Log, 10*time.Second), metrics: m, serve: map[int16]serveFunc{}}
+	b.inOrder = wire.SerialJoined(b.joins, b.serveJoined)
 	return append([]wire.API{
 		b.listOffsets(),
 		b.metadata(),

@@ -9,11 +9,14 @@
 //   - A topic is reported as unknown only after a confirmed read at the control plane. Once one agent has answered
 //     CreateTopics, every agent shows the topic.
 //   - While the control plane is unavailable, every request still gets a valid response in time, with cached data or an
-//     error code that makes clients retry.
+//     error code that makes clients retry. Once the agent knows that it is cut off, nothing waits for a topic.
+//   - A connection's offset commits are applied in order, and before any later request of it, except a heartbeat that gives up no
+//     partition.
 //
 // # Terms
 //
 //	tunnelled  sent to the control plane in Kafka's encoding. The agent passes the response back to the client
+//	joined     made into one request with others that have waited behind each other on a connection
 //	parked     waiting for other clients, possibly for minutes (JoinGroup, SyncGroup). If the control plane fails over
 //	           meanwhile, the agent sends the request again
 //

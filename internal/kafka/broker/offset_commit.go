@@ -6,7 +6,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// OffsetCommit is tunnelled. The answer comes after the offsets are in the control plane's log.
+// OffsetCommit is tunnelled. The answer comes after the offsets are in the control plane's log. Commits that a client sends
+// without waiting for their answers are joined.
 func (b *broker) offsetCommit() wire.API {
 	return withConsumerProtocol(9, b.tunnelled(kmsg.OffsetCommit, offsetCommitFailed))
 }

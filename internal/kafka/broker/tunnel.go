@@ -48,20 +48,19 @@ func withWeight(weight int, a wire.API) wire.API {
 }
 
 // api returns the API of a request that serve passes to the control plane.
-func (b *broker) api(key kmsg.Key, serve func(context.Context, *wire.Request) (kmsg.Response, error)) wire.API {
+func (b *broker) api(key kmsg.Key, serve serveFunc) wire.API {
 	row := kafka.Tunnelled(key)
 	return b.inVersions(key, row.Min, row.Max, serve)
 }
 
-// inVersions returns an API whose requests are answered one at a time per connection.
-func (b *broker) inVersions(key kmsg.Key, minVersion, maxVersion int16, serve func(context.Context, *wire.Request) (kmsg.Response, error)) wire.API {
-	return wire.API{Key: int16(key), Min: minVersion, Max: maxVersion, ServeMin: minVersion, Handler: wire.Serial(func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
-		resp, err := serve(ctx, r)
-		if err == nil {
-			logRefusals(r, resp)
-		}
-		return resp, err
-	}), Weight: tunnelledWeight}
+// serveFunc answers a request. An error closes the connection.
+type serveFunc func(context.Context, *wire.Request) (kmsg.Response, error)
+
+// inVersions returns an API whose requests are answered in the order of their connection. See joined.go for those that are answered
+// together.
+func (b *broker) inVersions(key kmsg.Key, minVersion, maxVersion int16, serve serveFunc) wire.API {
+	b.serve[int16(key)] = serve
+	return wire.API{Key: int16(key), Min: minVersion, Max: maxVersion, ServeMin: minVersion, Handler: b.inOrder, Weight: tunnelledWeight}
 }
 
 // call sends a request to the control plane and returns its response, or one with an error.
