@@ -120,6 +120,9 @@ func (a *Agent) controlReached(life context.Context, ok bool) {
 	if !ok {
 		a.rules.quotas.setParts(nil) // the leader may give them to other agents now
 	}
+	if a.topics != nil {
+		a.topics.Reached(ok)
+	}
 	a.setUnreachable(life, controlPart, !ok)
 }
 

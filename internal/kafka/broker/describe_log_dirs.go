@@ -3,6 +3,7 @@ package broker
 import (
 	"context"
 	"net"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -38,11 +39,11 @@ func (b *broker) serveLogDirs(ctx context.Context, r *wire.Request) (wire.Reply,
 		return wire.Reply{Body: b.logDirs(ctx, r)}, nil
 	}
 	client := b.ACLs.Client(r)
-	body, err := b.lists.ask(ctx, allLogDirsRequest{client.Key(), r.Version, r.Conn.Listener(), clientZone(r.ClientID)}, func() []byte {
+	body, err := b.lists.ask(ctx, allLogDirsRequest{client.Key(), r.Version, r.Conn.Listener(), clientZone(r.ClientID)}, func() ([]byte, time.Duration) {
 		// Other clients may wait for the response even if this one is gone.
 		resp := b.logDirs(context.WithoutCancel(ctx), r)
 		resp.SetVersion(r.Version)
-		return resp.AppendTo(nil)
+		return resp.AppendTo(nil), b.mostListWork()
 	})
 	return wire.Reply{Gathered: net.Buffers{body}}, err
 }

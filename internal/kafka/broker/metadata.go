@@ -28,7 +28,7 @@ import (
 //     does a missing one that the client asks to create and may not.
 //   - Clients can ask by topic id from version 12.
 //   - While the control plane doesn't answer, the topics come from the cache. A topic that is not there gets
-//     LEADER_NOT_AVAILABLE (5), not UNKNOWN_TOPIC_OR_PARTITION (3).
+//     LEADER_NOT_AVAILABLE (5), not UNKNOWN_TOPIC_OR_PARTITION (3). That takes no time once the agent is cut off.
 //   - If the agent has never read the list of all topics, a list from the cache may be incomplete. Version 13 then has
 //     REQUEST_TIMED_OUT (7) at the top; older versions can't report it.
 func (b *broker) metadata() wire.API {
@@ -53,11 +53,11 @@ func (b *broker) serveMetadata(ctx context.Context, r *wire.Request) (wire.Reply
 		return wire.Reply{Body: b.describe(ctx, r, &client)}, nil
 	}
 	key := allTopicsRequest{client.Key(), r.Version, r.Conn.Listener(), clientZone(r.ClientID), req.IncludeTopicAuthorizedOperations, req.IncludeClusterAuthorizedOperations}
-	body, err := b.lists.ask(ctx, key, func() []byte {
+	body, err := b.lists.ask(ctx, key, func() ([]byte, time.Duration) {
 		// Other clients may wait for the response even if this one is gone.
 		resp := b.describe(context.WithoutCancel(ctx), r, new(b.ACLs.Client(r)))
 		resp.SetVersion(r.Version)
-		return resp.AppendTo(nil)
+		return resp.AppendTo(nil), b.mostListWork()
 	})
 	return wire.Reply{Gathered: net.Buffers{body}}, err
 }

@@ -49,7 +49,11 @@ func (b *broker) authorized(ctx context.Context, r *wire.Request, body kmsg.Requ
 	defer cancel()
 	asked := *r
 	asked.Key, asked.Version = body.Key(), body.GetVersion()
-	resp, err := b.send(ctx, &asked, body)
+	var resp kmsg.Response
+	err := b.Topics.cutOff.unless(ctx, func(ctx context.Context) (err error) {
+		resp, err = b.send(ctx, &asked, body)
+		return err
+	})
 	if err != nil {
 		b.logFailure(r, "operations", "cannot get authorized operations from the control plane", err)
 		return nil

@@ -23,11 +23,21 @@ type sharedAnswer struct {
 	body []byte
 }
 
+// buildFunc builds a response. mostWork is the most processor time that it can have taken. Any time beyond that was a wait for a
+// control plane that is far away or silent, and a pause for it would only delay the next response.
+type buildFunc func() (body []byte, mostWork time.Duration)
+
+// mostListWork is more than a slow processor needs to list all topics.
+func (b *broker) mostListWork() time.Duration {
+	const perTopic, perPartition = 50 * time.Microsecond, 20 * time.Microsecond
+	return time.Millisecond + time.Duration(b.Topics.Len())*perTopic + time.Duration(b.Topics.partitions())*perPartition
+}
+
 // pauseFactor is how long run pauses after building a response, as a multiple of the time that it took.
 const pauseFactor = 2
 
 // ask returns the response for key, which build makes. Callers share its bytes and must not change them.
-func (s *sharedResponses) ask(ctx context.Context, key any, build func() []byte) ([]byte, error) {
+func (s *sharedResponses) ask(ctx context.Context, key any, build buildFunc) ([]byte, error) {
 	s.mu.Lock()
 	if s.runs == nil {
 		s.runs = map[any]*sharedRun{}
@@ -52,7 +62,7 @@ func (s *sharedResponses) ask(ctx context.Context, key any, build func() []byte)
 }
 
 // run builds responses for key until there are no more requests.
-func (s *sharedResponses) run(key any, run *sharedRun, build func() []byte) {
+func (s *sharedResponses) run(key any, run *sharedRun, build buildFunc) {
 	for {
 		s.mu.Lock()
 		answer := run.next
@@ -63,8 +73,9 @@ func (s *sharedResponses) run(key any, run *sharedRun, build func() []byte) {
 		}
 		s.mu.Unlock()
 		start := time.Now()
-		answer.body = build()
+		body, mostWork := build()
+		answer.body = body
 		close(answer.done)
-		time.Sleep(pauseFactor * time.Since(start))
+		time.Sleep(pauseFactor * min(time.Since(start), mostWork))
 	}
 }

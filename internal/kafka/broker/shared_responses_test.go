@@ -14,11 +14,11 @@ func TestListsAreShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s sharedResponses
 		made := 0
-		build := func() []byte {
+		build := func() ([]byte, time.Duration) {
 			made++
 			n := made
 			time.Sleep(10 * time.Millisecond) // virtual
-			return fmt.Append(nil, n)
+			return fmt.Append(nil, n), time.Second
 		}
 		got := make(chan string, 200)
 		ask := func() {
@@ -34,7 +34,7 @@ func TestListsAreShared(t *testing.T) {
 			go ask()
 		}
 		synctest.Wait()
-		if body, err := s.ask(t.Context(), "other", func() []byte { return []byte("x") }); err != nil || string(body) != "x" {
+		if body, err := s.ask(t.Context(), "other", func() ([]byte, time.Duration) { return []byte("x"), 0 }); err != nil || string(body) != "x" {
 			t.Errorf("%q, %v", body, err)
 		}
 		counts := map[string]int{}

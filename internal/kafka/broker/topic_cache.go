@@ -69,6 +69,7 @@ const listAge = 5 * time.Minute
 type TopicCache struct {
 	cfg    TopicsConfig
 	source TopicSource
+	cutOff *cutOff
 	flight singleflight.Group
 
 	mu            sync.Mutex
@@ -89,7 +90,7 @@ func NewTopicCache(cfg TopicsConfig, source TopicSource) (*TopicCache, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("configure topic cache: %w", err)
 	}
-	c := &TopicCache{cfg: cfg, source: source, names: make(map[topic.ID]string)}
+	c := &TopicCache{cfg: cfg, source: source, cutOff: newCutOff(source), names: make(map[topic.ID]string)}
 	lru, err := simplelru.NewLRU(cfg.MaxTopics, c.dropped)
 	if err != nil {
 		return nil, fmt.Errorf("configure topic cache: %w", err)
@@ -321,7 +322,11 @@ func (c *TopicCache) askAbout(ctx context.Context, q topic.Query) ([]topic.Found
 // ask reads topics from the control plane and updates the cache.
 func (c *TopicCache) ask(ctx context.Context, q topic.Query) ([]topic.Found, error) {
 	began := time.Now() // the answer may miss later changes
-	found, err := c.source.Topics(ctx, q)
+	var found []topic.Found
+	err := c.cutOff.unless(ctx, func(ctx context.Context) (err error) {
+		found, err = c.source.Topics(ctx, q)
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("read topics: %w", err)
 	}
@@ -367,6 +372,10 @@ func (c *TopicCache) AccessChanged() {
 	defer c.mu.Unlock()
 	c.accessChanged = time.Now()
 }
+
+// Reached tells the cache whether the control plane answers the agent's heartbeats. While it doesn't, lookups don't wait: they return
+// the old entry, or an error that isn't a CodeError.
+func (c *TopicCache) Reached(ok bool) { c.cutOff.setOverdue(!ok) }
 
 // keepListed reads the list of all topics in the background if it is missing or old.
 func (c *TopicCache) keepListed() {
@@ -435,6 +444,17 @@ func (c *TopicCache) Len() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.byName.Len()
+}
+
+// partitions returns the number of partitions of all topics in the cache.
+func (c *TopicCache) partitions() (n int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, name := range c.names {
+		e, _ := c.byName.Peek(name)
+		n += int(e.topic.Partitions)
+	}
+	return n
 }
 
 func (c *TopicCache) get(name string) (entry, bool) {
