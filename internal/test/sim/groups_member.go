@@ -68,6 +68,7 @@ type member struct {
 	committing bool
 	pending    *memberRequest // the JoinGroup or SyncGroup that it is waiting for
 	sequence   int
+	commits    int
 }
 
 func (c *member) String() string { return fmt.Sprintf("%s of group %s", c.name, c.group) }
@@ -421,7 +422,12 @@ func (c *member) commit(tries int, then func()) {
 	who := coordinator.Identity{Group: c.group, Member: c.id, Instance: c.instance, Generation: c.generation}
 	var offsets []*controlpb.GroupOffset
 	var marks []commitMark
-	for _, p := range c.owned {
+	named := c.owned
+	if c.commits++; c.commits%3 == 0 { // the agent has joined two commits, and the later one must count
+		named = slices.Repeat(named, 2)
+		c.w.saw("offset commits joined")
+	}
+	for _, p := range named {
 		c.sequence++
 		m := commitMark{member: c.id, generation: c.generation, name: fmt.Sprintf("%s/%d/%d", c.name, c.life, c.sequence), partition: p}
 		_, place := placeOf(p)

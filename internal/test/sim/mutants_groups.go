@@ -63,6 +63,12 @@ var groupMutants = []Mutant{
 		New: "if $on { done([]control.Result{{Codes: make([]int16, len(offsets))}}, nil); done = func([]control.Result, error) {} }; l.Enqueue(splitCommit(offsets), done)",
 	},
 	{
+		Name: "apply joined offset commits backwards", Breaks: "an earlier commit of a connection never replaces a later one",
+		File: "control/consumer_groups_offsets.go", In: "(*State).commitOffsets", Seeds: 100,
+		Old: "why := s.commitOffset(o, s.groups.nextSent(s.rules))",
+		New: "if $on { i = len(r.Codes) - 1 - i; o = c.GetOffsets()[i] }; why := s.commitOffset(o, s.groups.nextSent(s.rules))",
+	},
+	{
 		Name: "lose the offsets of a group that rebalances", Breaks: "I9: acknowledged offsets are not lost",
 		File: "control/consumer_groups.go", In: "(*State).syncGroup", Seeds: 100,
 		Old: "g.generation, g.leader = c.GetGeneration(), c.GetLeader()",
