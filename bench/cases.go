@@ -17,7 +17,7 @@ type Case struct {
 // cases returns all cases in the order in which they run.
 func cases() []Case {
 	var all []Case
-	for _, family := range [][]Case{produceCases(), loginCases(), s3Cases(), fetchCases(), farReadCases(), idleCases(), latencyCases(), callsCases(), disklessCases(), keysCases(), tablesCases(), schemasCases(), mirrorCases(), sequencerCases(), rebalanceCases(), apartCases(), growCases(), throttleCases()} {
+	for _, family := range [][]Case{produceCases(), loginCases(), s3Cases(), fetchCases(), farReadCases(), farCallCases(), idleCases(), latencyCases(), callsCases(), disklessCases(), keysCases(), tablesCases(), schemasCases(), mirrorCases(), sequencerCases(), rebalanceCases(), apartCases(), growCases(), throttleCases()} {
 		all = append(all, family...)
 	}
 	return all
