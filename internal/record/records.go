@@ -26,7 +26,9 @@ func Records(b Batch, maxInflated int) iter.Seq2[Record, error] {
 		}
 		for i := range b.NumRecords() {
 			var r Record
-			if r, body, err = next(b, body); err != nil {
+			if size := r.readPlain(b, body); size > 0 {
+				body = body[size:]
+			} else if r, body, err = next(b, body); err != nil {
 				yield(Record{}, fmt.Errorf("record %d of %d: %w", i, b.NumRecords(), err))
 				return
 			}
@@ -38,6 +40,40 @@ func Records(b Batch, maxInflated int) iter.Seq2[Record, error] {
 			yield(Record{}, fmt.Errorf("%w: %d bytes after the last record", ErrCorrupt, len(body)))
 		}
 	}
+}
+
+// readPlain is a fast path for next, for a valid record with short numbers and no headers. It returns the record's size, or 0 if
+// next must read it.
+func (r *Record) readPlain(b Batch, body []byte) (size int) {
+	const beforeKey, afterKey = 13, 3 // the most bytes that short looks at
+	if len(body) < beforeKey {
+		return 0
+	}
+	length, at := short(body, 0)
+	end := at + int(length)
+	timestamp, at := short(body, at+1)
+	delta, at := short(body, at)
+	key, keyAt := short(body, at)
+	keyEnd := keyAt + int(max(key, 0))
+	if keyEnd > len(body)-afterKey {
+		return 0
+	}
+	value, valueAt := short(body, keyEnd)
+	valueEnd := valueAt + int(max(value, 0))
+	if valueEnd != end-1 || end > len(body) || body[valueEnd] != 0 || min(key, value) < -1 || max(length, timestamp, delta) == notShort {
+		return 0
+	}
+	r.OffsetDelta, r.Timestamp, r.headers = int32(delta), b.FirstTimestamp()+timestamp, body[end:end:end]
+	if b.LogAppendTime() {
+		r.Timestamp = b.MaxTimestamp()
+	}
+	if key >= 0 {
+		r.Key = body[keyAt:keyEnd:keyEnd]
+	}
+	if value >= 0 {
+		r.Value = body[valueAt:valueEnd:valueEnd]
+	}
+	return end
 }
 
 // next reads one record of b from the front of body.
