@@ -67,10 +67,13 @@ func keys(n, times int) func(context.Context, *Env, System) (Sample, error) {
 		}
 		const recordSize = 100
 		mb := float64(n) * float64(times) * recordSize / 1e6
-		used := func(counter string) float64 { return sums.Sum(counter) - before.Sum(counter) }
+		used := func(counter string, labels ...string) float64 {
+			return sums.Sum(counter, labels...) - before.Sum(counter, labels...)
+		}
 		s := Sample{ResidentMB: peak}
 		s.Extra = map[string]float64{
 			"compacted MB/CPU-s": mb / used("process_cpu_seconds_total"), "requests/GiB": used("isthmus_objstore_requests_total") / (mb * 1e6 / (1 << 30)),
+			"bytes read for each byte": used("isthmus_objstore_bytes_total", `op="get"`) / (mb * 1e6),
 		}
 		return s, nil
 	}

@@ -3,176 +3,186 @@ package jobs
 import (
 	"encoding/binary"
 	"math"
-	"math/bits"
 
 	"github.com/dchest/siphash"
 )
 
-// keyTable remembers the latest record of each key, in a fixed amount of memory. If there are too many keys, it keeps those
-// with the lowest hashes and lowers limit. Another pass over the records then handles the others.
-//
-// It identifies keys by 88 bits of their hashes, which nobody can choose because they depend on a secret. Among 100 million keys, the
-// chance that any two are confused is below 1 in 10 billion.
-type keyTable struct {
-	secret [2]uint64
-	slots  []keySlot
-	used   int
-	from   uint64 // lowest hash of this pass
-	limit  uint64 // highest hash of this pass
-
-	touched uint64 // see touch
-}
-
-// keySlot is a key and its latest record. An empty slot has record 0.
-type keySlot struct {
-	hash uint64
-	more uint64 // high bits: 24 more bits of the hash; low bits: the number of the record, from 1
-}
+// keyHash identifies a key by 95 bits of its hash, which nobody can choose because they depend on a secret. Among 100 million keys,
+// the chance that any two are confused is below 1 in a trillion. The last bit is set, so the zero value stands for no key.
+type keyHash [slotWords]uint32
 
 const (
-	recordBits = 40
-	maxRecords = 1<<recordBits - 2
-	slotBytes  = 16
+	slotWords = 3
+	slotBytes = 4 * slotWords
 )
 
-func newKeyTable(slots int, secret [16]byte) *keyTable {
-	return &keyTable{secret: [2]uint64{binary.BigEndian.Uint64(secret[:]), binary.BigEndian.Uint64(secret[8:])}, slots: make([]keySlot, max(slots, 8)), limit: math.MaxUint64}
-}
+func (h *keyHash) empty() bool { return h[2] == 0 }
 
-// begin starts a pass for the keys whose hash is at least from.
-func (t *keyTable) begin(from uint64) {
-	clear(t.slots)
-	t.used, t.from, t.limit = 0, from, math.MaxUint64
-}
+// rank decides which pass handles a key.
+func (h *keyHash) rank() uint64 { return uint64(h[0])<<32 | uint64(h[1]) }
 
 // hashed is the key of a record.
 type hashed struct {
-	hash, more uint64
-	record     int64
+	keyHash
+	record int64
 }
 
-func (t *keyTable) hash(key []byte, record int64) hashed {
-	hash, more := siphash.Hash128(t.secret[0], t.secret[1], key)
-	return hashed{hash, more >> recordBits << recordBits, record}
+// keyTable is a set of keys in a fixed amount of memory. If there are too many, it keeps those of the lowest ranks and lowers limit.
+// Another pass over the records then handles the others.
+type keyTable struct {
+	secret [2]uint64
+	words  []uint32 // the slots, or a keyFilter
+	slots  int
+	used   int
+	from   uint64 // lowest rank of this pass
+	limit  uint64 // highest rank of this pass
 }
 
-// touch prefetches the slots of some keys. The processor then waits for many cache misses at once, instead of one after another.
-func (t *keyTable) touch(keys []hashed) {
-	all := uint64(0)
-	for i := range keys {
-		all |= t.slots[t.home(keys[i].hash)].more
-	}
-	t.touched = all // otherwise the compiler would leave out the loop
-}
+// minSlots leaves a full table an empty slot, and a filter some blocks.
+const minSlots = 8
 
-// find returns the slot of a key, or where it belongs. It returns nil if the key is not for this pass.
-func (t *keyTable) find(k *hashed) *keySlot {
-	if k.hash < t.from || k.hash > t.limit {
-		return nil
-	}
-	for i := t.home(k.hash); ; i = t.after(i) {
-		if s := &t.slots[i]; s.more == 0 || s.hash == k.hash && s.more>>recordBits == k.more>>recordBits {
-			return s
-		}
+// newKeyTable returns a table for the first pass.
+func newKeyTable(slots int, secret [16]byte) *keyTable {
+	slots = max(slots, minSlots)
+	return &keyTable{
+		secret: [2]uint64{binary.BigEndian.Uint64(secret[:]), binary.BigEndian.Uint64(secret[8:])},
+		words:  make([]uint32, slots*slotWords), slots: slots, limit: math.MaxUint64,
 	}
 }
 
-// home is the first slot for a hash. It depends on other bits than the pass does.
-func (t *keyTable) home(hash uint64) int {
-	high, _ := bits.Mul64(hash<<32, uint64(len(t.slots)))
-	return int(high)
+// restart returns to the first pass, for at most the given number of keys. A few keys get few slots, which stay in the processor's cache.
+func (t *keyTable) restart(keys int64) {
+	t.slots = int(min(int64(len(t.words)/slotWords), 8*keys+minSlots))
+	t.begin(0, math.MaxUint64)
 }
+
+// next starts the next pass. Hashes are spread evenly, so this pass shows how many keys are left. The passes for them get equal parts.
+func (t *keyTable) next() {
+	const fill = 0.98 // leaves room for chance
+	ranks := math.MaxUint64 - t.limit
+	keys := float64(t.used) * float64(ranks) / (float64(t.limit-t.from) + 1)
+	passes := uint64(min(keys/(fill*float64(t.room())), math.MaxUint32)) + 1
+	t.begin(t.limit+1, t.limit+1+(ranks-1)/passes)
+}
+
+func (t *keyTable) begin(from, limit uint64) {
+	clear(t.words[:t.slots*slotWords])
+	t.used, t.from, t.limit = 0, from, limit
+}
+
+// room is how many keys fit.
+func (t *keyTable) room() int { return t.slots - t.slots/8 }
+
+func (t *keyTable) hash(key []byte) keyHash {
+	a, b := siphash.Hash128(t.secret[0], t.secret[1], key)
+	return keyHash{uint32(a >> 32), uint32(a), uint32(b) | 1}
+}
+
+// covers reports whether a key is for this pass.
+func (t *keyTable) covers(h *keyHash) bool { return h.rank()-t.from <= t.limit-t.from }
+
+func (t *keyTable) slot(i int) *keyHash { return (*keyHash)(t.words[i*slotWords:]) }
+
+// home is the first slot for a key. The rank hardly depends on its bits.
+func (t *keyTable) home(h *keyHash) int { return int(uint64(h[1]) * uint64(t.slots) >> 32) }
 
 func (t *keyTable) after(i int) int {
-	if i++; i == len(t.slots) {
+	if i++; i == t.slots {
 		return 0
 	}
 	return i
 }
 
-// put notes the record of a key, and returns the key's previous record. ok is false if there was none, or if the key is not for
-// this pass.
-func (t *keyTable) put(k *hashed) (before int64, ok bool) {
-	s := t.find(k)
-	if s == nil {
-		return 0, false
+// touch prefetches the slots of some keys. The processor then waits for many cache misses at once, instead of one after another.
+// Nobody needs the result, but without one the compiler would leave out the loop.
+//
+//go:noinline
+func (t *keyTable) touch(keys []hashed) (all uint32) {
+	for i := range keys {
+		all |= t.words[t.home(&keys[i].keyHash)*slotWords]
 	}
-	before = int64(s.more&(1<<recordBits-1)) - 1
-	s.hash, s.more = k.hash, k.more|uint64(k.record+1)
-	if before >= 0 {
-		return before, true
+	return all
+}
+
+// find returns the slot of a key, or the empty one where it belongs.
+func (t *keyTable) find(h *keyHash) *keyHash {
+	for i := t.home(h); ; i = t.after(i) {
+		if s := t.slot(i); s.empty() || s[2] == h[2] && s[1] == h[1] && s[0] == h[0] {
+			return s
+		}
 	}
-	t.used++
-	for t.used > len(t.slots)-len(t.slots)/8 {
+}
+
+// has reports whether a key was added in this pass, and is still for this pass.
+func (t *keyTable) has(h *keyHash) bool { return !t.find(h).empty() }
+
+// add adds a key that the table doesn't have, if the key is for this pass.
+func (t *keyTable) add(h *keyHash) {
+	for t.used == t.room() {
 		t.shrink()
 	}
-	return 0, false
+	if t.covers(h) {
+		*t.find(h) = *h
+		t.used++
+	}
 }
 
-// has reports whether a key has a record.
-func (t *keyTable) has(k *hashed) bool {
-	s := t.find(k)
-	return s != nil && s.more != 0
-}
-
-// shrink leaves the higher half of the hashes to a later pass.
+// shrink leaves the highest quarter of the ranks to a later pass. It takes out each key, and puts back those that stay. It starts at an
+// empty slot, so the slots between a key's home and its place have had their turn, and no later removal hides the key.
 func (t *keyTable) shrink() {
-	t.limit = t.from + (t.limit-t.from)/2
-	for i := range t.slots {
-		for t.slots[i].more != 0 && t.slots[i].hash > t.limit {
-			t.remove(i)
+	t.limit -= (t.limit - t.from) / 4
+	i := 0
+	for !t.slot(i).empty() {
+		i++
+	}
+	for range t.slots {
+		i = t.after(i)
+		h := *t.slot(i)
+		if h.empty() {
+			continue
+		}
+		if *t.slot(i) = (keyHash{}); t.covers(&h) {
+			*t.find(&h) = h
+		} else {
+			t.used--
 		}
 	}
 }
 
-// remove empties a slot, and moves later entries up so that find still reaches them.
-func (t *keyTable) remove(hole int) {
-	t.used--
-	t.slots[hole] = keySlot{}
-	for i := t.after(hole); t.slots[i].more != 0; i = t.after(i) {
-		// An entry can move unless its home is between the hole and its place.
-		home := t.home(t.slots[i].hash)
-		if between := hole < home && home <= i || i < hole && (hole < home || home <= i); !between {
-			t.slots[hole], t.slots[i] = t.slots[i], keySlot{}
-			hole = i
-		}
-	}
+// keyFilter is a Bloom filter. A key sets one bit in each word of a block, so it costs one cache miss.
+type keyFilter []uint32
+
+const blockWords = 8
+
+// filter empties the table, and returns a filter in its memory. Only restart makes it a table again.
+func (t *keyTable) filter() keyFilter {
+	clear(t.words)
+	t.from, t.limit = 0, math.MaxUint64
+	return t.words
 }
 
-// bitset is a set of records.
-type bitset []uint64
-
-func newBitset(n int64) bitset { return make(bitset, (n+63)/64) }
-
-func (b bitset) add(i int64)      { b[i/64] |= 1 << (i % 64) }
-func (b bitset) has(i int64) bool { return b[i/64]&(1<<(i%64)) != 0 }
-
-// all reports whether all records in [i, j) are in the set.
-func (b bitset) all(i, j int64) bool {
-	for ; i < j; i++ {
-		if !b.has(i) {
-			return false
-		}
-	}
-	return true
+func (f keyFilter) block(h *keyHash) *[blockWords]uint32 {
+	return (*[blockWords]uint32)(f[uint64(h[0])*uint64(len(f)/blockWords)>>32*blockWords:])
 }
 
-// any reports whether a record in [i, j) is in the set.
-func (b bitset) any(i, j int64) bool {
-	for ; i < j && i%64 != 0; i++ {
-		if b.has(i) {
-			return true
-		}
+// touch is like that of the table.
+//
+//go:noinline
+func (f keyFilter) touch(keys []hashed) (all uint32) {
+	for i := range keys {
+		all |= f.block(&keys[i].keyHash)[0]
 	}
-	for ; i+64 <= j; i += 64 {
-		if b[i/64] != 0 {
-			return true
-		}
+	return all
+}
+
+// add adds a key, and reports whether it may have been added before. If it was, the answer is always true.
+func (f keyFilter) add(h *keyHash) (again bool) {
+	block, bits, fresh := f.block(h), uint64(h[1])<<31|uint64(h[2]>>1), uint32(0)
+	for i := range block {
+		bit := uint32(1) << (bits & 31)
+		fresh |= bit &^ block[i]
+		block[i] |= bit
+		bits >>= 5
 	}
-	for ; i < j; i++ {
-		if b.has(i) {
-			return true
-		}
-	}
-	return false
+	return fresh == 0
 }

@@ -62,7 +62,8 @@ type keyed struct {
 	room   int64 // for the bytes of a part
 	held   bool  // all inputs fit into memory, and are read once
 
-	table      *keyTable
+	records    int64  // in all inputs
+	clean      int64  // before this record, no key has two
 	gone       bitset // records to remove
 	tombstones bitset
 	old        int64 // tombstones before this record may be removed
@@ -81,13 +82,13 @@ func (t abortedTransactions) has(producer int64, at topic.Offset) bool {
 	return i < len(all) && all[i].First <= at
 }
 
-// keys prepares the compaction of a partition. Half of the memory is for keys, and a quarter for records.
+// keys prepares the compaction of a partition. A quarter of the memory is for records.
 func (c *compaction) keys(ctx context.Context, run *Run) (*keyed, error) {
 	k := &keyed{compaction: c, run: run, room: c.w.cfg.Memory / 8, unread: math.MaxInt64, aborted: abortedTransactions{}}
 	for _, a := range run.Aborted {
 		k.aborted[a.Producer] = append(k.aborted[a.Producer], a)
 	}
-	records, bytes, dirty := int64(0), int64(0), int64(0)
+	records, bytes := int64(0), int64(0)
 	for i := range run.Locations {
 		whole := &run.Locations[i]
 		pieces, sound, err := k.pieces(ctx, whole, uint32(k.w.cfg.PartBytes/16))
@@ -101,64 +102,21 @@ func (c *compaction) keys(ctx context.Context, run *Run) (*keyed, error) {
 			in := input{Location: &pieces[at], number: records, inside: at > 0, bad: !sound}
 			in.encodeMarker()
 			k.inputs = append(k.inputs, in)
-			records += int64(in.Records)
+			if records += int64(in.Records); in.End() <= run.Dirty {
+				k.clean = records
+			}
 		}
 		k.inputs[len(k.inputs)-1].whole = whole
 		bytes += int64(whole.Length)
-		if whole.End() > run.Dirty {
-			dirty += int64(whole.Records)
-		}
 	}
-	if most := min(max(c.w.cfg.Memory, minRecords), maxRecords); records > most { // each takes two bits
+	if most := max(c.w.cfg.Memory, minRecords); records > most { // each takes three bits
 		return nil, fmt.Errorf("%w: %d, and there is memory for %d", errTooMany, records, most)
 	}
 	if k.held = bytes <= c.w.cfg.Memory/4; k.held {
 		k.room = bytes
 	}
-	var secret [16]byte
-	if err := c.w.deps.Nonce(secret[:]); err != nil {
-		return nil, fmt.Errorf("make a secret: %w", err)
-	}
-	k.gone, k.tombstones = newBitset(records), newBitset(records)
-	k.table = newKeyTable(int(min(c.w.cfg.Memory/2/slotBytes, dirty*8/7+8)), secret)
+	k.records, k.gone, k.tombstones = records, newBitset(records), newBitset(records)
 	return k, nil
-}
-
-// find marks the records to remove. A pass notes the latest record of each key among the new ones. Any other record with one of
-// these keys is superseded.
-func (k *keyed) find(ctx context.Context) error {
-	clean := 0
-	for clean < len(k.inputs) && k.inputs[clean].End() <= k.run.Dirty {
-		clean++
-	}
-	for from := uint64(0); ; from = k.table.limit + 1 {
-		k.table.begin(from)
-		err := k.pass(ctx, clean, len(k.inputs), func(key *hashed) {
-			if before, ok := k.table.put(key); ok {
-				k.gone.add(before)
-			}
-		})
-		if err == nil {
-			err = k.pass(ctx, 0, clean, func(key *hashed) {
-				if k.table.has(key) {
-					k.gone.add(key.record)
-				}
-			})
-		}
-		if err != nil {
-			return err
-		}
-		if k.table.limit == math.MaxUint64 {
-			break
-		}
-	}
-	k.table = nil
-	for n := range min(k.old, k.unread) {
-		if k.tombstones.has(n) {
-			k.gone.add(n)
-		}
-	}
-	return nil
 }
 
 // tombstonesLeft reports whether there are tombstones that a later compaction has to remove.
@@ -169,46 +127,6 @@ func (k *keyed) tombstonesLeft() bool {
 		}
 	}
 	return false
-}
-
-// keysAtOnce is how many keys are looked up together.
-const keysAtOnce = 256
-
-// pass calls each with the keys of some inputs.
-func (k *keyed) pass(ctx context.Context, from, to int, each func(key *hashed)) error {
-	keys := make([]hashed, 0, keysAtOnce)
-	flush := func() {
-		k.table.touch(keys)
-		for i := range keys {
-			each(&keys[i])
-		}
-		keys = keys[:0]
-	}
-	defer flush()
-	return k.each(ctx, parts(k.inputs[from:to], k.room), func(in *input) error {
-		if in.Length == 0 || in.bad {
-			return nil
-		}
-		n := in.number
-		sound, err := k.check(ctx, in, func() error { return segment.VerifyRange(in.data, in.Location) })
-		if !sound {
-			k.unread = min(k.unread, n)
-			in.bad, in.data, k.missed = true, nil, true
-			return err
-		}
-		eachBatch(in, func(b record.Batch, base topic.Offset) {
-			k.look(b, base, n, func(key []byte, n int64) {
-				if keys = append(keys, k.table.hash(key, n)); len(keys) == keysAtOnce {
-					flush()
-				}
-			})
-			n += int64(b.NumRecords())
-		})
-		if !k.held {
-			in.data = nil
-		}
-		return nil
-	})
 }
 
 // eachBatch calls each for the batches of an input, which are sound, with the offsets of their first records.
@@ -223,40 +141,6 @@ func eachBatch(in *input, each func(b record.Batch, base topic.Offset)) {
 		each(b, base)
 		base += topic.Offset(b.LastOffsetDelta()) + 1
 		at += len(b)
-	}
-}
-
-// look reads the keys of a batch whose first record has the number n. Records without a key can't be kept, as in Apache Kafka. Those of
-// aborted transactions count as if they had never been written. The markers of these transactions stay until no reader remembers them.
-func (k *keyed) look(b record.Batch, base topic.Offset, n int64, each func(key []byte, n int64)) {
-	if b.IsTransactional() {
-		gone := k.aborted.has(b.ProducerID(), base) != b.IsControl()
-		if gone {
-			for i := range int64(b.NumRecords()) {
-				k.gone.add(n + i)
-			}
-		}
-		if gone || b.IsControl() {
-			return
-		}
-	}
-	for r, err := range record.Records(b, maxInflated) {
-		switch {
-		case err != nil:
-			k.unread = min(k.unread, n)
-			return
-		case r.Key == nil:
-			k.gone.add(n)
-		default:
-			if r.Value == nil {
-				k.tombstones.add(n)
-			}
-			if base+topic.Offset(r.OffsetDelta) < k.run.Tombstones {
-				k.old = max(k.old, n+1)
-			}
-			each(r.Key, n)
-		}
-		n++
 	}
 }
 
@@ -276,7 +160,17 @@ func (k *keyed) write(ctx context.Context) error {
 			changed = append(changed, k.inputs[from:i]...)
 		}
 	}
+	for i := range changed {
+		if in := &changed[i]; k.emptied(in) {
+			in.data = []byte{} // so it isn't read again
+		}
+	}
 	return k.each(ctx, parts(changed, k.room), func(in *input) error { return k.put(ctx, in) })
+}
+
+// emptied reports whether an input loses all its records.
+func (k *keyed) emptied(in *input) bool {
+	return in.Records > 0 && k.gone.all(in.number, in.number+int64(in.Records))
 }
 
 // joins reports whether the location that starts at input i can join the extent that starts at input from and holds the
@@ -303,7 +197,9 @@ func (k *keyed) put(ctx context.Context, in *input) error {
 		}
 	}
 	left := *in.Location
-	if in.Length > 0 {
+	if k.emptied(in) {
+		left.Length = 0
+	} else if in.Length > 0 {
 		sound, err := k.check(ctx, in, func() error { return segment.VerifyRange(in.data, in.Location) })
 		if !sound {
 			in.data, k.missed = nil, true

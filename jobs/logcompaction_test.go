@@ -178,7 +178,7 @@ func TestKeepsTheLatest(t *testing.T) {
 	number, segments := segment.FirstTask, uint64(0)
 	rapid.Check(t, func(t *rapid.T) {
 		l := &keptLog{b: b, end: topic.Offset(rapid.IntRange(0, 100).Draw(t, "start")), segments: &segments}
-		b.worker.cfg.Memory = int64(rapid.SampledFrom([]int{300, 2000, 1 << 20}).Draw(t, "memory"))
+		b.worker.cfg.Memory = int64(rapid.SampledFrom([]int{100, 300, 2000, 1 << 20}).Draw(t, "memory"))
 		values := 0
 		clean, tombstones := topic.Offset(0), topic.Offset(0)
 		for range rapid.IntRange(1, 4).Draw(t, "rounds") {

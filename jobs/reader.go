@@ -21,6 +21,8 @@ type reader struct {
 	store   Store
 	pace    pace
 	damaged func(in *input, err error) // is told of inputs that are damaged or gone; may be nil
+	// buffers take turns for the parts of each, if nobody keeps the bytes of an input. New memory costs as much as a read.
+	buffers [2][]byte
 }
 
 // input is one location, or a piece of a large one, and its bytes.
@@ -45,17 +47,20 @@ func (r *reader) each(ctx context.Context, parts [][]input, use func(in *input) 
 	if len(parts) == 0 {
 		return nil
 	}
-	ready := r.read(ctx, parts[0])
+	ready := r.read(ctx, parts[0], r.buffers[0])
 	for i, part := range parts {
 		r.w.sched.Wait(context.Background(), sched.Never, ready) // requests end soon after ctx
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		if i+1 < len(parts) {
-			ready = r.read(ctx, parts[i+1])
+			ready = r.read(ctx, parts[i+1], r.buffers[(i+1)%2])
 		}
 		for k := range part {
 			if err := use(&part[k]); err != nil {
+				if i+1 < len(parts) { // the caller may use the inputs and the buffers again
+					r.w.sched.Wait(context.Background(), sched.Never, ready)
+				}
 				return err
 			}
 		}
@@ -87,8 +92,8 @@ const (
 	maxJoined = 64 << 20
 )
 
-// read starts reading the inputs of a part.
-func (r *reader) read(ctx context.Context, part []input) (ready chan struct{}) {
+// read starts reading the inputs of a part, into buffer as far as they fit.
+func (r *reader) read(ctx context.Context, part []input, buffer []byte) (ready chan struct{}) {
 	var all []*input
 	for i := range part {
 		switch in := &part[i]; {
@@ -113,18 +118,30 @@ func (r *reader) read(ctx context.Context, part []input) (ready chan struct{}) {
 		}
 		requests = append(requests, []*input{in})
 	}
+	lent := make([][]byte, len(requests))
+	for i, inputs := range requests {
+		if from, to := span(inputs); to-from <= int64(len(buffer)) {
+			lent[i], buffer = buffer[:to-from], buffer[to-from:]
+		}
+	}
 	ready = make(chan struct{}, 1)
 	r.w.sched.Go(func() {
-		r.w.each(len(requests), func(i int) { r.get(ctx, requests[i]) })
+		r.w.each(len(requests), func(i int) { r.get(objstore.Lend(ctx, lent[i]), requests[i]) })
 		ready <- struct{}{}
 	})
 	return ready
 }
 
+// span returns the range of an object that has some adjacent inputs.
+func span(inputs []*input) (from, to int64) {
+	last := inputs[len(inputs)-1]
+	return int64(inputs[0].Position), int64(last.Position) + int64(last.Length)
+}
+
 // get reads adjacent inputs of an object with one request.
 func (r *reader) get(ctx context.Context, inputs []*input) {
-	first, last := inputs[0], inputs[len(inputs)-1]
-	from, to := int64(first.Position), int64(last.Position)+int64(last.Length)
+	first := inputs[0]
+	from, to := span(inputs)
 	var b []byte
 	err := r.w.attemptLong(ctx, to-from, func(ctx context.Context) error {
 		return r.pace.request(ctx, func() (err error) {

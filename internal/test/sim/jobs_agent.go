@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -371,7 +370,7 @@ func (s jobsStore) GetRange(ctx context.Context, key string, position, length in
 		if length >= 0 {
 			body = body[position : position+length]
 		}
-		body = bytes.Clone(body) // the caller owns the result
+		body = append(objstore.Room(ctx, int64(len(body)))[:0], body...) // the caller owns the result
 		// A table's metadata file has no checksum.
 		if len(body) > 0 && !strings.HasSuffix(key, ".json") && k.w.chance(0.03) {
 			k.w.saw("damaged for a worker")
