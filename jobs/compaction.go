@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/record"
@@ -21,6 +22,7 @@ type compaction struct {
 	open     Range              // of the extent that is being written; without an epoch: none
 	upload   objstore.Multipart // nil until the first part is stored
 	unstored int64              // bytes since the last part
+	whole    bool               // the object is stored with one request, however large it is
 	missing  []segment.Location // the entries of Damaged whose objects are gone
 }
 
@@ -50,6 +52,7 @@ func (w *Worker) compact(ctx context.Context, store Store, t Task) (Compacted, e
 	}
 	w.reportMissing(ctx, t.Share, c.missing)
 	if err != nil {
+		delete(w.wholeBytes, t.Share) // the bucket may have become too slow for large requests
 		if c.upload != nil {
 			err = errors.Join(err, c.upload.Abort(context.WithoutCancel(ctx)))
 		}
@@ -85,7 +88,8 @@ func (c *compaction) merge(ctx context.Context, runs []Run) error {
 		}
 	}
 	limit := c.w.cfg.Memory
-	if total > limit { // one part is read, one is merged, and the last bytes of the one before may not be stored yet
+	c.whole = total <= min(limit, c.w.wholeBytes[c.task.Share]) // all is in memory at once, so parts would only cost requests
+	if total > limit {                                          // one part is read, one is merged, and the last bytes of the one before may not be stored yet
 		limit = max((limit-c.w.cfg.PartBytes)/2, limit/8)
 	}
 	return c.each(ctx, parts(all, limit), func(in *input) error {
@@ -182,7 +186,7 @@ func (c *compaction) added(ctx context.Context, in *input, bytes int64) error {
 	if in.last {
 		c.end()
 	}
-	if c.unstored += bytes; c.unstored >= c.w.cfg.PartBytes {
+	if c.unstored += bytes; c.unstored >= c.w.cfg.PartBytes && !c.whole {
 		return c.storePart(ctx)
 	}
 	return nil
@@ -238,9 +242,27 @@ func (c *compaction) storePart(ctx context.Context) error {
 	}
 	body := c.out.Take()
 	c.unstored = 0
-	return c.w.attemptLong(ctx, objstore.Size(body), func(ctx context.Context) error {
-		return c.pace.request(ctx, func() error { return c.upload.Part(ctx, body) })
+	return c.send(ctx, objstore.Size(body), func(ctx context.Context) error { return c.upload.Part(ctx, body) })
+}
+
+const (
+	// wholeTime is how long the request for a whole object may be expected to take. Stores end a request after a minute.
+	wholeTime = 10 * time.Second
+	// maxWhole is far below what any store accepts in one request.
+	maxWhole = 1 << 30
+)
+
+// send sends a request that stores size bytes. A large one shows how fast the bucket is.
+func (c *compaction) send(ctx context.Context, size int64, request func(context.Context) error) error {
+	began := c.w.sched.Now()
+	err := c.w.attemptLong(ctx, size, func(ctx context.Context) error {
+		return c.pace.request(ctx, func() error { return request(ctx) })
 	})
+	if err == nil && size >= c.w.cfg.PartBytes {
+		took := max(c.w.sched.Now()-began, time.Millisecond)
+		c.w.wholeBytes[c.task.Share] = min(size*wholeTime.Milliseconds()/took.Milliseconds(), maxWhole)
+	}
+	return err
 }
 
 // finish stores the rest of the object, and makes it visible. If it has no records, nothing is stored. Nobody else knows its key,
@@ -250,18 +272,20 @@ func (c *compaction) finish(ctx context.Context) error {
 		return nil
 	}
 	c.out.Finish()
-	complete := func(ctx context.Context) error { return c.upload.Complete(ctx) }
+	var err error
 	size := c.out.Size()
 	if c.upload == nil {
 		body := c.out.Take()
 		sum := objstore.Sum(body)
-		complete = func(ctx context.Context) error { return c.store.PutNew(ctx, c.key(), body, sum) }
-	} else if err := c.storePart(ctx); err != nil {
-		return err
+		err = c.send(ctx, size, func(ctx context.Context) error { return c.store.PutNew(ctx, c.key(), body, sum) })
+	} else {
+		if err := c.storePart(ctx); err != nil {
+			return err
+		}
+		err = c.w.attemptLong(ctx, size, func(ctx context.Context) error {
+			return c.pace.request(ctx, func() error { return c.upload.Complete(ctx) })
+		})
 	}
-	err := c.w.attemptLong(ctx, size, func(ctx context.Context) error {
-		return c.pace.request(ctx, func() error { return complete(ctx) })
-	})
 	if err != nil && !errors.Is(err, objstore.ErrExists) {
 		return err
 	}

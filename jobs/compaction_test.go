@@ -132,6 +132,55 @@ func TestCompacts(t *testing.T) {
 	}
 }
 
+// paced takes time for each upload, and may refuse them.
+type paced struct {
+	*bucket
+	rate    int64 // bytes per second
+	refuses bool
+}
+
+func (p *paced) PutNew(ctx context.Context, key string, body [][]byte, crc uint32) error {
+	if p.refuses {
+		return &objstore.Error{Op: "put", Name: key, Class: objstore.ErrUnavailable}
+	}
+	time.Sleep(time.Duration(objstore.Size(body)) * time.Second / time.Duration(p.rate))
+	return p.bucket.PutNew(ctx, key, body, crc)
+}
+
+// TestOneRequestIfTheBucketIsFast: a merge that fits into memory is stored whole, if the last large upload was fast enough for that.
+func TestOneRequestIfTheBucketIsFast(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newFixture(t)
+		b.worker.cfg.PartBytes = objstore.MinPart
+		task := b.written(6, 4, 300_000) // 14 MB
+		store := &paced{bucket: b.stores["default"]}
+		for _, step := range []struct {
+			name         string
+			memory, rate int64
+			refuses      bool
+			parts        bool
+		}{
+			{"nothing is known", 1 << 30, 2e6, false, true},
+			{"the parts were fast", 1 << 30, 2e6, false, false},
+			{"too little memory", 10e6, 2e6, false, true},
+			{"it fails", 1 << 30, 2e6, true, false},
+			{"after the failure", 1 << 30, 2e6, false, true},
+			{"it becomes slow", 1 << 30, 1e6, false, false},
+			{"it was slow", 1 << 30, 1e6, false, true},
+		} {
+			b.worker.cfg.Memory, store.rate, store.refuses, store.asked = step.memory, step.rate, step.refuses, nil
+			got, err := b.worker.compact(t.Context(), store, task)
+			parts := slices.ContainsFunc(store.asked, func(asked string) bool { return strings.HasPrefix(asked, "multipart") })
+			if (err != nil) != step.refuses || parts != step.parts {
+				t.Fatalf("%s: in parts %t, %v", step.name, parts, err)
+			}
+			if err == nil {
+				b.check(b.stored(got.Outputs[0]), &got.Ranges[3], task.Runs[3].Locations)
+			}
+		}
+	})
+}
+
 // TestDamageIsLeftOut: what can't be read is reported with its location, and neither copied nor dropped. The rest is compacted.
 func TestDamageIsLeftOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -26,7 +26,7 @@ type Config struct {
 	Garbage int64
 	// Many is the number of small extents of a partition that are merged without waiting.
 	Many int
-	// TaskBytes is the size of a task that merges compacted segments once more, and TaskRuns its number of runs.
+	// TaskBytes is the largest size of a task that merges compacted segments once more, and TaskRuns its number of runs.
 	TaskBytes int64
 	TaskRuns  int
 }
@@ -96,7 +96,7 @@ func Choose(c *Config, runs []Run, now, memory int64) (fresh, merged []Task) {
 			small = append(small, r)
 		}
 	}
-	return chooseNew(c, small, now, memory), chooseMerged(c, again, now)
+	return chooseNew(c, small, now, memory), chooseMerged(c, again, now, memory)
 }
 
 // mostTasks bounds the tasks for segments that are compacted together. Later surveys find the rest of a long backlog.
@@ -165,7 +165,11 @@ func byWriters(runs []Run) [][]Run {
 
 // chooseMerged chooses extents of compacted segments that are still small. Neighbours in the order of partitions lie next to
 // each other in these segments, so a task gets neighbours.
-func chooseMerged(c *Config, runs []Run, now int64) (tasks []Task) {
+func chooseMerged(c *Config, runs []Run, now, memory int64) (tasks []Task) {
+	most := c.TaskBytes
+	if memory >= 2*c.Large { // a worker stores what it can hold with one request. Tasks that fit into less memory would be too many
+		most = min(most, memory)
+	}
 	again := c.Again.Milliseconds()
 	ready := func(r *Run) bool { return r.Entries > 1 && (r.Full || r.Entries >= c.Many) }
 	old := func(r *Run, age int64) bool { return (r.Entries > 1 || r.Sparse) && now-r.Oldest >= age }
@@ -188,7 +192,7 @@ func chooseMerged(c *Config, runs []Run, now int64) (tasks []Task) {
 		}
 		// Large extents of different topics expire at different times, and would keep each other's segments alive.
 		other := len(t.Runs) > 0 && t.Runs[0].Partition.Topic != r.Partition.Topic && max(bytes, r.Bytes) >= c.Small
-		if other || bytes+r.Bytes > c.TaskBytes || len(t.Runs) == c.TaskRuns {
+		if other || bytes+r.Bytes > most || len(t.Runs) == c.TaskRuns {
 			end()
 		}
 		t.Runs = append(t.Runs, *r)

@@ -63,11 +63,27 @@ func TestSmallExtentsAreMergedAgain(t *testing.T) {
 		"one alone":                            {[]Run{small(0, 1, 1000, 5)}, 0},
 		"neighbours share a task":              {[]Run{small(0, 40, 1<<20, 5), small(1, 40, 1<<20, 3), small(2, 40, 1<<20, 1)}, 1},
 		"large ones of two topics don't":       {[]Run{full, other}, 2},
-		"no task is larger than a worker's is": {[]Run{full, small(1, 128, 500<<20, 1), small(2, 128, 500<<20, 1)}, 2},
+		"no task is larger than a worker's is": {[]Run{full, small(1, 128, 500<<20, 1), small(2, 128, 500<<20, 1)}, 3},
 	} {
 		fresh, merged := Choose(&c, tc.runs, now, memory)
 		if len(merged) != tc.tasks || len(fresh) != 0 {
 			t.Errorf("%s: %d and %d tasks, wanted %d", name, len(fresh), len(merged), tc.tasks)
+		}
+	}
+}
+
+// TestSecondMergesFitIntoMemory, unless there is too little for two large extents.
+func TestSecondMergesFitIntoMemory(t *testing.T) {
+	c := Default()
+	var runs []Run
+	for i := range int32(8) {
+		r := run(i, 1, c.Large, 60)
+		r.Merged, r.Full = true, true
+		runs = append(runs, r)
+	}
+	for memory, want := range map[int64]int{128 << 20: 2, 512 << 20: 4, 768 << 20: 3, 4 << 30: 2} {
+		if _, merged := Choose(&c, runs, now, memory); len(merged) != want {
+			t.Errorf("%d tasks for %d MiB, wanted %d", len(merged), memory>>20, want)
 		}
 	}
 }

@@ -9,8 +9,8 @@
 //	        new segments                          compacted segments
 //	when    there is enough for a full task, or   an extent of 256 MiB is complete, 128 small ones
 //	        after 5 minutes (--compact-after)     exist, or after 4 hours (--compact-again-after)
-//	size    what fits into a worker's memory:     1 GiB
-//	        512 MiB, and 1 GiB at most
+//	size    what fits into a worker's memory:     the same. For a worker with less than 512 MiB,
+//	        512 MiB, and 1 GiB at most            1 GiB in parts
 //	scope   all partitions of some writers,       a few neighbouring partitions,
 //	        for a period of time                  for as long a period as possible
 //

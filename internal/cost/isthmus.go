@@ -12,7 +12,7 @@ const maxRows = 8192
 // benchmark), for S3, which takes about 95 MiB/s from one upload.
 const (
 	mergeMiB  = 90  // that a jobs agent merges a second
-	mergePuts = 22  // a GiB, for both times: parts of 128 MiB, and two requests for each object
+	mergePuts = 5   // a GiB, for both times: one for each object of up to 512 MiB
 	mergeGets = 100 // a GiB, besides one for each new segment
 )
 
@@ -115,20 +115,20 @@ func (l *load) addBucket(b *Bill, s *shape, objects string) {
 	l.addSoftDelete(b)
 	b.add(Requests, "PUT", s.puts*l.seconds/1000, "thousand", r.S3.Put, "segments · (1 + hedged_puts) · month")
 	b.add(Requests, "GET", s.gets*l.seconds/1000, "thousand", r.S3.Get, "segments · zones · read_groups · (1 + hedged_gets) · month")
-	b.add(Requests, "PUT of compaction", s.mergePuts*l.seconds/1000, "thousand", r.S3.Put, "22 · w / 1024 · month")
+	b.add(Requests, "PUT of compaction", s.mergePuts*l.seconds/1000, "thousand", r.S3.Put, "5 · w / 1024 · month")
 	b.add(Requests, "GET of compaction", s.mergeGets*l.seconds/1000, "thousand", r.S3.Get, "(segments + 100 · w / 1024) · month")
 	b.add(Requests, "PUT of the control plane", min(s.segments, 1/journalPart)*l.seconds/1000, "thousand", r.S3.Put, "min(segments, 1 / 0.8) · month")
 	b.add(Requests, "DELETE", s.puts*l.seconds/1000, "thousand", r.S3.Delete, "as many as PUT")
-	b.add(Requests, "LIST", l.lists(s.segments)/1000, "thousand", r.S3.List, "(w / 1024 · retention + segments · 1200) / 1000 · month / 86400")
+	b.add(Requests, "LIST", l.lists(s.segments)/1000, "thousand", r.S3.List, "(w / 512 · retention + segments · 1200) / 1000 · month / 86400")
 }
 
 // listPage is the number of objects in a response to LIST.
 const listPage = 1000
 
 // lists is the number of LIST requests per month. A jobs agent lists all objects of each share once a day: compacted ones of
-// about a GiB, and those of the last 20 minutes.
+// about 512 MiB, and those of the last 20 minutes.
 func (l *load) lists(segments float64) float64 {
-	return (l.w/1024*l.Retention.Seconds() + segments*1200) / listPage * l.seconds / (24 * time.Hour).Seconds()
+	return (l.w/512*l.Retention.Seconds() + segments*1200) / listPage * l.seconds / (24 * time.Hour).Seconds()
 }
 
 // pulled is what fetch agents read from the bucket, in MiB per second.
