@@ -173,6 +173,10 @@ func (w *Writer) tickUpload(g *sealedSegment) {
 	}
 }
 
+// largeUpload is the size above which an upload is hedged later. Most of its time is transfer, which a hedge must repeat, so an early
+// one nearly always loses. Segments of the default size never count as large.
+const largeUpload = 4 << 20
+
 // hedgeAt returns when g's upload counts as slow. An upload that is waiting for a retry is failing rather than slow, and a second nonce
 // would fail too. If the store throttles, a hedge would take the place of another upload.
 func (w *Writer) hedgeAt(g *sealedSegment) (time.Duration, bool) {
@@ -181,6 +185,9 @@ func (w *Writer) hedgeAt(g *sealedSegment) (time.Duration, bool) {
 		return 0, false
 	}
 	slow, ok := w.hedges.Slow(int64(g.size))
+	if min(g.size, w.cfg.FlushBytes) > largeUpload {
+		slow += slow / 2
+	}
 	return a.began + max(slow, w.cfg.HedgeMin), ok
 }
 
