@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -37,6 +38,10 @@ func calls(mb float64, agents int, flags ...string) func(context.Context, *Env, 
 		if err != nil {
 			return Sample{}, err
 		}
+		causesBefore, err := t.cluster.causes(ctx)
+		if err != nil {
+			return Sample{}, err
+		}
 		c := t.Aim(large())
 		c.Clients, c.Rate = 4, mb*1e6/float64(c.RecordSize)
 		c.Warmup, c.For = 0, e.pick(60*time.Second, 3*time.Second) // without a warm-up, because the counters include all records and requests
@@ -62,9 +67,38 @@ func calls(mb float64, agents int, flags ...string) func(context.Context, *Env, 
 		r := after.less(before)
 		sample.Puts, sample.Gets = r.puts/gib, r.gets/gib
 		sample.CentsPerGiB = cents / gib
+		causes, err := t.cluster.causes(ctx)
+		if err != nil {
+			return Sample{}, err
+		}
 		sample.Extra = map[string]float64{"lists": r.lists}
+		for cause, n := range causes {
+			if n -= causesBefore[cause]; n > 0 {
+				sample.Extra[cause] = n / gib
+			}
+		}
 		return sample, nil
 	}
+}
+
+// causes divides the PUT and GET requests of a cluster by their cause.
+func (c *Cluster) causes(ctx context.Context) (map[string]float64, error) {
+	control, produce, fetch, jobs := Counters{}, Counters{}, Counters{}, Counters{}
+	errs := []error{readCounters(ctx, c.control, control)}
+	read := func(agents []*Agent, sums Counters) {
+		for _, a := range agents {
+			errs = append(errs, readCounters(ctx, a.Process, sums))
+		}
+	}
+	read(c.producers, produce)
+	read(c.fetchers, fetch)
+	read(c.workers, jobs)
+	hedgedPuts, hedgedGets := produce.Sum("isthmus_produce_hedges_total", `result="started"`), fetch.Sum("isthmus_fetch_get_hedges_total")
+	return map[string]float64{
+		"PUT of segments": requestsIn(produce).puts - hedgedPuts, "PUT of hedges": hedgedPuts,
+		"PUT of the journal": requestsIn(control).puts, "PUT of compaction": requestsIn(jobs).puts,
+		"GET of consumers": requestsIn(fetch).gets - hedgedGets, "GET of hedges": hedgedGets, "GET of workers": requestsIn(jobs).gets,
+	}, errors.Join(errs...)
 }
 
 // bucketRequests are the requests of all processes of a cluster to the bucket. gets includes HEAD, which has the same
