@@ -21,11 +21,12 @@
 //
 // Inputs that are adjacent in an object are read with one request. If the inputs don't fit into memory, one part is
 // read while the previous one is merged and stored. Parts have 128 MiB, or at least 64 MiB if memory is short. A
-// dedicated worker uses half of --memory for this, and one with other roles an eighth.
+// dedicated worker uses half of --memory for this, and one with other roles an eighth. Inputs that fit are stored with one
+// request, if the bucket is fast enough.
 //
 // A log compaction copies batches that lose no record unchanged. The others keep their offsets and codec, and get a new
 // record count and checksum. Neighbouring locations become one extent of up to 256 MiB, and those that lose nothing
-// aren't rewritten.
+// aren't rewritten. Those that lose everything aren't read again.
 //
 // # Checks
 //
