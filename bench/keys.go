@@ -43,8 +43,8 @@ func keys(n, times int) func(context.Context, *Env, System) (Sample, error) {
 		if err := c.Compacted(ctx, 50+float64(n*times)/5e5); err != nil { // as all segments, whatever the topic's policy is
 			return Sample{}, err
 		}
-		before := Counters{}
-		if err := readCounters(ctx, worker.Process, before); err != nil {
+		before, err := whenIdle(ctx, worker, e.pick(15*time.Second, 0))
+		if err != nil {
 			return Sample{}, err
 		}
 		if err := c.operate(ctx, "topic", "alter", "keys", "--config", "cleanup.policy=compact"); err != nil {
@@ -76,6 +76,23 @@ func keys(n, times int) func(context.Context, *Env, System) (Sample, error) {
 			"bytes read for each byte": used("isthmus_objstore_bytes_total", `op="get"`) / (mb * 1e6),
 		}
 		return s, nil
+	}
+}
+
+// whenIdle returns a worker's counters once it has merged nothing for a while. A log compaction stops at segments that aren't merged
+// yet, so an earlier one might cover only a part of the keys.
+func whenIdle(ctx context.Context, worker *Agent, quiet time.Duration) (Counters, error) {
+	for merged, since := -1.0, time.Now(); ; time.Sleep(500 * time.Millisecond) {
+		sums := Counters{}
+		if err := readCounters(ctx, worker.Process, sums); err != nil {
+			return nil, err
+		}
+		if now := sums.Sum("isthmus_jobs_compacted_bytes_total"); now != merged {
+			merged, since = now, time.Now()
+		}
+		if time.Since(since) >= quiet {
+			return sums, nil
+		}
 	}
 }
 
