@@ -97,6 +97,7 @@ type Agent struct {
 	// Its roles. The parts of a role that it doesn't have are nil.
 	producer       *produce.Runner
 	produceHandler *produce.Handler
+	heldBack       produce.HeldBack
 	relays         *relay.Server // nil with --relay=false too
 	fetcher        *fetch.Handler
 	chunks         *fetch.PeerServer
@@ -170,7 +171,7 @@ func (a *Agent) buildRoles(_, _ context.Context) (err error) {
 		a.producer, err = produce.NewRunner(a.config.Produce, produce.Deps{
 			Sequencer: sequencer{a.client, a.membership, a.config.Group}, Uploader: a.stores.putter, Log: a.log, Metrics: a.deps.Registry, Meter: a.meter, Wall: a.deps.Wall,
 			Transactions: a.client, Group: a.config.Group, ACLs: a.rules.gate, Tracer: a.deps.Tracer, Peers: relayPeers{a}, Changes: a.membership,
-			Contracts: a.contracts,
+			Contracts: a.contracts, HeldBack: &a.heldBack,
 		})
 		if err != nil {
 			return err
@@ -210,6 +211,9 @@ func (a *Agent) serve(_, life context.Context) (err error) {
 		return err
 	}
 	config := a.config.Wire
+	if a.config.has("produce") {
+		config.MaxInFlight = max(config.MaxInFlight, produce.MaxInFlight)
+	}
 	if a.server, err = wire.NewServer(config, wire.Deps{Log: a.log, Registerer: a.deps.Registry, Poison: a.deps.Poison, Rules: a.client.Rules, HTTP: a.registry}, apis); err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ func (a *Agent) login(ctx, life context.Context) (err error) {
 	a.membership = client.NewMembership(a.client, request, client.Hooks{
 		Granted: func(g client.Grant) { a.loggedIn(life, g) }, Ended: a.sessionEnded, Seeds: a.newSeeds, Walls: a.accessChanged, Denied: a.loginDenied,
 		Keys: func(k client.Keys) { a.changeKeys(life, k) }, Reached: func(ok bool) { a.controlReached(life, ok) },
-		Served: a.usage, Metered: a.meter.Totals, Faults: a.outage.reported,
+		Served: a.usage, Metered: a.meter.Totals, Faults: a.outage.reported, HeldBack: a.heldBack.Producers,
 		Rules: a.rules.set, Denials: a.rules.gate.TakeDenials, Listeners: a.listenerUse, LoginVersion: a.loginVersion,
 		Topics: a.topicsChanged, Wants: a.rules.quotas.report, Parts: a.rules.quotas.setParts,
 		Authorities: a.authoritiesHook(),

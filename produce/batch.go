@@ -23,6 +23,8 @@ type Batch struct {
 	AppendTime bool
 	// NoAcks means that the client has sent it with acks=0, and never sends it again.
 	NoAcks bool
+	// Punctual means that its client is paced, and relies on the times of the next segments.
+	Punctual bool
 	// Patience is how long the batch may wait until its commit is sent. 0 means Config.AnswerTimeout, which is
 	// also the maximum.
 	Patience time.Duration
@@ -96,6 +98,8 @@ type Answer struct {
 	LogStart   topic.Offset // of the partition, or topic.NoOffset
 	AppendTime int64        // Unix milliseconds, or NoTimestamp if the topic uses CreateTime
 	Text       string       // human-readable; empty on success
+	// Next is the time until the share's next segment is sealed. It is 0 if that is unknown, or the batch was refused.
+	Next time.Duration
 }
 
 // refused returns an answer with an error.

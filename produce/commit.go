@@ -143,7 +143,7 @@ func (w *Writer) answered(g *sealedSegment, answers []segment.Answer) {
 	g.share.outOfOrder = 0
 	for i, b := range g.batches {
 		if !b.leftOut {
-			w.passOn(b, g.answer(i, answers[g.placement[i].Row]))
+			w.passOn(b, w.withNext(g.share, g.answer(i, answers[g.placement[i].Row])))
 		}
 	}
 	w.finish(g)

@@ -18,6 +18,8 @@ type Config struct {
 	IdleWait time.Duration
 	// Relay lets agents of a zone that get few records write their segments together.
 	Relay bool
+	// Pace asks producers that use up their requests at once to pause until the next segment.
+	Pace bool
 
 	// UploadDeadline is how soon after sealing a segment must be stored. Otherwise it is abandoned.
 	UploadDeadline time.Duration
@@ -77,6 +79,7 @@ func Default() Config {
 		FlushBytes:     4 << 20,
 		IdleWait:       10 * time.Millisecond,
 		Relay:          true,
+		Pace:           true,
 		UploadDeadline: 15 * time.Second,
 		AttemptTimeout: 5 * time.Second,
 		RetryMin:       50 * time.Millisecond,

@@ -43,6 +43,8 @@ type Deps struct {
 	Changes Changes
 	// Contracts has the schemas of topics with a contract; nil: such topics refuse all batches.
 	Contracts *contract.Cache
+	// HeldBack gets the producers that their own settings hold back. It may be nil.
+	HeldBack *HeldBack
 }
 
 // Changes brings changes of topics into Topics. Its methods block the goroutine that reads the connection, so no later batch passes

@@ -39,6 +39,8 @@
 //	abandoned  describes a segment whose commit will certainly never be sent
 //	attempt    the upload of a sealed segment under one nonce. A hedge is a second attempt
 //	relay      to pass a batch to another agent, the target, which stores it with its own
+//	stall      the time in which a client has all the requests in flight that it may
+//	pace       to ask a client to pause until just before the next segment
 //	lane       a producer id, epoch and partition, whose batches must stay in order
 //
 // # Metrics

@@ -38,7 +38,7 @@ func (s *share) flushAt(cfg *Config) time.Duration {
 		return 0
 	}
 	at := s.scheduled(cfg)
-	if a := &s.open.arrivals; a.noneBefore(at) {
+	if a := &s.open.arrivals; a.noneBefore(at) && at > s.punctual {
 		return min(at, max(a.latest+burstGap, at-cfg.FlushInterval/2))
 	}
 	return at
@@ -59,4 +59,20 @@ func (s *share) noteFlush(now time.Duration, cfg *Config) {
 		now = max(now, s.scheduled(cfg))
 	}
 	s.lastFlush, s.flushed = now, true
+	s.filling = s.open.full(cfg) || s.open.bytes >= cfg.FlushBytes*3/4
+}
+
+// notePace keeps the next segments to their times, if the client of b relies on that.
+func (s *share) notePace(b *Batch, cfg *Config) {
+	if b.Punctual {
+		s.punctual = b.arrived + 3*cfg.FlushInterval
+	}
+}
+
+// withNext adds the time of the next segment to the answer for a stored batch, if the schedule decides it.
+func (w *Writer) withNext(s *share, a Answer) Answer {
+	if a.Code == 0 && !s.filling && !w.draining {
+		a.Next = max(s.lastFlush+w.cfg.FlushInterval-w.now.At, 0)
+	}
+	return a
 }

@@ -37,7 +37,7 @@ import (
 //
 // Version 13 names topics by id (see topic_ids.go).
 //
-// Not supported: throttle times (the agent slows clients down by reading their requests later).
+// A throttle time paces a client (see pace.go). When memory is short, the agent slows clients down by reading their requests later.
 type Handler struct {
 	cfg    Config
 	topics Topics
@@ -106,6 +106,7 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 		b.Waited = p.waited
 	}
 	h.runner.deps.count(batches)
+	h.follow(r, p, batches)
 	p.release = r.Hold()
 	p.waiting, p.holding = len(batches), len(batches)
 	// From submit on, the runner's goroutine may change p at any moment, so replyEarly inspects p first.

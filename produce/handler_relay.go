@@ -86,7 +86,7 @@ func (h *Handler) checkRelayed(ctx context.Context, b *relayedBatch, in *relay.B
 	}
 	b.batch = Batch{
 		Ref: b, Share: t.Share, Partition: in.Partition, Bytes: bytes, AppendTime: t.Config.TimestampType == topic.LogAppendTime,
-		Patience: in.Patience, Waited: in.Waited, Transaction: in.Transaction, Turn: in.Turn, Tags: in.Tags,
+		Patience: in.Patience, Waited: in.Waited, Transaction: in.Transaction, Turn: in.Turn, Tags: in.Tags, Punctual: in.Punctual,
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (b *relayedBatch) topicName() string { return b.topic }
 
 func (b *relayedBatch) answered(a Answer) {
 	forgetIfOutdated(b.topics, b.topic, a.Code)
-	b.reply(relay.Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: a.AppendTime, Text: a.Text})
+	b.reply(relay.Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: a.AppendTime, Text: a.Text, Next: a.Next})
 }
 
 func (b *relayedBatch) disconnected() { b.reply(relay.Answer{Unknown: true}) }

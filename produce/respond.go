@@ -35,6 +35,9 @@ type pending struct {
 	replied bool   // acks=0: it was answered when its batches were accepted
 	abort   func() // closes the connection, the only way to report an error to an acks=0 client once replied is set
 
+	flow    *flow // nil: the request isn't counted there
+	records int   // of its accepted batches
+
 	refused func(about string, code int16, reason string) // logs an error code of the response; nil: something else logs it
 }
 
@@ -164,6 +167,7 @@ func (p *pending) logRefusals() {
 // finish answers the request.
 func (p *pending) finish() {
 	p.logRefusals()
+	pause := p.leaveFlow()
 	switch {
 	case p.replied:
 		if p.closing || p.anyRefused() {
@@ -174,8 +178,22 @@ func (p *pending) finish() {
 	case p.req.Acks == 0:
 		p.reply(wire.Reply{None: true, Close: p.anyRefused()})
 	default:
-		p.reply(wire.Reply{Body: p.response()})
+		res := p.response()
+		res.ThrottleMillis = int32(pause.Milliseconds())
+		p.reply(wire.Reply{Body: res})
 	}
+}
+
+// leaveFlow returns how long the client should pause. After any refusal it shouldn't, because it has to retry.
+func (p *pending) leaveFlow() time.Duration {
+	if p.flow == nil {
+		return 0
+	}
+	next := p.slots[0].answer.Next
+	for i := range p.slots {
+		next = min(next, p.slots[i].answer.Next)
+	}
+	return p.flow.answer(time.Since(p.h.runner.start), p.records, next)
 }
 
 // response builds the response from the answers of all slots. With an error, offsets are -1, except for the log start,

@@ -78,7 +78,7 @@ func (r *Runner) relay(b *Batch) {
 	l.used.Store(int64(b.arrived))
 	out := relay.Batch{
 		Topic: b.Ref.(recipient).topicName(), Partition: b.Partition, Transaction: b.Transaction, Patience: b.Patience, Waited: b.Waited,
-		Turn: b.Turn, Tags: b.Tags, Bytes: b.Bytes,
+		Turn: b.Turn, Tags: b.Tags, Bytes: b.Bytes, Punctual: b.Punctual,
 	}
 	sent := l.Send(&out, func(a relay.Answer) {
 		if a.Spent || a.Code == kafka.TopicAuthorizationFailed {
@@ -94,7 +94,7 @@ func (r *Runner) relay(b *Batch) {
 			// Clients don't retry that, and it may concern only the target. This agent finds out with the next try.
 			a.Code = kafka.NotEnoughReplicas
 		}
-		answered(&Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: a.AppendTime, Text: a.Text})
+		answered(&Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: a.AppendTime, Text: a.Text, Next: a.Next})
 	})
 	if !sent {
 		answered(new(refused(kafka.NotEnoughReplicas, "not stored: the link to another agent had closed")))

@@ -17,6 +17,8 @@ type share struct {
 
 	lastFlush time.Duration // when the last segment was sealed, or its time in the schedule if it went early
 	flushed   bool          // lastFlush is set
+	filling   bool          // the last segment was nearly full, so the next may be sealed at any time
+	punctual  time.Duration // segments until then don't go early, because a paced client sends just before their time
 
 	load    load
 	relayed int // batches that were relayed and have no answer

@@ -88,6 +88,7 @@ func (w *Writer) Append(now Now, batches ...*Batch) {
 			continue
 		}
 		s.load.add(now.At, b, &w.cfg)
+		s.notePace(b, &w.cfg)
 		s.open.add(b)
 		if b.mirrored == nil && s.open.full(&w.cfg) { // the rest of a mirrored row may follow
 			w.flush(s)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+	"github.com/isthmusdata/isthmus/internal/kafka/held"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -40,6 +41,8 @@ type Hooks struct {
 	Metered func() []meter.Total
 	// Faults returns the shares that the agent can't use at the moment. It may be nil.
 	Faults func() []ShareFault
+	// HeldBack returns the producers that their own settings hold back. It may be nil.
+	HeldBack func() []held.Producer
 	// Listeners returns the open connections of each listener. It may be nil.
 	Listeners func() []ListenerUse
 	// LoginVersion is called after each heartbeat, and must return quickly. Logins with a lower UserLogin.Version may have ended: renew
@@ -277,6 +280,7 @@ func (m *Membership) beat(ctx context.Context, g Grant, last bool) (Beat, error)
 	if m.hooks.Metered != nil {
 		request.Metered = m.reporter.due(time.Now(), g.Session, m.hooks.Metered(), last)
 	}
+	request.HeldProducers = heldReport(&m.hooks)
 	var faults []ShareFault
 	if m.hooks.Faults != nil {
 		faults = m.hooks.Faults()

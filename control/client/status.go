@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka/held"
 )
 
 // Status describes the control plane.
@@ -84,8 +85,9 @@ type Agent struct {
 	NodeID       int32
 	KafkaAddress string
 	Version      string
-	Throughput   *Throughput  // nil: see Status
-	Faults       []ShareFault // that the agent has reported
+	Throughput   *Throughput     // nil: see Status
+	Faults       []ShareFault    // that the agent has reported
+	HeldBack     []held.Producer // the same
 }
 
 // Status returns the status of one node, even if it does not lead.
@@ -115,6 +117,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		agent := Agent{
 			Agent: a.GetAgent(), Session: a.GetSession(), Group: a.GetGroup(), Roles: a.GetRoles(), Zone: a.GetZone(),
 			NodeID: a.GetNodeId(), KafkaAddress: a.GetKafkaAddress(), Version: a.GetVersion(), Throughput: throughputOf(a.GetThroughput()),
+			HeldBack: heldOf(a.GetHeldProducers()),
 		}
 		for _, f := range a.GetFaults() {
 			agent.Faults = append(agent.Faults, ShareFault{f.GetShare(), f.GetRole(), f.GetReason()})

@@ -4740,7 +4740,7 @@ type HeldProducer struct {
 	Cause           string                 `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
 	BytesIn         int64                  `protobuf:"varint,4,opt,name=bytes_in,json=bytesIn,proto3" json:"bytes_in,omitempty"`                           // per second
 	PossibleBytesIn int64                  `protobuf:"varint,5,opt,name=possible_bytes_in,json=possibleBytesIn,proto3" json:"possible_bytes_in,omitempty"` // with other settings; 0: they would only shorten the wait
-	WaitMs          int64                  `protobuf:"varint,6,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`                              // by how much they would shorten the wait of a record; 0: unknown
+	WaitMs          int64                  `protobuf:"varint,6,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`                              // its meaning depends on the cause; 0: none
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// leases holds the leases of active sessions, as times on the leader's monotonic clock, and the share faults that their agents report. Both
+// leases holds the leases of active sessions, as times on the leader's monotonic clock, and what their agents report for status. Both
 // are only in memory: an election gives every session a new lease, and agents report again.
 type leases struct {
 	length time.Duration
@@ -17,11 +17,17 @@ type leases struct {
 	mu    sync.Mutex
 	until map[uint64]time.Duration
 
-	faults map[uint64][]*controlpb.ShareFault
+	reports map[uint64]agentReport
+}
+
+// agentReport is what an agent's last heartbeat says is wrong.
+type agentReport struct {
+	faults []*controlpb.ShareFault
+	held   []*controlpb.HeldProducer
 }
 
 func newLeases(length time.Duration) *leases {
-	return &leases{length: length, until: map[uint64]time.Duration{}, faults: map[uint64][]*controlpb.ShareFault{}}
+	return &leases{length: length, until: map[uint64]time.Duration{}, reports: map[uint64]agentReport{}}
 }
 
 // reset starts a term with leases for the given sessions only.
@@ -29,7 +35,7 @@ func (l *leases) reset(sessions []uint64, now time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	clear(l.until)
-	clear(l.faults)
+	clear(l.reports)
 	for _, s := range sessions {
 		l.until[s] = now + l.length
 	}
@@ -47,25 +53,25 @@ func (l *leases) drop(session uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.until, session)
-	delete(l.faults, session)
+	delete(l.reports, session)
 }
 
-// report records all share faults of an agent. It ignores a session without a lease.
-func (l *leases) report(session uint64, faults []*controlpb.ShareFault) {
+// report replaces the report of an agent. It ignores a session without a lease.
+func (l *leases) report(session uint64, r agentReport) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, lives := l.until[session]; lives && len(faults) > 0 {
-		l.faults[session] = faults
+	if _, lives := l.until[session]; lives && len(r.faults)+len(r.held) > 0 {
+		l.reports[session] = r
 	} else {
-		delete(l.faults, session)
+		delete(l.reports, session)
 	}
 }
 
-// reported returns the share faults of agents, by session.
-func (l *leases) reported() map[uint64][]*controlpb.ShareFault {
+// reported returns the reports of agents, by session.
+func (l *leases) reported() map[uint64]agentReport {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return maps.Clone(l.faults)
+	return maps.Clone(l.reports)
 }
 
 // expired returns the sessions with an expired lease, in order. They stay until drop.

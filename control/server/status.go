@@ -40,10 +40,10 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 	}
 	var rates map[uint64]tally.Volume // by session; nil: unknown
 	var all tally.Volume
-	var faults map[uint64][]*controlpb.ShareFault
+	var reports map[uint64]agentReport
 	if s.term.Load() != nil {
 		rates, _, _ = s.rates.Now(s.now())
-		faults = s.leases.reported()
+		reports = s.leases.reported()
 	}
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
 		answer.ClockFrozen, answer.GrantsIgnored = st.Frozen(), st.GrantsIgnored()
@@ -68,17 +68,19 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 		if rights.Any() {
 			answer.Garbage = garbageFor(st, rights)
 		}
+		named := heldBudget{}
 		for x := range st.ActiveSessions() {
 			visited(1)
 			if !rights.SeesGroup(x.Group) && x.Group != who.Group {
 				if st.UsesOwnShare(rights, x.Group) {
-					answer.Agents = append(answer.Agents, agentForOwner(rights, &x, faults[x.ID]))
+					answer.Agents = append(answer.Agents, agentForOwner(rights, &x, reports[x.ID].faults))
 				}
 				continue
 			}
 			a := &controlpb.AgentStatus{
 				Agent: x.Agent, Session: x.ID, Group: x.Group, Roles: x.Roles, Zone: x.Zone, NodeId: x.NodeID,
-				KafkaAddress: x.Kafka, Version: x.Version, Faults: faultsFor(st, rights, x.Group, faults[x.ID]),
+				KafkaAddress: x.Kafka, Version: x.Version, Faults: faultsFor(st, rights, x.Group, reports[x.ID].faults),
+				HeldProducers: named.take(x.Group, reports[x.ID].held),
 			}
 			if rates != nil {
 				a.Throughput = throughput(rates[x.ID])

@@ -18,10 +18,12 @@ import (
 //	frame    u32 length of what follows, u8 kind, body
 //	ping     no body
 //	batch    16 bytes topic id, i32 partition, u64 transaction, u32 milliseconds of patience, u32 milliseconds waited,
-//	         u8 1 if it is its client's lowest, u8 length and the topic's name, u16 length and the tags of its keys,
-//	         the same for its values, the batch. The batches of a link are numbered from 0
+//	         u8 flags, u8 length and the topic's name, u16 length and the tags of its keys,
+//	         the same for its values, the batch. The batches of a link are numbered from 0.
+//	         Flags: 1 it is its client's lowest, 2 punctual. Older targets refuse 2, so it is set only after an answer with a time
 //	answer   u64 number of the batch, u8 flags, i16 code, i64 offset, i64 log start, i64 append time, text.
-//	         Flags: 1 the outcome is unknown, 2 the link is spent
+//	         Flags: 1 the outcome is unknown, 2 the link is spent. With code 0, the text may be a time: u32 microseconds
+//	         until the next segment. Older agents ignore the text of such an answer
 //	goodbye  no body. The target is stopping. It still answers, and the other end closes the link when it has all answers
 const Protocol = "isthmus-relay/3"
 
@@ -56,6 +58,7 @@ type Batch struct {
 	Patience    time.Duration // how long it may wait until its commit is sent
 	Waited      time.Duration // how much of that has passed
 	Turn        pipeline.Turn // on the client's connection. The target gets the turn on the link, with the same Lowest
+	Punctual    bool          // its client relies on the times of the next segments
 	Tags        noted.Tags
 	Bytes       []byte
 }
@@ -69,6 +72,7 @@ type Answer struct {
 	LogStart   topic.Offset
 	AppendTime int64
 	Text       string
+	Next       time.Duration // until the target's next segment; only with code 0. 0: unknown
 }
 
 func appendHead(dst []byte, k kind, body int) []byte {
@@ -90,7 +94,7 @@ func appendBatch(dst []byte, b *Batch) []byte {
 	for _, d := range []time.Duration{b.Patience, b.Waited} {
 		dst = binary.BigEndian.AppendUint32(dst, uint32(min(max(d.Milliseconds(), 0), math.MaxUint32)))
 	}
-	dst = append(append(dst, flag(b.Turn.Lowest), byte(len(b.Topic))), b.Topic...)
+	dst = append(append(dst, flag(b.Turn.Lowest)|flag(b.Punctual)<<1, byte(len(b.Topic))), b.Topic...)
 	for _, l := range []noted.List{b.Tags.Keys, b.Tags.Values} {
 		dst = append(binary.BigEndian.AppendUint16(dst, uint16(len(l))), l...)
 	}
@@ -108,7 +112,7 @@ func cutList(b []byte) (l noted.List, rest []byte, ok bool) {
 
 // parseBatch returns a batch whose Bytes are a part of body.
 func parseBatch(body []byte) (Batch, error) {
-	if len(body) < batchHead || len(body)-batchHead < int(body[batchHead-1]) || body[36] > 1 {
+	if len(body) < batchHead || len(body)-batchHead < int(body[batchHead-1]) || body[36] > 3 {
 		return Batch{}, fmt.Errorf("%w: a batch of %d bytes", errFrame, len(body))
 	}
 	tags := batchHead + int(body[batchHead-1])
@@ -122,7 +126,8 @@ func parseBatch(body []byte) (Batch, error) {
 		Transaction: binary.BigEndian.Uint64(body[20:]),
 		Patience:    time.Duration(binary.BigEndian.Uint32(body[28:])) * time.Millisecond,
 		Waited:      time.Duration(binary.BigEndian.Uint32(body[32:])) * time.Millisecond,
-		Turn:        pipeline.Turn{Lowest: body[36] == 1},
+		Turn:        pipeline.Turn{Lowest: body[36]&1 != 0},
+		Punctual:    body[36]&2 != 0,
 		Topic:       string(body[batchHead:tags]),
 		Tags:        noted.Tags{Keys: keys, Values: values},
 		Bytes:       records,
@@ -131,6 +136,9 @@ func parseBatch(body []byte) (Batch, error) {
 
 func appendAnswer(dst []byte, number uint64, a *Answer) []byte {
 	text := a.Text[:min(len(a.Text), maxText)]
+	if next := min(a.Next.Microseconds(), math.MaxUint32); a.Code == 0 && next > 0 {
+		text = string(binary.BigEndian.AppendUint32(nil, uint32(next)))
+	}
 	dst = binary.BigEndian.AppendUint64(appendHead(dst, kindAnswer, answerHead+len(text)), number)
 	dst = binary.BigEndian.AppendUint16(append(dst, flag(a.Unknown)|flag(a.Spent)<<1), uint16(a.Code))
 	for _, v := range []int64{int64(a.Offset), int64(a.LogStart), a.AppendTime} {
@@ -143,15 +151,20 @@ func parseAnswer(body []byte) (number uint64, a Answer, err error) {
 	if len(body) < answerHead || body[8] > 3 {
 		return 0, Answer{}, fmt.Errorf("%w: an answer of %d bytes", errFrame, len(body))
 	}
-	return binary.BigEndian.Uint64(body), Answer{
+	a = Answer{
 		Unknown:    body[8]&1 != 0,
 		Spent:      body[8]&2 != 0,
 		Code:       int16(binary.BigEndian.Uint16(body[9:])),
 		Offset:     topic.Offset(binary.BigEndian.Uint64(body[11:])),
 		LogStart:   topic.Offset(binary.BigEndian.Uint64(body[19:])),
 		AppendTime: int64(binary.BigEndian.Uint64(body[27:])),
-		Text:       string(body[answerHead:]),
-	}, nil
+	}
+	if text := body[answerHead:]; a.Code == 0 && len(text) == 4 && binary.BigEndian.Uint32(text) > 0 {
+		a.Next = time.Duration(binary.BigEndian.Uint32(text)) * time.Microsecond
+	} else {
+		a.Text = string(text)
+	}
+	return binary.BigEndian.Uint64(body), a, nil
 }
 
 // readFrame reads a frame of at most most bytes into new memory.

@@ -26,6 +26,7 @@ type Link struct {
 	next    uint64 // number of the next batch
 	waiting map[uint64]func(Answer)
 	closed  bool
+	timed   bool // an answer had a time, so the target knows punctual batches
 }
 
 // Open begins a link on a new connection to the target. config must have VerifyConnection. Open closes the connection if it fails.
@@ -57,7 +58,9 @@ func (l *Link) Send(b *Batch, answered func(Answer)) bool {
 	}
 	l.waiting[l.next] = answered
 	l.next++
-	l.conn.push(func(dst []byte) []byte { return appendBatch(dst, b) })
+	out := *b
+	out.Punctual = b.Punctual && l.timed
+	l.conn.push(func(dst []byte) []byte { return appendBatch(dst, &out) })
 	return true
 }
 
@@ -155,6 +158,7 @@ func (l *Link) handle(_ context.Context, k kind, body []byte) error {
 	answered := l.waiting[number]
 	delete(l.waiting, number)
 	last := len(l.waiting) == 0
+	l.timed = l.timed || a.Next > 0
 	l.mu.Unlock()
 	if answered == nil {
 		return fmt.Errorf("%w: batch %d needs no answer", errFrame, number)

@@ -129,6 +129,24 @@ func (b *bed) expect(t *testing.T, events ...string) {
 	}
 }
 
+// An older target names no times, and would end the link at the flag of a punctual batch.
+func TestBatchesArePunctualOnlyAfterATime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, answers := newBed(t), make(chan Answer, 1)
+		for i, c := range []struct {
+			punctual bool
+			next     time.Duration
+		}{{false, 0}, {false, 130 * time.Millisecond}, {true, 0}, {true, time.Microsecond}} {
+			b.link.Send(&Batch{Topic: "events", Punctual: true}, func(a Answer) { answers <- a })
+			got := <-b.received
+			got.answer(Answer{Next: c.next})
+			if a := <-answers; got.Punctual != c.punctual || a != (Answer{Next: c.next}) {
+				t.Errorf("batch %d: punctual %v, answer %+v", i, got.Punctual, a)
+			}
+		}
+	})
+}
+
 func TestBatchesAndAnswersArriveUnchanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBed(t)
@@ -284,6 +302,7 @@ func TestLinksAreLimited(t *testing.T) {
 func FuzzFrames(f *testing.F) {
 	f.Add(appendBatch(nil, &Batch{Topic: "events", Patience: time.Second, Bytes: []byte("records")}))
 	f.Add(appendAnswer(nil, 7, &Answer{Code: 19, Text: "why"}))
+	f.Add(appendAnswer(nil, 8, &Answer{Next: time.Second}))
 	f.Fuzz(func(t *testing.T, in []byte) {
 		k, body, err := readFrame(bytes.NewReader(in), maxAnswerFrame)
 		var again []byte

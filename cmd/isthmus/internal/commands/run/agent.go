@@ -124,6 +124,7 @@ func addAgentFlags(f *pflag.FlagSet, c *agent.Config) {
 	f.Var(&c.Cache, "cache", "part of --memory that caches segments for consumers")
 	units.DurationVar(f, &c.Produce.FlushInterval, "flush-interval", c.Produce.FlushInterval, "average time between two segments of a share that aren't full, 25ms to 1s")
 	f.Var(&c.FlushBytes, "flush-bytes", "size at which a segment is stored without waiting for --flush-interval")
+	f.BoolVar(&c.Produce.Pace, "pace", c.Produce.Pace, "ask Java producers without linger to pause until the next upload, which lowers their latency. They see a throttle time")
 	f.BoolVar(&c.Produce.Relay, "relay", c.Produce.Relay, "let agents of a zone that get few records write their segments together, which saves requests to the bucket")
 	units.DurationVar(f, &c.Produce.UploadDeadline, "upload-deadline", c.Produce.UploadDeadline, "time after which the agent gives up storing a segment, and its clients retry")
 	f.StringVar(&c.Produce.Validation, "validate", c.Produce.Validation, "how to check batches: records checks each record, compressed ones too, as Apache Kafka does; headers checks only the header and the checksum, which is cheaper but lets a faulty producer store records that no consumer can read, and doesn't give topics the schemas that their records name (topics with a contract, an outside registry or compaction are always checked in full); deep is an old name of records")

@@ -1,0 +1,27 @@
+package server
+
+import (
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka/held"
+)
+
+// heldProducers limits what an agent reports about producers that their settings hold back. The copies have no unknown fields.
+func heldProducers(reports []*controlpb.HeldProducer) (all []*controlpb.HeldProducer) {
+	for _, p := range reports[:min(len(reports), held.MaxOfAgent)] {
+		all = append(all, &controlpb.HeldProducer{
+			ClientId: held.Text(p.GetClientId()), Software: held.Text(p.GetSoftware()), Cause: held.Text(p.GetCause()),
+			BytesIn: p.GetBytesIn(), PossibleBytesIn: p.GetPossibleBytesIn(), WaitMs: p.GetWaitMs(),
+		})
+	}
+	return all
+}
+
+// heldBudget counts the producers that a status names, by group.
+type heldBudget map[string]int
+
+// take returns those of an agent's producers for which its group has room.
+func (b heldBudget) take(group string, all []*controlpb.HeldProducer) []*controlpb.HeldProducer {
+	all = all[:min(len(all), held.MaxOfGroup-b[group])]
+	b[group] += len(all)
+	return all
+}

@@ -1,0 +1,136 @@
+package produce
+
+import (
+	"sync"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/wire"
+)
+
+// MaxInFlight is how many requests of a connection should be read before the first is answered. By default, librdkafka sends a request
+// for each partition every 5 ms. Those that aren't read queue up in the socket, where their records can't join larger batches.
+const MaxInFlight = 4096
+
+// window is how many requests most clients keep in flight. Idempotence allows no more.
+const window = 5
+
+// flow follows the requests of a connection, to learn when its client waits because it may send no more. It takes time as an argument.
+// pace.go shortens such waits, and held_back.go reports those that remain.
+type flow struct {
+	cfg     *Config
+	library held.Library
+
+	mu       sync.Mutex
+	inFlight int
+	limit    int // the most requests that were ever in flight
+	records  int // in flight
+	count    int // of requests
+	recent   [window]flowRequest
+	stall    stall
+	pace     pace
+	measure  measure
+}
+
+// flowRequest is a request that gets an answer.
+type flowRequest struct {
+	at             time.Duration
+	bytes, records int
+}
+
+// stall is the time from the request that reaches the client's limit to the next answer.
+type stall struct {
+	began, ended time.Duration
+	open, over   bool          // over: it has ended, and the client has sent nothing since
+	spread       time.Duration // between the requests that were in flight
+	// caughtUp means that the first of these requests had what had waited, and the last one had little.
+	caughtUp bool
+	pause    time.Duration // that the answer asked for
+}
+
+// bunched reports whether the client has used up its requests much sooner than the advised linger would.
+func (s *stall) bunched(cfg *Config) bool {
+	return s.spread <= min(cfg.FlushInterval, (window-1)*held.AdvisedLinger)/2
+}
+
+// flowKey is the key of a connection's flow.
+type flowKey struct{}
+
+// flowOf returns the flow of a connection, or nil without one. Only the goroutine that reads the connection may call it.
+func (h *Handler) flowOf(conn *wire.Conn) *flow {
+	if conn == nil {
+		return nil
+	}
+	f, known := conn.Value(flowKey{}).(*flow)
+	if !known {
+		software, _ := conn.Software()
+		f = &flow{cfg: &h.cfg, library: held.LibraryOf(software)}
+		conn.SetValue(flowKey{}, f)
+		conn.AtEnd(func() { h.runner.deps.HeldBack.note(f, nil) })
+	}
+	return f
+}
+
+// follow adds the accepted batches of a request to the flow of its connection.
+func (h *Handler) follow(r *wire.Request, p *pending, batches []*Batch) {
+	f := h.flowOf(r.Conn)
+	if f == nil || p.req.Acks == 0 {
+		return
+	}
+	records, found, judged := f.arrive(time.Since(h.runner.start), batches)
+	p.flow, p.records = f, records
+	if found != nil {
+		software, _ := r.Conn.Software()
+		found.ClientID, found.Software = held.Text(r.ClientID), held.Text(software)
+	}
+	if judged {
+		h.runner.deps.HeldBack.note(f, found)
+	}
+}
+
+// arrive adds a request, and returns the number of its records. If that ends a measurement, found is what held the client back, or nil.
+func (f *flow) arrive(now time.Duration, batches []*Batch) (records int, found *held.Producer, judged bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if s := &f.stall; s.over {
+		lag := now - s.ended - s.pause
+		f.pace.resumed(lag, f.cfg)
+		f.measure.resumed(s, lag, f.cfg)
+	}
+	if f.count == 0 {
+		f.measure.from, f.pace.share = now, batches[0].Share
+	}
+	if judged = now-f.measure.from >= measureFor; judged {
+		found = f.judge(now)
+		f.measure = measure{from: now, mostRecords: f.measure.mostRecords}
+	}
+	r := flowRequest{at: now}
+	for _, b := range batches {
+		r.bytes, r.records = r.bytes+len(b.Bytes), r.records+int(b.Bytes.NumRecords())
+	}
+	f.measure.add(batches, f.records, f.records+r.records, f.library)
+	f.recent[f.count%window] = r
+	f.count, f.inFlight, f.records = f.count+1, f.inFlight+1, f.records+r.records
+	f.limit, f.stall = max(f.limit, f.inFlight), stall{}
+	if f.inFlight == f.limit && f.limit <= window {
+		first := &f.recent[(f.count-f.limit)%window]
+		f.stall = stall{open: true, began: now, spread: now - first.at, caughtUp: 2*r.bytes <= first.bytes && first.bytes <= largeRequest}
+	}
+	f.decidePace(now, batches)
+	return r.records, found, judged
+}
+
+// largeRequest is the size, in bytes, above which a client gains little from other settings.
+const largeRequest = held.AdvisedRequest / 2
+
+// answer removes a request, and returns how long the client should send nothing. next is the time until the next segment, or 0.
+func (f *flow) answer(now time.Duration, records int, next time.Duration) (pause time.Duration) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.inFlight, f.records = f.inFlight-1, f.records-records
+	pause = f.pace.pause(now, next, f.cfg)
+	if s := &f.stall; s.open {
+		s.open, s.over, s.ended, s.pause = false, true, now, pause
+	}
+	return pause
+}

@@ -1,0 +1,93 @@
+package produce
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/kafka/held"
+)
+
+func librdkafka(m *model) { m.software, m.single, m.batch = "librdkafka", true, held.AdvisedRequest }
+
+// A producer that is named gains at least what is promised, and is no longer named when it has followed the advice.
+func TestHeldBackProducersGainWhatIsPromised(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		cause  held.Cause
+		change func(*model)
+	}{
+		{"franz-go", held.Linger, func(m *model) { m.software, m.linger, m.batch = "kgo", 10*ms, held.AdvisedRequest }},
+		{"librdkafka with idempotence", held.Partitions, librdkafka},
+		{"Java", held.Batches, func(m *model) { m.partitions, m.size, m.rate, m.buffer = 2, 4000, 6500, 8000 }},
+		{"one request in flight", held.Batches, func(m *model) { m.software, m.partitions, m.limit, m.rate, m.buffer = "aiokafka", 1, 1, 9000, 9000 }},
+		{"small records", held.Buffer, func(m *model) { advised(m); m.software, m.size, m.rate, m.buffer = "kgo", 20, 135_000, 10_000 }},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			before := java(c.change)
+			named := runModels(t, longRun, 70*ms, nil, before).named
+			if len(named) != 1 || named[0].Cause != c.cause || named[0].ClientID != "app" || named[0].Software != before.software {
+				t.Fatalf("named %+v", named)
+			}
+			p, after := named[0], java(c.change)
+			if advised(after); c.cause == held.Buffer {
+				after.buffer = 500_000
+			} else if c.cause == held.Partitions {
+				var linger time.Duration
+				if _, err := fmt.Sscanf(p.Settings()[0], "linger.ms=%d", &linger); err != nil {
+					t.Fatal(err)
+				}
+				after.linger = linger * ms
+			}
+			if still := runModels(t, longRun, 70*ms, nil, after).named; len(still) > 0 {
+				t.Errorf("with the advised settings: %+v", still)
+			}
+			worst := func(m *model) time.Duration { return m.took[len(m.took)-1] }
+			t.Logf("%+v: %d to %d B/s, median %v to %v, worst %v to %v", p, before.bytesASecond(), after.bytesASecond(), before.median(), after.median(),
+				worst(before), worst(after))
+			if c.cause == held.Linger && after.median() > before.median()-p.Wait || c.cause == held.Partitions && worst(after) > worst(before)/2 ||
+				after.bytesASecond() < p.Possible*9/10 {
+				t.Error("the gain is less than promised")
+			}
+		})
+	}
+}
+
+func TestWhoIsNotHeldBack(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		put    time.Duration
+		change func(*model)
+	}{
+		{"paced", 70 * ms, nil},
+		{"tuned", 70 * ms, advised},
+		{"tuned, with a slow bucket", 600 * ms, advised},
+		{"tuned, during an outage", 4 * time.Second, advised},
+		{"slow", 70 * ms, func(m *model) { m.software, m.rate = "kgo", 10 }},
+		{"it waits for each record", 70 * ms, func(m *model) { m.burst, m.size = 1, 16_000 }},
+		{"it waits for each hundred", 70 * ms, func(m *model) { m.burst, m.size, m.partitions = 100, 100, 1 }},
+		{"five threads that wait", 70 * ms, func(m *model) { m.burst, m.size, m.partitions = 5, 15_000, 1 }},
+		{"librdkafka without idempotence", 70 * ms, func(m *model) { librdkafka(m); m.rate, m.limit = 200, 1000 }},
+	} {
+		if named := runModels(t, longRun, c.put, nil, java(c.change)).named; len(named) > 0 {
+			t.Errorf("%s: %+v", c.name, named)
+		}
+	}
+}
+
+func TestHeldBackIsBoundedAndExpires(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var h HeldBack
+		for i := range int64(100) {
+			h.note(new(flow), &held.Producer{ClientID: fmt.Sprint(i / 2), Cause: held.Batches, Bytes: i})
+		}
+		if all := h.Producers(); len(all) != held.MaxOfAgent || all[0].ClientID != "49" || all[0].Bytes != 98+99 {
+			t.Errorf("%+v", all)
+		}
+		time.Sleep(2*measureFor + 1)
+		if all := h.Producers(); len(all)+len(h.found) > 0 {
+			t.Errorf("after a silence: %+v", all)
+		}
+	})
+}
