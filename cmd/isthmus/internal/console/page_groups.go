@@ -54,6 +54,7 @@ func (v *visit) groups() *page {
 type groupPage struct {
 	*group
 	Faults   []overview.Fault
+	HeldBack []overview.HeldProducer
 	Table    table[overview.Agent]
 	Grants   table[grantRow]
 	Bindings table[client.Binding]
@@ -95,6 +96,7 @@ func (v *visit) group() *page {
 	if p.Sees {
 		p.Connect, p.Clients = v.connect(g), v.groupClients(name)
 		p.Limits, p.Budgets = v.limits(g)
+		p.HeldBack = first(where(v.cluster.HeldBack, func(h overview.HeldProducer) bool { return h.Group == name }), glanceRows)
 	}
 	if v.rights.Admin {
 		p.Revoke = commandLine([]string{"iam", "revoke"}, nil, []string{"--group", name, "--apply"})

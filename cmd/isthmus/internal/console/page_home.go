@@ -121,6 +121,8 @@ func explain(k *card, f overview.Finding) {
 		k.Title, look = short(about)+" is behind", link("/reader", "name", about)
 	case f.Kind == overview.KindConsumerGroup:
 		k.Title, look = plural(len(f.About), "consumer group")+" are behind", "/consumer-groups"
+	case f.Kind == overview.KindHeldBack:
+		k.Title, look = "Settings hold back producers of "+about, pathTo("group", about)+"#held-back"
 	case f.Kind == overview.KindVersions:
 		k.Title, look = "Versions differ", "/groups"
 	default:

@@ -110,11 +110,21 @@ func TestABucketThatIsDownColoursItsShare(t *testing.T) {
 	s.has("admin", "/", `href="`+manualHome+`docs/operate/troubleshooting.md#agents"`, "<b>1</b> topic<")
 }
 
+func TestHeldBackProducersGetTheirSettings(t *testing.T) {
+	s := newSite(t)
+	s.has("member", "/groups/"+groupName(1), "held back by small batches", "room for 8.0 MiB/s", "linger.ms=50\nbatch.size=1000000")
+	s.has("admin", "/groups/"+groupName(2), "!Held-back producers")
+	s.change(func(w *world) {
+		w.status.Agents, w.activity.ConsumerGroups = w.status.Agents[len(w.status.Agents)-3*299:][:1], nil
+	})
+	s.has("admin", "/", "Settings hold back producers of "+groupName(1), "#held-back")
+}
+
 func TestAdviceLinksToPagesThatExist(t *testing.T) {
 	if got := string(advice("<b> https://x.test/docs/a.md docs/../a.md (docs/a.md#b)")); strings.Count(got, "<") != 2 || !strings.HasSuffix(got, ">docs/a.md#b</a>)") {
 		t.Error(got)
 	}
-	for _, file := range []string{"templates/page_group.html", "settings/settings.go", "../overview/judge.go"} {
+	for _, file := range []string{"templates/page_group.html", "settings/settings.go", "../overview/judge.go", "../overview/held.go"} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

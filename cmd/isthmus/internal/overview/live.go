@@ -28,14 +28,14 @@ type View struct {
 }
 
 // keys is the last line of Live.
-const keys = "q quit | sort: b both, i in, o out, n name | only: g, a, t, c"
+const keys = "q quit | sort: b both, i in, o out, n name | only: g, a, t, c, p"
 
 // Press applies a key to the view. It returns false for an unbound key.
 func (v *View) Press(key byte) bool {
 	switch key {
 	case 'b', 'i', 'o', 'n':
 		v.Sort = Sort(key)
-	case 'g', 'a', 't', 'c':
+	case 'g', 'a', 't', 'c', 'p':
 		if v.Only == key { // the same key again shows all
 			key = 0
 		}
@@ -73,7 +73,7 @@ func (r *Report) Live(v View, fault error, width, height int) string {
 	for _, t := range []struct {
 		key  byte
 		make func(View) *table
-	}{{'g', r.liveGroups}, {'t', r.liveTopics}, {'c', r.liveConsumers}, {'a', r.liveAgents}} {
+	}{{'g', r.liveGroups}, {'t', r.liveTopics}, {'c', r.liveConsumers}, {'p', r.liveHeld}, {'a', r.liveAgents}} {
 		if v.Only != 0 && v.Only != t.key {
 			continue
 		}
@@ -83,7 +83,7 @@ func (r *Report) Live(v View, fault error, width, height int) string {
 	}
 	wants, least := make([]int, len(tables)), make([]int, len(tables))
 	for i, t := range tables {
-		wants[i], least[i] = 2+len(t.rows), 4 // with an empty line
+		wants[i], least[i] = 2+len(t.rows)+len(t.below), 4 // with an empty line
 	}
 	for i, n := range allot(height-2, wants, least) {
 		if n > 1 {
@@ -111,16 +111,21 @@ type Moves struct {
 	Agents         []Agent         `json:"agents"`
 	Topics         []Topic         `json:"topics"`
 	ConsumerGroups []ConsumerGroup `json:"consumer_groups"`
+	HeldBack       []HeldProducer  `json:"held_back_producers"`
 }
 
 // Moves returns the parts of a report from GatherLive that are known.
 func (r *Report) Moves() Moves {
-	return Moves{r.Cluster, r.Throughput, r.Groups, r.Agents, r.TopicList, r.ConsumerGroups}
+	return Moves{r.Cluster, r.Throughput, r.Groups, r.Agents, r.TopicList, r.ConsumerGroups, r.HeldBack}
 }
 
 // Tables returns the same tables as Live, without the key help.
 func (r *Report) Tables(v View, width, rows int) string {
-	shown := r.Live(v, nil, width, 2+4*(2+rows))
+	height := 2 + 4*(2+rows)
+	if n := min(len(r.HeldBack), rows); n > 0 {
+		height += 2 + 2*n
+	}
+	shown := r.Live(v, nil, width, height)
 	return strings.TrimRight(strings.TrimSuffix(shown, cut(keys, width)+"\n"), "\n") + "\n"
 }
 

@@ -137,7 +137,7 @@ func huge() *cluster {
 // TestScreens compares screens with testdata/screens. Each must fit a terminal of 80x24.
 func TestScreens(t *testing.T) {
 	datadriven.RunTest(t, "testdata/screens", func(t *testing.T, d *datadriven.TestData) string {
-		r := map[string]func() *cluster{"healthy": healthy, "huge": huge}[d.CmdArgs[0].Key]().report(t)
+		r := map[string]func() *cluster{"healthy": healthy, "huge": huge, "held": heldBack}[d.CmdArgs[0].Key]().report(t)
 		switch d.Cmd {
 		case "status":
 			return fits(t, r.Screen())
@@ -264,7 +264,7 @@ func TestAGroupThatHasJustStoppedStandsOut(t *testing.T) {
 
 // TestJSONHasNoNull: scripts can iterate over every list, even in an empty cluster.
 func TestJSONHasNoNull(t *testing.T) {
-	for name, c := range map[string]*cluster{"empty": {}, "healthy": healthy(), "huge": huge()} {
+	for name, c := range map[string]*cluster{"empty": {}, "healthy": healthy(), "huge": huge(), "held": heldBack()} {
 		text, err := json.Marshal(c.report(t))
 		if err != nil {
 			t.Fatal(err)

@@ -43,6 +43,8 @@ type Report struct {
 	ConsumerGroups []ConsumerGroup `json:"consumer_groups"` // furthest behind first
 	ConsumerTotal  int64           `json:"consumer_groups_total"`
 
+	HeldBack []HeldProducer `json:"held_back_producers"` // group by group, the busiest first
+
 	TableList []Table             `json:"tables,omitempty"`
 	Mirrors   []mirrortext.Mirror `json:"mirrors,omitempty"`
 
@@ -235,6 +237,7 @@ func newReport(s *client.Status, a *client.Activity) *Report {
 		r.Nodes = append(r.Nodes, ControlNode{ID: n.ID, Address: n.Address, Leader: n.Leader, Voter: n.Voter, Answers: !n.Silent})
 	}
 	r.addAgents(s.Agents)
+	r.HeldBack = heldProducers(s.Agents)
 	for _, t := range a.Topics {
 		r.TopicList = append(r.TopicList, Topic{t.Name, t.Share, t.Partitions, t.StoredBytes, Throughput(t.Throughput)})
 	}

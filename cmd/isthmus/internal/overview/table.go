@@ -17,7 +17,8 @@ const gap = 2
 type table struct {
 	headings []string
 	rows     [][]string
-	total    int // number of rows in the whole cluster; 0 if these are all
+	below    []string // a line below each row; may be nil
+	total    int      // number of rows in the whole cluster; 0 if these are all
 }
 
 func (t *table) add(cells ...string) {
@@ -36,14 +37,21 @@ func (t *table) lines(width, height int) []string {
 	if height < 1 {
 		return nil
 	}
-	rows, headings := t.rows[:min(height-1, len(t.rows))], slices.Clone(t.headings)
+	room := height - 1
+	if t.below != nil {
+		room /= 2
+	}
+	rows, headings := t.rows[:min(room, len(t.rows))], slices.Clone(t.headings)
 	if total := max(t.total, len(t.rows)); total > len(rows) {
 		headings[0] += fmt.Sprintf(" (%d of %s)", len(rows), words.Count(int64(total)))
 	}
 	widths := t.widths(headings, rows, width)
 	all := []string{t.line(headings, widths)}
-	for _, row := range rows {
+	for i, row := range rows {
 		all = append(all, t.line(row, widths))
+		if t.below != nil {
+			all = append(all, t.below[i])
+		}
 	}
 	return all
 }

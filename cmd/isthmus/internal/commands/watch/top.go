@@ -32,10 +32,11 @@ func newTop() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "top", Short: "Show the busiest agents, groups and topics, and the lag of consumer groups, live",
 		Long: `top shows live traffic in the cluster. Rates are averages over the last 10 seconds. Consumer groups are sorted by
-lag. If standard output is not a terminal, top prints the tables once.
+lag. If standard output is not a terminal, top prints the tables once. It also names producers that their own settings hold back,
+with the settings that help.
 
-Keys: q quits. b, i, o and n sort by bytes in both directions, bytes in, bytes out, or name. g, a, t and c show only groups, agents,
-topics or consumer groups, and the same key again shows all.`,
+Keys: q quits. b, i, o and n sort by bytes in both directions, bytes in, bytes out, or name. g, a, t, c and p show only groups, agents,
+topics, consumer groups or such producers, and the same key again shows all.`,
 		Example: "  isthmus top\n  isthmus top --interval 5s\n  isthmus top --once",
 	}
 	units.DurationVar(cmd.Flags(), &interval, "interval", interval, "time between refreshes")

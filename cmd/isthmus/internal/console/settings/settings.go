@@ -57,6 +57,9 @@ func (c Connection) For(program string) (text string, notes []string) {
 		s.set("enable.idempotence", "true")
 		s.set("linger.ms", "50")
 		s.set("batch.size", "1000000")
+		if program == Librdkafka {
+			s.notes = append(s.notes, "With more than five partitions for each agent, raise linger.ms: docs/use/clients.md#librdkafka-with-idempotence")
+		}
 	} else {
 		s.set("group.id", c.ConsumerGroup)
 		s.set("auto.offset.reset", "earliest")

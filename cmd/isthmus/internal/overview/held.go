@@ -1,0 +1,97 @@
+package overview
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+)
+
+// KindHeldBack is the kind of finding for producers that their own settings hold back. It is about their group.
+const KindHeldBack = "held_back"
+
+// HeldProducer is a client that its own settings hold back, or several with the same id.
+type HeldProducer struct {
+	ClientID string   `json:"client_id"`
+	Group    string   `json:"group"`
+	Software string   `json:"software"` // as the client names its library; may be empty
+	Cause    string   `json:"cause"`    // linger, batches, buffer or partitions
+	BytesIn  int64    `json:"bytes_in"`
+	Possible int64    `json:"possible_bytes_in"` // what the settings allow at least; 0: they only shorten waits
+	Gain     string   `json:"gain"`
+	Settings []string `json:"settings"`
+}
+
+// Why says what holds the producer back.
+func (p HeldProducer) Why() string {
+	return map[held.Cause]string{
+		held.Linger: "a short linger", held.Batches: "small batches", held.Buffer: "a small buffer", held.Partitions: "a short linger",
+	}[held.Cause(p.Cause)]
+}
+
+// Lines returns the settings, one in each line.
+func (p HeldProducer) Lines() string { return strings.Join(p.Settings, "\n") }
+
+// heldProducers sums up what agents report: group by group, the busiest first.
+func heldProducers(agents []client.Agent) []HeldProducer {
+	groups := map[string][]held.Producer{}
+	for i := range agents {
+		groups[agents[i].Group] = append(groups[agents[i].Group], agents[i].HeldBack...)
+	}
+	all := []HeldProducer{}
+	for _, group := range slices.Sorted(maps.Keys(groups)) {
+		for _, p := range held.Merge(groups[group]) {
+			all = append(all, HeldProducer{p.ClientID, group, p.Software, string(p.Cause), p.Bytes, p.Possible, gainOf(p), p.Settings()})
+		}
+	}
+	return all
+}
+
+// gainOf says what the settings gain at least. Whether the program has more to send, an agent can't know.
+func gainOf(p held.Producer) string {
+	switch p.Cause {
+	case held.Linger:
+		return fmt.Sprintf("%d ms less latency", p.Wait.Milliseconds())
+	case held.Partitions:
+		return "half the worst latency"
+	default:
+		return "room for " + size(p.Possible) + "/s"
+	}
+}
+
+// judgeProducers names the busiest of each group, so that no group fills the screen.
+func (r *Report) judgeProducers() {
+	for rest := r.HeldBack; len(rest) > 0; {
+		p, n := rest[0], 1
+		for n < len(rest) && rest[n].Group == p.Group {
+			n++
+		}
+		help := "docs/use/clients.md#held-back-producers"
+		if n > 1 {
+			help = "isthmus top --once"
+		}
+		// The id is short and quoted, so it can't push the settings out of the text, or pass for a part of it.
+		r.add(Warning, KindHeldBack, fmt.Sprintf("producer %s in %s is held back by %s. To get %s, set %s",
+			fit(strconv.Quote(printable.Line(p.ClientID)), 24), fit(p.Group, 16), p.Why(), p.Gain, strings.Join(p.Settings, " ")),
+			help, p.Group)
+		rest = rest[n:]
+	}
+}
+
+func (r *Report) liveHeld(v View) *table {
+	all := slices.Clone(r.HeldBack)
+	slices.SortStableFunc(all, func(a, b HeldProducer) int {
+		return v.before(Throughput{BytesIn: a.BytesIn}, Throughput{BytesIn: b.BytesIn}, a.ClientID, b.ClientID)
+	})
+	t := &table{headings: []string{"HELD-BACK PRODUCER", "GROUP ", "IN/S", "GAIN WITH THESE SETTINGS "}}
+	for _, p := range all {
+		t.add(p.ClientID, p.Group, size(p.BytesIn), p.Gain)
+		t.below = append(t.below, "  "+strings.Join(p.Settings, " "))
+	}
+	return t
+}
