@@ -17,7 +17,7 @@ type Case struct {
 // cases returns all cases in the order in which they run.
 func cases() []Case {
 	var all []Case
-	for _, family := range [][]Case{produceCases(), loginCases(), s3Cases(), fetchCases(), farReadCases(), farCallCases(), idleCases(), latencyCases(), callsCases(), disklessCases(), keysCases(), tablesCases(), schemasCases(), mirrorCases(), sequencerCases(), rebalanceCases(), apartCases(), growCases(), throttleCases()} {
+	for _, family := range [][]Case{produceCases(), defaultsCases(), loginCases(), s3Cases(), fetchCases(), farReadCases(), farCallCases(), idleCases(), latencyCases(), callsCases(), disklessCases(), keysCases(), tablesCases(), schemasCases(), mirrorCases(), sequencerCases(), rebalanceCases(), apartCases(), growCases(), throttleCases()} {
 		all = append(all, family...)
 	}
 	return all
@@ -25,5 +25,5 @@ func cases() []Case {
 
 // once reports whether one round of a case is enough. These cases take long, and compare results within one run.
 func once(name string) bool {
-	return slices.ContainsFunc([]string{"calls-", "far-", "diskless-", "keys-", "tables-", "schemas-", "mirror-", "idle", "memory", "sequencer", "rebalance", "apart", "grow-", "throttle"}, func(family string) bool { return strings.HasPrefix(name, family) })
+	return slices.ContainsFunc([]string{"calls-", "defaults-", "far-", "diskless-", "keys-", "tables-", "schemas-", "mirror-", "idle", "memory", "sequencer", "rebalance", "apart", "grow-", "throttle"}, func(family string) bool { return strings.HasPrefix(name, family) })
 }

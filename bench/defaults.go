@@ -1,0 +1,134 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/internal/kafka/held"
+)
+
+// library is a real client with a program that loads it. The program's arguments are the topic, the bytes of a value, the records a
+// second (0: full speed), the milliseconds of warm-up and of measuring, and settings. It prints how many records it has sent, how many
+// were acknowledged in the measured time, and p50 and p99 in nanoseconds since a record was due. It fails if a record is refused.
+type library struct {
+	name, title string
+	family      held.Library
+	command     []string
+}
+
+func defaultsCases() []Case {
+	var all []Case
+	for _, l := range []library{
+		{"java", "Java's client", held.Java, []string{
+			"java", "-Xmx512m", "-XX:+UseSerialGC", "-Dlog4j2.configurationFile=.cache/clients/java/log4j2.properties",
+			"-cp", ".cache/clients/java/jars/*", "bench/testdata/Load.java",
+		}},
+		{"librdkafka", "librdkafka", held.Librdkafka, []string{".cache/clients/confluent-kafka/venv/bin/python", "bench/testdata/load.py"}},
+	} {
+		name, advised := "defaults-"+l.name, l.family.Settings()
+		both, only := []System{KafkaRF1, Isthmus}, []System{Isthmus}
+		all = append(all,
+			Case{name, "one producer of " + l.title + " with its defaults, 1,000 records of 1 KB a second with keys, 24 partitions, " +
+				"a bucket as slow as S3 Standard", both, l.load(1000, 1000, nil)},
+			Case{name + "-advised", "the same with the advised settings", only, l.load(1000, 1000, advised)},
+			Case{name + "-full", "with its defaults, records of 100 B at full speed", both, l.load(100, 0, nil)},
+			Case{name + "-full-advised", "the same with the advised settings", only, l.load(100, 0, advised)},
+		)
+		if l.family == held.Librdkafka {
+			settings := append(held.Producer{Software: l.name, Cause: held.Partitions, Wait: 960 * time.Millisecond}.Settings(), "enable.idempotence=true")
+			all = append(all, Case{name + "-idempotent", "1,000 records a second with idempotence, and the linger that is advised for 24 partitions",
+				only, l.load(1000, 1000, settings)})
+		}
+	}
+	return all
+}
+
+// load measures one producer. Kafka's figures become extras of the sample of isthmus that follows, so that they share a row.
+func (l library) load(size, rate int, settings []string) func(context.Context, *Env, System) (Sample, error) {
+	var kafka *Sample
+	return func(ctx context.Context, e *Env, s System) (Sample, error) {
+		t, err := e.Target(ctx, s, Options{Query: standard, Fetch: -1})
+		if err != nil {
+			return Sample{}, err
+		}
+		defer t.Close(ctx, e)
+		sample, err := l.run(ctx, e, t, size, rate, settings)
+		if err != nil {
+			return Sample{}, err
+		}
+		if s != Isthmus {
+			kafka = &sample
+			return sample, nil
+		}
+		sums, err := counters(ctx, t.cluster.producers)
+		if err != nil {
+			return Sample{}, err
+		}
+		sample.Extra = map[string]float64{"segments": sums.Sum("isthmus_produce_segments_total")}
+		if rate == 0 {
+			sample.Extra = map[string]float64{"MB_per_second": sample.MBPerSecond}
+		}
+		if kafka != nil && rate == 0 {
+			sample.Extra["Kafka_MB_per_second"] = kafka.MBPerSecond
+		} else if kafka != nil {
+			sample.Extra["Kafka_p50_ms"] = kafka.ProduceP50Ms
+		}
+		return sample, nil
+	}
+}
+
+// run runs the program on a new topic, and checks that the topic has as many records as it has sent.
+func (l library) run(ctx context.Context, e *Env, t *Target, size, rate int, settings []string) (Sample, error) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(t.Produce...))
+	if err != nil {
+		return Sample{}, err
+	}
+	defer client.Close()
+	admin := kadm.NewClient(client)
+	if _, err := admin.CreateTopic(ctx, 24, -1, nil, t.topic); err != nil {
+		return Sample{}, fmt.Errorf("create topic %s: %w", t.topic, err)
+	}
+	warmup, measure := e.Warmup(), e.pick(8*time.Second, 2*time.Second)
+	if rate > 0 {
+		measure = e.pick(12*time.Second, measure)
+	}
+	args := slices.Concat(l.command[1:], []string{
+		t.topic, strconv.Itoa(size), strconv.Itoa(rate), strconv.FormatInt(warmup.Milliseconds(), 10), strconv.FormatInt(measure.Milliseconds(), 10),
+		"bootstrap.servers=" + strings.Join(t.Produce, ","),
+	}, settings)
+	var complaints bytes.Buffer
+	cmd := exec.CommandContext(ctx, l.command[0], args...)
+	cmd.Stderr = &complaints
+	out, err := cmd.Output()
+	if err != nil {
+		return Sample{}, fmt.Errorf("run %s, which make bench installs: %w: %s", l.title, err, &complaints)
+	}
+	var sent, measured, p50, p99 int64
+	if _, err := fmt.Sscan(string(out), &sent, &measured, &p50, &p99); err != nil {
+		return Sample{}, fmt.Errorf("read the figures of %s, %q: %w", l.title, out, err)
+	}
+	ends, err := admin.ListEndOffsets(ctx, t.topic)
+	if err := errors.Join(err, ends.Error()); err != nil {
+		return Sample{}, fmt.Errorf("count the records of %s: %w", t.topic, err)
+	}
+	var stored int64
+	ends.Each(func(o kadm.ListedOffset) { stored += o.Offset })
+	if stored != sent {
+		return Sample{}, fmt.Errorf("%s has sent %d records, and the topic has %d", l.title, sent, stored)
+	}
+	mb := float64(measured) * float64(size) / 1e6
+	return Sample{
+		Seconds: measure.Seconds(), MB: mb, ProducedMB: mb, MBPerSecond: mb / measure.Seconds(),
+		ProduceP50Ms: float64(p50) / 1e6, ProduceP99Ms: float64(p99) / 1e6,
+	}, nil
+}
