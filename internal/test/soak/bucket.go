@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"regexp"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -150,6 +151,9 @@ func (b *bucketProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		resetConn(w) // the client has gone
 		return
+	}
+	if strings.HasPrefix(who, faraway+"-") {
+		pause(r.Context(), farRoundTrip)
 	}
 	if who != "" && who == now.slow && r.Method == http.MethodPut {
 		pause(r.Context(), slowUpload)

@@ -21,8 +21,12 @@ import (
 const (
 	producing = "prod"
 	consuming = "analytics"
+	faraway   = "far" // reads, in another region
 	tidying   = "maintenance"
 )
+
+// farRoundTrip is the distance from the group faraway to the control plane and the bucket.
+const farRoundTrip = 160 * time.Millisecond
 
 // controlNodes is how many control nodes there are.
 const controlNodes = 3
@@ -31,7 +35,7 @@ const controlNodes = 3
 var groupsOfAgents = []struct {
 	name, role string
 	agents     int
-}{{producing, "produce", 3}, {consuming, "fetch", 3}, {tidying, "jobs", 2}}
+}{{producing, "produce", 3}, {consuming, "fetch", 3}, {tidying, "jobs", 2}, {faraway, "fetch", 2}}
 
 // node is a process of the cluster, with the means to inject faults into it.
 type node struct {
@@ -245,6 +249,9 @@ func (c *cluster) addAgent(name, group, role string, number int) (a *agent, err 
 		l, err := faultnet.Open(fmt.Sprintf("%s:%d", c.host(number+200), 7400+i), n.listen)
 		if err != nil {
 			return nil, err
+		}
+		if group == faraway {
+			l.Delay(farRoundTrip)
 		}
 		a.uplinks = append(a.uplinks, l)
 	}

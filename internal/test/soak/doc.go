@@ -6,6 +6,9 @@
 // between clients and agents. Network partitions therefore need neither root nor a network namespace. A full disk does
 // need root, because it is a small tmpfs. Clock jumps use a file of offsets and never touch the machine's clock.
 //
+// A further group of two agents reads 160 ms away from the control plane and the bucket. Its consumers commit asynchronously, and are
+// checked like the others. No fault aims at its agents, and its waits don't count as times without service.
+//
 // Faults are injected one at a time. The next one waits until service has been stable for a while, so that each
 // observation has a single cause.
 //

@@ -23,6 +23,7 @@ import (
 type consumers struct {
 	name, topic string
 	brokers     func() []string
+	async       bool // members commit without waiting for answers
 
 	mu        sync.Mutex
 	processed map[int32]int64 // offset after the last that any member has read
@@ -157,6 +158,11 @@ func (m *member) revoked(partitions map[string][]int32) {
 
 func (m *member) run(ctx context.Context) {
 	defer close(m.done)
+	var committing sync.WaitGroup
+	defer committing.Wait()
+	if m.group.async {
+		committing.Go(func() { m.commitOften(ctx) })
+	}
 	for ctx.Err() == nil {
 		fetches := m.client.PollRecords(ctx, 5000)
 		fetches.EachError(func(_ string, p int32, err error) {
@@ -172,7 +178,7 @@ func (m *member) run(ctx context.Context) {
 			}
 		})
 		fetches.EachRecord(m.read)
-		if fetches.NumRecords() > 0 {
+		if fetches.NumRecords() > 0 && !m.group.async {
 			m.commit(ctx)
 		}
 		m.client.AllowRebalance()
@@ -210,16 +216,22 @@ func (m *member) commit(ctx context.Context) {
 	bounded, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	m.client.CommitOffsetsSync(bounded, m.client.UncommittedOffsets(), func(_ *kgo.Client, req *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) {
-		m.group.mu.Lock()
-		defer m.group.mu.Unlock()
-		m.group.counts.Commits++
-		if err == nil {
-			err = m.group.acknowledged(req, resp)
-		}
-		if err != nil {
-			m.group.counts.Uncommitted++
-		}
+		m.group.answered(req, resp, err)
 	})
+}
+
+// answered counts the outcome of a commit, and reports whether all of it was accepted.
+func (c *consumers) answered(req *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.counts.Commits++
+	if err == nil {
+		err = c.acknowledged(req, resp)
+	}
+	if err != nil {
+		c.counts.Uncommitted++
+	}
+	return err == nil
 }
 
 // acknowledged records which offsets of a commit were accepted. The caller holds mu.

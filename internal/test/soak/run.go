@@ -22,7 +22,7 @@ const (
 	topicName  = "soak"
 	partitions = 6
 	producers  = 2
-	groups     = 2
+	groups     = 3 // the last one reads through the agents of faraway
 	perConsume = 2 // members of a group
 )
 
@@ -204,7 +204,12 @@ func (s *soak) startGroups(ctx context.Context) (stop func() error, err error) {
 		return errors.Join(faults...)
 	}
 	for i := range groups {
-		g := newConsumers(fmt.Sprintf("soak-%c", 'a'+i), topicName, func() []string { return s.cluster.brokers(consuming) })
+		name, agents := fmt.Sprintf("soak-%c", 'a'+i), consuming
+		if i == groups-1 {
+			name, agents = "soak-far", faraway
+		}
+		g := newConsumers(name, topicName, func() []string { return s.cluster.brokers(agents) })
+		g.async = agents == faraway
 		s.groups = append(s.groups, g)
 		for range perConsume {
 			if err := g.join(); err != nil {
