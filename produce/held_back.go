@@ -104,7 +104,8 @@ func (f *flow) judge(now time.Duration) *held.Producer {
 		}
 		p.Cause, p.Wait = held.Partitions, turn
 	case mostly(m.backlog) && m.fullBatches(f.limit) && f.library != held.FranzGo && f.library != held.Sarama: // their defaults are large
-		p.Cause, p.Possible = held.Batches, int64(float64(m.requests)*held.AdvisedRequest/took.Seconds())
+		// Large batches seldom fill a request exactly.
+		p.Cause, p.Possible = held.Batches, int64(float64(m.requests)*held.AdvisedRequest*3/4/took.Seconds())
 	case mostly(m.idle) && f.limit == window && gain >= leastGain:
 		p.Cause, p.Wait = held.Linger, gain
 	default:
