@@ -341,10 +341,13 @@ func (c *Client) watchNode(ctx context.Context, n node, waits func() time.Durati
 			continue
 		}
 		if c.findLeader(ctx, n); c.nodes.get().addr != n.addr && ctx.Err() == nil {
-			if c.leads(ctx, c.nodes.get()) {
+			other := c.nodes.get()
+			if c.leads(ctx, other) {
 				end(errMoved)
 				return
 			}
+			// A third node may win the election, and the client may have no other call that would find it.
+			c.findLeader(ctx, other)
 			pause = stalled / 4 // nobody leads, and that is usually over soon
 		}
 	}

@@ -76,15 +76,16 @@ func TestNodesThatTheControlPlaneNames(t *testing.T) {
 	})
 }
 
-// election is the login service of two nodes. The second one leads once it is elected.
+// election is the login service of several nodes. The winner leads once it is elected.
 type election struct {
 	controlpb.UnimplementedAuthServiceServer
+	winner  string
 	elected atomic.Bool
 }
 
 func (e *election) Begin(ctx context.Context, r *controlpb.BeginRequest) (*controlpb.BeginResponse, error) {
 	node := &nodeAuth{cluster: "x", names: []string{}}
-	if e.elected.Load() && slices.Contains(metadata.ValueFromIncomingContext(ctx, ":authority"), "localhost:2") {
+	if e.elected.Load() && slices.Contains(metadata.ValueFromIncomingContext(ctx, ":authority"), e.winner) {
 		node.names = nil
 	}
 	return node.Begin(ctx, r)
@@ -93,7 +94,7 @@ func (e *election) Begin(ctx context.Context, r *controlpb.BeginRequest) (*contr
 // TestCommitStreamLeavesAFrozenNode soon after an election of any length, even if the client knew no other node when it opened the stream.
 func TestCommitStreamLeavesAFrozenNode(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		nodes := &election{}
+		nodes := &election{winner: "localhost:2"}
 		c := serveWith(t, func(c *Config) { c.Addrs = c.Addrs[:1] }, nodes, &script{frozen: true}, &script{})
 		s, err := c.Commits(t.Context(), 1)
 		if err != nil {
@@ -110,6 +111,29 @@ func TestCommitStreamLeavesAFrozenNode(t *testing.T) {
 		}
 		nodes.elected.Store(true)
 		time.Sleep(stalled)
+		if s.stream.Context().Err() == nil {
+			t.Error("the stream still waits for the frozen node")
+		}
+	})
+}
+
+// TestCommitStreamLeavesAFrozenNodeForTheThird: during the election, the client has turned to the node that loses it. It has no other call
+// that would find the winner.
+func TestCommitStreamLeavesAFrozenNodeForTheThird(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		nodes := &election{winner: "localhost:3"}
+		c := serveWith(t, func(*Config) {}, nodes, &script{frozen: true}, &script{}, &script{})
+		s, err := c.Commits(t.Context(), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		if err := s.Send(&segment.Commit{Session: 1, Share: "s", Sequence: 1}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(5 * stalled)
+		nodes.elected.Store(true)
+		time.Sleep(2 * stalled)
 		if s.stream.Context().Err() == nil {
 			t.Error("the stream still waits for the frozen node")
 		}
