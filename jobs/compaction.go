@@ -52,7 +52,6 @@ func (w *Worker) compact(ctx context.Context, store Store, t Task) (Compacted, e
 	}
 	w.reportMissing(ctx, t.Share, c.missing)
 	if err != nil {
-		delete(w.wholeBytes, t.Share) // the bucket may have become too slow for large requests
 		if c.upload != nil {
 			err = errors.Join(err, c.upload.Abort(context.WithoutCancel(ctx)))
 		}
@@ -88,8 +87,9 @@ func (c *compaction) merge(ctx context.Context, runs []Run) error {
 		}
 	}
 	limit := c.w.cfg.Memory
-	c.whole = total <= min(limit, c.w.wholeBytes[c.task.Share]) // all is in memory at once, so parts would only cost requests
-	if total > limit {                                          // one part is read, one is merged, and the last bytes of the one before may not be stored yet
+	// If all is in memory at once, parts would only cost requests.
+	c.whole = total <= limit && c.w.uploads[c.task.Share].allows(total, c.w.sched.Now())
+	if total > limit { // one part is read, one is merged, and the last bytes of the one before may not be stored yet
 		limit = max((limit-c.w.cfg.PartBytes)/2, limit/8)
 	}
 	return c.each(ctx, parts(all, limit), func(in *input) error {
@@ -250,7 +250,19 @@ const (
 	wholeTime = 10 * time.Second
 	// maxWhole is far below what any store accepts in one request.
 	maxWhole = 1 << 30
+	// partsFor is how long a share gets parts after a whole object has failed. A proxy may refuse every request of that size.
+	partsFor = 24 * time.Hour
 )
+
+// uploadLimit is what a worker has learned about large requests to a share.
+type uploadLimit struct {
+	bytes int64         // that one request can store in wholeTime
+	from  time.Duration // before this time, none is larger than a part
+}
+
+func (l uploadLimit) allows(size int64, now time.Duration) bool {
+	return size <= l.bytes && now >= l.from
+}
 
 // send sends a request that stores size bytes. A large one shows how fast the bucket is.
 func (c *compaction) send(ctx context.Context, size int64, request func(context.Context) error) error {
@@ -258,10 +270,16 @@ func (c *compaction) send(ctx context.Context, size int64, request func(context.
 	err := c.w.attemptLong(ctx, size, func(ctx context.Context) error {
 		return c.pace.request(ctx, func() error { return request(ctx) })
 	})
-	if err == nil && size >= c.w.cfg.PartBytes {
-		took := max(c.w.sched.Now()-began, time.Millisecond)
-		c.w.wholeBytes[c.task.Share] = min(size*wholeTime.Milliseconds()/took.Milliseconds(), maxWhole)
+	if size < c.w.cfg.PartBytes {
+		return err
 	}
+	limit, now := c.w.uploads[c.task.Share], c.w.sched.Now()
+	if err == nil {
+		limit.bytes = min(size*wholeTime.Milliseconds()/max((now-began).Milliseconds(), 1), maxWhole)
+	} else if c.whole && !errors.Is(err, objstore.ErrExists) {
+		limit.from = now + partsFor
+	}
+	c.w.uploads[c.task.Share] = limit
 	return err
 }
 

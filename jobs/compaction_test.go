@@ -165,9 +165,13 @@ func TestOneRequestIfTheBucketIsFast(t *testing.T) {
 			{"too little memory", 10e6, 2e6, false, true},
 			{"it fails", 1 << 30, 2e6, true, false},
 			{"after the failure", 1 << 30, 2e6, false, true},
-			{"it becomes slow", 1 << 30, 1e6, false, false},
+			{"although those parts were fast", 1 << 30, 2e6, false, true},
+			{"a day later, it becomes slow", 1 << 30, 1e6, false, false},
 			{"it was slow", 1 << 30, 1e6, false, true},
 		} {
+			if strings.HasPrefix(step.name, "a day later") {
+				time.Sleep(partsFor)
+			}
 			b.worker.cfg.Memory, store.rate, store.refuses, store.asked = step.memory, step.rate, step.refuses, nil
 			got, err := b.worker.compact(t.Context(), store, task)
 			parts := slices.ContainsFunc(store.asked, func(asked string) bool { return strings.HasPrefix(asked, "multipart") })

@@ -21,8 +21,7 @@ type Worker struct {
 	tables  TableSource // nil: it writes none
 	m       *metrics
 	markers map[string]objstore.Info // used only by deletions and sweeps
-	// wholeBytes is how much one request can store in each share, judging by its last large upload. Only compactions use it.
-	wholeBytes map[string]int64
+	uploads map[string]uploadLimit   // by share; used only by compactions
 }
 
 // taskLoop carries out one task after another.
@@ -43,7 +42,7 @@ func New(c Config, d Deps) (*Worker, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
-	w := &Worker{cfg: c, deps: d, sched: d.Sched, markers: map[string]objstore.Info{}, wholeBytes: map[string]int64{}}
+	w := &Worker{cfg: c, deps: d, sched: d.Sched, markers: map[string]objstore.Info{}, uploads: map[string]uploadLimit{}}
 	w.checker, _ = d.Control.(Checker)
 	w.tables, _ = d.Control.(TableSource)
 	if w.sched == nil {
