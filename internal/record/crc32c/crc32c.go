@@ -1,5 +1,5 @@
 // Package crc32c computes the CRC-32C of record batches. It gives the same results as hash/crc32, which it calls for short
-// inputs and on most processors. With AVX-512 it multiplies 256 bytes at a time, where hash/crc32 takes 24.
+// inputs and on processors without VPCLMULQDQ. With that it multiplies 256 bytes at a time, where hash/crc32 takes 24.
 package crc32c
 
 import "hash/crc32"

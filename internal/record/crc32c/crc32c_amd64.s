@@ -58,3 +58,63 @@ last:
 	NOTL AX
 	MOVL AX, ret+24(FP)
 	RET
+
+// FOLD2 is FOLD for two registers of 32 bytes, with the factors in Y8.
+#define FOLD2(at, first, second) \
+	PREFETCHT0 (4096+at)(SI)             \
+	VPCLMULQDQ $0x00, Y8, first, Y9      \
+	VPCLMULQDQ $0x11, Y8, first, first   \
+	VPXOR      at(SI), Y9, Y9            \
+	VPXOR      Y9, first, first          \
+	VPCLMULQDQ $0x00, Y8, second, Y10    \
+	VPCLMULQDQ $0x11, Y8, second, second \
+	VPXOR      (32+at)(SI), Y10, Y10     \
+	VPXOR      Y10, second, second
+
+// func foldAVX2(b []byte) uint32
+TEXT ·foldAVX2(SB), 0, $256-28
+	MOVQ b_base+0(FP), SI
+	MOVQ b_len+8(FP), CX
+	VBROADCASTI128 factors<>(SB), Y8
+
+	MOVL    $0xffffffff, AX
+	VMOVD   AX, X0
+	VPXOR   (SI), Y0, Y0
+	VMOVDQU 32(SI), Y1
+	VMOVDQU 64(SI), Y2
+	VMOVDQU 96(SI), Y3
+	VMOVDQU 128(SI), Y4
+	VMOVDQU 160(SI), Y5
+	VMOVDQU 192(SI), Y6
+	VMOVDQU 224(SI), Y7
+	SUBQ    $256, CX
+
+blocks:
+	ADDQ $256, SI
+	FOLD2(0, Y0, Y1)
+	FOLD2(64, Y2, Y3)
+	FOLD2(128, Y4, Y5)
+	FOLD2(192, Y6, Y7)
+	SUBQ $256, CX
+	JNZ  blocks
+
+	VMOVDQU Y0, (SP)
+	VMOVDQU Y1, 32(SP)
+	VMOVDQU Y2, 64(SP)
+	VMOVDQU Y3, 96(SP)
+	VMOVDQU Y4, 128(SP)
+	VMOVDQU Y5, 160(SP)
+	VMOVDQU Y6, 192(SP)
+	VMOVDQU Y7, 224(SP)
+	VZEROUPPER
+	XORL    AX, AX
+
+last:
+	CRC32Q (SP)(CX*1), AX
+	ADDQ   $8, CX
+	CMPQ   CX, $256
+	JNE    last
+
+	NOTL AX
+	MOVL AX, ret+24(FP)
+	RET
