@@ -6,7 +6,9 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
+	"iter"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,21 +17,18 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 
-// PutNew implements objstore.Putter. It writes a temporary file, syncs it, links it to the object's name, and syncs
+// PutNew implements objstore.Putter. It writes a temporary file, checks its sum, syncs it, links it to the object's name, and syncs
 // the folder. If a step before the link fails, nothing was stored. After the link the object exists, so a failure
 // leaves the outcome unknown.
 func (s *Store) PutNew(ctx context.Context, key string, body [][]byte, crc32c uint32) error {
 	if err := objstore.Check(ctx, "put", key); err != nil {
 		return err
 	}
-	if err := objstore.Invalid("put", key, objstore.CheckSum(objstore.Sum(body), crc32c)); err != nil {
-		return err
-	}
 	c := &call{op: "put", name: key, write: true, body: body}
-	return s.run(ctx, c, func() error { return s.put(ctx, c, key) })
+	return s.run(ctx, c, func() error { return s.put(ctx, c, key, crc32c) })
 }
 
-func (s *Store) put(ctx context.Context, c *call, key string) error {
+func (s *Store) put(ctx context.Context, c *call, key string, crc32c uint32) error {
 	if _, err := s.disk.lstat(s.path(key)); err == nil {
 		return s.taken(c.op, key) // this only saves work: the link decides
 	}
@@ -41,6 +40,9 @@ func (s *Store) put(ctx context.Context, c *call, key string) error {
 	if err := t.write(c); err != nil {
 		return err
 	}
+	if err := objstore.Invalid(c.op, key, objstore.CheckSum(t.sum, crc32c)); err != nil {
+		return err
+	}
 	return t.publish(ctx, c, key)
 }
 
@@ -49,6 +51,7 @@ type temp struct {
 	store *Store
 	file  *os.File // nil after it was closed
 	path  string
+	sum   uint32 // CRC-32C of what was written
 }
 
 func (s *Store) newTemp(op string) (*temp, error) {
@@ -73,9 +76,47 @@ func (s *Store) tempPath() string {
 	return filepath.Join(s.root, tempFolder, fmt.Sprintf("%d-%s", os.Getpid(), hex.EncodeToString(nonce[:])))
 }
 
+// pieceSize is how many bytes are written at a time. Their checksum comes next, while they are in the processor's cache. Summing the whole
+// body first would read it from memory twice, which costs more than the further calls.
+const pieceSize = chunkSize
+
+// pieces yields the bytes of body in order, size at a time. A piece is valid until the next one.
+func pieces(body [][]byte, size int) iter.Seq[[][]byte] {
+	return func(yield func([][]byte) bool) {
+		var piece [][]byte
+		room := size
+		for _, b := range body {
+			for len(b) > 0 {
+				n := min(len(b), room)
+				piece, b, room = append(piece, b[:n]), b[n:], room-n
+				if room > 0 {
+					break
+				}
+				if !yield(piece) {
+					return
+				}
+				piece, room = piece[:0], size
+			}
+		}
+		if len(piece) > 0 {
+			yield(piece)
+		}
+	}
+}
+
 // write appends the body of the call.
 func (t *temp) write(c *call) error {
-	err := c.send(func(body [][]byte) error { return t.store.disk.write(t.file, body) })
+	err := c.send(func(body [][]byte) error {
+		for piece := range pieces(body, pieceSize) {
+			if err := t.store.disk.write(t.file, piece); err != nil {
+				return err
+			}
+			for _, b := range piece {
+				t.sum = crc32.Update(t.sum, objstore.Castagnoli, b)
+			}
+		}
+		return nil
+	})
 	if err != nil {
 		return t.store.classify(c.op, t.path, err)
 	}
