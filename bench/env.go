@@ -131,6 +131,17 @@ func (e *Env) warm(ctx context.Context, k *Kafka) error {
 	if _, err := bench.EndToEnd(ctx, c, e.log, nil); err != nil {
 		return fmt.Errorf("warm Kafka: %w", err)
 	}
+	// A load at full speed takes other paths, and the first one cost up to twice as much as later ones.
+	c.For, c.Rate = 4*time.Second, 0
+	for range 2 {
+		if err := k.delete(ctx, c.Topic); err != nil {
+			return err
+		}
+		c.Topic += "er"
+		if _, err := bench.Produce(ctx, c, e.log, nil); err != nil {
+			return fmt.Errorf("warm Kafka at full speed: %w", err)
+		}
+	}
 	return k.delete(ctx, c.Topic)
 }
 

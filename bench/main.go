@@ -55,7 +55,7 @@ func newTable() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return r.Print(os.Stdout)
+		return errors.Join(r.Print(os.Stdout), r.printSpread(os.Stdout))
 	}}
 }
 
@@ -128,7 +128,7 @@ func run(ctx context.Context, o runOptions) (err error) {
 		}
 		e.release(chosen[i+1:])
 	}
-	if err := result.Print(os.Stdout); err != nil {
+	if err := errors.Join(result.Print(os.Stdout), result.printSpread(os.Stdout)); err != nil {
 		return err
 	}
 	if o.out != "" {

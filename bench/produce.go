@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/bench"
@@ -58,7 +60,49 @@ func produceWith(name string, c bench.Config, o Options) func(context.Context, *
 		}
 		defer t.Close(ctx, e)
 		c.Warmup, c.For = e.Warmup(), e.Measure()
-		defer e.profile(ctx, t.cluster, name, c.Warmup, c.For)()
-		return e.checked(bench.Produce(ctx, t.Aim(c), e.log, nil))
+		stop, err := e.reserve(mostWritten(c, s))
+		if err != nil {
+			return Sample{}, err
+		}
+		sample, err := e.produceTo(ctx, t, name, t.Aim(c))
+		return sample, errors.Join(err, stop())
 	}
+}
+
+// produceTo runs one load. At full speed, producers have hundreds of MB under way, and see the answers late. What they count in a time
+// then isn't what the servers worked on in it. So the warm-up is a load of its own, and CPU time is for all records of the next one.
+func (e *Env) produceTo(ctx context.Context, t *Target, name string, c bench.Config) (Sample, error) {
+	if c.Rate > 0 {
+		defer e.profile(ctx, t.cluster, name, c.Warmup, c.For)()
+		return e.checked(bench.Produce(ctx, c, e.log, nil))
+	}
+	warm := c
+	warm.Warmup, warm.For, c.Warmup = 0, c.Warmup, 0
+	if warm.For > 0 {
+		if _, err := e.checked(bench.Produce(ctx, warm, e.log, nil)); err != nil {
+			return Sample{}, fmt.Errorf("warm up: %w", err)
+		}
+	}
+	before, err := bench.Total(t.PIDs)
+	if err != nil {
+		return Sample{}, err
+	}
+	defer e.profile(ctx, t.cluster, name, 0, c.For)()
+	r, err := bench.Produce(ctx, c, e.log, nil)
+	after, totalErr := bench.Total(t.PIDs)
+	s, err := e.checked(r, errors.Join(err, totalErr))
+	if err != nil {
+		return Sample{}, err
+	}
+	s.MBPerCPUSecond = ratio(float64(r.Acked)*float64(c.RecordSize)/1e6, after.CPUSeconds-before.CPUSeconds)
+	return s, nil
+}
+
+// mostWritten is more than a load stores in a system.
+func mostWritten(c bench.Config, s System) int64 {
+	if c.Rate == 0 {
+		return mostReserve
+	}
+	const overhead = 200 // of a record that has a batch to itself
+	return int64(c.Rate*(c.Warmup+c.For).Seconds()) * (int64(c.RecordSize) + overhead) * int64(max(brokers[s], 1))
 }
