@@ -23,9 +23,15 @@ import (
 // maxJoined limits the bytes of joined requests together. It is enough for 100 commits a second of 300 partitions, at a round trip of 160 ms.
 const maxJoined = 128 << 10
 
+// mostJoined limits their number, because each is compared with all before it.
+const mostJoined = 256
+
 // joins reports whether next may be served together with the requests before it. One heartbeat may be among them, or it would add a
 // round trip for all behind it.
 func (b *broker) joins(taken []*wire.Request, next *wire.Request) bool {
+	if len(taken) >= mostJoined {
+		return false
+	}
 	size := next.Size
 	for _, r := range taken {
 		if size += r.Size; !compatible(r, next) {
@@ -124,9 +130,7 @@ func (b *broker) serveAsOne(ctx context.Context, all []*wire.Request) ([]kmsg.Re
 	}
 	switch all[0].Key {
 	case kafka.KeyOffsetCommit:
-		return joinTopics(ctx, all, serve,
-			func(r *kmsg.OffsetCommitRequest) *[]kmsg.OffsetCommitRequestTopic { return &r.Topics },
-			func(r *kmsg.OffsetCommitResponse) *[]kmsg.OffsetCommitResponseTopic { return &r.Topics })
+		return serveCommits(ctx, all, serve)
 	case int16(kmsg.ListOffsets):
 		return joinTopics(ctx, all, serve,
 			func(r *kmsg.ListOffsetsRequest) *[]kmsg.ListOffsetsRequestTopic { return &r.Topics },
@@ -136,6 +140,56 @@ func (b *broker) serveAsOne(ctx context.Context, all []*wire.Request) ([]kmsg.Re
 			func(r *kmsg.OffsetForLeaderEpochRequest) *[]kmsg.OffsetForLeaderEpochRequestTopic { return &r.Topics },
 			func(r *kmsg.OffsetForLeaderEpochResponse) *[]kmsg.OffsetForLeaderEpochResponseTopic { return &r.Topics })
 	}
+}
+
+// serveCommits serves joined commits.
+//
+// With an old member epoch, one partition that the member doesn't own makes the control plane refuse them all. They are then sent again in
+// order, and only neighbours with the same partitions stay joined, because those would get the same answer alone.
+func serveCommits(ctx context.Context, all []*wire.Request, serve serveFunc) ([]kmsg.Response, error) {
+	join := func(some []*wire.Request) ([]kmsg.Response, error) {
+		return joinTopics(ctx, some, serve,
+			func(r *kmsg.OffsetCommitRequest) *[]kmsg.OffsetCommitRequestTopic { return &r.Topics },
+			func(r *kmsg.OffsetCommitResponse) *[]kmsg.OffsetCommitResponseTopic { return &r.Topics })
+	}
+	answers, err := join(all)
+	if err != nil || !slices.ContainsFunc(answers, isStale) || countAlike(all) == len(all) {
+		return answers, err
+	}
+	for at := 0; at < len(all); {
+		again, err := join(all[at : at+countAlike(all[at:])])
+		if err != nil {
+			return nil, err
+		}
+		at += copy(answers[at:], again)
+	}
+	return answers, nil
+}
+
+// isStale reports whether a commit was refused for its member epoch.
+func isStale(resp kmsg.Response) bool {
+	for _, t := range resp.(*kmsg.OffsetCommitResponse).Topics {
+		for _, p := range t.Partitions {
+			if p.ErrorCode == kafka.StaleMemberEpoch {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// countAlike returns how many commits in a row name the partitions of the first.
+func countAlike(commits []*wire.Request) int {
+	topics := func(i int) []kmsg.OffsetCommitRequestTopic { return commits[i].Body.(*kmsg.OffsetCommitRequest).Topics }
+	samePartition := func(a, b kmsg.OffsetCommitRequestTopicPartition) bool { return a.Partition == b.Partition }
+	sameTopic := func(a, b kmsg.OffsetCommitRequestTopic) bool {
+		return a.Topic == b.Topic && a.TopicID == b.TopicID && slices.EqualFunc(a.Partitions, b.Partitions, samePartition)
+	}
+	n := 1
+	for n < len(commits) && slices.EqualFunc(topics(0), topics(n), sameTopic) {
+		n++
+	}
+	return n
 }
 
 // joinTopics serves one request with the topics of all, and divides the topics of its response among them.

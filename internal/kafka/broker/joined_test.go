@@ -18,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
+	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
 const roundTrip = 160 * time.Millisecond
@@ -297,4 +298,54 @@ func TestAShortAnswerIsNotDivided(t *testing.T) {
 			t.Errorf("%+v", resp)
 		}
 	})
+}
+
+// TestAStaleCommitFailsNoOther: with an old member epoch, the control plane refuses a whole request for one partition that the member
+// doesn't own. Here that is partition 9.
+func TestAStaleCommitFailsNoOther(t *testing.T) {
+	const stale = kafka.StaleMemberEpoch
+	for _, c := range []struct {
+		partitions []int32
+		codes      []int16
+		calls      string
+	}{
+		{[]int32{1, 1, 9, 9, 2}, []int16{0, 0, stale, stale, 0}, "0 | 1,2,3,4,5 | 1,2 | 3,4 | 5"},
+		{[]int32{9, 9, 9}, []int16{stale, stale, stale}, "0 | 1,2,3"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			control := newFarControl()
+			accept := control.serve
+			control.serve = func(ctx context.Context, call Call, req kmsg.Request) (kmsg.Response, error) {
+				resp, err := accept(ctx, call, req)
+				for _, rt := range req.(*kmsg.OffsetCommitRequest).Topics {
+					if rt.Partitions[0].Partition == 9 {
+						resp = offsetCommitFailed(req, fault{code: stale})
+					}
+				}
+				return resp, err
+			}
+			requests := []kmsg.Request{commitOf(0)}
+			for i, p := range c.partitions {
+				requests = append(requests, commitOf(int64(i+1), func(r *kmsg.OffsetCommitRequest) { r.Topics[0].Partitions[0].Partition = p }))
+			}
+			answers, _ := newAgent(t, Default(), control, alone(), nil).pipeline(time.Millisecond, requests...)
+			var codes []int16
+			for _, resp := range answers[1:] {
+				codes = append(codes, resp.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode)
+			}
+			if calls := control.history(); !slices.Equal(codes, c.codes) || calls != c.calls {
+				t.Errorf("partitions %v: codes %v after the calls %q, want %v after %q", c.partitions, codes, calls, c.codes, c.calls)
+			}
+		})
+	}
+}
+
+// TestFewEnoughRequestsAreJoined: each is compared with all before it, and a connection may have thousands that are tiny.
+func TestFewEnoughRequestsAreJoined(t *testing.T) {
+	b, tiny := &broker{cfg: Default()}, &wire.Request{Key: kafka.KeyOffsetCommit, Body: commitOf(0), Size: 20}
+	for taken, want := range map[int]bool{mostJoined - 1: true, mostJoined: false} {
+		if got := b.joins(slices.Repeat([]*wire.Request{tiny}, taken), tiny); got != want {
+			t.Errorf("after %d requests: %v", taken, got)
+		}
+	}
 }
