@@ -17,13 +17,14 @@ const probeTimeout = time.Second
 
 // cutOff spares requests the wait for a control plane that is silent, if the agent can answer them without it.
 //
-// The agent is cut off from the moment when its heartbeats are overdue until any answer comes. While requests arrive, it probes with reads.
-// That is faster than the next heartbeat, and heartbeats may fail while reads work. Those would report a revoked grant.
+// The agent is cut off from the moment when its heartbeats are overdue until a heartbeat, a tunnelled request or a probe is answered.
+// Probes are reads that it sends while requests arrive. They are faster than the next heartbeat, and they may work while heartbeats fail.
+// Only reads would then tell the agent of a revoked grant.
 type cutOff struct {
 	source TopicSource
 
 	mu      sync.Mutex
-	overdue bool            // heartbeats are
+	overdue bool            // heartbeats get no answer
 	reached context.Context // ends when the agent is cut off
 	cut     context.CancelFunc
 	probing bool
@@ -44,6 +45,13 @@ func (c *cutOff) setOverdue(overdue bool) {
 	} else {
 		c.reconnect()
 	}
+}
+
+// answered notes that the control plane has answered a tunnelled request. That may have changed topics, so the cache won't do any more.
+func (c *cutOff) answered() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.reconnect()
 }
 
 // reconnect lets reads wait again. The caller holds mu.
@@ -77,7 +85,7 @@ func (c *cutOff) unless(ctx context.Context, read func(context.Context) error) e
 	case errors.Is(err, context.DeadlineExceeded):
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.overdue { // only a probe was answered
+		if c.overdue { // no heartbeat was answered since the agent was last cut off
 			c.cut()
 		}
 	}

@@ -3,6 +3,7 @@ package broker
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -120,6 +121,21 @@ func TestCutOffAgain(t *testing.T) {
 			if code, took := a.codeOf("a"); code != 0 || took != want {
 				t.Errorf("code %d after %s, want 0 after %s", code, took, want)
 			}
+		}
+	})
+}
+
+// TestAnAnswerEndsCutOff: a client that has created a topic finds it in the list, although no heartbeat has been answered yet.
+func TestAnAnswerEndsCutOff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, control, muted := mutedAgent(t)
+		a.deps.Topics.Reached(false)
+		muted.Store(false)
+		control.create("new", 1)
+		a.ask(&kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{{Topic: "new"}}}, 7)
+		all := a.ask(kmsg.NewPtrMetadataRequest(), 12).(*kmsg.MetadataResponse).Topics
+		if !slices.ContainsFunc(all, func(t kmsg.MetadataResponseTopic) bool { return *t.Topic == "new" }) {
+			t.Errorf("the list of %d topics lacks the new one", len(all))
 		}
 	})
 }

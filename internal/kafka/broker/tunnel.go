@@ -101,6 +101,7 @@ func (b *broker) send(ctx context.Context, r *wire.Request, body kmsg.Request) (
 		b.metrics.calls.WithLabelValues(name, result).Inc()
 		return nil, fmt.Errorf("call %s: %w", name, err)
 	}
+	b.Topics.cutOff.answered()
 	resp, err := b.decode(body, answer)
 	if err != nil {
 		b.metrics.calls.WithLabelValues(name, "undecodable").Inc()
