@@ -415,6 +415,25 @@ func TestMembershipNoticesSilence(t *testing.T) {
 	})
 }
 
+// TestASlowStartIsNoSilence: an agent logs in, and runs its membership only when all else has started.
+func TestASlowStartIsNoSilence(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		m := NewMembership(serve(t, &script{beatMs: 166}), LoginRequest{Agent: "a", Group: "g"}, Hooks{
+			Granted: func(Grant) {}, Seeds: func([]string) {}, Reached: func(ok bool) { t.Errorf("reached: %v", ok) },
+		}, slog.New(slog.DiscardHandler))
+		g, err := m.Grant(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(g.Lease / 2)
+		ctx, cancel := context.WithTimeout(t.Context(), g.Lease)
+		defer cancel()
+		if err := m.Run(ctx); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestMembershipGivesUpWhatCannotSucceed(t *testing.T) {
 	s := &script{attempts: []attempt{{codes.PermissionDenied, true, false}}}
 	m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{}, slog.New(slog.NewTextHandler(io.Discard, nil)))

@@ -170,6 +170,12 @@ func (m *Membership) Run(ctx context.Context) error {
 func (m *Membership) keep(ctx context.Context, g Grant) {
 	tick := time.NewTicker(g.Heartbeat)
 	defer tick.Stop()
+	m.mu.Lock()
+	due := time.Since(m.lastAnswer) >= g.Heartbeat
+	m.mu.Unlock()
+	if due { // the agent was slow to start after its login, which must not look like a silent control plane
+		m.BeatNow()
+	}
 	last := Beat{Seeds: g.Seeds}
 	var asked quota.Bucket
 	asked.Set(time.Now(), askedBeats)
