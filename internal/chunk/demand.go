@@ -12,8 +12,8 @@ import (
 // demand decides whether a chunk is read whole or in parts. A whole chunk takes one GET, but wastes the bytes that nobody asks for while
 // it is cached. Parts waste no bytes, but may take a GET for each consumer.
 //
-// So each GET has a price in bytes, CoalesceGap. For the recent chunks of each writer, demand adds up what both ways cost, whichever was really taken.
-// The writer's next chunk is read the cheaper way.
+// So each GET has a price in bytes: CoalesceGap, or the whole chunk while the bucket throttles. For the recent chunks of each writer,
+// demand adds up what both ways cost, whichever was really taken. The writer's next chunk is read the cheaper way.
 //
 // Callers must hold a lock.
 type demand struct {
@@ -55,7 +55,8 @@ type visit struct {
 	chunk  span
 	parts  []span // that were read
 	gets   int64
-	whole  bool // the chunk is really read whole
+	price  int64 // of a GET
+	whole  bool  // the chunk is really read whole
 }
 
 func newDemand(cfg *Config) (*demand, error) {
@@ -80,11 +81,12 @@ func (d *demand) gap(c Class) int64 {
 // expect notes ranges of a chunk that consumers at the tail are about to ask for. The first of them then reads for all.
 func (d *demand) expect(name chunkName, spans []span) {
 	earlier, _ := d.expected.Peek(name)
-	d.expected.Add(name, bridge(append(spans, earlier...), d.gap(Tail)))
+	// The clone drops the room of thousands of ranges that have become a few.
+	d.expected.Add(name, slices.Clone(bridge(append(spans, earlier...), d.gap(Tail))))
 }
 
 // miss returns the ranges to read for a load that wants some of a chunk. room is how many bytes of whole chunks its class could keep.
-func (d *demand) miss(l *load, wanted []span, room int64) []span {
+func (d *demand) miss(l *load, wanted []span, room int64, throttled bool) []span {
 	name, visits := nameOf(&l.object, l.chunk), d.visits[l.class]
 	if expected, ok := d.expected.Peek(name); ok && l.class == Tail {
 		d.expected.Remove(name)
@@ -93,7 +95,7 @@ func (d *demand) miss(l *load, wanted []span, room int64) []span {
 	v, ok := visits.Get(name)
 	if !ok || v.whole { // a whole chunk that is missed has left the cache, and the earlier visit is over
 		visits.Remove(name)
-		v = d.begin(writer{l.object.ID.Session, l.object.Share, l.class}, l.chunk)
+		v = d.begin(writer{l.object.ID.Session, l.object.Share, l.class}, l.chunk, throttled)
 		visits.Add(name, v)
 		for d.bytes[l.class] += l.chunk.size(); d.bytes[l.class] > room && visits.Len() > 1; {
 			visits.RemoveOldest()
@@ -114,28 +116,31 @@ func (d *demand) hit(c Class, name chunkName, wanted []span) {
 }
 
 // begin starts a visit, and credits its writer with what the whole chunk would cost.
-func (d *demand) begin(w writer, chunk span) *visit {
+func (d *demand) begin(w writer, chunk span, throttled bool) *visit {
+	price := d.cfg.CoalesceGap
+	if throttled {
+		price = max(price, chunk.size())
+	}
 	saved, _ := d.saved.Get(w)
-	d.saved.Add(w, saved-saved/horizon+chunk.size()+d.cfg.CoalesceGap)
-	return &visit{writer: w, chunk: chunk, whole: saved < 0}
+	d.saved.Add(w, saved-saved/horizon+chunk.size()+price)
+	return &visit{writer: w, chunk: chunk, price: price, whole: saved < 0}
 }
 
 // ask charges the writer for the parts that a visit needs next. It takes the rest of the chunk with them if little is left, or if the
 // further GETs have cost as much as the rest would. That bounds the GETs of one chunk.
 func (d *demand) ask(v *visit, wanted []span) {
-	price := d.cfg.CoalesceGap
 	next := bridge(slices.DeleteFunc(slices.Clone(wanted), v.has), d.gap(v.writer.class))
 	if len(next) == 0 {
 		return
 	}
 	read, gets := sizeOf(v.parts), int64(len(next))
 	v.parts = bridge(append(v.parts, next...), 0)
-	if rest := v.chunk.size() - sizeOf(v.parts); rest <= max(v.chunk.size()/8, (v.gets+gets-1)*price) {
+	if rest := v.chunk.size() - sizeOf(v.parts); rest <= max(v.chunk.size()/8, (v.gets+gets-1)*v.price) {
 		v.parts, v.whole, gets = []span{v.chunk}, true, 1
 	}
 	v.gets += gets
 	saved, _ := d.saved.Peek(v.writer)
-	d.saved.Add(v.writer, saved-(sizeOf(v.parts)-read)-gets*price)
+	d.saved.Add(v.writer, saved-(sizeOf(v.parts)-read)-gets*v.price)
 }
 
 // has reports whether a range was read.

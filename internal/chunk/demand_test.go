@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -140,11 +142,51 @@ func TestDemandForgets(t *testing.T) {
 	for n := range uint64(3 * recentChunks) {
 		l := &load{object: segment.Object{ID: segment.ID{Session: n}}, chunk: span{0, 100}, class: Cold}
 		d.expect(nameOf(&l.object, l.chunk), []span{{10, 20}})
-		d.miss(l, []span{{10, 20}}, 1000)
-		d.miss(l, []span{{0, 100}}, 1000)
-		d.miss(l, []span{{0, 100}}, 1000)
+		d.miss(l, []span{{10, 20}}, 1000, false)
+		d.miss(l, []span{{0, 100}}, 1000, false)
+		d.miss(l, []span{{0, 100}}, 1000, false)
 	}
 	if d.visits[Cold].Len() != 10 || d.bytes[Cold] != 1000 || d.saved.Len() != recentWriters || d.expected.Len() != recentChunks {
 		t.Errorf("%d visits of %d bytes, %d writers, %d expected chunks", d.visits[Cold].Len(), d.bytes[Cold], d.saved.Len(), d.expected.Len())
 	}
+}
+
+// Only a chunk's owner uses up what is expected. Other agents keep it until newer chunks push it out.
+func TestWhatIsExpectedTakesLittleMemory(t *testing.T) {
+	s := newScene(t, 1, 400)
+	var awaited []*segment.Location
+	for p := range s.segments[0] {
+		awaited = append(awaited, &s.segments[0][p])
+	}
+	s.reader.Expect(awaited)
+	if _, spans, _ := s.reader.demand.expected.GetOldest(); len(spans) != 1 || cap(spans) > 2 {
+		t.Errorf("%d ranges take the room of %d", len(spans), cap(spans))
+	}
+}
+
+func TestABucketThatThrottlesGetsOneGetForAChunk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newScene(t, 150, 400)
+		steps := func(from, to, agents int, throttled bool) {
+			for n := from; n < to; n++ {
+				if throttled {
+					s.reader.noteResult(testShare, true)
+				}
+				for p := range agents {
+					s.ask(Tail, n, 100+p)
+				}
+			}
+		}
+		steps(0, 40, 8, false)
+		s.check("before", 40*8, 1.01)
+		steps(40, 80, 8, true)
+		s.check("the change", 40*2, 60)
+		steps(80, 100, 8, true)
+		s.check("throttled", 20, 60)
+		time.Sleep(time.Minute)
+		steps(100, 140, 8, false)
+		s.check("the way back", 40*8, 60)
+		steps(140, 150, 8, false)
+		s.check("afterwards", 10*8, 1.01)
+	})
 }

@@ -25,7 +25,7 @@
 //
 // A load reads the whole chunk or only the wanted parts, whichever was cheaper for the same writer's recent chunks; see demand.
 // Consumers of many partitions thus share a GET, while a consumer of one partition doesn't pay for its neighbours.
-// What is read ahead takes up to half of the cold cache, and is evicted last.
+// What is read ahead takes up to half of the cold cache, and is evicted last, until no consumer has come near it for a minute.
 //
 // The cold cache has an eighth of the agent's memory, and borrows what the tail doesn't need, up to half in total.
 // Borrowed memory holds only idle bytes, so the tail gets it back at once.

@@ -38,6 +38,7 @@ func (r *Reader) lookUp(reads []*Read) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var hits [classes][]*segment.Location
+	now := r.sched.Now()
 	for _, read := range reads {
 		l := &read.Location
 		switch {
@@ -47,15 +48,17 @@ func (r *Reader) lookUp(reads []*Read) {
 		case !insideObject(l):
 			read.err = fmt.Errorf("%w: location %d+%d in an object of %d bytes", segment.ErrFormat, l.Position, l.Length, l.Size)
 		case read.ahead:
-			if r.cache.contains(l.Object, spanOf(l)) {
+			if r.aheads.renew(now, read) {
 				read.err = errPresent
 			}
 		default:
 			if read.entry = r.cache.find(l.Object, spanOf(l), read.Class); read.entry != nil {
 				hits[read.Class] = append(hits[read.Class], l)
+				r.aheads.wanted.Remove(read.entry)
 			}
 		}
 	}
+	r.aheads.expire(now)
 	for c := range Class(classes) {
 		if len(hits[c]) == 0 {
 			continue
@@ -172,6 +175,7 @@ func (r *Reader) reserve(reads []*Read, loads []*load) (full bool, freed <-chan 
 				continue
 			}
 			e.whole, e.onWanted = l.size, onWanted
+			r.aheads.note(r.sched.Now(), e)
 			l.entries = append(l.entries, e)
 			r.metrics.misses.WithLabelValues(l.class.String()).Inc()
 		}
@@ -223,7 +227,8 @@ func (r *Reader) spans(l *load) []span {
 	case l.object.ID.Compacted():
 		return distinct(wanted) // all readers want the same pieces
 	default:
-		return r.cache.missing(l.object, r.demand.miss(l, wanted, r.cache.room(l.class)), wanted)
+		throttled := r.queues[l.object.Share] != nil && r.queues[l.object.Share].rate.Limited()
+		return r.cache.missing(l.object, r.demand.miss(l, wanted, r.cache.room(l.class), throttled), wanted)
 	}
 }
 

@@ -122,6 +122,7 @@ type Reader struct {
 	wantFreed bool          // a caller waits for freed
 	closed    bool          // no load may start
 	demand    *demand
+	aheads    aheads
 	marks     *markCache
 	hedges    *hedge.Hedger
 	queues    map[string]*queue // by share
@@ -147,6 +148,9 @@ func New(cfg Config, d Deps) (*Reader, error) {
 		tls: d.PeerTLS, peerCheck: d.PeerCheck, peers: newPeerClient(&cfg, &d), cache: newCache(&cfg), freed: make(chan struct{}),
 		demand: demand, queues: map[string]*queue{},
 		hedges: hedge.New(hedge.Config{Sizes: hedgeSizes[:], Window: 64, Refresh: 1, Budget: float64(cfg.HedgeBudget) / 100})}
+	if r.aheads, err = newAheads(r.cache); err != nil {
+		return nil, fmt.Errorf("make list of what is read ahead: %w", err)
+	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.metrics = newMetrics(d.MetricPrefix, r.memory)
 	r.slots[Tail], r.slots[Cold] = sched.Tokens(cfg.Tail.Reads), sched.Tokens(cfg.Cold.Reads)
