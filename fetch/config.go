@@ -61,7 +61,7 @@ type Config struct {
 	MaxConnSessions      int
 	SessionIdle          time.Duration
 
-	// MaxChunk is the largest object read whole. Larger ones are read in ranges of ChunkAlign bytes.
+	// MaxChunk is the largest object that is one chunk. Larger ones have chunks of ChunkAlign bytes.
 	MaxChunk   int64
 	ChunkAlign int64
 	// CoalesceGap is how many bytes of history cost as much as a GET. So one GET reads ranges that are this far apart.

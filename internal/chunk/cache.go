@@ -68,6 +68,10 @@ const (
 	scanBytes = 128 << 20
 	// maxDropped bounds the entries that are remembered after they were dropped.
 	maxDropped = 4096
+	// An entry takes about 1 KiB beside its bytes, and the parts of a small topic may be much smaller. So the cache has room for one entry
+	// for each bytesPerEntry, or for fewEntries.
+	bytesPerEntry = 8 << 10
+	fewEntries    = 1024
 )
 
 // account counts the bytes of one class.
@@ -235,7 +239,8 @@ func (c *cache) release(e *entry) {
 		return
 	}
 	a.unused += e.size()
-	for a.unused > a.unusedLimit+c.borrowed(e.class) && c.evict(a) {
+	limit := a.unusedLimit + c.borrowed(e.class)
+	for (a.unused > limit || int64(a.order.Len()) > max(limit/bytesPerEntry, fewEntries)) && c.evict(a) {
 	}
 	if e.class == Cold {
 		c.dropScanned(a)

@@ -193,6 +193,17 @@ func TestChunks(t *testing.T) {
 	}
 }
 
+func TestTinyEntriesAreBoundedByTheirNumber(t *testing.T) {
+	const room = 2 * fewEntries
+	c := newCache(&Config{Tail: Limits{CacheBytes: room * bytesPerEntry, FlightBytes: 1 << 20}})
+	for i := range uint64(3 * room) {
+		c.fill(c.add(segment.Object{ID: segment.ID{Sequence: i}}, span{0, 200}, Tail, "", false), nil, nil, nil)
+	}
+	if len(c.entries) != room {
+		t.Errorf("%d entries, not %d", len(c.entries), room)
+	}
+}
+
 // TestHistoryTakesMemoryOnlyIfItIsReadAgain: a scan keeps scanBytes. Once a dropped chunk is wanted, the whole cache is used.
 func TestHistoryTakesMemoryOnlyIfItIsReadAgain(t *testing.T) {
 	const size = 4 << 20

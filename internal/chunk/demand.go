@@ -126,8 +126,7 @@ func (d *demand) begin(w writer, chunk span, throttled bool) *visit {
 	return &visit{writer: w, chunk: chunk, price: price, whole: saved < 0}
 }
 
-// ask charges the writer for the parts that a visit needs next. It takes the rest of the chunk with them if little is left, or if the
-// further GETs have cost as much as the rest would. That bounds the GETs of one chunk.
+// ask charges the writer for the parts that a visit needs next. It may take the rest of the chunk with them.
 func (d *demand) ask(v *visit, wanted []span) {
 	next := bridge(slices.DeleteFunc(slices.Clone(wanted), v.has), d.gap(v.writer.class))
 	if len(next) == 0 {
@@ -135,12 +134,21 @@ func (d *demand) ask(v *visit, wanted []span) {
 	}
 	read, gets := sizeOf(v.parts), int64(len(next))
 	v.parts = bridge(append(v.parts, next...), 0)
-	if rest := v.chunk.size() - sizeOf(v.parts); rest <= max(v.chunk.size()/8, (v.gets+gets-1)*v.price) {
+	if v.takesRest(v.gets + gets - 1) {
 		v.parts, v.whole, gets = []span{v.chunk}, true, 1
 	}
 	v.gets += gets
 	saved, _ := d.saved.Peek(v.writer)
 	d.saved.Add(v.writer, saved-(sizeOf(v.parts)-read)-gets*v.price)
+}
+
+// takesRest reports whether the rest of the chunk is read at once, after some further GETs beyond the first. That bounds the GETs of a chunk.
+func (v *visit) takesRest(further int64) bool {
+	size, read := v.chunk.size(), sizeOf(v.parts)
+	if v.writer.class == Tail && further > 0 && read > size/4 {
+		return true // as when each of three zones wants a third, through several agents
+	}
+	return size-read <= max(size/8, further*v.price)
 }
 
 // has reports whether a range was read.

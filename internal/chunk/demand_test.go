@@ -2,6 +2,7 @@ package chunk
 
 import (
 	"bytes"
+	"fmt"
 	"math/rand/v2"
 	"testing"
 	"testing/synctest"
@@ -131,6 +132,23 @@ func TestGetsOfAChunkAreBounded(t *testing.T) {
 		}
 	}
 	s.check("the next segments", 49, 1.2) // the footer is a tenth
+}
+
+// Each zone's owner is asked by the agents of that zone, for the partitions that each of them leads.
+func TestAZoneWithAThirdOfThePartitionsMakesOneGet(t *testing.T) {
+	for _, c := range []struct{ agents, partitions int }{{2, 12}, {2, 48}, {4, 48}} {
+		s := newScene(t, 50, c.partitions)
+		for n := range s.segments {
+			for agent := range c.agents {
+				var leads []int
+				for p := 3 * agent; p < c.partitions; p += 3 * c.agents {
+					leads = append(leads, p)
+				}
+				s.ask(Tail, n, leads...)
+			}
+		}
+		s.check(fmt.Sprintf("%+v", c), 55, 3.2)
+	}
 }
 
 func TestDemandForgets(t *testing.T) {
