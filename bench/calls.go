@@ -15,6 +15,7 @@ func callsCases() []Case {
 	return []Case{
 		{"calls-default", "requests to the bucket for 40 MB/s in and out, with compaction, defaults, latency of S3 Standard", only, calls(40, 1)},
 		{"calls-economy", "the same, segments of 250 ms or 8 MiB", only, calls(40, 1, "--flush-interval", "250ms", "--flush-bytes", "8MiB")},
+		{"calls-full", "the same, segments of 500 ms or 8 MiB", only, calls(40, 1, "--flush-interval", "500ms", "--flush-bytes", "8MiB")},
 		{"calls-low", "the same at 1 MB/s, defaults: the flush interval limits the size of segments", only, calls(1, 1)},
 		{"calls-four", "the same with four agents that get 1 MB/s each", only, calls(4, 4)},
 	}

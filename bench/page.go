@@ -35,7 +35,7 @@ var overS3 = map[string]string{"produce-large": "produce-s3-tls"}
 func (r *Result) markdown() string {
 	var b strings.Builder
 	b.WriteString(r.measured())
-	b.WriteString("\n| case | isthmus MB/CPU-s | Kafka RF 1 | Kafka RF 3 | to RF 1 | to RF 3 | isthmus MB/s | CPU of others |\n| --- | --- | --- | --- | --- | --- | --- | --- |\n")
+	b.WriteString("\n| case | isthmus MB/CPU-s | Kafka RF 1 | Kafka RF 3 | to RF 1 | to RF 3 | isthmus MB/s | CPU of others | rounds of isthmus |\n| --- | --- | --- | --- | --- | --- | --- | --- | --- |\n")
 	for _, load := range r.names() {
 		k, k3 := r.Median(load, KafkaRF1, perCPU), r.Median(load, KafkaRF3, perCPU)
 		for _, name := range []string{load, overS3[load]} {
@@ -44,13 +44,13 @@ func (r *Result) markdown() string {
 				continue
 			}
 			others := r.Median(name, Isthmus, func(s Sample) float64 { return s.OtherCPUSeconds / s.Seconds * 100 })
-			fmt.Fprintf(&b, "| %s: %s | %.0f | %.0f | %s | %.2f | %s | %.0f | %.0f %% of a core |\n", name, about(name), i, k, orNone(k3, "%.0f"), i/k, orNone(ratio(i, k3), "%.1f"),
-				r.Median(name, Isthmus, func(s Sample) float64 { return s.MBPerSecond }), others)
+			fmt.Fprintf(&b, "| %s: %s | %.0f | %.0f | %s | %.2f | %s | %.0f | %.0f %% of a core | %s |\n", name, about(name), i, k, orNone(k3, "%.0f"), i/k, orNone(ratio(i, k3), "%.1f"),
+				r.Median(name, Isthmus, func(s Sample) float64 { return s.MBPerSecond }), others, r.spread(name, Isthmus))
 		}
 	}
 	b.WriteString("\n| case | produce p50/p99 ms | end to end p50/p99 ms | resident MB | more |\n| --- | --- | --- | --- | --- |\n")
 	for _, name := range r.names() {
-		if r.Median(name, KafkaRF1, perCPU) > 0 {
+		if r.Median(name, KafkaRF1, perCPU) > 0 && r.more(name) == "" {
 			continue
 		}
 		m := func(f func(Sample) float64) float64 { return r.Median(name, Isthmus, f) }
@@ -102,6 +102,10 @@ func (r *Result) more(name string) string {
 	m := func(f func(Sample) float64) float64 { return r.Median(name, Isthmus, f) }
 	if strings.HasPrefix(name, "grow-") || strings.HasPrefix(name, "compacted-") {
 		add("%.0f MB/CPU-s", m(perCPU))
+	}
+	add("%.0f MB/CPU-s", r.Median(name, BareLoop, perCPU))
+	if name == "history-1" || name == "history-shared" {
+		add("%.2f of the bare loop", ratio(m(perCPU), r.Median("history-loop", BareLoop, perCPU)))
 	}
 	add("%.4f cents/GiB", m(func(s Sample) float64 { return s.CentsPerGiB }))
 	if m(func(s Sample) float64 { return s.CentsPerGiB }) > 0 {

@@ -85,6 +85,19 @@ func TestPageNamesTheCommitOfEachCase(t *testing.T) {
 	}
 }
 
+func TestPageComparesHistoryWithTheBareLoop(t *testing.T) {
+	r := &Result{Samples: []Sample{
+		{Case: "history-loop", System: BareLoop, Seconds: 1, MBPerCPUSecond: 2000},
+		{Case: "history-1", System: Isthmus, Seconds: 1, MBPerCPUSecond: 1000, Extra: map[string]float64{"gets per GB read": 250}},
+		{Case: "history-1", System: KafkaRF1, Seconds: 1, MBPerCPUSecond: 4000},
+	}}
+	for _, want := range []string{"| 2000 MB/CPU-s |", "| 0.50 of the bare loop, gets per GB read 250 |", "| 1000 | 4000 |  | 0.25 |"} {
+		if page := r.markdown(); !strings.Contains(page, want) {
+			t.Errorf("no %q in\n%s", want, page)
+		}
+	}
+}
+
 // TestCompare: equal figures have a ratio of 1, and doubled ones a ratio of 2.
 func TestCompare(t *testing.T) {
 	var out bytes.Buffer
