@@ -85,8 +85,8 @@ type Task struct {
 	After, Until int64
 }
 
-// Choose returns the tasks that are due at now: for new segments, and for compacted ones. memory is how many bytes of new
-// segments a worker can hold.
+// Choose returns the tasks that are due at now: for new segments, and for compacted ones. memory is how many bytes a worker
+// can hold.
 func Choose(c *Config, runs []Run, now, memory int64) (fresh, merged []Task) {
 	var small, again []Run
 	for _, r := range runs {
