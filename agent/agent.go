@@ -212,7 +212,7 @@ func (a *Agent) serve(_, life context.Context) (err error) {
 	}
 	config := a.config.Wire
 	if a.config.has("produce") {
-		config.MaxInFlight = max(config.MaxInFlight, produce.MaxInFlight)
+		config.MaxWithProduce = produce.MaxInFlight
 	}
 	if a.server, err = wire.NewServer(config, wire.Deps{Log: a.log, Registerer: a.deps.Registry, Poison: a.deps.Poison, Rules: a.client.Rules, HTTP: a.registry}, apis); err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// MaxInFlight is how many requests of a connection should be read before the first is answered. By default, librdkafka sends a request
+// MaxInFlight is how many Produce requests of a connection should be read before the first is answered. By default, librdkafka sends one
 // for each partition every 5 ms. Those that aren't read queue up in the socket, where their records can't join larger batches.
 const MaxInFlight = 4096
 

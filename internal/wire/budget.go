@@ -125,6 +125,12 @@ func (p *pool) contended() bool {
 	return !p.idle()
 }
 
+func (p *pool) halfFree() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.used <= p.size/2
+}
+
 func (p *pool) idle() bool { return p.waiting[0].Len()+p.waiting[1].Len() == 0 }
 
 func (p *pool) release(n int64) {

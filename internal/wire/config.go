@@ -25,6 +25,9 @@ type Config struct {
 	MaxReauth time.Duration
 	// MaxInFlight limits the unanswered requests of one connection.
 	MaxInFlight int
+	// MaxWithProduce, if it is higher, is that limit while at most MaxInFlight of them are other than Produce, and half of the
+	// memory is free.
+	MaxWithProduce int
 	// IdleTimeout closes a connection that has no request in flight and sends nothing.
 	IdleTimeout time.Duration
 	// FrameTimeout is how long a frame may take after its first byte, plus the time for its size at FrameRate. It also

@@ -133,7 +133,7 @@ func newConn(s *Server, socket net.Conn, l *listener) *Conn {
 	}
 	c.origin = originOf(c.remote)
 	c.ctx, c.cancel = context.WithCancel(context.Background())
-	c.queue.init(s.cfg.MaxInFlight)
+	c.queue.init(max(s.cfg.MaxInFlight, s.cfg.MaxWithProduce))
 	c.unwritten = unwritten{all: &s.unwritten, written: make(chan struct{}, 1)}
 	return c
 }

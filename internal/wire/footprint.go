@@ -14,7 +14,7 @@ func footprint(r *Request) int64 {
 		for i := range p.Topics {
 			entries += len(p.Topics[i].Partitions)
 		}
-		return int64(r.Size) + int64(entries)*produceEntryCost
+		return produceRequestCost + int64(r.Size) + int64(entries)*produceEntryCost
 	}
 	v := reflect.ValueOf(r.Body).Elem()
 	return int64(r.Size) + int64(v.Type().Size()) + indirect(v)

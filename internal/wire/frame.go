@@ -157,6 +157,8 @@ const (
 	produceEntryMin = 61
 	// produceEntryCost is the most memory that one decoded topic or partition takes.
 	produceEntryCost = 64
+	// produceRequestCost is the memory that even the smallest request takes until its answer, here and in its handler.
+	produceRequestCost = 1 << 10
 	// produceEntryWire is the minimum size of one in a frame, in bytes.
 	produceEntryWire = 6
 )
@@ -212,7 +214,7 @@ func skipTags(rd *kbin.Reader, flexible bool) (n int) {
 // parseCharge is the most memory that reading and decoding a request of key can take, in bytes.
 func parseCharge(key int16, size int) int64 {
 	if key == int16(kmsg.Produce) {
-		return int64(size) + int64(produceAllowed(size))*produceEntryCost
+		return produceRequestCost + int64(size) + int64(produceAllowed(size))*produceEntryCost
 	}
 	return int64(size) * parseCost
 }

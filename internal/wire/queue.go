@@ -1,6 +1,9 @@
 package wire
 
-import "sync"
+import (
+	"sync"
+	"sync/atomic"
+)
 
 // slot is the position of one answer among those of its connection.
 type slot struct {
@@ -15,6 +18,9 @@ type slot struct {
 type queue struct {
 	wake  chan struct{} // the front may be answered, or no more will come; one signal is enough
 	space chan struct{} // one element per slot: limits the queue and blocks the reader
+	freed chan struct{} // a slot was released; one signal is enough
+
+	others atomic.Int64 // slots that aren't released, and whose request isn't Produce
 
 	mu     sync.Mutex
 	slots  []*slot
@@ -25,9 +31,13 @@ type queue struct {
 func (q *queue) init(bound int) {
 	q.wake = make(chan struct{}, 1)
 	q.space = make(chan struct{}, bound)
+	q.freed = make(chan struct{}, 1)
 }
 
 func (q *queue) push(s *slot) {
+	if s.req.Key != keyProduce {
+		q.others.Add(1)
+	}
 	q.mu.Lock()
 	q.slots = append(q.slots, s)
 	q.mu.Unlock()
@@ -124,5 +134,13 @@ func (s *slot) release() {
 	if s.req.charge != nil {
 		s.req.charge.release()
 	}
-	<-s.conn.queue.space
+	q := &s.conn.queue
+	if s.req.Key != keyProduce {
+		q.others.Add(-1)
+	}
+	<-q.space
+	select {
+	case q.freed <- struct{}{}:
+	default:
+	}
 }

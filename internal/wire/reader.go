@@ -193,11 +193,14 @@ func (c *Conn) readFrame(in *bufio.Reader, key int16, size int) ([]byte, *charge
 	if size > limit {
 		return nil, nil, refuse("bad_frame", fmt.Errorf("%s request of %d bytes is over the limit of %d", apiName(key), size, limit))
 	}
+	need := parseCharge(key, size)
+	if err := c.awaitTurn(key, c.server.budget.pools[classOf(need)]); err != nil {
+		return nil, nil, err
+	}
 	// Claim memory only for a frame that arrives: a length alone costs the peer nothing.
 	if _, err := in.Peek(min(size, readBuffer)); err != nil {
 		return nil, nil, c.readError("frame", err)
 	}
-	need := parseCharge(key, size)
 	charged, err := c.server.budget.acquire(c.ctx, need, c.proven[classOf(need)])
 	if err != nil {
 		return nil, nil, err
@@ -209,6 +212,25 @@ func (c *Conn) readFrame(in *bufio.Reader, key int16, size int) ([]byte, *charge
 	}
 	c.proven[classOf(need)] = true
 	return frame, charged, nil
+}
+
+// awaitTurn lets a request beyond MaxInFlight wait for earlier answers, unless MaxWithProduce allows it. Such requests leave half of
+// the memory to others. Otherwise one producer whose bucket is down would stop all clients.
+func (c *Conn) awaitTurn(key int16, from *pool) error {
+	q, most := &c.queue, c.server.cfg.MaxInFlight
+	for len(q.space) > most && (key != keyProduce && q.others.Load() >= int64(most) || !from.halfFree()) {
+		select {
+		case <-q.freed:
+		case <-c.server.draining:
+			return errDraining
+		case <-c.ctx.Done():
+			return c.ctx.Err()
+		}
+		if err := c.readDeadline(c.server.cfg.FrameTimeout); err != nil { // the wait wasn't the client's fault
+			return err
+		}
+	}
+	return nil
 }
 
 // memory returns the memory for a frame of size bytes. That of a Produce request is reused after its charge is
