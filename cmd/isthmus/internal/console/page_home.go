@@ -47,6 +47,7 @@ func (v *visit) home() *page {
 	v.addOffers(&h)
 	v.addInvitations(&h)
 	v.addReminders(&h)
+	v.addHeldBack(&h)
 	h.Readers = v.readerRows(client.ReadersQuery{Limit: glanceRows})
 	h.Changes, _ = v.events(client.AuditSearch{AuditQuery: client.AuditQuery{Limit: glanceRows}, Kinds: []string{"change"}})
 	if v.rights.SeesAll() {
@@ -121,8 +122,6 @@ func explain(k *card, f overview.Finding) {
 		k.Title, look = short(about)+" is behind", link("/reader", "name", about)
 	case f.Kind == overview.KindConsumerGroup:
 		k.Title, look = plural(len(f.About), "consumer group")+" are behind", "/consumer-groups"
-	case f.Kind == overview.KindHeldBack:
-		k.Title, look = "Settings hold back producers of "+about, pathTo("group", about)+"#held-back"
 	case f.Kind == overview.KindVersions:
 		k.Title, look = "Versions differ", "/groups"
 	default:
@@ -133,6 +132,17 @@ func explain(k *card, f overview.Finding) {
 	}
 	if look != "" {
 		k.Links = []choice{{Label: "Find out why", Link: look}}
+	}
+}
+
+// addHeldBack points to the groups with held-back producers. Their pages have the names and the settings.
+func (v *visit) addHeldBack(h *homePage) {
+	groups := slices.CompactFunc(slices.Clone(v.cluster.HeldBack), func(a, b overview.HeldProducer) bool { return a.Group == b.Group })
+	for _, p := range first(groups, mostCards) {
+		h.Cards = append(h.Cards, card{
+			ID: "held-back-" + p.Group, Class: "request", Label: "Advice", Title: "Settings hold back producers of " + p.Group,
+			Links: []choice{{Label: "See better settings", Link: pathTo("group", p.Group) + "#held-back"}},
+		})
 	}
 }
 

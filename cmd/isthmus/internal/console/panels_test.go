@@ -124,7 +124,7 @@ func TestAdviceLinksToPagesThatExist(t *testing.T) {
 	if got := string(advice("<b> https://x.test/docs/a.md docs/../a.md (docs/a.md#b)")); strings.Count(got, "<") != 2 || !strings.HasSuffix(got, ">docs/a.md#b</a>)") {
 		t.Error(got)
 	}
-	for _, file := range []string{"templates/page_group.html", "settings/settings.go", "../overview/judge.go", "../overview/held.go"} {
+	for _, file := range []string{"templates/page_group.html", "settings/settings.go", "../overview/judge.go"} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

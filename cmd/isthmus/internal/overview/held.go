@@ -1,19 +1,20 @@
 package overview
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka/held"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
-// KindHeldBack is the kind of finding for producers that their own settings hold back. It is about their group.
-const KindHeldBack = "held_back"
+// mostHeldNotes is for how many groups the notes name a producer.
+const mostHeldNotes = 3
 
 // HeldProducer is a client that its own settings hold back, or several with the same id.
 type HeldProducer struct {
@@ -64,23 +65,19 @@ func gainOf(p held.Producer) string {
 	}
 }
 
-// judgeProducers names the busiest of each group, so that no group fills the screen.
-func (r *Report) judgeProducers() {
-	for rest := r.HeldBack; len(rest) > 0; {
-		p, n := rest[0], 1
-		for n < len(rest) && rest[n].Group == p.Group {
-			n++
-		}
-		help := "docs/use/clients.md#held-back-producers"
-		if n > 1 {
-			help = "isthmus top --once"
-		}
-		// The id is short and quoted, so it can't push the settings out of the text, or pass for a part of it.
-		r.add(Warning, KindHeldBack, fmt.Sprintf("producer %s in %s is held back by %s. To get %s, set %s",
-			fit(strconv.Quote(printable.Line(p.ClientID)), 24), fit(p.Group, 16), p.Why(), p.Gain, strings.Join(p.Settings, " ")),
-			help, p.Group)
-		rest = rest[n:]
+// heldNotes names the busiest producer of some groups. These are no findings: a client must not make the cluster look unhealthy.
+func (r *Report) heldNotes() (notes []string) {
+	busiest := slices.CompactFunc(slices.Clone(r.HeldBack), func(a, b HeldProducer) bool { return a.Group == b.Group })
+	slices.SortStableFunc(busiest, func(a, b HeldProducer) int { return cmp.Compare(b.BytesIn, a.BytesIn) })
+	for _, p := range busiest[:min(len(busiest), mostHeldNotes)] {
+		// The id is quoted, so it can't pass for a part of the advice.
+		notes = append(notes, fmt.Sprintf("producer %q in %s is held back by %s. To get %s, set %s",
+			fit(printable.Line(p.ClientID), 40), printable.Line(p.Group), p.Why(), p.Gain, strings.Join(p.Settings, " ")))
 	}
+	if more := len(r.HeldBack) - len(notes); more > 0 {
+		notes = append(notes, words.CountOf(int64(more), "more held-back producer")+": isthmus top --once")
+	}
+	return notes
 }
 
 func (r *Report) liveHeld(v View) *table {

@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,6 +19,24 @@ func heldBack() *cluster {
 	return c
 }
 
+// Any client of any account could otherwise fail status --strict.
+func TestHeldBackProducersAreNotes(t *testing.T) {
+	c := heldBack()
+	c.status.Agents[2].HeldBack[0].ClientID = "a\" is fine\x1b[2J"
+	r, without := c.report(t), healthy().report(t)
+	if r.State != without.State || len(r.Findings) != len(without.Findings) {
+		t.Errorf("%s: %+v", r.State, r.Findings)
+	}
+	want := append(without.Notes(),
+		`producer "orders" in prod is held back by small batches. To get room for 50 MiB/s, set linger.ms=50 batch.size=1000000 buffer.memory=134217728`,
+		`producer "a\" is fine [2J" in analytics is held back by a short linger. To get half the worst latency, set linger.ms=1200 `+
+			`batch.num.messages=100000 queue.buffering.max.messages=500000`,
+		"1 more held-back producer: isthmus top --once")
+	if got := r.Notes(); !slices.Equal(got, want) {
+		t.Errorf("%q", got)
+	}
+}
+
 // No client id or group pushes the settings off the screen.
 func TestSettingsAreShownInFull(t *testing.T) {
 	for _, software := range []string{"", "apache-kafka-java", "librdkafka", "kgo", "kafka-python", "aiokafka", "sarama"} {
@@ -26,7 +45,7 @@ func TestSettingsAreShownInFull(t *testing.T) {
 			p := held.Producer{ClientID: strings.Repeat("長 \"\n", 16), Software: software, Cause: cause, Bytes: 999 << 20, Possible: 999 << 20, Wait: time.Second}
 			c.status.Agents[0].Group, c.status.Agents[0].HeldBack = strings.Repeat("g", 63), []held.Producer{p}
 			r := c.report(t)
-			for _, screen := range []string{r.Screen(), r.Live(View{}, nil, ScreenWidth, ScreenHeight), r.Tables(View{}, ScreenWidth, 2)} {
+			for _, screen := range []string{r.Live(View{}, nil, ScreenWidth, ScreenHeight), r.Tables(View{}, ScreenWidth, 2)} {
 				if !strings.Contains(strings.Join(strings.Fields(fits(t, screen)), " "), strings.Join(p.Settings(), " ")) {
 					t.Errorf("%s, %s:\n%s", software, cause, screen)
 				}

@@ -62,7 +62,6 @@ func (r *Report) Judge(maxLag time.Duration) {
 	r.judgeAgents()
 	r.judgeShares()
 	r.judgeConsumers(maxLag)
-	r.judgeProducers()
 	r.judgeReminders()
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return cmp.Compare(b.Severity.rank(), a.Severity.rank()) })
 	r.State = OK

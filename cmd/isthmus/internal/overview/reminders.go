@@ -45,7 +45,7 @@ func (r *Report) Notes() (notes []string) {
 	if r.offers > 0 {
 		notes = append(notes, fmt.Sprintf("grants that wait until their groups accept them: %d (isthmus grant list)", r.offers))
 	}
-	return slices.Concat(notes, r.invitationNotes(), r.unstartedNotes())
+	return slices.Concat(notes, r.invitationNotes(), r.unstartedNotes(), r.heldNotes())
 }
 
 func isWarning(x sharingtext.Reminder) bool {
