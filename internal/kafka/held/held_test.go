@@ -34,3 +34,12 @@ func TestSettingsFitTheLibrary(t *testing.T) {
 		}
 	}
 }
+
+// With 200 partitions, batches of a megabyte raised the median of a Java producer from half a second to eight seconds.
+func TestAShortLingerNeedsNoLargerBatches(t *testing.T) {
+	for software, want := range map[string]string{"apache-kafka-java": "linger.ms=50", "kafka-python": "linger_ms=50"} {
+		if got := (Producer{Software: software, Cause: Linger}).Settings(); !slices.Equal(got, []string{want}) {
+			t.Errorf("%s: %q", software, got)
+		}
+	}
+}

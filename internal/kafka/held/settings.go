@@ -34,6 +34,8 @@ var libraries = map[string]Library{"apache-kafka-java": Java, "kgo": FranzGo, "k
 const (
 	AdvisedLinger  = 50 * time.Millisecond
 	AdvisedRequest = 1_000_000 // bytes
+	// JavaPartitions is for how many partitions Java's advised buffer has room. Each batch takes batch.size of it, however empty.
+	JavaPartitions = 24
 )
 
 // Settings returns the advised settings, as a library spells them. An unknown library gets the names that most have.
@@ -59,6 +61,9 @@ func (l Library) Settings() []string {
 // Settings returns the settings that help the producer.
 func (p Producer) Settings() []string {
 	all := LibraryOf(p.Software).Settings()
+	if p.Cause == Linger { // its batches aren't full. Larger ones would only use up Java's buffer
+		return []string{strings.TrimSuffix(all[0], ",")}
+	}
 	if p.Cause == Partitions {
 		// With a quarter more than a turn takes, a partition finds a free request when its batch is due.
 		const step = 100 * time.Millisecond

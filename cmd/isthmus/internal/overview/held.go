@@ -60,9 +60,12 @@ func gainOf(p held.Producer) string {
 		return fmt.Sprintf("%d ms less latency", p.Wait.Milliseconds())
 	case held.Partitions:
 		return "half the worst latency"
-	default:
-		return "room for " + size(p.Possible) + "/s"
 	}
+	room := "room for " + size(p.Possible) + "/s"
+	if held.LibraryOf(p.Software) == held.Java { // no agent knows the partitions at the others
+		room += fmt.Sprintf(" in up to %d partitions", held.JavaPartitions)
+	}
+	return room
 }
 
 // heldNotes names the busiest producer of some groups. These are no findings: a client must not make the cluster look unhealthy.
@@ -72,7 +75,7 @@ func (r *Report) heldNotes() (notes []string) {
 	for _, p := range busiest[:min(len(busiest), mostHeldNotes)] {
 		// The id is quoted, so it can't pass for a part of the advice.
 		notes = append(notes, fmt.Sprintf("producer %q in %s is held back by %s. To get %s, set %s",
-			fit(printable.Line(p.ClientID), 40), printable.Line(p.Group), p.Why(), p.Gain, strings.Join(p.Settings, " ")))
+			p.ClientID, printable.Line(p.Group), p.Why(), p.Gain, strings.Join(p.Settings, " ")))
 	}
 	if more := len(r.HeldBack) - len(notes); more > 0 {
 		notes = append(notes, words.CountOf(int64(more), "more held-back producer")+": isthmus top --once")

@@ -28,8 +28,9 @@ func TestHeldBackProducersAreNotes(t *testing.T) {
 		t.Errorf("%s: %+v", r.State, r.Findings)
 	}
 	want := append(without.Notes(),
-		`producer "orders" in prod is held back by small batches. To get room for 50 MiB/s, set linger.ms=50 batch.size=1000000 buffer.memory=134217728`,
-		`producer "a\" is fine [2J" in analytics is held back by a short linger. To get half the worst latency, set linger.ms=1200 `+
+		`producer "orders" in prod is held back by small batches. To get room for 50 MiB/s in up to 24 partitions, set `+
+			`linger.ms=50 batch.size=1000000 buffer.memory=134217728`,
+		`producer "a\" is fine\x1b[2J" in analytics is held back by a short linger. To get half the worst latency, set linger.ms=1200 `+
 			`batch.num.messages=100000 queue.buffering.max.messages=500000`,
 		"1 more held-back producer: isthmus top --once")
 	if got := r.Notes(); !slices.Equal(got, want) {

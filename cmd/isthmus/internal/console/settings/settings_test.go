@@ -64,5 +64,5 @@ func TestFlinkGetsTheColumnsAndTheRegistryOfAvro(t *testing.T) {
 	c.Writes = true
 	has("(`id` BIGINT NOT NULL, `a``b` STRING)", "'avro-confluent.schema'")
 	c.Format = schema.Protobuf
-	has("'1000000',\n  'format' = 'raw'")
+	has("'1000000',\n  'properties.buffer.memory' = '134217728',\n  'format' = 'raw'", "lower batch.size")
 }
