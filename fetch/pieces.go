@@ -2,6 +2,7 @@ package fetch
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"sync/atomic"
 
@@ -14,7 +15,7 @@ type long struct {
 	location *segment.Location
 	rank     int // among the long locations of its plan
 	marks    []segment.Mark
-	err      error
+	err      error // canceled until a reader has taken it, which none does if the agent dies
 }
 
 // divide replaces the long locations of plans by their pieces. It returns an error for each plan that is left without a location.
@@ -37,7 +38,7 @@ func (h *Handler) longsOf(q *segment.PlanQuery, plan *segment.PartitionPlan) (al
 	for i := 0; i < len(plan.Locations) && (i == 0 || left > 0); i++ {
 		l := &plan.Locations[i]
 		if h.reader.Long(l) {
-			all = append(all, &long{location: l, rank: len(all)})
+			all = append(all, &long{location: l, rank: len(all), err: context.Canceled})
 		}
 		left -= bytesFrom(l, q.Offset)
 	}
@@ -94,5 +95,5 @@ func (h *Handler) cutPlan(q *segment.PlanQuery, plan *segment.PartitionPlan, lon
 		}
 	}
 	plan.Locations = out
-	return nil
+	return nil //nolint:nilerr // a later query reads the failed marks again
 }
