@@ -28,7 +28,11 @@ func bareLoop(ctx context.Context, e *Env, _ System) (Sample, error) {
 	if err != nil {
 		return Sample{}, err
 	}
-	defer os.RemoveAll(dir) // Env.Close removes what is left
+	defer func() {
+		if err := os.RemoveAll(dir); err != nil {
+			e.warn("remove %s: %v", dir, err)
+		}
+	}()
 	file, pieces := filepath.Join(dir, "history"), 2000
 	if e.Short {
 		pieces = 100
@@ -45,7 +49,7 @@ func bareLoop(ctx context.Context, e *Env, _ System) (Sample, error) {
 	if err != nil {
 		return Sample{}, err
 	}
-	defer l.Close()
+	defer func() { _ = l.Close() }() // it is no longer used, even if Close fails
 	received := make(chan int64, 1)
 	go func() { received <- drain(l) }()
 	began := time.Now()

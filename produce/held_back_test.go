@@ -34,11 +34,11 @@ func TestHeldBackProducersGainWhatIsPromised(t *testing.T) {
 			if advised(after); c.cause == held.Buffer {
 				after.buffer = 500_000
 			} else if c.cause == held.Partitions {
-				var linger time.Duration
+				var linger int64
 				if _, err := fmt.Sscanf(p.Settings()[0], "linger.ms=%d", &linger); err != nil {
 					t.Fatal(err)
 				}
-				after.linger = linger * ms
+				after.linger = time.Duration(linger) * ms
 			}
 			if still := runModels(t, longRun, 70*ms, nil, after).named; len(still) > 0 {
 				t.Errorf("with the advised settings: %+v", still)

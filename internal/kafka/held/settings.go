@@ -67,7 +67,7 @@ func (p Producer) Settings() []string {
 	if p.Cause == Partitions {
 		// With a quarter more than a turn takes, a partition finds a free request when its batch is due.
 		const step = 100 * time.Millisecond
-		all[0] = fmt.Sprintf("linger.ms=%d", ((p.Wait*5/4 + step - 1) / step * step).Milliseconds())
+		all[0] = fmt.Sprintf("linger.ms=%d", (p.Wait*5/4 + step - 1).Truncate(step).Milliseconds())
 	}
 	return all
 }
