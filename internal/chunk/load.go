@@ -246,29 +246,38 @@ func (r *Reader) run(l *load) {
 	}
 	ranges := coalesce(spans, r.cfg.CoalesceGap, l.maxJoined())
 	done := make(chan struct{}, len(ranges))
-	for _, s := range ranges[1:] {
+	for i, s := range ranges[1:] {
 		r.sched.Go(func() {
-			r.loadRange(ctx, l, s)
+			r.loadRange(ctx, l, s, l.inside(s, ranges[i]))
 			done <- struct{}{}
 		})
 	}
-	r.loadRange(ctx, l, ranges[0]) // usually the only one
+	r.loadRange(ctx, l, ranges[0], l.inside(ranges[0], span{})) // usually the only one
 	for range ranges[1:] {
 		r.sched.Wait(context.Background(), sched.Never, done)
 	}
 }
 
-// loadRange reads a range from the bucket, and fills the entries in it.
-func (r *Reader) loadRange(ctx context.Context, l *load, s span) {
+// inside returns the entries in a range, except those in the range before it. Ranges that are too long to join can overlap, and an entry
+// must be filled only once.
+func (l *load) inside(s, before span) (entries []*entry) {
+	for _, e := range l.entries {
+		if s.contains(e.span) && !before.contains(e.span) {
+			entries = append(entries, e)
+		}
+	}
+	return entries
+}
+
+// loadRange reads a range from the bucket, and fills entries in it.
+func (r *Reader) loadRange(ctx context.Context, l *load, s span, entries []*entry) {
 	b, err := r.get(ctx, l, s)
 	defer r.releaseBuffer(b)
-	for _, e := range l.entries {
-		if s.contains(e.span) {
-			if err == nil {
-				e.sound = l.verify(e.span, b.bytes[e.from-s.from:e.to-s.from])
-			}
-			r.fill(e, b, s.from, err)
+	for _, e := range entries {
+		if err == nil {
+			e.sound = l.verify(e.span, b.bytes[e.from-s.from:e.to-s.from])
 		}
+		r.fill(e, b, s.from, err)
 	}
 }
 
