@@ -273,17 +273,33 @@ func (l *load) inside(s, before span) (entries []*entry) {
 func (r *Reader) loadRange(ctx context.Context, l *load, s span, entries []*entry) {
 	b, err := r.get(ctx, l, s)
 	defer r.releaseBuffer(b)
+	// An entry keeps its whole buffer in memory, but the cache counts only the entry's bytes.
+	sparse := err == nil && bytesOf(entries) < s.size()-s.size()/4
 	for _, e := range entries {
 		if err == nil {
 			e.sound = l.verify(e.span, b.bytes[e.from-s.from:e.to-s.from])
 		}
-		r.fill(e, b, s.from, err)
+		if sparse {
+			r.fillWithCopy(e, b.bytes[e.from-s.from:e.to-s.from])
+		} else {
+			r.fill(e, b, s.from, err)
+		}
 	}
 }
 
+// fillWithCopy gives an entry a buffer of its own.
+func (r *Reader) fillWithCopy(e *entry, data []byte) {
+	b := r.newBuffer(e.size())
+	defer r.releaseBuffer(b)
+	copy(b.bytes, data)
+	r.fill(e, b, e.from, nil)
+}
+
 // bytes returns the size of all entries.
-func (l *load) bytes() (n int64) {
-	for _, e := range l.entries {
+func (l *load) bytes() int64 { return bytesOf(l.entries) }
+
+func bytesOf(entries []*entry) (n int64) {
+	for _, e := range entries {
 		n += e.size()
 	}
 	return n

@@ -44,3 +44,20 @@ func TestAnEntryInsideTwoGetsIsFilledOnce(t *testing.T) {
 		t.Errorf("%d bytes are still in use", a.used-a.unused)
 	}
 }
+
+// A member of a group reads every eighth partition, and one GET reads them all.
+func TestTheGapsOfAGetDoNotStayInMemory(t *testing.T) {
+	r := readCompacted(t, 25, 4000, span{0, 1}, span{8, 9}, span{16, 17}, span{24, 25})
+	seen, kept := map[*buffer]bool{}, int64(0)
+	for _, entries := range r.cache.entries {
+		for _, e := range entries {
+			if !seen[e.buffer] {
+				seen[e.buffer] = true
+				kept += int64(len(e.buffer.bytes))
+			}
+		}
+	}
+	if counted := r.memory(Cold); kept != counted {
+		t.Errorf("the cache keeps %d bytes, and counts %d", kept, counted)
+	}
+}
