@@ -166,11 +166,12 @@ func serveCommits(ctx context.Context, all []*wire.Request, serve serveFunc) ([]
 	return answers, nil
 }
 
-// isStale reports whether a commit was refused for its member epoch.
+// isStale reports whether a commit was refused for its member epoch. In a group of the consumer protocol, that is what a classic
+// member sends as its generation.
 func isStale(resp kmsg.Response) bool {
 	for _, t := range resp.(*kmsg.OffsetCommitResponse).Topics {
 		for _, p := range t.Partitions {
-			if p.ErrorCode == kafka.StaleMemberEpoch {
+			if p.ErrorCode == kafka.StaleMemberEpoch || p.ErrorCode == kafka.IllegalGeneration {
 				return true
 			}
 		}

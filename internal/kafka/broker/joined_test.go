@@ -301,16 +301,18 @@ func TestAShortAnswerIsNotDivided(t *testing.T) {
 }
 
 // TestAStaleCommitFailsNoOther: with an old member epoch, the control plane refuses a whole request for one partition that the member
-// doesn't own. Here that is partition 9.
+// doesn't own. Here that is partition 9. A classic member gets another code for it.
 func TestAStaleCommitFailsNoOther(t *testing.T) {
-	const stale = kafka.StaleMemberEpoch
+	const stale, illegal = kafka.StaleMemberEpoch, kafka.IllegalGeneration
 	for _, c := range []struct {
+		refusal    int16
 		partitions []int32
 		codes      []int16
 		calls      string
 	}{
-		{[]int32{1, 1, 9, 9, 2}, []int16{0, 0, stale, stale, 0}, "0 | 1,2,3,4,5 | 1,2 | 3,4 | 5"},
-		{[]int32{9, 9, 9}, []int16{stale, stale, stale}, "0 | 1,2,3"},
+		{stale, []int32{1, 1, 9, 9, 2}, []int16{0, 0, stale, stale, 0}, "0 | 1,2,3,4,5 | 1,2 | 3,4 | 5"},
+		{stale, []int32{9, 9, 9}, []int16{stale, stale, stale}, "0 | 1,2,3"},
+		{illegal, []int32{1, 9, 2}, []int16{0, illegal, 0}, "0 | 1,2,3 | 1 | 2 | 3"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			control := newFarControl()
@@ -319,7 +321,7 @@ func TestAStaleCommitFailsNoOther(t *testing.T) {
 				resp, err := accept(ctx, call, req)
 				for _, rt := range req.(*kmsg.OffsetCommitRequest).Topics {
 					if rt.Partitions[0].Partition == 9 {
-						resp = offsetCommitFailed(req, fault{code: stale})
+						resp = offsetCommitFailed(req, fault{code: c.refusal})
 					}
 				}
 				return resp, err
