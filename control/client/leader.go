@@ -269,6 +269,8 @@ func (c *Client) ask(ctx context.Context, n node, timeout time.Duration) (leads,
 
 // leads reports whether a node leads.
 func (c *Client) leads(ctx context.Context, n node) bool {
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout) // it may be frozen, with a connection that looks ready
+	defer cancel()
 	leads, _, err := c.ask(ctx, n, searchTimeout)
 	return err == nil && leads
 }

@@ -80,12 +80,18 @@ func TestNodesThatTheControlPlaneNames(t *testing.T) {
 type election struct {
 	controlpb.UnimplementedAuthServiceServer
 	winner  string
+	silent  string // a node that never answers
 	elected atomic.Bool
 }
 
 func (e *election) Begin(ctx context.Context, r *controlpb.BeginRequest) (*controlpb.BeginResponse, error) {
+	asked := metadata.ValueFromIncomingContext(ctx, ":authority")
+	if slices.Contains(asked, e.silent) {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
 	node := &nodeAuth{cluster: "x", names: []string{}}
-	if e.elected.Load() && slices.Contains(metadata.ValueFromIncomingContext(ctx, ":authority"), e.winner) {
+	if e.elected.Load() && slices.Contains(asked, e.winner) {
 		node.names = nil
 	}
 	return node.Begin(ctx, r)
@@ -120,9 +126,20 @@ func TestCommitStreamLeavesAFrozenNode(t *testing.T) {
 // TestCommitStreamLeavesAFrozenNodeForTheThird: during the election, the client has turned to the node that loses it. It has no other call
 // that would find the winner.
 func TestCommitStreamLeavesAFrozenNodeForTheThird(t *testing.T) {
+	leavesFrozenNode(t, &election{winner: "localhost:3"}, &script{frozen: true}, &script{}, &script{})
+}
+
+// TestCommitStreamPassesASecondFrozenNode: two of five nodes may be in the zone that fails.
+func TestCommitStreamPassesASecondFrozenNode(t *testing.T) {
+	nodes := &election{winner: "localhost:5", silent: "localhost:3"}
+	leavesFrozenNode(t, nodes, &script{frozen: true}, &script{}, &script{frozen: true}, &script{}, &script{})
+}
+
+// leavesFrozenNode checks that a commit stream to the first node ends soon after a long election.
+func leavesFrozenNode(t *testing.T, nodes *election, scripts ...*script) {
+	t.Helper()
 	inVirtualTime(t, func(t *testing.T) {
-		nodes := &election{winner: "localhost:3"}
-		c := serveWith(t, func(*Config) {}, nodes, &script{frozen: true}, &script{}, &script{})
+		c := serveWith(t, func(*Config) {}, nodes, scripts...)
 		s, err := c.Commits(t.Context(), 1)
 		if err != nil {
 			t.Fatal(err)
