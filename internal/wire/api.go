@@ -88,7 +88,13 @@ func (r *Request) Hold() (release func()) {
 		return func() {}
 	}
 	r.charge.hold()
-	return sync.OnceFunc(r.charge.release)
+	charged, q := r.charge, &r.Conn.queue
+	q.holds.Add(1)
+	return sync.OnceFunc(func() {
+		charged.release()
+		q.holds.Add(-1)
+		q.signalFreed()
+	})
 }
 
 // Forget ends the request's charge to the memory limit before its answer. Its body must not be used after that, and

@@ -99,3 +99,24 @@ func TestReadingAheadLeavesMemoryToOthers(t *testing.T) {
 		})
 	}
 }
+
+// With acks=0, a request counts as answered at once, but takes memory until its records are stored.
+func TestHeldRequestsLeaveMemoryToOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := Default()
+		cfg.MaxInFlight, cfg.MaxWithProduce, cfg.MaxFrame, cfg.MaxMemory = 3, 4096, 1<<20, 8<<20 // 1 MiB for small requests
+		releases := make(chan func(), 5000)
+		h := HandlerFunc(func(_ context.Context, r *Request, reply func(Reply)) {
+			releases <- r.Hold()
+			reply(Reply{None: true})
+		})
+		u := unanswering{newRig(t, cfg, wiretest.NewPipes(), ProduceAPI(h)), releases}
+		u.send(copies(2000, produceOfSize(1))...)
+		if others := u.send(copies(3, produceOfSize(1))...); others != 3 {
+			t.Errorf("%d requests of another client", others)
+		}
+		for range 2000 + 3 { // no answer is left that could wake the reader
+			(<-releases)()
+		}
+	})
+}

@@ -18,9 +18,10 @@ type slot struct {
 type queue struct {
 	wake  chan struct{} // the front may be answered, or no more will come; one signal is enough
 	space chan struct{} // one element per slot: limits the queue and blocks the reader
-	freed chan struct{} // a slot was released; one signal is enough
+	freed chan struct{} // a slot or a hold was released; one signal is enough
 
 	others atomic.Int64 // slots that aren't released, and whose request isn't Produce
+	holds  atomic.Int64 // calls of Request.Hold that aren't released; they may outlast their slots
 
 	mu     sync.Mutex
 	slots  []*slot
@@ -139,6 +140,10 @@ func (s *slot) release() {
 		q.others.Add(-1)
 	}
 	<-q.space
+	q.signalFreed()
+}
+
+func (q *queue) signalFreed() {
 	select {
 	case q.freed <- struct{}{}:
 	default:

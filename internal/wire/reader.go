@@ -215,10 +215,12 @@ func (c *Conn) readFrame(in *bufio.Reader, key int16, size int) ([]byte, *charge
 }
 
 // awaitTurn lets a request beyond MaxInFlight wait for earlier answers, unless MaxWithProduce allows it. Such requests leave half of
-// the memory to others. Otherwise one producer whose bucket is down would stop all clients.
+// the memory to others. Otherwise one producer whose bucket is down would stop all clients. With acks=0, its requests count as
+// answered at once, so only their holds show how many take memory.
 func (c *Conn) awaitTurn(key int16, from *pool) error {
 	q, most := &c.queue, c.server.cfg.MaxInFlight
-	for len(q.space) > most && (key != keyProduce && q.others.Load() >= int64(most) || !from.halfFree()) {
+	beyond := func() bool { return len(q.space) > most || q.holds.Load() >= int64(most) }
+	for beyond() && (key != keyProduce && q.others.Load() >= int64(most) || !from.halfFree()) {
 		select {
 		case <-q.freed:
 		case <-c.server.draining:
