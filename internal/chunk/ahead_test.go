@@ -52,3 +52,24 @@ func TestASlowConsumerKeepsWhatWasReadAhead(t *testing.T) {
 		}
 	})
 }
+
+func TestTinyEntriesReadAheadLeaveRoomForOthers(t *testing.T) {
+	c := newCache(&Config{Cold: Limits{CacheBytes: fewEntries * bytesPerEntry, FlightBytes: 1 << 20}})
+	object := func(i uint64) segment.Object { return segment.Object{ID: segment.ID{Sequence: i}} }
+	tiny := span{0, 200}
+	for i := range uint64(2 * fewEntries) {
+		if e := c.add(object(i+1), tiny, Cold, "", true); e != nil {
+			c.fill(e, nil, nil, nil)
+		}
+	}
+	c.fill(c.add(object(0), tiny, Cold, "", false), nil, nil, nil)
+	if !c.contains(object(0), tiny) {
+		t.Error("what another consumer has read was evicted at once")
+	}
+	if c.find(object(1), tiny, Cold) == nil {
+		t.Error("what is needed next was evicted for what is needed later")
+	}
+	if c.add(object(3*fewEntries), tiny, Cold, "", true) == nil {
+		t.Error("an entry that a consumer has asked for still takes the room for reading ahead")
+	}
+}

@@ -74,12 +74,16 @@ const (
 	fewEntries    = 1024
 )
 
+// maxEntries is how many entries a cache of a size keeps.
+func maxEntries(size int64) int64 { return max(size/bytesPerEntry, fewEntries) }
+
 // account counts the bytes of one class.
 type account struct {
 	unusedLimit, limit int64
 	used               int64      // bytes of all entries
 	unused             int64      // bytes of entries without users
 	ahead              int64      // bytes of entries that no consumer has asked for yet
+	aheadEntries       int64      // their number
 	order              *list.List // of *entry, least recently used first
 }
 
@@ -163,6 +167,7 @@ func (c *cache) endAhead(e *entry) {
 	if e.ahead {
 		e.ahead = false
 		c.accounts[e.class].ahead -= e.size()
+		c.accounts[e.class].aheadEntries--
 	}
 	if e.onWanted != nil {
 		e.onWanted()
@@ -181,7 +186,7 @@ func (c *cache) use(e *entry) {
 // readable. Entries read ahead take at most half of the cache: more would evict what others are about to read.
 func (c *cache) add(o segment.Object, s span, class Class, peer string, ahead bool) *entry {
 	a, more := &c.accounts[class], c.borrowed(class)
-	if ahead && a.ahead+s.size() > c.room(class) {
+	if ahead && (a.ahead+s.size() > c.room(class) || a.aheadEntries >= min(maxEntries(a.unusedLimit+more)/2, maxAhead)) {
 		return nil
 	}
 	if !a.mayHold(s.size()) {
@@ -203,6 +208,7 @@ func (c *cache) add(o segment.Object, s span, class Class, peer string, ahead bo
 	a.used += s.size()
 	if ahead {
 		a.ahead += s.size()
+		a.aheadEntries++
 	}
 	c.entries[o] = append(c.entries[o], e)
 	return e
@@ -240,7 +246,7 @@ func (c *cache) release(e *entry) {
 	}
 	a.unused += e.size()
 	limit := a.unusedLimit + c.borrowed(e.class)
-	for (a.unused > limit || int64(a.order.Len()) > max(limit/bytesPerEntry, fewEntries)) && c.evict(a) {
+	for (a.unused > limit || int64(a.order.Len()) > maxEntries(limit)) && c.evict(a) {
 	}
 	if e.class == Cold {
 		c.dropScanned(a)
