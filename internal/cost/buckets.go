@@ -49,7 +49,8 @@ func (b *bucketPrices) of(share string) *priced {
 // price adds the costs of requests, and of traffic between agents and a bucket elsewhere. It includes throttled requests, though the cloud
 // may not charge for them.
 func (b *bucketPrices) price(s *Spent) {
-	of := b.of(s.Share)
+	of, agents := b.of(s.Share), b.where.Groups[s.Group]
+	s.MayBeFar = of.listed && !slices.Equal(agents, []Place{of.Place})
 	if of.region == nil {
 		return
 	}
@@ -58,13 +59,12 @@ func (b *bucketPrices) price(s *Spent) {
 	if !of.listed || s.Stored+s.Read == 0 {
 		return
 	}
-	agents := b.where.Groups[s.Group]
 	if of.region.Egress == nil {
 		b.leave("there are no prices of traffic from "+of.Place.String(), s.Group)
 		return
 	}
 	if len(agents) != 1 {
-		b.leave("the names of their agents' zones don't say in which one region they are", s.Group)
+		b.leave("the zones that you can see don't say in which one region they are", s.Group)
 		return
 	}
 	if agents[0] == of.Place {

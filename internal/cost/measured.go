@@ -42,6 +42,9 @@ type Spent struct {
 	Cost      float64 `json:"cost"`          // of the requests
 	Month     float64 `json:"month"`         // the cost per month at this rate
 	Cents     float64 `json:"cents_per_gib"` // per GiB written or read; in the sum of all, per GiB written
+
+	// MayBeFar is set if the bucket is in a cloud, and the agents are not known to be in its region. Moved has only what could be priced.
+	MayBeFar bool `json:"-"`
 }
 
 // Measured is what a cluster did, with its costs.

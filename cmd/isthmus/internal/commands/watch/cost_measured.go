@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -70,7 +71,7 @@ func (c *costCommand) measure(ctx context.Context, o *cli.Operator, _ []string) 
 	if err != nil {
 		return usage.Error{Err: err}
 	}
-	report.Notes = append(report.Notes, wasteNotes(report.Spent, now.Agents)...)
+	report.Notes = append(wasteNotes(report.Spent, now.Agents), report.Notes...) // the console shows only the first notes
 	if o.JSON {
 		return o.Print(report, "", nil)
 	}
@@ -106,8 +107,12 @@ func whereIs(access client.AccessConfig, agents []client.Agent, p *cost.Prices) 
 	for _, g := range access.Groups {
 		zones[g.Name] = append(zones[g.Name], g.Zones...)
 	}
+	described := maps.Clone(zones)
 	for _, a := range agents {
-		zones[a.Group] = append(zones[a.Group], a.Zone)
+		// Far agents run without a zone to read each byte once. Their group's zones still say where they are.
+		if a.Zone != "" || len(described[a.Group]) == 0 {
+			zones[a.Group] = append(zones[a.Group], a.Zone)
+		}
 	}
 	for group, names := range zones {
 		var places []cost.Place

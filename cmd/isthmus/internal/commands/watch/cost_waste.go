@@ -9,7 +9,7 @@ import (
 )
 
 // A group reads much more than it delivers from these ratios on. Within a region the bytes are free, and three zones that each read all
-// objects are normal.
+// objects are normal. A group that can't be placed counts as far: far agents often have no zone, and a share's owner sees no zones.
 const (
 	wasteNear = 4
 	wasteFar  = 1.5
@@ -21,15 +21,14 @@ const (
 func wasteNotes(all []cost.Spent, agents []client.Agent) (notes []string) {
 	for _, s := range all {
 		ratio := float64(wasteNear)
-		if s.Moved > 0 {
+		if s.MayBeFar {
 			ratio = wasteFar
 		}
 		if s.Group == "" || s.Out == 0 || s.Read < ratio*s.Out || s.Read-s.Out < leastWaste || copies(&s, agents) {
 			continue
 		}
-		notes = append(notes, fmt.Sprintf("group %s read %s of share %s to deliver %s. Each of its zones reads for itself, and agents read "+
-			"whole objects if parts would take many requests. Run the group in one zone, or give it a mirror of its topics: "+
-			"see docs/operate/regions.md.", s.Group, gib(s.Read), s.Share, gib(s.Out)))
+		notes = append(notes, fmt.Sprintf("group %s read %s of share %s to deliver %s. Across regions, each byte read costs money. "+
+			"Fewer zones, fewer agents or a mirror can help: see docs/operate/regions.md.", s.Group, gib(s.Read), s.Share, gib(s.Out)))
 	}
 	return notes
 }
