@@ -118,6 +118,12 @@ func run(ctx context.Context, o runOptions) (err error) {
 			chosen = append(chosen, c)
 		}
 	}
+	err = e.runCases(ctx, o, chosen, result)
+	return errors.Join(err, result.Print(os.Stdout), result.printSpread(os.Stdout))
+}
+
+// runCases saves the result after each case, so that an interrupted run keeps what it has measured.
+func (e *Env) runCases(ctx context.Context, o runOptions, chosen []Case, result *Result) error {
 	var failed []error
 	for i, c := range chosen {
 		if err := e.runCase(ctx, o, c, result); err != nil {
@@ -126,23 +132,24 @@ func run(ctx context.Context, o runOptions) (err error) {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		e.release(chosen[i+1:])
-	}
-	if err := errors.Join(result.Print(os.Stdout), result.printSpread(os.Stdout)); err != nil {
-		return err
-	}
-	if o.out != "" {
-		all, err := result.Write(o.out)
-		if err != nil {
+		if err := o.save(result); err != nil {
 			return err
 		}
-		if o.page != "" {
-			if err := all.WritePage(o.page); err != nil {
-				return err
-			}
-		}
+		e.release(chosen[i+1:])
 	}
 	return errors.Join(failed...)
+}
+
+// save writes the result and its page, if the options name a place for them.
+func (o runOptions) save(result *Result) error {
+	if o.out == "" {
+		return nil
+	}
+	all, err := result.Write(o.out)
+	if err != nil || o.page == "" {
+		return err
+	}
+	return all.WritePage(o.page)
 }
 
 // runCase measures a case on its systems in turn, round by round. If a sample fails, it continues with the next one.

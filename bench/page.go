@@ -82,7 +82,10 @@ func (r *Result) measured() string {
 	b.WriteString("\nMedians of all rounds.\n\n| measured at commit | on | cases | machine | versions |\n| --- | --- | --- | --- | --- |\n")
 	for i, run := range r.runs {
 		which := strings.Join(cases[i], ", ")
-		if len(cases[i]) > len(r.names())/2 {
+		switch {
+		case len(r.runs) == 1:
+			which = "all"
+		case len(cases[i]) > len(r.names())/2:
 			which = "all others"
 		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %d cores of %s, %.0f GB, Linux %s | %s, Kafka %s |\n", run.Commit, run.Started.Format("2 January 2006"), which,

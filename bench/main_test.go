@@ -1,0 +1,44 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestAnInterruptedRunKeepsItsFinishedCases(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	samples := 0
+	measure := func(context.Context, *Env, System) (Sample, error) {
+		if samples++; samples == 6 {
+			interrupt()
+		}
+		return Sample{Seconds: 1}, nil
+	}
+	var chosen []Case
+	for _, name := range []string{"first", "second", "third"} {
+		chosen = append(chosen, Case{Name: name, Systems: []System{Isthmus}, Run: measure})
+	}
+	e, o := &Env{Out: io.Discard}, runOptions{out: t.TempDir(), rounds: 2}
+	if err := e.runCases(ctx, o, chosen, &Result{Commit: "c0ffee"}); !errors.Is(err, context.Canceled) {
+		t.Fatal(err)
+	}
+	latest, err := readLatest(o.out)
+	if err != nil {
+		t.Fatal(err)
+	}
+	saved, err := latest.sum()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Equal(saved.names(), []string{"first", "second"}) || len(saved.Samples) != 4 || len(latest.Runs) != 1 {
+		t.Errorf("%d runs with %d samples of %v", len(latest.Runs), len(saved.Samples), saved.names())
+	}
+	if page := saved.markdown(); !strings.Contains(page, "| `c0ffee` | 1 January 0001 | all |") {
+		t.Errorf("the only run doesn't have all cases in\n%s", page)
+	}
+}
