@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -23,6 +24,7 @@ import (
 // bucketFaults describes the current faults on the path to the bucket. Fractions are of all requests, from 0 to 1.
 type bucketFaults struct {
 	cut    []string // processes that cannot reach it
+	next   string   // a group: the first of its agents that sends a request joins cut
 	silent bool     // their requests vanish; otherwise their connections are reset
 	busy   float64  // answered 503 SlowDown, without being carried out
 	lost   float64  // carried out, but the response is lost: the connection breaks, at once or after a while
@@ -83,6 +85,13 @@ func (b *bucketProxy) set(w bucketFaults) {
 	b.changed = make(chan struct{})
 }
 
+// cutOff returns the processes that cannot reach the bucket now.
+func (b *bucketProxy) cutOff() []string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return slices.Clone(b.now.cut)
+}
+
 // seen returns how often each fault was applied to a request.
 func (b *bucketProxy) seen() map[string]int64 {
 	b.mu.Lock()
@@ -104,11 +113,12 @@ const (
 func (b *bucketProxy) fate(who string) (what string, late bool, now bucketFaults, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if b.now.next != "" && strings.HasPrefix(who, b.now.next+"-") {
+		b.now.cut, b.now.next = append(b.now.cut, who), ""
+	}
 	what = carried
-	for _, c := range b.now.cut {
-		if c == who {
-			what = cut
-		}
+	if slices.Contains(b.now.cut, who) {
+		what = cut
 	}
 	draw := b.rng.Float64()
 	for _, f := range []struct {

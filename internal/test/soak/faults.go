@@ -30,7 +30,7 @@ const failoverTime = 10 * time.Second
 func (e expectedOutage) most(lasted time.Duration) time.Duration {
 	switch e {
 	case untilRedirect:
-		return 9*time.Second + failoverTime // see agent/reach.go
+		return 9*time.Second + failoverTime // see agent/outage.go
 	case wholeFault:
 		return lasted + failoverTime
 	}
@@ -305,11 +305,18 @@ func freezeAgent(group string) func(context.Context, *injection) error {
 	return func(ctx context.Context, s *injection) error { return freeze(ctx, s, s.pick(group, false).process) }
 }
 
+// cutBucket cuts off the agent that uses the bucket next. Another agent might notice nothing, because it relays its batches or reads from
+// its peers.
 func cutBucket(group string) func(context.Context, *injection) error {
 	return func(ctx context.Context, s *injection) error {
-		s.bucket.set(bucketFaults{cut: []string{s.pick(group, false).Name}, silent: s.silence()})
+		s.bucket.set(bucketFaults{next: group, silent: s.silence()})
+		defer s.bucket.set(bucketFaults{})
 		s.last(ctx, longCut)
-		s.bucket.set(bucketFaults{})
+		victims := s.bucket.cutOff()
+		if len(victims) == 0 {
+			return errors.New("no agent of the group " + group + " has used the bucket")
+		}
+		s.victim = victims[0]
 		return nil
 	}
 }
