@@ -171,7 +171,7 @@ func (n *names) nameOfID(id [16]byte) string {
 	return name
 }
 
-// batches describes record batches, as in 0-2,3-3:control.
+// batches describes record batches, as in 0-2,3-3:control. A batch with only two records for five offsets is 0-4/2.
 func batches(b []byte) string {
 	var all []string
 	for len(b) > 0 {
@@ -181,6 +181,9 @@ func batches(b []byte) string {
 			break
 		}
 		text := fmt.Sprintf("%d-%d", batch.BaseOffset(), batch.BaseOffset()+int64(batch.LastOffsetDelta()))
+		if n := batch.NumRecords(); n <= batch.LastOffsetDelta() {
+			text += fmt.Sprintf("/%d", n)
+		}
 		switch b = rest; {
 		case batch.IsControl():
 			text += ":control"
