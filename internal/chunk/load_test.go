@@ -13,7 +13,7 @@ import (
 func readCompacted(t *testing.T, batches, size int, wanted ...span) *Reader {
 	t.Helper()
 	const header = 100
-	body := make([]byte, header)
+	body := bytes.Repeat([]byte{0}, header)
 	starts := []int64{header}
 	for n := range uint64(batches) {
 		body = append(body, recordtest.Batch(recordtest.Options{Records: 1, Size: size, Seed: n})...)
