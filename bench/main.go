@@ -133,7 +133,7 @@ func (e *Env) runCases(ctx context.Context, o runOptions, chosen []Case, result 
 			return ctx.Err()
 		}
 		if err := o.save(result); err != nil {
-			return err
+			return errors.Join(append(failed, err)...)
 		}
 		e.release(chosen[i+1:])
 	}

@@ -28,7 +28,7 @@ func produceCases() []Case {
 	all := []System{Isthmus, KafkaRF1, KafkaRF3}
 	return []Case{
 		{"produce-large", "produce, batches of 150 KB", all, produce("produce-large", large())},
-		{"produce-large-lz4", "the same, lz4", all[:2], produce("produce-large-lz4", with(func(c *bench.Config) { c.Compression = "lz4" }))},
+		{"produce-large-lz4", "as produce-large, with lz4", all[:2], produce("produce-large-lz4", with(func(c *bench.Config) { c.Compression = "lz4" }))},
 		{"produce-16k", "produce, batches of 16 KB", all, produce("produce-16k", with(func(c *bench.Config) { c.BatchSize = 16 * units.KiB }))},
 		{"produce-100b", "produce, 50,000 records of 100 B a second, no linger", all, produce("produce-100b", with(func(c *bench.Config) {
 			c.RecordSize, c.Linger, c.Rate = 100, 0, 50_000

@@ -16,7 +16,7 @@ type Config struct {
 	Binary   string        // isthmus
 	Dir      string        // for logs, data and the report; created if missing
 	For      time.Duration // of the load; a soak of ten minutes or more continues until every kind of fault has occurred
-	Seed     uint64        // decides faults, their order and their victims
+	Seed     uint64        // decides faults, their order and most victims
 	Only     []string      // kinds of faults; empty: all
 	Rate     float64       // records per second across all producers
 	Size     units.Bytes   // of a record's value

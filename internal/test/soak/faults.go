@@ -312,11 +312,10 @@ func cutBucket(group string) func(context.Context, *injection) error {
 		s.bucket.set(bucketFaults{next: group, silent: s.silence()})
 		defer s.bucket.set(bucketFaults{})
 		s.last(ctx, longCut)
-		victims := s.bucket.cutOff()
-		if len(victims) == 0 {
+		s.victim = strings.Join(s.bucket.cutOff(), ", ")
+		if s.victim == "" && ctx.Err() == nil {
 			return errors.New("no agent of the group " + group + " has used the bucket")
 		}
-		s.victim = victims[0]
 		return nil
 	}
 }
