@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -40,5 +43,19 @@ func TestAnInterruptedRunKeepsItsFinishedCases(t *testing.T) {
 	}
 	if page := saved.markdown(); !strings.Contains(page, "| `c0ffee` | 1 January 0001 | all |") {
 		t.Errorf("the only run doesn't have all cases in\n%s", page)
+	}
+}
+
+func TestAResultThatCannotBeSavedHidesNoFailedCase(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	lost := errors.New("a record is missing")
+	failing := Case{Name: "first", Systems: []System{Isthmus}, Run: func(context.Context, *Env, System) (Sample, error) { return Sample{}, lost }}
+	e := &Env{Out: io.Discard}
+	err := e.runCases(t.Context(), runOptions{out: file, rounds: 1}, []Case{failing}, &Result{Commit: "c0ffee"})
+	if !errors.Is(err, lost) || !errors.Is(err, syscall.ENOTDIR) {
+		t.Errorf("got %v; want the errors of the case and of the folder", err)
 	}
 }

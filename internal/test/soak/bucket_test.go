@@ -1,9 +1,11 @@
 package soak
 
 import (
+	"context"
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"testing/synctest"
 )
 
 func TestOnlyTheAgentThatUsesTheBucketNextIsCutOff(t *testing.T) {
@@ -19,4 +21,18 @@ func TestOnlyTheAgentThatUsesTheBucketNextIsCutOff(t *testing.T) {
 	if got := b.cutOff(); !slices.Equal(got, []string{"prod-2"}) {
 		t.Errorf("cut off: %v", got)
 	}
+}
+
+func TestACutThatHitsNoAgentFailsUnlessTheSoakWasInterrupted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &injection{cluster: &cluster{bucket: &bucketProxy{changed: make(chan struct{})}}, rng: rand.New(rand.NewPCG(1, 1))}
+		ctx, interrupt := context.WithCancel(t.Context())
+		if err := cutBucket(producing)(ctx, s); err == nil {
+			t.Error("a cut without a victim passed")
+		}
+		interrupt()
+		if err := cutBucket(producing)(ctx, s); err != nil {
+			t.Errorf("an interrupted cut failed: %v", err)
+		}
+	})
 }
