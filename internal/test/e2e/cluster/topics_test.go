@@ -153,11 +153,9 @@ func (l *testCluster) configsChange() {
 	}
 	code := func() int16 { return c.produce(9, "changing", big)[0].ErrorCode }
 	alter(kadm.AlterConfig{Op: kadm.SetConfig, Name: "max.message.bytes", Value: kadm.StringPtr("1000")})
-	if code() != kerr.MessageTooLarge.Code {
-		l.t.Error("the smaller bound is not kept")
-	}
+	// A heartbeat may have brought the new topic to the agent. Then the agent learns of a change a little later.
+	eventually.True(l.t, "the smaller bound is kept", func() bool { return code() == kerr.MessageTooLarge.Code })
 	alter(kadm.AlterConfig{Op: kadm.DeleteConfig, Name: "max.message.bytes"}, kadm.AlterConfig{Op: kadm.SetConfig, Name: "retention.ms", Value: kadm.StringPtr("123456789")})
-	// An agent that knows the topic learns of a change a little later.
 	eventually.True(l.t, "the default bound is kept again", func() bool { return code() == 0 })
 	configs, err := l.admin("prod").DescribeTopicConfigs(l.ctx, "changing")
 	if err != nil || len(configs) != 1 {
