@@ -248,9 +248,11 @@ func TestModuleEqualsPackage(t *testing.T) {
 func TestExamplesAreAccepted(t *testing.T) {
 	t.Parallel()
 	isthmus := pathFrom(t, "ISTHMUS_BIN")
-	for _, example := range []string{"cross-account", "cross-region", "single-account-two-vpcs", "two-clouds"} {
+	for example, block := range map[string]string{
+		"cross-account": "with_a_table", "cross-region": "access_config", "single-account-two-vpcs": "access_config", "two-clouds": "access_config",
+	} {
 		t.Run(example, func(t *testing.T) {
-			outputs := tested(t, "examples/"+example)
+			outputs := tested(t, "examples/"+example, block)
 			dir := t.TempDir()
 			agents := 0
 			for output, text := range outputs {
@@ -279,7 +281,7 @@ func TestExamplesAreAccepted(t *testing.T) {
 			applied(t, isthmus, outputs["bindings_yaml"])
 			if issuers := map[string]string{"cross-account": "[]", "two-clouds": "[https://accounts.google.com]"}[example]; issuers != "" { // makes a control plane, if asked
 				path := filepath.Join(dir, "control_yaml")
-				if err := os.WriteFile(path, []byte(outputs["control_yaml"]), 0o600); err != nil {
+				if err := os.WriteFile(path, []byte(tested(t, "examples/"+example, "with_a_control_plane")["control_yaml"]), 0o600); err != nil {
 					t.Fatal(err)
 				}
 				printed := string(run(t, nil, isthmus, "control", "--config", path, "--print-config"))
@@ -293,11 +295,11 @@ func TestExamplesAreAccepted(t *testing.T) {
 	}
 }
 
-// TestGroupWithoutSharesAtS3IsAccepted has isthmus read what the module agent-group writes in its last test.
+// TestGroupWithoutSharesAtS3IsAccepted has isthmus read what the module agent-group writes for such a group.
 func TestGroupWithoutSharesAtS3IsAccepted(t *testing.T) {
 	isthmus := pathFrom(t, "ISTHMUS_BIN")
 	path := filepath.Join(t.TempDir(), "agent.yaml")
-	if err := os.WriteFile(path, []byte(tested(t, "terraform/modules/agent-group")["agent_yaml"]), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(tested(t, "terraform/modules/agent-group", "no_shares_at_s3")["agent_yaml"]), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	printed := string(run(t, nil, isthmus, "agent", "--config", path, "--print-config"))
@@ -312,31 +314,32 @@ func TestGroupWithoutSharesAtS3IsAccepted(t *testing.T) {
 func TestModulesWriteBindings(t *testing.T) {
 	t.Parallel()
 	isthmus := pathFrom(t, "ISTHMUS_BIN")
-	for _, module := range []string{"google-bucket", "azure-container"} {
-		t.Run(module, func(t *testing.T) {
-			applied(t, isthmus, tested(t, "terraform/modules/"+module)["bindings_yaml"])
+	for _, c := range []struct{ module, block string }{
+		{"google-bucket", "tokens_of_the_control_plane"},
+		{"azure-container", "agents_of_all_clouds"},
+		{"azure-container", "tokens_of_the_control_plane"},
+		{"azure-container", "metadata_in_an_account_that_is_there"},
+		{"azure-container", "a_reader"},
+	} {
+		t.Run(c.module+"/"+c.block, func(t *testing.T) {
+			applied(t, isthmus, tested(t, "terraform/modules/"+c.module, c.block)["bindings_yaml"])
 		})
 	}
 }
 
-// tested returns the outputs of a folder's tests, which scripts/terraform.sh has run.
-func tested(t *testing.T, folder string) map[string]string {
+// tested returns the applied or planned outputs of one run block in a folder's tests, which scripts/terraform.sh has run.
+func tested(t *testing.T, folder, block string) map[string]string {
 	t.Helper()
 	events, err := os.ReadFile(filepath.Join(pathFrom(t, "ISTHMUS_TERRAFORM_RESULTS"), folder, "test.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return rendered(t, events)
-}
-
-// rendered returns the outputs of the last state that terraform test reports, and those that are only planned.
-func rendered(t *testing.T, events []byte) map[string]string {
-	t.Helper()
 	out := map[string]string{}
 	lines := bufio.NewScanner(bytes.NewReader(events))
 	lines.Buffer(nil, 16<<20)
 	for lines.Scan() {
 		var event struct {
+			Block string `json:"@testrun"`
 			State struct {
 				Outputs map[string]struct{ Value any }
 			} `json:"test_state"`
@@ -347,19 +350,25 @@ func rendered(t *testing.T, events []byte) map[string]string {
 		if err := json.Unmarshal(lines.Bytes(), &event); err != nil {
 			t.Fatalf("%s: %v", lines.Text(), err)
 		}
+		if event.Block != block {
+			continue
+		}
 		for name, output := range event.State.Outputs {
 			if text, ok := output.Value.(string); ok {
 				out[name] = text
 			}
 		}
 		for name, output := range event.Plan.Outputs {
-			if text, ok := output.After.(string); ok && out[name] == "" {
+			if text, ok := output.After.(string); ok {
 				out[name] = text
 			}
 		}
 	}
+	if err := lines.Err(); err != nil {
+		t.Fatal(err)
+	}
 	if len(out) == 0 {
-		t.Fatalf("terraform test reported no outputs:\n%s", events)
+		t.Fatalf("terraform test reported no outputs for run %q of %s", block, folder)
 	}
 	return out
 }

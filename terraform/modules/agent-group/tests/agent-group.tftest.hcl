@@ -359,7 +359,7 @@ run "passwords_in_plain_text" {
   expect_failures = [output.agent_yaml]
 }
 
-# Applied, and the last, so iam/tfpolicy gives its agent_yaml to an agent.
+# Applied, so iam/tfpolicy gives its agent_yaml to an agent.
 run "no_shares_at_s3" {
   command = apply
 

@@ -41,6 +41,9 @@ variables {
       shares           = ["orders"]
     }
   }
+
+  # iam/tfpolicy gives the bindings of applied runs to a new control plane, which needs an operator.
+  admin_identities = { ops = { tenant_id = "aaaaaaaa-2222-3333-4444-555555555555", principal_id = "ffffffff-2222-3333-4444-555555555555" } }
 }
 
 run "agents_of_all_clouds" {
@@ -67,7 +70,7 @@ run "agents_of_all_clouds" {
     error_message = "The share names the client id and the tenant."
   }
   assert {
-    condition     = { for b in yamldecode(output.bindings_yaml).bindings : b.name => b.match.method } == { aks-agents = "azure-oidc", analytics-agents = "google-oidc", prod-agents = "aws-sigv4", reports-agents = "azure-oidc" }
+    condition     = { for b in yamldecode(output.bindings_yaml).bindings : b.name => b.match.method } == { aks-agents = "azure-oidc", analytics-agents = "google-oidc", ops = "azure-oidc", prod-agents = "aws-sigv4", reports-agents = "azure-oidc" }
     error_message = "Agents log in by their own identity."
   }
   assert {
@@ -115,7 +118,7 @@ run "tokens_of_the_control_plane" {
     error_message = "Shares name no identity for groups with issued tokens."
   }
   assert {
-    condition     = [for g in yamldecode(output.bindings_yaml).grants : g.name] == ["lab-fetch-orders", "prod-produce-orders", "reports-fetch-orders"] && length(yamldecode(output.bindings_yaml).bindings) == 3
+    condition     = [for g in yamldecode(output.bindings_yaml).grants : g.name] == ["lab-fetch-orders", "prod-produce-orders", "reports-fetch-orders"] && length([for b in yamldecode(output.bindings_yaml).bindings : b if b.name != "ops"]) == 3
     error_message = "Groups with issued tokens have their grants and bindings."
   }
 }
@@ -165,7 +168,6 @@ run "metadata_in_an_account_that_is_there" {
   variables {
     create_storage_account   = false
     control_plane_identities = ["eeeeeeee-2222-3333-4444-555555555555"]
-    admin_identities         = { ops = { tenant_id = "aaaaaaaa-2222-3333-4444-555555555555", principal_id = "ffffffff-2222-3333-4444-555555555555" } }
   }
 
   assert {
