@@ -4,11 +4,14 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
+	"io"
 	"log/slog"
 	"math/big"
 	"net"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -95,6 +98,54 @@ func TestTLS(t *testing.T) {
 	<-served
 	if !strings.Contains(r.logs.String(), "does not use TLS") || testutil.ToFloat64(r.metrics.accepted.WithLabelValues("handshake")) != 1 {
 		t.Errorf("log: %s", r.logs)
+	}
+}
+
+// Clients behind a proxy, or on one machine, share an address.
+func TestEachCauseOfAFailedHandshakeIsLoggedOnceForEachListener(t *testing.T) {
+	pair, err := tls.LoadX509KeyPair(writePair(t, t.TempDir(), 1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	mistakes := map[string]func(*net.TCPConn) error{
+		"error=EOF":        (*net.TCPConn).CloseWrite,
+		"does not use TLS": func(c *net.TCPConn) error { _, err := c.Write(beat(1)); return err },
+		"certificate rule": func(c *net.TCPConn) error { return tls.Client(c, &tls.Config{InsecureSkipVerify: true}).Handshake() },
+		"bad certificate": func(c *net.TCPConn) error {
+			if tls.Client(c, &tls.Config{ServerName: "other"}).Handshake() == nil {
+				return errors.New("the client trusts the agent")
+			}
+			return nil
+		},
+	}
+	r := newRig(t, Default(), nil)
+	var serving sync.WaitGroup
+	for _, name := range []string{"inside", "outside"} {
+		ln, err := Listen("127.0.0.1:0", &Listener{Name: name, TLS: &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAnyClientCert}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		serving.Go(func() { _ = r.Server.Serve(ln) }) // Close ends it
+		for range 2 {
+			for logged, mistake := range mistakes {
+				c, err := net.Dial("tcp", ln.Addr().String())
+				if err != nil {
+					t.Fatal(err)
+				}
+				if err := mistake(c.(*net.TCPConn)); err != nil {
+					t.Errorf("%s: %v", logged, err)
+				}
+				_, _ = io.Copy(io.Discard, c) // the agent closes or resets the connection after it has logged
+				c.Close()
+			}
+		}
+	}
+	r.Server.Close()
+	serving.Wait()
+	for logged := range mistakes {
+		if n := strings.Count(r.logs.String(), logged); n != 2 {
+			t.Errorf("%q is logged %d times for two listeners:\n%s", logged, n, r.logs)
+		}
 	}
 }
 
