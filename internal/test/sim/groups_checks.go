@@ -16,7 +16,8 @@ import (
 
 // groupChecks is an omniscient observer of consumer groups. It checks that:
 //
-//   - a generation has one membership and one leader, whichever node reports it, and stored generations increase
+//   - a generation has one membership and one leader, whichever node reports it, and stored generations increase until the
+//     group expires
 //   - within a generation no partition belongs to two members, and no assignment is handed out before it is stored
 //   - only members of the current generation commit, and a refused commit never appears
 //   - acknowledged commits are in the log, and a partition's committed offset never decreases, because every
@@ -41,6 +42,7 @@ type groupLog struct {
 
 	// State times of the last sync, and of the last commit in a topic that no member reads; 0 if there was none.
 	synced, unread int64
+	emptied        int64 // state time at which the last member left
 
 	heard map[string]bool // commits that were acknowledged to their members
 }
@@ -111,8 +113,12 @@ func (k *groupChecks) applied(s *state.State, c *controlpb.Command, r state.Resu
 		return
 	}
 	if q := c.GetSyncGroup(); q != nil && r.Code == 0 {
+		g := k.of(q.GetGroup())
+		if len(g.members) > 0 && len(q.GetMembers()) == 0 {
+			g.emptied = s.Time()
+		}
 		k.stored(q)
-		k.of(q.GetGroup()).synced = s.Time()
+		g.synced = s.Time()
 	}
 	for i, o := range c.GetCommitOffsets().GetOffsets() {
 		switch {
@@ -128,9 +134,11 @@ func (k *groupChecks) applied(s *state.State, c *controlpb.Command, r state.Resu
 	}
 }
 
-// expired forgets the offsets of groups that have been without members for too long.
+// expired forgets the offsets of groups that have been without members for too long. Such a group expires with its last offset, and
+// starts again at generation 1, as in Kafka.
 func (k *groupChecks) expired(s *state.State) {
-	for name, g := range k.groups {
+	for _, name := range slices.Sorted(maps.Keys(k.groups)) {
+		g := k.groups[name]
 		if len(g.members) > 0 {
 			continue
 		}
@@ -140,6 +148,17 @@ func (k *groupChecks) expired(s *state.State) {
 				delete(g.commits, p)
 			}
 		}
+		if _, there := s.Group(name); there || g.generation == 0 {
+			continue
+		}
+		if empty := s.Time() - g.emptied; len(g.at) > 0 && empty < groupRetention.Milliseconds() {
+			k.w.violated("I9: group %s expires %d ms after its last member has left", name, empty)
+		}
+		g.generation = 0
+		clear(g.told)
+		clear(g.owners)
+		clear(g.commits)
+		k.w.saw("group expired")
 	}
 }
 
