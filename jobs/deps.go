@@ -3,6 +3,7 @@ package jobs
 import (
 	"context"
 	"log/slog"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -28,6 +29,8 @@ type Deps struct {
 	Sched        sched.Sched // nil: the machine's
 	// Nonce fills b with random bytes that nobody can guess; nil: from the operating system.
 	Nonce func(b []byte) error
+	// WallClock returns the time of day, which passes even while the machine is suspended; nil: the machine's.
+	WallClock func() time.Time
 }
 
 // Control is the control plane. over means that the lease of a task has ended, so its result changes nothing.

@@ -37,7 +37,7 @@ func (w *Worker) attemptLong(ctx context.Context, size int64, request func(conte
 
 // final reports whether a request would fail again.
 func final(err error) bool {
-	for _, class := range []error{objstore.ErrDenied, objstore.ErrNoBucket, objstore.ErrNotFound, objstore.ErrExists, objstore.ErrInvalid} {
+	for _, class := range []error{objstore.ErrDenied, objstore.ErrNoBucket, objstore.ErrNotFound, objstore.ErrExists, objstore.ErrInvalid, errOverdue} {
 		if errors.Is(err, class) {
 			return true
 		}

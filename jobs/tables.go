@@ -27,6 +27,7 @@ type TableSource interface {
 // nextTables runs a task for tables, and reports whether there may be another one. The control plane keeps the faults of tables, and
 // decides when each is retried.
 func (w *Worker) nextTables(ctx context.Context) bool {
+	deadline := w.deps.WallClock().Add(maxTaskAge) // before the call, because the worker may freeze before it reads the answer
 	t, err := w.tables.LeaseTables(ctx)
 	if err != nil && ctx.Err() == nil && !errors.Is(err, errors.ErrUnsupported) {
 		w.deps.Log.Warn("cannot lease a task, retrying", "error", err)
@@ -35,7 +36,7 @@ func (w *Worker) nextTables(ctx context.Context) bool {
 		return false
 	}
 	began := w.sched.Now()
-	results := w.writeTables(ctx, &t)
+	results := w.writeTables(ctx, &t, deadline)
 	if ctx.Err() != nil {
 		return false // the lease ends with the session, and another worker gets the task
 	}
@@ -56,8 +57,14 @@ func (w *Worker) nextTables(ctx context.Context) bool {
 // aren't enough: a task that outlasts its lease is repeated without end, and a share may have hundreds of tables.
 const tablePhase = 10 * time.Minute
 
+// maxTaskAge is how long a task may store files. Its lease ends much earlier, so only a frozen worker gets this far. The files of a
+// deleted table are deleted for the last time after a day, and nothing would find later ones.
+const maxTaskAge = 12 * time.Hour
+
+var errOverdue = errors.New("the task is too old to store files: the agent was frozen, or its clock was set forward")
+
 // writeTables does the work for each table. One that fails doesn't affect the others.
-func (w *Worker) writeTables(ctx context.Context, t *table.Task) (results []table.Result) {
+func (w *Worker) writeTables(ctx context.Context, t *table.Task, deadline time.Time) (results []table.Result) {
 	store, noStore := w.deps.Stores(ctx, t.Share)
 	in := &reader{w: w, store: store, pace: pace{w: w}}
 	var jobs []*tableJob
@@ -65,7 +72,7 @@ func (w *Worker) writeTables(ctx context.Context, t *table.Task) (results []tabl
 	late := func() bool { return w.sched.Now()-phase >= tablePhase }
 	sweepable := maxSwept
 	for i := range t.Tables {
-		j := &tableJob{Work: &t.Tables[i], w: w, in: in, share: t.Share, now: t.Time, err: noStore, late: late}
+		j := &tableJob{Work: &t.Tables[i], w: w, in: in, share: t.Share, now: t.Time, err: noStore, late: late, deadline: deadline}
 		if j.err == nil {
 			j.err = j.begin(ctx, &sweepable)
 		}
@@ -94,6 +101,8 @@ type tableJob struct {
 	late  func() bool // the task has spent tablePhase on appending, or on rewriting
 	place iceberg.Place
 
+	deadline time.Time // for storing files, by the wall clock
+
 	table  *iceberg.Table // after the commits so far
 	result table.Result   // of the steps that have succeeded
 	err    error          // no further step runs
@@ -107,7 +116,7 @@ const maxSwept = 1000
 
 // begin opens the table, and deletes and finds garbage. It must list the files before the task stores any.
 func (j *tableJob) begin(ctx context.Context, sweepable *int) (err error) {
-	j.place = iceberg.Place{Store: retrying{j.in}, Prefix: j.Prefix, URL: j.Location, NewID: j.newID}
+	j.place = iceberg.Place{Store: retrying{j.in, j.deadline}, Prefix: j.Prefix, URL: j.Location, NewID: j.newID}
 	if j.Purge {
 		return j.purge(ctx)
 	}
@@ -197,11 +206,19 @@ func (j *tableJob) end(ctx context.Context) table.Result {
 }
 
 // retrying is the bucket with the worker's timeouts, retries and pace.
-type retrying struct{ *reader }
+type retrying struct {
+	*reader
+	deadline time.Time
+}
 
 func (s retrying) PutNew(ctx context.Context, key string, body [][]byte, crc32c uint32) error {
 	return s.w.attemptLong(ctx, objstore.Size(body), func(ctx context.Context) error {
-		return s.pace.request(ctx, func() error { return s.store.PutNew(ctx, key, body, crc32c) })
+		return s.pace.request(ctx, func() error {
+			if s.w.deps.WallClock().After(s.deadline) {
+				return errOverdue
+			}
+			return s.store.PutNew(ctx, key, body, crc32c)
+		})
 	})
 }
 

@@ -67,7 +67,7 @@ func (b *fixture) write(tables ...*table.Work) []table.Result {
 	for _, w := range tables {
 		task.Tables = append(task.Tables, *w)
 	}
-	results := b.worker.writeTables(b.t.Context(), &task)
+	results := b.worker.writeTables(b.t.Context(), &task, time.Now().Add(maxTaskAge))
 	for i, r := range results {
 		if r.Commit != nil {
 			tables[i].Pointer = r.Commit.Pointer
@@ -272,6 +272,25 @@ func TestManyDaysDontOutlastTheLease(t *testing.T) {
 					t.Fatalf("%d rows, %+v", rows, w.Partitions)
 				}
 			}
+		}
+	})
+}
+
+func TestAWorkerThatWasFrozenForADayStoresNoFile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, w := newFixture(t), newTable(1, table.Raw)
+		b.place(valuesBatch("a"), &w)
+		before, stores := b.keys("default"), b.worker.deps.Stores
+		b.worker.deps.Stores = func(ctx context.Context, share string) (Store, error) {
+			time.Sleep(24 * time.Hour)
+			return stores(ctx, share)
+		}
+		if r := b.write(&w)[0]; r.Commit != nil || !strings.Contains(r.Fault, "frozen") || !slices.Equal(b.keys("default"), before) {
+			t.Fatalf("%+v, and the bucket has %v", r, b.keys("default"))
+		}
+		b.worker.deps.Stores = stores
+		if r := b.write(&w)[0]; r.Fault != "" || len(b.rows(&w)) != 1 {
+			t.Errorf("the next task: %+v", r)
 		}
 	})
 }

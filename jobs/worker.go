@@ -51,6 +51,9 @@ func New(c Config, d Deps) (*Worker, error) {
 	if w.deps.Nonce == nil {
 		w.deps.Nonce = func(b []byte) error { _, err := rand.Read(b); return err }
 	}
+	if w.deps.WallClock == nil {
+		w.deps.WallClock = func() time.Time { return time.Now().Round(0) } // without the monotonic reading
+	}
 	var err error
 	if w.m, err = newMetrics(d.Registry); err != nil {
 		return nil, fmt.Errorf("register metrics of jobs: %w", err)

@@ -55,6 +55,7 @@ func (k *jobsAgent) start() {
 			}
 			return nil
 		},
+		WallClock: func() time.Time { return time.UnixMilli(k.w.unix()) },
 	})
 	if err != nil {
 		k.w.violated("%s: %v", k.name, err)
@@ -386,9 +387,17 @@ func (s jobsStore) Multipart(context.Context, string) (objstore.Multipart, error
 	return nil, objstore.ErrInvalid
 }
 
+// maxUploadAge is how late an upload may arrive when a scenario skips days. S3 refuses a request that was signed over 15 minutes ago.
+// The simulation allows far more, for other stores.
+const maxUploadAge = 6 * time.Hour
+
 // PutNew implements jobs.Store.
 func (s jobsStore) PutNew(ctx context.Context, key string, body [][]byte, _ uint32) error {
+	sent := s.k.w.unix()
 	return s.request(ctx, "put", key, func() error {
+		if s.k.w.unix()-sent > maxUploadAge.Milliseconds() {
+			return objstore.ErrDenied
+		}
 		if !s.k.w.bucket.store(key, slices.Concat(body...)) {
 			return objstore.ErrExists
 		}

@@ -69,6 +69,12 @@ var tableMutants = []Mutant{
 		New: "(l.since >= t.GetDropped()+purgeAgain || $on)",
 	},
 	{
+		Name: "let a task store a table's files days after it began", Breaks: "I8: no file is stored after the last deletion of its table",
+		File: "jobs/tables.go", In: "retrying.PutNew", Seeds: 2500,
+		Old: "s.w.deps.WallClock().After(s.deadline)",
+		New: "s.w.deps.WallClock().After(s.deadline) && !$on",
+	},
+	{
 		Name: "give rows to an open batch that begins before the log start", Breaks: "I13: a table has only committed records",
 		File: "jobs/tables_append.go", In: "(*tableJob).add", Seeds: 400,
 		Old: "max(base, p.Next) < plan.LastStable",

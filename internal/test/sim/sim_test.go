@@ -53,6 +53,13 @@ func TestTableTrims(t *testing.T) {
 	check(t, Series{Seeds: *seeds, First: *first, Scenario: runTableTrims})
 }
 
+// TestRareSeeds replays seeds that only long runs reach.
+func TestRareSeeds(t *testing.T) {
+	check(t, Series{Seeds: 1, First: 345})                       // a consumer group expires, and its members return
+	check(t, Series{Seeds: 1, First: 1695, Scenario: runTables}) // days pass during an upload for a deleted table
+	check(t, Series{Seeds: 1, First: 2240, Scenario: runTables}) // a worker goes on with a table that was deleted days ago
+}
+
 // check runs a series and reports its violations.
 func check(t *testing.T, s Series) SeriesResult {
 	t.Helper()
