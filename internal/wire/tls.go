@@ -5,12 +5,10 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
@@ -103,23 +101,20 @@ func (c *Conn) handshake(ctx context.Context) error {
 	if err == nil || c.ctx.Err() != nil {
 		return err
 	}
-	var cause string // so that one client's mistake doesn't keep another's out of the log
 	if plain := (tls.RecordHeaderError{}); errors.As(err, &plain) {
-		cause, err = "plain", fmt.Errorf("the client does not use TLS, this listener does: set security.protocol=%s in the client", c.listener.protocol())
+		err = fmt.Errorf("the client does not use TLS, this listener does: set security.protocol=%s in the client", c.listener.protocol())
 		if plain.Conn != nil && c.speaksHTTP(plain.RecordHeader[:4]) {
-			cause, err = "http", errors.New("this listener uses TLS: begin the URL with https://")
+			err = errors.New("this listener uses TLS: begin the URL with https://")
 			c.refusePlainHTTP(err)
 		}
 	}
 	if strings.Contains(err.Error(), "didn't provide a certificate") { // package tls has no value for this error
-		cause, err = "certificate", fmt.Errorf("%w: it has none, or none from an authority that a certificate rule of the group accepts", err)
-	}
-	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) { // such as a load balancer's health check
-		cause = "closed"
+		err = fmt.Errorf("%w: it has none, or none from an authority that a certificate rule of the group accepts", err)
 	}
 	c.server.metrics.accepted.WithLabelValues("handshake").Inc()
 	if !errors.Is(err, ErrRefusedBefore) {
-		key := strings.Join([]string{"tls", c.listener.Name, cause, c.remote}, " ")
+		// One client's mistake must not keep another's out of the log. The first words name the cause; later ones may be the client's own.
+		key := fmt.Sprintf("tls %s %s %.16s", c.listener.Name, c.remote, err)
 		c.server.rate.Warn(key, "tls handshake failed", "listener", c.listener.Name, "remote", c.remote, "error", err)
 	}
 	return err

@@ -107,16 +107,21 @@ func TestEachCauseOfAFailedHandshakeIsLoggedOnceForEachListener(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mistakes := map[string]func(*net.TCPConn) error{
-		"error=EOF":        (*net.TCPConn).CloseWrite,
-		"does not use TLS": func(c *net.TCPConn) error { _, err := c.Write(beat(1)); return err },
-		"certificate rule": func(c *net.TCPConn) error { return tls.Client(c, &tls.Config{InsecureSkipVerify: true}).Handshake() },
-		"bad certificate": func(c *net.TCPConn) error {
-			if tls.Client(c, &tls.Config{ServerName: "other"}).Handshake() == nil {
-				return errors.New("the client trusts the agent")
+	failing := func(config *tls.Config) func(*net.TCPConn) error {
+		return func(c *net.TCPConn) error {
+			if tls.Client(c, config).Handshake() == nil {
+				return errors.New("the handshake succeeded")
 			}
 			return nil
-		},
+		}
+	}
+	mistakes := map[string]func(*net.TCPConn) error{
+		"error=EOF":            (*net.TCPConn).CloseWrite,
+		"does not use TLS":     func(c *net.TCPConn) error { _, err := c.Write(beat(1)); return err },
+		"certificate rule":     func(c *net.TCPConn) error { return tls.Client(c, &tls.Config{InsecureSkipVerify: true}).Handshake() },
+		"bad certificate":      failing(&tls.Config{ServerName: "other"}),
+		"unsupported versions": failing(&tls.Config{ServerName: "kafka", MinVersion: tls.VersionTLS11, MaxVersion: tls.VersionTLS11}),
+		"no cipher suite":      failing(&tls.Config{ServerName: "kafka", MaxVersion: tls.VersionTLS12, CipherSuites: []uint16{tls.TLS_RSA_WITH_RC4_128_SHA}}),
 	}
 	r := newRig(t, Default(), nil)
 	var serving sync.WaitGroup
