@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/jobs"
 )
 
@@ -387,15 +388,16 @@ func (s jobsStore) Multipart(context.Context, string) (objstore.Multipart, error
 	return nil, objstore.ErrInvalid
 }
 
-// maxUploadAge is how late an upload may arrive when a scenario skips days. S3 refuses a request that was signed over 15 minutes ago.
-// The simulation allows far more, for other stores.
-const maxUploadAge = 6 * time.Hour
+// maxUploadAge is how late a table's file may arrive when a scenario skips days. S3 refuses a request that was signed over 15 minutes ago.
+// Where a later file does arrive, it can outlive its table: docs/architecture/tables.md states that limit.
+const maxUploadAge = 12 * time.Hour
 
 // PutNew implements jobs.Store.
 func (s jobsStore) PutNew(ctx context.Context, key string, body [][]byte, _ uint32) error {
 	sent := s.k.w.unix()
 	return s.request(ctx, "put", key, func() error {
-		if s.k.w.unix()-sent > maxUploadAge.Milliseconds() {
+		if s.k.w.unix()-sent > maxUploadAge.Milliseconds() && strings.HasPrefix(key, table.SharePrefix(clusterName, s.share)) {
+			s.k.w.saw("old upload refused")
 			return objstore.ErrDenied
 		}
 		if !s.k.w.bucket.store(key, slices.Concat(body...)) {

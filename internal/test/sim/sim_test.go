@@ -55,9 +55,15 @@ func TestTableTrims(t *testing.T) {
 
 // TestRareSeeds replays seeds that only long runs reach.
 func TestRareSeeds(t *testing.T) {
-	check(t, Series{Seeds: 1, First: 345})                       // a consumer group expires, and its members return
-	check(t, Series{Seeds: 1, First: 1695, Scenario: runTables}) // days pass during an upload for a deleted table
-	check(t, Series{Seeds: 1, First: 2240, Scenario: runTables}) // a worker goes on with a table that was deleted days ago
+	for event, s := range map[string]Series{
+		"group expired":      {Seeds: 1, First: 345},
+		"old upload refused": {Seeds: 1, First: 1695, Scenario: runTables},
+		"table task too old": {Seeds: 1, First: 2240, Scenario: runTables},
+	} {
+		if check(t, s).Seen[event] == 0 {
+			t.Errorf("seed %d no longer reaches %q: choose a seed that does", s.First, event)
+		}
+	}
 }
 
 // check runs a series and reports its violations.

@@ -2,6 +2,8 @@ package sim
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	state "github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -41,6 +43,9 @@ func (k tablesSource) LeaseTables(ctx context.Context) (table.Task, error) {
 
 // FinishTables implements jobs.TableSource. A copy of the call may arrive much later.
 func (k tablesSource) FinishTables(ctx context.Context, task uint64, results []table.Result) (over bool, refused []uint64, err error) {
+	if slices.ContainsFunc(results, func(r table.Result) bool { return strings.Contains(r.Fault, "too old to store files") }) {
+		k.w.saw("table task too old")
+	}
 	finish := &controlpb.TablesCommand{Op: &controlpb.TablesCommand_Finish{Finish: controlpb.EncodeTableResults(k.session, task, results)}}
 	send := func(n *node, done func()) {
 		n.propose(&controlpb.Command{Op: &controlpb.Command_Tables{Tables: finish}}, func(r state.Result) { over = r.LeaseOver; done() })
