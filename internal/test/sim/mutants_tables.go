@@ -88,7 +88,7 @@ var tableMutants = []Mutant{
 	},
 	{
 		Name: "expire files that a merged manifest still has", Breaks: "I8: expiry deletes only files that no kept snapshot needs",
-		File: "internal/table/iceberg/expiry.go", In: "(*Table).onlyIn", Seeds: 100,
+		File: "internal/table/iceberg/expiry.go", In: "(*Table).onlyIn", Seeds: 400,
 		Old: "return stays[f.Name]",
 		New: "return stays[f.Name] && !$on",
 	},
