@@ -314,5 +314,5 @@ func withoutDigits(r rune) rune {
 	return r
 }
 
-// maxReason limits the reason in a log line, which may repeat parts of a token.
+// maxReason limits the reason in a log line, which may repeat parts of a token or a handshake.
 const maxReason = 1024

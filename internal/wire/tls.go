@@ -113,9 +113,18 @@ func (c *Conn) handshake(ctx context.Context) error {
 	}
 	c.server.metrics.accepted.WithLabelValues("handshake").Inc()
 	if !errors.Is(err, ErrRefusedBefore) {
-		// One client's mistake must not keep another's out of the log. The first words name the cause; later ones may be the client's own.
-		key := fmt.Sprintf("tls %s %s %.16s", c.listener.Name, c.remote, err)
-		c.server.rate.Warn(key, "tls handshake failed", "listener", c.listener.Name, "remote", c.remote, "error", err)
+		// One client's mistake must not keep another's out of the log.
+		key := fmt.Sprintf("tls %s %s %s", c.listener.Name, c.remote, handshakeCause(err))
+		c.server.rate.Warn(key, "tls handshake failed", "listener", c.listener.Name, "remote", c.remote, "error", shortened(err.Error(), maxReason))
 	}
 	return err
+}
+
+// handshakeCause returns the words of err that name the cause. It leaves out what a client can vary at will: the number of
+// an unknown alert, and the end of any other error.
+func handshakeCause(err error) string {
+	if alert, ok := strings.CutPrefix(err.Error(), "remote error: "); ok { // package tls doesn't export the type of a peer's alert
+		return strings.Map(withoutDigits, alert)
+	}
+	return shortened(err.Error(), 16)
 }

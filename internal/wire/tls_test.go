@@ -115,7 +115,15 @@ func TestEachCauseOfAFailedHandshakeIsLoggedOnceForEachListener(t *testing.T) {
 			return nil
 		}
 	}
+	alert := func(c *net.TCPConn, code byte) error {
+		_, err := c.Write([]byte{21, 3, 3, 0, 2, 2, code}) // a record with a fatal alert
+		return err
+	}
+	unknown := byte(200)
 	mistakes := map[string]func(*net.TCPConn) error{
+		"expired certificate":  func(c *net.TCPConn) error { return alert(c, 45) },
+		"unknown certificate":  func(c *net.TCPConn) error { return alert(c, 48) },
+		"tls: alert(":          func(c *net.TCPConn) error { unknown++; return alert(c, unknown) },
 		"error=EOF":            (*net.TCPConn).CloseWrite,
 		"does not use TLS":     func(c *net.TCPConn) error { _, err := c.Write(beat(1)); return err },
 		"certificate rule":     func(c *net.TCPConn) error { return tls.Client(c, &tls.Config{InsecureSkipVerify: true}).Handshake() },
@@ -151,6 +159,32 @@ func TestEachCauseOfAFailedHandshakeIsLoggedOnceForEachListener(t *testing.T) {
 		if n := strings.Count(r.logs.String(), logged); n != 2 {
 			t.Errorf("%q is logged %d times for two listeners:\n%s", logged, n, r.logs)
 		}
+	}
+}
+
+func TestTheErrorOfAHandshakeIsShortenedInTheLog(t *testing.T) {
+	r := newRig(t, Default(), nil)
+	ln, err := Listen("127.0.0.1:0", &Listener{TLS: &tls.Config{
+		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) { return nil, errors.New(hello.ServerName) },
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = r.Server.Serve(ln) }) // Close ends it
+	c, err := net.Dial("tcp", ln.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if tls.Client(c, &tls.Config{ServerName: strings.Repeat("x", 4*maxReason)}).Handshake() == nil {
+		t.Fatal("the handshake succeeded")
+	}
+	_, _ = io.Copy(io.Discard, c) // the agent closes or resets the connection after it has logged
+	c.Close()
+	r.Server.Close()
+	serving.Wait()
+	if !strings.Contains(r.logs.String(), "error="+strings.Repeat("x", maxReason)+"...") {
+		t.Errorf("the log has no shortened error:\n%s", r.logs)
 	}
 }
 
