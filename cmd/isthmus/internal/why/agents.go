@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -51,7 +52,7 @@ func (in *inquiry) agents() Check {
 	case in.hidden():
 		return Check{Result: Unknown, Title: "Its agents must be running"}
 	case play.Current() != nil:
-		return Check{Result: No, Title: "No agent is running with the role " + in.Access, Text: "The playground starts one when the account joins."}
+		return Check{Result: No, Title: "No agent is running with the role " + in.Access, Text: "The playground starts one once the account has joined and the bucket lets it in."}
 	}
 	return Check{
 		Result: No, Title: "No agent is running with the role " + in.Access, Command: command("agent --group %s --roles %s", in.Group, in.Access),
@@ -73,6 +74,9 @@ func (in *inquiry) fault() (overview.Fault, bool) {
 
 func (in *inquiry) bucket() Check {
 	fault, faulty := in.fault()
+	refused := slices.IndexFunc(in.Report.Invitations, func(i client.Invitation) bool {
+		return i.Stage == client.StageRefused && i.Grant.Group == in.Group && i.Grant.Share == in.share && i.Grant.Access == in.Access
+	})
 	hasRoles := slices.ContainsFunc(in.Config.Shares, func(s client.Share) bool { return s.Name == in.share && len(s.Roles) > 0 })
 	createRole := command("share role %s --group %s --access %s", in.share, in.Group, in.Access)
 	switch a := in.access; {
@@ -96,6 +100,16 @@ func (in *inquiry) bucket() Check {
 		return Check{
 			Result: No, Title: "The bucket refuses its agents", Detail: fault.Reason, Command: createRole,
 			Text: "This command, with credentials of the bucket's account, repairs the group's role. isthmus doctor, with an agent's options, says what is missing.",
+		}
+	case refused >= 0:
+		result := No
+		if in.runs() { // either the role was repaired since, or no agent has tried it yet
+			result = Warning
+		}
+		_, repair := invite.Progress(in.Report.Invitations[refused])
+		return Check{
+			Result: result, Title: "The check of the bucket failed when its account joined", Command: repair,
+			Text: "isthmus invite list shows the reason. After the repair, the account runs the line of its invitation again.",
 		}
 	case !a.Allowed || !in.runs():
 		return Check{Result: Unknown, Title: "The bucket must let it in", Text: "Its agents try that once they run and have a grant."}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/control/client"
 )
 
 func TestARevokedRoleIsRestoredAndAnotherRepaired(t *testing.T) {
@@ -13,6 +14,34 @@ func TestARevokedRoleIsRestoredAndAnotherRepaired(t *testing.T) {
 		in := inquiry{Cluster: Cluster{Report: &overview.Report{Agents: []overview.Agent{agent}}}, Question: Question{Group: "lab", Access: "fetch"}, share: "orders"}
 		if c := in.bucket(); c.Result != No || !strings.Contains(c.Command, want) {
 			t.Errorf("%s: %+v", reason, c)
+		}
+	}
+}
+
+func TestAFailedCheckOfAnInvitationIsNamedWithItsRepair(t *testing.T) {
+	refused := client.Invitation{
+		Stage: client.StageRefused, Detail: "refused with an explicit deny", Grant: client.AccessGrant{Group: "lab", Share: "orders", Access: "fetch"},
+	}
+	in := inquiry{
+		Cluster:  Cluster{Report: &overview.Report{Invitations: []client.Invitation{refused}}},
+		Question: Question{Group: "lab", Access: "fetch"}, share: "orders", access: client.GroupAccess{Allowed: true},
+	}
+	if c := in.bucket(); c.Result != No || !strings.Contains(c.Command, "--restore") {
+		t.Errorf("without agents: %+v", c)
+	}
+	in.access.Agents = 1
+	if c := in.bucket(); c.Result != Warning || !strings.Contains(c.Command, "--restore") {
+		t.Errorf("with an agent: %+v", c)
+	}
+	for name, change := range map[string]func(*inquiry){
+		"another group":  func(in *inquiry) { in.Group = "ads" },
+		"another share":  func(in *inquiry) { in.share = "clicks" },
+		"another access": func(in *inquiry) { in.Access = "produce" },
+	} {
+		other := in
+		change(&other)
+		if c := other.bucket(); c.Result != Yes {
+			t.Errorf("%s: %+v", name, c)
 		}
 	}
 }
