@@ -52,7 +52,7 @@ func (in *inquiry) agents() Check {
 	case in.hidden():
 		return Check{Result: Unknown, Title: "Its agents must be running"}
 	case play.Current() != nil:
-		return Check{Result: No, Title: "No agent is running with the role " + in.Access, Text: "The playground starts one once the account has joined and the bucket lets it in."}
+		return Check{Result: No, Title: "No agent is running with the role " + in.Access, Text: "The playground starts an agent after the account has joined and passed the check of the bucket."}
 	}
 	return Check{
 		Result: No, Title: "No agent is running with the role " + in.Access, Command: command("agent --group %s --roles %s", in.Group, in.Access),
@@ -102,14 +102,12 @@ func (in *inquiry) bucket() Check {
 			Text: "This command, with credentials of the bucket's account, repairs the group's role. isthmus doctor, with an agent's options, says what is missing.",
 		}
 	case refused >= 0:
-		result := No
-		if in.runs() { // either the role was repaired since, or no agent has tried it yet
-			result = Warning
-		}
+		// Only a warning: the role may have been repaired since, or may allow too much.
 		_, repair := invite.Progress(in.Report.Invitations[refused])
 		return Check{
-			Result: result, Title: "The check of the bucket failed when its account joined", Command: repair,
-			Text: "isthmus invite list shows the reason. After the repair, the account runs the line of its invitation again.",
+			Result: Warning, Title: "The last check of the bucket failed", Command: repair,
+			Text: "isthmus invite list shows the reason. If the group should have access, repair or restore its role with credentials of the bucket's account. " +
+				"Then the group's account checks again with isthmus doctor --report.",
 		}
 	case !a.Allowed || !in.runs():
 		return Check{Result: Unknown, Title: "The bucket must let it in", Text: "Its agents try that once they run and have a grant."}

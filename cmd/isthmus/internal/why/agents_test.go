@@ -26,7 +26,7 @@ func TestAFailedCheckOfAnInvitationIsNamedWithItsRepair(t *testing.T) {
 		Cluster:  Cluster{Report: &overview.Report{Invitations: []client.Invitation{refused}}},
 		Question: Question{Group: "lab", Access: "fetch"}, share: "orders", access: client.GroupAccess{Allowed: true},
 	}
-	if c := in.bucket(); c.Result != No || !strings.Contains(c.Command, "--restore") {
+	if c := in.bucket(); c.Result != Warning || !strings.Contains(c.Command, "--restore") || !strings.Contains(c.Text, "doctor --report") {
 		t.Errorf("without agents: %+v", c)
 	}
 	in.access.Agents = 1
@@ -37,6 +37,9 @@ func TestAFailedCheckOfAnInvitationIsNamedWithItsRepair(t *testing.T) {
 		"another group":  func(in *inquiry) { in.Group = "ads" },
 		"another share":  func(in *inquiry) { in.share = "clicks" },
 		"another access": func(in *inquiry) { in.Access = "produce" },
+		"a check that passed": func(in *inquiry) {
+			in.Report = &overview.Report{Invitations: []client.Invitation{{Stage: client.StageReady, Grant: refused.Grant}}}
+		},
 	} {
 		other := in
 		change(&other)
