@@ -8,13 +8,16 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/test/e2e/security"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
+
+// retriedError matches errors that Java's client and kafkajs only log, because they try again. kafkajs throws the error of its
+// last try, which may come after the agent has forgotten that it refused the certificate.
+var retriedError = regexp.MustCompile(`.*(CoordinatorNotAvailableException|Connection error: .*SSL alert).*`)
 
 // TestLoginErrors gives each client everything that people get wrong about logins. Nothing may be acknowledged, the agent
 // must log why, and where the protocol can carry a reason, the client must show it. With -v it prints what each shows.
@@ -68,8 +71,7 @@ func TestLoginErrors(t *testing.T) {
 					if err != nil {
 						return err
 					}
-					// Java's client only logs the errors after which it tries again.
-					shown := slices.DeleteFunc(strings.Split(string(log), "\n"), func(line string) bool { return !strings.Contains(line, "CoordinatorNotAvailableException") })
+					shown := retriedError.FindAllString(string(log), -1)
 					for _, l := range run.about(m.name, "error") {
 						shown = append(shown, l.Message)
 					}

@@ -29,13 +29,12 @@ function sayer (most) {
   }
 }
 
-const kafka = () => new Kafka({
-  clientId: 'driver',
-  brokers: options.brokers,
-  requestTimeout: 30000,
+const logging = {
   logLevel: logLevel.WARN,
   logCreator: () => ({ namespace, log }) => console.error(namespace, log.message, log.error ?? '')
-})
+}
+
+const kafka = () => new Kafka({ clientId: 'driver', brokers: options.brokers, requestTimeout: 30000, ...logging })
 
 async function produce () {
   const sayError = sayer(5)
@@ -146,7 +145,7 @@ async function produceAs ({ name, bootstrap, ca, keystore, mechanism, user, pass
     brokers: [bootstrap],
     ssl: ca && { ca: [read(ca)], cert: read(keystore), key: read(keystore) },
     sasl: mechanism && { mechanism: mechanism.toLowerCase(), username: user, password, oauthBearerProvider: async () => ({ value: read(token) }) },
-    logLevel: logLevel.NOTHING
+    ...logging
   })
   for (const deadline = Date.now() + options.timeout; Date.now() < deadline; await sleep(1000)) {
     const producer = client.producer({ idempotent: true, maxInFlightRequests: 1, retry: { retries: 2 } })
