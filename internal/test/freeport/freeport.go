@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
+	"syscall"
 )
 
 // Ports come in blocks. A process owns a block while it listens on the block's first port, so two test processes never
@@ -30,15 +31,31 @@ func Address() (string, error) {
 				return "", err
 			}
 		}
-		address := fmt.Sprintf("127.0.0.1:%d", owned.next)
+		port := owned.next
 		owned.next++
-		if l, err := net.Listen("tcp", address); err == nil {
-			return address, l.Close()
+		if err := probe(port); !errors.Is(err, syscall.EADDRINUSE) {
+			return fmt.Sprintf("127.0.0.1:%d", port), err
 		}
 	}
 }
 
-// Addresses returns n of them.
+// probe binds a port and releases it. No child process may start meanwhile, because its copy of the socket would keep the port
+// for a moment. net.Listen can't be used here: on macOS it takes the same lock.
+func probe(port int) error {
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	socket, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
+	if err != nil {
+		return fmt.Errorf("open a socket: %w", err)
+	}
+	return errors.Join(
+		syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1), // as net.Listen does
+		syscall.Bind(socket, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}, Port: port}),
+		syscall.Close(socket),
+	)
+}
+
+// Addresses returns n different addresses.
 func Addresses(n int) ([]string, error) {
 	all := make([]string, n)
 	for i := range all {

@@ -2,6 +2,9 @@ package freeport
 
 import (
 	"net"
+	"os"
+	"os/exec"
+	"sync"
 	"testing"
 )
 
@@ -26,6 +29,19 @@ func TestAddressesDiffer(t *testing.T) {
 	}
 }
 
+func TestPortInUseIsSkipped(t *testing.T) {
+	taken := Of(t)
+	l, err := net.Listen("tcp", taken)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	owned.next--
+	if Of(t) == taken {
+		t.Errorf("got %s, which is in use", taken)
+	}
+}
+
 // TestBlocksHaveOneOwner: what another process has claimed isn't claimed again.
 func TestBlocksHaveOneOwner(t *testing.T) {
 	owned.Lock()
@@ -39,5 +55,28 @@ func TestBlocksHaveOneOwner(t *testing.T) {
 			t.Errorf("the block of port %d has two owners", owned.next)
 		}
 		seen[owned.next] = true
+	}
+}
+
+// TestAddressIsFreeWhileProgramsStart: a child process has a copy of each of our sockets until it executes its program.
+func TestAddressIsFreeWhileProgramsStart(t *testing.T) {
+	var starts sync.WaitGroup
+	t.Cleanup(starts.Wait)
+	for range 4 {
+		starts.Go(func() {
+			for t.Context().Err() == nil {
+				if err := exec.Command(os.Args[0], "-test.list=^$").Run(); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	for range 2 * blockSize {
+		l, err := net.Listen("tcp", Of(t))
+		if err != nil {
+			t.Fatal(err)
+		}
+		l.Close()
 	}
 }
