@@ -97,6 +97,10 @@ func (n *namespace) try(command string) (string, error) {
 func (n *namespace) run(commands ...string) (out string) {
 	n.t.Helper()
 	for _, command := range commands {
+		// kubectl waits forever if a claim is replaced before it begins to watch, as the manual warns. So settled waits instead.
+		if strings.HasPrefix(command, "kubectl delete pvc/") {
+			command += " --wait=false"
+		}
 		var err error
 		out, err = n.try(command)
 		// The API server has found the pod and its container when it says this.
@@ -130,7 +134,9 @@ func (n *namespace) settled() (err error) {
 	const ready = `{"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True", "lastTransitionTime": "2020-01-01T00:00:00Z"}]}}`
 	for kind, status := range map[string]string{"pods": ready, "persistentvolumeclaims": `{"status": {"phase": "Bound"}}`} {
 		for name, o := range n.all(kind) {
-			if o.Text("status", "phase") == "Pending" {
+			if o.Get("metadata", "deletionTimestamp") != nil {
+				err = errors.Join(err, fmt.Errorf("%s is being deleted", name))
+			} else if o.Text("status", "phase") == "Pending" {
 				_, patch := call("PATCH", n.path(kind)+"/"+name+"/status", status)
 				err = errors.Join(err, fmt.Errorf("%s is pending", name), patch)
 			}
