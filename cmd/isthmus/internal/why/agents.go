@@ -106,8 +106,8 @@ func (in *inquiry) bucket() Check {
 		_, repair := invite.Progress(in.Report.Invitations[refused])
 		return Check{
 			Result: Warning, Title: "The last check of the bucket failed", Command: repair,
-			Text: "isthmus invite list shows the reason. If the group should have access, repair or restore its role with credentials of the bucket's account. " +
-				"Then the group's account checks again with isthmus doctor --report.",
+			Text: "isthmus invite list shows the reason. If the group should have access, fix the cause with credentials of the bucket's account. " +
+				"Then the group's account runs its invitation's line again, or isthmus doctor --report with the group's --role-arn (see isthmus doctor --help).",
 		}
 	case !a.Allowed || !in.runs():
 		return Check{Result: Unknown, Title: "The bucket must let it in", Text: "Its agents try that once they run and have a grant."}

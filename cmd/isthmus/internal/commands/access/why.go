@@ -33,7 +33,8 @@ reach the bucket, and that the user can log in and has an ACL. Below a "no" it s
 
 An owner of a share can ask about any group, and a member about their own. What your rights hide is "unknown".
 
-why knows of the bucket what agents and invited accounts have reported: isthmus doctor tries it. For consumer groups and other operations, use isthmus acl check.`,
+why doesn't try the bucket: it shows what agents and invited accounts have reported. To try the bucket, run isthmus doctor.
+For consumer groups and other operations, use isthmus acl check.`,
 		Example: "  isthmus why orders --group analytics\n  isthmus why orders --group shop --user checkout --access write",
 	}
 	f := cmd.Flags()

@@ -36,7 +36,7 @@ Exit codes: 0 all checks passed; 1 something that must work does not; 2 the role
 checked or reported, or the command line is wrong. If several apply, 2 comes before 1, and 1 before 3.`,
 		Example: `  isthmus doctor --bucket s3://b?region=eu-west-1 --role produce --cluster c --share s --group g --role-arn arn:aws:iam::111111111111:role/isthmus-c-s-g-produce
   isthmus doctor --bucket s3://b?region=eu-west-1 --role fetch --cluster c --share s --group g -o json
-  isthmus doctor --bucket s3://b?region=eu-west-1 --role fetch --cluster c --share s --group g --report
+  isthmus doctor --bucket s3://b?region=eu-west-1 --role fetch --cluster c --share s --group g --role-arn arn:aws:iam::111111111111:role/isthmus-c-s-g-fetch --report
   isthmus doctor --bucket s3://b?region=eu-west-1 --role table --cluster c --share s --group g --topic orders --role-arn arn:aws:iam::111111111111:role/isthmus-c-s-g-table
   isthmus doctor --bucket gs://b --role produce --cluster c --share s --group g
   isthmus doctor --bucket 's3://b?endpoint=https://storage.example.org:9000' --role control --cluster c`,
