@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"sync"
+	"sync/atomic"
 	"testing"
 )
 
@@ -61,6 +62,7 @@ func TestBlocksHaveOneOwner(t *testing.T) {
 // TestAddressIsFreeWhileProgramsStart: a child process has a copy of each of our sockets until it executes its program.
 func TestAddressIsFreeWhileProgramsStart(t *testing.T) {
 	var starts sync.WaitGroup
+	var started atomic.Int32
 	t.Cleanup(starts.Wait)
 	for range 4 {
 		starts.Go(func() {
@@ -69,14 +71,18 @@ func TestAddressIsFreeWhileProgramsStart(t *testing.T) {
 					t.Error(err)
 					return
 				}
+				started.Add(1)
 			}
 		})
 	}
-	for range 2 * blockSize {
+	for started.Load() < 100 && !t.Failed() {
 		l, err := net.Listen("tcp", Of(t))
 		if err != nil {
 			t.Fatal(err)
 		}
 		l.Close()
+		if owned.next == owned.end {
+			owned.next -= blockSize - 1 // use the block again, because other tests need blocks too
+		}
 	}
 }
