@@ -97,7 +97,7 @@ func (n *namespace) try(command string) (string, error) {
 func (n *namespace) run(commands ...string) (out string) {
 	n.t.Helper()
 	for _, command := range commands {
-		// kubectl waits forever if a claim is replaced before it begins to watch, as the manual warns. So settled waits instead.
+		// kubectl waits forever if a claim is replaced before it begins to watch, as kubernetes.md warns. So settled waits instead.
 		if strings.HasPrefix(command, "kubectl delete pvc/") {
 			command += " --wait=false"
 		}
