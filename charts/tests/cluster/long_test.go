@@ -48,7 +48,8 @@ func TestAllValuesInstallAndUpgrade(t *testing.T) {
 				sets()
 				services()
 				claims := len(n.all("persistentvolumeclaims"))
-				n.run("helm uninstall isthmus --cascade foreground --wait")
+				// Without --wait: Helm 4 can stop waiting before it has seen a resource, and then fail because the resource exists.
+				n.run("helm uninstall isthmus --cascade foreground")
 				n.has("")
 				if left := len(n.all("persistentvolumeclaims")); left != claims {
 					t.Errorf("uninstalling left %d claims of %d", left, claims)

@@ -144,6 +144,9 @@ func (n *namespace) settled() (err error) {
 	}
 	sets, pods := n.all("statefulsets"), n.all("pods")
 	for name, set := range sets {
+		if set.Get("metadata", "deletionTimestamp") != nil {
+			err = errors.Join(err, fmt.Errorf("%s is being deleted", name))
+		}
 		replicas := set.Text("spec", "replicas")
 		if set.Text("status", "observedGeneration") != set.Text("metadata", "generation") || set.Text("status", "availableReplicas") != replicas {
 			err = errors.Join(err, fmt.Errorf("%s has the status %v", name, set.Get("status")))
