@@ -19,6 +19,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/standin"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
@@ -47,6 +48,15 @@ func TestTrino(t *testing.T) {
 	settings := newerThanTrino434.ReplaceAllString(l.isthmus("table", "login", "analytics", "--engine", "trino"), "")
 	trino := startTrino(t, settings+fmt.Sprintf(
 		"s3.region=us-east-1\ns3.endpoint=%s\ns3.path-style-access=true\ns3.aws-access-key=%s\ns3.aws-secret-key=%s\n", aws.URL, key, secret))
+
+	// Trino answers before its node has announced the catalog. Until then, no node is available to scan a table.
+	eventually.Succeeds(t, "Trino scans a table", func() error {
+		_, err := trino.rows("SELECT price FROM lake.default.shop_prices")
+		if err != nil && !strings.Contains(err.Error(), "No nodes available") {
+			t.Fatal(err)
+		}
+		return err
+	})
 
 	const newest = "SELECT from_utf8(kafka_key), max_by(price, kafka_offset) FROM lake.default.shop_prices GROUP BY 1"
 	for query, want := range map[string][]string{
