@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -47,7 +48,7 @@ type Relays struct {
 type relayPair struct {
 	*cluster
 	source, target *agent
-	client         *kgo.Client // for admin requests, and small records
+	client         *kgo.Client // for small records
 }
 
 // soakRelays runs the second part, and adds its findings to a report.
@@ -207,24 +208,43 @@ func (p *relayPair) overload(ctx context.Context, partition int32, result *Relay
 	return p.target.Signal(syscall.SIGCONT)
 }
 
-// ledBy returns a partition that an agent leads, once all agents agree on that.
+// ledBy returns a partition that an agent leads, once both agents agree on that. They disagree until gossip has told the target the
+// source's slot. Fillers that reached the source would be slowed by nothing, and would fill the bucket.
 func (p *relayPair) ledBy(ctx context.Context, a *agent, topic string) (partition int32, err error) {
-	err = until(ctx, a.Name+" leads a partition of "+topic, func() bool {
-		m, err := kadm.NewClient(p.client).Metadata(ctx, topic)
-		if err != nil || len(m.Brokers) < len(p.agents) {
-			return false
-		}
-		for _, b := range m.Brokers {
-			for _, x := range m.Topics[topic].Partitions.Sorted() {
-				if x.Leader == b.NodeID && fmt.Sprintf("%s:%d", b.Host, b.Port) == a.front.Address {
-					partition = x.Partition
-					return true
-				}
-			}
-		}
-		return false
-	})
-	return partition, err
+	var last error
+	if err := until(ctx, "both agents say that "+a.Name+" leads a partition of "+topic, func() bool {
+		atSource, sourceErr := p.leaders(ctx, p.source, topic)
+		atTarget, targetErr := p.leaders(ctx, p.target, topic)
+		partition, last = int32(slices.Index(atSource, a.front.Address)), errors.Join(sourceErr, targetErr)
+		return last == nil && partition >= 0 && slices.Equal(atSource, atTarget)
+	}); err != nil {
+		return 0, errors.Join(err, last)
+	}
+	return partition, nil
+}
+
+// leaders asks one agent for the address of each partition's leader.
+func (p *relayPair) leaders(ctx context.Context, asked *agent, topic string) (leaders []string, err error) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(asked.front.Address)) // a new one knows no other agent, and has cached nothing
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	m, err := kadm.NewClient(client).Metadata(ctx, topic)
+	if err != nil {
+		return nil, err
+	}
+	if len(m.Brokers) < len(p.agents) {
+		return nil, fmt.Errorf("%s knows %d of %d agents", asked.Name, len(m.Brokers), len(p.agents))
+	}
+	addresses := map[int32]string{}
+	for _, b := range m.Brokers {
+		addresses[b.NodeID] = fmt.Sprintf("%s:%d", b.Host, b.Port)
+	}
+	for _, x := range m.Topics[topic].Partitions.Sorted() {
+		leaders = append(leaders, addresses[x.Leader])
+	}
+	return leaders, nil
 }
 
 func (p *relayPair) send(ctx context.Context, topic string, partition int32, key string) error {
