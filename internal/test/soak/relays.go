@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/isthmusdata/isthmus/agentgroup"
 	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
@@ -118,7 +119,9 @@ func (p *relayPair) start(ctx context.Context) (err error) {
 		}
 		p.source = a
 	}
-	return nil
+	// The target settles first, and then leads all partitions for a moment. A client that asked then would bypass the source.
+	pause(ctx, agentgroup.Default().Settle)
+	return ctx.Err()
 }
 
 // run sends all kinds of records, and then compares the log with what the producers believe.
@@ -208,8 +211,8 @@ func (p *relayPair) overload(ctx context.Context, partition int32, result *Relay
 	return p.target.Signal(syscall.SIGCONT)
 }
 
-// ledBy returns a partition that an agent leads, once both agents agree on that. They disagree until gossip has told the target the
-// source's slot. Fillers that reached the source would be slowed by nothing, and would fill the bucket.
+// ledBy returns a partition that an agent leads, once both agents agree on that. They disagree until gossip has told the target
+// about the source. Fillers that reached the source would be slowed by nothing, and would fill the bucket.
 func (p *relayPair) ledBy(ctx context.Context, a *agent, topic string) (partition int32, err error) {
 	var last error
 	if err := until(ctx, "both agents say that "+a.Name+" leads a partition of "+topic, func() bool {
