@@ -61,6 +61,7 @@ func TestBlocksHaveOneOwner(t *testing.T) {
 
 // TestAddressIsFreeWhileProgramsStart: a child process has a copy of each of our sockets until it executes its program.
 func TestAddressIsFreeWhileProgramsStart(t *testing.T) {
+	t.Setenv("GORACE", "atexit_sleep_ms=0") // with the race detector, each program would sleep for a second
 	var starts sync.WaitGroup
 	var started atomic.Int32
 	t.Cleanup(starts.Wait)
