@@ -42,7 +42,7 @@ type groupCounts struct {
 	Assignments int64 `json:"assignments"` // times that a member was given partitions
 	Commits     int64 `json:"commits"`
 	Uncommitted int64 `json:"commits_without_success"`
-	Interrupted int64 `json:"interrupted"` // times that a client reported losing the group, and rejoined
+	Interrupted int64 `json:"interrupted"` // times that a client reported losing the group or a new connection, and went on
 }
 
 // member is one client of a group.
@@ -169,9 +169,10 @@ func (m *member) run(ctx context.Context) {
 			m.group.mu.Lock()
 			defer m.group.mu.Unlock()
 			var lost *kgo.ErrGroupSession
+			var closed *kgo.ErrFirstReadEOF // a fault ended a new connection. The member must still read every record
 			switch {
 			case ctx.Err() != nil || errors.Is(err, context.Canceled): // it leaves
-			case errors.As(err, &lost):
+			case errors.As(err, &lost), errors.As(err, &closed):
 				m.group.counts.Interrupted++
 			default:
 				m.group.fault("group %s, partition %d: %v", m.group.name, p, err)
