@@ -56,6 +56,12 @@ type fault struct {
 	run           func(context.Context, *injection) error
 }
 
+// disconnectsReaders reports whether the fault may close the connections of consumers. A fault of the bucket may do so too,
+// because an agent sends its clients to the agents that recover first.
+func (f fault) disconnectsReaders() bool {
+	return strings.Contains(f.kind, "fetch") || f.read == wholeFault
+}
+
 // injection is one fault in progress.
 type injection struct {
 	*cluster

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -30,6 +31,7 @@ type consumers struct {
 	committed map[int32]int64 // highest that was acknowledged
 	counts    groupCounts
 	faults    []string
+	closed    []time.Time // when members reported that a new connection closed before its first answer
 	members   []*member
 }
 
@@ -42,7 +44,7 @@ type groupCounts struct {
 	Assignments int64 `json:"assignments"` // times that a member was given partitions
 	Commits     int64 `json:"commits"`
 	Uncommitted int64 `json:"commits_without_success"`
-	Interrupted int64 `json:"interrupted"` // times that a client reported losing the group or a new connection, and went on
+	Interrupted int64 `json:"interrupted"` // times that a client reported losing the group, and went on
 }
 
 // member is one client of a group.
@@ -133,6 +135,19 @@ func (c *consumers) unread(ends map[int32]int64) (n int64) {
 	return n
 }
 
+// checkClosed reports the closed connections that no injected fault explains.
+func (c *consumers) checkClosed(injected []faultTimes) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, at := range c.closed {
+		if !slices.ContainsFunc(injected, func(f faultTimes) bool {
+			return f.fault.disconnectsReaders() && !at.Before(f.begin) && at.Before(f.end.Add(failoverTime))
+		}) {
+			c.fault("group %s: a new connection closed at %s, and no fault explains it", c.name, at.UTC().Format(time.RFC3339))
+		}
+	}
+}
+
 func (c *consumers) fault(format string, args ...any) {
 	if len(c.faults) < 20 {
 		c.faults = append(c.faults, fmt.Sprintf(format, args...))
@@ -169,11 +184,13 @@ func (m *member) run(ctx context.Context) {
 			m.group.mu.Lock()
 			defer m.group.mu.Unlock()
 			var lost *kgo.ErrGroupSession
-			var closed *kgo.ErrFirstReadEOF // a fault ended a new connection. The member must still read every record
+			var closed *kgo.ErrFirstReadEOF
 			switch {
 			case ctx.Err() != nil || errors.Is(err, context.Canceled): // it leaves
-			case errors.As(err, &lost), errors.As(err, &closed):
+			case errors.As(err, &lost):
 				m.group.counts.Interrupted++
+			case errors.As(err, &closed):
+				m.group.closed = append(m.group.closed, time.Now())
 			default:
 				m.group.fault("group %s, partition %d: %v", m.group.name, p, err)
 			}

@@ -344,6 +344,7 @@ func (s *soak) check(ctx context.Context, result bench.Result) error {
 		for len(g.members) > 0 {
 			g.leave(0, true)
 		}
+		g.checkClosed(s.faults)
 		r.Groups[g.name] = GroupPart{g.counts, g.unread(last)}
 		r.Wrong = append(r.Wrong, g.faults...)
 	}
