@@ -56,9 +56,13 @@ type fault struct {
 	run           func(context.Context, *injection) error
 }
 
-// disconnectsReaders reports whether the fault may close the connections of consumers. A fault of the bucket may do so too,
-// because an agent sends its clients to the agents that recover first.
+// disconnectsReaders reports whether the fault may close the connections of consumers. A long outage of the bucket or
+// the control plane may close them too, because an agent sends its clients to the agents that recover first.
 func (f fault) disconnectsReaders() bool {
+	switch f.kind {
+	case "freeze control", "all control nodes", "clocks ahead", "clocks behind":
+		return true
+	}
 	return strings.Contains(f.kind, "fetch") || f.read == wholeFault
 }
 

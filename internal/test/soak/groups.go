@@ -16,6 +16,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 )
 
+// commitTimeout is how long a member waits for a commit. Meanwhile it doesn't poll, so it learns of errors late.
+const commitTimeout = 10 * time.Second
+
 // consumers is one consumer group, whose members come and go. Each member reads, checks and then commits, so a group may reread
 // records after a rebalance. It must never
 //
@@ -44,7 +47,7 @@ type groupCounts struct {
 	Assignments int64 `json:"assignments"` // times that a member was given partitions
 	Commits     int64 `json:"commits"`
 	Uncommitted int64 `json:"commits_without_success"`
-	Interrupted int64 `json:"interrupted"` // times that a client reported losing the group, and went on
+	Interrupted int64 `json:"interrupted"` // times that a client lost its group session or a new connection, and went on
 }
 
 // member is one client of a group.
@@ -141,7 +144,7 @@ func (c *consumers) checkClosed(injected []faultTimes) {
 	defer c.mu.Unlock()
 	for _, at := range c.closed {
 		if !slices.ContainsFunc(injected, func(f faultTimes) bool {
-			return f.fault.disconnectsReaders() && !at.Before(f.begin) && at.Before(f.end.Add(failoverTime))
+			return f.fault.disconnectsReaders() && !at.Before(f.begin) && at.Before(f.end.Add(failoverTime+commitTimeout))
 		}) {
 			c.fault("group %s: a new connection closed at %s, and no fault explains it", c.name, at.UTC().Format(time.RFC3339))
 		}
@@ -190,6 +193,7 @@ func (m *member) run(ctx context.Context) {
 			case errors.As(err, &lost):
 				m.group.counts.Interrupted++
 			case errors.As(err, &closed):
+				m.group.counts.Interrupted++
 				m.group.closed = append(m.group.closed, time.Now())
 			default:
 				m.group.fault("group %s, partition %d: %v", m.group.name, p, err)
@@ -231,7 +235,7 @@ func (m *member) read(r *kgo.Record) {
 
 // commit commits what was read. The outcome may stay unknown, so only acknowledged commits count.
 func (m *member) commit(ctx context.Context) {
-	bounded, cancel := context.WithTimeout(ctx, 10*time.Second)
+	bounded, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
 	m.client.CommitOffsetsSync(bounded, m.client.UncommittedOffsets(), func(_ *kgo.Client, req *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) {
 		m.group.answered(req, resp, err)
