@@ -44,13 +44,8 @@ func Open(address, target string) (*Link, error) {
 	return l, nil
 }
 
-// accept starts accepting connections, initially or after Refuse.
+// accept starts accepting connections, initially or after Refuse. Once the link is open, the caller must hold l.mu.
 func (l *Link) accept() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.listener != nil {
-		return nil
-	}
 	listener, err := net.Listen("tcp", l.Address)
 	if err != nil {
 		return fmt.Errorf("listen for a link to %s: %w", l.target, err)
@@ -95,8 +90,14 @@ func (l *Link) Mute() {
 // Heal ends a cut of either kind.
 func (l *Link) Heal() error {
 	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.unmute()
-	l.mu.Unlock()
+	if l.listener != nil {
+		return nil
+	}
+	if err := freeport.Await(l.Address); err != nil {
+		return err
+	}
 	return l.accept()
 }
 

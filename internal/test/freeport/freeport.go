@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"net/netip"
 	"sync"
 	"syscall"
+	"time"
 )
 
 // Ports come in blocks. A process owns a block while it listens on the block's first port, so two test processes never
@@ -31,26 +33,58 @@ func Address() (string, error) {
 				return "", err
 			}
 		}
-		port := owned.next
+		address := fmt.Sprintf("127.0.0.1:%d", owned.next)
 		owned.next++
-		if err := probe(port); !errors.Is(err, syscall.EADDRINUSE) {
-			return fmt.Sprintf("127.0.0.1:%d", port), err
+		if err := probe(address); !errors.Is(err, syscall.EADDRINUSE) {
+			return address, err
 		}
 	}
 }
 
-// probe binds a port and releases it. No child process may start meanwhile, because its copy of the socket would keep the port
+// Await waits until addresses that this process has closed are free again. Closing isn't enough: a child process that another test
+// starts has a copy of each of our sockets until it executes its program. Await skips empty addresses.
+func Await(addresses ...string) error {
+	return await(time.Now().Add(30*time.Second), addresses...)
+}
+
+func await(deadline time.Time, addresses ...string) error {
+	for _, address := range addresses {
+		if address == "" {
+			continue
+		}
+		err := probe(address)
+		for errors.Is(err, syscall.EADDRINUSE) && time.Now().Before(deadline) {
+			time.Sleep(time.Millisecond)
+			err = probe(address)
+		}
+		if err != nil {
+			return fmt.Errorf("wait until %s is free: %w", address, err)
+		}
+	}
+	return nil
+}
+
+// probe tries an IPv4 address with TCP and UDP, because gossip needs both.
+func probe(address string) error {
+	parsed, err := netip.ParseAddrPort(address)
+	if err != nil || !parsed.Addr().Is4() {
+		return fmt.Errorf("%q is not an IPv4 address with a port", address)
+	}
+	return errors.Join(bind(syscall.SOCK_STREAM, parsed), bind(syscall.SOCK_DGRAM, parsed))
+}
+
+// bind binds a port and releases it. No child process may start meanwhile, because its copy of the socket would keep the port
 // for a moment. net.Listen can't be used here: on macOS it takes the same lock.
-func probe(port int) error {
+func bind(kind int, address netip.AddrPort) error {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
-	socket, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
+	socket, err := syscall.Socket(syscall.AF_INET, kind, 0)
 	if err != nil {
 		return fmt.Errorf("open a socket: %w", err)
 	}
 	return errors.Join(
 		syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1), // as net.Listen does
-		syscall.Bind(socket, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}, Port: port}),
+		syscall.Bind(socket, &syscall.SockaddrInet4{Addr: address.Addr().As4(), Port: int(address.Port())}),
 		syscall.Close(socket),
 	)
 }

@@ -1,12 +1,16 @@
 package freeport
 
 import (
+	"errors"
+	"io"
 	"net"
 	"os"
 	"os/exec"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
+	"time"
 )
 
 // TestAddressesDiffer: more addresses than a block has are all different, and all can be used.
@@ -40,6 +44,27 @@ func TestPortInUseIsSkipped(t *testing.T) {
 	owned.next--
 	if Of(t) == taken {
 		t.Errorf("got %s, which is in use", taken)
+	}
+}
+
+// TestAwaitReportsAnOpenSocket: waiting must not hide a socket that was never closed.
+func TestAwaitReportsAnOpenSocket(t *testing.T) {
+	for network, listen := range map[string]func(string) (io.Closer, error){
+		"tcp": func(address string) (io.Closer, error) { return net.Listen("tcp", address) },
+		"udp": func(address string) (io.Closer, error) { return net.ListenPacket("udp", address) },
+	} {
+		address := Of(t)
+		socket, err := listen(address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := await(time.Now(), "", Of(t), address); !errors.Is(err, syscall.EADDRINUSE) {
+			t.Errorf("%s, open: %v", network, err)
+		}
+		time.AfterFunc(10*time.Millisecond, func() { socket.Close() })
+		if err := Await(address); err != nil {
+			t.Errorf("%s, closed later: %v", network, err)
+		}
 	}
 }
 
@@ -77,11 +102,16 @@ func TestAddressIsFreeWhileProgramsStart(t *testing.T) {
 		})
 	}
 	for started.Load() < 100 && !t.Failed() {
-		l, err := net.Listen("tcp", Of(t))
-		if err != nil {
-			t.Fatal(err)
+		address := Of(t)
+		for _, use := range []string{"first", "second"} {
+			l, err := net.Listen("tcp", address)
+			if err != nil {
+				t.Fatalf("%s use: %v", use, err)
+			}
+			if err := errors.Join(l.Close(), Await(address)); err != nil {
+				t.Fatal(err)
+			}
 		}
-		l.Close()
 		if owned.next == owned.end {
 			owned.next -= blockSize - 1 // use the block again, because other tests need blocks too
 		}

@@ -118,7 +118,15 @@ func (l *testCluster) kill(name string) {
 // restart starts a killed agent again.
 func (l *testCluster) restart(name string) {
 	l.t.Helper()
-	l.must(l.startAgent(l.ctx, l.named(name)))
+	a := l.named(name)
+	l.must(freeport.Await(a.config.Gossip, a.config.Peer, a.config.HTTP))
+	if slices.Contains(a.config.Roles, "produce") || slices.Contains(a.config.Roles, "fetch") { // other roles don't listen there
+		l.must(freeport.Await(a.config.Kafka))
+	}
+	for _, listener := range a.config.Listeners {
+		l.must(freeport.Await(listener.Address))
+	}
+	l.must(l.startAgent(l.ctx, a))
 }
 
 // address is the address of an agent for Kafka clients.

@@ -140,6 +140,7 @@ func (l *testCluster) restartControl(meanwhile func()) {
 	if err := l.node.Stop(l.ctx); err != nil {
 		l.t.Fatalf("stop the control plane: %v", err)
 	}
+	l.must(freeport.Await(l.config.Listen, l.config.HTTP))
 	meanwhile()
 	deps := l.config.deps
 	deps.Registry = obs.NewRegistry()
