@@ -29,7 +29,7 @@ type Link struct {
 	running  sync.WaitGroup
 }
 
-// Open listens at an address and forwards to another. Port 0 picks a port that stays reserved while the link refuses connections.
+// Open listens at an IPv4 address and forwards to another. Port 0 picks a port that stays reserved while the link refuses connections.
 func Open(address, target string) (*Link, error) {
 	if address == "127.0.0.1:0" {
 		var err error

@@ -119,8 +119,8 @@ func (l *testCluster) kill(name string) {
 func (l *testCluster) restart(name string) {
 	l.t.Helper()
 	a := l.named(name)
-	l.must(freeport.Await(a.config.Gossip, a.config.Peer, a.config.HTTP))
-	if slices.Contains(a.config.Roles, "produce") || slices.Contains(a.config.Roles, "fetch") { // other roles don't listen there
+	l.must(freeport.Await(a.config.Gossip, a.config.Peer, a.config.HTTP, a.config.Health, a.config.Metrics))
+	if !slices.Equal(a.config.Roles, rolesOf("mirror")) { // an agent that only mirrors doesn't listen there
 		l.must(freeport.Await(a.config.Kafka))
 	}
 	for _, listener := range a.config.Listeners {
