@@ -55,6 +55,9 @@ func TestReadmeSharesATopic(t *testing.T) {
 	deniedByAWS(t, "a session from before the end reads", readAgain())
 
 	inviteAfterTheEnd(d)
+	d.runs("cost --write 10 --fanout 2", "10 MiB/s written, 20 MiB/s read")
+	d.runs("cost -o json", `"spent"`)
+	d.runs("cost --since 1h --write 10 -o json", `"spent"`)
 	d.runs("__complete topic describe --context real o", "orders")
 	d.types("", "context create other --control 127.0.0.1:1", 2, "unset ISTHMUS_PLAY")
 	d.types("", "invite create ads --account ads --topic later --yes", 2, "create it first")

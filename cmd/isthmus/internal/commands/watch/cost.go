@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/cost"
 	"github.com/isthmusdata/isthmus/internal/table"
@@ -53,7 +54,9 @@ docs/judge/cost.md has all formulas.`,
 		return cli.Configured(func(cmd *cobra.Command) error {
 			// With a context in use, cost still estimates what a workload would cost.
 			inUse := cmd.Flags().Lookup("control").Annotations[cli.FromContext] != nil && !c.given(cli.ContextFlag)
-			if c.given("since") || c.given("control") && !inUse {
+			// A playground sets --control for every command, so only the other flags tell what the user wants.
+			played := play.Current() != nil && len(c.estimateFlags()) > 0
+			if c.given("since") || c.given("control") && !inUse && !played {
 				return measure(cmd, args)
 			}
 			return c.estimate(cmd, cmd.Flags().Lookup("output").Value.String() == "json")
@@ -117,6 +120,16 @@ func (c *costCommand) addFlags(f *pflag.FlagSet) {
 	units.DurationVar(f, &c.freshness, "freshness", table.DefaultFreshness, "freshness of these tables")
 	f.Var(&c.since, "since", "measure the cluster instead of estimating: how far to look back, up to 31d")
 	f.StringVar(&c.prices, "prices", "", "YAML file with prices and figures to use instead of the built-in ones")
+}
+
+// estimateFlags returns the given flags that only an estimate uses. A cluster reports these figures itself.
+func (c *costCommand) estimateFlags() (flags []string) {
+	for _, name := range []string{"write", "read", "fanout", "compression", "zones", "partitions", "shares", "read-groups", "tables", "freshness"} {
+		if c.given(name) {
+			flags = append(flags, "--"+name)
+		}
+	}
+	return flags
 }
 
 // days is a duration that prints whole days as days.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
@@ -31,6 +32,9 @@ func (c *costCommand) measure(ctx context.Context, o *cli.Operator, _ []string) 
 	p, err := c.readPrices()
 	if err != nil {
 		return err
+	}
+	if unused := c.estimateFlags(); len(unused) > 0 {
+		o.Note("measuring the cluster and ignoring %s. For an estimate, leave out --since, --control and --context, and unset their variables", strings.Join(unused, ", "))
 	}
 	w := c.w
 	w.Tables = 0 // the cluster has its own
