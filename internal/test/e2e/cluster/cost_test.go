@@ -98,7 +98,7 @@ func TestCostOfACluster(t *testing.T) {
 		s := storage()
 		return s.GiB == 0 && s.Objects == 0 && s.GarbageGiB >= full.GiB && s.GarbageObjects >= full.Objects && s.AllMonth >= full.Month
 	})
-	if code, _, stderr := command(t, "cost", "--control", l.controlAddr(), "--write", "5", "--zones", "2", "--retention", "1d"); code != 0 || !strings.Contains(stderr, "ignoring --write, --zones.") {
+	if code, _, stderr := command(t, "cost", "--control", l.controlAddr(), "--write", "5", "--zone-aware", "--retention", "1d"); code != 0 || !strings.Contains(stderr, "ignoring --write, --zone-aware.") {
 		t.Errorf("with the flags of an estimate: exit code %d: %s", code, stderr)
 	}
 	if code, _, stderr := command(t, "cost", "--control", l.controlAddr(), "--since", "90d"); code == 0 || !strings.Contains(stderr, "90d") {

@@ -56,7 +56,9 @@ func TestReadmeSharesATopic(t *testing.T) {
 
 	inviteAfterTheEnd(d)
 	d.runs("cost --write 10 --fanout 2", "10 MiB/s written, 20 MiB/s read")
-	d.runs("cost -o json", `"spent"`)
+	d.runs("cost --cloud gcp --region europe-west1", "100 MiB/s written")
+	control := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(d.runs("cost --print-config"))
+	d.runs("cost --write 10 -o json --control "+control, `"spent"`)
 	d.runs("cost --since 1h --write 10 -o json", `"spent"`)
 	d.runs("__complete topic describe --context real o", "orders")
 	d.types("", "context create other --control 127.0.0.1:1", 2, "unset ISTHMUS_PLAY")

@@ -51,11 +51,11 @@ docs/judge/cost.md has all formulas.`,
 		if cli.ConsoleClient(cmd.Context()) != nil {
 			return measure(cmd, args)
 		}
+		typed := c.given("control") // before a playground sets it
 		return cli.Configured(func(cmd *cobra.Command) error {
-			// With a context in use, cost still estimates what a workload would cost.
+			// With a context or a playground in use, cost still estimates what a workload would cost.
 			inUse := cmd.Flags().Lookup("control").Annotations[cli.FromContext] != nil && !c.given(cli.ContextFlag)
-			// A playground sets --control for every command, so only the other flags tell what the user wants.
-			played := play.Current() != nil && len(c.estimateFlags()) > 0
+			played := play.Current() != nil && !typed
 			if c.given("since") || c.given("control") && !inUse && !played {
 				return measure(cmd, args)
 			}
@@ -124,7 +124,7 @@ func (c *costCommand) addFlags(f *pflag.FlagSet) {
 
 // estimateFlags returns the given flags that only an estimate uses. A cluster reports these figures itself.
 func (c *costCommand) estimateFlags() (flags []string) {
-	for _, name := range []string{"write", "read", "fanout", "compression", "zones", "partitions", "shares", "read-groups", "tables", "freshness"} {
+	for _, name := range []string{"write", "read", "fanout", "compression", "zones", "zone-aware", "partitions", "shares", "read-groups", "tables", "freshness"} {
 		if c.given(name) {
 			flags = append(flags, "--"+name)
 		}

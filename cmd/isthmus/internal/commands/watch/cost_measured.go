@@ -33,9 +33,6 @@ func (c *costCommand) measure(ctx context.Context, o *cli.Operator, _ []string) 
 	if err != nil {
 		return err
 	}
-	if unused := c.estimateFlags(); len(unused) > 0 {
-		o.Note("measuring the cluster and ignoring %s. For an estimate, leave out --since, --control and --context, and unset their variables", strings.Join(unused, ", "))
-	}
 	w := c.w
 	w.Tables = 0 // the cluster has its own
 	w.Retention, w.SegmentMiB = time.Duration(c.retention), float64(c.segment)/(1<<20)
@@ -44,6 +41,9 @@ func (c *costCommand) measure(ctx context.Context, o *cli.Operator, _ []string) 
 	}
 	if err := w.Validate(); err != nil {
 		return usage.Error{Err: err}
+	}
+	if unused := c.estimateFlags(); len(unused) > 0 {
+		o.Note("measuring the cluster and ignoring %s. For an estimate, leave out --since, --control and --context, and unset their variables", strings.Join(unused, ", "))
 	}
 	m, err := o.Client.Meter(ctx, since)
 	if err != nil {
