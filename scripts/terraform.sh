@@ -165,7 +165,7 @@ scan() {
   rm -rf "$copy"
   mkdir -p "$copy"
   folders | while read -r folder; do cp --parents "$folder"/*.tf "$copy"; done
-  CKV_PARSE_ERROR_FAIL=true "$offline" "$venv/bin/checkov" --directory "$copy" --framework terraform --skip-download --quiet --compact
+  CKV_PARSE_ERROR_FAIL=true "$offline" "$venv/bin/python" "$venv/bin/checkov" --directory "$copy" --framework terraform --skip-download --quiet --compact
 }
 
 all() {
