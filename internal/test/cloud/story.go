@@ -74,7 +74,8 @@ Go on? Type yes: `
 const (
 	terraformRoles = "main-control main-node story-start agent-prod agent-analytics agent-maintenance agent-mirror " +
 		"main-orders-prod-produce main-orders-analytics-fetch main-orders-maintenance-jobs"
-	commandRoles = "agent-partner main-orders-partner-fetch main-orders-mirror-fetch main-public-mirror-produce main-public-mirror-fetch main-public-maintenance-jobs"
+	commandRoles = "agent-partner main-orders-partner-fetch main-orders-mirror-fetch " +
+		"main-public-mirror-produce main-public-mirror-fetch main-public-maintenance-jobs main-public-analytics-fetch"
 )
 
 // check refuses accounts that have something with the story's names, because the story would change and delete it.

@@ -5,41 +5,44 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
 // checkBystanders runs the other workload of each existing VPC. It needs ECR, the log, Secrets Manager, STS and its own bucket.
 func (s *story) checkBystanders(ctx context.Context) error {
-	var both errgroup.Group
-	for name, side := range s.sides {
+	var both sync.WaitGroup
+	failures := make([]error, len(s.sides))
+	for i, name := range slices.Sorted(maps.Keys(s.sides)) {
+		side := s.sides[name]
 		if side.Definitions["bystander"] == "" {
 			continue
 		}
-		both.Go(func() error {
+		both.Go(func() {
 			task, err := side.runTask(ctx, side.Definitions["bystander"], side.VPC.Subnets, side.Groups, side.Bystander)
 			if err == nil {
 				_, err = side.finish(ctx, s.proof, task, 0)
 			}
 			if err != nil {
-				return fmt.Errorf("the bystander in %s: %w", name, err)
+				failures[i] = fmt.Errorf("the bystander in %s: %w", name, err)
 			}
-			return nil
 		})
 	}
-	return both.Wait()
+	both.Wait()
+	return errors.Join(failures...)
 }
 
 // clientCommands returns the words of the commands in sections of a page, after the shell has expanded them.
@@ -81,7 +84,7 @@ func (s *story) count(ctx context.Context) error {
 		return err
 	}
 	if s.pythonImage == "" || s.flinkImage == "" {
-		return s.reads(ctx)
+		return s.reads(ctx, "matches")
 	}
 	job, err := analytics.start(ctx, commands[1]...)
 	if err != nil {
@@ -96,10 +99,10 @@ func (s *story) count(ctx context.Context) error {
 	}), analytics.stopTasks(ctx, s.proof))
 }
 
-// reads checks that a client in analytics gets the first match.
-func (s *story) reads(ctx context.Context) error {
+// reads checks that a client in analytics gets the first match from a topic.
+func (s *story) reads(ctx context.Context, topic string) error {
 	analytics := s.sides["analytics"]
-	log, err := analytics.run(ctx, s.proof, "isthmus", "consume", "matches", "--brokers", analytics.bootstrap, "--max", "1", "--output", `offset %o\n`)
+	log, err := analytics.run(ctx, s.proof, "isthmus", "consume", topic, "--brokers", analytics.bootstrap, "--max", "1", "--output", `offset %o\n`)
 	if err == nil && !strings.Contains(log, "offset 0") {
 		err = fmt.Errorf("analytics reads no record: %s", log)
 	}
@@ -241,7 +244,11 @@ func (s *story) addMirror(ctx context.Context) error {
 	if err := s.keeps(ctx, "Add a mirror", true); err != nil {
 		return err
 	}
-	if _, err := s.shell(ctx, "isthmus mirror describe matches-public --wait "+(s.patience/2).String()); err != nil {
+	_, err := s.shell(ctx, "isthmus mirror describe matches-public --wait "+(s.patience/2).String())
+	if err == nil {
+		err = s.await(ctx, func() error { return s.reads(ctx, "matches-public") })
+	}
+	if err != nil {
 		status, failed := s.shell(ctx, "isthmus status || true")
 		return errors.Join(err, errors.New(status), failed)
 	}
@@ -264,13 +271,13 @@ func (s *story) revokePartner(ctx context.Context) error {
 }
 
 func (s *story) revokeAnalytics(ctx context.Context) error {
-	if err := s.reads(ctx); err != nil {
+	if err := s.reads(ctx, "matches"); err != nil {
 		return err
 	}
 	if err := errors.Join(s.follow(ctx, gameStudio, "Revoke"), s.keeps(ctx, "Apply again", false)); err != nil {
 		return err
 	}
-	if err := s.reads(ctx); !errors.Is(err, errFailed) {
+	if err := s.reads(ctx, "matches"); !errors.Is(err, errFailed) {
 		return errors.Join(errors.New("analytics is not refused"), err)
 	}
 	// Only ECS may assume the agents' role, so the story can't try their role at the bucket.

@@ -12,6 +12,7 @@ type edit struct{ file, old, new string }
 const (
 	twoAccounts = "examples/two-accounts/"
 	modules     = "terraform/modules/"
+	cannotStore = "the agent can't store records in share public"
 	accessFile  = "control/internal/access/access_file_apply.go"
 )
 
@@ -19,6 +20,7 @@ const (
 var mutants = []struct {
 	name, step, reason string
 	before             string // a step that must have run
+	logged             string // by the agent that mirrors, since only an agent's log has the cloud's own words
 	existing           bool
 	edits              []edit
 }{
@@ -64,10 +66,10 @@ policy = jsonencode({ Version = "2012-10-17", Statement = [
 		{accessFile, "isNewEntry(&f.groups, entry) && ", ""},
 		{accessFile, "next = proto.CloneOf(have)\n", "_ = have\n"},
 	}},
-	{name: "mirror-without-key", step: "mirror", reason: "kms:GenerateDataKey", edits: []edit{
+	{name: "mirror-without-key", before: "count", step: "mirror", reason: cannotStore, logged: "perform: kms:GenerateDataKey", edits: []edit{
 		{"cmd/isthmus/internal/mirrors/plan.go", "\tp.inherit(ctx, c)\n", "\tp.share.KMSKey = \"\"\n"},
 	}},
-	{name: "mirror-without-roles", step: "mirror", reason: "sts:AssumeRole", edits: []edit{
+	{name: "mirror-without-roles", before: "count", step: "mirror", reason: cannotStore, logged: "perform: sts:AssumeRole", edits: []edit{
 		{modules + "agent-group/main.tf", "isthmus-${var.cluster_id}-*-${var.name}", "isthmus-${var.cluster_id}-orders-${var.name}"},
 	}},
 }

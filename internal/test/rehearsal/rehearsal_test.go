@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -22,11 +23,13 @@ func must[T any](value T, err error) T {
 	return value
 }
 
+func logsOf(t *testing.T) string { return must(filepath.Abs("../../../.cache/rehearsal/" + t.Name())) }
+
 // rehearse runs the story of make cloud in a new world, and returns its report.
 func rehearse(t *testing.T, checkout, program string, options ...string) (report string, passed bool) {
 	t.Helper()
 	root := must(filepath.Abs("../../.."))
-	w := New(t, filepath.Join(root, ".cache/rehearsal", t.Name()))
+	w := New(t, logsOf(t))
 	w.Program, w.Clients = program, map[string]string{"python": root + "/.cache/clients/python-serializers/venv/bin", "flink": root + "/.cache/clients/flink"}
 	w.Workdir = root + "/examples/game-studio"
 	const domain = "example.com"
@@ -93,6 +96,10 @@ func TestMutants(t *testing.T) {
 			report, _ := rehearse(t, checkout, program, "-steps", "^("+m.before+"|"+m.step+")$", fmt.Sprint("-existing=", m.existing))
 			if !strings.Contains(report, "FAILED   "+m.step+" ") || !strings.Contains(report, m.reason) {
 				t.Errorf("the story must fail at the step %q, and say %q", m.step, m.reason)
+			}
+			has := func(log string) bool { return bytes.Contains(must(os.ReadFile(log)), []byte(m.logged)) }
+			if m.logged != "" && !slices.ContainsFunc(must(filepath.Glob(logsOf(t)+"/isthmus-agent-mirror-*.log")), has) {
+				t.Errorf("the agent that mirrors must log %q", m.logged)
 			}
 		})
 	}
