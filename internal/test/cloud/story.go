@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -141,7 +142,7 @@ func (s *story) prove(ctx context.Context) (passed bool) {
 		{"upgrade", s.underLoad(s.upgrade)}, {"stop nodes", s.underLoad(s.stopNodes)},
 		{"tls", s.useTLS}, {"revoke analytics", s.revokeAnalytics},
 	} {
-		if !passed || i >= always && !chosen.MatchString(step.name) || step.name == "tls" && s.tlsCert == "" {
+		if !passed || i >= always && !isChosen(chosen, step.name) || step.name == "tls" && s.tlsCert == "" {
 			s.results = append(s.results, result{name: step.name, skipped: true})
 			continue
 		}
@@ -154,6 +155,11 @@ func (s *story) prove(ctx context.Context) (passed bool) {
 	}
 	s.stays = !s.step(whole, "destroy", s.destroy)
 	return passed && !s.stays
+}
+
+// isChosen adds the step that writes records, if a chosen step reads them.
+func isChosen(chosen *regexp.Regexp, step string) bool {
+	return chosen.MatchString(step) || (step == "count" && slices.ContainsFunc([]string{"mirror", "revoke analytics"}, chosen.MatchString))
 }
 
 var resourceID = regexp.MustCompile(`\b([a-z]+-)+(svc-)?[0-9a-f]{8,}\b|\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b|\b[0-9a-f]{16,}\b|\b(ns|srv)-\w{16,}\b|\bZ[0-9A-Z]{12,}\b`)
@@ -258,6 +264,12 @@ func (s *story) setVariables(folder, name string, values object) error {
 	return errors.Join(err, os.WriteFile(s.path(folder, name+".auto.tfvars.json"), text, 0o600))
 }
 
+const (
+	forgetVolumes = `touch volumes-forgotten; terraform state list | { grep aws_ebs_volume || true; } | xargs -r -d '\n' terraform state rm`
+	// The manual's apply may fail for the same reason as a step before. What is protected needs only a part of that apply.
+	unprotect = "[ -e volumes-forgotten ] || terraform apply -target=module.bucket -target=module.control_plane || true"
+)
+
 // destroy follows the manual as far as a failure has left anything, and then deletes what the manual says stays.
 func (s *story) destroy(ctx context.Context) error {
 	var failures []error
@@ -268,12 +280,11 @@ func (s *story) destroy(ctx context.Context) error {
 	}
 	if applied(example) {
 		if s.ami != "" { // as docs/start/terraform.md says. A later apply would create new volumes
-			s.beforeDestroy = "terraform state list | { grep aws_ebs_volume || true; } | xargs -r -d '\\n' terraform state rm"
+			s.beforeDestroy = forgetVolumes
 		}
 		if err := s.follow(ctx, manual, "Destroy"); err != nil {
 			try(nil, err)
-			// The apply may have failed for the same reason as a step before. What is protected needs only a part of it.
-			try(s.shell(ctx, "terraform apply -target=module.bucket -target=module.control_plane || true\n"+s.beforeDestroy+"\nterraform destroy"))
+			try(s.shell(ctx, unprotect+"\n"+s.beforeDestroy+"\nterraform destroy"))
 		}
 	}
 	if applied(company) {

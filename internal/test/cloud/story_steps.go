@@ -281,11 +281,18 @@ func (s *story) revokeAnalytics(ctx context.Context) error {
 		return errors.Join(errors.New("analytics is not refused"), err)
 	}
 	// Only ECS may assume the agents' role, so the story can't try their role at the bucket.
-	policies, err := iam.NewFromConfig(s.production.config).ListRolePolicies(ctx, &iam.ListRolePoliciesInput{RoleName: new("isthmus-main-orders-analytics-fetch")})
-	if err == nil && !slices.Contains(policies.PolicyNames, "IsthmusRevoked") {
-		err = errors.New("the role of analytics at the bucket is open")
+	text, err := s.export(ctx)
+	roles := regexp.MustCompile(`isthmus-main-\w+-analytics-fetch`).FindAllString(text, -1)
+	if err != nil || len(roles) == 0 {
+		return errors.Join(errors.New("the export names no role of analytics"), err)
 	}
-	return err
+	for _, role := range roles {
+		policies, err := iam.NewFromConfig(s.production.config).ListRolePolicies(ctx, &iam.ListRolePoliciesInput{RoleName: &role})
+		if err != nil || !slices.Contains(policies.PolicyNames, "IsthmusRevoked") {
+			return errors.Join(fmt.Errorf("the role %s is not closed", role), err)
+		}
+	}
+	return nil
 }
 
 // useTLS stores the user's certificate for production's agents, and writes over TLS.

@@ -3,6 +3,8 @@ package main
 import (
 	"errors"
 	"os"
+	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -29,6 +31,22 @@ func TestTheStorysReportNamesNothingOfTheUser(t *testing.T) {
 	for _, word := range []string{"acme", "0a1b2c", "1234abcd", "222222"} {
 		if strings.Contains(report, word) {
 			t.Errorf("the report has %q:\n%s", word, report)
+		}
+	}
+}
+
+func TestNoApplyFollowsOnceTheVolumesHaveLeftTheState(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), "bash", "-ec", strings.Join([]string{`terraform() { echo "$1"; }`, unprotect, forgetVolumes, unprotect}, "\n"))
+	cmd.Dir = t.TempDir()
+	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "apply\n" {
+		t.Errorf("the script says %q: %v", out, err)
+	}
+}
+
+func TestAStepThatReadsGetsRecords(t *testing.T) {
+	for pattern, want := range map[string]bool{"mirror|destroy": true, "revoke": true, "count": true, "scale": false} {
+		if got := isChosen(regexp.MustCompile(pattern), "count"); got != want {
+			t.Errorf("-steps %s runs count: %v", pattern, got)
 		}
 	}
 }

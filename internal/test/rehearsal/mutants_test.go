@@ -66,10 +66,10 @@ policy = jsonencode({ Version = "2012-10-17", Statement = [
 		{accessFile, "isNewEntry(&f.groups, entry) && ", ""},
 		{accessFile, "next = proto.CloneOf(have)\n", "_ = have\n"},
 	}},
-	{name: "mirror-without-key", before: "count", step: "mirror", reason: cannotStore, logged: "perform: kms:GenerateDataKey", edits: []edit{
+	{name: "mirror-without-key", step: "mirror", reason: cannotStore, logged: "perform: kms:GenerateDataKey", edits: []edit{
 		{"cmd/isthmus/internal/mirrors/plan.go", "\tp.inherit(ctx, c)\n", "\tp.share.KMSKey = \"\"\n"},
 	}},
-	{name: "mirror-without-roles", before: "count", step: "mirror", reason: cannotStore, logged: "perform: sts:AssumeRole", edits: []edit{
+	{name: "mirror-without-roles", step: "mirror", reason: cannotStore, logged: "perform: sts:AssumeRole", edits: []edit{
 		{modules + "agent-group/main.tf", "isthmus-${var.cluster_id}-*-${var.name}", "isthmus-${var.cluster_id}-orders-${var.name}"},
 	}},
 }
