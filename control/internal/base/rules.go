@@ -54,6 +54,8 @@ const (
 	MirrorRules      = 10 // mirrors, and their role
 
 	AccessFileRules = 11 // the access file, and snapshots of version 17
+
+	SourceHistoryRules = 12 // mirrors leave retention to their sources, and notice when Kafka's history changes
 )
 
 // SchemaSnapshot is the first version of snapshots with the schema registry and its budget.

@@ -407,9 +407,12 @@ type Position struct {
 	Missed      int64                  `protobuf:"varint,5,opt,name=missed,proto3" json:"missed,omitempty"`                              // offsets that were gone before they were copied, or that the mirror has lost
 	MissedAt    int64                  `protobuf:"varint,6,opt,name=missed_at,json=missedAt,proto3" json:"missed_at,omitempty"`
 	// Of a compacted topic at Kafka: the partition has all tombstones that it needs from before this time. 0: it has no record yet.
-	CompleteAt    int64    `protobuf:"varint,7,opt,name=complete_at,json=completeAt,proto3" json:"complete_at,omitempty"`
-	Misfits       *Misfits `protobuf:"bytes,8,opt,name=misfits,proto3" json:"misfits,omitempty"`
-	Late          int64    `protobuf:"varint,9,opt,name=late,proto3" json:"late,omitempty"` // offsets that the source has got after a promotion, from next on
+	CompleteAt int64    `protobuf:"varint,7,opt,name=complete_at,json=completeAt,proto3" json:"complete_at,omitempty"`
+	Misfits    *Misfits `protobuf:"bytes,8,opt,name=misfits,proto3" json:"misfits,omitempty"`
+	Late       int64    `protobuf:"varint,9,opt,name=late,proto3" json:"late,omitempty"` // offsets that the source has got after a promotion, from next on
+	// Of a topic at Kafka, from rules 12 on.
+	Checksum      uint32 `protobuf:"fixed32,10,opt,name=checksum,proto3" json:"checksum,omitempty"`      // Kafka's, of the batch with the offset before next; 0: unknown
+	Uncompacted   bool   `protobuf:"varint,11,opt,name=uncompacted,proto3" json:"uncompacted,omitempty"` // the partition has caught up while compaction was off, and no agent has seen it on since
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -507,6 +510,20 @@ func (x *Position) GetLate() int64 {
 	return 0
 }
 
+func (x *Position) GetChecksum() uint32 {
+	if x != nil {
+		return x.Checksum
+	}
+	return 0
+}
+
+func (x *Position) GetUncompacted() bool {
+	if x != nil {
+		return x.Uncompacted
+	}
+	return false
+}
+
 // Misfits are records that a filter has withheld because it couldn't judge them.
 type Misfits struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -576,8 +593,8 @@ func (x *Misfits) GetLastAt() int64 {
 	return 0
 }
 
-// Span says that an agent has examined the source's offsets from "from" until next. It counts only if from and from_epoch are the
-// partition's next and epoch, and if version and incarnation are current.
+// Span says that an agent has examined the source's offsets from "from" until next. It counts only if from, from_epoch and
+// from_checksum are the partition's position, and if version and incarnation are current.
 type Span struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Row           uint32                 `protobuf:"varint,1,opt,name=row,proto3" json:"row,omitempty"` // in a commit's manifest; ascending
@@ -590,6 +607,8 @@ type Span struct {
 	Version       uint32                 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"`
 	Incarnation   uint32                 `protobuf:"varint,9,opt,name=incarnation,proto3" json:"incarnation,omitempty"` // of the Work from which the agent had its position before it began to read
 	Misfits       *Misfits               `protobuf:"bytes,10,opt,name=misfits,proto3" json:"misfits,omitempty"`
+	FromChecksum  uint32                 `protobuf:"fixed32,11,opt,name=from_checksum,json=fromChecksum,proto3" json:"from_checksum,omitempty"`
+	Checksum      uint32                 `protobuf:"fixed32,12,opt,name=checksum,proto3" json:"checksum,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -694,6 +713,20 @@ func (x *Span) GetMisfits() *Misfits {
 	return nil
 }
 
+func (x *Span) GetFromChecksum() uint32 {
+	if x != nil {
+		return x.FromChecksum
+	}
+	return 0
+}
+
+func (x *Span) GetChecksum() uint32 {
+	if x != nil {
+		return x.Checksum
+	}
+	return 0
+}
+
 // Report is what an agent tells the leader about twice a second. Repeating one is harmless.
 type Report struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
@@ -780,6 +813,7 @@ type Progress struct {
 	Stop             string                 `protobuf:"bytes,4,opt,name=stop,proto3" json:"stop,omitempty"`                                                                                                               // why the mirror can't be right any more
 	SourcePartitions int32                  `protobuf:"varint,5,opt,name=source_partitions,json=sourcePartitions,proto3" json:"source_partitions,omitempty"`                                                              // at Kafka; 0: not said
 	SourceConfig     map[string]string      `protobuf:"bytes,6,rep,name=source_config,json=sourceConfig,proto3" json:"source_config,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // at Kafka: the values of mirroring.Configs; empty: not said
+	Recreated        int64                  `protobuf:"varint,7,opt,name=recreated,proto3" json:"recreated,omitempty"`                                                                                                    // see Status
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -856,6 +890,13 @@ func (x *Progress) GetSourceConfig() map[string]string {
 	return nil
 }
 
+func (x *Progress) GetRecreated() int64 {
+	if x != nil {
+		return x.Recreated
+	}
+	return 0
+}
+
 type PartitionProgress struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Index         int32                  `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
@@ -865,6 +906,8 @@ type PartitionProgress struct {
 	SourceEnd     *int64                 `protobuf:"varint,5,opt,name=source_end,json=sourceEnd,proto3,oneof" json:"source_end,omitempty"`               // the high watermark. Without it, lag_ms isn't said either
 	LagMs         int64                  `protobuf:"varint,6,opt,name=lag_ms,json=lagMs,proto3" json:"lag_ms,omitempty"`                                 // how long the oldest record that isn't copied has waited; 0: there is none
 	CompleteMsAgo *int64                 `protobuf:"varint,7,opt,name=complete_ms_ago,json=completeMsAgo,proto3,oneof" json:"complete_ms_ago,omitempty"` // when the source last had nothing beyond what is placed now
+	SeenAt        int64                  `protobuf:"varint,8,opt,name=seen_at,json=seenAt,proto3" json:"seen_at,omitempty"`                              // source_end was read at this time or later; 0: not said
+	SourceStable  *int64                 `protobuf:"varint,9,opt,name=source_stable,json=sourceStable,proto3,oneof" json:"source_stable,omitempty"`      // the last stable offset
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -944,6 +987,20 @@ func (x *PartitionProgress) GetLagMs() int64 {
 func (x *PartitionProgress) GetCompleteMsAgo() int64 {
 	if x != nil && x.CompleteMsAgo != nil {
 		return *x.CompleteMsAgo
+	}
+	return 0
+}
+
+func (x *PartitionProgress) GetSeenAt() int64 {
+	if x != nil {
+		return x.SeenAt
+	}
+	return 0
+}
+
+func (x *PartitionProgress) GetSourceStable() int64 {
+	if x != nil && x.SourceStable != nil {
+		return *x.SourceStable
 	}
 	return 0
 }
@@ -1354,6 +1411,7 @@ type SourceTopic struct {
 	Id            []byte                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
 	Config        map[string]string      `protobuf:"bytes,4,rep,name=config,proto3" json:"config,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the values of mirroring.Configs
 	Partitions    []*SourcePartition     `protobuf:"bytes,5,rep,name=partitions,proto3" json:"partitions,omitempty"`                                                                   // by index
+	Uncopied      []string               `protobuf:"bytes,6,rep,name=uncopied,proto3" json:"uncopied,omitempty"`                                                                       // NAME=VALUE of the other configs that are set for it, or that a mirror can't have
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1419,6 +1477,13 @@ func (x *SourceTopic) GetConfig() map[string]string {
 func (x *SourceTopic) GetPartitions() []*SourcePartition {
 	if x != nil {
 		return x.Partitions
+	}
+	return nil
+}
+
+func (x *SourceTopic) GetUncopied() []string {
+	if x != nil {
+		return x.Uncopied
 	}
 	return nil
 }
@@ -1517,8 +1582,11 @@ type Status struct {
 	Late           int64              `protobuf:"varint,12,opt,name=late,proto3" json:"late,omitempty"`
 	Bytes          int64              `protobuf:"varint,13,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	PartitionCount int32              `protobuf:"varint,14,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
-	Partitions     []*PartitionStatus `protobuf:"bytes,15,rep,name=partitions,proto3" json:"partitions,omitempty"` // only if one mirror was asked for
-	Readers        []string           `protobuf:"bytes,16,rep,name=readers,proto3" json:"readers,omitempty"`       // groups with a grant to fetch in its share, or for its table
+	Partitions     []*PartitionStatus `protobuf:"bytes,15,rep,name=partitions,proto3" json:"partitions,omitempty"`                         // only if one mirror was asked for
+	Readers        []string           `protobuf:"bytes,16,rep,name=readers,proto3" json:"readers,omitempty"`                               // groups with a grant to fetch in its share, or for its table
+	SeenMsAgo      *int64             `protobuf:"varint,17,opt,name=seen_ms_ago,json=seenMsAgo,proto3,oneof" json:"seen_ms_ago,omitempty"` // the ends of all its source's partitions were read since then; absent: unknown
+	Delay          string             `protobuf:"bytes,18,opt,name=delay,proto3" json:"delay,omitempty"`                                   // why a mirror without a fault stands still
+	Recreated      int64              `protobuf:"varint,19,opt,name=recreated,proto3" json:"recreated,omitempty"`                          // of a promoted mirror: the offsets of a new topic at Kafka that has its source's name
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1665,6 +1733,27 @@ func (x *Status) GetReaders() []string {
 	return nil
 }
 
+func (x *Status) GetSeenMsAgo() int64 {
+	if x != nil && x.SeenMsAgo != nil {
+		return *x.SeenMsAgo
+	}
+	return 0
+}
+
+func (x *Status) GetDelay() string {
+	if x != nil {
+		return x.Delay
+	}
+	return ""
+}
+
+func (x *Status) GetRecreated() int64 {
+	if x != nil {
+		return x.Recreated
+	}
+	return 0
+}
+
 type PartitionStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Position      *Position              `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
@@ -1672,6 +1761,7 @@ type PartitionStatus struct {
 	End           int64                  `protobuf:"varint,3,opt,name=end,proto3" json:"end,omitempty"`
 	SourceEnd     *int64                 `protobuf:"varint,4,opt,name=source_end,json=sourceEnd,proto3,oneof" json:"source_end,omitempty"`
 	LagMs         int64                  `protobuf:"varint,5,opt,name=lag_ms,json=lagMs,proto3" json:"lag_ms,omitempty"`
+	SourceStable  *int64                 `protobuf:"varint,6,opt,name=source_stable,json=sourceStable,proto3,oneof" json:"source_stable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1741,6 +1831,13 @@ func (x *PartitionStatus) GetLagMs() int64 {
 	return 0
 }
 
+func (x *PartitionStatus) GetSourceStable() int64 {
+	if x != nil && x.SourceStable != nil {
+		return *x.SourceStable
+	}
+	return 0
+}
+
 var File_internal_mirroring_mirrorpb_mirror_proto protoreflect.FileDescriptor
 
 const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
@@ -1772,7 +1869,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x05where\x18\x02 \x03(\tR\x05where\x12\x12\n" +
 	"\x04keep\x18\x03 \x03(\tR\x04keep\x12\x12\n" +
 	"\x04hash\x18\x04 \x03(\tR\x04hash\x12-\n" +
-	"\x12secret_fingerprint\x18\x05 \x01(\tR\x11secretFingerprint\"\x8d\x02\n" +
+	"\x12secret_fingerprint\x18\x05 \x01(\tR\x11secretFingerprint\"\xcb\x02\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x03R\x04next\x12\x14\n" +
@@ -1783,14 +1880,17 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\vcomplete_at\x18\a \x01(\x03R\n" +
 	"completeAt\x124\n" +
 	"\amisfits\x18\b \x01(\v2\x1a.isthmus.mirror.v1.MisfitsR\amisfits\x12\x12\n" +
-	"\x04late\x18\t \x01(\x03R\x04late\"z\n" +
+	"\x04late\x18\t \x01(\x03R\x04late\x12\x1a\n" +
+	"\bchecksum\x18\n" +
+	" \x01(\aR\bchecksum\x12 \n" +
+	"\vuncompacted\x18\v \x01(\bR\vuncompacted\"z\n" +
 	"\aMisfits\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x03R\x05count\x12\x1f\n" +
 	"\vlast_offset\x18\x02 \x01(\x03R\n" +
 	"lastOffset\x12\x1f\n" +
 	"\vlast_reason\x18\x03 \x01(\tR\n" +
 	"lastReason\x12\x17\n" +
-	"\alast_at\x18\x04 \x01(\x03R\x06lastAt\"\x95\x02\n" +
+	"\alast_at\x18\x04 \x01(\x03R\x06lastAt\"\xd6\x02\n" +
 	"\x04Span\x12\x10\n" +
 	"\x03row\x18\x01 \x01(\rR\x03row\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x03R\x04from\x12\x12\n" +
@@ -1803,13 +1903,15 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\aversion\x18\b \x01(\rR\aversion\x12 \n" +
 	"\vincarnation\x18\t \x01(\rR\vincarnation\x124\n" +
 	"\amisfits\x18\n" +
-	" \x01(\v2\x1a.isthmus.mirror.v1.MisfitsR\amisfits\"\xd5\x01\n" +
+	" \x01(\v2\x1a.isthmus.mirror.v1.MisfitsR\amisfits\x12#\n" +
+	"\rfrom_checksum\x18\v \x01(\aR\ffromChecksum\x12\x1a\n" +
+	"\bchecksum\x18\f \x01(\aR\bchecksum\"\xd5\x01\n" +
 	"\x06Report\x12\x18\n" +
 	"\asources\x18\x01 \x03(\tR\asources\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\x125\n" +
 	"\amirrors\x18\x03 \x03(\v2\x1b.isthmus.mirror.v1.ProgressR\amirrors\x123\n" +
 	"\aanswers\x18\x04 \x03(\v2\x19.isthmus.mirror.v1.AnswerR\aanswers\x12-\n" +
-	"\x12secret_fingerprint\x18\x05 \x01(\tR\x11secretFingerprint\"\xd7\x02\n" +
+	"\x12secret_fingerprint\x18\x05 \x01(\tR\x11secretFingerprint\"\xf5\x02\n" +
 	"\bProgress\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12D\n" +
 	"\n" +
@@ -1818,10 +1920,11 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x05fault\x18\x03 \x01(\tR\x05fault\x12\x12\n" +
 	"\x04stop\x18\x04 \x01(\tR\x04stop\x12+\n" +
 	"\x11source_partitions\x18\x05 \x01(\x05R\x10sourcePartitions\x12R\n" +
-	"\rsource_config\x18\x06 \x03(\v2-.isthmus.mirror.v1.Progress.SourceConfigEntryR\fsourceConfig\x1a?\n" +
+	"\rsource_config\x18\x06 \x03(\v2-.isthmus.mirror.v1.Progress.SourceConfigEntryR\fsourceConfig\x12\x1c\n" +
+	"\trecreated\x18\a \x01(\x03R\trecreated\x1a?\n" +
 	"\x11SourceConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa9\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfe\x02\n" +
 	"\x11PartitionProgress\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12%\n" +
 	"\x0ewants_position\x18\x02 \x01(\bR\rwantsPosition\x12)\n" +
@@ -1830,9 +1933,12 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\n" +
 	"source_end\x18\x05 \x01(\x03H\x00R\tsourceEnd\x88\x01\x01\x12\x15\n" +
 	"\x06lag_ms\x18\x06 \x01(\x03R\x05lagMs\x12+\n" +
-	"\x0fcomplete_ms_ago\x18\a \x01(\x03H\x01R\rcompleteMsAgo\x88\x01\x01B\r\n" +
+	"\x0fcomplete_ms_ago\x18\a \x01(\x03H\x01R\rcompleteMsAgo\x88\x01\x01\x12\x17\n" +
+	"\aseen_at\x18\b \x01(\x03R\x06seenAt\x12(\n" +
+	"\rsource_stable\x18\t \x01(\x03H\x02R\fsourceStable\x88\x01\x01B\r\n" +
 	"\v_source_endB\x12\n" +
-	"\x10_complete_ms_ago\"\x8c\x02\n" +
+	"\x10_complete_ms_agoB\x10\n" +
+	"\x0e_source_stable\"\x8c\x02\n" +
 	"\x04Work\x12 \n" +
 	"\vincarnation\x18\x01 \x01(\rR\vincarnation\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x16\n" +
@@ -1873,7 +1979,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\fhas_registry\x18\x04 \x01(\bR\vhasRegistry\x126\n" +
 	"\x06topics\x18\x05 \x03(\v2\x1e.isthmus.mirror.v1.SourceTopicR\x06topics\x12\x18\n" +
 	"\amembers\x18\x06 \x01(\x05R\amembers\x12!\n" +
-	"\fother_topics\x18\a \x01(\x05R\votherTopics\"\x8a\x02\n" +
+	"\fother_topics\x18\a \x01(\x05R\votherTopics\"\xa6\x02\n" +
 	"\vSourceTopic\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05fault\x18\x02 \x01(\tR\x05fault\x12\x0e\n" +
@@ -1881,7 +1987,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x06config\x18\x04 \x03(\v2*.isthmus.mirror.v1.SourceTopic.ConfigEntryR\x06config\x12B\n" +
 	"\n" +
 	"partitions\x18\x05 \x03(\v2\".isthmus.mirror.v1.SourcePartitionR\n" +
-	"partitions\x1a9\n" +
+	"partitions\x12\x1a\n" +
+	"\buncopied\x18\x06 \x03(\tR\buncopied\x1a9\n" +
 	"\vConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x01\n" +
@@ -1891,7 +1998,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x03end\x18\x03 \x01(\x03R\x03end\x12\x1f\n" +
 	"\bposition\x18\x04 \x01(\x03H\x00R\bposition\x88\x01\x01\x12\x1a\n" +
 	"\bmetadata\x18\x05 \x01(\tR\bmetadataB\v\n" +
-	"\t_position\"\x91\x04\n" +
+	"\t_position\"\xfa\x04\n" +
 	"\x06Status\x121\n" +
 	"\x06mirror\x18\x01 \x01(\v2\x19.isthmus.mirror.v1.MirrorR\x06mirror\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -1912,16 +2019,22 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x0f \x03(\v2\".isthmus.mirror.v1.PartitionStatusR\n" +
 	"partitions\x12\x18\n" +
-	"\areaders\x18\x10 \x03(\tR\areadersB\t\n" +
-	"\a_lag_ms\"\xbc\x01\n" +
+	"\areaders\x18\x10 \x03(\tR\areaders\x12#\n" +
+	"\vseen_ms_ago\x18\x11 \x01(\x03H\x01R\tseenMsAgo\x88\x01\x01\x12\x14\n" +
+	"\x05delay\x18\x12 \x01(\tR\x05delay\x12\x1c\n" +
+	"\trecreated\x18\x13 \x01(\x03R\trecreatedB\t\n" +
+	"\a_lag_msB\x0e\n" +
+	"\f_seen_ms_ago\"\xf8\x01\n" +
 	"\x0fPartitionStatus\x127\n" +
 	"\bposition\x18\x01 \x01(\v2\x1b.isthmus.mirror.v1.PositionR\bposition\x12\x14\n" +
 	"\x05start\x18\x02 \x01(\x03R\x05start\x12\x10\n" +
 	"\x03end\x18\x03 \x01(\x03R\x03end\x12\"\n" +
 	"\n" +
 	"source_end\x18\x04 \x01(\x03H\x00R\tsourceEnd\x88\x01\x01\x12\x15\n" +
-	"\x06lag_ms\x18\x05 \x01(\x03R\x05lagMsB\r\n" +
-	"\v_source_end*Z\n" +
+	"\x06lag_ms\x18\x05 \x01(\x03R\x05lagMs\x12(\n" +
+	"\rsource_stable\x18\x06 \x01(\x03H\x01R\fsourceStable\x88\x01\x01B\r\n" +
+	"\v_source_endB\x10\n" +
+	"\x0e_source_stable*Z\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fSTATE_FOLLOWING\x10\x01\x12\x11\n" +
