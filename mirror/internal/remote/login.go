@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sasl"
@@ -16,11 +17,25 @@ import (
 // dialTimeout leaves time to try another broker within patience.
 const dialTimeout = 3 * time.Second
 
+// mskGap is the time between two connections to one broker. With IAM, MSK's smallest brokers take 4 a second from all clients together.
+const mskGap = 500 * time.Millisecond
+
 // loginError says why the agent has nothing to log in with.
 type loginError struct{ error }
 
 func dialer(k *source.Kafka) func(ctx context.Context, network, address string) (net.Conn, error) {
+	var turns sync.Map // for each address, a channel that is full during a gap
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		if k.Mechanism == source.MSKIAM {
+			stored, _ := turns.LoadOrStore(address, make(chan struct{}, 1))
+			turn := stored.(chan struct{})
+			select {
+			case turn <- struct{}{}:
+				time.AfterFunc(mskGap, func() { <-turn })
+			case <-ctx.Done():
+				return nil, ctx.Err()
+			}
+		}
 		config, err := k.TLS(address)
 		if err != nil {
 			return nil, loginError{err}

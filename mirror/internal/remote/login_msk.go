@@ -35,7 +35,9 @@ func (m *mskIAM) credentials(ctx context.Context) (aws.Credentials, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.provider == nil {
-		loaded, err := awsconfig.Load(ctx, config.WithDefaultRegion(m.region))
+		// MSK refuses credentials that are about to expire, with "Session too short".
+		early := config.WithCredentialsCacheOptions(func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = 5 * time.Minute })
+		loaded, err := awsconfig.Load(ctx, config.WithDefaultRegion(m.region), early)
 		if err != nil {
 			return aws.Credentials{}, err
 		}
