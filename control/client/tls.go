@@ -98,7 +98,9 @@ func (r *verifyingTransport) ClientHandshake(ctx context.Context, authority stri
 		err = fmt.Errorf("%w: %w (check the clocks of both machines; if they are right, renew its certificate)", ErrStranger, invalid)
 		r.failure.err.Store(&err)
 	case errors.As(err, &unverified):
-		err = fmt.Errorf("%w: %w (name its authority with --control-ca, or its pin with --control-pin)", ErrStranger, unverified.Err)
+		_, remedy := certs.Distrust(err, "connect with a name that it has, or name its pin with --control-pin",
+			"name its authority with --control-ca, or its pin with --control-pin")
+		err = fmt.Errorf("%w: %w (%s)", ErrStranger, unverified.Err, remedy)
 		r.failure.err.Store(&err)
 	case errors.Is(err, errPin):
 		err = fmt.Errorf("%w: %w", ErrStranger, err)

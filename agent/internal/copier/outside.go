@@ -12,10 +12,12 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/internal/certs"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/source"
@@ -92,7 +94,10 @@ func (o *outside) get(ctx context.Context, path string, into any) error {
 		body, err = io.ReadAll(io.LimitReader(response.Body, maxAnswerBytes+1))
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return &fault{public: "the agent doesn't trust the registry's certificate: check url and tls-ca", cause: err}
+		cause, remedy := certs.Distrust(err, "check url", "name the authority's file with tls-ca")
+		return &fault{public: "the registry's certificate " + cause + ": " + remedy, cause: err}
+	} else if err != nil && strings.Contains(err.Error(), "remote error: tls") { // alerts have no exported type
+		return &fault{public: "the registry refuses the TLS handshake: check tls-cert and tls-key", cause: err}
 	} else if err != nil {
 		return &fault{public: "the registry does not answer", cause: err}
 	}

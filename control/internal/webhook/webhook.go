@@ -17,6 +17,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/certs"
 )
 
 // timeout bounds one Post.
@@ -106,7 +108,8 @@ func withoutAddress(err error) error {
 	case errors.As(err, &dns):
 		return errors.New("the host name of the webhook can't be resolved")
 	case errors.As(err, &certificate):
-		return errors.New("the certificate of the webhook is not trusted, has expired, or is for another name")
+		cause, remedy := certs.Distrust(err, "check the webhook's address", "add the authority to those of the system")
+		return fmt.Errorf("the certificate of the webhook %s: %s", cause, remedy)
 	case errors.As(err, &errno):
 		return fmt.Errorf("the webhook can't be reached: %w", errno)
 	case errors.Is(err, io.EOF):

@@ -35,7 +35,7 @@ func TestErrorsNameTheCauseAndNotTheAddress(t *testing.T) {
 		plain.URL + "/s3cret?code=404":     "HTTP 404 Not Found",
 		plain.URL + "/s3cret?code=307":     "HTTP 307",
 		plain.URL + "/s3cret":              "without an answer",
-		untrusted.URL + "/s3cret?code=200": "certificate",
+		untrusted.URL + "/s3cret?code=200": "unknown authority",
 		"http://%/s3cret":                  "not a URL",
 	} {
 		err := Post(t.Context(), address, "id", 1)

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/certs"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 
@@ -122,11 +123,9 @@ func (r *Request) classify(err error, try Advice) (advice string, class error) {
 	if r.sent.Load() {
 		return "", r.Unknown()
 	}
-	if isOutOfDate(err) {
-		return "check this machine's clock; if it is right, renew the server's certificate", objstore.ErrUnavailable
-	}
 	if IsTrust(err) {
-		return try.Trust, objstore.ErrUnavailable
+		_, remedy := certs.Distrust(err, "give the endpoint a name that its certificate has", try.Trust)
+		return remedy, objstore.ErrUnavailable
 	}
 	return try.Connect, objstore.ErrUnavailable
 }

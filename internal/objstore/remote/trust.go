@@ -16,12 +16,6 @@ func IsTrust(err error) bool {
 	return errors.As(err, &verification)
 }
 
-// isOutOfDate reports whether a certificate is not valid at the time of this machine.
-func isOutOfDate(err error) bool {
-	var invalid x509.CertificateInvalidError
-	return errors.As(err, &invalid) && invalid.Reason == x509.Expired
-}
-
 // trusted returns the system's certificates and those in files. Without files it returns nil, which means the
 // system's.
 func trusted(files ...string) (*userfile.Authorities, error) {

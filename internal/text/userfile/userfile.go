@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 
@@ -83,11 +84,14 @@ func tooLarge(name string, most units.Bytes) error {
 	return fmt.Errorf("%s is larger than %s, the limit for such files: is it the right file?", name, most)
 }
 
-// ReadPEM returns a file of certificates or keys in the form that package pem reads.
+// ReadPEM returns a file of certificates or keys in the form that package pem reads. For other formats, the error says how to convert them.
 func ReadPEM(path string) ([]byte, error) {
 	raw, err := Read(path, Keys)
 	if err != nil {
 		return nil, err
+	}
+	if format, command := otherFormat(raw); format != "" {
+		return nil, convert(path, format, command)
 	}
 	text, err := Decode(raw)
 	// Files that were joined into a chain have a mark each, and package pem silently skips the block after one.
@@ -104,7 +108,22 @@ func KeyPair(certificate, key string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	return tls.X509KeyPair(c, k)
+	pair, err := tls.X509KeyPair(c, k)
+	// Package tls wants the key's certificate first, but a converted key store may begin with its authority.
+	for at := range c {
+		if err != nil && bytes.HasPrefix(c[at:], []byte("\n"+pemBegin+" CERTIFICATE")) {
+			if turned, err := tls.X509KeyPair(slices.Concat(c[at:], []byte("\n"), c[:at]), k); err == nil {
+				return turned, nil
+			}
+		}
+	}
+	if err != nil && (bytes.Contains(k, []byte(pemBegin+" ENCRYPTED")) || bytes.Contains(k, []byte("Proc-Type: 4,ENCRYPTED"))) {
+		if IsText(key) {
+			return pair, errors.New("the key is encrypted. Decrypt it: " + fromKey)
+		}
+		return pair, convert(key, "an encrypted key", fromKey)
+	}
+	return pair, err
 }
 
 // Open opens a regular file of any size, and returns that size.

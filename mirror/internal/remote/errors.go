@@ -12,11 +12,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/isthmusdata/isthmus/internal/certs"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/source"
 )
 
-const tooOld = "is too old: mirrors need the topic ids of Kafka 2.8 or later"
+const tooOld = "is too old: mirrors need the topic ids of Kafka 2.8 or later, which Event Hubs and Redpanda before 25.2 lack"
 
 // ErrTooLarge fails a whole fetch, though one partition is its cause.
 var ErrTooLarge = fmt.Errorf("has sent more than %d MiB at once: a batch is too large, or the port is not Kafka's", maxResponse>>20)
@@ -47,13 +48,15 @@ func (c *Cluster) cause(err error) string {
 	case errors.As(err, &login):
 		return "has no usable login: " + login.Error()
 	case errors.Is(err, kerr.SaslAuthenticationFailed) && c.file.Kafka.Mechanism == source.MSKIAM:
-		return "refuses the login: allow kafka-cluster:Connect for the agent's IAM role, and check the region in the source's file"
+		return mskRefusal(says)
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
 		return "refuses the login: check user, password and mechanism in the source's file"
 	case errors.Is(err, kerr.UnsupportedSaslMechanism), errors.Is(err, kerr.IllegalSaslState):
 		return "doesn't offer this login at this port: check mechanism and brokers in the source's file"
 	case is[*tls.CertificateVerificationError](err):
-		return "has a certificate that is expired, for another name or from an unknown authority: check tls-ca and brokers in the source's file"
+		cause, remedy := certs.Distrust(err, "check brokers in the source's file, and advertised.listeners at Kafka",
+			"name the authority's file with tls-ca in the source's file")
+		return "has a broker whose certificate " + cause + ": " + remedy
 	case says("remote error: tls"):
 		return "refuses the TLS handshake: check tls-cert and tls-key in the source's file"
 	case is[tls.RecordHeaderError](err), says("tls alert"):
@@ -76,6 +79,21 @@ func (c *Cluster) cause(err error) string {
 		return "answers " + coded.Message
 	}
 	return "can't be read: the agent's log has the cause"
+}
+
+// mskRefusal goes by the broker's words, because MSK has one error code for every failed login.
+func mskRefusal(says func(string) bool) string {
+	switch {
+	case says("Too many connects"):
+		return "gets too many new connections with IAM (Too many connects): if that goes on, raise reconnect.backoff.ms at its other clients, or use larger brokers"
+	case says("Session too short"), says("Cannot change principals"):
+		return "has ended the login, because the agent's AWS credentials expire or have changed: if that goes on, check how they are renewed"
+	case says("Hostname verification failed"):
+		return "refuses a login that is signed for this address: check brokers and region in the source's file"
+	case says("Access denied"):
+		return "refuses the login: allow kafka-cluster:Connect for the agent's IAM role, and check the region in the source's file"
+	}
+	return "refuses the login for an unknown reason: if that goes on, check the agent's AWS credentials and clock, and the broker's log"
 }
 
 // Refusal explains an error code for an operation, as Kafka's ACLs name it, on a thing such as "topic orders". It is nil for code 0.

@@ -1,15 +1,20 @@
 package remote
 
 import (
+	"context"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -17,6 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/aws"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/source"
 )
 
 var mskKeys = aws.Auth{AccessKey: "AKIDEXAMPLE", SecretKey: "hunter2", SessionToken: "a+b/c="}
@@ -61,6 +67,8 @@ func TestMSK(t *testing.T) {
 	if _, message, err := mskKeys.AsManagedStreamingIAMMechanism().Authenticate(t.Context(), "127.0.0.1:1"); !mskAdmits(message, "127.0.0.1") {
 		t.Fatalf("the stand-in refuses franz-go's login: %s, %v", message, err)
 	}
+	var refusal atomic.Value
+	refusal.Store("Access denied")
 	config, _, trust := serverTLS(t)
 	k, address := startKafka(t, kfake.TLS(config))
 	k.ControlKey(kmsg.SASLHandshake.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
@@ -73,7 +81,7 @@ func TestMSK(t *testing.T) {
 	})
 	k.ControlKey(kmsg.SASLAuthenticate.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		k.KeepControl()
-		resp := &kmsg.SASLAuthenticateResponse{Version: req.GetVersion(), ErrorCode: kafka.SaslAuthenticationFailed}
+		resp := &kmsg.SASLAuthenticateResponse{Version: req.GetVersion(), ErrorCode: kafka.SaslAuthenticationFailed, ErrorMessage: new(fmt.Sprint("[1]: ", refusal.Load()))}
 		if mskAdmits(req.(*kmsg.SASLAuthenticateRequest).SASLAuthBytes, "127.0.0.1") {
 			resp.ErrorCode, resp.SASLAuthBytes = 0, []byte(`{"version":"2020_10_22","request-id":"1"}`)
 		}
@@ -85,4 +93,59 @@ func TestMSK(t *testing.T) {
 	asks(t, c, "orders", "")
 	asks(t, open(t, address, trust+", mechanism: aws-msk-iam, region: us-east-1"), "orders", "region")
 	asks(t, open(t, address, trust+", user: u, password: hunter2"), "orders", "doesn't offer this login")
+
+	for words, want := range map[string]string{
+		"Too many connects": "too many new connections", "Session too short": "renewed", "Cannot change principals during re-authentication": "renewed",
+		"Hostname verification failed": "brokers and region", "Invalid authentication payload hunter2": "unknown reason",
+	} {
+		refusal.Store(words)
+		asks(t, open(t, address, trust+", mechanism: aws-msk-iam, region: us-east-1"), "orders", want)
+	}
+}
+
+func TestConnectionsToMSKAreSpacedOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		// Without its authority's file, a connection fails before it uses the network.
+		k := &source.Kafka{Mechanism: source.MSKIAM, UseTLS: new(true), CA: filepath.Join(t.TempDir(), "absent")}
+		dial, start := dialer(k), time.Now()
+		try := func(address string, gaps time.Duration) {
+			t.Helper()
+			if _, err := dial(t.Context(), "tcp", address); !is[loginError](err) || time.Since(start) != gaps*mskGap {
+				t.Errorf("%s after %s, want %d gaps: %v", address, time.Since(start), gaps, err)
+			}
+		}
+		try("127.0.0.1:1", 0)
+		try("127.0.0.1:2", 0)
+		try("127.0.0.1:1", 1)
+		ended, cancel := context.WithCancel(t.Context())
+		cancel()
+		if _, err := dial(ended, "tcp", "127.0.0.1:1"); !errors.Is(err, context.Canceled) {
+			t.Errorf("a connection that nobody waits for: %v", err)
+		}
+		try("127.0.0.1:1", 2)
+		k.Mechanism = source.SCRAM512
+		try("127.0.0.1:1", 2)
+	})
+}
+
+func TestCredentialsForMSKAreRenewedEarly(t *testing.T) {
+	config, keys := filepath.Join(t.TempDir(), "config"), filepath.Join(t.TempDir(), "keys")
+	must(t, os.WriteFile(config, []byte("[default]\ncredential_process = cat "+keys), 0o600))
+	for name, value := range map[string]string{
+		"AWS_ACCESS_KEY_ID": "", "AWS_SECRET_ACCESS_KEY": "", "AWS_WEB_IDENTITY_TOKEN_FILE": "",
+		"AWS_CONFIG_FILE": config, "AWS_SHARED_CREDENTIALS_FILE": os.DevNull, "AWS_PROFILE": "", "AWS_EC2_METADATA_DISABLED": "true",
+	} {
+		t.Setenv(name, value)
+	}
+	m := &mskIAM{region: "eu-west-1"}
+	for _, step := range []struct {
+		offered, want string
+		life          time.Duration
+	}{{"a", "a", 4 * time.Minute}, {"b", "b", time.Hour}, {"c", "b", time.Hour}} {
+		must(t, os.WriteFile(keys, fmt.Appendf(nil, `{"Version": 1, "AccessKeyId": %q, "SecretAccessKey": "s", "Expiration": %q}`,
+			step.offered, time.Now().Add(step.life).Format(time.RFC3339)), 0o600))
+		if got, err := m.credentials(t.Context()); err != nil || got.AccessKeyID != step.want {
+			t.Errorf("key %q, want %q: %v", got.AccessKeyID, step.want, err)
+		}
+	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/isthmusdata/isthmus/internal/certs"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
@@ -219,8 +220,7 @@ func (c *Config) Explain(err error) error {
 	var (
 		noHost    *net.DNSError
 		noTLS     tls.RecordHeaderError
-		unknownCA x509.UnknownAuthorityError
-		wrongName x509.HostnameError
+		untrusted *tls.CertificateVerificationError
 		timeout   net.Error
 		firstEOF  *kgo.ErrFirstReadEOF
 	)
@@ -239,10 +239,9 @@ func (c *Config) Explain(err error) error {
 		return fmt.Errorf("the broker at %s closes the connection: are the user %s, the password and --sasl-mechanism right?", at, c.User)
 	case errors.As(err, &noTLS), c.usesTLS() && errors.As(err, &firstEOF):
 		return fmt.Errorf("the broker at %s closes the connection: if it has no TLS, leave out --tls and the options that begin with it; if it needs a user, add --sasl-user", at)
-	case errors.As(err, &unknownCA):
-		return fmt.Errorf("the certificate of the broker at %s: %w (name the PEM file of its authority with --tls-ca)", at, unknownCA)
-	case errors.As(err, &wrongName):
-		return fmt.Errorf("the certificate of the broker at %s: %w (connect with a name that it has)", at, wrongName)
+	case errors.As(err, &untrusted):
+		cause, remedy := certs.Distrust(err, "connect with a name that it has", "name the PEM file of its authority with --tls-ca")
+		return fmt.Errorf("the certificate of the broker at %s %s: %w (%s)", at, cause, untrusted.Err, remedy)
 	case !c.usesTLS() && (errors.As(err, &firstEOF) || strings.Contains(err.Error(), "plaintext")):
 		return fmt.Errorf("the broker at %s closes the connection: if it needs TLS, add --tls, or --tls-ca FILE for an authority of your own; if it needs a user, add --sasl-user", at)
 	case strings.Contains(err.Error(), "certificate required"), strings.Contains(err.Error(), "bad certificate"):

@@ -2,6 +2,8 @@ package brokers
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/binary"
 	"net"
 	"strings"
@@ -40,6 +42,19 @@ func TestFaultsNameTheOption(t *testing.T) {
 	} {
 		if err := c.Validate(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want %q", c, err, want)
+		}
+	}
+}
+
+func TestFaultsOfABrokersCertificate(t *testing.T) {
+	t.Parallel()
+	config := Default()
+	for want, cause := range map[string]error{
+		"clock": x509.CertificateInvalidError{Reason: x509.Expired}, "--tls-ca": x509.UnknownAuthorityError{},
+		"only a common name": x509.HostnameError{Certificate: &x509.Certificate{}, Host: "kafka"},
+	} {
+		if err := config.Explain(&tls.CertificateVerificationError{Err: cause}); !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
 		}
 	}
 }
