@@ -4,10 +4,16 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // A restore starts a new incarnation with a state that may lack the last commands. Agents and clients have seen the
@@ -56,7 +62,95 @@ func (s *State) BeginIncarnation(incarnation uint32, newKey func() []byte) {
 }
 
 // MoveShare changes the bucket of a share whose objects were copied there.
-func (s *State) MoveShare(name, bucket string) bool { return s.access.MoveShare(name, bucket) }
+func (s *State) MoveShare(name, bucket string) bool {
+	was, _ := s.access.Share(name)
+	for _, t := range s.tables.byNumber.Values() {
+		if t.GetShare() == name && was.PB.GetBucket() != bucket {
+			t = proto.CloneOf(t)
+			t.Maintained = 0 // maintenance rewrites the metadata, whose paths lead engines to the old bucket
+			s.tables.put(t)
+		}
+	}
+	return s.access.MoveShare(name, bucket)
+}
+
+// Hole describes the records of a partition whose objects are gone.
+type Hole struct {
+	Topic     string `json:"topic"`
+	Deleted   bool   `json:"deleted"` // the topic can still be restored
+	Partition int    `json:"partition"`
+	First     int64  `json:"first"` // offsets; there may be intact records between them
+	Last      int64  `json:"last"`
+	Records   int64  `json:"records"`
+	// MaySplit means that a transaction was committed after First. The index doesn't say where the transaction began.
+	MaySplit bool `json:"may_split_transaction"`
+}
+
+// Holes returns the partitions that have records in objects that are gone.
+func (s *State) Holes(gone func(segment.Object) bool) (holes []Hole) {
+	look := func(t *topicEntry, deleted bool) {
+		for i, slot := range t.slots {
+			p, h := s.index.partitions.At(slot), Hole{Topic: t.topic.Name, Deleted: deleted, Partition: i, First: math.MaxInt64}
+			for _, e := range p.all(&s.index.blocks) {
+				if e.segment != cow.None && e.end() > p.logStart && gone(s.index.object(s.index.segments.at(e.segment))) {
+					h.First, h.Last, h.Records = min(h.First, e.base), e.end()-1, h.Records+int64(e.records)
+				}
+				h.MaySplit = h.MaySplit || (h.Records > 0 && e.marker().Kind == segment.Committed)
+			}
+			if h.Records > 0 {
+				holes = append(holes, h)
+			}
+		}
+	}
+	s.topics.byName.Scan(func(_ string, t *topicEntry) bool { look(t, false); return true })
+	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool { look(d.entry, true); return true })
+	return holes
+}
+
+// Undone is a change that was made after a restored state.
+type Undone struct {
+	Kind   string    `json:"kind"` // access, filter or removal
+	Time   time.Time `json:"time"`
+	Change string    `json:"change"`
+}
+
+// Undoes returns what this state lacks of changes that took access, fields or records away, or may have. events are audit events by
+// number. Of equal changes, and of the settings of a mirror, only the last counts.
+func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []Undone) {
+	topics, seen := map[string]topic.ID{}, map[string]bool{}
+	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool { topics[d.entry.topic.Name] = d.entry.topic.ID; return true })
+	s.EachTopic(func(t topic.Topic) bool { topics[t.Name] = t.ID; return true })
+	for _, e := range slices.Backward(events) {
+		u, key := Undone{"removal", time.UnixMilli(e.GetTime()).UTC(), e.GetDetail()}, e.GetDetail()
+		begins := func(verbs ...string) bool {
+			return slices.ContainsFunc(verbs, func(verb string) bool { return strings.HasPrefix(e.GetDetail(), verb) })
+		}
+		id, known := topics[e.GetTopic()]
+		switch {
+		case e.GetNumber() <= s.LastAuditEvent() || e.GetKind() == AuditLogin || !access.IsArchived(e.GetKind()):
+			continue
+		case e.GetKind() != access.AuditTopic && e.GetTopic() == "":
+			u.Kind = "access"
+		case !known:
+			continue
+		case begins("stop mirror "):
+			u.Kind = "access"
+		case begins("alter mirror "):
+			u.Kind, key = "filter", "alter mirror "+e.GetTopic()
+			restored := describeSettings(s.mirrors.of(id).GetSettings())
+			seen[key] = seen[key] || strings.HasSuffix(u.Change, ": "+restored)
+			u.Change += "; the restored mirror has: " + restored
+		case !begins(access.TrimPrefix, "delete ", "purge ", "alter topic ", "alter table "):
+			continue
+		}
+		if !seen[key] {
+			undone, seen[key] = append(undone, u), true
+		}
+	}
+	slices.Reverse(undone)
+	slices.SortStableFunc(undone, func(a, b Undone) int { return strings.Compare(a.Kind, b.Kind) }) // or trims would bury revocations
+	return undone
+}
 
 // Undecided reports whether commands after this state may have committed an object. Otherwise the object is committed,
 // or never will be.

@@ -16,6 +16,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/archive"
 	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
 	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
 	"github.com/isthmusdata/isthmus/internal/objstore"
@@ -69,6 +71,9 @@ type Restored struct {
 	Secrets []byte
 	// JournalKey is what DisklessDeps.UseSecrets returns for Secrets. With RestoreOptions.Diskless, Save needs both.
 	JournalKey []byte
+	// Undone has the changes after Taken that the bucket shows, and Unread says which parts of the bucket could not be read for that.
+	Undone []control.Undone
+	Unread []string
 
 	options RestoreOptions
 	dir     *dataDir
@@ -115,14 +120,21 @@ func Restore(ctx context.Context, o RestoreOptions) (_ *Restored, err error) {
 		return nil, err
 	}
 	var takeover *journal.Takeover
+	var later []*controlpb.AuditEvent
 	if about == nil {
 		takeover, err = r.readJournal(ctx, first, last)
 	} else {
+		later = r.eventsOfJournals(ctx, max(first, about.Incarnation), last) // first, so that memory holds one state at a time
 		err = r.readBackup(about)
 	}
 	if err != nil {
 		return nil, err
 	}
+	defer func() {
+		if err == nil {
+			r.Undone = r.State.Undoes(archive.Merge(later, r.eventsOfArchive(ctx)))
+		}
+	}()
 	if err := r.claimNext(ctx, last+1); err != nil {
 		return nil, err
 	}

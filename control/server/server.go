@@ -253,7 +253,7 @@ func (s *service) ensureShare(ctx context.Context) error {
 		return nil
 	case "":
 	default:
-		return fmt.Errorf("share %q is in bucket %s, not in %s: start with --bucket %s, or use another data directory and bucket prefix for another cluster", topic.DefaultShare, found, s.config.BucketURL, shell.Quote(found))
+		return fmt.Errorf("share %q is in bucket %s, not in %s: start with --bucket %s, or use another data directory and bucket prefix for another cluster; to move to a copy of the bucket, run isthmus control restore", topic.DefaultShare, found, s.config.BucketURL, shell.Quote(found))
 	}
 	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_CreateShare{
 		CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: topic.DefaultShare, Bucket: s.config.BucketURL}},

@@ -50,6 +50,9 @@ func (s *Reader) AuditEvents(after, before uint64, newest bool, n int) (events [
 	return events
 }
 
+// LastAuditEvent returns the number of the last event, even if only the archive has that event.
+func (s *Reader) LastAuditEvent() uint64 { return s.audit.last }
+
 // AuditMatches reports whether an event meets the conditions of a request, other than those for its number.
 func AuditMatches(q *controlpb.AuditRequest, e *controlpb.AuditEvent) bool {
 	return (q.GetGroup() == "" || q.GetGroup() == e.GetGroup()) && (q.GetShare() == "" || q.GetShare() == e.GetShare()) &&

@@ -1,10 +1,14 @@
 package access
 
 import (
+	"cmp"
 	"fmt"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
@@ -265,15 +269,26 @@ func (s *Reader) BucketOf(name string) (bucket string, others []string) {
 	return bucket, others
 }
 
-// MoveShare changes the bucket of a share whose objects were copied there.
+// MoveShare changes the bucket of a share whose objects were copied there. Terraform's entry follows, or the guards would refuse every
+// change of the share. The key and the account stay: without them, agents would write with less protection.
 func (s *State) MoveShare(name, bucket string) bool {
 	sh, ok := s.config.shares.Get(name)
 	if !ok {
 		return false
 	}
-	old := sh.PB
-	sh.PB = &controlpb.Share{Name: name, Bucket: bucket, Region: old.GetRegion(), KmsKey: old.GetKmsKey(), Account: old.GetAccount(), Roles: old.GetRoles()}
+	moved := func(x *controlpb.Share) *controlpb.Share {
+		x = proto.CloneOf(x)
+		if u, err := url.Parse(bucket); err == nil && x.GetRegion() != "" {
+			x.Region = cmp.Or(u.Query().Get("region"), x.GetRegion())
+		}
+		x.Bucket = bucket
+		return x
+	}
+	sh.PB = moved(sh.PB)
 	s.config.shares.Set(name, sh)
+	if entry, owned := s.file.shares.Get(name); owned {
+		s.file.shares.Set(name, moved(entry))
+	}
 	return true
 }
 

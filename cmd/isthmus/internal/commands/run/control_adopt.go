@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/raft"
@@ -80,12 +81,25 @@ func (r *restoring) compare(ctx context.Context, restored *raft.Restored, report
 		report.Unindexed = append(report.Unindexed, segment.Key(r.Cluster, o.Object))
 	}
 	missing := func(o segment.Object) bool { return stores[o.Share] != nil && !listed[maphash.Comparable(seed, o)] }
+	lacks := map[string]int{}
 	st.EachSegment(func(o segment.Object, _ uint32) bool {
 		if missing(o) {
 			report.Missing = append(report.Missing, segment.Key(r.Cluster, o))
+			lacks[o.Share]++
 		}
 		return true
 	})
+	for i := range report.Shares {
+		s := &report.Shares[i]
+		if stores[s.Name] == nil {
+			s.Notes = append(s.Notes, "NOT CHECKED whether its records are there")
+		} else if n := lacks[s.Name]; n > 0 {
+			s.Notes = append(s.Notes, fmt.Sprintf("that bucket LACKS %s with its records", words.Plural(int64(n), "object")))
+		}
+	}
+	if len(lacks) > 0 {
+		report.Holes = st.Holes(missing)
+	}
 	if r.drop {
 		report.Dropped = st.DropObjects(missing)
 	}

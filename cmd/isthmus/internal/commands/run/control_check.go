@@ -52,9 +52,9 @@ Listing a million objects costs half a cent and takes a few seconds. With --samp
 			}
 			found.Shares = append(found.Shares, one)
 			missing += len(one.Missing)
-			rows = append(rows, []any{s.Name, one.Live, one.Garbage, len(one.Missing), len(one.Unknown)})
+			rows = append(rows, []any{s.Name, one.Live, one.Garbage, len(one.Missing), len(one.Unknown), s.Bucket})
 		}
-		if err := o.Print(found, "SHARE\tWITH RECORDS\tWAITING FOR DELETION\tMISSING\tUNKNOWN", rows); err != nil {
+		if err := o.Print(found, "SHARE\tWITH RECORDS\tWAITING FOR DELETION\tMISSING\tUNKNOWN\tBUCKET", rows); err != nil {
 			return err
 		}
 		if missing > 0 {

@@ -29,7 +29,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/obs"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // restoring holds the options of isthmus control restore.
@@ -55,7 +54,10 @@ Consumers notice that the end of the log may have changed, because the leader ep
 If a part of that copy is gone or damaged, restore refuses and changes nothing. With --accept-gap it goes back to the state before that part.
 
 restore reports how much may be missing. It lists objects that are stored but not in the index: their commits were lost, or never made.
-With --adopt it adds their batches to the index, unless they could be duplicates.`,
+With --adopt it adds their batches to the index, unless they could be duplicates.
+
+In a copy of the bucket, the shares that were in the old bucket move too. restore lists them, and those that stay elsewhere. It names
+holes in partitions, and the later changes of access, filters and trims that it undoes, as far as the bucket shows them.`,
 		Example: "  isthmus control restore --bucket 's3://my-bucket/streams?region=eu-west-1' --data-dir ./control\n" +
 			"  isthmus control restore control.backup --bucket file:///var/lib/isthmus/bucket --data-dir ./control",
 	}
@@ -133,8 +135,13 @@ type restoreReport struct {
 	Missing        []string         `json:"missing"`                // in the index, but not stored
 	Dropped        map[string]int64 `json:"dropped,omitempty"`      // records of missing objects, by topic
 	Aborted        []string         `json:"aborted,omitempty"`      // transactional ids whose transaction was open
+	Shares         []restoredShare  `json:"shares,omitempty"`       // that have moved, or are outside the cluster's bucket
+	Holes          []control.Hole   `json:"holes,omitempty"`
+	Undone         []control.Undone `json:"undone,omitempty"`
+	NotSeen        []string         `json:"not_seen,omitempty"` // what Holes and Undone may lack
 
 	openEnded bool // see raft.Restored
+	copied    bool // the bucket is not the one in which the state was written
 }
 
 // run restores a backup, or the copy in the bucket if file is empty.
@@ -184,14 +191,21 @@ func (r *restoring) run(ctx context.Context, file string, log *slog.Logger) (rep
 	report = &restoreReport{
 		Cluster: r.Cluster, ClusterID: restored.Identity.ClusterID, Incarnation: restored.Identity.Incarnation,
 		Taken: restored.Taken, MissingSeconds: restored.Missing.Seconds(), Gap: restored.Gap, Unindexed: []string{}, Missing: []string{},
-		openEnded: restored.OpenEnded,
+		Undone: restored.Undone, NotSeen: restored.Unread, openEnded: restored.OpenEnded,
 	}
-	if err := r.moveShares(restored.State); err != nil {
+	if err := r.moveShares(ctx, restored.State, report); err != nil {
 		return nil, err
 	}
 	restored.State.EachOpenTransaction(func(t control.Transaction) bool { report.Aborted = append(report.Aborted, t.ID); return true })
 	if err := r.compare(ctx, restored, report); err != nil {
 		return nil, err
+	}
+	if report.copied || report.MissingSeconds > 0 {
+		report.NotSeen = append(report.NotSeen, "revocations, narrower filters, trims and tombstones after the time of the state are undone. "+
+			"restore sees no tombstones, and only those changes that this bucket has: repeat them all before agents start")
+	}
+	if len(report.Holes)+len(report.NotCompared) > 0 {
+		report.NotSeen = append(report.NotSeen, "a hole can also split a transaction whose marker compaction has merged, and bring back older values of a compacted topic")
 	}
 	stats := restored.State.Stats()
 	report.Topics, report.IndexEntries = stats.Topics, stats.IndexEntries
@@ -214,18 +228,6 @@ func (r *restoring) checkKey(ctx context.Context, store raft.Claims, key *seal.K
 	}
 	if _, err := key.Unseal(ctx, id.ClusterID, sealed); err != nil {
 		return fmt.Errorf("restore the cluster's authority: %w", err)
-	}
-	return nil
-}
-
-// moveShares points shares at the buckets that now hold their objects.
-func (r *restoring) moveShares(st *control.State) error {
-	st.MoveShare(topic.DefaultShare, r.BucketURL)
-	for _, pair := range r.shares {
-		name, url, _ := strings.Cut(pair, "=")
-		if !st.MoveShare(name, url) {
-			return fmt.Errorf("--share-bucket %s: the cluster has no share %s", pair, name)
-		}
 	}
 	return nil
 }
@@ -271,7 +273,41 @@ func (p *restoreReport) mayBeMissing() string {
 	if p.openEnded {
 		missing += ", if the journal still has its newest parts: compare the time of the state with that of the last acknowledgement"
 	}
+	if p.copied {
+		missing += ". If this copy of the bucket is behind, everything after the time of the state is missing"
+	}
 	return missing
+}
+
+// differences returns the rows about what the operator must settle before agents start.
+func (p *restoreReport) differences() (rows [][]any) {
+	for _, h := range p.Holes {
+		text := fmt.Sprintf("%s of topic %s, partition %d, within offsets %d to %d", words.Plural(h.Records, "record"), h.Topic, h.Partition, h.First, h.Last)
+		if h.Deleted {
+			text += " (a deleted topic)"
+		}
+		if h.MaySplit {
+			text += "; a transaction was committed later, and may be split"
+		}
+		rows = append(rows, []any{"hole", text})
+	}
+	for _, s := range p.Shares {
+		if s.From == "" {
+			rows = append(rows, []any{"share stays", fmt.Sprintf("%s in %s, and gets new records there", s.Name, s.Bucket)})
+		} else {
+			rows = append(rows, []any{"share moved", fmt.Sprintf("%s from %s to %s", s.Name, s.From, s.Bucket)})
+		}
+		for _, note := range s.Notes {
+			rows = append(rows, []any{"", note})
+		}
+	}
+	for _, u := range p.Undone {
+		rows = append(rows, []any{"undone " + u.Kind, u.Time.Format(time.RFC3339) + " " + u.Change})
+	}
+	for _, text := range p.NotSeen {
+		rows = append(rows, []any{"not seen", text})
+	}
+	return rows
 }
 
 func (p *restoreReport) print(o *cli.Operator, r *restoring) error {
@@ -293,6 +329,7 @@ func (p *restoreReport) print(o *cli.Operator, r *restoring) error {
 	for _, name := range slices.Sorted(maps.Keys(p.Dropped)) {
 		rows = append(rows, []any{"", fmt.Sprintf("%d records of topic %s", p.Dropped[name], name)})
 	}
+	rows = append(rows, p.differences()...)
 	rows = append(rows, []any{"not in the index", fmt.Sprintf("%d stored objects; %d of their batches were adopted", len(p.Unindexed), p.Adopted)})
 	for _, key := range p.Unindexed[:min(len(p.Unindexed), 20)] {
 		rows = append(rows, []any{"", key})

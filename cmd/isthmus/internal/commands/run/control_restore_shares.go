@@ -1,0 +1,127 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"path"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/objstore/open"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// restoredShare says where a share is after a restore.
+type restoredShare struct {
+	Name   string   `json:"name"`
+	Bucket string   `json:"bucket"`
+	From   string   `json:"from,omitempty"` // empty: it stays
+	Notes  []string `json:"notes,omitempty"`
+}
+
+// place is where a URL leads, however it is spelled. The folder ends with a slash.
+type place struct{ bucket, folder string }
+
+// endpointNoise matches what doesn't tell two stores apart. All endpoints of one cloud have the same buckets.
+var endpointNoise = lazyregexp.New(`^.*\.(amazonaws\.com|googleapis\.com|core\.windows\.net)(:443)?/*$|^https?://|(:443|:80)?/*$`)
+
+func placeOf(raw string) place {
+	s, err := open.Parse(raw)
+	if err != nil {
+		return place{bucket: raw} // the comparison reports the URL
+	}
+	endpoint := endpointNoise.ReplaceAllString(strings.ToLower(cmp.Or(s.S3.Endpoint, s.GCS.Endpoint, s.Azure.Endpoint)), "")
+	bucket := strings.Join([]string{s.Scheme, endpoint, s.S3.Bucket, s.GCS.Bucket, s.Azure.Account, s.Azure.Container, s.Name}, " ")
+	return place{bucket, strings.TrimSuffix(path.Join("/", s.Dir, s.Prefix), "/") + "/"}
+}
+
+func (p place) has(other place) bool {
+	return p.bucket == other.bucket && strings.HasPrefix(other.folder, p.folder)
+}
+
+// follow returns where a share is in the copy of the cluster's bucket, or "" if the share was not in that bucket.
+func follow(share, oldURL, newURL string) string {
+	at, from, to := placeOf(share), placeOf(oldURL), placeOf(newURL)
+	u, err := url.Parse(newURL)
+	switch {
+	case err != nil || (to.has(at) && from.has(to)): // the share is there already
+		return ""
+	case at == from:
+		return newURL
+	case from.has(at):
+		u.Path = path.Clean(to.folder + strings.TrimPrefix(at.folder, from.folder))
+	case at.bucket == from.bucket && from.bucket != to.bucket && u.Scheme != "file" && !strings.HasPrefix(at.bucket, "file "):
+		u.Path = strings.TrimSuffix(at.folder, "/") // beside the cluster's prefix
+	default:
+		return ""
+	}
+	return u.String()
+}
+
+// moveShares points shares at the buckets that now hold their objects.
+func (r *restoring) moveShares(ctx context.Context, st *control.State, report *restoreReport) error {
+	named := map[string]string{topic.DefaultShare: r.BucketURL}
+	for _, pair := range r.shares {
+		name, to, _ := strings.Cut(pair, "=")
+		if named[name] = to; !st.HasShare(name) {
+			return fmt.Errorf("--share-bucket %s: the cluster has no share %s", pair, name)
+		}
+	}
+	old, _ := st.BucketOf(topic.DefaultShare)
+	report.copied = old != "" && placeOf(old) != placeOf(r.BucketURL)
+	stored := map[string]bool{}
+	st.EachSegment(func(o segment.Object, _ uint32) bool { stored[o.Share] = true; return true })
+	for _, sh := range st.DescribeAccessConfig().GetShares() {
+		name, was := sh.GetName(), sh.GetBucket()
+		to, s := cmp.Or(named[name], follow(was, old, r.BucketURL), was), restoredShare{Name: name, Bucket: was}
+		if named[name] == "" && to != was && stored[name] && r.isEmpty(ctx, client.Share{Name: name, Bucket: to, Region: sh.GetRegion()}) {
+			s.Notes = []string{fmt.Sprintf("that is the OLD bucket: %s has none of its objects. Copy them, and restore again with --share-bucket %s=URL", to, name)}
+			to = was // or --drop-missing would remove all its records
+		}
+		if st.MoveShare(name, to); placeOf(to) != placeOf(was) {
+			s.Bucket, s.From, s.Notes = to, was, leftToDo(st, sh)
+		}
+		if s.From != "" || s.Notes != nil || !placeOf(r.BucketURL).has(placeOf(to)) {
+			report.Shares = append(report.Shares, s)
+		}
+	}
+	return nil
+}
+
+// isEmpty reports whether a share is known to have no object in its bucket. If the list fails, so does the comparison, which says why.
+func (r *restoring) isEmpty(ctx context.Context, s client.Share) bool {
+	store, err := shares.OpenStore(ctx, s)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = store.Close() }() // read-only
+	page, _, err := store.List(ctx, segment.SharePrefix(r.Cluster, s.Name), "", 1)
+	return err == nil && len(page) == 0
+}
+
+// leftToDo names what a moved share still has of its old bucket.
+func leftToDo(st *control.State, sh *controlpb.Share) (notes []string) {
+	name := sh.GetName()
+	if st.CheckAgainstAccessFile(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveShare{RemoveShare: name}}) != "" {
+		notes = append(notes, "Terraform owns the share, its key and its roles: run terraform apply for the new bucket. An access file that names the old bucket is refused whole")
+	}
+	if kept := strings.Fields(sh.GetKmsKey() + " " + sh.GetAccount() + " " + sh.GetRegion()); len(kept) > 0 {
+		notes = append(notes, fmt.Sprintf("check its key, account and region, which were %s: isthmus share alter %s", strings.Join(kept, ", "), name))
+	}
+	for _, role := range sh.GetRoles() {
+		notes = append(notes, fmt.Sprintf("a role needs a policy for the new bucket: isthmus share role %s --group %s --access %s", name, role.GetGroup(), role.GetRole()))
+	}
+	for _, t := range st.Tables() {
+		if t.GetShare() == name {
+			notes = append(notes, fmt.Sprintf("table %s has paths of the old bucket until an agent with the role jobs has run; its files were not checked", t.GetTopic()))
+		}
+	}
+	return notes
+}

@@ -1,0 +1,135 @@
+package run
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/open"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+func TestSharesFollowTheirBucketHoweverItIsSpelled(t *testing.T) {
+	const eu, us = "s3://acme-eu/p?region=eu-west-1", "s3://acme-us/p?region=us-east-1"
+	for _, c := range [][4]string{ // the share, the old and the new bucket, and where the share goes
+		{eu, eu, us, us},
+		{"S3://acme-eu/p/", eu, us, us},
+		{"s3://acme-eu/p?endpoint=https://s3.eu-west-1.amazonaws.com/&timeout=5s", eu, us, us},
+		{"s3://acme-eu/p/q", eu, us, "s3://acme-us/p/q?region=us-east-1"},
+		{"s3://acme-eu/pq", eu, us, "s3://acme-us/pq?region=us-east-1"},
+		{"s3://acme-eu", eu, us, "s3://acme-us?region=us-east-1"},
+		{"s3://acme-eu/p/q", eu, "gs://acme", "gs://acme/q"},
+		{"s3://acme-eu/p?endpoint=https://Ceph:443/", "s3://acme-eu/p?endpoint=https://ceph", us, us},
+		{"s3://acme-eu/p?endpoint=https://ceph", eu, us, ""},
+		{"s3://acme-eu2/p", eu, us, ""},
+		{"s3://acme-eu/p", eu, eu, ""},
+		{"s3://acme-eu/q", eu, "s3://acme-eu/r", ""},
+		{"s3://acme-eu/p/v2", eu, "s3://acme-eu/p/v2", ""},
+		{eu, eu, "s3://acme-eu", "s3://acme-eu"},
+		{"azblob://data?account=other", "azblob://data?account=acme", us, ""},
+		{"file:///a/../old//x/", "file:///old", "file:///new", "file:///new/x"},
+		{"file:///older", "file:///old", "file:///new", ""},
+		{"file:///older", "file:///old", us, ""},
+	} {
+		for _, url := range c[:3] {
+			if _, err := open.Parse(url); err != nil {
+				t.Error(err)
+			}
+		}
+		if got := follow(c[0], c[1], c[2]); got != c[3] {
+			t.Errorf("%q goes to %q", c, got)
+		}
+	}
+}
+
+func TestARestoreSaysWhereEachShareIs(t *testing.T) {
+	dir := "file://" + t.TempDir()
+	st := control.NewState(control.Default())
+	apply := func(c *controlpb.Command) control.Result {
+		t.Helper()
+		r := st.Apply(c)
+		if r.Code != 0 {
+			t.Fatal(c, r.Reason)
+		}
+		return r
+	}
+	change := func(c *controlpb.WallChange) {
+		apply(&controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{Change: c}}})
+	}
+	apply(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: control.Rules}}})
+	for name, folder := range map[string]string{"default": "/old", "partial": "/old/", "uncopied": "/old", "own": "/own", "named": "/own"} {
+		change(&controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{Name: name, Bucket: dir + folder}}})
+		change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{Name: name, Share: name, Group: "g", Access: control.RoleProduce}}})
+	}
+	apply(&controlpb.Command{Op: &controlpb.Command_AccessFile{AccessFile: &controlpb.AccessFileCommand{File: &controlpb.AccessFile{Hash: "1", Shares: []*controlpb.Share{
+		{Name: "terraform", Bucket: dir + "/old", KmsKey: "arn:key", Roles: []*controlpb.ShareRole{{Group: "g", Role: control.RoleFetch}}},
+	}}}}})
+	session := apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
+		GossipKey: []byte("key"), Request: &controlpb.LoginRequest{Agent: "a", Group: "g", Roles: []string{control.RoleProduce}},
+	}}}).Login.GetSession()
+	for _, share := range []string{"partial", "uncopied"} {
+		id := topic.ID{share[0]}
+		apply(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: share, Id: id[:], Partitions: 1, Share: share}}})
+		row := segment.Row{Partition: topic.Partition{Topic: id}, Length: 100, Records: 3, Producer: segment.Producer{ID: segment.NoProducer}}
+		for before := range uint64(2) {
+			apply(&controlpb.Command{Op: &controlpb.Command_Commit{Commit: &controlpb.CommitRequest{
+				Session: session, Share: share, Sequence: before + 1, After: before, Nonce: make([]byte, 12),
+				Manifest: segment.AppendManifest(nil, &segment.Manifest{Size: 100, Rows: []segment.Row{row}}),
+			}}})
+		}
+	}
+	r := &restoring{controlConfig: defaultControlConfig(), shares: []string{"named=" + dir + "/copy"}, drop: true}
+	r.BucketURL = dir + "/new"
+	st.EachSegment(func(o segment.Object, _ uint32) bool {
+		folder, body := "/old", [][]byte{{1}}
+		if o.Share == "partial" && o.ID.Sequence == 1 {
+			folder = "/new"
+		}
+		store, err := open.Open(t.Context(), dir+folder)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer store.Close()
+		if err := store.PutNew(t.Context(), segment.Key(r.Cluster, o), body, objstore.Sum(body)); err != nil {
+			t.Fatal(err)
+		}
+		return true
+	})
+	var out strings.Builder
+	report := &restoreReport{}
+	if err := r.moveShares(t.Context(), st, report); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.compare(t.Context(), &raft.Restored{State: st}, report); err != nil {
+		t.Fatal(err)
+	}
+	if err := report.print(&cli.Operator{Out: &out}, r); err != nil {
+		t.Fatal(err)
+	}
+	said := strings.Join(strings.Fields(strings.ReplaceAll(out.String(), dir, "")), " ")
+	for _, want := range []string{
+		"If this copy of the bucket is behind",
+		"hole 3 records of topic partial, partition 0, within offsets 3 to 5",
+		"share moved partial from /old/ to /new that bucket LACKS 1 object",
+		"share stays uncopied in /old, and gets new records there that is the OLD bucket",
+		"share stays own in /own",
+		"share moved terraform from /old to /new Terraform owns", "arn:key", "isthmus share role terraform --group g --access fetch",
+	} {
+		if !strings.Contains(said, want) {
+			t.Errorf("no %q in\n%s", want, &out)
+		}
+	}
+	for name, folder := range map[string]string{"default": "/new", "partial": "/new", "terraform": "/new", "uncopied": "/old", "own": "/own", "named": "/copy"} {
+		if got, _ := st.BucketOf(name); got != dir+folder {
+			t.Errorf("share %s is in %s, want %s", name, got, folder)
+		}
+	}
+	if len(report.Dropped) != 1 {
+		t.Errorf("dropped %v: a share that was not copied must keep its records", report.Dropped)
+	}
+}
