@@ -152,17 +152,35 @@ func (c *Client) Topics(ctx context.Context, q topic.Query) ([]topic.Found, erro
 // Erasing returns how many objects may still have records that were deleted from a topic. trimmed is false if none were deleted, or if
 // the control plane is too old to tell.
 func (c *Client) Erasing(ctx context.Context, name string) (objects int64, trimmed bool, err error) {
+	t, err := c.oneTopic(ctx, &controlpb.TopicsRequest{Names: []string{name}, Erasing: true})
+	if err != nil {
+		return 0, false, fmt.Errorf("ask for the deleted records of topic %s: %w", name, err)
+	}
+	return t.GetErasing(), t.GetTrimmed(), nil
+}
+
+// Expiring returns how many records a retention would remove from a topic now, whatever the topic's configs are. A negative limit is no
+// limit. If known is false, there may be more: the control plane is older, the caller doesn't see the share, or there are too many to count.
+func (c *Client) Expiring(ctx context.Context, name string, retentionMs, retentionBytes int64) (records int64, known bool, err error) {
+	t, err := c.oneTopic(ctx, &controlpb.TopicsRequest{Names: []string{name}, Expiring: &controlpb.Retention{Ms: retentionMs, Bytes: retentionBytes}})
+	if err != nil {
+		return 0, false, fmt.Errorf("count the records that topic %s would lose: %w", name, err)
+	}
+	return t.GetExpiring().GetRecords(), t.GetExpiring().GetComplete(), nil
+}
+
+func (c *Client) oneTopic(ctx context.Context, ask *controlpb.TopicsRequest) (*controlpb.Topic, error) {
 	var got *controlpb.TopicsResponse
-	err = c.do(ctx, "Topics", alwaysInAnySession, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
-		ask := &controlpb.TopicsRequest{Session: c.Session(), Names: []string{name}, FeatureLevel: controlpb.FeatureLevel, Erasing: true}
+	err := c.do(ctx, "Topics", alwaysInAnySession, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
+		ask.Session, ask.FeatureLevel = c.Session(), controlpb.FeatureLevel
 		got, err = controlpb.NewIndexServiceClient(n.conn).Topics(ctx, ask, grpc.Trailer(trailer))
 		return err
 	})
 	if err != nil {
-		return 0, false, fmt.Errorf("ask for the deleted records of topic %s: %w", name, err)
+		return nil, err
 	}
 	if n := len(got.GetTopics()); n != 1 {
-		return 0, false, fmt.Errorf("ask for the deleted records of topic %s: %w: %d answers", name, ErrInternal, n)
+		return nil, fmt.Errorf("%w: %d answers", ErrInternal, n)
 	}
-	return got.GetTopics()[0].GetErasing(), got.GetTopics()[0].GetTrimmed(), nil
+	return got.GetTopics()[0], nil
 }

@@ -57,10 +57,27 @@ func (s *service) Topics(ctx context.Context, r *controlpb.TopicsRequest) (*cont
 			answer.Topics[0].Erasing, answer.Topics[0].Trimmed = st.Erasing(found[0].Topic.ID, visited)
 		})
 	}
+	if err == nil && r.GetExpiring() != nil && len(found) == 1 && found[0].Code == 0 {
+		answer.Topics[0].Expiring, err = s.expiring(ctx, who, &found[0].Topic, r.GetExpiring())
+	}
 	if err != nil {
 		return nil, err
 	}
 	return answer, nil
+}
+
+// mostExpiring is how many index entries one call may count.
+const mostExpiring = 1 << 20
+
+// expiring returns nil unless the caller sees the topic's share. A grant isn't enough, so agents can't make the leader count.
+func (s *service) expiring(ctx context.Context, who control.Caller, t *topic.Topic, limit *controlpb.Retention) (count *controlpb.Expiring, err error) {
+	now := s.node.Now()
+	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
+		if st.Rights(who).SeesShare(t.Share) {
+			count = st.Expiring(t, limit, now, mostExpiring, visited)
+		}
+	})
+	return count, err
 }
 
 // repeatedConfigBytes is how many bytes of configs an answer may repeat. It has an entry for each name, even for equal ones.

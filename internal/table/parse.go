@@ -1,6 +1,7 @@
 package table
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -37,7 +38,10 @@ func ParseRetention(text string) (time.Duration, error) {
 	case "topic", "0":
 		return 0, nil
 	}
-	d, err := units.ParseDuration(text)
+	d, err := units.ParsePeriod(text)
+	if errors.Is(err, units.ErrAmbiguous) {
+		return 0, err
+	}
 	if err != nil || d < 0 {
 		return 0, fmt.Errorf("%.40q is no retention: use a duration such as 90d, forever, or topic", text)
 	}

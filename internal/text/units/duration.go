@@ -3,34 +3,45 @@ package units
 import (
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
+
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
-// Day and Week assume days of 24 hours.
+// Day, Week and Year assume days of 24 hours, and no leap years.
 const (
 	Day  = 24 * time.Hour
 	Week = 7 * Day
+	Year = 365 * Day
 )
 
-// ParseDuration reads a duration as time.ParseDuration does, and also days and weeks, such as 7d or 1d12h. Case is
-// ignored.
+// unitWords shortens the names of units. A name comes before the names that it begins with.
+var unitWords = strings.NewReplacer(
+	"years", "y", "year", "y", "yrs", "y", "yr", "y", "weeks", "w", "week", "w", "days", "d", "day", "d",
+	"hours", "h", "hour", "h", "hrs", "h", "hr", "h", "minutes", "m", "minute", "m", "mins", "m", "min", "m",
+	"seconds", "s", "second", "s", "secs", "s", "sec", "s", "milliseconds", "ms", "millisecond", "ms",
+)
+
+// ParseDuration reads a duration as time.ParseDuration does, and also days, weeks and years, such as 7d or 1d12h, and units as
+// words, such as 90 days. Case is ignored. Where somebody could mean months, use ParsePeriod.
 func ParseDuration(s string) (time.Duration, error) {
-	text := strings.ToLower(withoutSpace(s))
+	text := unitWords.Replace(strings.ToLower(withoutSpace(s)))
 	var days time.Duration
 	for _, u := range []struct {
 		name string
 		size time.Duration
-	}{{"w", Week}, {"d", Day}} {
+	}{{"y", Year}, {"w", Week}, {"d", Day}} {
 		before, after, found := strings.Cut(text, u.name)
 		if !found {
 			continue
 		}
 		n, err := strconv.ParseFloat(before, 64)
-		if err != nil || !(n >= 0) || n*float64(u.size) > float64(mostDuration) {
+		if err != nil || !(n >= 0) || n*float64(u.size) > float64(min(mostDuration, math.MaxInt64-Day-days)) {
 			return 0, durationFault(s)
 		}
 		days += time.Duration(n * float64(u.size))
@@ -51,13 +62,58 @@ func durationFault(s string) error {
 	if strings.Contains(s, ",") {
 		return fmt.Errorf("%q is not a duration: write a decimal point, not a comma", s)
 	}
-	return fmt.Errorf("%q is not a duration: write numbers and units, such as 7d, 1h30m or 200ms; units are ms, s, m, h, d and w", s)
+	if monthWord.MatchString(withoutSpace(s)) {
+		return fmt.Errorf("%.40q is %w, because months differ in length: write days or years, such as 90d or 1y", s, ErrAmbiguous)
+	}
+	return fmt.Errorf("%q is not a duration: write numbers and units, such as 7d, 1h30m or 200ms; units are ms, s, m (minutes), h, d, w and y", s)
 }
 
-// duration is a flag value that accepts days and weeks.
+var (
+	monthWord   = lazyregexp.New(`(?i)\d(mo|mth)`)
+	monthLetter = lazyregexp.New(`^[-+]?(?:([\d.]+)M|[\d.]+[yY][a-zA-Z]*([\d.]+)[mM])$`)
+)
+
+// CheckMonths refuses 6M and 1y6m, which ParseDuration reads as minutes. Beside a smaller unit than years, as in 1H30M, the letter is clear.
+func CheckMonths(s string) error {
+	found := monthLetter.FindStringSubmatch(withoutSpace(s))
+	if found == nil {
+		return nil
+	}
+	if n, err := strconv.ParseFloat(found[1]+found[2], 64); err == nil && n > 0 {
+		return fmt.Errorf("%.40q is %w: write %.6gmin for minutes, or %.6gd for months of 30 days", s, ErrAmbiguous, n, 30*n)
+	}
+	return nil
+}
+
+// ParsePeriod is ParseDuration for a time that may well last for months, such as a retention.
+func ParsePeriod(s string) (time.Duration, error) {
+	if err := CheckMonths(s); err != nil {
+		return 0, err
+	}
+	return ParseDuration(s)
+}
+
+// MarkPeriods makes flags with a duration refuse what ParsePeriod refuses.
+func MarkPeriods(f *pflag.FlagSet, names ...string) {
+	for _, name := range names {
+		flag := f.Lookup(name)
+		flag.Value = period{flag.Value}
+	}
+}
+
+type period struct{ pflag.Value }
+
+func (p period) Set(s string) error {
+	if err := CheckMonths(s); err != nil {
+		return err
+	}
+	return p.Value.Set(s)
+}
+
+// duration is a flag value that accepts what ParseDuration accepts.
 type duration time.Duration
 
-// DurationVar defines a flag like pflag's DurationVar, but accepts days and weeks too.
+// DurationVar defines a flag like pflag's DurationVar, but accepts what ParseDuration accepts.
 func DurationVar(f *pflag.FlagSet, p *time.Duration, name string, value time.Duration, usage string) {
 	*p = value
 	flag := f.VarPF((*duration)(p), name, "", usage)

@@ -1,6 +1,8 @@
 package units
 
 import (
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,12 +13,14 @@ func TestParseDuration(t *testing.T) {
 	for text, want := range map[string]time.Duration{
 		"7d": Week, "1w": Week, "1w2d": 9 * Day, "1h30m": 90 * time.Minute, "200ms": 200 * time.Millisecond, "1d12h": 36 * time.Hour, "0": 0,
 		"30 S": 30 * time.Second, "1.5d": 36 * time.Hour, "2\u00a0h": 2 * time.Hour, "-5s": -5 * time.Second, "10µs": 10 * time.Microsecond,
+		"90 days": 90 * Day, "1 Day": Day, "1y": Year, "1.5 years": Year + Year/2, "2 weeks": 2 * Week, "1y30d": 395 * Day, "6min": 6 * time.Minute,
+		"1 hour 30 minutes": 90 * time.Minute, "5 milliseconds": 5 * time.Millisecond, "10 secs": 10 * time.Second, "5M": 5 * time.Minute,
 	} {
 		if got, err := ParseDuration(text); err != nil || got != want {
 			t.Errorf("ParseDuration(%q) = %v, %v; want %v", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"", "7", "d", "1h7d", "1,5h", "week", "1e9d", "-1d", "NaNd", "3 days"} {
+	for _, text := range []string{"", "7", "d", "1h7d", "1,5h", "week", "1e9d", "-1d", "NaNd", "days", "1d1y", "101y", "100y5200w36000d", "6 months", "1ye"} {
 		if got, err := ParseDuration(text); err == nil {
 			t.Errorf("ParseDuration(%q) = %v, want an error", text, got)
 		}
@@ -42,5 +46,21 @@ func TestDurationFlag(t *testing.T) {
 	}
 	if err := f.Parse([]string{"--life", "30d"}); err != nil || d != 30*Day {
 		t.Errorf("%v, %v", d, err)
+	}
+}
+
+func TestPeriodsRefuseMonths(t *testing.T) {
+	for text, want := range map[string]string{
+		"6M": "6min for minutes, or 180d for months", " 6\u00a0M\r": "180d", "+1.5M": "1.5min for minutes, or 45d", "1y6m": "180d", "1 Year 6M": "180d",
+		"6 months": "write days or years", "1mo": "write days or years",
+	} {
+		if _, err := ParsePeriod(text); !errors.Is(err, ErrAmbiguous) || !strings.Contains(err.Error(), want) {
+			t.Errorf("ParsePeriod(%q): %v, want %q", text, err, want)
+		}
+	}
+	for text, want := range map[string]time.Duration{"6m": 6 * time.Minute, "6MIN": 6 * time.Minute, "1H30M": 90 * time.Minute, "6MS": 6 * time.Millisecond, "0M": 0, "7D": Week} {
+		if got, err := ParsePeriod(text); err != nil || got != want {
+			t.Errorf("ParsePeriod(%q) = %v, %v; want %v", text, got, err, want)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -37,7 +38,10 @@ func ParseTime(text string, past bool) (time.Time, error) {
 			return at.UTC().Truncate(time.Millisecond), nil
 		}
 	}
-	span, err := units.ParseDuration(text)
+	span, err := units.ParsePeriod(text)
+	if errors.Is(err, units.ErrAmbiguous) {
+		return time.Time{}, err
+	}
 	if err != nil || span < 0 {
 		return time.Time{}, fmt.Errorf("%q is neither a time such as 2026-12-31T18:00:00Z, nor a date such as 2026-12-31, nor a duration such as 90m, 8h or 30d", text)
 	}

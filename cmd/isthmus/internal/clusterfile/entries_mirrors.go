@@ -16,7 +16,7 @@ type Mirror struct {
 	From      string  `yaml:"from,required" doc:"A topic of another share, or SOURCE/TOPIC at Kafka, with the name in the agents' --source. It can't change."`
 	Group     string  `yaml:"group,required" doc:"The group whose agents copy. It needs grants to write the mirror, and to read a source in this cluster."`
 	Freshness span    `yaml:"freshness" doc:"How long agents collect records for one object, 100ms to 1m. Default: 1s."`
-	Retention span    `yaml:"retention" doc:"How long records stay, if that is shorter than at the source."`
+	Retention period  `yaml:"retention" doc:"How long records stay, if that is shorter than at the source."`
 	Filter    *Filter `yaml:"filter" doc:"Which records and fields pass. Default: all. A wider one needs apply --widen-filters."`
 }
 
@@ -55,7 +55,7 @@ func (m *Mirror) Settings() *mirrorpb.Settings {
 func (t *Topic) SetMirror(m *mirrorpb.Mirror) {
 	s := m.GetSettings()
 	t.Partitions, t.Config = nil, nil
-	t.Mirror = &Mirror{From: mirroring.Name(m.GetSource()), Group: s.GetGroup(), Freshness: span(s.GetFreshnessMs()), Retention: span(s.GetRetentionMs())}
+	t.Mirror = &Mirror{From: mirroring.Name(m.GetSource()), Group: s.GetGroup(), Freshness: span(s.GetFreshnessMs()), Retention: period(s.GetRetentionMs())}
 	t.Mirror.Filter = filterOf(s.GetFilter())
 }
 

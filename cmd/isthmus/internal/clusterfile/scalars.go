@@ -1,6 +1,7 @@
 package clusterfile
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"reflect"
@@ -87,6 +88,15 @@ func (s *span) Set(text string) error { return (*cli.Milliseconds)(s).Set(text) 
 func (s span) String() string {
 	return withUnit(int64(s), []string{"ms", "s", "m", "h", "d"}, 1000, 60, 60, 24)
 }
+
+// period is a span that may well last for months.
+type period int64
+
+func (p *period) Set(text string) error {
+	return cmp.Or(units.CheckMonths(text), (*span)(p).Set(text))
+}
+
+func (p period) String() string { return span(p).String() }
 
 // retention is that of a table.
 type retention time.Duration

@@ -301,3 +301,7 @@ func FuzzAddress(f *testing.F) {
 		}
 	})
 }
+
+func TestTheFormThatDeletesATopicCountsItsRecords(t *testing.T) {
+	newSite(t).has("admin", link("/do/delete-topic", "topic", topicName(1)), "the topic and 1,200 records")
+}

@@ -31,8 +31,8 @@ type filterForm struct {
 	Seen         string   // the answer that accepts this command, and no other
 
 	keep, hash, where []string
-	trims             bool // the command deletes the mirror's records
-	answered          bool // the page that was sent asked to confirm a filter
+	trims             string // how many records of the mirror the command deletes; empty: none
+	answered          bool   // the page that was sent asked to confirm a filter
 }
 
 // offerFilter adds a filter for the records of a topic, and reports whether the person wants one. Any sign of that counts, because
@@ -149,8 +149,8 @@ func (f *form) askAboutFilter() bool {
 		return false
 	}
 	p.Passes, p.Seen = p.describe(), sumOf(fmt.Sprintf("%q", f.Args()))
-	if p.trims {
-		p.Passes = append(p.Passes, "All records that the mirror had before are deleted.")
+	if p.trims != "" {
+		p.Passes = append(p.Passes, "All records that the mirror had before are deleted: "+p.trims+" so far.")
 	}
 	return f.values.Get("seen") != p.Seen
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -462,9 +463,14 @@ func (v *visit) deleteTopicForm(f *form) {
 	default:
 		f.Title, f.Button, f.Danger, f.words = "Delete the topic "+short(name), "Delete the topic", true, []string{"topic", "delete"}
 		f.Back, f.Next = pathTo("topic", name), "/topics"
-		f.Warnings = []string{"Clients lose the topic and its records at once. The command says how to restore it, and until when."}
+		f.Warnings = []string{"Clients lose the topic and " + v.records(name) + " at once. The command says how to restore it, and until when."}
 		f.confirm("topic", name)
 	}
+}
+
+// records says how many records a topic has, for a form that deletes them.
+func (v *visit) records(name string) string {
+	return read(v, fresh, "records", name, func() (string, error) { return topics.Records(v.source.Expiring(v.ctx, name, 0, -1)) })
 }
 
 func (v *visit) resetForm(f *form) {

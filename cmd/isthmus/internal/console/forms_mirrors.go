@@ -114,8 +114,11 @@ func (v *visit) alterFilterForm(f *form) {
 	f.values.Set("filter", "on")
 	v.offerFilter(f, cmp.Or(classIf(m.SourceShare != "", m.Source), m.Topic), false)
 	f.Filter.Optional = false
-	f.Filter.trims = f.add(field{
+	trim := f.add(field{
 		Kind: checkField, Name: "trim", Label: "Delete the records that the mirror has so far", flag: "trim",
 		Hint: "Otherwise readers keep what the old filter has let through. They are not copied again.",
-	}).Value != ""
+	})
+	if trim.Value != "" {
+		f.Filter.trims = v.records(m.Topic)
+	}
 }

@@ -344,3 +344,7 @@ func (s *site) post(person, address string) (status int, body string) {
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	return s.send(person, r)
 }
+
+func (v *viewer) Expiring(context.Context, string, int64, int64) (int64, bool, error) {
+	return 1200, true, nil
+}

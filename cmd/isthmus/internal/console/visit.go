@@ -46,6 +46,7 @@ type source interface {
 	Readers(context.Context, client.ReadersQuery) (client.Readers, error)
 	Access(context.Context, client.AccessQuery) (client.TopicAccess, error)
 	Topics(context.Context, topic.Query) ([]topic.Found, error)
+	Expiring(ctx context.Context, topic string, retentionMs, retentionBytes int64) (int64, bool, error)
 	Table(ctx context.Context, topic string) (client.Table, bool, error)
 	ACLs(ctx context.Context, group string) ([]client.ClientRules, error)
 	TopicUsers(ctx context.Context, topic, group string) ([]client.TopicUser, error)

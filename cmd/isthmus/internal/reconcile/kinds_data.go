@@ -122,6 +122,9 @@ func (x *topicObject) complete(p *Plan, old object) error {
 
 func (x *topicObject) check(p *Plan, c *Change) error {
 	was, exists := c.old.(*topicObject)
+	if note := topics.Brief(x.Name, x.Overrides); note != "" && !exists {
+		p.warn(x.Faultf("config", "%s", note))
+	}
 	switch {
 	case !exists && x.Mirror == nil:
 		return x.Fault("share", p.need(id{shareKind, x.Share}))
@@ -137,23 +140,9 @@ func (x *topicObject) check(p *Plan, c *Change) error {
 		return x.Faultf("config", "the topic has a config that this version doesn't know: %w", err)
 	}
 	after, err := topic.ParseConfig(x.Overrides)
-	c.DeletesRecords = keepsLess(&before, &after)
+	c.lose(topics.LossByConfig(x.Name, &before, &after))
 	return x.Fault("config", err)
 }
-
-// keepsLess reports whether a new config may remove records that the old config keeps.
-func keepsLess(before, after *topic.Config) bool {
-	age, size := before.RetentionMs, before.RetentionBytes
-	if !before.Cleanup.Expires() {
-		age, size = -1, -1
-	}
-	expires := isShorter(after.RetentionMs, age) || isShorter(after.RetentionBytes, size)
-	compacts := !before.Cleanup.Keyed() || after.MinCompactionLagMs < before.MinCompactionLagMs || after.DeleteRetentionMs < before.DeleteRetentionMs
-	return after.Cleanup.Expires() && expires || after.Cleanup.Keyed() && compacts
-}
-
-// isShorter compares retentions. A negative one has no limit.
-func isShorter[T ~int64](a, b T) bool { return a >= 0 && (b < 0 || a < b) }
 
 // copyID returns the topic's id in the copy of the state.
 func (x *topicObject) copyID() []byte {
@@ -262,7 +251,7 @@ func (x *tableObject) complete(p *Plan, old object) error {
 
 func (x *tableObject) check(p *Plan, c *Change) error {
 	if was, exists := c.old.(*tableObject); exists {
-		c.DeletesRecords = isShorter(x.Retention, was.Retention)
+		c.lose(topics.LossOfTable(x.Topic, time.Duration(was.Retention), time.Duration(x.Retention)))
 	}
 	if least := time.Duration(p.cluster.facts.GetMinTableFreshnessMs()) * time.Millisecond; x.Settings().Freshness < least {
 		return x.Faultf("freshness", "it must be at least %s", least)

@@ -12,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -109,7 +110,7 @@ func (x *topicObject) checkMirror(p *Plan, c *Change) error {
 	case p.cluster.mirrors.byTopic[x.Name].GetState() == mirrorpb.State_STATE_STOPPED:
 		return x.Faultf("mirror", "the mirror has stopped, and can't be changed: isthmus mirror describe %s", x.Name)
 	default:
-		c.DeletesRecords = x.Mirror.Retention > 0 && (was.Mirror.Retention == 0 || x.Mirror.Retention < was.Mirror.Retention)
+		c.lose(topics.LossOfMirror(x.Name, int64(was.Mirror.Retention), int64(x.Mirror.Retention)))
 		if why := mirrors.Widens(was.Mirror.Filter.Proto(), x.Mirror.Filter.Proto()); why != nil {
 			if c.Widens = why.Error(); !p.options.WidenFilters && !p.options.OnlyShow {
 				return x.Mirror.Faultf("filter", "the mirror would tell its readers more than now, because %w: take its filter from isthmus export, or allow that with --widen-filters", why)

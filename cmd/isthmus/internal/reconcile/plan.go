@@ -10,6 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
@@ -59,8 +60,11 @@ type Change struct {
 	Widens         string  `json:"widens_filter,omitempty"` // how a mirror will show more than before
 	CreatedBy      string  `json:"created_by,omitempty"`    // of a deletion: the file, as the cluster knows it
 
-	old, wanted object // either may be nil
+	old, wanted object       // either may be nil
+	loss        *topics.Loss // of an alteration
 }
+
+func (c *Change) lose(l *topics.Loss) { c.loss, c.DeletesRecords = l, l != nil }
 
 // Field is a changed field. A value that is not set is empty.
 type Field struct {
@@ -104,7 +108,24 @@ func NewPlan(ctx context.Context, o *cli.Operator, file *clusterfile.File, sourc
 		return nil, err
 	}
 	p.warnOfNewGroups()
-	return p, p.rehearse(ctx, o)
+	if err := p.rehearse(ctx, o); err != nil {
+		return p, err
+	}
+	return p, p.warnOfLosses(ctx, o)
+}
+
+// warnOfLosses says how many records the changes delete. The numbers are no part of the changes, because they grow while apply asks.
+func (p *Plan) warnOfLosses(ctx context.Context, o *cli.Operator) error {
+	var losses []*topics.Loss
+	for _, c := range p.Changes {
+		if c.Action == Delete && c.old.id().kind == topicKind {
+			losses = append(losses, topics.LossByDeletion(c.Name))
+		}
+		losses = append(losses, c.loss)
+	}
+	texts, err := topics.Explain(ctx, o.Client, losses...)
+	p.Warnings = append(p.Warnings, texts...)
+	return err
 }
 
 // match pairs the objects of the files with those of the cluster, and completes them.

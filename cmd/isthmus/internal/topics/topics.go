@@ -131,6 +131,9 @@ func PlainConfig(key, value string) (string, error) {
 	}
 	switch {
 	case strings.HasSuffix(key, ".ms"):
+		if err := units.CheckMonths(value); err != nil && key != "isthmus.table.freshness.ms" { // at most a day
+			return "", err
+		}
 		n, err := units.Milliseconds(value)
 		return strconv.FormatInt(n, 10), err
 	case strings.HasSuffix(key, ".bytes"):

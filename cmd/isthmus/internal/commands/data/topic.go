@@ -71,6 +71,9 @@ func createTopic(ctx context.Context, o *cli.Operator, name string, partitions i
 	if err != nil {
 		return err
 	}
+	if note := topics.Brief(name, configs); note != "" {
+		o.Note("%s", note)
+	}
 	data := map[string]any{"name": t.Topic, "id": topic.ID(t.TopicID).String(), "partitions": t.NumPartitions}
 	return o.Print(data, "", [][]any{{fmt.Sprintf("created topic %s with %s", t.Topic, words.Plural(int64(t.NumPartitions), "partition"))}})
 }
@@ -254,13 +257,14 @@ func newTopicAlter() *cobra.Command {
 	)
 	cmd := &cobra.Command{
 		Use: "alter NAME", Short: "Change a topic's configs, description or contract, or add partitions", Args: cobra.ExactArgs(1),
+		Long: "alter changes what its flags name. If the topic would keep fewer records, alter says how many it deletes, and asks on a terminal.",
 		Example: "  isthmus topic alter events --config retention.ms=1h --config max.message.bytes=2MiB\n  isthmus topic alter events --partitions 24\n" +
 			"  isthmus topic alter events --description 'One record for each page view' --listed\n  isthmus topic alter events --contract",
 	}
 	cmd.Flags().Int32VarP(&partitions, "partitions", "p", 0, "new number of partitions, which can only grow")
 	cmd.Flags().StringArrayVarP(&configs, "config", "c", nil, "topic config to set, KEY=VALUE; can be repeated")
 	cmd.Flags().StringArrayVar(&unsetConfigs, "unset-config", nil, "topic config to reset to its default; can be repeated")
-	listing, contract := shares.AddListingFlags(cmd, "topic"), addContractFlags(cmd)
+	listing, contract, yes := shares.AddListingFlags(cmd, "topic"), addContractFlags(cmd), cli.AddYesFlag(cmd)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		pairs, err := parsePairs(configs)
 		if err = cmp.Or(err, contract.check()); err != nil {
@@ -270,6 +274,16 @@ func newTopicAlter() *cobra.Command {
 			return usage.Error{Err: fmt.Errorf("nothing to change: give --partitions, --config, --unset-config, --owner, --description, --contact, --listed, --contract, --list-fields or --registry")}
 		}
 		if len(pairs)+len(unsetConfigs) > 0 {
+			losses, err := topics.LossesByAlter(ctx, o.Client, args[0], pairs, unsetConfigs)
+			if err != nil {
+				return err
+			}
+			if err := topics.Confirm(ctx, o, cmd, *yes, "alter topic "+args[0], losses...); err != nil {
+				return err
+			}
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(o.Life, cli.Timeout) // a question may have come in between
+			defer cancel()
 			if err := topics.AlterConfigs(ctx, o, args[0], pairs, unsetConfigs); err != nil {
 				return err
 			}

@@ -25,7 +25,8 @@ func newAlter() *cobra.Command {
 where the first has stopped. Partitions and other configs follow the source.
 
 Each of --where, --keep and --hash replaces that list of the filter, and the others stay. A new filter applies from now on. If it tells
-readers more than the old one, alter asks, and a script needs --yes.`,
+readers more than the old one, alter asks, and a script needs --yes. Before a shorter retention or --trim, alter says how many records
+it deletes, and asks on a terminal.`,
 		Example: `  isthmus mirror alter copy --freshness 10s --retention 1d
   isthmus mirror alter 'orders*' --group export
   isthmus mirror alter orders-acme --keep id,total --trim`,
@@ -61,19 +62,20 @@ readers more than the old one, alter asks, and a script needs --yes.`,
 				return err
 			}
 		}
+		var wider []string
 		if concernsFilter || s.group != "" { // another group needs the same secret
 			plan, err := mirrors.PrepareFilters(ctx, o, all, changes, refilter)
 			if err != nil {
 				return err
 			}
-			wider := tellFilters(o, changes)
+			wider = tellFilters(o, changes)
 			if s.dry.on {
 				return s.dry.run(o, plan)
 			}
 			plan.Note(o)
-			if err := confirmFilters(o, cmd, s.cloud.Yes, wider, changes); err != nil {
-				return err
-			}
+		}
+		if err := confirmChanges(ctx, o, cmd, s.cloud.Yes, wider, changes); err != nil {
+			return err
 		}
 		var made mirrors.Made
 		if takeOver != nil {

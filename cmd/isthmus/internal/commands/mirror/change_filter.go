@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
@@ -48,19 +50,29 @@ func inFull(f *mirrorpb.Filter) string {
 	return printable.Line(text)
 }
 
-// confirmFilters takes no silence for a yes to a wider filter, because what readers have got can't be taken back.
-func confirmFilters(o *cli.Operator, cmd *cobra.Command, yes bool, wider []string, changes []*controlpb.AlterMirror) error {
-	var what, trimmed []string
+// confirmChanges takes no silence for a yes to a wider filter, because what readers have got can't be taken back.
+func confirmChanges(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes bool, wider []string, changes []*controlpb.AlterMirror) error {
+	var what, trimmed, shortened []string
 	if len(wider) > 0 {
 		if !yes && (!cli.IsTerminal(cmd.InOrStdin()) || !cli.IsTerminal(cmd.ErrOrStderr())) {
 			return errors.New("nothing was changed: a wider filter needs a yes (in a script, give --yes)")
 		}
 		what = append(what, "widen the filter of "+strings.Join(wider, ", "))
 	}
+	var losses []*topics.Loss
 	for _, c := range changes {
 		if c.GetTrim() {
-			trimmed = append(trimmed, c.GetTopic())
+			trimmed, losses = append(trimmed, c.GetTopic()), append(losses, topics.LossByTrim(c.GetTopic()))
 		}
+		if l := topics.LossOfMirror(c.GetTopic(), c.GetWas().GetRetentionMs(), c.GetSettings().GetRetentionMs()); l != nil {
+			shortened, losses = append(shortened, c.GetTopic()), append(losses, l)
+		}
+	}
+	if _, err := topics.Warn(ctx, o, losses...); err != nil {
+		return err
+	}
+	if len(shortened) > 0 {
+		what = append(what, "shorten the retention of "+strings.Join(shortened, ", "))
 	}
 	if len(trimmed) > 0 {
 		what = append(what, "delete all records of "+strings.Join(trimmed, ", "))

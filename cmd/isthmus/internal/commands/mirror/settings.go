@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
@@ -35,6 +36,7 @@ func addSettings(cmd *cobra.Command) *settings {
 	f.StringVar(&s.group, "group", "", "group whose agents with the role mirror copy")
 	f.Var(&s.freshness, "freshness", "how long agents collect records for one object; longer is cheaper")
 	f.Var(&s.retention, "retention", "keep records only this long, if the source keeps them longer; 0: as the source")
+	units.MarkPeriods(f, "retention")
 	f.Lookup("bucket-role").Usage = "none: create no roles, because the agents use the bucket with their own credentials"
 	return s
 }

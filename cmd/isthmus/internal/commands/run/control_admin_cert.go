@@ -41,6 +41,7 @@ A diskless cluster has its authority in the bucket: give --bucket and --secrets-
 	cmd.Flags().StringVar(&name, "name", "admin", "name of the operator in the audit log")
 	cmd.Flags().StringVar(&config.SecretsKey, "secrets-key", "", "key of the node's --secrets-key, if the cluster has several nodes or no disk")
 	units.DurationVar(cmd.Flags(), &life, "life", life, "how long the certificate is valid")
+	units.MarkPeriods(cmd.Flags(), "life")
 	output := cli.AddOutputFlag(cmd)
 	cmd.RunE = cli.Configured(func(cmd *cobra.Command) error {
 		if out == "" || config.Raft.Dir == "" && (config.BucketURL == "" || config.SecretsKey == "") {

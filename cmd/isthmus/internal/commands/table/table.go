@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -143,14 +144,14 @@ field as the records do.`,
 
 // usualFormat returns the format for a topic's table if nobody has chosen one.
 func usualFormat(ctx context.Context, o *cli.Operator, name string) (string, error) {
-	topics, err := o.Client.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: name})
+	all, err := o.Client.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: name})
 	switch {
 	case errors.Is(err, client.ErrOlder), schema.CodeOf(err) == schema.NoSubject: // creating the table says what is missing
 	case err != nil:
 		return "", err
-	case len(topics) == 1 && topics[0].GetType() == schema.JSON: // a filter has left values without a schema
+	case len(all) == 1 && all[0].GetType() == schema.JSON: // a filter has left values without a schema
 		return table.JSON, nil
-	case len(topics) == 1 && (topics[0].GetLatest() != 0 || topics[0].GetRegistry() != ""):
+	case len(all) == 1 && (all[0].GetLatest() != 0 || all[0].GetRegistry() != ""):
 		return table.Registry, nil
 	}
 	return table.Raw, nil
@@ -164,6 +165,7 @@ func newTableAlter() *cobra.Command {
 		Example: "  isthmus table alter orders --freshness 1h --retention 365d",
 	}
 	flags.add(cmd)
+	yes := cli.AddYesFlag(cmd)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		if !slices.ContainsFunc([]string{"format", "layout", "freshness", "retention"}, cmd.Flags().Changed) {
 			return usage.Error{Err: errors.New("nothing to change: give --format, --layout, --freshness or --retention")}
@@ -172,9 +174,15 @@ func newTableAlter() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		before := t.Settings.Retention
 		if err := flags.apply(&t.Settings); err != nil {
 			return err
 		}
+		if err := topics.Confirm(ctx, o, cmd, *yes, "alter table "+t.Topic, topics.LossOfTable(t.Topic, before, t.Settings.Retention)); err != nil {
+			return err
+		}
+		ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // a question may have come in between
+		defer cancel()
 		if t.Settings.Format == table.Raw {
 			t.Settings.Columns = nil
 		}

@@ -148,7 +148,7 @@ func (d *days) Type() string { return "duration" }
 
 // Set implements pflag.Value.
 func (d *days) Set(text string) error {
-	span, err := units.ParseDuration(text)
+	span, err := units.ParsePeriod(text)
 	if err != nil {
 		return err
 	}
