@@ -107,5 +107,5 @@ func (e *encoder) fault(code int16, reason string) {
 		e.b = append(e.b, 0)
 		return
 	}
-	e.string(reason)
+	e.string(wire.FitErrorMessage(reason))
 }

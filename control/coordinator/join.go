@@ -186,7 +186,10 @@ func (m *Machine) removeRejected(now int64, g *group, id string) {
 	}
 }
 
-func newMemberID(j Join) string { return cmp.Or(j.Instance, j.ClientID) + "-" + j.Random }
+func newMemberID(j Join) string {
+	// The id must fit in a string of Kafka's protocol, or the group's leader could get no answer. A character has up to 4 bytes.
+	return fmt.Sprintf("%.8000s-%s", cmp.Or(j.Instance, j.ClientID), j.Random)
+}
 
 // joinNew handles a member without an id.
 func (m *Machine) joinNew(now int64, g *group, j Join) {

@@ -1,6 +1,7 @@
 package tunnel
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -75,11 +76,17 @@ func TestLimitsOfOneRequest(t *testing.T) {
 	for _, c := range []struct {
 		entries, length int
 		want            error
-	}{{wire.MaxEntries, 0, nil}, {wire.MaxEntries + 1, 0, ErrMalformed}, {1, wire.MaxString, nil}, {1, wire.MaxString + 1, ErrMalformed}} {
+	}{{wire.MaxEntries, 0, nil}, {wire.MaxEntries + 1, 0, ErrMalformed}, {1, wire.MaxString, nil}} {
 		req := &kmsg.DescribeGroupsRequest{Version: 5, Groups: slices.Repeat([]string{strings.Repeat("x", c.length)}, c.entries)}
 		if _, err := f.ask(t.Context(), req); !errors.Is(err, c.want) {
 			t.Errorf("%d names of %d bytes: %v, want %v", c.entries, c.length, err, c.want)
 		}
+	}
+	// kmsg decodes a string that is too long, but doesn't encode it.
+	body := append(binary.AppendUvarint([]byte{2}, wire.MaxString+2), make([]byte, wire.MaxString+1+2)...)
+	_, err := f.Call(t.Context(), f.who, &controlpb.CallRequest{Key: int32(kafka.KeyDescribeGroups), Version: 5, Body: body})
+	if !errors.Is(err, ErrMalformed) || !strings.Contains(err.Error(), "a string has 32768 bytes") {
+		t.Errorf("a name that is too long: %v", err)
 	}
 
 	describe, create := &kmsg.DescribeConfigsRequest{Version: 4}, &kmsg.CreateTopicsRequest{Version: 4, ValidateOnly: true}

@@ -146,6 +146,11 @@ func (t *Tunnel) Call(ctx context.Context, who control.Caller, r *controlpb.Call
 	}
 	resp, err := a.serve(t, ctx, c)
 	name := kmsg.NameForKey(a.key)
+	var body []byte
+	if err == nil && c.replaces == nil {
+		resp.SetVersion(c.req.GetVersion())
+		body, err = wire.Append(nil, resp)
+	}
 	if !a.parks {
 		t.metrics.seconds.WithLabelValues(name).Observe(time.Since(began).Seconds())
 	}
@@ -159,8 +164,7 @@ func (t *Tunnel) Call(ctx context.Context, who control.Caller, r *controlpb.Call
 		return &controlpb.CallResponse{Replaces: c.replaces}, nil
 	default:
 		t.metrics.count(name, "ok")
-		resp.SetVersion(c.req.GetVersion())
-		return &controlpb.CallResponse{Body: resp.AppendTo(nil)}, nil
+		return &controlpb.CallResponse{Body: body}, nil
 	}
 	return nil, fmt.Errorf("answer %s: %w", name, err)
 }
@@ -188,6 +192,10 @@ func (t *Tunnel) decode(r *controlpb.CallRequest) (api, *call, error) {
 		return api{}, nil, fmt.Errorf("%w: key %d version %d: %w", ErrMalformed, key, version, err)
 	}
 	mergeRepeats(req)
+	// Descriptions of groups repeat these texts to other callers. A client id grows when the agent makes it valid UTF-8.
+	if max(len(r.GetClientId()), len(r.GetClientHost())) > wire.MaxString {
+		r.ClientId, r.ClientHost = safe(r.GetClientId()), safe(r.GetClientHost())
+	}
 	return a, &call{req: req, from: r}, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -20,7 +21,7 @@ import (
 // stays bounded, they are disconnected once it exceeds the limit, and a client that reads is served meanwhile.
 func TestAnswersThatNobodyReads(t *testing.T) {
 	const large, allowed = maxUnwritten + 1024, 16 // the size of an answer, and how many fit in the memory for answers
-	clusterID := strings.Repeat("c", large)
+	brokers := slices.Repeat([]kmsg.DescribeClusterResponseBroker{{Host: strings.Repeat("h", 1024-13)}}, large/1024) // 1,024 bytes each
 	cfg := Default()
 	cfg.MaxMemory, cfg.MaxFrame = 4*allowed*large, 1<<20
 	for _, c := range []struct {
@@ -38,7 +39,7 @@ func TestAnswersThatNobodyReads(t *testing.T) {
 				r := newRig(t, cfg, p, API{Key: int16(kmsg.DescribeCluster), Handler: Serial(func(context.Context, *Request) (kmsg.Response, error) {
 					served.Add(1)
 					resp := kmsg.NewPtrDescribeClusterResponse()
-					resp.ClusterID = clusterID
+					resp.Brokers = brokers
 					return resp, nil
 				})}, heartbeats(Serial(func(_ context.Context, r *Request) (kmsg.Response, error) { return beatAnswer(r), nil })))
 				ask := request(kmsg.NewPtrDescribeClusterRequest(), 0, 1)

@@ -109,8 +109,8 @@ func parseRequest(frame []byte) (*Request, error) {
 }
 
 // checkProduce limits the memory that decoding a Produce request can take, before it is decoded. kmsg limits the
-// length of an array only by the bytes that are left. Partitions without records would thus take eight times the
-// frame. Real partitions contain at least a batch header.
+// length of an array only by how many of its smallest entries fit. Partitions without records would thus take eight
+// times the frame. Real partitions contain at least a batch header.
 func checkProduce(h head, body []byte) error {
 	if h.key != int16(kmsg.Produce) {
 		return nil

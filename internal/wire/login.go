@@ -177,7 +177,10 @@ func (c *Conn) answerLoginRequest(ctx context.Context, in *bufio.Reader) (bare b
 	}
 	if reply.Body != nil {
 		reply.Body.SetVersion(r.Version)
-		err = c.writeLoginFrame(reply.Body.AppendTo(appendAnswerHeader(nil, r)))
+		var answer []byte
+		if answer, err = Append(appendAnswerHeader(nil, r), reply.Body); err == nil {
+			err = c.writeLoginFrame(answer)
+		}
 	}
 	if reply.Close {
 		return false, errLoginFailed

@@ -129,7 +129,9 @@ func (u *unwritten) add(r *Request, answer Reply) Reply {
 		if d := r.Conn.pauseLeft(time.Now()); d > 0 {
 			setThrottle(answer.Body, d)
 		}
-		answer.Gathered, answer.Body = net.Buffers{answer.Body.AppendTo(nil)}, nil
+		if encoded, err := Append(nil, answer.Body); err == nil { // otherwise the writer fails too, and reports why
+			answer.Gathered, answer.Body = net.Buffers{encoded}, nil
+		}
 	}
 	n := int64(0)
 	for _, b := range answer.Gathered {

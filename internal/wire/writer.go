@@ -108,12 +108,20 @@ func (w *writer) add(s *slot) error {
 		for _, b := range reply.Gathered {
 			foreign += len(b)
 		}
+		if foreign == 0 { // every response has a field
+			w.scratch = w.scratch[:start]
+			return fmt.Errorf("encode answer to %s: the handler could not encode it", r.name())
+		}
 	case reply.Body == nil || reply.Body.Key() != r.Key:
 		w.scratch = w.scratch[:start]
 		return fmt.Errorf("encode answer to %s: the handler returned no response of that type", r.name())
 	default:
 		reply.Body.SetVersion(r.Version)
-		w.scratch = reply.Body.AppendTo(w.scratch)
+		var err error
+		if w.scratch, err = Append(w.scratch, reply.Body); err != nil {
+			w.scratch = w.scratch[:start]
+			return err
+		}
 	}
 	length := len(w.scratch) - start - 4 + foreign
 	if d := w.conn.countAnswer(time.Now(), r, 4+length, reply.Withheld); d > 0 {

@@ -8,14 +8,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
 // Ask sends a request in the given version and returns the answer.
 func Ask[R kmsg.Response](ctx context.Context, c *client.Client, version int16, request kmsg.Request) (R, error) {
 	var none R
 	request.SetVersion(version)
+	encoded, err := wire.Append(nil, request)
+	if err != nil {
+		return none, err
+	}
 	body, err := c.Call(ctx, client.TunnelCall{
-		Key: request.Key(), Version: version, Body: request.AppendTo(nil), ClientID: "isthmus-cli", ClientHost: "cli",
+		Key: request.Key(), Version: version, Body: encoded, ClientID: "isthmus-cli", ClientHost: "cli",
 	})
 	if err != nil {
 		return none, err
