@@ -18,9 +18,10 @@ type TunnelCall struct {
 	Body         []byte // without the header
 	ClientID     string
 	ClientHost   string
-	Principal    string // the control plane ignores it, and takes the user from the ticket
-	Ticket       []byte // of the client's login, if any
-	Connection   uint64 // ClientConn.ID of that login
+	Principal    string   // the control plane ignores it, and takes the user from the ticket
+	Ticket       []byte   // of the client's login, if any
+	Connection   uint64   // ClientConn.ID of that login
+	Joined       []uint32 // for an OffsetCommit that joins several: how many topics each has. It needs JudgesJoined
 }
 
 // Call sends a request to the leader. It returns the encoded answer in the same version. If the ticket has expired, Call renews it for
@@ -102,7 +103,7 @@ const maxCheckedInits = 5
 
 func (c *Client) request(r TunnelCall) *controlpb.CallRequest {
 	request := &controlpb.CallRequest{
-		Session: c.Session(), Key: int32(r.Key), Version: int32(r.Version), Body: r.Body,
+		Session: c.Session(), Key: int32(r.Key), Version: int32(r.Version), Body: r.Body, Joined: r.Joined,
 		ClientId: toUTF8(r.ClientID), ClientHost: toUTF8(r.ClientHost), Principal: toUTF8(r.Principal),
 	}
 	if len(r.Ticket) > 0 {

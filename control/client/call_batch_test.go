@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -112,4 +113,20 @@ func TestASingleClientDoesNotWait(t *testing.T) {
 			t.Fatal("a request had to wait for others")
 		}
 	}
+}
+
+// TestAnAbandonedCommitIsNotSent: its Kafka client has closed the connection, and may have committed on another.
+func TestAnAbandonedCommitIsNotSent(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		server := &counter{}
+		cl := serve(t, &script{tunnel: server})
+		send(t, cl, offsetCommit, 1)
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		_, err := cl.Call(ctx, TunnelCall{Key: offsetCommit, Body: []byte("late")})
+		time.Sleep(batchTimeout) // virtual
+		if calls := server.single.Load() + server.batched.Load(); !errors.Is(err, context.Canceled) || calls != 1 {
+			t.Errorf("%d calls, %v", calls, err)
+		}
+	})
 }

@@ -5678,6 +5678,7 @@ type CallRequest struct {
 	Id            *CallId                `protobuf:"bytes,10,opt,name=id,proto3" json:"id,omitempty"`                 // only in CallAll, for a request that changes something
 	Ticket        []byte                 `protobuf:"bytes,11,opt,name=ticket,proto3" json:"ticket,omitempty"`         // proves which user the client logged in as; empty: it did not log in
 	Connection    *ClientConnection      `protobuf:"bytes,12,opt,name=connection,proto3" json:"connection,omitempty"` // with a ticket
+	Joined        []uint32               `protobuf:"varint,13,rep,packed,name=joined,proto3" json:"joined,omitempty"` // for an OffsetCommit that joins several: how many topics each has. Leaders before rules 12 ignore it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5792,6 +5793,13 @@ func (x *CallRequest) GetTicket() []byte {
 func (x *CallRequest) GetConnection() *ClientConnection {
 	if x != nil {
 		return x.Connection
+	}
+	return nil
+}
+
+func (x *CallRequest) GetJoined() []uint32 {
+	if x != nil {
+		return x.Joined
 	}
 	return nil
 }
@@ -10406,7 +10414,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x04role\x18\x03 \x01(\tR\x04role\"D\n" +
 	"\x13BucketTokenResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x17\n" +
-	"\alife_ms\x18\x02 \x01(\x03R\x06lifeMs\"\xa6\x03\n" +
+	"\alife_ms\x18\x02 \x01(\x03R\x06lifeMs\"\xbe\x03\n" +
 	"\vCallRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\x05R\x03key\x12\x18\n" +
@@ -10423,7 +10431,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06ticket\x18\v \x01(\fR\x06ticket\x12D\n" +
 	"\n" +
 	"connection\x18\f \x01(\v2$.isthmus.control.v1.ClientConnectionR\n" +
-	"connection\"{\n" +
+	"connection\x12\x16\n" +
+	"\x06joined\x18\r \x03(\rR\x06joined\"{\n" +
 	"\x06CallId\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\x06R\x06caller\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\rR\x04slot\x12\x16\n" +

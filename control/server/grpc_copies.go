@@ -47,13 +47,16 @@ func (m *memory) once(stream context.Context, id *controlpb.CallId, e *execution
 	if m == nil || id == nil {
 		return execute(stream)
 	}
+	own := dedup.ID{
+		Caller: id.GetCaller(), Slot: id.GetSlot(), Number: id.GetNumber(), Term: id.GetTerm(), Until: time.Duration(id.GetUntilMs()) * time.Millisecond,
+	}
 	for {
-		call, done, verdict := m.calls.receive(m.group, id)
+		call, done, verdict := m.calls.receive(m.group, own)
 		switch verdict {
 		case dedup.Late:
 			return nil, errLate
 		case dedup.First:
-			answer, err := execute(e.ctx)
+			answer, err := execute(dedup.Executing(e.ctx, own, m.calls.now))
 			m.calls.end(call, answer, err, e.state.Load() == interrupted)
 			return answer, err
 		}
@@ -68,12 +71,10 @@ func (m *memory) once(stream context.Context, id *controlpb.CallId, e *execution
 	}
 }
 
-func (c *calls) receive(group string, id *controlpb.CallId) (*dedup.Call[outcome], <-chan struct{}, dedup.Verdict) {
+func (c *calls) receive(group string, id dedup.ID) (*dedup.Call[outcome], <-chan struct{}, dedup.Verdict) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	call, verdict := c.leader.Receive(c.now(), group, dedup.ID{
-		Caller: id.GetCaller(), Slot: id.GetSlot(), Number: id.GetNumber(), Term: id.GetTerm(), Until: time.Duration(id.GetUntilMs()) * time.Millisecond,
-	})
+	call, verdict := c.leader.Receive(c.now(), group, id)
 	if verdict != dedup.Again {
 		return call, nil, verdict
 	}

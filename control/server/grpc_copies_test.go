@@ -10,6 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
 )
 
 // copiesBed is a leader whose calls the test executes itself.
@@ -106,5 +107,21 @@ func TestACallOutlivesItsStream(t *testing.T) {
 				t.Errorf("begun %v: %d executions, the second copy gets %s", begins, n, got)
 			}
 		})
+	}
+}
+
+// TestACallBecomesOverdue: the call came in time, and learns while it runs that its client has given up.
+func TestACallBecomesOverdue(t *testing.T) {
+	b, now := newCopiesBed(t), time.Duration(0)
+	b.t.calls.now = func() time.Duration { return now }
+	_, err := b.send(t.Context(), func(ctx context.Context) (any, error) {
+		if err := dedup.Check(ctx); err != nil {
+			t.Errorf("in time: %v", err)
+		}
+		now++
+		return nil, dedup.Check(ctx)
+	})
+	if !errors.Is(err, errLate) || !refusedForNow(err) {
+		t.Errorf("too late: %v", err)
 	}
 }

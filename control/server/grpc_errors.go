@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/hub"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/tunnel"
+	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
 )
 
 var (
@@ -26,7 +27,7 @@ var (
 	errBudget   = errors.New("over budget")
 	errAway     = errors.New("the login cannot be verified now")
 
-	errLate        = errors.New("the request arrived too late or was sent to an earlier leader")
+	errLate        = dedup.ErrLate
 	errInterrupted = errors.New("the caller is no longer waiting")
 	errForgotten   = errors.New("the request was executed, but its outcome is unknown")
 )

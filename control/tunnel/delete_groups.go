@@ -60,7 +60,7 @@ func (tm *term) deleteGroup(ctx context.Context, name string, stored bool) (int1
 	commands := append(tm.t.shrinkGroup(name), &controlpb.Command{Op: &controlpb.Command_DeleteGroup{DeleteGroup: &controlpb.DeleteGroupCommand{Group: name}}})
 	var outcome <-chan jobResult
 	code, dropped := int16(0), false
-	err := tm.withLog(func(l *grouplog.Log, now int64) {
+	err := tm.change(ctx, func(l *grouplog.Log, now int64) {
 		if len(commands) > 1 && l.Bytes() >= tm.t.cfg.QueueBytes/2 { // the rest is for commits
 			code = kafka.CoordinatorNotAvailable
 			return

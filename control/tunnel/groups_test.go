@@ -110,7 +110,7 @@ func (f *fixture) committed(t *testing.T, group string, partition int32) kmsg.Of
 	t.Helper()
 	resp := get[*kmsg.OffsetFetchResponse](t, f, request(f, kmsg.NewPtrOffsetFetchRequest(), func(r *kmsg.OffsetFetchRequest) {
 		r.RequireStable = true
-		r.Groups = []kmsg.OffsetFetchRequestGroup{{Group: group, Topics: []kmsg.OffsetFetchRequestGroupTopic{{Topic: "orders", Partitions: []int32{partition}}}}}
+		r.Groups = []kmsg.OffsetFetchRequestGroup{{Group: group, MemberEpoch: -1, Topics: []kmsg.OffsetFetchRequestGroupTopic{{Topic: "orders", Partitions: []int32{partition}}}}}
 	}))
 	if resp.Groups[0].ErrorCode != 0 {
 		t.Fatalf("fetch offsets of %s: %d", group, resp.Groups[0].ErrorCode)

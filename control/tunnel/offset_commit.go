@@ -27,6 +27,7 @@ import (
 //
 // A request may name a topic or partition again. Each entry is answered, and all are applied
 // in order and in one proposal. Agents rely on that when they join the commits of a connection.
+// If the call says where each commit ends, a commit that is refused for its member epoch fails no other.
 //
 // Members of the consumer protocol need version 9, and send their epoch as the generation.
 // Version 10 names topics by id; an unknown one is answered 100.
@@ -44,19 +45,34 @@ func (t *Tunnel) offsetCommit(ctx context.Context, c *call) (kmsg.Response, erro
 	if code := t.authorizeGroup(c, req.Group); code != 0 {
 		return answerCommit(req, func(int, int) int16 { return code }), nil
 	}
-	codes, valid, stored, err := t.resolveCommit(ctx, c, req)
+	joined, err := newJoinedCommits(c.from, len(req.Topics))
 	if err != nil {
 		return nil, err
 	}
-	if len(valid.offsets) == 0 {
-		return answerCommit(req, codes.at), nil
+	for { // each round leaves out at least one more commit
+		codes, valid, stored, err := t.resolveCommit(ctx, c, req, joined)
+		if err != nil {
+			return nil, err
+		}
+		if len(valid.offsets) == 0 {
+			return answerCommit(req, codes.at), nil
+		}
+		who, notFound := commitIdentity(req), notFoundCode(req.Version, stored)
+		results, err := tm.commit(ctx, req.Version, who, notFound, valid.offsets)
+		if err != nil {
+			return nil, err
+		}
+		more := false
+		if results[0] == kafka.StaleMemberEpoch || results[0] == kafka.IllegalGeneration {
+			if more, err = joined.judge(tm, who, notFound, valid); err != nil {
+				return nil, err
+			}
+		}
+		if !more {
+			valid.answer(codes, results)
+			return answerCommit(req, codes.at), nil
+		}
 	}
-	results, err := tm.commit(ctx, req.Version, commitIdentity(req), notFoundCode(req.Version, stored), valid.offsets)
-	if err != nil {
-		return nil, err
-	}
-	valid.answer(codes, results)
-	return answerCommit(req, codes.at), nil
 }
 
 // commitCodes has a code for each partition of each topic of the request.
@@ -65,8 +81,8 @@ type commitCodes [][]int16
 func (c commitCodes) at(topic, partition int) int16 { return c[topic][partition] }
 
 // resolveCommit checks everything that does not depend on the group: topics, partitions
-// and metadata. stored reports whether the group exists.
-func (t *Tunnel) resolveCommit(ctx context.Context, c *call, req *kmsg.OffsetCommitRequest) (codes commitCodes, valid offsetsToCommit, stored bool, err error) {
+// and metadata. It leaves out the joined commits that are refused. stored reports whether the group exists.
+func (t *Tunnel) resolveCommit(ctx context.Context, c *call, req *kmsg.OffsetCommitRequest, joined joinedCommits) (codes commitCodes, valid offsetsToCommit, stored bool, err error) {
 	codes = make(commitCodes, len(req.Topics))
 	err = t.read(ctx, func(s *control.State, visited func(int)) {
 		stored = hasGroup(s, req.Group)
@@ -90,6 +106,10 @@ func (t *Tunnel) resolveCommit(ctx context.Context, c *call, req *kmsg.OffsetCom
 				}
 				if hidden || t.authorizeTopic(s, c, tp) != nil {
 					codes[i][j] = kafka.TopicAuthorizationFailed
+					continue
+				}
+				if joined != nil && joined[i].refused != 0 {
+					codes[i][j] = joined[i].refused
 					continue
 				}
 				valid.add(i, j, &controlpb.GroupOffset{
@@ -173,7 +193,7 @@ func (tm *term) commit(ctx context.Context, version int16, who coordinator.Ident
 	}
 	ch := make(chan jobResult, 1)
 	var refused int16
-	err = tm.withLog(func(l *grouplog.Log, now int64) {
+	err = tm.change(ctx, func(l *grouplog.Log, now int64) {
 		if l.Bytes() >= tm.t.cfg.QueueBytes {
 			refused = kafka.CoordinatorNotAvailable
 			return

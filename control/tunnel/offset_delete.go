@@ -97,7 +97,7 @@ func (tm *term) deleteOffsets(ctx context.Context, group string, places []delete
 		partitions[i] = p.which
 	}
 	var outcome <-chan jobResult
-	if err := tm.withLog(func(l *grouplog.Log, _ int64) { outcome = enqueueEach(l, offsetDeletions(group, partitions)) }); err != nil {
+	if err := tm.change(ctx, func(l *grouplog.Log, _ int64) { outcome = enqueueEach(l, offsetDeletions(group, partitions)) }); err != nil {
 		return err
 	}
 	rs, err := await(ctx, outcome)

@@ -1,6 +1,7 @@
 package tunnel
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -10,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/awake"
 	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/control/internal/grouplog"
+	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
 	"github.com/isthmusdata/isthmus/internal/fair"
 )
 
@@ -108,6 +110,18 @@ func (tm *term) withLog(f func(l *grouplog.Log, now int64)) error {
 	}
 	signal(tm.rearm)
 	return nil
+}
+
+// change is withLog for a call that changes offsets. The call may have waited so long that its client was told of a failure and has
+// committed again. The check and f share the lock, so whatever the client sends after giving up is queued later.
+func (tm *term) change(ctx context.Context, f func(l *grouplog.Log, now int64)) error {
+	var late error
+	err := tm.withLog(func(l *grouplog.Log, now int64) {
+		if late = dedup.Check(ctx); late == nil {
+			f(l, now)
+		}
+	})
+	return cmp.Or(err, late)
 }
 
 func signal(c chan<- struct{}) {

@@ -99,7 +99,7 @@ func (tm *term) hold(ctx context.Context, who coordinator.Identity, notFound int
 	}
 	ch := make(chan jobResult, 1)
 	var refused int16
-	err = tm.withLog(func(l *grouplog.Log, now int64) {
+	err = tm.change(ctx, func(l *grouplog.Log, now int64) {
 		if l.Bytes() >= tm.t.cfg.QueueBytes {
 			refused = kafka.CoordinatorNotAvailable
 			return

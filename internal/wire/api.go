@@ -77,6 +77,7 @@ type Request struct {
 	Conn          *Conn
 	Size          int // of the frame, in bytes
 	Read          time.Time
+	Joined        []uint32 // if a handler has made this request of several: how many topics each has
 
 	charge *charge
 }

@@ -81,7 +81,7 @@ func (l *Leader[T]) Receive(now time.Duration, name string, id ID) (*Call[T], Ve
 		return nil, Late
 	case c != nil && id.Number == c.number && !c.void:
 		return c, Again
-	case id.Until < now:
+	case id.Overdue(now):
 		return nil, Late
 	}
 	next := &Call[T]{number: id.Number, group: g}

@@ -27,6 +27,12 @@ type Control interface {
 	ListOffsets(ctx context.Context, qs []segment.OffsetQuery) ([]segment.OffsetFound, error)
 }
 
+// JoinedJudge is an optional part of Control.
+type JoinedJudge interface {
+	// JudgesJoined reports whether the control plane reads Call.Joined, and accepts or refuses each commit by itself.
+	JudgesJoined() bool
+}
+
 // ErrInvalid means that the request can never succeed.
 var ErrInvalid = errors.New("the control plane rejects the request as invalid")
 
@@ -48,6 +54,7 @@ type Call struct {
 	Principal    string
 	Ticket       []byte // of the client's login, if any
 	Connection   uint64
+	Joined       []uint32 // see wire.Request
 }
 
 // Roles of members.

@@ -130,7 +130,7 @@ func (b *broker) serveAsOne(ctx context.Context, all []*wire.Request) ([]kmsg.Re
 	}
 	switch all[0].Key {
 	case kafka.KeyOffsetCommit:
-		return serveCommits(ctx, all, serve)
+		return b.serveCommits(ctx, all, serve)
 	case int16(kmsg.ListOffsets):
 		return joinTopics(ctx, all, serve,
 			func(r *kmsg.ListOffsetsRequest) *[]kmsg.ListOffsetsRequestTopic { return &r.Topics },
@@ -144,13 +144,21 @@ func (b *broker) serveAsOne(ctx context.Context, all []*wire.Request) ([]kmsg.Re
 
 // serveCommits serves joined commits.
 //
-// With an old member epoch, one partition that the member doesn't own makes the control plane refuse them all. They are then sent again in
-// order, and only neighbours with the same partitions stay joined, because those would get the same answer alone.
-func serveCommits(ctx context.Context, all []*wire.Request, serve serveFunc) ([]kmsg.Response, error) {
+// With an old member epoch, one partition that the member doesn't own refuses a whole commit, so the control plane must know where each
+// commit ends. An older control plane refuses them all. They are then sent again in order, and only neighbours with the same partitions
+// stay joined, because those would get the same answer alone.
+func (b *broker) serveCommits(ctx context.Context, all []*wire.Request, serve serveFunc) ([]kmsg.Response, error) {
 	join := func(some []*wire.Request) ([]kmsg.Response, error) {
 		return joinTopics(ctx, some, serve,
 			func(r *kmsg.OffsetCommitRequest) *[]kmsg.OffsetCommitRequestTopic { return &r.Topics },
 			func(r *kmsg.OffsetCommitResponse) *[]kmsg.OffsetCommitResponseTopic { return &r.Topics })
+	}
+	if judge, ok := b.Control.(JoinedJudge); ok && judge.JudgesJoined() {
+		first := *all[0]
+		for _, r := range all {
+			first.Joined = append(first.Joined, uint32(len(r.Body.(*kmsg.OffsetCommitRequest).Topics)))
+		}
+		return join(append([]*wire.Request{&first}, all[1:]...))
 	}
 	answers, err := join(all)
 	if err != nil || !slices.ContainsFunc(answers, isStale) || countAlike(all) == len(all) {

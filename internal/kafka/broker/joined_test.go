@@ -351,3 +351,39 @@ func TestFewEnoughRequestsAreJoined(t *testing.T) {
 		}
 	}
 }
+
+// judgingControl is a control plane that judges each of the joined commits.
+type judgingControl struct{ *farControl }
+
+func (judgingControl) JudgesJoined() bool { return true }
+
+// TestRefusedCommitsShareACall: librdkafka sends a commit for each record with the previous generation, and its SyncGroup waits behind them.
+func TestRefusedCommitsShareACall(t *testing.T) {
+	for _, code := range []int16{
+		kafka.IllegalGeneration, kafka.StaleMemberEpoch, kafka.UnknownMemberID, kafka.RebalanceInProgress, kafka.FencedInstanceID,
+		kafka.GroupAuthorizationFailed, kafka.TopicAuthorizationFailed, kafka.GroupIDNotFound,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			control := newFarControl()
+			travel := control.serve
+			control.serve = func(ctx context.Context, call Call, req kmsg.Request) (kmsg.Response, error) {
+				if len(req.(*kmsg.OffsetCommitRequest).Topics) > 1 && !slices.Equal(call.Joined, []uint32{1, 2, 1}) {
+					t.Errorf("the call says that its commits have %v topics", call.Joined)
+				}
+				_, err := travel(ctx, call, req)
+				return offsetCommitFailed(req, fault{code: code}), err
+			}
+			twice := func(r *kmsg.OffsetCommitRequest) { r.Topics = slices.Repeat(r.Topics, 2) }
+			answers, _ := newAgent(t, Default(), judgingControl{control}, alone(), nil).pipeline(time.Millisecond,
+				commitOf(0), commitOf(1), commitOf(2, twice), commitOf(3))
+			for i, resp := range answers {
+				if p := resp.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0]; p.ErrorCode != code || p.Partition != int32(i) {
+					t.Errorf("answer %d is %+v, want code %d", i, p, code)
+				}
+			}
+			if got := control.history(); got != "0 | 1,2,2,3" {
+				t.Errorf("code %d: the calls were %q", code, got)
+			}
+		})
+	}
+}

@@ -80,13 +80,16 @@ var errTooLarge = errors.New("the request is too large for the control plane")
 // send sends one request once. body may differ from the client's request.
 func (b *broker) send(ctx context.Context, r *wire.Request, body kmsg.Request) (kmsg.Response, error) {
 	name := kmsg.NameForKey(r.Key)
-	call := body.AppendTo(nil)
+	call, err := wire.Append(nil, body)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errTooLarge, err)
+	}
 	if len(call) > b.cfg.MaxCall {
 		return nil, fmt.Errorf("%w: %s has %d bytes, the limit is %d", errTooLarge, name, len(call), b.cfg.MaxCall)
 	}
 	start, login := time.Now(), r.Conn.Identity()
 	answer, err := b.Control.Call(ctx, Call{
-		Key: r.Key, Version: r.Version, Body: call,
+		Key: r.Key, Version: r.Version, Body: call, Joined: r.Joined,
 		ClientID: r.ClientID, ClientHost: r.Conn.RemoteHost(), Principal: r.Conn.Principal(), Ticket: r.Conn.Ticket(), Connection: r.Conn.ID(),
 	})
 	b.metrics.seconds.WithLabelValues(name).Observe(time.Since(start).Seconds())

@@ -458,11 +458,12 @@ func (c *member) commit(tries int, then func()) {
 }
 
 func (c *member) send(who coordinator.Identity, offsets []*controlpb.GroupOffset, marks []commitMark, tries int, done func(code int16)) {
+	var e *memberRequest
 	ask := func(k *groupService, answer func(groupResponse)) *parked {
-		k.commit(who, offsets, answer)
+		k.commitOf(e, who, offsets, answer)
 		return nil
 	}
-	e := c.call("commits", false, ask, func(s groupResponse) {
+	e = c.call("commits", false, ask, func(s groupResponse) {
 		switch {
 		case s.code == kafka.CoordinatorNotAvailable && tries > 1:
 			c.later(c.w.between(50*time.Millisecond, 300*time.Millisecond), "commit again", func() { c.send(who, offsets, marks, tries-1, done) })

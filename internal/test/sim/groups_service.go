@@ -148,9 +148,29 @@ func (c *groupService) leave(group, member string, answer func(groupResponse)) {
 
 // commit checks that the partitions exist, which needs a leadership check, and then passes the request to the Log.
 func (c *groupService) commit(who coordinator.Identity, offsets []*controlpb.GroupOffset, answer func(groupResponse)) {
-	d := c.log
-	c.n.confirm(func() {
+	c.commitOf(nil, who, offsets, answer)
+}
+
+// commitOf is commit for a request whose copies have an ID, if e isn't nil. Such a request sometimes waits at the leader for longer than
+// its agent does, as behind the large requests of other clients.
+func (c *groupService) commitOf(e *memberRequest, who coordinator.Identity, offsets []*controlpb.GroupOffset, answer func(groupResponse)) {
+	w, d, wait := c.n.w, c.log, c.n.confirm
+	if e != nil && !w.quiet && w.now%199 == 0 { // the time chooses, so that other runs keep their random numbers
+		wait = func(then func()) {
+			c.n.confirm(func() { w.after(coordinatorTimeout+3*time.Second, e.what+" has waited at "+c.n.name, then) })
+		}
+	}
+	var id dedup.ID
+	if e != nil {
+		id = e.id
+	}
+	wait(func() {
 		if c.log != d {
+			return
+		}
+		if e != nil && id.Overdue(w.now) {
+			w.saw("overdue offset commit refused")
+			answer(groupResponse{again: true})
 			return
 		}
 		c.at(func(d *grouplog.Log, now int64) {

@@ -8,4 +8,10 @@ var copiesMutants = []Mutant{
 		Old: "c := g.find(at)",
 		New: "c := g.find(at); if $on { c = nil }",
 	},
+	{
+		Name: "queue an offset commit that its agent has given up", Breaks: "a commit that has timed out never replaces a later one",
+		File: "internal/controlplane/dedup/overdue.go", In: "ID.Overdue", Seeds: 100,
+		Old: "id.Until < now",
+		New: "id.Until < now && !$on",
+	},
 }

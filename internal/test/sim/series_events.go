@@ -10,7 +10,7 @@ var requiredEvents = []struct {
 		"abandoned", "relayed", "link lost", "hedge won", "asked for the end", "drained", "swept", "restarted from a snapshot",
 		"no memory", "full target", "transactional batch overtaken",
 		"orphan found", "late result refused", "compacted", "offsets without records", "records deleted", "topic restored",
-		"offset fetched", "offset expired that nobody reads", "commit refused", "fenced", "group answer lost",
+		"offset fetched", "offset expired that nobody reads", "commit refused", "fenced", "group answer lost", "overdue offset commit refused",
 		"expired", "bumped", "code 0", "code 19", "code 45", "deposed", "foreign object", "frozen",
 		"byzantine answered", "byzantine gone", "byzantine ended", "byzantine out of order", "byzantine unauthorized",
 		"watched", "watch overrun", "watch reset", "partition removed", "peer answered", "damaged",
