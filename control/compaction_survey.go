@@ -60,6 +60,7 @@ type runBuilder struct {
 func (v *survey) partition(s *State, at topic.Partition, t *topicEntry, visited func(int)) {
 	var b runBuilder
 	maxBytes, maxSpan := v.bounds(&t.topic.Config)
+	retention, _ := s.retentionOf(&t.topic)
 	for e := range v.entries.from(s, at, 0, visited) {
 		if t.topic.Config.Cleanup.Keyed() && v.entries.p.opensIn(e) {
 			v.end(s, at, &b, false) // a log compaction takes only whole entries before an open transaction
@@ -71,7 +72,7 @@ func (v *survey) partition(s *State, at topic.Partition, t *topicEntry, visited 
 			if fresh && v.now-e.committed < min(v.config.Settle, v.config.Wait).Milliseconds() {
 				break // the rest is younger
 			}
-			if s.index.isQuarantined(v.entries.p, e) || s.index.isMissing(e) || v.expiresSoon(&t.topic.Config, e) || !fresh && int64(e.length) >= v.config.Small {
+			if s.index.isQuarantined(v.entries.p, e) || s.index.isMissing(e) || v.expiresSoon(retention, e) || !fresh && int64(e.length) >= v.config.Small {
 				v.end(s, at, &b, true)
 				continue
 			}
@@ -107,8 +108,8 @@ func (v *survey) bounds(c *topic.Config) (bytes, span int64) {
 }
 
 // expiresSoon reports whether retention removes an entry before compacting it would pay off.
-func (v *survey) expiresSoon(c *topic.Config, e *extent) bool {
-	return c.Cleanup.Expires() && c.RetentionMs >= 0 && e.committed+c.RetentionMs-v.now < 2*v.config.Wait.Milliseconds()
+func (v *survey) expiresSoon(retentionMs int64, e *extent) bool {
+	return retentionMs >= 0 && e.committed+retentionMs-v.now < 2*v.config.Wait.Milliseconds()
 }
 
 func (v *survey) add(s *State, b *runBuilder, e *extent, fresh bool) {

@@ -32,6 +32,8 @@ type recordIndex struct {
 	names    *base.Names
 	budgets  *budgets
 	schedule *btree.BTreeG[base.Timer]
+	// retentionOf returns the limits by age and size that apply to a topic. A negative one is no limit.
+	retentionOf func(*topic.Topic) (ms, bytes int64)
 }
 
 // extent is an index entry: a range of offsets of one partition, whose records are contiguous in one object.

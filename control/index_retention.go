@@ -1,8 +1,11 @@
 package control
 
 import (
+	"cmp"
+
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // Retention removes whole entries from the front of a partition and raises its log start offset. It also removes
@@ -17,21 +20,30 @@ func (ix *recordIndex) nextRetention(p *partition, t *topicEntry) int64 {
 	if p.entries == 0 {
 		return base.Never
 	}
-	c := &t.topic.Config
 	first := p.first(&ix.blocks)
 	if first.end() <= p.logStart {
 		return 0
 	}
-	if !c.Cleanup.Expires() {
-		return base.Never
-	}
-	if c.RetentionBytes >= 0 && p.bytes-int64(first.length) >= c.RetentionBytes {
+	ms, bytes := ix.retentionOf(&t.topic)
+	if bytes >= 0 && p.bytes-int64(first.length) >= bytes {
 		return 0
 	}
-	if c.RetentionMs < 0 || c.RetentionMs > base.Never-first.committed {
+	if ms < 0 || ms > base.Never-first.committed {
 		return base.Never
 	}
-	return first.committed + c.RetentionMs
+	return first.committed + ms
+}
+
+// retentionOf implements recordIndex.retentionOf. A mirror leaves retention to its source, whose log start it follows: the configs that
+// it has copied may be out of date.
+func (s *State) retentionOf(t *topic.Topic) (ms, bytes int64) {
+	switch m := s.mirrors.of(t.ID); {
+	case !t.Config.Cleanup.Expires():
+		return -1, -1
+	case m.GetState() == following && s.rules >= base.SourceHistoryRules:
+		return cmp.Or(m.GetSettings().GetRetentionMs(), -1), -1
+	}
+	return t.Config.RetentionMs, t.Config.RetentionBytes
 }
 
 // scheduleRetention schedules the partition's next retention.

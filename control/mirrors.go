@@ -113,7 +113,16 @@ func (s *State) putMirror(m *mirrorpb.Mirror) {
 	}
 	if t := s.topics.byID[idOfMirror(m)]; t != nil {
 		s.listMirror(m, true)
-		s.topics.changed(&t.topic)
+		s.putTopic(t) // its retention depends on the mirror
+	}
+}
+
+// scheduleMirrors computes again when retention removes the records of mirrors.
+func (s *State) scheduleMirrors() {
+	for _, m := range base.Each(&s.mirrors.byID, "") {
+		if t := s.topics.byID[idOfMirror(m)]; t != nil {
+			s.putTopic(t)
+		}
 	}
 }
 
@@ -197,6 +206,7 @@ func (p mirrorsPart) Read(d *base.Decoder) {
 			return
 		}
 	}
+	s.scheduleMirrors()
 }
 
 // ForgetGroup leaves the group's mirrors without a group. They wait until an owner names another.

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -117,7 +118,7 @@ func (s *State) partitionNews(m *mirrorpb.Mirror, t *topicEntry, p *mirrorpb.Par
 	}
 	gap := validSpan(p.GetGap()) && s.checkSpan(m, index, p.GetGap()) == 0
 	start := fromKafka(m) && p.GetSourceStart() > at.GetSourceStart() && p.GetSourceStart() <= maxMirrorOffset
-	complete := completeIsDue(&t.topic.Config, at, p, now)
+	complete := completeIsDue(&t.topic.Config, at, p, now) || s.wholeChanges(m, t, at, p, now)
 	if !gap && !start && !complete {
 		return nil
 	}
@@ -139,6 +140,14 @@ func completeIsDue(c *topic.Config, at *mirrorpb.Position, p *mirrorpb.Partition
 	ago := p.GetCompleteMsAgo()
 	return c.Cleanup.Keyed() && p.CompleteMsAgo != nil && at.GetCompleteAt() != 0 && ago >= 0 && ago <= now &&
 		now-ago-at.GetCompleteAt() >= max(c.DeleteRetentionMs/10, 1000)
+}
+
+// wholeChanges reports whether a partition has caught up for the first time since Kafka's cleanup has changed. Without compaction, no
+// later offset may then be missing. With it, time decides again.
+func (s *State) wholeChanges(m *mirrorpb.Mirror, t *topicEntry, at *mirrorpb.Position, p *mirrorpb.PartitionProgress, now int64) bool {
+	ago := p.GetCompleteMsAgo()
+	return s.rules >= base.SourceHistoryRules && at.GetWhole() == t.topic.Config.Cleanup.Keyed() &&
+		p.CompleteMsAgo != nil && at.GetCompleteAt() != 0 && ago >= 0 && ago <= now-m.GetCleanupChanged()
 }
 
 // noteProgress applies an agent's report.
@@ -166,7 +175,10 @@ func (s *State) noteNews(x *session, m *mirrorpb.Mirror, t *topicEntry, news *mi
 			starts = append(starts, &controlpb.LogStart{Index: p.GetIndex(), Offset: p.GetSourceStart()})
 		}
 		if p.CompleteMsAgo != nil {
-			s.mirrors.move(t.topic.ID, p.GetIndex(), func(at *mirrorpb.Position) { at.CompleteAt = s.clock.StateTime - p.GetCompleteMsAgo() })
+			s.mirrors.move(t.topic.ID, p.GetIndex(), func(at *mirrorpb.Position) {
+				at.Whole = at.GetWhole() != s.wholeChanges(m, t, at, p, s.clock.StateTime)
+				at.CompleteAt = max(at.GetCompleteAt(), s.clock.StateTime-p.GetCompleteMsAgo())
+			})
 		}
 		if p.SourceEnd != nil {
 			s.mirrors.move(t.topic.ID, p.GetIndex(), func(at *mirrorpb.Position) { at.Late = p.GetSourceEnd() - at.GetNext() })

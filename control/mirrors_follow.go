@@ -78,7 +78,7 @@ func (s *State) followStart(m *mirrorpb.Mirror, p *partition, start int64) {
 			return
 		}
 		at.Missed, at.MissedAt = at.GetMissed()+start-at.GetNext(), s.clock.StateTime
-		at.Next, at.Epoch, at.CompleteAt = start, mirroring.NoEpoch, 0
+		at.Next, at.Epoch, at.Checksum, at.CompleteAt, at.Whole = start, mirroring.NoEpoch, 0, 0, false
 		for p.logStart = start; p.entries > 0; { // now, because entries can't have holes between them (I1)
 			s.dropFirst(p)
 		}
@@ -149,6 +149,7 @@ func (s *State) followShape(m *mirrorpb.Mirror, t *topicEntry, partitions int32,
 	if config = mirrorConfig(config, m.GetSettings()); !maps.Equal(config, t.topic.Overrides) &&
 		s.alterTopicConfig(&controlpb.AlterTopicConfigCommand{Id: id[:], Config: config}).Code == 0 {
 		s.recordFollowing(m, t, describeOverrides(t.topic.Overrides, config)[1:])
+		s.cleanupChanged(m, t)
 	}
 	var grown Result
 	if s.createPartitions(&controlpb.CreatePartitionsCommand{Id: id[:], Partitions: partitions}, &grown); grown.Code == 0 {
@@ -157,6 +158,23 @@ func (s *State) followShape(m *mirrorpb.Mirror, t *topicEntry, partitions int32,
 	s.sourceChanged(id, r)
 	if source := s.sourceOf(m); source != nil && grown.Code == 0 {
 		s.followStarts(m, s.topics.byID[id], s.logStarts(source)[had:], byRetention, r)
+	}
+}
+
+// cleanupChanged remembers what Kafka may have done under its earlier configs, which t still has. Agents know only the present ones.
+func (s *State) cleanupChanged(m *mirrorpb.Mirror, t *topicEntry) {
+	was, now := &t.topic.Config, &s.topics.byID[t.topic.ID].topic.Config
+	if !fromKafka(m) || s.rules < base.SourceHistoryRules || (was.Cleanup == now.Cleanup && was.DeleteRetentionMs == now.DeleteRetentionMs) {
+		return
+	}
+	m = proto.CloneOf(m)
+	m.CleanupChanged = s.clock.StateTime
+	s.putMirror(m)
+	for i := range t.topic.Partitions {
+		complete := s.mirrors.position(t.topic.ID, i).GetCompleteAt()
+		if was.Cleanup.Keyed() && complete != 0 && s.clock.StateTime-complete > was.DeleteRetentionMs {
+			s.mirrors.move(t.topic.ID, i, func(at *mirrorpb.Position) { at.Whole = true })
+		}
 	}
 }
 
@@ -217,6 +235,29 @@ func (s *State) tombstonesRemoved(source *topicEntry, p *partition, done *contro
 func (s *State) failMirror(m *mirrorpb.Mirror, t *topicEntry, reason string) {
 	s.stopMirror(m, reason)
 	s.recordMirror(authorOf(m), m, "stop mirror %s: %s", t.topic.Name, reason)
+	s.dropCopiedRetention(m)
+}
+
+// dropCopiedRetention leaves a mirror that has stopped with only its own retention. From then on, its configs apply, and can be altered.
+func (s *State) dropCopiedRetention(m *mirrorpb.Mirror) {
+	if s.rules < base.SourceHistoryRules {
+		return
+	}
+	config := map[string]string{}
+	maps.Copy(config, s.topicWithID(m.GetTopicId()).Overrides)
+	config["retention.ms"], config["retention.bytes"] = "-1", "-1"
+	// This can't fail: the topic exists, and has the other configs already.
+	s.alterTopicConfig(&controlpb.AlterTopicConfigCommand{Id: m.GetTopicId(), Config: mirrorConfig(config, m.GetSettings())})
+}
+
+// mirrorTrimmed remembers that a person has deleted records of a mirror, so a promotion doesn't miss them.
+func (s *State) mirrorTrimmed(id topic.ID, starts []*controlpb.LogStart) {
+	if !promotable(s.mirrors.of(id)) || s.rules < base.SourceHistoryRules {
+		return
+	}
+	for _, x := range starts {
+		s.mirrors.move(id, x.GetIndex(), func(at *mirrorpb.Position) { at.Trimmed = max(at.GetTrimmed(), x.GetOffset()) })
+	}
 }
 
 // recordsLost counts the records of a mirror whose objects are gone.
@@ -257,6 +298,9 @@ func (s *State) mirrorRestored(id topic.ID, deleted int64, r *Result) {
 	m := s.mirrors.of(id)
 	if m == nil {
 		return
+	}
+	if m.GetEnded() == deleted {
+		s.dropCopiedRetention(m)
 	}
 	source := s.sourceOf(m)
 	if source == nil {

@@ -25,6 +25,7 @@ type seenMirror struct {
 	mirror *mirrorpb.Mirror
 	topic  *topicEntry
 	source []*mirrorpb.SourcePartition
+	config map[string]string
 }
 
 func (c mirrorChange) findSeen(names []string, seen *mirrorpb.Answer) (all []seenMirror, _ base.Status) {
@@ -49,7 +50,7 @@ func (c mirrorChange) findSeen(names []string, seen *mirrorpb.Answer) (all []see
 		case len(source.GetPartitions()) > len(t.slots):
 			return nil, behind(m, "mirror %s has %d partitions, and its source %d", name, len(t.slots), len(source.GetPartitions()))
 		}
-		all = append(all, seenMirror{m, t, source.GetPartitions()})
+		all = append(all, seenMirror{m, t, source.GetPartitions(), source.GetConfig()})
 	}
 	return all, base.Status{}
 }
@@ -68,9 +69,12 @@ func (c mirrorChange) promote(q *controlpb.PromoteMirrors) (func(*Result), base.
 	for _, x := range all {
 		why = cmp.Or(why, c.s.checkPromotion(x))
 	}
-	return func(*Result) {
+	return func(r *Result) {
 		for _, x := range all {
-			m := proto.CloneOf(x.mirror)
+			if len(x.config) > 0 && c.s.rules >= base.SourceHistoryRules { // an older retention must not begin to apply
+				c.s.followShape(x.mirror, x.topic, x.topic.topic.Partitions, x.config, r)
+			}
+			m := proto.CloneOf(c.s.mirrors.of(x.topic.topic.ID))
 			m.State, m.Ended = promoted, c.s.clock.StateTime
 			c.s.putMirror(m)
 			c.s.schedule.Set(watchTimer(m))
@@ -85,7 +89,12 @@ func (s *State) checkPromotion(x seenMirror) base.Status {
 		return base.Refuse(kafka.PolicyViolation, "mirror %s has stopped or has had a filter, so it may lack records of its source", name)
 	}
 	for i, p := range x.source {
-		switch next := s.mirrors.position(idOfMirror(m), int32(i)).GetNext(); {
+		at, start := s.mirrors.position(idOfMirror(m), int32(i)), s.index.partitions.At(x.topic.slots[i]).logStart
+		meant := m.GetSettings().GetRetentionMs() > 0 || start <= max(p.GetStart(), at.GetSourceStart(), at.GetTrimmed())
+		switch next := at.GetNext(); {
+		case !meant && s.rules >= base.SourceHistoryRules:
+			return base.Refuse(kafka.PolicyViolation, "partition %d of mirror %s starts at offset %d, and its source at %d: delete the mirror and create "+
+				"it again, or give those records up with isthmus topic trim %[2]s --partition %[1]d --to %[3]d", i, name, start, p.GetStart())
 		case p.GetStable() != p.GetEnd():
 			return behind(m, "partition %d of %s has an open transaction", i, mirroring.Name(m.GetSource()))
 		case next != p.GetStable():

@@ -22,6 +22,9 @@ func (s *State) ReadOnly(t *topic.Topic) string {
 	return ""
 }
 
+// AwaitsPromotion reports whether a topic is a mirror that clients may be able to write to soon.
+func (s *State) AwaitsPromotion(id topic.ID) bool { return promotable(s.mirrors.of(id)) }
+
 // MirrorNames returns the sorted names of the mirrors that a person sees. It calls visited as paced.Read describes.
 func (s *State) MirrorNames(r Rights, visited func(int)) (names []string) {
 	for _, m := range base.Each(&s.mirrors.byID, "") {
@@ -79,7 +82,7 @@ func (s *State) MirrorStatus(r Rights, name string, now int64) *mirrorpb.Status 
 		status := &mirrorpb.PartitionStatus{Position: at, Start: p.logStart, End: p.end}
 		if source != nil {
 			from := s.index.partitions.At(source.slots[i])
-			status.SourceEnd = new(from.end)
+			status.SourceEnd, status.SourceStable = new(from.end), new(from.stable())
 			if next := max(at.GetNext(), from.logStart); next < from.end {
 				status.LagMs = max(now-from.entry(&s.index.blocks, from.find(&s.index.blocks, next)).committed, 0)
 			}

@@ -53,6 +53,8 @@ func (s *State) checkSpan(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span) in
 	switch at, source := s.mirrors.position(idOfMirror(m), index), s.sourceOf(m); {
 	case sp.GetFrom() != at.GetNext():
 	case sp.GetFromEpoch() != at.GetEpoch(): // two agents have read on both sides of a truncation
+	case at.GetChecksum() != 0 && sp.GetFromChecksum() != 0 && sp.GetFromChecksum() != at.GetChecksum(): // or of Kafka's restore
+	case sp.GetCompacted() && at.GetWhole(): // the agent finds that in the position, and stops the mirror
 	case sp.GetVersion() != m.GetVersion():
 	case sp.GetIncarnation() != s.limits.Meta.Incarnation: // a restore may have taken back the records, their commit or the filter
 	case source != nil && sp.GetNext() > s.index.partitions.At(source.slots[index]).stable():
@@ -229,6 +231,9 @@ func (e *extent) gapPayer() (group uint16, ok bool) {
 func (s *State) advance(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span, records bool) {
 	s.mirrors.move(idOfMirror(m), index, func(at *mirrorpb.Position) {
 		at.Next, at.Epoch = sp.GetNext(), sp.GetEpoch()
+		if s.rules >= base.SourceHistoryRules {
+			at.Checksum = sp.GetChecksum()
+		}
 		if records && at.GetCompleteAt() == 0 && fromKafka(m) {
 			at.CompleteAt = s.clock.StateTime
 		}

@@ -272,6 +272,8 @@ func TestAgentsReportWhatHappensAtKafka(t *testing.T) {
 	b.report("carts", p, &mirrorpb.PartitionProgress{SourceStart: 1<<33 + 1, Gap: spanOf(1<<33+9, 0, 0, 1<<33+10), CompleteMsAgo: new(int64(5))}, &mirrorpb.PartitionProgress{Index: 7, SourceStart: 1})
 	b.has("carts", "8589934593 to 8589934602, next 8589934602, missed 0")
 	b.equal([]any{b.topic("carts").Partitions, b.topic("carts").Config.Cleanup.Keyed()}, "[2 true]")
+	b.now += 5
+	b.report("carts", p, p.GetPartitions()...) // complete, now that compaction is on
 	if news, fault := b.MirrorNews(b.session, p, b.now+60_000); news != nil || fault != "" {
 		t.Errorf("a repeated report would be logged: %v %s", news, fault)
 	}

@@ -63,7 +63,7 @@ package control
 //	11 Snapshots have version 17.
 //	   An access file owns shares, groups, grants and bindings. What people take away from them stays away.
 //	12 The retention that a mirror has copied deletes nothing, and a mirror that stops loses it.
+//	   A mirror of Kafka notes the checksum of its last batch, and whether offsets may be missing at its source.
+//	   A promotion needs the records that Kafka still has, and takes Kafka's present configs.
 //	   Agents rely on the leader to judge each of the offset commits that they have joined.
-//	   A mirror of Kafka notes the checksum of its last batch, and whether its source is compacted.
-//	   A promotion needs the records that Kafka still has, and Kafka's present configs.
 const Rules = 12

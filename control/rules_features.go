@@ -193,4 +193,7 @@ func (s *State) raiseRules(rules uint32) {
 	if before < base.SchemaRules {
 		s.reviewBudget(schemaBudget)
 	}
+	if before < base.SourceHistoryRules {
+		s.scheduleMirrors()
+	}
 }

@@ -111,6 +111,7 @@ func NewState(limits Limits) *State {
 	})
 	s.schemas = registry.New(registryHost{accessHost{s}})
 	s.readerOfAccess = &s.access.Reader
+	s.index.retentionOf = s.retentionOf
 	return s
 }
 

@@ -48,6 +48,7 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.A
 	if len(done) == 0 {
 		return
 	}
+	s.mirrorTrimmed(t.topic.ID, done)
 	s.startsRaised(t.topic.ID, done, byTrim, r)
 	if inTable := s.recordsDeleted(t.topic.ID, done); len(raised) == 0 { // the table may have rows that the topic no longer had
 		raised = inTable

@@ -148,7 +148,7 @@ func (h *Handler) accept(ctx context.Context, p *pending, client *aclgate.Client
 		for pi := range t.Partitions {
 			s := &p.slots[i]
 			i++
-			s.p, s.topic = p, t.Topic
+			s.p, s.topic, s.mirror = p, t.Topic, found.Mirror
 			if r != nil {
 				s.refuse(r)
 				continue

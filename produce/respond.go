@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/obs/tracing"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
@@ -45,6 +46,7 @@ type pending struct {
 type slot struct {
 	p      *pending
 	topic  string
+	mirror bool
 	batch  Batch
 	answer Answer
 	faults []kmsg.ProduceResponseTopicPartitionErrorRecord
@@ -81,6 +83,9 @@ func (s *slot) refuse(r *refusal) {
 func (s *slot) answered(a Answer) {
 	if a.Code == kafka.PolicyViolation && s.batch.tooEarly(s.batch.producer.ID) {
 		a.Code = kafka.NotEnoughReplicas
+	}
+	if a.Code == kafka.NotEnoughReplicas && s.mirror {
+		a.Text = fmt.Sprintf("topic %s %s", s.topic, mirroring.NotPromoted)
 	}
 	a.Code = inVersion(a.Code, s.p.req.Version)
 	s.answer = a

@@ -90,6 +90,7 @@ func topicFound(t *controlpb.Topic) (topic.Found, error) {
 	f := topic.Found{Code: int16(t.GetError()), Topic: topic.Topic{
 		Name: t.GetName(), Partitions: t.GetPartitions(), Share: t.GetShare(), Internal: t.GetInternal(), Overrides: maps.Clone(t.GetConfig()),
 		ReplicationFactor: max(t.GetReplicationFactor(), 1), Unwritable: t.GetUnwritable(), Contract: t.GetContract(), Registry: t.GetRegistry(),
+		Mirror: t.GetMirror(),
 	}}
 	if len(t.GetId()) == len(topic.ID{}) {
 		f.Topic.ID = topic.ID(t.GetId())

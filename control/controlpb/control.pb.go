@@ -1892,6 +1892,7 @@ type Topic struct {
 	Contract          bool                   `protobuf:"varint,12,opt,name=contract,proto3" json:"contract,omitempty"`                                                                     // values must fit one of its schemas
 	Registry          string                 `protobuf:"bytes,13,opt,name=registry,proto3" json:"registry,omitempty"`                                                                      // the outside registry whose ids its records have; empty: none
 	Expiring          *Expiring              `protobuf:"bytes,14,opt,name=expiring,proto3" json:"expiring,omitempty"`
+	Mirror            bool                   `protobuf:"varint,15,opt,name=mirror,proto3" json:"mirror,omitempty"` // it takes no records from clients until it is promoted
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -2022,6 +2023,13 @@ func (x *Topic) GetExpiring() *Expiring {
 		return x.Expiring
 	}
 	return nil
+}
+
+func (x *Topic) GetMirror() bool {
+	if x != nil {
+		return x.Mirror
+	}
+	return false
 }
 
 type LoginRequest struct {
@@ -10075,7 +10083,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\arecords\x18\x01 \x01(\x03R\arecords\x12\x1a\n" +
 	"\bcomplete\x18\x02 \x01(\bR\bcomplete\"C\n" +
 	"\x0eTopicsResponse\x121\n" +
-	"\x06topics\x18\x01 \x03(\v2\x19.isthmus.control.v1.TopicR\x06topics\"\x82\x04\n" +
+	"\x06topics\x18\x01 \x03(\v2\x19.isthmus.control.v1.TopicR\x06topics\"\x9a\x04\n" +
 	"\x05Topic\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -10095,7 +10103,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\aerasing\x18\v \x01(\x03R\aerasing\x12\x1a\n" +
 	"\bcontract\x18\f \x01(\bR\bcontract\x12\x1a\n" +
 	"\bregistry\x18\r \x01(\tR\bregistry\x128\n" +
-	"\bexpiring\x18\x0e \x01(\v2\x1c.isthmus.control.v1.ExpiringR\bexpiring\x1a9\n" +
+	"\bexpiring\x18\x0e \x01(\v2\x1c.isthmus.control.v1.ExpiringR\bexpiring\x12\x16\n" +
+	"\x06mirror\x18\x0f \x01(\bR\x06mirror\x1a9\n" +
 	"\vConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x92\x02\n" +

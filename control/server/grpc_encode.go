@@ -118,7 +118,7 @@ func encodeTopic(f topic.Found) *controlpb.Topic {
 	if f.Code == 0 {
 		t.Partitions, t.Share, t.Internal, t.Config = f.Topic.Partitions, f.Topic.Share, f.Topic.Internal, f.Topic.Overrides
 		t.ReplicationFactor, t.Unwritable = f.Topic.ReplicationFactor, f.Topic.Unwritable
-		t.Contract, t.Registry = f.Topic.Contract, f.Topic.Registry
+		t.Contract, t.Registry, t.Mirror = f.Topic.Contract, f.Topic.Registry, f.Topic.Mirror
 	}
 	return t
 }

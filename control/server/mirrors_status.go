@@ -47,9 +47,10 @@ func forReader(x *mirrorpb.Status) {
 	if f := m.GetSettings().GetFilter(); f != nil {
 		x.Mirror.Settings.Filter = &mirrorpb.Filter{Format: f.GetFormat(), Keep: f.GetKeep(), Hash: f.GetHash()}
 	}
-	x.Fault, x.Misfits = hide(x.GetFault()), 0
+	x.Fault, x.Delay, x.Misfits = hide(x.GetFault()), hide(x.GetDelay()), 0
 	for _, p := range x.GetPartitions() {
 		at := p.GetPosition()
+		p.SourceStable = nil
 		p.Position = &mirrorpb.Position{Index: at.GetIndex(), Next: at.GetNext(), Missed: at.GetMissed(), MissedAt: at.GetMissedAt()}
 	}
 }
@@ -58,11 +59,11 @@ func forReader(x *mirrorpb.Status) {
 const missedFor = 24 * time.Hour
 
 // mirrorWarnings says which mirrors don't do what they should. Only the leader knows all of that.
-func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited func(int)) (problems, others []string) {
+func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited func(int)) (problems, others, delays []string) {
 	if s.term.Load() == nil {
-		return nil, nil
+		return nil, nil, nil
 	}
-	var broken, notable fewWarnings
+	var broken, notable, delayed fewWarnings
 	recently := s.node.Now() - missedFor.Milliseconds()
 	for x := range s.mirrorStatuses(st, r, st.MirrorNames(r, visited), visited) {
 		if x.GetLimited() && !st.AgreedTo(r, x.GetShare()) { // or any owner could raise warnings in any account
@@ -73,6 +74,11 @@ func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited fu
 			broken.add("mirror %s has stopped, and keeps its records: %s (isthmus mirror describe %[1]s)", name, printable.Line(m.GetReason()))
 		case x.GetLate() > 0:
 			broken.add("%s has got records since mirror %s was promoted, which that topic lacks (isthmus mirror describe %[2]s)", mirroring.Name(m.GetSource()), name)
+		case x.GetRecreated() > 0:
+			broken.add("%s was created again since mirror %s was promoted, and has got records that the topic here lacks: stop their producer",
+				mirroring.Name(m.GetSource()), name)
+		case x.GetDelay() != "":
+			delayed.add("mirror %s waits: %s", name, x.GetDelay())
 		case x.GetFault() == "":
 		case m.GetState() == mirrorpb.State_STATE_PROMOTED:
 			notable.add("nobody can see whether the source of topic %s still gets records: %s (isthmus mirror delete %[1]s ends the watch, and keeps the topic)", name, x.GetFault())
@@ -87,7 +93,8 @@ func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited fu
 				x.GetTopic(), x.GetMisfits(), at.GetIndex(), at.GetMisfits().GetLastOffset(), printable.Line(at.GetMisfits().GetLastReason()))
 		}
 	}
-	return broken.all("mirrors have problems: isthmus mirror list"), notable.all("warnings about mirrors: isthmus mirror list")
+	return broken.all("mirrors have problems: isthmus mirror list"), notable.all("warnings about mirrors: isthmus mirror list"),
+		delayed.all("mirrors wait: isthmus mirror list")
 }
 
 // lastMisfit returns the position with the latest misfit, or nil.

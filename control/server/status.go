@@ -60,7 +60,8 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 		}
 		if answer.Partial = !rights.SeesAll(); answer.GetPartial() {
 			schemas := st.SchemasFor(who, "", visited)
-			problems, others := s.mirrorWarnings(st, rights, visited)
+			problems, others, delays := s.mirrorWarnings(st, rights, visited)
+			others = append(others, delays...)
 			problems = append(problems, s.registryWarnings(st, schemas)...)
 			answer.Problems, answer.Warnings = slices.Concat(problems, answer.GetProblems()), slices.Concat(problems, answer.GetWarnings(), others, s.breakWarnings(schemas))
 		}

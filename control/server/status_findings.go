@@ -32,7 +32,7 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 	}
 	reached, near := st.BudgetWarnings()
 	schemas := schemasForAdmin(st, visited)
-	brokenMirrors, otherMirrors := s.mirrorWarnings(st, control.Rights{Admin: true}, visited)
+	brokenMirrors, otherMirrors, delayedMirrors := s.mirrorWarnings(st, control.Rights{Admin: true}, visited)
 	return []findings{
 		{"journal", true, s.journalWarnings()},
 		{"silent_node", true, silent},
@@ -47,6 +47,7 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 		{"access_file", true, s.accessFileProblems(st)},
 		{"access_differences", false, s.accessDifferences(st, visited)},
 		{"mirror_records", false, otherMirrors},
+		{"mirror_delays", false, delayedMirrors},
 		{"schema_break", false, s.breakWarnings(schemas)},
 		{"table_roles", false, s.tableRoleWarnings(st)},
 		{"limit_near", false, limits},

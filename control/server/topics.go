@@ -167,6 +167,7 @@ func (as reader) visible(t topic.Topic, hidden int16) topic.Found {
 	if ok && as.st.Allow(as.Caller, control.Call{Kind: control.CallTopics, Topic: t.Name, Share: t.Share}).Allowed {
 		if slices.Contains(as.Roles, control.RoleProduce) { // otherwise the agent would upload records that nobody places
 			known.Unwritable = cmp.Or(as.st.ReadOnly(&t), as.st.Allow(as.Caller, control.Call{Kind: control.CallCommit, Topic: t.Name, Share: t.Share}).Reason)
+			known.Mirror = as.st.AwaitsPromotion(t.ID)
 		}
 		return topic.Found{Topic: known}
 	}

@@ -32,6 +32,8 @@ const (
 const (
 	// ReportLife is how long the leader believes a report.
 	ReportLife = 15 * time.Second
+	// SeenLife is how long a look at a source says that a mirror has caught up.
+	SeenLife = 5 * time.Second
 	// AnswerTime is how long the leader waits for an agent's answer to a question.
 	AnswerTime = 8 * time.Second
 	// Watch is how long agents look for records at the source of a promoted mirror.
@@ -44,10 +46,14 @@ const NoEpoch = -1
 // Stale refuses a row whose span doesn't continue its partition. The agent asks for the position, and reads again from there.
 const Stale = kafka.OffsetOutOfRange
 
+// NotPromoted is in the message with which a mirror of Kafka refuses a client's records.
+const NotPromoted = "is a mirror of Kafka, and takes records only after isthmus mirror promote"
+
 // Configs returns the names of the topic configs that a mirror takes from Kafka.
 func Configs() []string {
 	return []string{
-		"cleanup.policy", "delete.retention.ms", "max.compaction.lag.ms", "max.message.bytes", "message.timestamp.type",
+		"cleanup.policy", "delete.retention.ms", "max.compaction.lag.ms", "max.message.bytes",
+		"message.timestamp.after.max.ms", "message.timestamp.before.max.ms", "message.timestamp.type",
 		"min.cleanable.dirty.ratio", "min.compaction.lag.ms", "retention.bytes", "retention.ms",
 	}
 }

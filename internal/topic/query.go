@@ -12,7 +12,9 @@ type Topic struct {
 	Internal          bool
 	// Unwritable says why the requesting agent may not produce to the topic. It is empty if the agent may, or can't produce at all.
 	Unwritable string
-	Config     Config
+	// Mirror says that the topic refuses records until it is promoted.
+	Mirror bool
+	Config Config
 	// Overrides are the configs set on the topic, as text.
 	Overrides map[string]string
 	// Contract says that values must fit one of the topic's schemas.

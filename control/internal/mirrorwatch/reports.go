@@ -38,6 +38,9 @@ type mirror struct {
 	fault      fault
 	partitions []partition
 	samples    []sample // oldest first
+
+	copied, moved          int64 // how many offsets it has copied, and since when
+	recreated, recreatedAt int64 // see mirrorpb.Status, and when an agent has last said so
 }
 
 type fault struct {
@@ -46,7 +49,11 @@ type fault struct {
 	at      int64
 }
 
-type partition struct{ at, end, lag int64 }
+// partition is the last report of a partition. seen is when the agent had read its source's end.
+type partition struct {
+	at, seen, end, lag int64
+	stable             *int64
+}
 
 type sample struct{ at, behind int64 }
 
@@ -93,10 +100,15 @@ func (w *Watch) Note(session uint64, p *mirrorpb.Progress, partitions int32, why
 	if why != "" || m.fault.session == session { // a healthy agent must not hide another's fault
 		m.fault = fault{printable.Line(fmt.Sprintf("%.*s", mirroring.MaxText, why)), session, now}
 	}
+	if p.GetRecreated() > 0 {
+		m.recreated, m.recreatedAt = p.GetRecreated(), now
+	}
 	m.partitions = append(m.partitions, make([]partition, max(int(partitions)-len(m.partitions), 0))...)
 	for _, x := range p.GetPartitions() {
 		if i := x.GetIndex(); x.SourceEnd != nil && i >= 0 && i < partitions {
-			m.partitions[i] = partition{now, max(x.GetSourceEnd(), 0), min(max(x.GetLagMs(), 0), now)}
+			m.partitions[i] = partition{
+				at: now, seen: min(cmp.Or(max(x.GetSeenAt(), 0), now), now), end: max(x.GetSourceEnd(), 0), lag: min(max(x.GetLagMs(), 0), now), stable: x.SourceStable,
+			}
 		}
 	}
 	return len(m.samples) == 0 || now-m.samples[len(m.samples)-1].at >= sampleEvery
@@ -107,13 +119,20 @@ func (w *Watch) Complete(x *mirrorpb.Status, now int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	m := cmp.Or(w.mirrors[topic.ID(x.GetMirror().GetTopicId())], &mirror{})
-	lag, known, unreported := int64(0), true, false
+	if now-m.fault.at <= reportLife && x.GetMirror().GetState() != mirrorpb.State_STATE_STOPPED {
+		x.Fault = cmp.Or(x.GetFault(), m.fault.text)
+	}
+	lag, unseen, known, unreported := int64(0), int64(0), true, false
 	for i, p := range x.GetPartitions() {
-		unreported = !m.complete(i, p, now) || unreported
+		recent, age := m.complete(i, p, now)
+		unseen, unreported = max(unseen, age), unreported || !recent
 		at := p.GetPosition()
 		next := at.GetNext()
 		if x.GetMirror().GetSettings().GetFilter() != nil && x.GetMirror().GetState() == mirrorpb.State_STATE_FOLLOWING {
 			next = m.withheld(i, p, now)
+		}
+		if age > mirroring.SeenLife.Milliseconds() || x.GetFault() != "" { // a record may have arrived right after the last look
+			p.LagMs = max(p.GetLagMs(), age)
 		}
 		lag, known = max(lag, p.GetLagMs()), known && p.SourceEnd != nil
 		x.OffsetsBehind += max(p.GetSourceEnd()-next, 0)
@@ -124,35 +143,70 @@ func (w *Watch) Complete(x *mirrorpb.Status, now int64) {
 	if x.GetMirror().GetState() == mirrorpb.State_STATE_STOPPED {
 		return
 	}
-	if now-m.fault.at <= reportLife {
-		x.Fault = cmp.Or(x.GetFault(), m.fault.text)
+	if now-m.recreatedAt <= reportLife && x.GetMirror().GetState() == mirrorpb.State_STATE_PROMOTED {
+		x.Recreated = m.recreated
 	}
 	if x.GetFault() == "" && now-w.began > reportLife {
 		x.Fault = w.absence(x.GetMirror(), unreported && now-x.GetMirror().GetCreated() > 2*reportLife, now)
 	}
 	if known && x.GetMirror().GetState() == mirrorpb.State_STATE_FOLLOWING {
-		x.LagMs, x.TimeLeftMs = &lag, left
+		x.LagMs, x.SeenMsAgo, x.TimeLeftMs = &lag, &unseen, left
+		m.explainDelay(x, now)
 	}
 }
 
-// complete adds the report of a partition, and returns false if it needs an agent and none reports on it.
-func (m *mirror) complete(index int, p *mirrorpb.PartitionStatus, now int64) (recent bool) {
+const (
+	// Jobs such as Flink's keep a transaction open from one checkpoint to the next. By default, Kafka aborts it after longestTransaction.
+	longTransaction    = 30 * time.Second
+	longestTransaction = 15 * time.Minute
+	// longStill is longer than any freshness.
+	longStill = 2 * mirroring.MaxFreshness
+)
+
+// explainDelay says why a mirror stands still, although no agent has a fault.
+func (m *mirror) explainDelay(x *mirrorpb.Status, now int64) {
+	if m.moved == 0 || m.copied != x.GetOffsetsCopied() || x.GetOffsetsBehind() == 0 {
+		m.copied, m.moved = x.GetOffsetsCopied(), now
+	}
+	if x.GetFault() != "" {
+		return
+	}
+	for i, p := range x.GetPartitions() {
+		stable, lag := p.GetSourceStable(), time.Duration(p.GetLagMs())*time.Millisecond
+		if p.SourceStable == nil || stable >= p.GetSourceEnd() || p.GetPosition().GetNext() < stable || lag < longTransaction {
+			continue
+		}
+		x.Delay = fmt.Sprintf("partition %d of its source has an open transaction at offset %d: its producer must commit or abort it", i, stable)
+		if lag > longestTransaction {
+			x.Fault, x.Delay = x.GetDelay(), ""
+			return
+		}
+	}
+	if x.GetDelay() == "" && now-m.moved > longStill.Milliseconds() {
+		x.Delay = "it has copied nothing for minutes, although its source has more: look for a quota at the source, and at the agents' logs"
+	}
+}
+
+// complete adds the report of a partition. recent is false if it needs an agent and none reports on it. age is the time since the
+// source's end was read.
+func (m *mirror) complete(index int, p *mirrorpb.PartitionStatus, now int64) (recent bool, age int64) {
 	inside := p.SourceEnd != nil
 	fresh := inside && p.GetLagMs() <= 2*reportLife
 	if index >= len(m.partitions) || m.partitions[index].at == 0 {
-		return fresh
+		return fresh, 0
 	}
 	last := m.partitions[index]
 	switch recent = now-last.at <= reportLife; {
 	case inside && recent && last.lag == 0 && last.end > p.GetPosition().GetNext(): // nothing has passed the filter since next moved
 		p.LagMs = min(p.GetLagMs(), now-last.at)
 	case inside:
-	case recent:
-		p.SourceEnd, p.LagMs = &last.end, last.lag
-	default: // a record may have arrived right after the report
-		p.SourceEnd, p.LagMs = &last.end, last.lag+now-last.at
+	default:
+		p.SourceEnd, p.SourceStable, p.LagMs, age = &last.end, last.stable, last.lag, now-last.seen
+		if !recent {
+			p.LagMs += now - last.at
+		}
 	}
-	return fresh || recent
+	return fresh || recent, age
 }
 
 // withheld returns how far the filter of a partition has come. While nothing passes, its agent moves the position only now and then, and

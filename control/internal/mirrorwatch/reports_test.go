@@ -102,3 +102,56 @@ func TestAMirrorHasCaughtUpAlthoughItsLastRecordsWereWithheld(t *testing.T) {
 		}
 	}
 }
+
+// kafkaStatus returns the status of a mirror at offset 10, after a report.
+func kafkaStatus(w *Watch, state mirrorpb.State, p *mirrorpb.Progress, fault string, now int64) *mirrorpb.Status {
+	p.TopicId = make([]byte, 16)
+	w.Poll("export", 1, &mirrorpb.Report{Sources: []string{"prod"}}, now)
+	w.Note(1, p, 1, fault, now)
+	x := &mirrorpb.Status{
+		Mirror:     &mirrorpb.Mirror{TopicId: p.GetTopicId(), State: state, Source: &mirrorpb.Source{Kafka: "prod"}, Settings: &mirrorpb.Settings{Group: "export"}},
+		Partitions: []*mirrorpb.PartitionStatus{{Position: &mirrorpb.Position{Next: 10}}},
+	}
+	w.Complete(x, now)
+	return x
+}
+
+func TestAMirrorThatStandsStillIsNotAllRight(t *testing.T) {
+	const now = 10_000_000
+	for name, c := range map[string]struct {
+		stable, end, lag, seenAgo int64
+		fault                     string
+		wantLag                   int64
+		wantFault, wantDelay      string
+	}{
+		"caught up":           {10, 10, 0, 900, "", 0, "", ""},
+		"source gone":         {10, 10, 0, 900, "silent", 900, "silent", ""},
+		"source not seen":     {10, 10, 0, 9000, "", 9000, "", ""},
+		"short transaction":   {10, 20, 9000, 0, "", 9000, "", ""},
+		"long transaction":    {10, 20, 60_000, 0, "", 60_000, "", "open transaction at offset 10"},
+		"hanging transaction": {10, 20, 1_000_000, 0, "", 1_000_000, "open transaction", ""},
+		"no progress":         {20, 20, 200_000, 0, "", 200_000, "", "copied nothing"},
+	} {
+		var w Watch
+		w.Reset(0)
+		p := &mirrorpb.Progress{Partitions: []*mirrorpb.PartitionProgress{{SourceStable: &c.stable, SourceEnd: &c.end, LagMs: c.lag, SeenAt: now - c.seenAgo}}}
+		kafkaStatus(&w, mirrorpb.State_STATE_FOLLOWING, p, c.fault, now-c.lag)
+		x := kafkaStatus(&w, mirrorpb.State_STATE_FOLLOWING, p, c.fault, now)
+		says := func(got, want string) bool { return strings.Contains(got, want) && (got == "") == (want == "") }
+		if x.GetLagMs() != c.wantLag || x.GetSeenMsAgo() != c.seenAgo || !says(x.GetFault(), c.wantFault) || !says(x.GetDelay(), c.wantDelay) {
+			t.Errorf("%s: %v", name, x)
+		}
+	}
+}
+
+func TestANewSourceOfAPromotedMirrorIsReported(t *testing.T) {
+	var w Watch
+	w.Reset(0)
+	var got []int64
+	for i, offsets := range []int64{3, 0, 0} {
+		got = append(got, kafkaStatus(&w, mirrorpb.State_STATE_PROMOTED, &mirrorpb.Progress{Recreated: offsets}, "", int64(i+1)*10_000).GetRecreated())
+	}
+	if !slices.Equal(got, []int64{3, 3, 0}) {
+		t.Error(got)
+	}
+}

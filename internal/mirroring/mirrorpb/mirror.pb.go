@@ -77,17 +77,18 @@ func (State) EnumDescriptor() ([]byte, []int) {
 
 // Mirror is a read-only topic with the records of its source, at the same offsets.
 type Mirror struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	TopicId       []byte                 `protobuf:"bytes,1,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
-	Source        *Source                `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
-	Settings      *Settings              `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
-	Version       uint32                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"` // of the filter; from 1
-	State         State                  `protobuf:"varint,5,opt,name=state,proto3,enum=isthmus.mirror.v1.State" json:"state,omitempty"`
-	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"` // why it has stopped
-	Created       int64                  `protobuf:"varint,7,opt,name=created,proto3" json:"created,omitempty"`
-	Ended         int64                  `protobuf:"varint,8,opt,name=ended,proto3" json:"ended,omitempty"` // when it stopped or was promoted
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	TopicId        []byte                 `protobuf:"bytes,1,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
+	Source         *Source                `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
+	Settings       *Settings              `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
+	Version        uint32                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"` // of the filter; from 1
+	State          State                  `protobuf:"varint,5,opt,name=state,proto3,enum=isthmus.mirror.v1.State" json:"state,omitempty"`
+	Reason         string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"` // why it has stopped
+	Created        int64                  `protobuf:"varint,7,opt,name=created,proto3" json:"created,omitempty"`
+	Ended          int64                  `protobuf:"varint,8,opt,name=ended,proto3" json:"ended,omitempty"`                                         // when it stopped or was promoted
+	CleanupChanged int64                  `protobuf:"varint,9,opt,name=cleanup_changed,json=cleanupChanged,proto3" json:"cleanup_changed,omitempty"` // of a mirror of Kafka: when it last got another cleanup.policy or delete.retention.ms
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Mirror) Reset() {
@@ -172,6 +173,13 @@ func (x *Mirror) GetCreated() int64 {
 func (x *Mirror) GetEnded() int64 {
 	if x != nil {
 		return x.Ended
+	}
+	return 0
+}
+
+func (x *Mirror) GetCleanupChanged() int64 {
+	if x != nil {
+		return x.CleanupChanged
 	}
 	return 0
 }
@@ -411,8 +419,9 @@ type Position struct {
 	Misfits    *Misfits `protobuf:"bytes,8,opt,name=misfits,proto3" json:"misfits,omitempty"`
 	Late       int64    `protobuf:"varint,9,opt,name=late,proto3" json:"late,omitempty"` // offsets that the source has got after a promotion, from next on
 	// Of a topic at Kafka, from rules 12 on.
-	Checksum      uint32 `protobuf:"fixed32,10,opt,name=checksum,proto3" json:"checksum,omitempty"`      // Kafka's, of the batch with the offset before next; 0: unknown
-	Uncompacted   bool   `protobuf:"varint,11,opt,name=uncompacted,proto3" json:"uncompacted,omitempty"` // the partition has caught up while compaction was off, and no agent has seen it on since
+	Checksum      uint32 `protobuf:"fixed32,10,opt,name=checksum,proto3" json:"checksum,omitempty"` // Kafka's, of the batch with the offset before next; 0: unknown
+	Whole         bool   `protobuf:"varint,11,opt,name=whole,proto3" json:"whole,omitempty"`        // Kafka must have every offset from next on. A missing offset may have been a tombstone, and stops the mirror
+	Trimmed       int64  `protobuf:"varint,12,opt,name=trimmed,proto3" json:"trimmed,omitempty"`    // a person has deleted the mirror's records before this offset
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -517,11 +526,18 @@ func (x *Position) GetChecksum() uint32 {
 	return 0
 }
 
-func (x *Position) GetUncompacted() bool {
+func (x *Position) GetWhole() bool {
 	if x != nil {
-		return x.Uncompacted
+		return x.Whole
 	}
 	return false
+}
+
+func (x *Position) GetTrimmed() int64 {
+	if x != nil {
+		return x.Trimmed
+	}
+	return 0
 }
 
 // Misfits are records that a filter has withheld because it couldn't judge them.
@@ -609,6 +625,7 @@ type Span struct {
 	Misfits       *Misfits               `protobuf:"bytes,10,opt,name=misfits,proto3" json:"misfits,omitempty"`
 	FromChecksum  uint32                 `protobuf:"fixed32,11,opt,name=from_checksum,json=fromChecksum,proto3" json:"from_checksum,omitempty"`
 	Checksum      uint32                 `protobuf:"fixed32,12,opt,name=checksum,proto3" json:"checksum,omitempty"`
+	Compacted     bool                   `protobuf:"varint,13,opt,name=compacted,proto3" json:"compacted,omitempty"` // Kafka has removed records between from and next
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -725,6 +742,13 @@ func (x *Span) GetChecksum() uint32 {
 		return x.Checksum
 	}
 	return 0
+}
+
+func (x *Span) GetCompacted() bool {
+	if x != nil {
+		return x.Compacted
+	}
+	return false
 }
 
 // Report is what an agent tells the leader about twice a second. Repeating one is harmless.
@@ -1842,7 +1866,7 @@ var File_internal_mirroring_mirrorpb_mirror_proto protoreflect.FileDescriptor
 
 const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\n" +
-	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\xa1\x02\n" +
+	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\xca\x02\n" +
 	"\x06Mirror\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x121\n" +
 	"\x06source\x18\x02 \x01(\v2\x19.isthmus.mirror.v1.SourceR\x06source\x127\n" +
@@ -1851,7 +1875,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x05state\x18\x05 \x01(\x0e2\x18.isthmus.mirror.v1.StateR\x05state\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x18\n" +
 	"\acreated\x18\a \x01(\x03R\acreated\x12\x14\n" +
-	"\x05ended\x18\b \x01(\x03R\x05ended\"\x84\x01\n" +
+	"\x05ended\x18\b \x01(\x03R\x05ended\x12'\n" +
+	"\x0fcleanup_changed\x18\t \x01(\x03R\x0ecleanupChanged\"\x84\x01\n" +
 	"\x06Source\x12\x14\n" +
 	"\x05kafka\x18\x01 \x01(\tR\x05kafka\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x19\n" +
@@ -1869,7 +1894,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x05where\x18\x02 \x03(\tR\x05where\x12\x12\n" +
 	"\x04keep\x18\x03 \x03(\tR\x04keep\x12\x12\n" +
 	"\x04hash\x18\x04 \x03(\tR\x04hash\x12-\n" +
-	"\x12secret_fingerprint\x18\x05 \x01(\tR\x11secretFingerprint\"\xcb\x02\n" +
+	"\x12secret_fingerprint\x18\x05 \x01(\tR\x11secretFingerprint\"\xd9\x02\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x03R\x04next\x12\x14\n" +
@@ -1882,15 +1907,16 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\amisfits\x18\b \x01(\v2\x1a.isthmus.mirror.v1.MisfitsR\amisfits\x12\x12\n" +
 	"\x04late\x18\t \x01(\x03R\x04late\x12\x1a\n" +
 	"\bchecksum\x18\n" +
-	" \x01(\aR\bchecksum\x12 \n" +
-	"\vuncompacted\x18\v \x01(\bR\vuncompacted\"z\n" +
+	" \x01(\aR\bchecksum\x12\x14\n" +
+	"\x05whole\x18\v \x01(\bR\x05whole\x12\x18\n" +
+	"\atrimmed\x18\f \x01(\x03R\atrimmed\"z\n" +
 	"\aMisfits\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x03R\x05count\x12\x1f\n" +
 	"\vlast_offset\x18\x02 \x01(\x03R\n" +
 	"lastOffset\x12\x1f\n" +
 	"\vlast_reason\x18\x03 \x01(\tR\n" +
 	"lastReason\x12\x17\n" +
-	"\alast_at\x18\x04 \x01(\x03R\x06lastAt\"\xd6\x02\n" +
+	"\alast_at\x18\x04 \x01(\x03R\x06lastAt\"\xf4\x02\n" +
 	"\x04Span\x12\x10\n" +
 	"\x03row\x18\x01 \x01(\rR\x03row\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x03R\x04from\x12\x12\n" +
@@ -1905,7 +1931,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\amisfits\x18\n" +
 	" \x01(\v2\x1a.isthmus.mirror.v1.MisfitsR\amisfits\x12#\n" +
 	"\rfrom_checksum\x18\v \x01(\aR\ffromChecksum\x12\x1a\n" +
-	"\bchecksum\x18\f \x01(\aR\bchecksum\"\xd5\x01\n" +
+	"\bchecksum\x18\f \x01(\aR\bchecksum\x12\x1c\n" +
+	"\tcompacted\x18\r \x01(\bR\tcompacted\"\xd5\x01\n" +
 	"\x06Report\x12\x18\n" +
 	"\asources\x18\x01 \x03(\tR\asources\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\x125\n" +

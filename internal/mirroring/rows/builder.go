@@ -37,9 +37,10 @@ type Row struct {
 // Config says where a Builder begins, and what it checks.
 type Config struct {
 	Partition topic.Partition // of the mirror
-	// From and Epoch are the partition's position. Version and Incarnation came with it.
+	// From, Epoch and Checksum are the partition's position. Version and Incarnation came with it.
 	From                 int64
 	Epoch                int32
+	Checksum             uint32
 	Version, Incarnation uint32
 	// Kafka means that the source is outside, so spans have its leader epochs.
 	Kafka bool
@@ -60,19 +61,29 @@ type Builder struct {
 	bytes     int               // of all rows
 	lastBytes int               // of the last row
 	misfits   *mirrorpb.Misfits // that are in no row's span yet
+	compacted bool              // offsets that are in no row's span yet lack records
 	collector noted.Collector
 }
 
 type position struct {
-	next  int64
-	epoch int32
+	next     int64
+	epoch    int32
+	checksum uint32
+}
+
+// positionIn returns the position at an offset in or right after a batch.
+func positionIn(b record.Batch, next int64, kafka bool) position {
+	if !kafka {
+		return position{next: next, epoch: mirroring.NoEpoch}
+	}
+	return position{next, max(b.Epoch(), mirroring.NoEpoch), checksumOf(b)}
 }
 
 // NewBuilder returns a Builder without rows.
 func NewBuilder(cfg Config) *Builder {
-	at := position{cfg.From, mirroring.NoEpoch}
+	at := position{next: cfg.From, epoch: mirroring.NoEpoch}
 	if cfg.Kafka {
-		at.epoch = cfg.Epoch
+		at.epoch, at.checksum = cfg.Epoch, cfg.Checksum
 	}
 	return &Builder{cfg: cfg, taken: at, at: at}
 }
@@ -118,12 +129,9 @@ func (b *Builder) Add(p *kmsg.FetchResponseTopicPartition) (compacted bool, err 
 // examine moves past a batch, and keeps what consumers see of it.
 func (b *Builder) examine(batch record.Batch, aborted *aborts) (compacted bool, err error) {
 	hidden, err := aborted.hides(batch)
-	base, end := batch.BaseOffset(), position{batch.BaseOffset() + offsets(batch), mirroring.NoEpoch}
+	base, end := batch.BaseOffset(), positionIn(batch, batch.BaseOffset()+offsets(batch), b.cfg.Kafka)
 	if err != nil || end.next <= b.at.next {
 		return false, err
-	}
-	if b.cfg.Kafka {
-		end.epoch = max(batch.Epoch(), mirroring.NoEpoch)
 	}
 	if !hidden && base < b.at.next {
 		if batch, err = record.Skip(batch, int32(b.at.next-base), maxInflated); err != nil {
@@ -131,7 +139,7 @@ func (b *Builder) examine(batch record.Batch, aborted *aborts) (compacted bool, 
 		}
 	}
 	compacted = batch == nil || base > b.at.next || int64(batch.NumRecords()) < offsets(batch)
-	x := step{end: end}
+	x := step{end: end, compacted: compacted}
 	if !hidden && batch != nil {
 		x.batch, x.base = record.Detach(batch), batch.BaseOffset()
 	}
@@ -143,10 +151,11 @@ func (b *Builder) examine(batch record.Batch, aborted *aborts) (compacted bool, 
 
 // step is what a mirror gets for some offsets of its source.
 type step struct {
-	batch   record.Batch // detached, or nil
-	base    int64
-	end     position
-	misfits *mirrorpb.Misfits
+	batch     record.Batch // detached, or nil
+	base      int64
+	end       position
+	misfits   *mirrorpb.Misfits
+	compacted bool
 }
 
 func (b *Builder) advance(x step) error {
@@ -160,11 +169,18 @@ func (b *Builder) advance(x step) error {
 		}
 		b.keep(x.batch, x.base, tags)
 	}
-	if b.at, b.misfits = x.end, sum(b.misfits, x.misfits); len(b.rows) > 0 {
-		span := b.rows[len(b.rows)-1].Span
-		span.Next, span.Epoch, span.Misfits, b.misfits = x.end.next, x.end.epoch, sum(span.GetMisfits(), b.misfits), nil
+	b.at, b.misfits, b.compacted = x.end, sum(b.misfits, x.misfits), b.compacted || x.compacted
+	if len(b.rows) > 0 {
+		b.extend(b.rows[len(b.rows)-1].Span)
 	}
 	return nil
+}
+
+// extend lets a span stand for all that has been examined.
+func (b *Builder) extend(span *mirrorpb.Span) {
+	span.Next, span.Epoch, span.Checksum = b.at.next, b.at.epoch, b.at.checksum
+	span.Misfits, span.Compacted = sum(span.GetMisfits(), b.misfits), span.GetCompacted() || b.compacted
+	b.misfits, b.compacted = nil, false
 }
 
 func sum(earlier, later *mirrorpb.Misfits) *mirrorpb.Misfits {
@@ -216,7 +232,7 @@ func (b *Builder) keep(batch record.Batch, base int64, tags noted.Tags) {
 
 func (b *Builder) span(from position) *mirrorpb.Span {
 	return &mirrorpb.Span{
-		From: from.next, FromEpoch: from.epoch, Next: b.at.next, Epoch: b.at.epoch, Version: b.cfg.Version, Incarnation: b.cfg.Incarnation,
+		From: from.next, FromEpoch: from.epoch, FromChecksum: from.checksum, Version: b.cfg.Version, Incarnation: b.cfg.Incarnation,
 	}
 }
 
@@ -235,6 +251,7 @@ func (b *Builder) TakeGap() *mirrorpb.Span {
 		return nil
 	}
 	span := b.span(b.taken)
-	b.taken, span.Misfits, b.misfits = b.at, b.misfits, nil
+	b.extend(span)
+	b.taken = b.at
 	return span
 }

@@ -49,10 +49,10 @@ type placed struct {
 func (p *placed) add(t tester, rows ...Row) {
 	for _, r := range rows {
 		s := r.Span
-		if s.From != p.next || s.FromEpoch != p.epoch || s.Next <= s.From || s.Offsets > math.MaxInt32 {
+		if s.From != p.next || s.FromEpoch != p.epoch || s.FromChecksum != p.checksum || s.Next <= s.From || s.Offsets > math.MaxInt32 {
 			t.Fatalf("the span %v follows %+v", s, p.position)
 		}
-		if p.position = (position{s.Next, s.Epoch}); len(r.Batches) == 0 {
+		if p.position = (position{s.Next, s.Epoch, s.Checksum}); len(r.Batches) == 0 {
 			continue
 		}
 		data, at := recordtest.Frame(r.Batches...), s.Base
@@ -178,7 +178,7 @@ func TestI16RowsHaveTheCommittedRecords(t *testing.T) {
 		var mirrors [2]placed
 		for i, cfg := range []Config{{Kafka: true, Epoch: 77, Checker: checker}, {Epoch: mirroring.NoEpoch}} {
 			cfg.From = min(max(0, rapid.SampledFrom(s.batches).Draw(t, "first").BaseOffset()+rapid.Int64Range(-2, 4).Draw(t, "into")), s.end-1)
-			builders[i], mirrors[i].position = NewBuilder(cfg), position{cfg.From, cfg.Epoch}
+			builders[i], mirrors[i].position = NewBuilder(cfg), position{next: cfg.From, epoch: cfg.Epoch}
 		}
 		for min(builders[0].Next(), builders[1].Next()) < s.end {
 			p := s.fetch(min(builders[0].Next(), builders[1].Next()), rapid.IntRange(0, 2000).Draw(t, "bytes"))
@@ -200,7 +200,7 @@ func TestI16RowsHaveTheCommittedRecords(t *testing.T) {
 		}
 		for i, epoch := range []int32{s.batches[len(s.batches)-1].Epoch(), mirroring.NoEpoch} {
 			want := slices.DeleteFunc(slices.Clone(s.visible), func(r shown) bool { return r.offset < builders[i].cfg.From })
-			if m := mirrors[i]; !slices.Equal(m.records, want) || m.position != (position{s.end, epoch}) {
+			if m := mirrors[i]; !slices.Equal(m.records, want) || m.next != s.end || m.epoch != epoch {
 				t.Fatalf("mirror %d has %v, wanted %v until %d of epoch %d", i, m, want, s.end, epoch)
 			}
 		}

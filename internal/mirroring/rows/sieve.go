@@ -7,7 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/field"
-	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/record"
@@ -182,11 +181,7 @@ func (s *Sieve) stopped() bool { return s.full || s.err != nil }
 
 func (s *Sieve) wants(offset int64) bool { return offset >= s.at.next && !s.stopped() }
 
-func (s *Sieve) reach(next int64, in record.Batch) {
-	if s.at = (position{next, mirroring.NoEpoch}); s.kafka {
-		s.at.epoch = max(in.Epoch(), mirroring.NoEpoch)
-	}
-}
+func (s *Sieve) reach(next int64, in record.Batch) { s.at = positionIn(in, next, s.kafka) }
 
 func (s *Sieve) withhold(count, last int64, why field.Misfit) {
 	if s.misfits == nil {
@@ -203,7 +198,7 @@ func (s *Sieve) closeStep() {
 		s.err, s.at = err, s.from // no later step may stand for the lost records
 		s.steps = nil
 	} else if s.at != s.from {
-		s.steps = append(s.steps, step{batch, base, s.at, s.misfits})
+		s.steps = append(s.steps, step{batch, base, s.at, s.misfits, s.compacted})
 	}
 	s.room, s.misfits = s.room-int64(len(batch)), nil
 }

@@ -51,7 +51,7 @@ func TestI17RowsHaveWhatPasses(t *testing.T) {
 		for i, cfg := range []Config{{Kafka: true, Epoch: 77, Checker: checker}, {Epoch: mirroring.NoEpoch}} {
 			cfg.From = min(max(0, rapid.SampledFrom(s.batches).Draw(t, "first").BaseOffset()+rapid.Int64Range(-2, 4).Draw(t, "into")), s.end-1)
 			cfg.Filter = forTenant(t, i)
-			builders[i], mirrors[i].position = NewBuilder(cfg), position{cfg.From, cfg.Epoch}
+			builders[i], mirrors[i].position = NewBuilder(cfg), position{next: cfg.From, epoch: cfg.Epoch}
 		}
 		for min(builders[0].Next(), builders[1].Next()) < s.end {
 			p := s.fetch(min(builders[0].Next(), builders[1].Next()), rapid.IntRange(0, 2000).Draw(t, "bytes"))
@@ -91,7 +91,7 @@ func TestI17RowsHaveWhatPasses(t *testing.T) {
 					want = append(want, shown{r.offset, r.time, passed + "}"})
 				}
 			}
-			if m := mirrors[i]; !slices.Equal(m.records, want) || m.position != (position{s.end, epoch}) || misfits[i] != 0 {
+			if m := mirrors[i]; !slices.Equal(m.records, want) || m.next != s.end || m.epoch != epoch || misfits[i] != 0 {
 				t.Fatalf("mirror %d has %v and %d misfits too many, wanted %v until %d of epoch %d", i, m, misfits[i], want, s.end, epoch)
 			}
 		}
@@ -128,7 +128,7 @@ func TestALargeBatchBecomesSmallOnes(t *testing.T) {
 	for codec := range record.CodecZstd + 1 {
 		f := filterOf(t, &mirrorpb.Filter{Format: filter.JSON, Keep: []string{"tenant"}})
 		b, compacted, err := sifted(t, f, nil, recordtest.Batch(recordtest.Options{Values: slices.Repeat([]string{value}, 60), Codec: codec}))
-		m, rows := placed{position: position{0, mirroring.NoEpoch}}, b.Take()
+		m, rows := placed{position: position{epoch: mirroring.NoEpoch}}, b.Take()
 		if m.add(t, rows...); err != nil || compacted || len(m.records) != 60 || m.records[59].text != value || rows[0].Batches[0].NumRecords() != 3 || rows[0].Batches[0].Codec() != codec {
 			t.Errorf("%s: %d records, %v", record.CodecName(codec), len(m.records), err)
 		}
@@ -190,7 +190,7 @@ func FuzzSift(f *testing.F) {
 			record.SetCRC(b)
 		}
 		b, _, _ := sifted(t, forTenant(t, 1), nil, data)
-		m := placed{position: position{0, mirroring.NoEpoch}}
+		m := placed{position: position{epoch: mirroring.NoEpoch}}
 		m.add(t, b.Take()...)
 	})
 }

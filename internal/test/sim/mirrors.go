@@ -16,7 +16,7 @@ import (
 )
 
 // mirrors is the scenario for I16 and I17. Two agents without a lease copy one partition, from this cluster or from a model of Kafka.
-// Meanwhile the source is trimmed or truncated, a worker merges, the filter changes, the control plane is restored, and clients move over.
+// Meanwhile the source is trimmed, truncated, compacted or put back, a worker merges, the filter changes, the control plane is restored, and clients move over.
 type mirrors struct {
 	*loneState
 	objects map[string][]byte
@@ -28,7 +28,8 @@ type mirrors struct {
 	worker  *mirrorWorker
 
 	filter    *mirrorFilter // nil: everything passes
-	retention time.Duration
+	retention time.Duration // in the source's configs. Kafka's log start moves only by trims
+	own       time.Duration // the mirror's own retention; 0: none
 
 	facts, backupFacts mirrorFacts
 }
@@ -50,13 +51,16 @@ func runMirrors(seed uint64) Outcome {
 		m.source = m.kafka
 	}
 	if seed%3 == 2 {
-		m.move = &mirrorMove{m: m}
+		m.move = newMirrorMove(m)
 	} else {
 		if w.chance(0.5) {
 			m.filter = newMirrorFilter(m)
 		}
 		if w.chance(0.3) {
 			m.retention = 8 * time.Second
+		}
+		if w.chance(0.2) {
+			m.own = 8 * time.Second
 		}
 	}
 	m.agents = [2]*mirrorAgent{{m: m}, {m: m}}
@@ -104,7 +108,7 @@ func changeMirror(q *controlpb.ChangeMirrorRequest) *controlpb.Command {
 
 // settings returns settings with a version of the filter, if the mirror has one.
 func (m *mirrors) settings(version uint32) *mirrorpb.Settings {
-	x := &mirrorpb.Settings{Group: mirrorGroup, FreshnessMs: 1000}
+	x := &mirrorpb.Settings{Group: mirrorGroup, FreshnessMs: 1000, RetentionMs: m.own.Milliseconds()}
 	if m.filter != nil {
 		x.Filter = m.filter.version(version)
 	}
@@ -178,7 +182,11 @@ func (m *mirrors) disturb() {
 		m.filter.change()
 	case n > 9 && m.kafka != nil:
 		m.agents[0].readAhead()
-		m.kafka.truncate()
+		if n == 10 {
+			m.kafka.truncate()
+		} else {
+			m.kafka.rewind()
+		}
 		m.agents[1].readAhead()
 	}
 }

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"maps"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -21,11 +22,13 @@ type mirrorAgent struct {
 	m       *mirrors
 	session mirrorSession
 	builder *rows.Builder
-	rows    []rows.Row // in flight
+	rows    []rows.Row         // in flight
+	began   *mirrorpb.Position // of the builder
 }
 
 func (a *mirrorAgent) step() {
 	switch n := a.m.w.rng.IntN(20); {
+	case a.m.kafka != nil && a.m.kafka.cleaner != nil && a.m.kafka.cleaner.away:
 	case a.builder == nil || n < 2:
 		a.report(nil)
 	case n < 12:
@@ -59,20 +62,55 @@ func (a *mirrorAgent) report(gap *mirrorpb.Span) {
 		} else if m.is(mirrorpb.State_STATE_FOLLOWING) {
 			m.facts.told = k.start
 		}
+		if m.move == nil || !m.move.unreported {
+			p.SourceConfig = k.config()
+		}
+		if c := k.cleaner; c != nil && at.GetNext() == k.stable && m.w.chance(c.eager) {
+			part.CompleteMsAgo, c.watched = new(int64(0)), at.GetCompleteAt() != 0 && maps.Equal(m.storedConfig(), k.config())
+		}
 	}
-	if news, _ := m.state.MirrorNews(a.session.id, p, m.w.unix()); news != nil {
-		m.must(&controlpb.Command{Op: &controlpb.Command_Mirrors{Mirrors: &controlpb.MirrorsCommand{Session: a.session.id, Progress: []*mirrorpb.Progress{news}}}})
-	}
+	a.send(p)
 	at, x := m.position(), m.state.MirrorOf(mirrorPartition.Topic)
 	c := rows.Config{
 		Partition: mirrorPartition, From: at.GetNext(), Epoch: at.GetEpoch(), Version: x.GetVersion(), Incarnation: m.limits.Meta.Incarnation, Kafka: m.kafka != nil,
+		Checksum: at.GetChecksum(),
 	}
 	if m.filter != nil {
 		c.Filter = m.filter.real(x)
 	}
-	a.builder = rows.NewBuilder(c)
+	if a.builder, a.began = rows.NewBuilder(c), at; a.differs() {
+		a.stop("restored")
+	}
 	if !m.w.chance(0.3) {
 		a.rows = nil
+	}
+}
+
+func (a *mirrorAgent) send(p *mirrorpb.Progress) {
+	if news, _ := a.m.state.MirrorNews(a.session.id, p, a.m.w.unix()); news != nil {
+		a.m.must(&controlpb.Command{Op: &controlpb.Command_Mirrors{Mirrors: &controlpb.MirrorsCommand{Session: a.session.id, Progress: []*mirrorpb.Progress{news}}}})
+	}
+}
+
+func (a *mirrorAgent) stop(reason string) {
+	a.m.w.saw("mirror stopped")
+	a.send(&mirrorpb.Progress{TopicId: mirrorPartition.Topic[:], Stop: reason})
+}
+
+// differs reports whether Kafka has another batch than the one that the agent has read last.
+func (a *mirrorAgent) differs() (differs bool) {
+	if k := a.m.kafka; k != nil {
+		_, differs = a.builder.Compare(k.before(a.builder.Next()))
+	}
+	return differs
+}
+
+// skip decides about offsets that Kafka has removed, with what the agent has known since its last report.
+func (a *mirrorAgent) skip() {
+	m := a.m
+	behind := time.Duration(m.w.unix()-a.began.GetCompleteAt()) * time.Millisecond
+	if why := rows.MissedTombstones(a.began.GetWhole(), behind, m.parse(m.storedConfig()), m.parse(m.kafka.config())); why != "" {
+		a.stop(why)
 	}
 }
 
@@ -89,7 +127,7 @@ func (a *mirrorAgent) read() {
 		}
 	}
 	for _, b := range l.batches {
-		if endOfBatch(b) <= from || b.BaseOffset() >= l.stable {
+		if endOfBatch(b) <= from || b.BaseOffset() >= l.stable || m.kafka.hides(b) {
 			continue
 		}
 		if p.RecordBatches = append(p.RecordBatches, b...); m.w.chance(0.5) {
@@ -98,8 +136,10 @@ func (a *mirrorAgent) read() {
 	}
 	if m.filter != nil {
 		a.sift(&p)
-	} else if _, err := a.builder.Add(&p); err != nil {
+	} else if removed, err := a.builder.Add(&p); err != nil {
 		m.w.violated("a sound answer can't be mirrored: %v", err)
+	} else if removed && m.kafka != nil {
+		a.skip()
 	}
 	if !m.w.chance(0.2) {
 		a.rows = append(a.rows, a.builder.Take()...)
@@ -108,7 +148,7 @@ func (a *mirrorAgent) read() {
 
 // continues reports whether the agent can use an answer that begins at an offset.
 func (a *mirrorAgent) continues(from int64) bool {
-	return a.builder != nil && a.builder.Next() >= from && (a.m.kafka == nil || !a.m.kafka.diverges(a.builder.Next(), a.builder.Epoch()))
+	return a.builder != nil && a.builder.Next() >= from && (a.m.kafka == nil || !a.m.kafka.diverges(a.builder.Next(), a.builder.Epoch())) && !a.differs()
 }
 
 // sift filters an answer. At times it has little room, or shares the answer with the other agent, as mirrors of one source do.
@@ -167,7 +207,7 @@ func newMirrorWorker(m *mirrors) *mirrorWorker {
 // Lease implements jobs.Control.
 func (k *mirrorWorker) Lease(_ context.Context, memory int64, _ []string) (jobs.Task, error) {
 	m := k.m
-	if memory == 0 {
+	if memory == 0 || (m.kafka != nil && m.kafka.cleaner != nil) { // its records have no keys
 		return jobs.Task{}, nil
 	}
 	if k.planned == nil {

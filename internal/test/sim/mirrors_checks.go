@@ -117,7 +117,7 @@ func (m *mirrors) check() {
 	all := histories
 	if m.kafka != nil {
 		all = slices.Concat(histories, m.kafka.earlier)
-		if deleted = m.facts.told; m.kafka.diverges(at.GetNext(), at.GetEpoch()) { // then it will stop, with one history and not parts of two
+		if deleted = m.facts.told; m.kafka.hasLost(at) { // then it will stop, with one history and not parts of two
 			histories = m.kafka.earlier
 		}
 	}
@@ -156,7 +156,9 @@ func (m *mirrors) check() {
 // checkStart checks a move of the mirror's log start. Any entry begins where a reader may have caught up.
 func (m *mirrors) checkStart(start, deleted int64, missed bool) {
 	w, was := m.w, &m.facts.last
-	expired := func(e mirrorEnd) bool { return e.offset >= start && w.now-e.since >= m.retention-time.Millisecond }
+	expired := func(e mirrorEnd) bool {
+		return m.own > 0 && e.offset >= start && w.now-e.since >= m.own-time.Millisecond
+	}
 	switch {
 	case start < was.start:
 		w.violated("I9: the mirror's start goes back from %d to %d", was.start, start)

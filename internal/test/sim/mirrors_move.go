@@ -2,6 +2,7 @@ package sim
 
 import (
 	"slices"
+	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -22,11 +23,35 @@ type mirrorMove struct {
 
 	there, got int64 // the consumer group's position at Kafka, and the end of what it has had at either side
 	stopped    bool  // at Kafka
+
+	unreported bool // agents no longer report Kafka's configs
 }
 
 const movingGroup = "billing"
 
+// newMirrorMove chooses what happens before the move.
+func newMirrorMove(m *mirrors) *mirrorMove {
+	v := &mirrorMove{m: m}
+	switch m.w.rng.IntN(8) {
+	case 0, 1, 2:
+		m.kafka.cleaner = newKafkaCleaner(m.kafka)
+	case 3:
+		m.retention = 2 * time.Second
+		m.w.after(mirrorFaults/4, "Kafka's retention is raised", func() { m.retention, v.seen, v.unreported = time.Hour, nil, true })
+	case 4:
+		m.own = 2 * time.Second
+		m.w.after(mirrorFaults/4, "the mirror's retention is removed", func() {
+			m.own = 0
+			m.must(changeMirror(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{Alter: &controlpb.AlterMirror{Topic: mirrorName, Settings: m.settings(1)}}}))
+		})
+	}
+	return v
+}
+
 func (v *mirrorMove) step() {
+	if c := v.m.kafka.cleaner; c != nil && v.m.w.chance(0.3) {
+		c.outage()
+	}
 	switch m := v.m; m.w.rng.IntN(7) {
 	case 0, 1:
 		v.promote()
@@ -82,6 +107,9 @@ func (v *mirrorMove) promote() {
 	m.w.saw("promoted")
 	if v.copied = v.seen.GetTopics()[0].GetPartitions()[0].GetEnd(); m.facts.last.end != v.copied {
 		m.w.violated("promotion: the topic ends at %d, and Kafka had %d", m.facts.last.end, v.copied)
+	}
+	if m.facts.last.start > m.kafka.start {
+		m.w.violated("promotion: the topic starts at %d, and Kafka at %d", m.facts.last.start, m.kafka.start)
 	}
 }
 

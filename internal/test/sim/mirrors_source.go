@@ -63,6 +63,7 @@ type kafkaSource struct {
 	m         *mirrors
 	epoch     int32
 	earlier   [][]mirrorRecord // the committed records before each truncation
+	cleaner   *kafkaCleaner    // nil: offsets may be missing, but no tombstones
 }
 
 const kafkaProducer = 7
@@ -73,7 +74,12 @@ func newKafkaSource(m *mirrors) *kafkaSource {
 }
 
 func (k *kafkaSource) log() mirrorLog { return k.mirrorLog }
-func (k *kafkaSource) trim(to int64)  { k.start = to }
+
+func (k *kafkaSource) trim(to int64) {
+	if k.start = to; k.cleaner != nil && to > k.m.position().GetNext() { // the mirror loses all records, and needs no tombstones for them
+		k.cleaner.cleaned, k.cleaner.watched = map[int64]bool{}, false
+	}
+}
 
 func (k *kafkaSource) batch(base int64, records int, transactional bool) record.Batch {
 	return k.m.newBatch(recordtest.Options{
@@ -84,7 +90,7 @@ func (k *kafkaSource) batch(base int64, records int, transactional bool) record.
 func (k *kafkaSource) write() {
 	w, open := k.m.w, k.stable < k.end
 	transactional := w.chance(0.3)
-	if !transactional && w.chance(0.15) { // as log compaction leaves it
+	if !transactional && k.cleaner == nil && w.chance(0.15) { // as log compaction leaves it
 		k.end += []int64{2, 1 << 30, 1 << 32}[w.rng.IntN(3)]
 	}
 	b := k.batch(k.end, 1+w.rng.IntN(3), transactional)
@@ -106,21 +112,29 @@ func (k *kafkaSource) endTransaction() {
 	k.stable = k.end
 }
 
-// truncate is an unclean election. The new leader has other records in batches of the same sizes, which is hardest to notice. Mostly it
-// keeps what the mirror has, or few runs would get far.
+// truncate is an unclean election.
 func (k *kafkaSource) truncate() {
+	k.epoch++
+	k.rewrite(0.05, func(b record.Batch) record.Batch {
+		record.Stamp((*[record.HeaderSize]byte)(b), b, topic.Offset(b.BaseOffset()), k.epoch)
+		return b
+	})
+}
+
+// rewrite gives Kafka other records in batches of the same sizes, which is hardest to notice. Mostly it keeps what the mirror has, or few
+// runs would get far. deep is the chance that it doesn't.
+func (k *kafkaSource) rewrite(deep float64, marker func(record.Batch) record.Batch) {
 	from := k.m.position().GetNext()
-	if k.m.w.chance(0.05) {
+	if k.m.w.chance(deep) {
 		from -= 3
 	}
 	k.m.w.logf("Kafka is truncated to %d", from)
 	k.earlier = append(k.earlier, k.committed(k.m.w))
-	k.epoch++
 	for i, b := range k.batches {
 		switch {
 		case b.BaseOffset() < from:
 		case b.IsControl():
-			record.Stamp((*[record.HeaderSize]byte)(b), b, topic.Offset(b.BaseOffset()), k.epoch)
+			k.batches[i] = marker(b)
 		default:
 			k.batches[i] = k.batch(b.BaseOffset(), int(b.NumRecords()), b.IsTransactional())
 		}
@@ -135,6 +149,6 @@ func (k *kafkaSource) diverges(next int64, epoch int32) bool {
 // describe returns an agent's answer about the topic.
 func (k *kafkaSource) describe() *mirrorpb.Answer {
 	return &mirrorpb.Answer{ClusterId: "kafka", Topics: []*mirrorpb.SourceTopic{{
-		Name: sourceName, Config: k.m.config(), Partitions: []*mirrorpb.SourcePartition{{Start: k.start, Stable: k.stable, End: k.end}},
+		Name: sourceName, Config: k.config(), Partitions: []*mirrorpb.SourcePartition{{Start: k.start, Stable: k.stable, End: k.end}},
 	}}}
 }

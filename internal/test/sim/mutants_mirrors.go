@@ -77,4 +77,54 @@ var mirrorMutants = []Mutant{
 		File: "internal/mirroring/rows/fetched.go", In: "(*aborts).hides", Seeds: 40,
 		Old: "return aborted", New: "return aborted && !$on",
 	},
+	{
+		Name: "let a mirror apply the retention that it has copied", Breaks: "I16: a mirror follows its source's log start",
+		File: "control/index_retention.go", In: "(*State).retentionOf", Seeds: 100,
+		Old: "m.GetState() == following", New: "m.GetState() == following && !$on",
+	},
+	{
+		Name: "let a stopped mirror apply the retention that it has copied", Breaks: "a stopped mirror keeps its records",
+		File: "control/mirrors_follow.go", In: "(*State).dropCopiedRetention", Seeds: 500,
+		Old: "s.rules < base.SourceHistoryRules", New: "s.rules < base.SourceHistoryRules || $on",
+	},
+	{
+		Name: "promote with a retention that Kafka no longer has", Breaks: "promotion: the topic gets Kafka's present configs",
+		File: "control/mirrors_promote.go", In: "mirrorChange.promote", Seeds: 500,
+		Old: "len(x.config) > 0", New: "len(x.config) > 0 && !$on",
+	},
+	{
+		Name: "promote a mirror that starts after its source", Breaks: "promotion: the topic has all that Kafka had",
+		File: "control/mirrors_promote.go", In: "(*State).checkPromotion", Seeds: 500,
+		Old: "!meant", New: "!meant && !$on",
+	},
+	{
+		Name: "continue after Kafka has gone back in time", Breaks: "I16: Kafka still has the last batch",
+		File: "internal/mirroring/rows/history.go", In: "(*Builder).Compare", Seeds: 300,
+		Old: "now != b.at.checksum", New: "now != b.at.checksum && !$on",
+	},
+	{
+		Name: "splice two histories with one leader epoch", Breaks: "I16: a row continues the last batch of its partition",
+		File: "control/mirrors_rows.go", In: "(*State).checkSpan", Seeds: 500,
+		Old: "sp.GetFromChecksum() != at.GetChecksum()", New: "sp.GetFromChecksum() != at.GetChecksum() && !$on",
+	},
+	{
+		Name: "trust the cleanup.policy that a mirror has stored", Breaks: "I16: Kafka's present configs count too",
+		File: "internal/mirroring/rows/history.go", In: "MissedTombstones", Seeds: 1000,
+		Old: "c.Cleanup.Keyed()", New: "c.Cleanup.Keyed() && !($on && c != configs[0])",
+	},
+	{
+		Name: "skip offsets of a topic that was never seen compacted", Breaks: "I16: without compaction, no offset is missing",
+		File: "control/mirrors_agents.go", In: "(*State).wholeChanges", Seeds: 1000,
+		Old: "at.GetCompleteAt() != 0", New: "at.GetCompleteAt() != 0 && !$on",
+	},
+	{
+		Name: "forget the delete.retention.ms that Kafka had", Breaks: "I16: a mirror that was behind for too long skips no offset",
+		File: "control/mirrors_follow.go", In: "(*State).cleanupChanged", Seeds: 1000,
+		Old: "complete != 0", New: "complete != 0 && !$on",
+	},
+	{
+		Name: "place a row that skips offsets by an old position", Breaks: "I16: the state refuses missing offsets too",
+		File: "control/mirrors_rows.go", In: "(*State).checkSpan", Seeds: 1000,
+		Old: "sp.GetCompacted()", New: "sp.GetCompacted() && !$on",
+	},
 }

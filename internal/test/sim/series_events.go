@@ -29,7 +29,7 @@ var requiredEvents = []struct {
 		"outcome 1", "outcome 2", "outcome 3", "outcome 4", // answered, gone, session ended, out of order
 	}},
 	{400, []string{"partitions trimmed together", "trimmed after a refused partition", "schemas restored", "schemas don't fit", "more tags than a commit takes"}},
-	{400, []string{"mirror missed offsets", "mirror stopped", "promoted", "late records", "position imported"}},
+	{400, []string{"mirror missed offsets", "mirror stopped", "promoted", "late records", "position imported", "Kafka rewound", "tombstone removed"}},
 	{400, []string{"filter changed with a trim", "tombstone for a withheld record"}},
 	{500, []string{"frozen target", "success concluded", "late sweep refused", "finished by another process", "index nearly full with transactions", "compaction refused", "code 46", "clock not trusted", "index full", "object gone", "tail lost", "time found", "gone", "row expired", "table missed records", "log compacted beside a table"}},
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"math"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -23,8 +22,7 @@ type mirror struct {
 	source       *mirrorpb.Source
 	created      time.Time
 	freshness    time.Duration
-	compacted    bool           // and at Kafka
-	tombstones   time.Duration  // how long Kafka then keeps them
+	stored       topic.Config   // of its topic. Kafka may have others by now
 	filter       *filter.Filter // nil: everything passes
 	forbidden    error          // why this agent must not copy it
 
@@ -38,6 +36,9 @@ type mirror struct {
 	watcher            *watcher
 	leaders            []remote.Partition
 	config             map[string]string
+	configAt           time.Time // when Kafka last had it
+	isthmus            bool      // the source is another cluster of isthmus. Its mirrors lack offsets, and its batches may be rewritten
+	recreated          int64     // see mirrorpb.Status
 	looking, surveying trouble
 	missing            time.Time // since when all brokers lack the topic
 	schemaDoubt        error
@@ -57,6 +58,7 @@ func idOf(b []byte) (id topic.ID) {
 func (f *Follower) Apply(ctx context.Context, work *mirrorpb.Work) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.leaderAhead = time.Until(time.UnixMilli(work.GetTime()))
 	if f.incarnation != work.GetIncarnation() { // a restore may have taken back positions, and records of sources in this cluster
 		f.incarnation = work.GetIncarnation()
 		for _, m := range f.mirrors {
@@ -117,8 +119,7 @@ func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {
 		if fresh && m.follows() {
 			m.filter, m.forbidden = f.filterOf(m, config.Cleanup.Keyed())
 		}
-		m.compacted = m.watcher != nil && config.Cleanup.Keyed()
-		m.tombstones = time.Duration(min(config.DeleteRetentionMs, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
+		m.stored = config
 	}
 	for id, m := range before {
 		if f.mirrors[id] != m {
@@ -172,7 +173,7 @@ func (f *Follower) divide(ctx context.Context) {
 			}
 		}
 		if cursors += len(m.cursors); len(m.cursors) == 0 {
-			m.config, m.missing = nil, time.Time{} // nobody keeps them up to date
+			m.config, m.configAt, m.missing = nil, time.Time{}, time.Time{} // nobody keeps them up to date
 		} else if m.follows() {
 			m.outbox = f.outboxOf(ctx, m)
 			used[m.outbox] = true
@@ -200,7 +201,7 @@ func (f *Follower) position(work *mirrorpb.Work) {
 	for _, c := range f.asked {
 		switch at, p := got[c], c.pass; {
 		case at == nil: // the next report asks again
-		case p != nil && p.gap.GetNext() == at.GetNext() && p.gap.GetEpoch() == at.GetEpoch():
+		case p != nil && p.gap.GetNext() == at.GetNext() && p.gap.GetEpoch() == at.GetEpoch() && cmp.Or(at.GetChecksum(), p.gap.GetChecksum()) == p.gap.GetChecksum():
 			c.placed, p.gap = at.GetNext(), nil
 			c.mirror.outbox.schedule(c)
 		default:

@@ -28,6 +28,8 @@ type cursor struct {
 	backlog  int64     // the first of ends. The agent hasn't seen the records before it arrive
 	stamp    time.Time // of the first batch that was read last
 	complete time.Time // see mirrorpb.Position.CompleteAt
+	seen     time.Time // the last of ends was read at this time or later
+	starved  time.Time // since when Kafka sends no records although it has more; zero: it does
 }
 
 // pass is what a cursor has read from one position on.
@@ -43,7 +45,10 @@ type pass struct {
 	gap     *mirrorpb.Span // is being reported. Later rows wait for it
 	current time.Time      // when the source last had nothing beyond next
 
-	checked   int32 // the epoch of a leader whose log continues this pass, or unchecked
+	checked   int32     // the epoch of a leader whose log continues this pass, or unchecked
+	compare   bool      // the next fetch begins with the last batch, to see whether Kafka still has it
+	heard     time.Time // when the leader last answered for it
+	whole     bool      // see mirrorpb.Position
 	suspicion *suspicion
 	awaited   awaitedSchema
 }
@@ -59,14 +64,14 @@ func (f *Follower) begin(c *cursor, at *mirrorpb.Position, now int64) {
 	f.drop(c)
 	m := c.mirror
 	config := rows.Config{
-		Partition: topic.Partition{Topic: m.id, Index: c.index}, From: at.GetNext(), Epoch: at.GetEpoch(),
+		Partition: topic.Partition{Topic: m.id, Index: c.index}, From: at.GetNext(), Epoch: at.GetEpoch(), Checksum: at.GetChecksum(),
 		Version: m.GetMirror().GetVersion(), Incarnation: f.incarnation, Filter: m.filter,
 	}
 	if m.watcher != nil {
 		config.Kafka, config.Checker, config.Registry = true, f.checker, m.GetRegistry()
 	}
 	c.placed = at.GetNext()
-	c.pass = &pass{builder: rows.NewBuilder(config), from: c.placed, next: c.placed, epoch: at.GetEpoch(), lane: history, checked: unchecked}
+	c.pass = &pass{builder: rows.NewBuilder(config), from: c.placed, next: c.placed, epoch: at.GetEpoch(), lane: history, checked: unchecked, whole: at.GetWhole()}
 	if at.GetCompleteAt() != 0 {
 		c.complete = later(c.complete, time.Now().Add(-time.Duration(now-at.GetCompleteAt())*time.Millisecond))
 		c.pass.current = c.complete
@@ -101,6 +106,7 @@ func (c *cursor) saw(stable, end int64, asked, answered time.Time) {
 	if len(c.ends) == 0 {
 		c.backlog = end
 	}
+	c.seen = later(c.seen, asked)
 	c.ends.add(end, answered)
 	c.stables.add(stable, asked)
 	if c.placed >= stable {

@@ -72,6 +72,7 @@ type Follower struct {
 	mu          sync.Mutex // guards the fields below, and what they lead to. It is not held while records are examined
 	digest      []byte
 	incarnation uint32
+	leaderAhead time.Duration // the leader's clock is at least so far ahead of the agent's
 	mirrors     map[topic.ID]*mirror
 	watchers    map[string]*watcher // by the name of the source
 	routes      map[routeKey]*route

@@ -100,6 +100,7 @@ func TestAgentsHandOverAndOverlap(t *testing.T) {
 		m, l := r.caughtUp(), r.kafka.logs[0]
 		l.append(5, 10)
 		m.positions[0].Next, m.offsets[0] = 11, append(m.offsets[0], 10) // another agent was faster
+		m.positions[0].Checksum = l.batches[10].CRC()
 		r.pass(3 * time.Second)
 		r.same(m)
 		r.disowned = true

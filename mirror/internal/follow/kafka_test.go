@@ -33,6 +33,11 @@ type fakeKafka struct {
 	lagging bool // one broker doesn't know the topic, and gets all questions for any broker
 	served  int  // batches
 
+	isthmus   bool
+	noConfigs bool
+	throttled bool
+	tiered    time.Duration // how long a fetch must wait to get records
+
 	maxResponse int    // 0: any size
 	onFetch     func() // may be nil
 }
@@ -73,7 +78,10 @@ func (l *fakeLog) elect(end int64) {
 }
 
 func (k *fakeKafka) view(lagging bool) *remote.View {
-	t := &remote.Topic{ID: k.id, Config: k.config}
+	t := &remote.Topic{ID: k.id, Config: k.config, Isthmus: k.isthmus}
+	if k.noConfigs {
+		t.Config, t.ConfigErr = nil, errors.New("no configs")
+	}
 	for _, l := range k.logs {
 		t.Partitions = append(t.Partitions, remote.Partition{Leader: l.leader, Epoch: l.epoch, Start: l.start, Stable: l.end, End: l.end})
 	}
@@ -123,9 +131,12 @@ func (k *fakeKafka) Fetch(ctx context.Context, broker int32, _ bool, req *kmsg.F
 	if k.onFetch != nil {
 		k.onFetch()
 	}
+	if k.throttled {
+		return &kmsg.FetchResponse{ThrottleMillis: 1000}, nil
+	}
 	until := time.Now().Add(time.Duration(req.MaxWaitMillis) * time.Millisecond)
 	while(ctx, k.mu, func() bool {
-		return time.Now().Before(until) && !slices.ContainsFunc(req.Topics, func(t kmsg.FetchRequestTopic) bool {
+		return req.MinBytes > 0 && time.Now().Before(until) && !slices.ContainsFunc(req.Topics, func(t kmsg.FetchRequestTopic) bool {
 			return slices.ContainsFunc(t.Partitions, func(p kmsg.FetchRequestTopicPartition) bool { return p.FetchOffset != k.logs[p.Partition].end })
 		})
 	})
@@ -141,7 +152,7 @@ func (k *fakeKafka) Fetch(ctx context.Context, broker int32, _ bool, req *kmsg.F
 				got.ErrorCode = kafka.OffsetOutOfRange
 			}
 			for _, b := range l.from(p.FetchOffset) {
-				if got.ErrorCode != 0 || size > 0 && size+len(b) > int(req.MaxBytes) {
+				if got.ErrorCode != 0 || int64(req.MaxWaitMillis) < k.tiered.Milliseconds() || size > 0 && size+len(b) > int(req.MaxBytes) {
 					break
 				}
 				got.RecordBatches, size, k.served = append(got.RecordBatches, b...), size+len(b), k.served+1

@@ -25,9 +25,9 @@ func (f *Follower) fetch(ctx context.Context, r *route, p *plan) (more bool) {
 	var resp *kmsg.FetchResponse
 	var err error
 	if r.watcher != nil {
-		resp, err = r.watcher.Fetch(bounded, r.broker, p.lane == history, p.request())
+		resp, err = r.watcher.Fetch(bounded, r.broker, p.lane == history, p.request(true))
 	} else {
-		resp, err = f.deps.Read(bounded, p.request())
+		resp, err = f.deps.Read(bounded, p.request(false))
 	}
 	if p.answered = time.Now(); ctx.Err() != nil {
 		return false
@@ -50,7 +50,13 @@ func (f *Follower) fetch(ctx context.Context, r *route, p *plan) (more bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, readers := range p.readers {
-		r.fail(readers, cmp.Or(err, errLeftOut))
+		if err != nil || resp.ThrottleMillis == 0 {
+			r.fail(readers, cmp.Or(err, errLeftOut))
+			continue
+		}
+		for _, one := range readers { // over a quota, Kafka answers with no partition at all
+			one.pass.heard = p.answered
+		}
 	}
 	return more
 }
@@ -79,7 +85,7 @@ func (f *Follower) refusedRead(r *route, readers []reader, code int16) {
 	r.fail(readers, r.refusal(code, first.cursor.mirror.source.GetTopic()))
 	for _, one := range readers {
 		switch {
-		case code != kafka.OffsetOutOfRange || one.next != first.next || !one.valid():
+		case code != kafka.OffsetOutOfRange || one.from != first.from || !one.valid():
 		case r.watcher != nil:
 			r.watcher.suspect(one, false)
 		default: // the trim has moved the position too
@@ -113,6 +119,12 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 		return false
 	}
 	c.saw(got.LastStableOffset, got.HighWatermark, p.asked, time.Now())
+	if ps.heard = p.answered; r.watcher != nil {
+		c.noteEmpty(p, one, &got)
+		if !r.continues(one, got.RecordBatches) {
+			return false
+		}
+	}
 	if one.sieve != nil {
 		if one.sieve.Full() {
 			r.move(ps, history)
@@ -128,16 +140,16 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 	switch {
 	case c.pass != ps:
 		return false
-	case removed && m.compacted && time.Since(later(ps.current, c.complete)) > m.tombstones:
-		f.doubt(c, fmt.Sprintf("partition %d was behind %s for longer than its delete.retention.ms, %v, so it may have missed tombstones",
-			c.index, mirroring.Name(m.source), m.tombstones))
+	case removed && r.watcher != nil && !f.maySkip(c):
 		return false
 	case err != nil:
 		c.reading.fail(fmt.Errorf("%s, %w", mirroring.Name(m.source), err), maxCostlyPause)
 		r.move(ps, history)
 		return false
 	}
-	c.reading = trouble{}
+	if one.from == one.next || ps.next > one.next || ps.next >= got.LastStableOffset { // otherwise it has only read its last batch again
+		c.reading = trouble{}
+	}
 	if ps.next > one.next {
 		f.turn++
 		c.served, m.served, c.stamp = f.turn, f.turn, time.UnixMilli(record.Batch(got.RecordBatches).MaxTimestamp())
@@ -148,10 +160,20 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 		return false
 	}
 	// A large batch comes only at the start of a response, where busy partitions of the tail may always be.
-	if ps.next == one.next && one.next == lowest(p.readers[c.source()]).next {
+	if ps.next == one.next && one.from == lowest(p.readers[c.source()]).from {
 		r.move(ps, history)
 	}
 	return ps.next > one.next
+}
+
+// noteEmpty remembers since when Kafka sends nothing that it has. Only the first partition of a request is sure of room in the answer.
+func (c *cursor) noteEmpty(p *plan, one reader, got *kmsg.FetchResponseTopicPartition) {
+	switch {
+	case len(got.RecordBatches) > 0 || one.next >= got.LastStableOffset:
+		c.starved = time.Time{}
+	case c.starved.IsZero() && p.order[0] == c.source():
+		c.starved = p.asked
+	}
 }
 
 // add passes an answer to a cursor's builder. It releases the lock meanwhile, so the pass may have ended when it returns.

@@ -34,7 +34,7 @@ func (f *Follower) Report() *mirrorpb.Report {
 	f.asked = nil
 	now := time.Now()
 	for _, c := range cursors[:min(len(cursors), mirroring.MaxPartitions)] {
-		p := c.progress(now)
+		p := c.progress(now, f.leaderAhead)
 		if c.reported = f.turn; p.GetWantsPosition() {
 			f.asked = append(f.asked, c)
 		}
@@ -44,7 +44,7 @@ func (f *Follower) Report() *mirrorpb.Report {
 }
 
 func (f *Follower) progress(m *mirror) *mirrorpb.Progress {
-	p := &mirrorpb.Progress{TopicId: m.id[:], Stop: m.stop}
+	p := &mirrorpb.Progress{TopicId: m.id[:], Stop: m.stop, Recreated: m.recreated}
 	if m.cursors[0] != nil && m.follows() { // one agent says it, or two that look at different times would change it back and forth
 		p.SourcePartitions, p.SourceConfig = int32(len(m.leaders)), m.config
 	}
@@ -79,10 +79,19 @@ func (m *mirror) fault() error {
 	err := m.looking.lasting()
 	for i := int32(0); err == nil && i < m.GetPartitions(); i++ {
 		if c := m.cursors[i]; c != nil {
-			err = cmp.Or(c.writing.err, c.reading.lasting())
+			err = cmp.Or(c.writing.err, c.reading.lasting(), c.starvation())
 		}
 	}
 	return cmp.Or(err, m.surveying.lasting())
+}
+
+// starvation returns an error if Kafka's answers have been empty for longer than its tiered storage may take.
+func (c *cursor) starvation() error {
+	if c.starved.IsZero() || time.Since(c.starved) < 2*tieredWait {
+		return nil
+	}
+	return fmt.Errorf("partition %d of %s has more records, but Kafka's answers are empty: check that a consumer can read from offset %d, "+
+		"and Kafka's tiered storage", c.index, mirroring.Name(c.mirror.source), c.placed)
 }
 
 // gapPause returns the time between two gaps. An owner may be waiting to see misfits.
@@ -93,7 +102,7 @@ func (c *cursor) gapPause() time.Duration {
 	return max(c.mirror.freshness, quietGap)
 }
 
-func (c *cursor) progress(now time.Time) *mirrorpb.PartitionProgress {
+func (c *cursor) progress(now time.Time, leaderAhead time.Duration) *mirrorpb.PartitionProgress {
 	m, out := c.mirror, &mirrorpb.PartitionProgress{Index: c.index, SourceStart: c.start}
 	switch p := c.pass; {
 	case !m.follows() || m.forbidden != nil || c.flying > 0:
@@ -111,13 +120,16 @@ func (c *cursor) progress(now time.Time) *mirrorpb.PartitionProgress {
 	if n := len(c.ends); n > 0 && (c.placed >= 0 || !m.follows()) {
 		// A source that has gone silent may have more by now, so the mirror isn't said to have caught up.
 		if last := c.ends[n-1]; m.follows() && last.end > c.placed || now.Sub(last.last) < mirroring.ReportLife {
-			out.SourceEnd = &last.end
+			out.SourceEnd, out.SourceStable = &last.end, new(c.stables[len(c.stables)-1].end)
+			out.SeenAt = c.seen.Add(leaderAhead).UnixMilli()
 		}
 		if m.follows() {
 			out.LagMs = c.lag(now).Milliseconds()
 		}
 	}
-	if at := c.stables.reach(c.placed); m.compacted && !at.IsZero() {
+	// Without compaction, this report says that no later offset may be missing. A source that is a mirror of isthmus can't promise that.
+	reports := m.watcher != nil && (m.stored.Cleanup.Keyed() || (!m.isthmus && !m.configAt.IsZero()))
+	if at := c.stables.reach(c.placed); reports && !at.IsZero() {
 		c.complete, out.CompleteMsAgo = later(c.complete, at), new(now.Sub(at).Milliseconds())
 	}
 	return out

@@ -142,7 +142,10 @@ func (r *rig) place(at *mirrorpb.Position, s *mirrorpb.Span) int16 {
 	if s.GetFrom() != at.Next || s.GetFromEpoch() != at.Epoch || s.GetIncarnation() != r.incarnation {
 		return mirroring.Stale
 	}
-	at.Next, at.Epoch = s.GetNext(), s.GetEpoch()
+	if s.GetCompacted() && at.Whole {
+		return mirroring.Stale
+	}
+	at.Next, at.Epoch, at.Checksum = s.GetNext(), s.GetEpoch(), s.GetChecksum()
 	return 0
 }
 

@@ -28,6 +28,8 @@ const (
 	// longPoll is how long a source may keep a fetch of the tail. A cursor that has just caught up waits as long for the next one.
 	longPoll     = 500 * time.Millisecond
 	fetchTimeout = 30 * time.Second
+	// tieredWait is how long Kafka may take for old records. Up to 3.7, it gives tiered storage only the time that the fetch waits.
+	tieredWait = 10 * time.Second
 	// maxPace is the longest pause between small fetches. It saves both sides most of their work, since records wait for their object anyway.
 	maxPace = 100 * time.Millisecond
 
@@ -130,7 +132,7 @@ type reader struct {
 	cursor      *cursor
 	pass        *pass
 	outbox      *outbox
-	next        int64
+	from, next  int64 // from is where its fetch must begin
 	epoch       int32
 	leaderEpoch int32
 	sieve       *rows.Sieve // what the mirror's filter has made of the answer
@@ -163,7 +165,11 @@ func (f *Follower) plan(r *route, l lane) *plan {
 	shares := map[*outbox]bool{}
 	for _, c := range f.ready(r, l, p.asked) {
 		at, one := c.source(), reader{cursor: c, pass: c.pass, outbox: c.mirror.outbox, next: c.pass.next, epoch: c.pass.epoch}
-		if _, one.leaderEpoch = f.leader(c); r.watcher != nil && one.epoch >= 0 && c.pass.checked != one.leaderEpoch {
+		_, one.leaderEpoch = f.leader(c)
+		if one.from = one.next; r.watcher != nil {
+			one.from = c.fetchOffset(one.leaderEpoch, p.asked)
+		}
+		if r.watcher != nil && one.epoch >= 0 && c.pass.checked != one.leaderEpoch {
 			if others := p.unchecked[at]; len(others) == 0 || others[0].epoch == one.epoch && others[0].leaderEpoch == one.leaderEpoch {
 				p.unchecked[at] = append(others, one)
 			}
@@ -216,19 +222,21 @@ func (r *route) move(p *pass, to lane) {
 }
 
 func lowest(readers []reader) reader {
-	return slices.MinFunc(readers, func(a, b reader) int { return cmp.Compare(a.next, b.next) })
+	return slices.MinFunc(readers, func(a, b reader) int { return cmp.Compare(a.from, b.from) })
 }
 
-func (p *plan) request() *kmsg.FetchRequest {
+func (p *plan) request(kafka bool) *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
 	req.IsolationLevel, req.MinBytes, req.MaxBytes = 1, 1, int32(p.bytes)
 	if p.lane == tail {
 		req.MaxWaitMillis = int32(longPoll.Milliseconds())
+	} else if kafka {
+		req.MinBytes, req.MaxWaitMillis = 0, int32(tieredWait.Milliseconds()) // so it waits for nothing else
 	}
 	places := map[topic.ID]int{}
 	for _, at := range p.order {
 		first, part := lowest(p.readers[at]), kmsg.NewFetchRequestTopicPartition()
-		part.Partition, part.FetchOffset, part.CurrentLeaderEpoch, part.PartitionMaxBytes = at.Index, first.next, first.leaderEpoch, req.MaxBytes
+		part.Partition, part.FetchOffset, part.CurrentLeaderEpoch, part.PartitionMaxBytes = at.Index, first.from, first.leaderEpoch, req.MaxBytes
 		if _, ok := places[at.Topic]; !ok {
 			places[at.Topic] = len(req.Topics)
 			req.Topics = append(req.Topics, kmsg.FetchRequestTopic{Topic: first.cursor.mirror.source.GetTopic(), TopicID: at.Topic})

@@ -18,12 +18,46 @@ import (
 type suspicion struct {
 	since       time.Time
 	leaderEpoch int32
-	diverged    bool // by its epochs. Otherwise the offset was out of range
+	diverged    bool // by its epochs or its last batch. Otherwise the offset was out of range
 }
 
 func (w *watcher) suspect(one reader, diverged bool) {
 	one.pass.suspicion, one.pass.lane = &suspicion{time.Now(), one.leaderEpoch, diverged}, history
 	w.survey.ring()
+}
+
+// restartTime is less than a broker needs to stop, to get an older disk, and to start. An agent that didn't ask meanwhile sees no failure.
+const restartTime = 10 * time.Second
+
+// fetchOffset returns where to read at Kafka. After any break, that is in the batch that was read last.
+func (c *cursor) fetchOffset(leaderEpoch int32, now time.Time) int64 {
+	p := c.pass
+	if now.Sub(p.heard) > restartTime {
+		p.checked, p.heard = unchecked, now
+	}
+	if p.compare = p.compare || p.checked != leaderEpoch; p.compare && p.epoch >= 0 && p.next > c.start && !c.mirror.isthmus {
+		return p.next - 1
+	}
+	return p.next
+}
+
+// continues reports whether an answer has the batch that the cursor has read last, or doesn't need it.
+func (r *route) continues(one reader, data []byte) bool {
+	m, reached, differs := one.cursor.mirror, true, false
+	if one.from < one.next && len(data) > 0 {
+		reached, differs = one.pass.builder.Compare(data)
+	}
+	switch {
+	case differs && m.configAt.IsZero(): // the source may be isthmus
+		one.cursor.reading.fail(m.awaitsConfig(), maxPause)
+	case differs && !m.isthmus:
+		r.watcher.suspect(one, true)
+	case reached:
+		one.pass.compare = one.pass.compare && len(data) == 0
+		return true
+	}
+	r.move(one.pass, history)
+	return false
 }
 
 // checkEpochs asks a leader whether it has the records that cursors have read last. Their fetches name the leader's epoch, so the answer
@@ -76,7 +110,7 @@ func (r *route) compare(readers []reader, got kmsg.OffsetForLeaderEpochResponseT
 			r.fail([]reader{one}, fmt.Errorf("the leader of partition %d of %s doesn't know leader epoch %d, which the mirror has: it is out of date, or was restored",
 				one.cursor.index, mirroring.Name(m.source), one.epoch))
 		// A leader that never had the epoch names an earlier one. So does a new replica, if compaction has left no batch of it.
-		case got.EndOffset < one.next || got.LeaderEpoch < one.epoch && !m.compacted:
+		case got.EndOffset < one.next || got.LeaderEpoch < one.epoch && !m.stored.Cleanup.Keyed():
 			r.watcher.suspect(one, true)
 		default:
 			one.pass.checked = one.leaderEpoch
@@ -101,7 +135,7 @@ func (f *Follower) judge(c *cursor, now remote.Partition) {
 		if p.next > p.from { // only a pass that has read nothing knows that the lost records were placed
 			c.doubted = -1
 		}
-		f.doubt(c, fmt.Sprintf("partition %d of %s was truncated before offset %d, so the mirror has records that its source has lost",
+		f.doubt(c, fmt.Sprintf("partition %d of %s was truncated or restored before offset %d, so the mirror has records that its source has lost",
 			c.index, mirroring.Name(c.mirror.source), p.next))
 	}
 }

@@ -116,6 +116,9 @@ func (f *Follower) survey(ctx context.Context, w *watcher, mirrors []*mirror) (f
 			m.surveying.fail(fmt.Errorf("the mirror can't follow its source's retention and configs: %w", err), 0)
 			failed = true
 		}
+		if surveyErr == nil {
+			m.recreated = m.successorIn(v)
+		}
 		if surveyErr == nil && m.follows() && m.lackedBy(v) {
 			lacking = append(lacking, m)
 		} else {
@@ -132,8 +135,12 @@ func (f *Follower) survey(ctx context.Context, w *watcher, mirrors []*mirror) (f
 
 // learn takes what a survey has found out about a mirror's source, and returns why that isn't everything.
 func (f *Follower) learn(m *mirror, t *remote.Topic, asked time.Time) error {
-	m.config = t.Config
 	err := t.ConfigErr
+	if m.config = t.Config; err == nil {
+		m.configAt, m.isthmus = asked, t.Isthmus
+	} else {
+		m.configAt = time.Time{}
+	}
 	for i, p := range t.Partitions {
 		c := m.cursors[int32(i)]
 		if c == nil {
@@ -153,6 +160,16 @@ func (f *Follower) learn(m *mirror, t *remote.Topic, asked time.Time) error {
 
 func (m *mirror) lackedBy(v *remote.View) bool {
 	return v.ClusterID == m.source.GetClusterId() && v.Topics[m.source.GetTopic()].Lacks(m.sourceID)
+}
+
+// successorIn counts the offsets of a new topic with the source's name. A forgotten producer can create that.
+func (m *mirror) successorIn(v *remote.View) (offsets int64) {
+	if t := v.Topics[m.source.GetTopic()]; m.lackedBy(v) {
+		for _, p := range t.Partitions {
+			offsets += p.End
+		}
+	}
+	return offsets
 }
 
 // confirmDeletions stops the mirrors whose sources every broker has lacked for a while. One broker's metadata may lag.

@@ -134,6 +134,11 @@ func TestTheSourceOfAPromotedMirrorIsOnlyWatched(t *testing.T) {
 		r.kafka.id = topic.ID{}
 		r.pass(time.Minute)
 		r.says(m, "", "")
+		r.expect(m.progress.Recreated == 0, "%v", m.progress)
+		r.kafka.id, r.kafka.logs = topic.ID{97}, []*fakeLog{{}}
+		r.kafka.logs[0].append(2, 10)
+		r.pass(5 * time.Second)
+		r.expect(m.progress.Recreated == 2, "%v", m.progress)
 	})
 }
 

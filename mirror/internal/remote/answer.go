@@ -29,7 +29,7 @@ func (c *Cluster) Answer(ctx context.Context, q *mirrorpb.Question) (*mirrorpb.A
 	if len(names) > mirroring.MaxOfGroup {
 		return nil, fmt.Errorf("these are %d topics: name at most %d at once", len(names), mirroring.MaxOfGroup)
 	}
-	v, err := c.Survey(ctx, names)
+	v, err := c.survey(ctx, names, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +93,7 @@ func (c *Cluster) tryReading(ctx context.Context, v *View, leader int32, partiti
 	if len(names) == 0 {
 		return
 	}
-	resp, err := c.Fetch(ctx, leader, true, req)
+	resp, err := c.fetch(ctx, c.probe, leader, req)
 	if err != nil {
 		for _, name := range names {
 			partitions[name][0].Err = err
@@ -108,7 +108,7 @@ func (c *Cluster) tryReading(ctx context.Context, v *View, leader int32, partiti
 }
 
 func describe(name string, t *Topic) *mirrorpb.SourceTopic {
-	out, err := &mirrorpb.SourceTopic{Name: name, Id: t.ID[:], Config: t.Config}, t.Err
+	out, err := &mirrorpb.SourceTopic{Name: name, Id: t.ID[:], Config: t.Config, Uncopied: t.uncopied}, t.Err
 	for _, p := range t.Partitions {
 		err = cmp.Or(err, p.Err)
 		out.Partitions = append(out.Partitions, &mirrorpb.SourcePartition{Start: p.Start, Stable: p.Stable, End: p.End})

@@ -35,8 +35,9 @@ type Cluster struct {
 	ownID string
 	log   *wire.RateLog
 	wait  time.Duration // patience, except in tests
-	// A broker answers a connection's requests in order, so old records have connections of their own.
-	client, history *kgo.Client
+	// A broker answers a connection's requests in order, so old records have connections of their own. So have people's questions, because a
+	// quota holds up the connections that have read much.
+	client, history, probe *kgo.Client
 }
 
 // Open returns the cluster of a file with the section kafka. ownID is the id of the agent's own cluster.
@@ -50,20 +51,22 @@ func Open(name string, file source.Source, ownID string, log *slog.Logger) (_ *C
 		kgo.RequestRetries(len(file.Kafka.Brokers) + 2), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }),
 	}
 	c := &Cluster{name: name, file: file, ownID: ownID, log: wire.NewRateLog(log, time.Minute), wait: patience}
-	if c.client, err = kgo.NewClient(options...); err != nil {
-		return nil, fmt.Errorf("source %s: %w", name, err)
-	}
-	if c.history, err = kgo.NewClient(options...); err != nil {
-		c.client.Close()
-		return nil, fmt.Errorf("source %s: %w", name, err)
+	for _, client := range []**kgo.Client{&c.client, &c.history, &c.probe} {
+		if *client, err = kgo.NewClient(options...); err != nil {
+			c.Close()
+			return nil, fmt.Errorf("source %s: %w", name, err)
+		}
 	}
 	return c, nil
 }
 
 // Close closes all connections.
 func (c *Cluster) Close() {
-	c.client.Close()
-	c.history.Close()
+	for _, client := range []*kgo.Client{c.client, c.history, c.probe} {
+		if client != nil {
+			client.Close()
+		}
+	}
 }
 
 // ask sends a request that a broker answers at once.
@@ -79,10 +82,13 @@ func ask[R kmsg.Response](ctx context.Context, c *Cluster, to kmsg.Requestor, re
 
 // Fetch sends a request that has both names and ids of its topics. The response has their ids.
 func (c *Cluster) Fetch(ctx context.Context, broker int32, history bool, req *kmsg.FetchRequest) (*kmsg.FetchResponse, error) {
-	client := c.client
 	if history {
-		client = c.history
+		return c.fetch(ctx, c.history, broker, req)
 	}
+	return c.fetch(ctx, c.client, broker, req)
+}
+
+func (c *Cluster) fetch(ctx context.Context, client *kgo.Client, broker int32, req *kmsg.FetchRequest) (*kmsg.FetchResponse, error) {
 	to := client.Broker(int(broker))
 	resp, err := req.RequestWith(ctx, to)
 	if err != nil {

@@ -181,14 +181,18 @@ func TestAnAnswerFitsIntoAReport(t *testing.T) {
 	_, address := startKafka(t, kfake.ClusterID("\xff"))
 	asks(t, open(t, address, ""), "orders", "UTF-8")
 
-	k, address := startKafka(t)
+	k, address := startKafka(t, kfake.SeedTopics(600, "orders2"))
 	k.ControlKey(kmsg.OffsetFetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
-		position := kmsg.OffsetFetchResponseGroupTopicPartition{Metadata: new(strings.Repeat("x", 24<<20))}
+		position := kmsg.OffsetFetchResponseGroupTopicPartition{Metadata: new(strings.Repeat("x", 30_000))}
+		var positions []kmsg.OffsetFetchResponseGroupTopicPartition
+		for ; position.Partition < 600; position.Partition++ {
+			positions = append(positions, position)
+		}
 		return &kmsg.OffsetFetchResponse{Version: req.GetVersion(), Groups: []kmsg.OffsetFetchResponseGroup{{
-			Group: "billing", Topics: []kmsg.OffsetFetchResponseGroupTopic{{Topic: "orders", TopicID: k.TopicInfo("orders").TopicID, Partitions: []kmsg.OffsetFetchResponseGroupTopicPartition{position}}},
+			Group: "billing", Topics: []kmsg.OffsetFetchResponseGroupTopic{{Topic: "orders2", TopicID: k.TopicInfo("orders2").TopicID, Partitions: positions}},
 		}}}, nil, true
 	})
-	_, err := open(t, address, "").Answer(t.Context(), &mirrorpb.Question{Topics: []string{"orders"}, ConsumerGroup: "billing"})
+	_, err := open(t, address, "").Answer(t.Context(), &mirrorpb.Question{Topics: []string{"orders2"}, ConsumerGroup: "billing"})
 	if err == nil || !strings.Contains(err.Error(), "fewer topics") {
 		t.Errorf("positions with much metadata: %v", err)
 	}
@@ -208,6 +212,10 @@ func TestOnlyAcceptedConfigsAreTaken(t *testing.T) {
 		"cleanup.policy= retention.ms=5":                     "",
 		"cleanup.policy=delete retention.ms=-7":              "",
 		"min.compaction.lag.ms=9 max.compaction.lag.ms=2":    "min.compaction.lag.ms=9",
+		// Kafka 3.5, 3.7 and 4.
+		"message.timestamp.difference.max.ms=7": "message.timestamp.after.max.ms=7 message.timestamp.before.max.ms=7",
+		"message.timestamp.difference.max.ms=7 message.timestamp.after.max.ms=5 message.timestamp.before.max.ms=" + unlimited: "message.timestamp.after.max.ms=5 message.timestamp.before.max.ms=7",
+		"message.timestamp.after.max.ms=" + unlimited: "message.timestamp.after.max.ms=" + unlimited,
 	} {
 		if got := accepted(parse(given)); !maps.Equal(got, parse("cleanup.policy=delete retention.ms=-1 retention.bytes=-1 "+want)) {
 			t.Errorf("%s: %v", given, got)
@@ -227,5 +235,21 @@ func TestAConsumerGroupThatMayNotBeDescribed(t *testing.T) {
 	_, err := open(t, address, "").Answer(t.Context(), &mirrorpb.Question{Topics: []string{"orders"}, ConsumerGroup: "billing"})
 	if !strings.Contains(fmt.Sprint(err), "operation Describe") {
 		t.Error(err)
+	}
+}
+
+func TestConfigsThatDifferAreNamed(t *testing.T) {
+	var all []kmsg.DescribeConfigsResponseResourceConfig
+	values := map[string]string{}
+	for text, source := range map[string]kmsg.ConfigSource{
+		"cleanup.policy=delete": kmsg.ConfigSourceDynamicTopicConfig, "retention.ms=-7": kmsg.ConfigSourceStaticBrokerConfig,
+		"segment.ms=5": kmsg.ConfigSourceDynamicTopicConfig, "segment.bytes=99": kmsg.ConfigSourceStaticBrokerConfig,
+		"compression.type=producer": kmsg.ConfigSourceDynamicTopicConfig, "vendor.check=true": kmsg.ConfigSourceDynamicTopicConfig,
+	} {
+		name, value, _ := strings.Cut(text, "=")
+		all, values[name] = append(all, kmsg.DescribeConfigsResponseResourceConfig{Name: name, Value: &value, Source: source}), value
+	}
+	if got := strings.Join(uncopied(all, accepted(values)), " "); got != "retention.ms=-7 segment.ms=5 vendor.check=true" {
+		t.Error(got)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"sync"
 
@@ -17,6 +18,11 @@ import (
 
 // Survey is Look with offsets and configs.
 func (c *Cluster) Survey(ctx context.Context, names []string) (*View, error) {
+	return c.survey(ctx, names, append(mirroring.Configs(), timestampDifference, topic.ShareConfig))
+}
+
+// survey asks for some configs, or for all if that is nil.
+func (c *Cluster) survey(ctx context.Context, names, configs []string) (*View, error) {
 	v, err := c.Look(ctx, names)
 	if err != nil {
 		return nil, err
@@ -25,7 +31,7 @@ func (c *Cluster) Survey(ctx context.Context, names []string) (*View, error) {
 	for leader, led := range c.byLeader(v) {
 		asking.Go(func() { c.readOffsets(ctx, leader, led) })
 	}
-	c.readConfigs(ctx, v)
+	c.readConfigs(ctx, v, configs)
 	asking.Wait()
 	// These requests go by name. The log start or retention of a new topic of that name must not erase a mirror.
 	after, err := c.Look(ctx, names)
@@ -129,11 +135,11 @@ func (c *Cluster) listOffsets(ctx context.Context, leader int32, partitions led,
 	return found, nil
 }
 
-func (c *Cluster) readConfigs(ctx context.Context, v *View) {
+func (c *Cluster) readConfigs(ctx context.Context, v *View, configs []string) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	for name := range v.usable() {
 		req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{
-			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, ConfigNames: mirroring.Configs(),
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, ConfigNames: configs,
 		})
 	}
 	if len(req.Resources) == 0 {
@@ -160,16 +166,49 @@ func (c *Cluster) readConfigs(ctx context.Context, v *View) {
 				values[config.Name] = *config.Value
 			}
 		}
-		t.Config = accepted(values)
+		t.Config, t.Isthmus = accepted(values), values[topic.ShareConfig] != ""
+		t.uncopied = uncopied(r.Configs, t.Config)
 	}
 }
+
+// maxUncopied is more than Kafka has configs.
+const maxUncopied = 64
+
+// uncopied lists the configs that are set for a topic, or that a mirror would copy, and that differ in the mirror.
+func uncopied(all []kmsg.DescribeConfigsResponseResourceConfig, copied map[string]string) (differ []string) {
+	for _, c := range all {
+		_, has := copied[c.Name]
+		matters := c.Source == kmsg.ConfigSourceDynamicTopicConfig || slices.Contains(mirroring.Configs(), c.Name)
+		key, known := topic.LookupConfig(c.Name)
+		switch {
+		case !matters || c.Value == nil || len(differ) == maxUncopied:
+		case c.Name == timestampDifference || c.Name == topic.ShareConfig:
+		case has && (copied[c.Name] == *c.Value || *c.Value == unlimited):
+		case !has && known && key.Default == *c.Value:
+		default:
+			differ = append(differ, strings.ToValidUTF8(fmt.Sprintf("%.100s=%.100s", c.Name, *c.Value), "?"))
+		}
+	}
+	slices.Sort(differ)
+	return differ
+}
+
+// Until version 4, Kafka has one limit for timestamps before and after its clock. It holds wherever a newer config has no limit.
+const (
+	timestampDifference = "message.timestamp.difference.max.ms"
+	unlimited           = "9223372036854775807"
+)
 
 // accepted returns the configs that a mirror can have. In doubt it keeps records, because the source's log start erases them anyway.
 func accepted(values map[string]string) map[string]string {
 	config := map[string]string{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}
 	knownPolicy := values["cleanup.policy"] != "" && topic.CheckConfig("cleanup.policy", values["cleanup.policy"]) == nil
 	for _, name := range mirroring.Configs() {
-		if value := values[name]; value != "" && topic.CheckConfig(name, value) == nil && (knownPolicy || !strings.HasPrefix(name, "retention.")) {
+		value := values[name]
+		if isLimit := strings.HasPrefix(name, "message.timestamp.") && strings.HasSuffix(name, ".max.ms"); isLimit && cmp.Or(value, unlimited) == unlimited {
+			value = cmp.Or(values[timestampDifference], value)
+		}
+		if value != "" && topic.CheckConfig(name, value) == nil && (knownPolicy || !strings.HasPrefix(name, "retention.")) {
 			config[name] = value
 		}
 	}

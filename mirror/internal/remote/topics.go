@@ -28,6 +28,8 @@ type Topic struct {
 	// Set by Survey.
 	Config    map[string]string
 	ConfigErr error
+	Isthmus   bool     // the source is another cluster of isthmus
+	uncopied  []string // see mirrorpb.SourceTopic
 }
 
 // Partition is a partition at Kafka.
