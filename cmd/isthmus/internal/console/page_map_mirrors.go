@@ -19,9 +19,9 @@ type mirrorRow struct {
 
 func mirrorRowOf(m mirrortext.Mirror) mirrorRow {
 	switch {
-	case m.State == mirrortext.Stopped || m.Late > 0 || m.State == mirrortext.Following && m.Fault != "":
+	case m.State == mirrortext.Stopped || m.Late > 0 || m.Recreated > 0 || (m.State == mirrortext.Following && m.Fault != ""):
 		return mirrorRow{m, mesh.Problem}
-	case m.Missed > 0:
+	case m.Missed > 0 || m.Delay != "":
 		return mirrorRow{m, mesh.Warning}
 	}
 	return mirrorRow{Mirror: m}

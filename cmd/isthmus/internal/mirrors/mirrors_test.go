@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -12,19 +13,43 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
-func TestABackfillEndsAlthoughItsSourceIsBusy(t *testing.T) {
-	goals := map[string]int64{}
-	for _, step := range []struct {
+func TestAWaitEndsOnlyWhenTheMirrorHasWhatItsSourceHad(t *testing.T) {
+	type step struct {
 		mirrortext.Mirror
 		want string
-	}{
-		{mirrortext.Mirror{}, "copy: waits for an agent's report"},
-		{mirrortext.Mirror{LagMs: new(int64(1)), Copied: 1000, Behind: 3000, TimeLeftMs: 89_500}, "copy: 25% copied, 3,000 offsets to go, about 1m30s left"},
-		{mirrortext.Mirror{LagMs: new(int64(1)), Copied: 4000, Behind: 50}, ""},
+	}
+	lag := func(ms int64) *int64 { return &ms }
+	for name, steps := range map[string][]step{
+		"a busy source": {
+			{mirrortext.Mirror{}, "copy: waits for an agent's report"},
+			{mirrortext.Mirror{LagMs: lag(1), Copied: 1000, Behind: 3000, TimeLeftMs: 89_500}, "copy: 25% copied, 3,000 offsets to go, about 1m30s left"},
+			{mirrortext.Mirror{LagMs: lag(1), Copied: 4000, Behind: 50}, ""},
+		},
+		"a look from before the wait": {
+			{mirrortext.Mirror{LagMs: lag(0), SeenMsAgo: 300}, "copy: waits for an agent's next look at its source"},
+			{mirrortext.Mirror{LagMs: lag(0), SeenMsAgo: 300}, ""},
+		},
+		"a dead agent": {{mirrortext.Mirror{LagMs: lag(20_000), SeenMsAgo: 20_000}, "copy: no agent has seen its source for 20 s"}},
+		"one partition is stuck": {
+			{mirrortext.Mirror{LagMs: lag(1), Behind: 10}, "copy: 0% copied, 10 offsets to go"},
+			{mirrortext.Mirror{LagMs: lag(1001), Copied: 90, Behind: 10}, "copy: 90% copied, 10 offsets to go"},
+		},
 	} {
-		step.Topic, step.State = "copy", mirrortext.Following
-		if got := backfilling([]mirrortext.Mirror{step.Mirror}, goals); got != step.want {
-			t.Errorf("it waits for %q, want %q", got, step.want)
+		b := backfill{began: time.Unix(0, 0), goals: map[string]goal{}}
+		for i, s := range steps {
+			s.Topic, s.State = "copy", mirrortext.Following
+			if got := b.see([]mirrortext.Mirror{s.Mirror}, time.Unix(int64(i), 0), time.Unix(int64(i), 0)); got != s.want {
+				t.Errorf("%s: it waits for %q, want %q", name, got, s.want)
+			}
+		}
+	}
+}
+
+func TestASourceThatKeepsTombstonesBrieflyIsNamed(t *testing.T) {
+	for tombstones, want := range map[string]int{"4000": 1, "86400000": 0} {
+		var p Plan
+		if p.noteTombstones("prod", &mirrorpb.SourceTopic{Config: map[string]string{"cleanup.policy": "compact", "delete.retention.ms": tombstones}}); len(p.notes) != want {
+			t.Errorf("%s ms: %v", tombstones, p.notes)
 		}
 	}
 }

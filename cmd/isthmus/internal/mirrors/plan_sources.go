@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -158,7 +159,16 @@ func (p *Plan) findAtKafka(ctx context.Context, o *cli.Operator, c *cluster, at 
 			alone := proto.CloneOf(seen)
 			alone.Topics = []*mirrorpb.SourceTopic{t}
 			p.add(group, "", &controlpb.CreateMirror{Kafka: at, Source: t.GetName(), Seen: alone})
+			p.noteTombstones(at, t)
 		}
 	}
 	return errors.Join(faults...)
+}
+
+// noteTombstones warns of a source whose tombstones may be gone before a backfill, or a short outage, is over.
+func (p *Plan) noteTombstones(at string, t *mirrorpb.SourceTopic) {
+	if c, err := topic.ParseConfig(t.GetConfig()); err == nil && c.Cleanup.Keyed() && c.DeleteRetentionMs < time.Hour.Milliseconds() {
+		p.note("%s/%s keeps tombstones for only %v, and its mirror stops for good if it is behind for longer: raise delete.retention.ms at Kafka",
+			at, t.GetName(), time.Duration(c.DeleteRetentionMs)*time.Millisecond)
+	}
 }

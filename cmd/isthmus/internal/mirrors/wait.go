@@ -12,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -61,33 +62,92 @@ func Behind(err error) (waitsFor string, _ error) {
 // AwaitBackfill waits until mirrors have what their sources had at first, since they may never draw level with a busy one. It returns
 // them also with ErrWaited.
 func AwaitBackfill(o *cli.Operator, patience time.Duration, names []string) (all []mirrortext.Mirror, err error) {
-	goals := map[string]int64{}
+	b := backfill{began: time.Now(), goals: map[string]goal{}}
 	err = Await(o, patience, func(ctx context.Context) (string, error) {
+		asked := time.Now()
 		chosen, err := Select(ctx, o, names)
 		all = mirrortext.OfAll(chosen)
-		return backfilling(all, goals), err
+		return b.see(all, asked, time.Now()), err
 	})
 	return all, err
 }
 
-// backfilling describes the slowest mirror that is short of its goal, and notes the goals that become known.
-func backfilling(all []mirrortext.Mirror, goals map[string]int64) string {
-	var short []mirrortext.Mirror
-	for _, m := range all {
-		// Retention at the source lowers a goal.
-		if goal, known := goals[m.Topic]; m.LagMs != nil && (!known || m.Copied+m.Behind < goal) {
-			goals[m.Topic] = m.Copied + m.Behind
-		}
-		if m.State == mirrortext.Following && (m.LagMs == nil || m.Copied < goals[m.Topic]) {
-			short = append(short, m)
-		}
+// backfill is a wait for mirrors.
+type backfill struct {
+	began time.Time
+	goals map[string]goal
+}
+
+// goal is what a source had at the first look since the wait began.
+type goal struct {
+	offsets int64
+	seen    time.Time // or earlier
+}
+
+// reached reports whether a mirror has reached its goal, and notes the goal when it becomes known.
+func (b backfill) reached(m mirrortext.Mirror, asked, answered time.Time) bool {
+	age := time.Duration(m.SeenMsAgo) * time.Millisecond
+	if m.LagMs == nil || asked.Sub(b.began) < age {
+		return false
 	}
+	g, known := b.goals[m.Topic]
+	if !known {
+		g = goal{m.Copied + m.Behind, answered}
+	}
+	g.offsets = min(g.offsets, m.Copied+m.Behind) // retention at the source lowers it
+	b.goals[m.Topic] = g
+	// Busy partitions can make up the sum for one that is stuck, but not its lag.
+	return m.Behind <= 0 || (m.Copied >= g.offsets && time.Duration(*m.LagMs)*time.Millisecond+age < asked.Sub(g.seen))
+}
+
+// see describes the slowest mirror that is short of its goal.
+func (b backfill) see(all []mirrortext.Mirror, asked, answered time.Time) string {
+	short := slices.DeleteFunc(slices.Clone(all), func(m mirrortext.Mirror) bool {
+		return m.State != mirrortext.Following || b.reached(m, asked, answered)
+	})
 	if len(short) == 0 {
 		return ""
 	}
 	m := slices.MaxFunc(short, func(a, b mirrortext.Mirror) int { return cmp.Compare(a.TimeLeftMs, b.TimeLeftMs) })
-	if len(all) == 1 {
-		return m.Topic + ": " + m.Progress()
+	progress := m.Progress()
+	if m.Behind <= 0 && !m.Waits() {
+		progress = "waits for an agent's next look at its source"
 	}
-	return fmt.Sprintf("%d of %d mirrors have caught up; %s: %s", len(all)-len(short), len(all), m.Topic, m.Progress())
+	if len(all) == 1 {
+		return m.Topic + ": " + progress
+	}
+	return fmt.Sprintf("%d of %d mirrors have caught up; %s: %s", len(all)-len(short), len(all), m.Topic, progress)
+}
+
+// Quiet is how long offsets at Kafka must stand still before anybody moves over. Nothing else shows whether a client still runs there.
+const Quiet = 10 * time.Second
+
+// Stillness has some offsets of each topic at Kafka.
+type Stillness map[string]still
+
+type still struct {
+	offsets []int64
+	since   time.Time
+	moved   bool
+}
+
+// See takes an answer. It reports whether the offsets have stood still, or else names a topic in which they have moved, if any. The agent
+// has looked at some time between question and answer, so only the time from the first answer to the last question counts.
+func (s Stillness) See(seen *mirrorpb.Answer, offset func(*mirrorpb.SourcePartition) int64, asked, answered time.Time) (quiet bool, moved string) {
+	quiet = true
+	for _, t := range seen.GetTopics() {
+		var offsets []int64
+		for _, p := range t.GetPartitions() {
+			offsets = append(offsets, offset(p))
+		}
+		if was, known := s[t.GetName()]; !known || !slices.Equal(was.offsets, offsets) {
+			s[t.GetName()] = still{offsets, answered, known}
+		}
+		if now := s[t.GetName()]; asked.Sub(now.since) < Quiet {
+			if quiet = false; now.moved {
+				moved = t.GetName()
+			}
+		}
+	}
+	return quiet, moved
 }

@@ -45,7 +45,7 @@ func Around(all []Mirror, topic string) (self *Mirror, copies []Mirror) {
 func Summary(all []Mirror) string {
 	counts, lag := map[string]int64{}, int64(-1)
 	for _, m := range all {
-		if m.State == Following && (m.Fault != "" || m.LagMs == nil) {
+		if m.Waits() {
 			m.State = "waiting"
 		}
 		if counts[m.State]++; m.LagMs != nil {

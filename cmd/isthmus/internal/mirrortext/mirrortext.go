@@ -2,6 +2,7 @@
 package mirrortext
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -29,19 +30,22 @@ type Mirror struct {
 	State       string    `json:"state"`
 	Reason      string    `json:"reason,omitempty"` // why it has stopped
 	Fault       string    `json:"fault,omitempty"`  // why it doesn't advance
+	Delay       string    `json:"delay,omitempty"`  // why it stands still without a fault
 	Created     time.Time `json:"created,omitzero"`
 	Ended       time.Time `json:"ended,omitzero"`
 	FreshnessMs int64     `json:"freshness_ms,omitempty"`
 	RetentionMs int64     `json:"retention_ms,omitempty"`
 	Filter      *Filter   `json:"filter,omitempty"` // nil: everything passes
 
-	LagMs      *int64 `json:"lag_ms"` // nil: unknown
+	LagMs      *int64 `json:"lag_ms"`                       // nil: unknown
+	SeenMsAgo  int64  `json:"source_seen_ms_ago,omitempty"` // Behind is that old
 	Behind     int64  `json:"offsets_behind"`
 	Copied     int64  `json:"offsets_copied"`
 	TimeLeftMs int64  `json:"time_left_ms,omitempty"`
 	Missed     int64  `json:"missed"`
 	Late       int64  `json:"late"`
-	Misfits    int64  `json:"misfits,omitempty"` // records that the filter has withheld, because it couldn't judge them
+	Recreated  int64  `json:"recreated,omitempty"` // offsets of a new topic with the name of a promoted mirror's source
+	Misfits    int64  `json:"misfits,omitempty"`   // records that the filter has withheld, because it couldn't judge them
 	Bytes      int64  `json:"bytes"`
 
 	Readers    []string    `json:"readers,omitempty"`
@@ -72,6 +76,7 @@ func Of(s *mirrorpb.Status) Mirror {
 		State: strings.ToLower(strings.TrimPrefix(pb.GetState().String(), "STATE_")), Reason: pb.GetReason(), Fault: s.GetFault(),
 		Created: timeOf(pb.GetCreated()), Ended: timeOf(pb.GetEnded()),
 		LagMs: s.LagMs, Behind: s.GetOffsetsBehind(), Copied: s.GetOffsetsCopied(), TimeLeftMs: s.GetTimeLeftMs(),
+		Delay: s.GetDelay(), SeenMsAgo: s.GetSeenMsAgo(), Recreated: s.GetRecreated(),
 		Missed: s.GetMissed(), Late: s.GetLate(), Bytes: s.GetBytes(), Readers: s.GetReaders(),
 		Filter: FilterOf(pb.GetSettings().GetFilter()), Misfits: s.GetMisfits(),
 	}
@@ -122,6 +127,13 @@ func (m Mirror) Lag() string {
 	return Seconds(*m.LagMs)
 }
 
+func (m Mirror) unseen() bool { return m.SeenMsAgo > mirroring.SeenLife.Milliseconds() }
+
+// Waits reports whether a mirror that follows isn't known to advance.
+func (m Mirror) Waits() bool {
+	return m.State == Following && (m.Fault != "" || m.Delay != "" || m.LagMs == nil || m.unseen())
+}
+
 // Progress says what the mirror is doing.
 func (m Mirror) Progress() string {
 	switch {
@@ -129,14 +141,18 @@ func (m Mirror) Progress() string {
 		return "keeps its records, and gets no more: " + m.Reason
 	case m.State == Promoted && m.Late > 0:
 		return "its source has got " + words.CountOf(m.Late, "offset") + " since the promotion"
+	case m.Recreated > 0:
+		return "its source was created again, and has got " + words.CountOf(m.Recreated, "offset") + ": stop their producer"
 	case m.State == Promoted && m.Fault != "":
 		return "an ordinary topic, whose source can't be watched: " + m.Fault
 	case m.State == Promoted:
 		return "an ordinary topic since " + words.Day(m.Ended)
-	case m.Fault != "":
-		return "waits: " + m.Fault
+	case m.Fault != "" || m.Delay != "":
+		return "waits: " + cmp.Or(m.Fault, m.Delay)
 	case m.LagMs == nil:
 		return "waits for an agent's report"
+	case m.unseen():
+		return "no agent has seen its source for " + Seconds(m.SeenMsAgo)
 	case m.Behind <= 0:
 		return "caught up"
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
@@ -148,6 +149,8 @@ func (w *writing) run(ctx context.Context, in io.Reader) error {
 	defer w.mu.Unlock()
 	fmt.Fprintf(w.Notes, "wrote %s to %s\n", words.Plural(w.written, "record"), w.Topic)
 	switch cause := context.Cause(sending); {
+	case w.err != nil && errors.Is(cause, errMirror):
+		return fmt.Errorf("topic %s %w: until then, produce to its source", w.Topic, cause)
 	case w.err != nil && cause != nil:
 		return fmt.Errorf("%s: %w, so it and later records may or may not be written", w.at(w.line), cause)
 	case w.err != nil:
@@ -297,6 +300,18 @@ func (w *writing) explain(r *kgo.Record, err error) error {
 	return err
 }
 
+var errMirror = errors.New(mirroring.NotPromoted)
+
+// isMirror reports whether a broker has refused records because the topic is a mirror. Clients would retry until it is promoted.
+func (w *writing) isMirror() bool {
+	for i := range w.partitions {
+		if strings.Contains(w.client.Refusal(i), mirroring.NotPromoted) {
+			return true
+		}
+	}
+	return false
+}
+
 // watchSilence warns the user while no broker acknowledges records, and gives up after deliverIn.
 func (w *writing) watchSilence(giveUp context.CancelCauseFunc) (stop func()) {
 	ticker, done := time.NewTicker(noticeAfter), make(chan struct{})
@@ -314,6 +329,8 @@ func (w *writing) watchSilence(giveUp context.CancelCauseFunc) (stop func()) {
 			switch {
 			case written != last || waiting == 0:
 				last, since = written, time.Now()
+			case written == 0 && w.isMirror():
+				giveUp(errMirror)
 			case time.Since(since) > deliverIn:
 				giveUp(fmt.Errorf("no broker has acknowledged a record for %v", deliverIn))
 			default:

@@ -1,6 +1,7 @@
 package data
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -28,7 +29,8 @@ type importedGroup struct {
 	Group     string   `json:"consumer_group"`
 	Topics    []string `json:"topics"`
 	Positions int64    `json:"positions"`
-	LeftOut   int32    `json:"topics_left_out"` // in which it has positions at Kafka too
+	LeftOut   int32    `json:"topics_left_out"`              // in which it has positions at Kafka too
+	Unread    []string `json:"topics_not_checked,omitempty"` // promoted, and their sources are gone or can't be read
 }
 
 func newConsumerGroupImport() *cobra.Command {
@@ -38,7 +40,8 @@ func newConsumerGroupImport() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "import GROUP", Short: "Give a consumer group its positions from Kafka, in the mirrors of its topics", Args: cobra.ExactArgs(1), ValidArgsFunction: cli.Freely,
 		Long: `import lets consumers continue here where they have stopped at Kafka. Stop them first: the consumer group must have no members there,
-and no positions here. The command waits until the mirrors have reached the positions, and then stores all or none. An agent with the role
+and no positions here. Jobs such as Flink's commit without being members, so the positions must also stand still for 10 seconds. The
+command waits until the mirrors have reached the positions, and then stores all or none. An agent with the role
 mirror reads them, so you need no login at Kafka. It needs admin.`,
 		Example: "  isthmus consumer-group import billing\n  isthmus consumer-group import billing --from prod --topic orders",
 	}
@@ -58,13 +61,29 @@ mirror reads them, so you need no login at Kafka. It needs admin.`,
 		if err != nil {
 			return err
 		}
+		o.Note("stop jobs such as Flink's first: they commit without being members, and one that commits less often than every %v goes unnoticed", mirrors.Quiet)
 		if err := o.ConfirmOnTerminal(cmd, *yes, "import the positions of consumer group "+args[0]); err != nil {
 			return err
 		}
 		var done importedGroup
-		err = mirrors.Await(o, timeout, func(ctx context.Context) (_ string, err error) {
-			done, err = importPositions(ctx, o, args[0], all)
-			return mirrors.Behind(err)
+		positions := mirrors.Stillness{}
+		err = mirrors.Await(o, timeout, func(ctx context.Context) (string, error) {
+			asked := time.Now()
+			seen, err := mirrors.Ask(ctx, o, all, args[0]) // anew for each try, because a consumer may have run there meanwhile
+			if err != nil {
+				return "", err
+			}
+			if done, err = choosePositions(seen, args[0], all, len(names) > 0); err != nil {
+				return "", err
+			}
+			switch quiet, moved := positions.See(seen, (*mirrorpb.SourcePartition).GetPosition, asked, time.Now()); {
+			case moved != "":
+				return fmt.Sprintf("consumer group %s still commits positions in %s at Kafka: stop its job", args[0], moved), nil
+			case !quiet:
+				return fmt.Sprintf("the positions at Kafka must stand still for %v", mirrors.Quiet), nil
+			}
+			change := &controlpb.ImportPositions{ConsumerGroup: args[0], Topics: done.Topics, Seen: seen}
+			return mirrors.Behind(o.Client.ChangeMirror(ctx, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Import{Import: change}}))
 		})
 		if errors.Is(err, mirrors.ErrWaited) {
 			return fmt.Errorf("nothing was imported: %w (--timeout waits longer)", err)
@@ -120,23 +139,22 @@ func mirrorsToImport(ctx context.Context, o *cli.Operator, from string, names []
 	}), nil
 }
 
-// importPositions asks Kafka anew for each try, because a consumer may have run there meanwhile.
-func importPositions(ctx context.Context, o *cli.Operator, group string, all []*mirrorpb.Status) (importedGroup, error) {
-	seen, err := mirrors.Ask(ctx, o, all, group)
+// choosePositions leaves in an answer the topics whose positions are to be imported. named says that the user has chosen the mirrors.
+func choosePositions(seen *mirrorpb.Answer, group string, all []*mirrorpb.Status, named bool) (importedGroup, error) {
 	done := importedGroup{Group: group, LeftOut: seen.GetOtherTopics()}
-	if err != nil {
-		return done, err
-	}
 	if n := seen.GetMembers(); n > 0 {
 		return done, fmt.Errorf("consumer group %s still has %s at Kafka: stop its consumers first", group, words.Plural(int64(n), "member"))
 	}
 	for _, t := range seen.GetTopics() {
-		if t.GetFault() != "" {
-			return done, fmt.Errorf("%s at Kafka: %s (--topic names the mirrors to import into)", t.GetName(), t.GetFault())
-		}
 		n := mirrors.Positions(t)
 		for _, s := range all {
-			if n > 0 && s.GetMirror().GetSource().GetTopic() == t.GetName() {
+			switch m := s.GetMirror(); {
+			case m.GetSource().GetTopic() != t.GetName():
+			case !named && m.GetState() == mirrorpb.State_STATE_PROMOTED && !bytes.Equal(t.GetId(), m.GetSource().GetTopicId()):
+				done.Unread = append(done.Unread, s.GetTopic()) // people delete the source after a promotion
+			case t.GetFault() != "":
+				return done, fmt.Errorf("%s at Kafka: %s (--topic names the mirrors to import into)", t.GetName(), t.GetFault())
+			case n > 0:
 				done.Topics, done.Positions = append(done.Topics, s.GetTopic()), done.Positions+n
 			}
 		}
@@ -146,18 +164,21 @@ func importPositions(ctx context.Context, o *cli.Operator, group string, all []*
 	case done.LeftOut > 0:
 		return done, fmt.Errorf("consumer group %s has positions at Kafka only in %s: create mirrors of what it reads", group, words.Plural(int64(done.LeftOut), "other topic"))
 	default:
-		return done, fmt.Errorf("consumer group %q has no positions at Kafka: check its name", group)
+		return done, fmt.Errorf("consumer group %q has no positions at Kafka that the agent's login may see: check its name, and Kafka's ACLs", group)
 	}
 	seen.Topics = slices.DeleteFunc(seen.Topics, func(t *mirrorpb.SourceTopic) bool { return mirrors.Positions(t) == 0 })
-	change := &controlpb.ImportPositions{ConsumerGroup: group, Topics: done.Topics, Seen: seen}
-	return done, o.Client.ChangeMirror(ctx, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Import{Import: change}})
+	return done, nil
 }
 
 // noteImported says what may still keep the consumers from continuing.
 func noteImported(o *cli.Operator, w client.AccessConfig, all []*mirrorpb.Status, done importedGroup) {
 	if done.LeftOut > 0 {
-		o.Note("left out: its positions in %s at Kafka (kafka-consumer-groups.sh --describe --group %s lists all)", words.Plural(int64(done.LeftOut), "other topic"), shell.Quote(done.Group))
+		o.Note("left out: its positions in %s at Kafka", words.Plural(int64(done.LeftOut), "other topic"))
 	}
+	if len(done.Unread) > 0 {
+		o.Note("left out: %s, whose sources are gone or can't be read since their promotion", strings.Join(done.Unread, ", "))
+	}
+	o.Note("Kafka hides positions in topics that the agent's login may not describe (kafka-consumer-groups.sh --describe --group %s lists all)", shell.Quote(done.Group))
 	var readers []string
 	for _, s := range all {
 		if !slices.Contains(done.Topics, s.GetTopic()) {

@@ -91,11 +91,23 @@ It needs admin, or own for both shares. For Kafka, an owner must be a member of 
 			return fmt.Errorf("the mirrors exist, but their progress is not known: %w", err)
 		}
 		if o.JSON {
-			return o.Print(map[string]any{"mirrors": all, "created": made}, "", nil)
+			return errors.Join(o.Print(map[string]any{"mirrors": all, "created": made}, "", nil), checkStopped(all))
+		}
+		if err := checkStopped(all); err != nil {
+			return err
 		}
 		printCreated(s.cloud.Talk(o), all)
 		return nil
 	})
+}
+
+func checkStopped(all []mirrortext.Mirror) (err error) {
+	for _, m := range all {
+		if m.State == mirrortext.Stopped {
+			err = errors.Join(err, fmt.Errorf("mirror %s has stopped: %s (isthmus mirror delete %[1]s makes room for a new one)", m.Topic, printable.Line(m.Reason)))
+		}
+	}
+	return err
 }
 
 // printCreated says how far mirrors are, and how to read them.

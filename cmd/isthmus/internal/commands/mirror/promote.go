@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -19,9 +19,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
-
-// quiet is how long the sources must get no record before a promotion.
-const quiet = 10 * time.Second
 
 // denyWrites takes the flags that name the topics.
 const denyWrites = `
@@ -39,7 +36,8 @@ func newPromote() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "promote NAME [NAME]...", Short: "Make mirrors of Kafka ordinary topics, to move their producers here", Args: cobra.MinimumNArgs(1),
 		Long: `promote prints how to deny writes at Kafka, and asks on a terminal. It waits until the sources have got no record for 10 seconds, no
-transaction is open there, and everything is copied. Then all the mirrors become ordinary topics, or none. A * in a name matches anything.
+transaction is open there, and everything is copied. Then all the mirrors become ordinary topics, or none. Before it asks, it names the configs
+that aren't copied, the records that only Kafka has, and what retention will delete. A * in a name matches anything.
 
 There is no way back. Move the consumers first, with isthmus consumer-group import. Agents watch the sources for another week, and isthmus
 mirror describe reports records that still arrive there.`,
@@ -71,7 +69,11 @@ mirror describe reports records that still arrive there.`,
 			}
 		}
 		if len(due) > 0 {
-			if _, err := mirrors.Ask(ctx, o, due, ""); err != nil { // before anybody stops producers in vain
+			seen, err := mirrors.Ask(ctx, o, due, "") // before anybody stops producers in vain
+			if err == nil {
+				err = noteDifferences(o, due, seen)
+			}
+			if err != nil {
 				return err
 			}
 			fmt.Fprintf(o.Err, denyWrites, topics)
@@ -87,7 +89,7 @@ mirror describe reports records that still arrive there.`,
 }
 
 func promote(o *cli.Operator, all []*mirrorpb.Status, timeout time.Duration) error {
-	change, ends := &controlpb.PromoteMirrors{}, stillness{}
+	change, ends := &controlpb.PromoteMirrors{}, mirrors.Stillness{}
 	for _, s := range all {
 		change.Topics = append(change.Topics, s.GetTopic())
 	}
@@ -96,7 +98,10 @@ func promote(o *cli.Operator, all []*mirrorpb.Status, timeout time.Duration) err
 		if change.Seen, err = mirrors.Ask(ctx, o, all, ""); err != nil {
 			return "", err
 		}
-		if waitsFor, err = ends.see(change.GetSeen(), asked, time.Now()); waitsFor != "" || err != nil {
+		if waitsFor, err = awaitStillEnds(ends, change.GetSeen(), asked, time.Now()); waitsFor != "" || err != nil {
+			return waitsFor, err
+		}
+		if waitsFor, err = awaitFaults(ctx, o, change.GetTopics()); waitsFor != "" || err != nil {
 			return waitsFor, err
 		}
 		return mirrors.Behind(o.Client.ChangeMirror(ctx, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Promote{Promote: change}}))
@@ -107,36 +112,29 @@ func promote(o *cli.Operator, all []*mirrorpb.Status, timeout time.Duration) err
 	return err
 }
 
-// stillness has the ends of each source.
-type stillness map[string]still
-
-type still struct {
-	ends  []int64
-	since time.Time
-	moved bool
-}
-
-// see takes an answer, and says what a promotion must still wait for. The agent has looked at some time between question and answer, so
-// only the time from the first answer to the last question counts.
-func (s stillness) see(seen *mirrorpb.Answer, asked, answered time.Time) (waitsFor string, err error) {
+// awaitStillEnds says what a promotion must still wait for.
+func awaitStillEnds(ends mirrors.Stillness, seen *mirrorpb.Answer, asked, answered time.Time) (waitsFor string, err error) {
 	for _, t := range seen.GetTopics() {
 		if t.GetFault() != "" {
 			return "", fmt.Errorf("nothing was promoted: %s at Kafka: %s", t.GetName(), t.GetFault())
 		}
-		var ends []int64
-		for _, p := range t.GetPartitions() {
-			ends = append(ends, p.GetEnd())
-		}
-		if was, known := s[t.GetName()]; !known || !slices.Equal(was.ends, ends) {
-			s[t.GetName()] = still{ends, answered, known}
-		}
-		switch now := s[t.GetName()]; {
-		case asked.Sub(now.since) >= quiet:
-		case now.moved:
-			waitsFor = fmt.Sprintf("%s has got records at Kafka in the last %v: stop its producers", t.GetName(), quiet)
-		case waitsFor == "":
-			waitsFor = fmt.Sprintf("the ends at Kafka must stand still for %v", quiet)
+	}
+	switch quiet, moved := ends.See(seen, (*mirrorpb.SourcePartition).GetEnd, asked, answered); {
+	case moved != "":
+		return fmt.Sprintf("%s has got records at Kafka in the last %v: stop its producers", moved, mirrors.Quiet), nil
+	case !quiet:
+		return fmt.Sprintf("the ends at Kafka must stand still for %v", mirrors.Quiet), nil
+	}
+	return "", nil
+}
+
+// awaitFaults waits while a mirror has a fault. Its agent may not have compared Kafka's log with the mirror since.
+func awaitFaults(ctx context.Context, o *cli.Operator, names []string) (waitsFor string, err error) {
+	all, err := mirrors.Select(ctx, o, names)
+	for _, m := range mirrortext.OfAll(all) {
+		if m.Waits() {
+			waitsFor = m.Topic + ": " + m.Progress()
 		}
 	}
-	return waitsFor, nil
+	return waitsFor, err
 }

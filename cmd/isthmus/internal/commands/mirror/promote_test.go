@@ -5,11 +5,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
 func TestAPromotionWaitsUntilTheEndsStandStill(t *testing.T) {
-	s := stillness{}
+	s := mirrors.Stillness{}
 	for i, step := range []struct {
 		asked, answered, end int64
 		want                 string
@@ -21,7 +22,7 @@ func TestAPromotionWaitsUntilTheEndsStandStill(t *testing.T) {
 		{31, 31, 6, ""},
 	} {
 		seen := &mirrorpb.Answer{Topics: []*mirrorpb.SourceTopic{{Name: "busy", Partitions: []*mirrorpb.SourcePartition{{}, {End: step.end}}}, {Name: "idle"}}}
-		got, err := s.see(seen, time.Unix(step.asked, 0), time.Unix(step.answered, 0))
+		got, err := awaitStillEnds(s, seen, time.Unix(step.asked, 0), time.Unix(step.answered, 0))
 		if err != nil || !strings.Contains(got, step.want) || (got == "") != (step.want == "") {
 			t.Errorf("step %d: it waits for %q, %v; want %q", i, got, err, step.want)
 		}

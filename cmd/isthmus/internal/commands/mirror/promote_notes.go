@@ -1,0 +1,63 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// noteDifferences says how the promoted topics will differ from their sources.
+func noteDifferences(o *cli.Operator, all []*mirrorpb.Status, seen *mirrorpb.Answer) error {
+	var losses []*topics.Loss
+	for _, s := range all {
+		i := slices.IndexFunc(seen.GetTopics(), func(t *mirrorpb.SourceTopic) bool { return t.GetName() == s.GetMirror().GetSource().GetTopic() })
+		source := seen.GetTopics()[i]
+		if source.GetFault() != "" {
+			continue // the promotion fails with it
+		}
+		if differ := source.GetUncopied(); len(differ) > 0 {
+			o.Note("%s doesn't get these configs of its source: %s", s.GetTopic(), printable.Line(strings.Join(differ, ", ")))
+		}
+		after, err := topic.ParseConfig(source.GetConfig())
+		if err == nil {
+			err = noteStarts(o, s.GetTopic(), source)
+		}
+		if err != nil {
+			return err
+		}
+		before := after
+		before.RetentionMs, before.RetentionBytes = cmp.Or(s.GetMirror().GetSettings().GetRetentionMs(), -1), -1
+		losses = append(losses, topics.LossByConfig(s.GetTopic(), &before, &after))
+	}
+	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
+	defer cancel()
+	texts, err := topics.Explain(ctx, o.Client, losses...)
+	for _, text := range texts {
+		o.Note("after the promotion, Kafka's retention applies here: %s", text)
+	}
+	return err
+}
+
+// noteStarts counts the offsets that only Kafka has.
+func noteStarts(o *cli.Operator, name string, source *mirrorpb.SourceTopic) error {
+	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
+	defer cancel()
+	s, err := mirrors.Find(ctx, o, name)
+	var lacking int64
+	for i, p := range s.GetPartitions()[:min(len(s.GetPartitions()), len(source.GetPartitions()))] {
+		lacking += max(p.GetStart()-max(source.GetPartitions()[i].GetStart(), p.GetPosition().GetSourceStart()), 0)
+	}
+	if lacking > 0 {
+		o.Note("%s has deleted %s that Kafka still has", name, words.CountOf(lacking, "offset"))
+	}
+	return err
+}
