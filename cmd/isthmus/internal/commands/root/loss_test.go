@@ -21,9 +21,13 @@ func TestMonthsAreNotTakenForMinutes(t *testing.T) {
 		"topic create a --config retention.ms=6M", "topic alter a --config delete.retention.ms=6M", "topic alter a --config isthmus.table.retention.ms=6M",
 		"mirror create a --retention 6M", "mirror alter a --retention 6M", "table create a --retention 6M",
 		"grant create --group g --access read --topic a --until 6M", "consume a --from 6M", "audit --since 6M", "cost --retention 6M",
-		"control --offsets-retention 6M", "control --undelete-window 6M", "control --deletion-delay 6M", "control admin-cert --life 6M",
+		"control --offsets-retention 6M", "control --undelete-window 6M", "control admin-cert --life 6M",
 	} {
 		refusal(t, 2, strings.Fields(line), "6min for minutes, or 180d for months")
+	}
+	line := "control --data-dir d --bucket file:///b --deletion-delay 30M --producer-expiration 30M --transactional-id-expiration 30M --print-config"
+	if code, stdout, stderr := command(t, strings.Fields(line)...); code != 0 || strings.Count(stdout, "30m") != 3 {
+		t.Errorf("nobody means months here, and released configs must keep working: exit code %d\n%s%s", code, stdout, stderr)
 	}
 }
 

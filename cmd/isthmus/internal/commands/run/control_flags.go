@@ -115,7 +115,7 @@ func limitFlags(f *pflag.FlagSet, c *server.Config) {
 	units.DurationVar(f, &l.ProducerExpiration, "producer-expiration", l.ProducerExpiration, "time after which an idle producer expires")
 	units.DurationVar(f, &l.MaxTransactionTime, "max-transaction-time", l.MaxTransactionTime, "longest timeout that a transactional producer may have (transaction.max.timeout.ms)")
 	units.DurationVar(f, &l.TransactionalExpiration, "transactional-id-expiration", l.TransactionalExpiration, "time after which an idle transactional id expires")
-	units.MarkPeriods(f, "offsets-retention", "undelete-window", "deletion-delay", "producer-expiration", "transactional-id-expiration")
+	units.MarkPeriods(f, "offsets-retention", "undelete-window")
 }
 
 // countValue is the value of a flag that sets a number in a package's config.
