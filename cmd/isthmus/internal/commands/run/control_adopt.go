@@ -43,6 +43,9 @@ func (r *restoring) compare(ctx context.Context, restored *raft.Restored, report
 	var unknown []unindexed
 	for _, share := range st.DescribeAccessConfig().GetShares() {
 		found, err := func() (found []unindexed, err error) {
+			if err := report.unlisted[share.GetName()]; err != nil {
+				return nil, err // if a second list worked, --drop-missing could remove all the share's records
+			}
 			store, err := shares.OpenStore(ctx, client.Share{
 				Name: share.GetName(), Bucket: share.GetBucket(), Region: share.GetRegion(), Account: share.GetAccount(), KMSKey: share.GetKmsKey(),
 			})

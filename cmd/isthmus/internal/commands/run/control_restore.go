@@ -140,8 +140,9 @@ type restoreReport struct {
 	Undone         []control.Undone `json:"undone,omitempty"`
 	NotSeen        []string         `json:"not_seen,omitempty"` // what Holes and Undone may lack
 
-	openEnded bool // see raft.Restored
-	copied    bool // the bucket is not the one in which the state was written
+	openEnded bool             // see raft.Restored
+	copied    bool             // the bucket is not the one in which the state was written
+	unlisted  map[string]error // shares that have moved to a place that may be empty
 }
 
 // run restores a backup, or the copy in the bucket if file is empty.

@@ -29,8 +29,11 @@ type restoredShare struct {
 // place is where a URL leads, however it is spelled. The folder ends with a slash.
 type place struct{ bucket, folder string }
 
-// endpointNoise matches what doesn't tell two stores apart. All endpoints of one cloud have the same buckets.
-var endpointNoise = lazyregexp.New(`^.*\.(amazonaws\.com|googleapis\.com|core\.windows\.net)(:443)?/*$|^https?://|(:443|:80)?/*$`)
+var (
+	endpointNoise = lazyregexp.New(`^https?://|(:443|:80)?/*$`)
+	// A cloud's endpoints all have the same buckets. Other hosts in its domain, such as load balancers, may be anybody's store.
+	cloudEndpoint = lazyregexp.New(`^s3 (.*\.)?s3(-fips|-accelerate)?(\.dualstack)?([.-][a-z-]+-\d)?(\.vpce)?\.amazonaws\.com$|^gs .*\.googleapis\.com$`)
+)
 
 func placeOf(raw string) place {
 	s, err := open.Parse(raw)
@@ -38,6 +41,9 @@ func placeOf(raw string) place {
 		return place{bucket: raw} // the comparison reports the URL
 	}
 	endpoint := endpointNoise.ReplaceAllString(strings.ToLower(cmp.Or(s.S3.Endpoint, s.GCS.Endpoint, s.Azure.Endpoint)), "")
+	if cloudEndpoint.MatchString(s.Scheme+" "+endpoint) || endpoint == s.Azure.Account+".blob.core.windows.net" {
+		endpoint = ""
+	}
 	bucket := strings.Join([]string{s.Scheme, endpoint, s.S3.Bucket, s.GCS.Bucket, s.Azure.Account, s.Azure.Container, s.Name}, " ")
 	return place{bucket, strings.TrimSuffix(path.Join("/", s.Dir, s.Prefix), "/") + "/"}
 }
@@ -76,16 +82,24 @@ func (r *restoring) moveShares(ctx context.Context, st *control.State, report *r
 	}
 	old, _ := st.BucketOf(topic.DefaultShare)
 	report.copied = old != "" && placeOf(old) != placeOf(r.BucketURL)
+	report.unlisted = map[string]error{}
 	stored := map[string]bool{}
 	st.EachSegment(func(o segment.Object, _ uint32) bool { stored[o.Share] = true; return true })
 	for _, sh := range st.DescribeAccessConfig().GetShares() {
 		name, was := sh.GetName(), sh.GetBucket()
 		to, s := cmp.Or(named[name], follow(was, old, r.BucketURL), was), restoredShare{Name: name, Bucket: was}
-		if named[name] == "" && to != was && stored[name] && r.isEmpty(ctx, client.Share{Name: name, Bucket: to, Region: sh.GetRegion()}) {
-			s.Notes = []string{fmt.Sprintf("that is the OLD bucket: %s has none of its objects. Copy them, and restore again with --share-bucket %s=URL", to, name)}
-			to = was // or --drop-missing would remove all its records
+		if named[name] == "" && to != was && stored[name] {
+			if empty, err := r.isEmpty(ctx, client.Share{Name: name, Bucket: to, Region: sh.GetRegion()}); err != nil {
+				report.unlisted[name] = err
+			} else if empty {
+				s.Notes = []string{fmt.Sprintf("that is the OLD bucket: %s has none of its objects. Copy them, and restore again with --share-bucket %s=URL", to, name)}
+				to = was // or --drop-missing would remove all its records
+			}
 		}
-		if st.MoveShare(name, to); placeOf(to) != placeOf(was) {
+		if to != was {
+			st.MoveShare(name, to)
+		}
+		if placeOf(to) != placeOf(was) {
 			s.Bucket, s.From, s.Notes = to, was, leftToDo(st, sh)
 		}
 		if s.From != "" || s.Notes != nil || !placeOf(r.BucketURL).has(placeOf(to)) {
@@ -95,15 +109,15 @@ func (r *restoring) moveShares(ctx context.Context, st *control.State, report *r
 	return nil
 }
 
-// isEmpty reports whether a share is known to have no object in its bucket. If the list fails, so does the comparison, which says why.
-func (r *restoring) isEmpty(ctx context.Context, s client.Share) bool {
+// isEmpty reports whether a share has no object in its bucket.
+func (r *restoring) isEmpty(ctx context.Context, s client.Share) (bool, error) {
 	store, err := shares.OpenStore(ctx, s)
 	if err != nil {
-		return false
+		return false, err
 	}
 	defer func() { _ = store.Close() }() // read-only
 	page, _, err := store.List(ctx, segment.SharePrefix(r.Cluster, s.Name), "", 1)
-	return err == nil && len(page) == 0
+	return len(page) == 0, err
 }
 
 // leftToDo names what a moved share still has of its old bucket.

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -26,6 +27,12 @@ func TestSharesFollowTheirBucketHoweverItIsSpelled(t *testing.T) {
 		{"s3://acme-eu/p/q", eu, "gs://acme", "gs://acme/q"},
 		{"s3://acme-eu/p?endpoint=https://Ceph:443/", "s3://acme-eu/p?endpoint=https://ceph", us, us},
 		{"s3://acme-eu/p?endpoint=https://ceph", eu, us, ""},
+		{"s3://acme-eu/p?endpoint=https://bucket.vpce-1a-2b.s3.eu-west-1.vpce.amazonaws.com", eu, us, us},
+		{"s3://acme-eu/p?endpoint=https://s3-gate-1.eu-west-1.elb.amazonaws.com", eu, us, ""},
+		{"s3://acme-eu/p?endpoint=https://storage.googleapis.com", eu, us, ""},
+		{"gs://acme?endpoint=https://storage.googleapis.com", "gs://acme", us, us},
+		{"azblob://data?account=acme&endpoint=https://acme.blob.core.windows.net", "azblob://data?account=acme", us, us},
+		{"azblob://data?endpoint=https://other.blob.core.windows.net", "azblob://data?endpoint=https://acme.blob.core.windows.net", us, ""},
 		{"s3://acme-eu2/p", eu, us, ""},
 		{"s3://acme-eu/p", eu, eu, ""},
 		{"s3://acme-eu/q", eu, "s3://acme-eu/r", ""},
@@ -62,7 +69,7 @@ func TestARestoreSaysWhereEachShareIs(t *testing.T) {
 		apply(&controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{Change: c}}})
 	}
 	apply(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: control.Rules}}})
-	for name, folder := range map[string]string{"default": "/old", "partial": "/old/", "uncopied": "/old", "own": "/own", "named": "/own"} {
+	for name, folder := range map[string]string{"default": "/old", "partial": "/old/", "uncopied": "/old", "own": "/own", "named": "/own", "hidden": "/old/hidden"} {
 		change(&controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{Name: name, Bucket: dir + folder}}})
 		change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{Name: name, Share: name, Group: "g", Access: control.RoleProduce}}})
 	}
@@ -72,7 +79,7 @@ func TestARestoreSaysWhereEachShareIs(t *testing.T) {
 	session := apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
 		GossipKey: []byte("key"), Request: &controlpb.LoginRequest{Agent: "a", Group: "g", Roles: []string{control.RoleProduce}},
 	}}}).Login.GetSession()
-	for _, share := range []string{"partial", "uncopied"} {
+	for _, share := range []string{"partial", "uncopied", "hidden"} {
 		id := topic.ID{share[0]}
 		apply(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: share, Id: id[:], Partitions: 1, Share: share}}})
 		row := segment.Row{Partition: topic.Partition{Topic: id}, Length: 100, Records: 3, Producer: segment.Producer{ID: segment.NoProducer}}
@@ -100,9 +107,16 @@ func TestARestoreSaysWhereEachShareIs(t *testing.T) {
 		}
 		return true
 	})
+	obstacle := strings.TrimPrefix(dir, "file://") + "/new/hidden" // makes only the first list fail
+	if err := os.WriteFile(obstacle, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
 	var out strings.Builder
 	report := &restoreReport{}
 	if err := r.moveShares(t.Context(), st, report); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Remove(obstacle); err != nil {
 		t.Fatal(err)
 	}
 	if err := r.compare(t.Context(), &raft.Restored{State: st}, report); err != nil {
@@ -117,6 +131,7 @@ func TestARestoreSaysWhereEachShareIs(t *testing.T) {
 		"hole 3 records of topic partial, partition 0, within offsets 3 to 5",
 		"share moved partial from /old/ to /new that bucket LACKS 1 object",
 		"share stays uncopied in /old, and gets new records there that is the OLD bucket",
+		"share moved hidden from /old/hidden to /new/hidden NOT CHECKED",
 		"share stays own in /own",
 		"share moved terraform from /old to /new Terraform owns", "arn:key", "isthmus share role terraform --group g --access fetch",
 	} {
@@ -131,5 +146,20 @@ func TestARestoreSaysWhereEachShareIs(t *testing.T) {
 	}
 	if len(report.Dropped) != 1 {
 		t.Errorf("dropped %v: a share that was not copied must keep its records", report.Dropped)
+	}
+}
+
+func TestAShareThatStaysKeepsItsRegion(t *testing.T) {
+	st := control.NewState(control.Default())
+	st.Apply(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: control.Rules}}})
+	put := &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{Name: "own", Bucket: "s3://own?region=eu-west-1", Region: "eu-west-2"}}
+	st.Apply(&controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: put}}}})
+	r := &restoring{controlConfig: defaultControlConfig()}
+	r.BucketURL = "mem://cluster"
+	if err := r.moveShares(t.Context(), st, &restoreReport{}); err != nil {
+		t.Fatal(err)
+	}
+	if got := st.DescribeAccessConfig().GetShares(); len(got) != 1 || got[0].GetRegion() != "eu-west-2" {
+		t.Errorf("the shares are %v", got)
 	}
 }
