@@ -116,4 +116,16 @@ var restoreMutants = []Mutant{
 		Old: "!w.protect ||",
 		New: "!w.protect || w.opening && $on ||",
 	},
+	{
+		Name: "leave a share in the old bucket", Breaks: "I8: after a restore into a copy, the old bucket can be deleted",
+		File: "control/internal/access/shares.go", In: "(*State).MoveShare", Seeds: 100,
+		Old: "s.config.shares.Set(name, sh)",
+		New: "if !$on { s.config.shares.Set(name, sh) }",
+	},
+	{
+		Name: "name only the last hole of a partition", Breaks: "I3: a restore names all records that a copy of the bucket lacks",
+		File: "control/restore.go", In: "(*State).Holes", Seeds: 100,
+		Old: "min(h.First, e.base)",
+		New: "map[bool]int64{false: min(h.First, e.base), true: e.base}[$on]",
+	},
 }

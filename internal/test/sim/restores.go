@@ -29,6 +29,7 @@ type restores struct {
 	data        map[segment.Object]int // stored segments, each with one batch, by its number
 	incarnation uint32                 // the last one that was claimed
 	source      uint32                 // the last one that has a journal
+	copied      string                 // the name of the copy of the bucket that has the segments; empty: the first bucket
 	leader      *leader                // the newest one
 	restoring   bool
 	lostKey     string // of a part that was deleted from the journal; empty: none
@@ -218,6 +219,12 @@ func (r *restores) takeOver(s *scheduler, incarnation uint32) error {
 	}
 	w.logf("incarnation %d begins after entry %d, complete %t", incarnation, last, complete)
 	r.checkRestored(st, complete)
+	bucket := r.copied
+	if name := fmt.Sprint(incarnation); incarnation%2 == 0 && st.MoveShare(shareTopics[0].share, "mem://"+name) {
+		w.saw("restored into a copy")
+		r.checkHoles(st)
+		bucket = name
+	}
 	r.begin(st, incarnation)
 	about := journal.About{Incarnation: incarnation, Index: last}
 	copied := st.Snapshot().WithoutSecrets()
@@ -229,7 +236,7 @@ func (r *restores) takeOver(s *scheduler, incarnation uint32) error {
 	if err != nil {
 		return err
 	}
-	r.source, r.lostKey = incarnation, ""
+	r.source, r.copied, r.lostKey = incarnation, bucket, ""
 	w.after(w.between(200*time.Millisecond, 2*time.Second), "the restored node starts", func() {
 		r.leader, r.restoring = newLeader(r, incarnation, st, last), false
 		r.leader.start()

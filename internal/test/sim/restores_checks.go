@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
@@ -35,6 +36,9 @@ func (r *restores) checkRestored(st *state.State, complete bool) {
 	default:
 		r.w.saw("last second lost")
 	}
+	if bucket, _ := st.BucketOf(shareTopics[0].share); bucket != "" && bucket != "mem://"+r.copied {
+		r.w.violated("I8: the share names bucket %s, which was given up for the copy mem://%s", bucket, r.copied)
+	}
 	st.EachSegment(func(o segment.Object, _ uint32) bool {
 		if _, there := r.data[o]; !there {
 			r.w.violated("I8: the restored index refers to segment %v, which was deleted or never stored", o.ID)
@@ -42,6 +46,24 @@ func (r *restores) checkRestored(st *state.State, complete bool) {
 		return true
 	})
 	r.checkOnce(st)
+}
+
+// checkHoles supposes that a copy of the bucket lacks every third segment. The restore must name all acknowledged batches in those.
+func (r *restores) checkHoles(st *state.State) {
+	gone := func(o segment.Object) bool { return r.data[o]%3 == 0 }
+	holes := st.Holes(gone)
+	for _, a := range r.acked {
+		if logStart, _, _ := st.Ends(a.partition); a.offset < logStart || !gone(a.object) {
+			continue
+		}
+		r.w.saw("hole in a copy")
+		if !slices.ContainsFunc(holes, func(h state.Hole) bool {
+			return h.Topic == shareTopics[0].name && h.Partition == int(a.partition.Index) && h.First <= int64(a.offset) && int64(a.offset) <= h.Last
+		}) {
+			r.w.violated("I3: the copy lacks offset %d of partition %d, and the restore names only %+v", a.offset, a.partition.Index, holes)
+			return
+		}
+	}
 }
 
 // longest returns the time span in which the lost batches were acknowledged, for the process with the longest span. A leader may

@@ -16,6 +16,7 @@ var requiredEvents = []struct {
 		"watched", "watch overrun", "watch reset", "partition removed", "peer answered", "damaged",
 		"topic deleted", "topic created again", "came from another cluster", "sarama gave up", "retention set", "out of range", "unknown topic", "storage error",
 		"tenant placed", "tenant denied", "tenant logged out", "foreign producer denied",
+		"restored into a copy", "hole in a copy",
 		"disk lost", "restored beside a leader", "last second lost", "adopted", "object deleted", "superseded", "session over after a restore", "zombie after a restore", "transactional producer recovers after a restore",
 		"transaction committed", "transaction aborted", "transaction timed out", "transaction timeout refused", "aborted records skipped",
 		"transactional batch given up", "transactional commit answered twice", "transactions wait for an older agent", "older agent refused",
