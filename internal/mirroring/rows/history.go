@@ -41,7 +41,7 @@ func (b *Builder) Compare(data []byte) (reached, differs bool) {
 // from the position, and behind is the time since the partition was last complete. Kafka's present configs must be among configs.
 func MissedTombstones(whole bool, behind time.Duration, configs ...topic.Config) string {
 	if whole {
-		return "compaction has removed offsets there while no agent was watching its configs"
+		return "offsets are missing there, and its configs for compaction have changed while the mirror was behind"
 	}
 	for _, c := range configs {
 		if c.Cleanup.Keyed() && behind.Milliseconds() > c.DeleteRetentionMs {

@@ -37,7 +37,7 @@ type mirror struct {
 	leaders            []remote.Partition
 	config             map[string]string
 	configAt           time.Time // when Kafka last had it
-	isthmus            bool      // the source is another cluster of isthmus. Its mirrors lack offsets, and its batches may be rewritten
+	lookalike          bool      // see remote.Topic
 	recreated          int64     // see mirrorpb.Status
 	looking, surveying trouble
 	missing            time.Time // since when all brokers lack the topic

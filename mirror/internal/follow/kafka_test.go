@@ -33,7 +33,7 @@ type fakeKafka struct {
 	lagging bool // one broker doesn't know the topic, and gets all questions for any broker
 	served  int  // batches
 
-	isthmus   bool
+	lookalike bool
 	noConfigs bool
 	throttled bool
 	tiered    time.Duration // how long a fetch must wait to get records
@@ -78,7 +78,7 @@ func (l *fakeLog) elect(end int64) {
 }
 
 func (k *fakeKafka) view(lagging bool) *remote.View {
-	t := &remote.Topic{ID: k.id, Config: k.config, Isthmus: k.isthmus}
+	t := &remote.Topic{ID: k.id, Config: k.config, Lookalike: k.lookalike}
 	if k.noConfigs {
 		t.Config, t.ConfigErr = nil, errors.New("no configs")
 	}

@@ -56,14 +56,14 @@ func TestAnAgentThatHasNotAskedForAWhileComparesItsLastBatch(t *testing.T) {
 
 func TestALastBatchThatMayDifferStopsNothing(t *testing.T) {
 	for name, event := range map[string]func(*fakeKafka, *fakeLog){
-		"unchanged":          func(*fakeKafka, *fakeLog) {},
-		"expired":            func(_ *fakeKafka, l *fakeLog) { l.start = 10 },
-		"delete horizon":     func(_ *fakeKafka, l *fakeLog) { l.batches[9][22] |= 0x40; record.SetCRC(l.batches[9]) },
-		"at another isthmus": func(_ *fakeKafka, l *fakeLog) { l.rewind(9) },
+		"unchanged":      func(*fakeKafka, *fakeLog) {},
+		"expired":        func(_ *fakeKafka, l *fakeLog) { l.start = 10 },
+		"delete horizon": func(_ *fakeKafka, l *fakeLog) { l.batches[9][22] |= 0x40; record.SetCRC(l.batches[9]) },
+		"at a lookalike": func(_ *fakeKafka, l *fakeLog) { l.rewind(9) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			scenario(t, func(r *rig) {
-				r.kafka.isthmus = name == "at another isthmus"
+				r.kafka.lookalike = name == "at a lookalike"
 				m := r.caughtUp()
 				r.outage(func(l *fakeLog) { event(r.kafka, l); l.append(3, 10) })
 				r.same(m)
@@ -79,7 +79,7 @@ func TestI16CompactionInAnOutage(t *testing.T) {
 		event             func(*fakeKafka, *fakeMirror)
 	}{
 		{"turned on", "", "delete.retention.ms", func(k *fakeKafka, _ *fakeMirror) { k.config = compacted }},
-		{"turned on and off", "", "no agent was watching", func(_ *fakeKafka, m *fakeMirror) { m.positions[0].Whole = true }},
+		{"turned on and off", "", "have changed while", func(_ *fakeKafka, m *fakeMirror) { m.positions[0].Whole = true }},
 		{"configs are denied", "DescribeConfigs", "", func(k *fakeKafka, _ *fakeMirror) { k.config, k.noConfigs = compacted, true }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -94,11 +94,11 @@ func TestI16CompactionInAnOutage(t *testing.T) {
 }
 
 func TestOnlyKafkaIsSaidToLackNoOffsets(t *testing.T) {
-	for _, isthmus := range []bool{false, true} {
+	for _, lookalike := range []bool{false, true} {
 		scenario(t, func(r *rig) {
-			r.kafka.isthmus = isthmus
+			r.kafka.lookalike = lookalike
 			m := r.caughtUp()
-			r.expect((m.progress.Partitions[0].CompleteMsAgo == nil) == isthmus, "%v", m.progress)
+			r.expect((m.progress.Partitions[0].CompleteMsAgo == nil) == lookalike, "%v", m.progress)
 		})
 	}
 }

@@ -127,8 +127,8 @@ func (c *cursor) progress(now time.Time, leaderAhead time.Duration) *mirrorpb.Pa
 			out.LagMs = c.lag(now).Milliseconds()
 		}
 	}
-	// Without compaction, this report says that no later offset may be missing. A source that is a mirror of isthmus can't promise that.
-	reports := m.watcher != nil && (m.stored.Cleanup.Keyed() || (!m.isthmus && !m.configAt.IsZero()))
+	// Without compaction, this report says that no later offset may be missing. Only Apache Kafka promises that.
+	reports := m.watcher != nil && (m.stored.Cleanup.Keyed() || (!m.lookalike && !m.configAt.IsZero()))
 	if at := c.stables.reach(c.placed); reports && !at.IsZero() {
 		c.complete, out.CompleteMsAgo = later(c.complete, at), new(now.Sub(at).Milliseconds())
 	}

@@ -35,7 +35,7 @@ func (c *cursor) fetchOffset(leaderEpoch int32, now time.Time) int64 {
 	if now.Sub(p.heard) > restartTime {
 		p.checked, p.heard = unchecked, now
 	}
-	if p.compare = p.compare || p.checked != leaderEpoch; p.compare && p.epoch >= 0 && p.next > c.start && !c.mirror.isthmus {
+	if p.compare = p.compare || p.checked != leaderEpoch; p.compare && p.epoch >= 0 && p.next > c.start && !c.mirror.lookalike {
 		return p.next - 1
 	}
 	return p.next
@@ -48,9 +48,9 @@ func (r *route) continues(one reader, data []byte) bool {
 		reached, differs = one.pass.builder.Compare(data)
 	}
 	switch {
-	case differs && m.configAt.IsZero(): // the source may be isthmus
+	case differs && m.configAt.IsZero(): // the source may be a lookalike
 		one.cursor.reading.fail(m.awaitsConfig(), maxPause)
-	case differs && !m.isthmus:
+	case differs && !m.lookalike:
 		r.watcher.suspect(one, true)
 	case reached:
 		one.pass.compare = one.pass.compare && len(data) == 0

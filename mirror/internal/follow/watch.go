@@ -137,7 +137,7 @@ func (f *Follower) survey(ctx context.Context, w *watcher, mirrors []*mirror) (f
 func (f *Follower) learn(m *mirror, t *remote.Topic, asked time.Time) error {
 	err := t.ConfigErr
 	if m.config = t.Config; err == nil {
-		m.configAt, m.isthmus = asked, t.Isthmus
+		m.configAt, m.lookalike = asked, t.Lookalike
 	} else {
 		m.configAt = time.Time{}
 	}

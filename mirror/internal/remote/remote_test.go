@@ -253,3 +253,14 @@ func TestConfigsThatDifferAreNamed(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestRedpandaIsToldFromApacheKafka(t *testing.T) {
+	for id, want := range map[string]bool{"MkU3OEVBNTcwNTJENDM2Qk": false, "redpanda.7f3c": true} {
+		_, address := startKafka(t, kfake.ClusterID(id))
+		v, err := open(t, address, "").Survey(t.Context(), []string{"orders"})
+		must(t, err)
+		if got := v.Topics["orders"]; got.ConfigErr != nil || got.Lookalike != want {
+			t.Errorf("%s: %+v", id, got)
+		}
+	}
+}

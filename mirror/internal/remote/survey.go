@@ -166,7 +166,8 @@ func (c *Cluster) readConfigs(ctx context.Context, v *View, configs []string) {
 				values[config.Name] = *config.Value
 			}
 		}
-		t.Config, t.Isthmus = accepted(values), values[topic.ShareConfig] != ""
+		// Mirrors of isthmus have gaps. Redpanda hides the offset that begins a transaction, and its compaction compresses batches anew.
+		t.Config, t.Lookalike = accepted(values), values[topic.ShareConfig] != "" || strings.HasPrefix(v.ClusterID, "redpanda.")
 		t.uncopied = uncopied(r.Configs, t.Config)
 	}
 }

@@ -28,7 +28,7 @@ type Topic struct {
 	// Set by Survey.
 	Config    map[string]string
 	ConfigErr error
-	Isthmus   bool     // the source is another cluster of isthmus
+	Lookalike bool     // its log is not Apache Kafka's: offsets may be missing without compaction, and whole batches may be rewritten
 	uncopied  []string // see mirrorpb.SourceTopic
 }
 

@@ -29,7 +29,8 @@ func TestAWaitEndsOnlyWhenTheMirrorHasWhatItsSourceHad(t *testing.T) {
 			{mirrortext.Mirror{LagMs: lag(0), SeenMsAgo: 300}, "copy: waits for an agent's next look at its source"},
 			{mirrortext.Mirror{LagMs: lag(0), SeenMsAgo: 300}, ""},
 		},
-		"a dead agent": {{mirrortext.Mirror{LagMs: lag(20_000), SeenMsAgo: 20_000}, "copy: no agent has seen its source for 20 s"}},
+		"a dead agent":               {{mirrortext.Mirror{LagMs: lag(20_000), SeenMsAgo: 20_000}, "copy: no agent has seen its source for 20 s"}},
+		"no room for new partitions": {{mirrortext.Mirror{LagMs: lag(0), Fault: "no room"}, "copy: waits: no room"}},
 		"one partition is stuck": {
 			{mirrortext.Mirror{LagMs: lag(1), Behind: 10}, "copy: 0% copied, 10 offsets to go"},
 			{mirrortext.Mirror{LagMs: lag(1001), Copied: 90, Behind: 10}, "copy: 90% copied, 10 offsets to go"},

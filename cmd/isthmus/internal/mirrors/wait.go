@@ -87,7 +87,7 @@ type goal struct {
 // reached reports whether a mirror has reached its goal, and notes the goal when it becomes known.
 func (b backfill) reached(m mirrortext.Mirror, asked, answered time.Time) bool {
 	age := time.Duration(m.SeenMsAgo) * time.Millisecond
-	if m.LagMs == nil || asked.Sub(b.began) < age {
+	if m.LagMs == nil || asked.Sub(b.began) < age || m.Fault != "" { // a fault may hide records, such as those of new partitions
 		return false
 	}
 	g, known := b.goals[m.Topic]

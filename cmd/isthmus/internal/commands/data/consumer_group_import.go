@@ -48,7 +48,7 @@ mirror reads them, so you need no login at Kafka. It needs admin.`,
 	cmd.Flags().StringVar(&from, "from", "", "Kafka cluster, by its name in the agents' --source (default: the only one)")
 	cmd.Flags().StringSliceVar(&names, "topic", nil, "only this mirror, in which * matches anything; can be repeated")
 	yes := cmd.Flags().BoolP("yes", "y", false, "do not ask for confirmation, as when there is no terminal")
-	units.DurationVar(cmd.Flags(), &timeout, "timeout", 10*time.Minute, "how long to wait for the mirrors")
+	units.DurationVar(cmd.Flags(), &timeout, "timeout", 10*time.Minute, "how long to wait for the positions and the mirrors, but never less than 20s")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		if args[0] == "" {
 			return usage.Error{Err: errors.New("the name of the consumer group is empty")}
@@ -61,13 +61,14 @@ mirror reads them, so you need no login at Kafka. It needs admin.`,
 		if err != nil {
 			return err
 		}
-		o.Note("stop jobs such as Flink's first: they commit without being members, and one that commits less often than every %v goes unnoticed", mirrors.Quiet)
+		o.Note("stop jobs such as Flink's first: they commit without being members, and one whose positions don't move for %v goes unnoticed", mirrors.Quiet)
 		if err := o.ConfirmOnTerminal(cmd, *yes, "import the positions of consumer group "+args[0]); err != nil {
 			return err
 		}
 		var done importedGroup
 		positions := mirrors.Stillness{}
-		err = mirrors.Await(o, timeout, func(ctx context.Context) (string, error) {
+		// A shorter timeout could never succeed.
+		err = mirrors.Await(o, max(timeout, 2*mirrors.Quiet), func(ctx context.Context) (string, error) {
 			asked := time.Now()
 			seen, err := mirrors.Ask(ctx, o, all, args[0]) // anew for each try, because a consumer may have run there meanwhile
 			if err != nil {

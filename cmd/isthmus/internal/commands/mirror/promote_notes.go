@@ -3,6 +3,7 @@ package mirror
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -47,17 +48,31 @@ func noteDifferences(o *cli.Operator, all []*mirrorpb.Status, seen *mirrorpb.Ans
 	return err
 }
 
-// noteStarts counts the offsets that only Kafka has.
+// noteStarts names the offsets that only Kafka has.
 func noteStarts(o *cli.Operator, name string, source *mirrorpb.SourceTopic) error {
 	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
 	defer cancel()
 	s, err := mirrors.Find(ctx, o, name)
-	var lacking int64
-	for i, p := range s.GetPartitions()[:min(len(s.GetPartitions()), len(source.GetPartitions()))] {
-		lacking += max(p.GetStart()-max(source.GetPartitions()[i].GetStart(), p.GetPosition().GetSourceStart()), 0)
-	}
-	if lacking > 0 {
-		o.Note("%s has deleted %s that Kafka still has", name, words.CountOf(lacking, "offset"))
+	if text := describeStarts(s, source); text != "" {
+		o.Note("%s", text)
 	}
 	return err
+}
+
+// describeStarts also foretells a refusal, which would come only after the producers have been stopped.
+func describeStarts(s *mirrorpb.Status, source *mirrorpb.SourceTopic) string {
+	lacking, unmeant := int64(0), false
+	for i, p := range s.GetPartitions()[:min(len(s.GetPartitions()), len(source.GetPartitions()))] {
+		n := max(p.GetStart()-max(source.GetPartitions()[i].GetStart(), p.GetPosition().GetSourceStart()), 0)
+		lacking, unmeant = lacking+n, unmeant || (n > 0 && p.GetStart() > p.GetPosition().GetTrimmed())
+	}
+	if lacking == 0 {
+		return ""
+	}
+	text := fmt.Sprintf("%s has deleted %s that Kafka still has", s.GetTopic(), words.CountOf(lacking, "offset"))
+	if unmeant && s.GetMirror().GetSettings().GetRetentionMs() == 0 {
+		text += fmt.Sprintf(", so don't stop the producers yet: it can't be promoted. Create it again, wait until Kafka has deleted them too, "+
+			"or give them up with isthmus topic trim %s --to beginning", s.GetTopic())
+	}
+	return text
 }

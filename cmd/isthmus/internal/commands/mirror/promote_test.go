@@ -28,3 +28,19 @@ func TestAPromotionWaitsUntilTheEndsStandStill(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusalForMissingRecordsIsForetold(t *testing.T) {
+	source := &mirrorpb.SourceTopic{Partitions: []*mirrorpb.SourcePartition{{Start: 4}}}
+	for _, c := range []struct {
+		start, trimmed, retention int64
+		named, refused            bool
+	}{{4, 0, 0, false, false}, {9, 0, 0, true, true}, {9, 8, 0, true, true}, {9, 9, 0, true, false}, {9, 0, 1000, true, false}} {
+		got := describeStarts(&mirrorpb.Status{
+			Mirror:     &mirrorpb.Mirror{Settings: &mirrorpb.Settings{RetentionMs: c.retention}},
+			Partitions: []*mirrorpb.PartitionStatus{{Start: c.start, Position: &mirrorpb.Position{Trimmed: c.trimmed}}},
+		}, source)
+		if strings.Contains(got, "5 offsets") != c.named || strings.Contains(got, "can't be promoted") != c.refused {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
