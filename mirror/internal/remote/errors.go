@@ -9,6 +9,7 @@ import (
 	"net"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -26,6 +27,9 @@ var ErrTooLarge = fmt.Errorf("has sent more than %d MiB at once: a batch is too 
 func (c *Cluster) explain(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return err
+	}
+	if last := c.refusals.last.Load(); last != nil && errors.Is(err, context.DeadlineExceeded) && time.Since(last.at) < c.wait {
+		err = last.err
 	}
 	cause, detail := c.cause(err), err.Error()
 	if errors.Is(err, kerr.SaslAuthenticationFailed) {

@@ -3,10 +3,13 @@ package remote
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
@@ -19,6 +22,21 @@ const dialTimeout = 3 * time.Second
 
 // mskGap is the time between two connections to one broker. With IAM, MSK's smallest brokers take 4 a second from all clients together.
 const mskGap = 500 * time.Millisecond
+
+// refusals remembers why a connection to MSK has last failed. While all fail, a request can time out as it waits for a gap.
+type refusals struct{ last atomic.Pointer[refusal] }
+
+type refusal struct {
+	err error
+	at  time.Time
+}
+
+// OnBrokerConnect implements kgo.HookBrokerConnect. err includes the login.
+func (r *refusals) OnBrokerConnect(_ kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error) {
+	if err != nil && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
+		r.last.Store(&refusal{err, time.Now()})
+	}
+}
 
 // loginError says why the agent has nothing to log in with.
 type loginError struct{ error }

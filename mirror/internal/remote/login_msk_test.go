@@ -99,7 +99,15 @@ func TestMSK(t *testing.T) {
 		"Hostname verification failed": "brokers and region", "Invalid authentication payload hunter2": "unknown reason",
 	} {
 		refusal.Store(words)
-		asks(t, open(t, address, trust+", mechanism: aws-msk-iam, region: us-east-1"), "orders", want)
+		c := open(t, address, trust+", mechanism: aws-msk-iam, region: us-east-1")
+		asks(t, c, "orders", want)
+		// A request that times out behind refused connections has their cause, unless they are long ago.
+		for wait, want := range map[time.Duration]string{time.Hour: want, 0: "doesn't answer"} {
+			c.wait = wait
+			if err := c.explain(context.DeadlineExceeded); !strings.Contains(err.Error(), want) {
+				t.Errorf("a timeout of %s after %q: %v", wait, words, err)
+			}
+		}
 	}
 }
 

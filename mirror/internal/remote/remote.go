@@ -38,6 +38,7 @@ type Cluster struct {
 	// A broker answers a connection's requests in order, so old records have connections of their own. So have people's questions, because a
 	// quota holds up the connections that have read much.
 	client, history, probe *kgo.Client
+	refusals               refusals
 }
 
 // Open returns the cluster of a file with the section kafka. ownID is the id of the agent's own cluster.
@@ -51,6 +52,9 @@ func Open(name string, file source.Source, ownID string, log *slog.Logger) (_ *C
 		kgo.RequestRetries(len(file.Kafka.Brokers) + 2), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }),
 	}
 	c := &Cluster{name: name, file: file, ownID: ownID, log: wire.NewRateLog(log, time.Minute), wait: patience}
+	if file.Kafka.Mechanism == source.MSKIAM {
+		options = append(options, kgo.WithHooks(&c.refusals))
+	}
 	for _, client := range []**kgo.Client{&c.client, &c.history, &c.probe} {
 		if *client, err = kgo.NewClient(options...); err != nil {
 			c.Close()
