@@ -34,10 +34,10 @@ type batchedCall struct {
 	done    chan struct{}
 }
 
-// call returns the answer to a request, or nil if it must be sent on its own. It doesn't send a request whose context has ended: the
-// commits that wait on a closed connection would all leave at once, and could replace those of the client's next connection.
+// call returns the answer to a request, or nil if it must be sent on its own. It also sends a request whose context has ended, because
+// a Kafka client may commit and close its connection at once.
 func (t *batcher) call(ctx context.Context, c *Client, r *controlpb.CallRequest) []byte {
-	if ctx.Err() != nil || len(r.GetBody()) > batchBytes/controlpb.MostCalls {
+	if len(r.GetBody()) > batchBytes/controlpb.MostCalls {
 		return nil
 	}
 	one := &batchedCall{request: r, done: make(chan struct{})}

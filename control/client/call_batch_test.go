@@ -115,17 +115,17 @@ func TestASingleClientDoesNotWait(t *testing.T) {
 	}
 }
 
-// TestAnAbandonedCommitIsNotSent: its Kafka client has closed the connection, and may have committed on another.
-func TestAnAbandonedCommitIsNotSent(t *testing.T) {
+// TestALastCommitIsSentOnce: its Kafka client has closed the connection without waiting for the answer.
+func TestALastCommitIsSentOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		server := &counter{}
 		cl := serve(t, &script{tunnel: server})
 		send(t, cl, offsetCommit, 1)
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		_, err := cl.Call(ctx, TunnelCall{Key: offsetCommit, Body: []byte("late")})
+		_, err := cl.Call(ctx, TunnelCall{Key: offsetCommit, Body: []byte("last")})
 		time.Sleep(batchTimeout) // virtual
-		if calls := server.single.Load() + server.batched.Load(); !errors.Is(err, context.Canceled) || calls != 1 {
+		if calls := server.single.Load() + server.batched.Load(); !errors.Is(err, context.Canceled) || calls != 2 {
 			t.Errorf("%d calls, %v", calls, err)
 		}
 	})

@@ -387,3 +387,31 @@ func TestRefusedCommitsShareACall(t *testing.T) {
 		})
 	}
 }
+
+// TestCommitsOfAClosedConnection: a client that exits keeps its last commits. A client that has given up waiting may commit again elsewhere.
+func TestCommitsOfAClosedConnection(t *testing.T) {
+	for waited, want := range map[time.Duration]string{lastWord / 2: "0 | 1,2", 2 * lastWord: "0"} {
+		synctest.Test(t, func(t *testing.T) {
+			control := newFarControl()
+			travel := control.serve
+			control.serve = func(ctx context.Context, call Call, req kmsg.Request) (kmsg.Response, error) {
+				_, _ = travel(ctx, call, req) // the answer never arrives
+				<-ctx.Done()
+				return nil, ctx.Err()
+			}
+			conn := newAgent(t, Default(), control, alone(), nil).pipes.Dial()
+			for i := range int64(3) {
+				if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, commitOf(i), int32(i))); err != nil {
+					t.Fatal(err)
+				}
+				synctest.Wait()
+			}
+			time.Sleep(waited) // virtual
+			conn.Close()
+			time.Sleep(2 * roundTrip) // virtual
+			if got := control.history(); got != want {
+				t.Errorf("after %s: the calls were %q, want %q", waited, got, want)
+			}
+		})
+	}
+}

@@ -77,8 +77,15 @@ func (b *broker) call(ctx context.Context, r *wire.Request, failed failedRespons
 // errTooLarge means that the request can never succeed, so clients must not retry it.
 var errTooLarge = errors.New("the request is too large for the control plane")
 
+// lastWord is how old a request of a closed connection may be. A client that commits and exits expects the commit to count, as in Apache
+// Kafka. A client that has waited longer may have given up, and its commit could replace one from its next connection.
+const lastWord = time.Second
+
 // send sends one request once. body may differ from the client's request.
 func (b *broker) send(ctx context.Context, r *wire.Request, body kmsg.Request) (kmsg.Response, error) {
+	if ctx.Err() != nil && time.Since(r.Read) > lastWord {
+		return nil, ctx.Err()
+	}
 	name := kmsg.NameForKey(r.Key)
 	call, err := wire.Append(nil, body)
 	if err != nil {
