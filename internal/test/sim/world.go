@@ -42,6 +42,7 @@ type World struct {
 	groups             *groups
 	writer             produce.Config // of producing agents
 	fragile            bool           // streams often break between the last answers of a session
+	crowded            bool           // offset commits sometimes wait long at the leader
 	stamped            bool           // the topic of the second share has the agents' timestamps
 	transientProducers int            // number of short-lived producers
 	foreignIDs         map[int64]bool // producer ids of other clusters
@@ -112,7 +113,7 @@ func Run(seed uint64, o Options) Outcome {
 		}
 	}
 	w := newWorld(rand.New(rand.NewPCG(seed, 0x15740105)), o)
-	w.fragile = seed%4 == 2
+	w.fragile, w.crowded = seed%4 == 2, seed%13 == 10
 	all := w.play(o)
 	digest := ""
 	for _, o := range others {
