@@ -155,7 +155,7 @@ func (c *groupService) commit(who coordinator.Identity, offsets []*controlpb.Gro
 // its agent does, as behind the large requests of other clients.
 func (c *groupService) commitOf(e *memberRequest, who coordinator.Identity, offsets []*controlpb.GroupOffset, answer func(groupResponse)) {
 	w, d, wait := c.n.w, c.log, c.n.confirm
-	if e != nil && w.crowded && w.chance(0.02) {
+	if e != nil && w.crowded && w.chance(0.1) {
 		wait = func(then func()) {
 			c.n.confirm(func() { w.after(coordinatorTimeout+3*time.Second, e.what+" has waited at "+c.n.name, then) })
 		}

@@ -27,6 +27,7 @@ type mirrors struct {
 	client  mirrorSession
 	worker  *mirrorWorker
 
+	older     bool          // the agents are of 04c68b18, and send no checksums
 	filter    *mirrorFilter // nil: everything passes
 	retention time.Duration // in the source's configs. Kafka's log start moves only by trims
 	own       time.Duration // the mirror's own retention; 0: none
@@ -62,6 +63,7 @@ func runMirrors(seed uint64) Outcome {
 		if w.chance(0.2) {
 			m.own = 8 * time.Second
 		}
+		m.older = w.chance(0.5)
 	}
 	m.agents = [2]*mirrorAgent{{m: m}, {m: m}}
 	m.worker = newMirrorWorker(m)
@@ -182,7 +184,7 @@ func (m *mirrors) disturb() {
 		m.filter.change()
 	case n > 9 && m.kafka != nil:
 		m.agents[0].readAhead()
-		if n == 10 {
+		if n == 10 || m.older {
 			m.kafka.truncate()
 		} else {
 			m.kafka.rewind()
@@ -191,11 +193,8 @@ func (m *mirrors) disturb() {
 	}
 }
 
-// settle checks that the mirror catches up without faults.
-func (m *mirrors) settle() {
-	if m.w.violation != "" {
-		return
-	}
+// catchUp lets one agent copy. It copies everything once the faults are over.
+func (m *mirrors) catchUp() {
 	m.source.endTransaction()
 	a := m.agents[0]
 	a.report(nil)
@@ -205,6 +204,14 @@ func (m *mirrors) settle() {
 	}
 	a.report(a.builder.TakeGap())
 	m.check()
+}
+
+// settle checks that the mirror catches up without faults.
+func (m *mirrors) settle() {
+	if m.w.violation != "" {
+		return
+	}
+	m.catchUp()
 	switch at, source := m.position(), m.source.log(); {
 	case m.is(mirrorpb.State_STATE_FOLLOWING) && at.GetNext() != source.stable:
 		m.w.violated("liveness: the mirror stays at %d, and its source is at %d", at.GetNext(), source.stable)

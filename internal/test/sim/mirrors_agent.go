@@ -53,7 +53,7 @@ func (a *mirrorAgent) readAhead() {
 
 // report tells the leader what the agent knows, and starts again at the mirror's position.
 func (a *mirrorAgent) report(gap *mirrorpb.Span) {
-	m, part := a.m, &mirrorpb.PartitionProgress{WantsPosition: true, Gap: gap}
+	m, part := a.m, &mirrorpb.PartitionProgress{WantsPosition: true, Gap: a.written(gap)}
 	p := &mirrorpb.Progress{TopicId: mirrorPartition.Topic[:], Partitions: []*mirrorpb.PartitionProgress{part}}
 	if k, at := m.kafka, m.position(); k != nil {
 		if part.SourceStart, part.SourceEnd = k.start, new(k.end); k.diverges(at.GetNext(), at.GetEpoch()) {
@@ -84,6 +84,14 @@ func (a *mirrorAgent) report(gap *mirrorpb.Span) {
 	if !m.w.chance(0.3) {
 		a.rows = nil
 	}
+}
+
+// written returns a span as the agent's version writes it.
+func (a *mirrorAgent) written(span *mirrorpb.Span) *mirrorpb.Span {
+	if span != nil && a.m.older {
+		span.FromChecksum, span.Checksum = 0, 0
+	}
+	return span
 }
 
 func (a *mirrorAgent) send(p *mirrorpb.Progress) {
@@ -181,7 +189,7 @@ func (a *mirrorAgent) commit() {
 	if a.rows = a.rows[1:]; m.filter != nil {
 		m.filter.checkRow(r)
 	}
-	switch m.commit(&a.session, r.Partition, r.Batches, r.Span).Code {
+	switch m.commit(&a.session, r.Partition, r.Batches, a.written(r.Span)).Code {
 	case 0:
 		m.w.saw("mirrored")
 	case mirroring.Stale:

@@ -36,9 +36,11 @@ func newMirrorMove(m *mirrors) *mirrorMove {
 	case 0, 1, 2:
 		m.kafka.cleaner = newKafkaCleaner(m.kafka)
 	case 3:
+		m.w.after(mirrorFaults/3, "the operator waits for the mirror", v.promoteInTime)
 		m.retention = 2 * time.Second
 		m.w.after(mirrorFaults/4, "Kafka's retention is raised", func() { m.retention, v.seen, v.unreported = time.Hour, nil, true })
 	case 4:
+		m.w.after(mirrorFaults/3, "the operator waits for the mirror", v.promoteInTime)
 		m.own = 2 * time.Second
 		m.w.after(mirrorFaults/4, "the mirror's retention is removed", func() {
 			m.own = 0
@@ -90,6 +92,15 @@ func (v *mirrorMove) consume(from, end int64) int64 {
 	}
 	v.got = end
 	return end
+}
+
+// promoteInTime stops the producers until the mirror has caught up. That seldom happens by chance.
+func (v *mirrorMove) promoteInTime() {
+	for i := 0; i < 100 && v.m.is(mirrorpb.State_STATE_FOLLOWING) && v.m.position().GetNext() < v.m.kafka.end; i++ {
+		v.m.catchUp()
+	}
+	v.seen = nil
+	v.promote()
 }
 
 func (v *mirrorMove) promote() {
