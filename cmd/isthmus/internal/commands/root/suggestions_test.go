@@ -16,7 +16,7 @@ func TestWhatPeopleType(t *testing.T) {
 		"monitor":      "did you mean isthmus top?",
 		"topik list":   "did you mean topic?",
 		"topic delete": "needs NAME",
-		"topic create x --config retention.ms=7days" + control:        "units are ms, s, m, h, d and w",
+		"topic create x --config retention.ms=7dais" + control:        "units are ms, s, m (minutes), h, d, w and y",
 		"topic create x --config max.message.bytes=1,5MB" + control:   "write a decimal point",
 		"agent --group g --roles fetch --memory 64MiB --print-config": "--memory 64MiB",
 		"control --print-config":                                      "data",
