@@ -20,7 +20,7 @@ import (
 // TestAnswersThatNobodyReads lets clients ask for large answers, many at once, and read none: what is encoded for them
 // stays bounded, they are disconnected once it exceeds the limit, and a client that reads is served meanwhile.
 func TestAnswersThatNobodyReads(t *testing.T) {
-	const large, allowed = maxUnwritten + 1024, 16 // the size of an answer, and how many fit in the memory for answers
+	const large, allowed = maxUnwritten + 1024, 16                                                                   // the size of an answer, and how many fit in the memory for answers
 	brokers := slices.Repeat([]kmsg.DescribeClusterResponseBroker{{Host: strings.Repeat("h", 1024-13)}}, large/1024) // 1,024 bytes each
 	cfg := Default()
 	cfg.MaxMemory, cfg.MaxFrame = 4*allowed*large, 1<<20

@@ -116,9 +116,9 @@ func TestConnectionsToMSKAreSpacedOut(t *testing.T) {
 		// Without its authority's file, a connection fails before it uses the network.
 		k := &source.Kafka{Mechanism: source.MSKIAM, UseTLS: new(true), CA: filepath.Join(t.TempDir(), "absent")}
 		dial, start := dialer(k), time.Now()
-		try := func(address string, gaps time.Duration) {
+		try := func(address string, gaps int) {
 			t.Helper()
-			if _, err := dial(t.Context(), "tcp", address); !is[loginError](err) || time.Since(start) != gaps*mskGap {
+			if _, err := dial(t.Context(), "tcp", address); !is[loginError](err) || time.Since(start) != time.Duration(gaps)*mskGap {
 				t.Errorf("%s after %s, want %d gaps: %v", address, time.Since(start), gaps, err)
 			}
 		}
