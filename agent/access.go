@@ -261,7 +261,7 @@ func (a *access) checkIdle(now time.Time) {
 	a.mu.Lock()
 	seen, warn := a.canarySeen || canary.Refused(err), !a.warned
 	denied := errors.Is(err, objstore.ErrDenied)
-	a.warned = a.warned || denied && !seen
+	a.warned = a.warned || (denied && !seen)
 	a.mu.Unlock()
 	switch {
 	case err == nil, errors.Is(err, canary.ErrUnmarked):

@@ -170,7 +170,7 @@ func TestADenialIsNoMissingObject(t *testing.T) {
 					Notify: func(why error) { notified <- why },
 				})
 				_, err := a.GetRange(t.Context(), record, 0, -1)
-				if !errors.Is(err, c.want) || errors.Is(err, objstore.ErrNotFound) && errors.Is(err, objstore.ErrDenied) {
+				if !errors.Is(err, c.want) || (errors.Is(err, objstore.ErrNotFound) && errors.Is(err, objstore.ErrDenied)) {
 					t.Errorf("got %v, want %v", err, c.want)
 				}
 				if time.Sleep(time.Hour); (len(notified) == 1) != c.shareDenied || len(notified) > 1 {

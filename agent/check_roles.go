@@ -186,7 +186,7 @@ func (a *Agent) rolesToCheck() (checks []*roleCheck, without []string) {
 			}
 			c := &roleCheck{share: share, role: a.stores.roleOf(share, name), spec: spec}
 			c.own = c.role.ARN == "" || creds.Mode(a.config.Credentials.Mode) == creds.Ambient
-			if spec.Scheme == "s3" && c.own || isAnonymous(spec) || a.config.Credentials.areIssued(spec) {
+			if (spec.Scheme == "s3" && c.own) || isAnonymous(spec) || a.config.Credentials.areIssued(spec) {
 				continue
 			}
 			c.layout = layoutOf(a.grant.Cluster, share, c.role, spec)

@@ -137,7 +137,7 @@ func (l Listener) ways() (mechanisms []string, certificates bool, err error) {
 		chosen[strings.ToUpper(way)] = true
 	}
 	for _, m := range []string{logins.Scram512, logins.Scram256, logins.Plain, logins.Bearer} {
-		if chosen[m] || chosen["SCRAM"] && strings.HasPrefix(m, "SCRAM") {
+		if chosen[m] || (chosen["SCRAM"] && strings.HasPrefix(m, "SCRAM")) {
 			mechanisms = append(mechanisms, m)
 		}
 	}

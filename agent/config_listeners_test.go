@@ -63,7 +63,7 @@ func TestFaultsOfListeners(t *testing.T) {
 		if config.Listeners, err = ParseListeners(c.text); err == nil {
 			err = config.checkListeners()
 		}
-		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+		if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: %v, want %q", c.text, err, c.want)
 		}
 	}

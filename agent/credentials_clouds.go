@@ -47,7 +47,7 @@ func (s *stores) cloudIdentity(spec open.Spec, share client.Share, role client.S
 	if mode == issued {
 		return nil, nil
 	}
-	ambient := mode == creds.Ambient || mode == "" && role.ARN == ""
+	ambient := mode == creds.Ambient || (mode == "" && role.ARN == "")
 	if err := spec.CheckTokens(ambient); err != nil {
 		return nil, fmt.Errorf("share %s: %w", share.Name, err)
 	}

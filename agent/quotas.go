@@ -70,7 +70,7 @@ func (q *quotas) applyGroup() {
 func (q *quotas) report() ([]quota.Want, bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.server == nil || q.group == (quota.Limits{}) && len(q.rules) == 0 {
+	if q.server == nil || (q.group == (quota.Limits{}) && len(q.rules) == 0) {
 		return nil, false
 	}
 	if now := time.Now(); now.Sub(q.measured) >= minSpan {

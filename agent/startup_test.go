@@ -28,7 +28,7 @@ func TestWhichSharesAStartNeeds(t *testing.T) {
 		a := agentWith(t, c.shares...)
 		a.stores.refuse(&roleCheck{share: half, role: roles[0], checks: []preflight.Check{{Name: "list", Result: preflight.Excess}}})
 		err := a.stores.reachAny(t.Context(), []string{"produce", "fetch"})
-		if (err == nil) != (c.says == "") || err != nil && !strings.Contains(err.Error(), c.says) {
+		if (err == nil) != (c.says == "") || (err != nil && !strings.Contains(err.Error(), c.says)) {
 			t.Errorf("%s: %v, want %q", name, err, c.says)
 		}
 	}

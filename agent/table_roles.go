@@ -88,7 +88,7 @@ func (t *tableRoles) step(ctx context.Context, now time.Time) (pause time.Durati
 				}
 				t.noteResult(share, arn, r, err, now)
 			}
-			if unnamed := now.Sub(r.named); unnamed > tableRolesPatience || unnamed > 0 && r.tags == nil && r.fault == "" {
+			if unnamed := now.Sub(r.named); unnamed > tableRolesPatience || (unnamed > 0 && r.tags == nil && r.fault == "") {
 				delete(roles, arn)
 			}
 			pause = min(pause, r.due.Sub(now))
@@ -111,7 +111,7 @@ func (t *tableRoles) update(shares map[string][]client.TableRole, now time.Time)
 			granted[x.ARN] = append(granted[x.ARN], x.Tables...) // an admin may give two groups one role
 		}
 		for arn, r := range roles {
-			if r.tags == nil && (!slices.Equal(r.granted, granted[arn]) || !r.named.Equal(now) && r.fault == "") {
+			if r.tags == nil && (!slices.Equal(r.granted, granted[arn]) || (!r.named.Equal(now) && r.fault == "")) {
 				r.due = now
 			}
 			r.granted = granted[arn]

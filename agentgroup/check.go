@@ -28,7 +28,7 @@ func (g *Group) Check() {
 	g.checking.Lock()
 	defer g.checking.Unlock()
 	now := time.Since(g.start)
-	if g.checked != 0 && now-g.checked < checkEvery || g.left.Load() {
+	if (g.checked != 0 && now-g.checked < checkEvery) || g.left.Load() {
 		return
 	}
 	refused := refusing(g.others(), g.label())

@@ -65,7 +65,7 @@ func resolve(members []Member) []Member {
 	ids, addresses := map[int32]bool{}, map[string]bool{}
 	kept := newestFirst[:0]
 	for _, m := range newestFirst {
-		if ids[m.NodeID] || m.Gossip != "" && addresses[m.Gossip] {
+		if ids[m.NodeID] || (m.Gossip != "" && addresses[m.Gossip]) {
 			continue
 		}
 		ids[m.NodeID], addresses[m.Gossip] = true, true

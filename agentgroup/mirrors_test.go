@@ -21,7 +21,7 @@ func TestRunsOfPartitionsGoToMembersWithTheSource(t *testing.T) {
 			m, ok := all.mirrorer(0, kafka, topic.Partition{Index: i})
 			first, _ := all.mirrorer(0, kafka, topic.Partition{Index: i - i%mirrorRun})
 			later, _ := fewer.mirrorer(0, kafka, topic.Partition{Index: i})
-			if m.NodeID != first.NodeID || m.NodeID != 0 && m.NodeID != later.NodeID {
+			if m.NodeID != first.NodeID || (m.NodeID != 0 && m.NodeID != later.NodeID) {
 				t.Fatalf("partition %d of %q is at %d, its run at %d, and without member 0 it is at %d", i, kafka, m.NodeID, first.NodeID, later.NodeID)
 			}
 			if ok {

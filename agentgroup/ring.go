@@ -204,7 +204,7 @@ type selection struct {
 // admits reports whether m can be chosen at all. passed says whether members that have lost the control plane are passed over.
 func (c *selection) admits(m *Member, passed bool) bool {
 	switch {
-	case !m.HasRole(c.role) || !m.listens(c.listener) || passed && m.Cut:
+	case !m.HasRole(c.role) || !m.listens(c.listener) || (passed && m.Cut):
 		return false
 	case c.owner:
 		return m.Zone == c.zone && m.Peer != ""

@@ -72,7 +72,7 @@ func TestRingPrefersRoleThenZone(t *testing.T) {
 				continue
 			}
 			near := func(x Member) bool { return zone == "" || x.Zone == zone }
-			if !m.HasRole(role) || !near(m) && anyone(near) {
+			if !m.HasRole(role) || (!near(m) && anyone(near)) {
 				t.Fatalf("%+v leads for %s in %q", m, role, zone)
 			}
 			if !m.Settled && anyone(func(x Member) bool { return near(x) == near(m) && x.Settled }) {

@@ -17,7 +17,7 @@ const closeGapsAfter = time.Minute
 func slotOf(self Member, members []Member, closeGaps bool) uint32 {
 	rivals := []Member{self}
 	for _, m := range members {
-		shared := m.HasRole(roleProduce) && self.HasRole(roleProduce) || m.HasRole(RoleFetch) && self.HasRole(RoleFetch)
+		shared := (m.HasRole(roleProduce) && self.HasRole(roleProduce)) || (m.HasRole(RoleFetch) && self.HasRole(RoleFetch))
 		if shared && m.Zone == self.Zone && m.NodeID != self.NodeID {
 			rivals = append(rivals, m)
 		}

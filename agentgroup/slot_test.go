@@ -39,7 +39,7 @@ func TestSlotsAgreeAfterOneRound(t *testing.T) {
 		for _, m := range members {
 			slot, fits := slotOf(m, all, closeGaps), !closeGaps || int(m.Slot) <= len(members)
 			stays := m.Slot != 0 && had[m.Slot] == 1 && fits
-			if taken[slot] || stays && slot != m.Slot || (slot != m.Slot || closeGaps) && int(slot) > len(members) {
+			if taken[slot] || (stays && slot != m.Slot) || ((slot != m.Slot || closeGaps) && int(slot) > len(members)) {
 				t.Fatalf("node %d moves from slot %d to %d", m.NodeID, m.Slot, slot)
 			}
 			taken[slot] = true

@@ -139,7 +139,7 @@ func (r *Result) printExtra(w io.Writer) error {
 		known := map[string]bool{}
 		for _, s := range r.Samples {
 			for figure := range s.Extra {
-				known[figure] = known[figure] || s.Case == name && s.System == Isthmus
+				known[figure] = known[figure] || (s.Case == name && s.System == Isthmus)
 			}
 		}
 		var all []string

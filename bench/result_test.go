@@ -43,7 +43,7 @@ func TestLatestIsFlat(t *testing.T) {
 	for name, value := range flat {
 		_, number := value.(float64)
 		ran := name == "produce_large_vs_kafka_rf1" || name == "tail_fanout1_vs_kafka" || strings.HasPrefix(name, "in_out") || strings.HasPrefix(name, "idle_")
-		if name != "commit" && name != "runs" && (number != ran || !number && value != nil) {
+		if name != "commit" && name != "runs" && (number != ran || (!number && value != nil)) {
 			t.Errorf("%s is %v", name, value)
 		}
 	}

@@ -99,7 +99,7 @@ func grantedAtThisMoment(s *State, x Session, e topic.Topic) bool {
 	}
 	for _, g := range all.GetGrants() {
 		if g.GetGroup() == x.Group && g.GetShare() == e.Share && g.GetAccess() == RoleProduce && (g.GetUntil() == 0 || s.clock.Now() < g.GetUntil()) {
-			if n := len(g.GetTopic()); g.GetTopic() == e.Name || g.GetPrefix() && len(e.Name) >= n && e.Name[:n] == g.GetTopic() || n == 0 {
+			if n := len(g.GetTopic()); g.GetTopic() == e.Name || (g.GetPrefix() && len(e.Name) >= n && e.Name[:n] == g.GetTopic()) || n == 0 {
 				return true
 			}
 		}

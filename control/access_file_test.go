@@ -135,7 +135,7 @@ func (w *inviting) allows(group, want string, commands ...string) {
 		w.t.Fatalf("group %s has %q, want %q", group, got, want)
 	}
 	said := strings.Join(w.s.AccessFileDifferences(func(int) {}), "\n")
-	if len(commands) == 0 && said != "" || slices.ContainsFunc(commands, func(c string) bool { return !strings.Contains(said, c) }) {
+	if (len(commands) == 0 && said != "") || slices.ContainsFunc(commands, func(c string) bool { return !strings.Contains(said, c) }) {
 		w.t.Fatalf("status says %q, want %q", said, commands)
 	}
 }

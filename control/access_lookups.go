@@ -94,7 +94,7 @@ func hasKeyWith[V any](m *btree.Map[string, V], prefix string) bool {
 }
 
 func (h accessHost) OthersUseIDs(name, prefix string, hadAgents bool) bool {
-	foreign := func(owner string) bool { return !hadAgents || owner != name && owner != "" }
+	foreign := func(owner string) bool { return !hadAgents || (owner != name && owner != "") }
 	return base.AnyWith(&h.s.groups.byName, prefix, func(g *group) bool { return foreign(g.owner) }) ||
 		base.AnyWith(&h.s.shareGroups.byName, prefix, func(g *shareGroup) bool { return foreign(g.owner) }) ||
 		base.AnyWith(&h.s.transactions.byID, prefix, func(t *transactional) bool { return foreign(t.group) }) ||

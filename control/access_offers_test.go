@@ -48,7 +48,7 @@ func (w *inviting) writes(want string) {
 	var got []string
 	for _, name := range []string{"a", "ab", "b"} {
 		creates := func(g *controlpb.Grant) bool {
-			covers := g.GetTopic() == name || (g.GetPrefix() || g.GetTopic() == "") && strings.HasPrefix(name, g.GetTopic())
+			covers := g.GetTopic() == name || ((g.GetPrefix() || g.GetTopic() == "") && strings.HasPrefix(name, g.GetTopic()))
 			return g.GetGroup() == "prod" && g.GetShare() == "orders" && g.GetCreate() && covers && (g.GetUntil() == 0 || w.now < g.GetUntil())
 		}
 		switch {

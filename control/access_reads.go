@@ -52,7 +52,7 @@ func (s *State) LagsFor(r Rights, visited func(int)) (all []GroupLag) {
 		sum, most := GroupLag{Name: name, Members: members}, int64(0)
 		for lag := range s.TopicLags(name, topic.ID{}, visited) {
 			t, ok := s.TopicByName(lag.Topic)
-			if !ok || lag.Records == 0 || !r.SeesShare(t.Share) && !(whole && s.SeesTopic(r, t.Share, t.Name)) {
+			if !ok || lag.Records == 0 || (!r.SeesShare(t.Share) && !(whole && s.SeesTopic(r, t.Share, t.Name))) {
 				continue
 			}
 			if sum.Records += lag.Records; lag.Records > most {

@@ -146,7 +146,7 @@ func (s *State) reviewBudgets() {
 }
 
 func (s *State) reviewBudget(b budget) {
-	if s.rules < base.BudgetRules || b == schemaBudget && s.rules < base.SchemaRules {
+	if s.rules < base.BudgetRules || (b == schemaBudget && s.rules < base.SchemaRules) {
 		return
 	}
 	groups, writers := s.access.CountGroups()
@@ -216,7 +216,7 @@ func (s *State) GroupBudgets(group string) (all []*controlpb.BudgetUse) {
 // isGroup reports whether a name is that of a group that is described, has a grant or a binding, or uses something.
 func (s *State) isGroup(name string) bool {
 	u := s.budgets.usage[name]
-	return s.access.KnowsGroup(name) || u != nil && u.of != [budgetKinds]int64{}
+	return s.access.KnowsGroup(name) || (u != nil && u.of != [budgetKinds]int64{})
 }
 
 // AgentGroupNames returns the groups that are described, have a grant or a binding, or use something, sorted by name.
@@ -236,7 +236,7 @@ func (s *State) BudgetWarningsOf(groups []string) (reached, near []string) {
 		}
 		for b := range budgetKinds {
 			used := s.budgets.used(group, b)
-			if used == 0 && s.budgetOf(group, b) > 0 || budgetKindOf[b].name == "" || b == transactionalBudget { // ids without a transaction make room for new ones
+			if (used == 0 && s.budgetOf(group, b) > 0) || budgetKindOf[b].name == "" || b == transactionalBudget { // ids without a transaction make room for new ones
 				continue
 			}
 			most := s.budgetOf(group, b)

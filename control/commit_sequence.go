@@ -368,7 +368,7 @@ func (s *State) isFirst(p *producer, b segment.Producer) bool {
 
 // afterGap reports whether batches are missing between the last one placed and b.
 func afterGap(p *producer, b segment.Producer) bool {
-	return b.Epoch > p.epoch && b.First != 0 || b.Epoch == p.epoch && segment.Distance(p.last, b.First) > 1
+	return (b.Epoch > p.epoch && b.First != 0) || (b.Epoch == p.epoch && segment.Distance(p.last, b.First) > 1)
 }
 
 // resume decides on a batch after a gap, if the batches between may never come: a restore lost them after they were

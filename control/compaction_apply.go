@@ -25,7 +25,7 @@ func (ix *recordIndex) inputs(p *partition, start, end int64, rules uint32) (fro
 		if at == end {
 			break
 		}
-		if e.base != at || e.end() > end || n > 0 && e.epoch != merged.epoch || rules >= base.QuarantineRules && ix.isQuarantined(p, &e) {
+		if e.base != at || e.end() > end || (n > 0 && e.epoch != merged.epoch) || (rules >= base.QuarantineRules && ix.isQuarantined(p, &e)) {
 			return from, 0, 0, merged
 		}
 		sums.Add(ix.input(&e))
@@ -127,7 +127,7 @@ func (s *State) compact(l *lease, c *controlpb.FinishTaskCommand, r *Result) {
 
 // holdsRange reports whether the records of a range lie inside the object that has them.
 func (ix *recordIndex) holdsRange(slot uint32, x *controlpb.CompactedRange) bool {
-	return x.GetLength() == 0 || slot != cow.None && uint64(x.GetPosition())+uint64(x.GetLength()) <= uint64(ix.segments.at(slot).size)
+	return x.GetLength() == 0 || (slot != cow.None && uint64(x.GetPosition())+uint64(x.GetLength()) <= uint64(ix.segments.at(slot).size))
 }
 
 // compactRange replaces the entries of one range, and returns 0 on success.

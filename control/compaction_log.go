@@ -49,7 +49,7 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 		}
 	}
 	for e := range v.entries.from(s, at, 0, visited) {
-		if e.committed > settled || fresh >= v.config.Least && e.segment != cow.None && !s.index.isMerged(e) || e.end() > stable {
+		if e.committed > settled || (fresh >= v.config.Least && e.segment != cow.None && !s.index.isMerged(e)) || e.end() > stable {
 			break // the outcome of an open transaction is not known yet
 		}
 		if s.tableNeeds(at, e, v.now) {

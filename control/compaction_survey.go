@@ -72,7 +72,7 @@ func (v *survey) partition(s *State, at topic.Partition, t *topicEntry, visited 
 			if fresh && v.now-e.committed < min(v.config.Settle, v.config.Wait).Milliseconds() {
 				break // the rest is younger
 			}
-			if s.index.isQuarantined(v.entries.p, e) || s.index.isMissing(e) || v.expiresSoon(retention, e) || !fresh && int64(e.length) >= v.config.Small {
+			if s.index.isQuarantined(v.entries.p, e) || s.index.isMissing(e) || v.expiresSoon(retention, e) || (!fresh && int64(e.length) >= v.config.Small) {
 				v.end(s, at, &b, true)
 				continue
 			}
@@ -148,7 +148,7 @@ func (v *survey) end(s *State, at topic.Partition, b *runBuilder, full bool) {
 	}
 	if r.Merged {
 		// Rewriting a large extent for a few small ones isn't worth it. This way each record is rewritten only a few times.
-		for r.Entries > 1 && (2*int64(entries[0].length) > r.Bytes || r.Bytes > 0 && s.keepsGap(at, &entries[0])) {
+		for r.Entries > 1 && (2*int64(entries[0].length) > r.Bytes || (r.Bytes > 0 && s.keepsGap(at, &entries[0]))) {
 			r.Bytes -= int64(entries[0].length)
 			r.Entries--
 			entries = entries[1:]

@@ -195,7 +195,7 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 	var index entryReader
 	for i := range t.Runs {
 		r := &t.Runs[i]
-		if len(runs) == segment.MaxExtents || r.Merged && len(runs) > 0 && entries+r.Entries > compact.MaxInputs {
+		if len(runs) == segment.MaxExtents || (r.Merged && len(runs) > 0 && entries+r.Entries > compact.MaxInputs) {
 			break
 		}
 		run, n := CompactionRun{Partition: r.Partition, Dirty: r.DirtyFrom, Tombstones: r.Tombstones}, 0
@@ -207,7 +207,7 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 			if e.end() > int64(r.End) || e.committed > until {
 				break
 			}
-			if s.index.isQuarantined(index.p, e) || !t.Log && s.index.isMissing(e) { // maybe only since the survey
+			if s.index.isQuarantined(index.p, e) || (!t.Log && s.index.isMissing(e)) { // maybe only since the survey
 				if t.Log {
 					run.Tombstones = min(run.Tombstones, topic.Offset(e.base)) // it may have older records
 				} else if n > 0 {

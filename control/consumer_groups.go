@@ -109,7 +109,7 @@ func (s *State) openGroup(name, agentGroup string) (*group, base.Status) {
 		s.groups.adopt(g, agentGroup)
 		return g, base.Status{}
 	}
-	if name == "" && s.rules < base.KafkaNameRules || len(name) > base.MaxGroupName {
+	if (name == "" && s.rules < base.KafkaNameRules) || len(name) > base.MaxGroupName {
 		return nil, base.Refuse(kafka.InvalidGroupID, "the name of a consumer group has %d bytes: it may have 1 to %d", len(name), base.MaxGroupName)
 	}
 	if s.IsShareGroup(name) {

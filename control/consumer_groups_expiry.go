@@ -17,7 +17,7 @@ const emptyGroupRetention = 10 * base.Minute
 // so all nodes check at the same time.
 func (gt *groupTable) scheduleExpiry(g *group, stateTime int64, offsetsRetention time.Duration) {
 	at := int64(base.Never)
-	if !g.hasMembers() || g.subscription.known && g.offsets.Len() > 0 {
+	if !g.hasMembers() || (g.subscription.known && g.offsets.Len() > 0) {
 		at = g.due
 		switch {
 		case g.offsets.Len() == 0:

@@ -137,7 +137,7 @@ func (s *State) unaskedKeptOffsets(group string) (n int64, one *deletedTopic) {
 			return n, one
 		}
 		d, _ := s.deleted.byID.Get(keys[1][len(keys[0]):])
-		if share := d.entry.topic.Share; s.IsUnasked(group, share) || !s.HasGrantIn(group, []string{share}) && !s.access.NeedsNoGrant(share) {
+		if share := d.entry.topic.Share; s.IsUnasked(group, share) || (!s.HasGrantIn(group, []string{share}) && !s.access.NeedsNoGrant(share)) {
 			inShare, _ := s.deleted.byOwner.Get(keys[0])
 			n, one = n+int64(inShare), d
 		}

@@ -147,7 +147,7 @@ func (c *Checks) findDue(s *State, again map[*checkQueue][]uint32, visited func(
 			continue
 		}
 		last := c.lastRound(slot, g)
-		if last > 0 && (c.round-last < recheckEvery || !reported[slot] && s.index.segments.faultOf(slot) == segment.NoFault) {
+		if last > 0 && (c.round-last < recheckEvery || (!reported[slot] && s.index.segments.faultOf(slot) == segment.NoFault)) {
 			continue
 		}
 		q := queues[key{g.share, g.group}]

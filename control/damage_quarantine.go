@@ -128,7 +128,7 @@ func (ix *recordIndex) restoreQuarantine(d *base.Decoder, p *partition, quaranti
 		if d.Err != nil {
 			return
 		}
-		if p.entries == 0 || base < p.first(&ix.blocks).base || base >= p.end || i > 0 && base <= quarantined[i-1] {
+		if p.entries == 0 || base < p.first(&ix.blocks).base || base >= p.end || (i > 0 && base <= quarantined[i-1]) {
 			d.Fail("a damaged entry at %d", base)
 			return
 		}

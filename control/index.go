@@ -206,7 +206,7 @@ func (s *State) replace(p *partition, from cursor, n int, by ...extent) {
 		if c.block > last {
 			break
 		}
-		if n == 0 || c.block < from.block || c.block == from.block && c.at < from.at {
+		if n == 0 || c.block < from.block || (c.block == from.block && c.at < from.at) {
 			entries = append(entries, e)
 			continue
 		}

@@ -149,7 +149,7 @@ func (s *State) Metered(session uint64, report *controlpb.ShareMeter) bool {
 		return false
 	}
 	for i, v := range report.GetTotals()[:min(len(report.GetTotals()), MaxMeterCounts)] {
-		if i >= len(has) && v > 0 || i < len(has) && v > has[i] {
+		if (i >= len(has) && v > 0) || (i < len(has) && v > has[i]) {
 			return false
 		}
 	}
@@ -159,7 +159,7 @@ func (s *State) Metered(session uint64, report *controlpb.ShareMeter) bool {
 // MayReport reports whether a group has a grant in a share, even an expired one. Otherwise a group could
 // add usage to the shares of others.
 func (s *State) MayReport(group, share string) bool {
-	return s.Open() && s.HasShare(share) || share != "" && s.access.HasGrantForAgents(group, share)
+	return (s.Open() && s.HasShare(share)) || (share != "" && s.access.HasGrantForAgents(group, share))
 }
 
 // sumCounts returns a new list, because a snapshot may use the old ones.

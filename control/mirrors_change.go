@@ -333,7 +333,7 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 		if q.GetTrim() {
 			c.empty(m, t, r)
 		}
-		if refilters || q.GetTrim() && everFiltered(m) {
+		if refilters || (q.GetTrim() && everFiltered(m)) {
 			s.filterChanged(m, t, q.GetTrim())
 		}
 		source := cmp.Or(s.sourceOf(m), t) // agents bring a longer retention back from Kafka

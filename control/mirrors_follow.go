@@ -55,7 +55,7 @@ func (s *State) followStarts(m *mirrorpb.Mirror, t *topicEntry, starts []*contro
 			e := p.entry(&s.index.blocks, p.find(&s.index.blocks, p.logStart))
 			inside = p.hasDeleted(&e)
 		}
-		if why == byTrim || p.logStart > before && (why == atKafka || inside) {
+		if why == byTrim || (p.logStart > before && (why == atKafka || inside)) {
 			s.trimmed(p)
 		}
 		if p.logStart > before {
@@ -118,7 +118,7 @@ func (s *State) logStarts(t *topicEntry) (starts []*controlpb.LogStart) {
 // mirrorConfig returns a source's configs with the mirror's own retention, if that is shorter.
 func mirrorConfig(source map[string]string, settings *mirrorpb.Settings) map[string]string {
 	own := settings.GetRetentionMs()
-	if c, err := topic.ParseConfig(source); err != nil || own == 0 || c.RetentionMs >= 0 && c.RetentionMs <= own {
+	if c, err := topic.ParseConfig(source); err != nil || own == 0 || (c.RetentionMs >= 0 && c.RetentionMs <= own) {
 		return source // whoever stores them refuses invalid configs
 	}
 	config := map[string]string{}

@@ -94,7 +94,7 @@ func (e *idEntry) Chain() *cow.Links { return &e.links }
 // admit adds a producer that is unknown in this partition, or returns nil if there is no room for it.
 func (s *State) admit(key producerKey, group uint16, alias int64) *producer {
 	_, seen := s.producers.idSlots[key.id]
-	if !seen && !s.roomForID(group, false) || !s.roomInBudget(group, false) || !s.producers.hasRoom(true, s.clock.Now(), &s.limits) || key.id == noID {
+	if (!seen && !s.roomForID(group, false)) || !s.roomInBudget(group, false) || !s.producers.hasRoom(true, s.clock.Now(), &s.limits) || key.id == noID {
 		return nil
 	}
 	s.roomInBudget(group, true)

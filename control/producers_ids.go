@@ -72,8 +72,8 @@ func (is *idIssuer) chooseRange(meta Meta) {
 func (is *idIssuer) issued(id int64) bool {
 	group, owned := ownerOf(id)
 	number := numberOf(id)
-	known := number >= is.rangeStart && number < is.next || number >= firstProducer && number < is.oldRangeEnd
-	return known && (!owned && id == number || owned && int(group) < len(is.names.ByID))
+	known := (number >= is.rangeStart && number < is.next) || (number >= firstProducer && number < is.oldRangeEnd)
+	return known && ((!owned && id == number) || (owned && int(group) < len(is.names.ByID)))
 }
 
 // issuedBeforeRestore reports whether a producer id may be that of a process that a restore has lost.
@@ -135,7 +135,7 @@ func (s *State) ownerless(id int64, group uint16) bool {
 	_, used := s.producers.idSlots[id]
 	_, hasInternal := s.producers.foreignIDs[newForeignProducer(group, id)]
 	name := s.names.ByID[group]
-	return hasInternal || !used && (s.Quota(name).GetProducerIds() > 0 || s.budgetOf(name, producersBudget) != unlimited)
+	return hasInternal || (!used && (s.Quota(name).GetProducerIds() > 0 || s.budgetOf(name, producersBudget) != unlimited))
 }
 
 // firstProducer is the first producer id that is issued under rules 0 and 1.

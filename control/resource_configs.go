@@ -135,7 +135,7 @@ func validResourceConfig(c *controlpb.ResourceConfig) base.Status {
 		size += len(name) + len(value)
 	}
 	switch owner := c.GetAgentGroup(); {
-	case c.GetType() != BrokerResource && (c.GetType() != GroupResource && c.GetType() != ClientMetricsResource || c.GetName() == ""):
+	case c.GetType() != BrokerResource && ((c.GetType() != GroupResource && c.GetType() != ClientMetricsResource) || c.GetName() == ""):
 		return base.Refuse(kafka.InvalidRequest, "there is no resource of type %d with the name %.100q", c.GetType(), c.GetName())
 	case !base.ValidName(owner) && (owner != "" || c.GetType() != GroupResource):
 		return base.InvalidName("group", owner)

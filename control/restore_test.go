@@ -237,7 +237,7 @@ func TestSecretsAreFound(t *testing.T) {
 		for i := range m.Fields().Len() {
 			f := m.Fields().Get(i)
 			name := string(f.Name())
-			if named := (strings.Contains(name, "key") || strings.HasSuffix(name, "_seed")) && f.Kind() == protoreflect.BytesKind; isSecret(f) != named || named && depth != 1 {
+			if named := (strings.Contains(name, "key") || strings.HasSuffix(name, "_seed")) && f.Kind() == protoreflect.BytesKind; isSecret(f) != named || (named && depth != 1) {
 				t.Errorf("%s at depth %d: marked as a secret: %t", f.FullName(), depth, isSecret(f))
 			}
 			if f.Message() != nil {

@@ -34,7 +34,7 @@ func (st *sessionTable) formerNode(q *controlpb.LoginRequest, rules uint32) (key
 		if !strings.HasPrefix(k, prefix) {
 			return false
 		}
-		if n.session == 0 && n.kafka == q.GetKafkaAddress() && (!found || n.endedAt > last.endedAt || n.endedAt == last.endedAt && n.id < last.id) {
+		if n.session == 0 && n.kafka == q.GetKafkaAddress() && (!found || n.endedAt > last.endedAt || (n.endedAt == last.endedAt && n.id < last.id)) {
 			key, last, found = k, n, true
 		}
 		return true

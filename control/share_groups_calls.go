@@ -32,7 +32,7 @@ func (s *State) PlanQueues(c *queuepb.Call) QueuePlan {
 	plan := QueuePlan{Call: c, Answer: s.callQueues(g, c, func(_ string, i int, _ shareQueue) { changes[i] = true })}
 	for i, a := range plan.Answer.GetPartitions() {
 		// State time stands still between commands, so a renewal may seem to change nothing.
-		if changes[i] || len(c.GetPartitions()[i].GetAcknowledgements()) > 0 && a.GetCode() == 0 && a.GetAcknowledgeCode() == 0 {
+		if changes[i] || (len(c.GetPartitions()[i].GetAcknowledgements()) > 0 && a.GetCode() == 0 && a.GetAcknowledgeCode() == 0) {
 			plan.Logged = append(plan.Logged, i)
 		}
 	}
@@ -243,7 +243,7 @@ func (x *queueCall) freshRoom(q *shareQueue) int64 {
 // acquire locks records before end, as far as the limits of the call allow.
 func (x *queueCall) acquire(q *shareQueue, p *partition, end int64) {
 	first, ok := q.Next(x.rules)
-	if !ok || first >= end || x.records <= 0 || x.some && x.bytes <= 0 {
+	if !ok || first >= end || x.records <= 0 || (x.some && x.bytes <= 0) {
 		return
 	}
 	fresh := q.End()
@@ -276,7 +276,7 @@ func (x *queueCall) describe(q *shareQueue, p *partition, end int64, a *queuepb.
 	}
 	next, ok := q.Next(x.rules)
 	a.Next, a.Drained = min(next, end), next >= end
-	a.Full = next < end && (!ok || next == q.End() && x.freshRoom(q) <= 0)
+	a.Full = next < end && (!ok || (next == q.End() && x.freshRoom(q) <= 0))
 }
 
 // within returns the offset up to which the records from first on have about the given bytes, but at most end. boundary is the last

@@ -39,7 +39,7 @@ func (s *State) GrantedTables(group string, r *controlpb.GrantedTablesRequest, n
 	for _, t := range base.Each(&s.tables.byNumber, 0) {
 		wanted := r.GetNamespace() == "" || t.GetNamespace() == r.GetNamespace()
 		named := r.GetNamespace() != "" && (r.GetTable() == "" || t.GetName() == r.GetTable())
-		if !wanted || !named && namespaces[t.GetNamespace()] || t.GetCommit() == nil || s.topics.byID[topic.ID(t.GetTopicId())] == nil {
+		if !wanted || (!named && namespaces[t.GetNamespace()]) || t.GetCommit() == nil || s.topics.byID[topic.ID(t.GetTopicId())] == nil {
 			continue
 		}
 		grant := s.TableGrant(group, t.GetShare(), t.GetTopic(), now)

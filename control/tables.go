@@ -319,7 +319,7 @@ func (tc *tableCatalog) Read(d *base.Decoder) {
 	base.ReadMessages(d, &stored, func() uint64 { return d.UpTo(tc.last, "table") })
 	for number, t := range base.Each(&stored, 0) {
 		if number == 0 || number != t.GetNumber() || len(t.GetUuid()) != 16 || len(t.GetTopicId()) != len(topic.ID{}) ||
-			t.GetDropped() == 0 && checkTableSettings(t.GetSettings()).Code != 0 {
+			(t.GetDropped() == 0 && checkTableSettings(t.GetSettings()).Code != 0) {
 			d.Fail("table %d is invalid", number)
 			return
 		}

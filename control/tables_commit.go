@@ -127,7 +127,7 @@ func (s *State) validColumns(columns []*controlpb.TableColumn) bool {
 	size := 0
 	for _, c := range columns {
 		size += len(c.GetType())
-		if size > table.MaxTypesText || max(len(c.GetSource()), len(c.GetName())) > table.MaxSource || !table.ValidType(c.GetType()) && !table.IsNestedType(c.GetType()) {
+		if size > table.MaxTypesText || max(len(c.GetSource()), len(c.GetName())) > table.MaxSource || (!table.ValidType(c.GetType()) && !table.IsNestedType(c.GetType())) {
 			return false
 		}
 	}

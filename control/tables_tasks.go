@@ -185,7 +185,7 @@ func (s *State) tableWork(t *controlpb.Table, now int64, tables int) (w table.Wo
 		}
 	}
 	// So much garbage may be only a part, and the rest may have erased rows. A task deletes before it sweeps, so it finds further files.
-	w.Sweep = w.Sweep || len(w.Delete) >= table.MaxSweptFiles && t.GetFault() == ""
+	w.Sweep = w.Sweep || (len(w.Delete) >= table.MaxSweptFiles && t.GetFault() == "")
 	partitions := len(s.topics.byID[w.TopicID].slots)
 	w.Partitions = append(w.Partitions, make([]table.Partition, partitions-len(w.Partitions))...)
 	for i, p := range w.Partitions {

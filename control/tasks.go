@@ -152,7 +152,7 @@ func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
 	}
 	// The worker asks again, so it is not running an earlier task: the answer was lost, or it gave up.
 	s.endLeases(func(l *lease) bool {
-		return l.session == x.id && (l.kind == c.GetKind() || compacts(l.kind) && compacts(c.GetKind()))
+		return l.session == x.id && (l.kind == c.GetKind() || (compacts(l.kind) && compacts(c.GetKind())))
 	})
 	sh, ok := s.access.Share(c.GetShare())
 	if !ok || s.clock.Frozen {

@@ -25,7 +25,7 @@ func TestTopicsChangedSince(t *testing.T) {
 		if latest != s.TopicsVersion() {
 			t.Fatalf("after %d changes: version %d, want %d", n, latest, s.TopicsVersion())
 		}
-		if known != (n <= recentTopics) || known && (len(changed) != 1 || changed[0].ID != busy || changed[0].Config.MaxMessageBytes != 5000) {
+		if known != (n <= recentTopics) || (known && (len(changed) != 1 || changed[0].ID != busy || changed[0].Config.MaxMessageBytes != 5000)) {
 			t.Fatalf("after %d changes: %+v, %t", n, changed, known)
 		}
 	}

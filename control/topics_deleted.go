@@ -149,7 +149,7 @@ func (s *State) shareToPurge(growing string) string {
 			largest = name
 		}
 	}
-	if in[growing] > kept || in[growing] > 0 && in[largest] <= kept {
+	if in[growing] > kept || (in[growing] > 0 && in[largest] <= kept) {
 		return growing
 	}
 	return largest

@@ -429,7 +429,7 @@ func (s *State) endTransaction(c *controlpb.EndTransactionCommand, by *controlpb
 // repeatEnding answers a client that ends a transaction again, or one that the cluster has aborted. Newer clients continue with the
 // epoch in the answer, so none may receive the epoch of a later process.
 func (t *transactional) repeatEnding(c *controlpb.EndTransactionCommand, asked phase, r *Result) {
-	current := t.ended.renewed || t.ended.producer == t.producer && t.ended.epoch == t.epoch
+	current := t.ended.renewed || (t.ended.producer == t.producer && t.ended.epoch == t.epoch)
 	switch {
 	case t.ended.renewed && !c.GetRenew():
 		r.Code = kafka.ProducerFenced // the cluster aborted it, and older clients don't learn of another epoch

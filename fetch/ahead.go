@@ -72,7 +72,7 @@ func (p *planner) awaited(now time.Duration, events []segment.Event) []*segment.
 	var all []*segment.Location
 	for i := range events {
 		t := p.tracks[events[i].Partition]
-		if t == nil || t.waiting.empty() && (now-t.used > scanIdle || t.history.active(now)) {
+		if t == nil || (t.waiting.empty() && (now-t.used > scanIdle || t.history.active(now))) {
 			continue
 		}
 		for k := range events[i].Locations {

@@ -14,7 +14,7 @@ func (f *fetch) choose() {
 	o := newOrder(f.parts)
 	for some := false; ; {
 		round := o.next()
-		if len(round) == 0 || some && roundBytes(round) > left {
+		if len(round) == 0 || (some && roundBytes(round) > left) {
 			return
 		}
 		for _, p := range round {
@@ -126,7 +126,7 @@ func (o *order) next() []*part {
 // took notes that the next location of a partition was chosen.
 func (o *order) took(p *part) {
 	full := p.chosen >= int64(p.maxBytes)
-	o.full = o.full || full && !p.view.tail
+	o.full = o.full || (full && !p.view.tail)
 	if full || !p.hasMore() {
 		o.leave(p)
 		return

@@ -106,7 +106,7 @@ func (c *cutter) mark(l *segment.Location) (full bool) {
 
 // fits reports whether a batch of n bytes may follow size bytes of records.
 func (c *cutter) fits(size, n int) bool {
-	return int64(size+n) <= c.budget || c.due && size == 0
+	return int64(size+n) <= c.budget || (c.due && size == 0)
 }
 
 // stamp appends a batch with its offset and leader epoch.

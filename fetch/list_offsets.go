@@ -62,7 +62,7 @@ func (h *Handler) findInPieces(ctx context.Context, in segment.Location, from to
 	}
 	var latest *segment.Location
 	for i := range pieces[1:] {
-		if p := &pieces[1+i]; offset == topic.NoOffset && latest == nil || p.MaxTimestamp > at {
+		if p := &pieces[1+i]; (offset == topic.NoOffset && latest == nil) || p.MaxTimestamp > at {
 			latest, at = p, p.MaxTimestamp
 		}
 	}
@@ -136,7 +136,7 @@ func (s *search) batch(ctx context.Context, b record.Batch, base topic.Offset) e
 		return nil
 	case base < s.from:
 		return s.greatest(ctx, b, base)
-	case s.found == topic.NoOffset && s.latest == nil || b.MaxTimestamp() > s.at:
+	case (s.found == topic.NoOffset && s.latest == nil) || b.MaxTimestamp() > s.at:
 		s.latest, s.latestBase, s.at = b, base, b.MaxTimestamp()
 	}
 	return nil

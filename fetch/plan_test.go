@@ -363,7 +363,7 @@ func (m *planned) look(t *rapid.T) {
 	}
 	switch v.verdict {
 	case refused:
-		if v.code != kafka.OffsetOutOfRange || offset >= m.start && offset <= m.leastHigh {
+		if v.code != kafka.OffsetOutOfRange || (offset >= m.start && offset <= m.leastHigh) {
 			t.Fatalf("offset %d refused with %d; the log is [%d,%d), its end was %d", offset, v.code, m.start, m.high(), m.leastHigh)
 		}
 	case atEnd:

@@ -34,7 +34,7 @@ func (s *scan) speed() float64 {
 // lead notes that a consumer reads history from an offset on, and returns how long it should wait for others. window is how many
 // offsets it may be ahead.
 func (t *track) lead(now time.Duration, reader uint64, offset, window topic.Offset) (wait time.Duration) {
-	t.scans = slices.DeleteFunc(t.scans, func(s scan) bool { return now-s.at > scanIdle || s.reader == reader && s.offset > offset })
+	t.scans = slices.DeleteFunc(t.scans, func(s scan) bool { return now-s.at > scanIdle || (s.reader == reader && s.offset > offset) })
 	i := slices.IndexFunc(t.scans, func(s scan) bool { return s.reader == reader })
 	if i < 0 {
 		if len(t.scans) < maxScans {

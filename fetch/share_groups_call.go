@@ -176,6 +176,6 @@ func (s *shareFetch) takeBack(since uint64) {
 func (s *shareFetch) unsettled() bool {
 	return s.has(func(p *sharePart) bool {
 		undelivered := s.session.owed[p.Partition].GetUndelivered()
-		return p.rest != nil || len(undelivered) > 0 && undelivered[len(undelivered)-1].GetLast() != queue.MaxOffset
+		return p.rest != nil || (len(undelivered) > 0 && undelivered[len(undelivered)-1].GetLast() != queue.MaxOffset)
 	})
 }

@@ -106,7 +106,7 @@ func (f *fetch) locate(ctx context.Context, parts []*sharePart) {
 			v := &p.view
 			switch {
 			case p.code != 0 || v.verdict == refused:
-			case v.verdict != ready || v.high <= last || f.committed() && v.stable <= last:
+			case v.verdict != ready || v.high <= last || (f.committed() && v.stable <= last):
 				behind = true
 			case v.locations[len(v.locations)-1].End() <= last && v.bytes >= int64(p.maxBytes) && int64(p.maxBytes) < min(f.maxBytes(), math.MaxInt32/2):
 				p.maxBytes, short = 2*p.maxBytes, true // the control plane's estimate was too low
@@ -264,7 +264,7 @@ func (c *shareCutter) cutLocation(data []byte, l *segment.Location) (ended bool,
 // needed returns a batch without the records that the member doesn't get, if those are at least half of it. Otherwise records that are
 // released, or acquired a few at a time, would be sent and charged with their whole batch each time.
 func (c *shareCutter) needed(b record.Batch, first, end topic.Offset) record.Batch {
-	gets := func(at topic.Offset) bool { return c.overlaps(at, at+1) || c.wantsRest && at > c.last }
+	gets := func(at topic.Offset) bool { return c.overlaps(at, at+1) || (c.wantsRest && at > c.last) }
 	n := int64(0)
 	if c.wantsRest {
 		n = max(0, int64(end-1-c.last))
@@ -286,7 +286,7 @@ const maxTrimmed = 16 << 20
 
 // trim returns a batch with only some of its records. The whole batch is right too, so trim returns that if it can't make a smaller one.
 func (h *Handler) trim(ctx context.Context, b record.Batch, keep func(int, record.Record) bool) record.Batch {
-	if b.Codec() != 0 && len(b) <= smallBatch || h.sched.Wait(ctx, sched.Never, h.inflating) != 0 {
+	if (b.Codec() != 0 && len(b) <= smallBatch) || h.sched.Wait(ctx, sched.Never, h.inflating) != 0 {
 		return b
 	}
 	defer func() { h.inflating <- struct{}{} }()

@@ -16,7 +16,7 @@ func (s *shareFetch) reply() wire.Reply {
 	var parts []*sharePart
 	size := 0
 	for _, p := range s.parts {
-		if s.code != 0 || !p.named && p.code == 0 && p.records.size == 0 {
+		if s.code != 0 || (!p.named && p.code == 0 && p.records.size == 0) {
 			continue
 		}
 		parts, size = append(parts, p), size+p.records.size

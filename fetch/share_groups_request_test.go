@@ -29,7 +29,7 @@ func FuzzShareAcknowledgements(f *testing.F) {
 		next := first
 		for _, a := range r.named[0].acknowledgements {
 			sent := types[min(a.GetLast()-first, int64(len(types)-1))]
-			if a.GetFirst() != next || a.GetType() != int32(sent) || queue.Type(sent) == queue.Renew && !renews {
+			if a.GetFirst() != next || a.GetType() != int32(sent) || (queue.Type(sent) == queue.Renew && !renews) {
 				t.Fatalf("%v of %d to %d become %v", types, first, last, r.named[0].acknowledgements)
 			}
 			next = a.GetLast() + 1

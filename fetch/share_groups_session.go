@@ -90,7 +90,7 @@ func (s *shareFetch) begin() (before *shareFetch) {
 	switch {
 	case s.epoch == epochInitial && s.fetches:
 		x = s.open(key, x)
-	case s.epoch == epochInitial || x != nil && s.epoch != epochFinal && s.epoch != x.next:
+	case s.epoch == epochInitial || (x != nil && s.epoch != epochFinal && s.epoch != x.next):
 		s.code = kafka.InvalidShareSessionEpoch
 	case x == nil:
 		s.code = kafka.ShareSessionNotFound
@@ -113,7 +113,7 @@ func (s *shareFetch) open(key shareKey, x *shareSession) *shareSession {
 	if x != nil && x.from.Conn == s.from.Conn {
 		others--
 	}
-	if x == nil && len(ss.byKey) >= cfg.MaxSessions || others >= cfg.MaxConnSessions {
+	if (x == nil && len(ss.byKey) >= cfg.MaxSessions) || others >= cfg.MaxConnSessions {
 		s.code, s.reason = kafka.ShareSessionLimitReached, fmt.Sprintf("an agent keeps %d share sessions, and %d of one connection", cfg.MaxSessions, cfg.MaxConnSessions)
 		return nil
 	}
@@ -176,7 +176,7 @@ func (s *shareFetch) end() {
 		s.session.latest = nil
 	}
 	// While the control plane doesn't answer, a client could name ever more partitions.
-	if x := s.session; s.code != 0 || len(x.owed) > len(x.members)+queuepb.MaxPartitions || s.epoch == epochFinal && x.holds() {
+	if x := s.session; s.code != 0 || len(x.owed) > len(x.members)+queuepb.MaxPartitions || (s.epoch == epochFinal && x.holds()) {
 		s.h.abandon(x)
 	}
 	s.h.mu.Unlock()

@@ -88,7 +88,7 @@ func (p *planner) wait(w *waiter, partitions []topic.Partition) {
 	for i, part := range partitions {
 		w.nodes[i].w = w
 		t := p.tracks[part]
-		if t == nil || t.waiting.root.prev != nil && t.waiting.root.prev.w == w {
+		if t == nil || (t.waiting.root.prev != nil && t.waiting.root.prev.w == w) {
 			continue // not tracked, or named twice
 		}
 		t.waiting.push(&w.nodes[i])

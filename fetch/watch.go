@@ -53,7 +53,7 @@ func (t *tail) event(now time.Duration, ev *segment.Event, keep int) (bytes int6
 	before, high := len(t.recent), t.high
 	first := !t.confirmed
 	t.raise(ev.LogStart, ev.HighWatermark, ev.LastStable())
-	if n := len(t.recent); ev.Reset || !t.live && n > 0 && t.recent[n-1].End() != ev.HighWatermark {
+	if n := len(t.recent); ev.Reset || (!t.live && n > 0 && t.recent[n-1].End() != ev.HighWatermark) {
 		t.forgetRecent() // transactions may have been aborted between this event and the one before
 	}
 	t.live, t.decided = true, ev.LastStable()

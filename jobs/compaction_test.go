@@ -124,7 +124,7 @@ func TestCompacts(t *testing.T) {
 					}
 					parts = parts || strings.HasPrefix(asked, "multipart")
 				}
-				if tc.gets > 0 && gets != tc.gets || parts != tc.parts {
+				if (tc.gets > 0 && gets != tc.gets) || parts != tc.parts {
 					t.Errorf("%d GETs, in parts %t", gets, parts)
 				}
 			})

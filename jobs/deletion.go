@@ -30,7 +30,7 @@ func (w *Worker) delete(ctx context.Context, store Store, t Task) (left []uint32
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		if over || err != nil && !errors.Is(err, objstore.ErrNotFound) {
+		if over || (err != nil && !errors.Is(err, objstore.ErrNotFound)) {
 			left = append(left, uint32(i))
 			errs = append(errs, err)
 		}

@@ -107,7 +107,7 @@ func (t *keyTable) touch(keys []hashed) (all uint32) {
 // find returns the slot of a key, or the empty one where it belongs.
 func (t *keyTable) find(h *keyHash) *keyHash {
 	for i := t.home(h); ; i = t.after(i) {
-		if s := t.slot(i); s.empty() || s[2] == h[2] && s[1] == h[1] && s[0] == h[0] {
+		if s := t.slot(i); s.empty() || (s[2] == h[2] && s[1] == h[1] && s[0] == h[0]) {
 			return s
 		}
 	}

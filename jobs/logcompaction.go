@@ -149,11 +149,11 @@ func (k *keyed) write(ctx context.Context) error {
 	var changed []input
 	for i := 0; i < len(k.inputs); {
 		from, bytes, change, bad := i, int64(0), false, false
-		for ; i < len(k.inputs) && (i == from || k.inputs[i].inside || !bad && k.joins(from, i, bytes)); i++ {
+		for ; i < len(k.inputs) && (i == from || k.inputs[i].inside || (!bad && k.joins(from, i, bytes))); i++ {
 			in := &k.inputs[i]
 			bytes += int64(in.Length)
 			bad = bad || in.bad
-			change = change || !in.Stamped && in.Length > 0 || k.gone.any(in.number, in.number+int64(in.Records))
+			change = change || (!in.Stamped && in.Length > 0) || k.gone.any(in.number, in.number+int64(in.Records))
 		}
 		if change && !bad {
 			k.inputs[i-1].last = true
@@ -177,7 +177,7 @@ func (k *keyed) emptied(in *input) bool {
 // given bytes so far. A damaged location can't.
 func (k *keyed) joins(from, i int, bytes int64) bool {
 	first, in := &k.inputs[from], &k.inputs[i]
-	for at := i; at == i || at < len(k.inputs) && k.inputs[at].inside; at++ {
+	for at := i; at == i || (at < len(k.inputs) && k.inputs[at].inside); at++ {
 		if k.inputs[at].bad {
 			return false
 		}

@@ -143,7 +143,7 @@ func TestManyKeys(t *testing.T) {
 		bucket.faults = nil
 		l.clean(l.end, run.Tombstones)
 		read := l.read(t, 0)
-		if clean := got.Partitions[0].End == l.end; clean != (reads >= 0) || clean && !slices.Equal(read, l.want) {
+		if clean := got.Partitions[0].End == l.end; clean != (reads >= 0) || (clean && !slices.Equal(read, l.want)) {
 			t.Fatalf("clean: %v, with %d records, and the model has %d", clean, len(read), len(l.want))
 		}
 		if !maps.Equal(values(read), values(l.want)) {

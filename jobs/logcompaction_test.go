@@ -96,7 +96,7 @@ func (l *keptLog) clean(end, tombstones topic.Offset) {
 		}
 	}
 	l.want = slices.DeleteFunc(l.want, func(r kept) bool {
-		return r.offset < end && (r.Key == "" || r.offset < latest[r.Key] || r.Value == "" && r.offset < tombstones)
+		return r.offset < end && (r.Key == "" || r.offset < latest[r.Key] || (r.Value == "" && r.offset < tombstones))
 	})
 }
 

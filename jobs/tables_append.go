@@ -242,7 +242,7 @@ func (j *tableJob) append(ctx context.Context) error {
 	}
 	j.result.Partitions = slices.Clone(j.partitions) // also if there were only markers or aborted records
 	for i, p := range j.partitions {
-		j.result.Backlog = j.result.Backlog || p.Next < j.Plans[i].LastStable && p.Next > j.Partitions[i].Next
+		j.result.Backlog = j.result.Backlog || (p.Next < j.Plans[i].LastStable && p.Next > j.Partitions[i].Next)
 	}
 	return nil
 }

@@ -82,7 +82,7 @@ func (j *tableJob) keptFrom(partition int32, timestamp int64, dated bool) topic.
 		return 0
 	}
 	keep := j.Settings.Retention
-	if keep == table.Forever || keep > 0 && dated && timestamp > j.now-keep.Milliseconds() {
+	if keep == table.Forever || (keep > 0 && dated && timestamp > j.now-keep.Milliseconds()) {
 		return j.partitions[partition].Deleted
 	}
 	return max(j.partitions[partition].Deleted, j.Plans[partition].LogStart)
@@ -128,7 +128,7 @@ func (j *tableJob) toRewrite(files []iceberg.DataFile) (groups [][]iceberg.DataF
 		}
 	}
 	for _, c := range classes {
-		if n := len(small[c]); n >= mergeAtOnce || c.tier == pastDay && n > 1 || c.tier == toSplit {
+		if n := len(small[c]); n >= mergeAtOnce || (c.tier == pastDay && n > 1) || c.tier == toSplit {
 			slices.SortStableFunc(small[c], func(a, b iceberg.DataFile) int { return cmp.Compare(a.Offsets[0].First, b.Offsets[0].First) })
 			groups = append(groups, small[c])
 		}

@@ -14,7 +14,7 @@ const maxPromotedFiles = 2000
 // promote rewrites a table in which a field has got a column with a wider type for its numbers, and gives that column the field's name.
 // Readers see the new rows and the rewrite at once, because a task changes the pointer once. A larger table keeps both columns.
 func (j *tableJob) promote(ctx context.Context) error {
-	if !j.grown && !j.Maintain || j.late() {
+	if (!j.grown && !j.Maintain) || j.late() {
 		return nil
 	}
 	if totals := j.table.Totals(); totals.Bytes > maxRewritten || totals.Files > maxPromotedFiles || j.converter.Promotion(nil) == nil {

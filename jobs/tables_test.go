@@ -268,7 +268,7 @@ func TestManyDaysDontOutlastTheLease(t *testing.T) {
 				t.Fatalf("after %s: %+v", time.Since(began), r)
 			}
 			for _, w := range []*table.Work{&first, &second} {
-				if rows := len(b.rows(w)); (rows == days) != (w.Partitions[0].Erased == days) || !backlog && rows != days {
+				if rows := len(b.rows(w)); (rows == days) != (w.Partitions[0].Erased == days) || (!backlog && rows != days) {
 					t.Fatalf("%d rows, %+v", rows, w.Partitions)
 				}
 			}

@@ -95,7 +95,7 @@ func (w *Writer) mayAcknowledge(s *share) bool {
 func (w *Writer) Reply(now Now, r *segment.Reply) {
 	w.now = now
 	s := w.shares[r.Share]
-	if s == nil || r.Session != w.session.ID || w.phase != live && w.phase != resolving {
+	if s == nil || r.Session != w.session.ID || (w.phase != live && w.phase != resolving) {
 		return
 	}
 	w.lastReply, w.resends = now.At, 0

@@ -127,7 +127,7 @@ func (s *sequencer) apply(c *segment.Commit) (r segment.Reply, lost bool) {
 	s.commits = append(s.commits, *c)
 	key := fmt.Sprintf("%d/%s/%d", c.Session, c.Share, c.Sequence)
 	r = segment.Reply{Session: c.Session, Share: c.Share, Sequence: c.Sequence, Last: s.last[c.Share]}
-	if a, ok := s.answers[key]; ok || c.Session == s.session && c.Sequence <= s.last[c.Share] {
+	if a, ok := s.answers[key]; ok || (c.Session == s.session && c.Sequence <= s.last[c.Share]) {
 		r.Outcome, r.Answers = segment.Answered, a
 		return r, false
 	}

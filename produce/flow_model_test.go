@@ -177,7 +177,7 @@ func (m *model) step(start time.Time, id int64) {
 // send sends a request, if a batch is due.
 func (m *model) send(now time.Time, id int64) bool {
 	perBatch := max(1, (m.batch-61)/(m.size+9))
-	due := func(q []time.Time) bool { return len(q) >= perBatch || len(q) > 0 && now.Sub(q[0]) >= m.linger }
+	due := func(q []time.Time) bool { return len(q) >= perBatch || (len(q) > 0 && now.Sub(q[0]) >= m.linger) }
 	if !slices.ContainsFunc(m.queues, due) {
 		return false
 	}
@@ -186,7 +186,7 @@ func (m *model) send(now time.Time, id int64) bool {
 	for _, i := range m.random.Perm(m.partitions) {
 		q := m.queues[i]
 		n := min(len(q), perBatch)
-		if n == 0 || m.single && !due(q) || len(parts) > 0 && (m.single || (len(records)+n)*m.size > held.AdvisedRequest) {
+		if n == 0 || (m.single && !due(q)) || (len(parts) > 0 && (m.single || (len(records)+n)*m.size > held.AdvisedRequest)) {
 			continue
 		}
 		parts = append(parts, part{"events", int32(i), recordtest.Batch(recordtest.Options{

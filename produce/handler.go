@@ -142,7 +142,7 @@ func (h *Handler) accept(ctx context.Context, p *pending, client *aclgate.Client
 		if r == nil {
 			found, r = h.findTopic(ctx, p.req.Acks, t)
 		}
-		if byID && (r == nil && found.ID != t.TopicID || r != nil && r.code == kafka.UnknownTopicOrPartition) {
+		if byID && ((r == nil && found.ID != t.TopicID) || (r != nil && r.code == kafka.UnknownTopicOrPartition)) {
 			r = unknownID(t.TopicID) // the topic was deleted between the two lookups
 		}
 		for pi := range t.Partitions {

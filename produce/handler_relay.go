@@ -81,7 +81,7 @@ func (h *Handler) checkRelayed(ctx context.Context, b *relayedBatch, in *relay.B
 	if bad := checkProducer(bytes); bad != nil {
 		return bad
 	}
-	if bytes.IsControl() || in.Transaction != 0 && bytes.ProducerID() < 0 {
+	if bytes.IsControl() || (in.Transaction != 0 && bytes.ProducerID() < 0) {
 		return refuse(kafka.InvalidRecord, "no client may send this batch")
 	}
 	b.batch = Batch{

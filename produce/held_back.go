@@ -73,7 +73,7 @@ func (m *measure) add(batches []*Batch, before, after int, l held.Library) {
 
 // bufferOf returns how many records a library buffers by default, if it has had exactly so many in flight and never more. Otherwise it is 0.
 func bufferOf(l held.Library, most int) int {
-	if l == held.Librdkafka && most == 100_000 || l == held.FranzGo && (most == 10_000 || most == 50_000) { // by version
+	if (l == held.Librdkafka && most == 100_000) || (l == held.FranzGo && (most == 10_000 || most == 50_000)) { // by version
 		return most
 	}
 	return 0
@@ -94,7 +94,7 @@ func (f *flow) judge(now time.Duration) *held.Producer {
 	gain := (time.Duration(m.saved/took.Seconds()*float64(time.Second)) - held.AdvisedLinger/2).Truncate(10 * time.Millisecond)
 	full := m.filled >= leastStalls && bufferOf(f.library, m.mostRecords) > 0
 	switch {
-	case full && (f.library == held.Librdkafka && f.limit > window || m.bytes/m.filled <= window*largeRequest):
+	case full && ((f.library == held.Librdkafka && f.limit > window) || m.bytes/m.filled <= window*largeRequest):
 		p.Cause, p.Possible = held.Buffer, 2*p.Bytes
 	case f.library == held.Librdkafka:
 		// With idempotence, it mostly has one request in flight for a partition, so a linger helps only if partitions share the five.

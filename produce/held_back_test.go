@@ -46,7 +46,7 @@ func TestHeldBackProducersGainWhatIsPromised(t *testing.T) {
 			worst := func(m *model) time.Duration { return m.took[len(m.took)-1] }
 			t.Logf("%+v: %d to %d B/s, median %v to %v, worst %v to %v", p, before.bytesASecond(), after.bytesASecond(), before.median(), after.median(),
 				worst(before), worst(after))
-			if c.cause == held.Linger && after.median() > before.median()-p.Wait || c.cause == held.Partitions && worst(after) > worst(before)/2 ||
+			if (c.cause == held.Linger && after.median() > before.median()-p.Wait) || (c.cause == held.Partitions && worst(after) > worst(before)/2) ||
 				after.bytesASecond() < p.Possible*9/10 {
 				t.Error("the gain is less than promised")
 			}

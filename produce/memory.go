@@ -34,7 +34,7 @@ func (m *memoryBudget) fits(claims []claim) bool {
 	for _, c := range claims {
 		total += c.bytes
 		held, known := m.shares[c.share]
-		several = several || !known && len(m.shares) > 0
+		several = several || (!known && len(m.shares) > 0)
 		if several && held > 0 && held+c.bytes > m.limit/4 {
 			return false
 		}

@@ -37,7 +37,7 @@ func checkSpans(t *testing.T, c *segment.Commit) (from []int64) {
 	t.Helper()
 	size := 0
 	for i, s := range c.Spans {
-		if r := c.Manifest.Rows[s.Row]; r.Records != s.Offsets || r.MaxTimestamp != s.From || i > 0 && s.Row <= c.Spans[i-1].Row {
+		if r := c.Manifest.Rows[s.Row]; r.Records != s.Offsets || r.MaxTimestamp != s.From || (i > 0 && s.Row <= c.Spans[i-1].Row) {
 			t.Fatalf("the span %v has the row %+v", s, r)
 		}
 		from, size = append(from, s.From), size+proto.Size(s)

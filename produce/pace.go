@@ -35,10 +35,10 @@ func (f *flow) decidePace(now time.Duration, batches []*Batch) {
 		p.unfit = p.unfit || b.Share != p.share || b.Bytes.IsTransactional()
 	}
 	switch {
-	case p.unfit || f.limit != window || s.open && s.bunched(f.cfg) && !s.caughtUp:
+	case p.unfit || f.limit != window || (s.open && s.bunched(f.cfg) && !s.caughtUp):
 		p.streak, p.until = 0, 0
 	case !s.open:
-	case now < p.until || s.bunched(f.cfg) && p.streak > 0: // after one stall, the lag is known
+	case now < p.until || (s.bunched(f.cfg) && p.streak > 0): // after one stall, the lag is known
 		p.streak, p.until = 0, now+paceIntervals*f.cfg.FlushInterval
 	case s.bunched(f.cfg):
 		p.streak++

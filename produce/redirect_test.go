@@ -29,7 +29,7 @@ func TestRedirect(t *testing.T) {
 		res := ask(-1)
 		for i, want := range []int16{kafka.NotLeaderForPartition, kafka.NotLeaderForPartition, 0} {
 			p := res.Topics[0].Partitions[i]
-			if p.ErrorCode != want || want != 0 && (p.CurrentLeader.LeaderID != 7 || p.CurrentLeader.LeaderEpoch != 3) {
+			if p.ErrorCode != want || (want != 0 && (p.CurrentLeader.LeaderID != 7 || p.CurrentLeader.LeaderEpoch != 3)) {
 				t.Errorf("partition %d: code %d, leader %+v", p.Partition, p.ErrorCode, p.CurrentLeader)
 			}
 		}

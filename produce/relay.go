@@ -53,7 +53,7 @@ func (l *load) add(now time.Duration, b *Batch, cfg *Config) {
 	if window := interval / loadIntervals; window != l.window {
 		often, little := l.busy >= loadIntervals/2, l.bytes <= loadIntervals*cfg.FlushBytes/8
 		stays := l.light && l.busy > 1
-		*l = load{light: window == l.window+1 && !l.own && (stays || often && little), window: window}
+		*l = load{light: window == l.window+1 && !l.own && (stays || (often && little)), window: window}
 	}
 	if l.busy == 0 || interval != l.interval {
 		l.busy++

@@ -66,7 +66,7 @@ func TestProduceAnswersEachPartition(t *testing.T) {
 			if p[i].ErrorCode != w.code || p[i].BaseOffset != w.offset {
 				t.Errorf("partition %d: code %d offset %d, want %d and %d", i, p[i].ErrorCode, p[i].BaseOffset, w.code, w.offset)
 			}
-			if got := p[i].ErrorMessage; (got == nil) != (w.text == "") || got != nil && !strings.Contains(*got, w.text) {
+			if got := p[i].ErrorMessage; (got == nil) != (w.text == "") || (got != nil && !strings.Contains(*got, w.text)) {
 				t.Errorf("partition %d: message %v, want one with %q", i, got, w.text)
 			}
 		}

@@ -217,7 +217,7 @@ func (c *Client) loginAt(ctx context.Context, n node, trailer *metadata.MD) (*to
 	}
 	var first error
 	for i, source := range c.login.auth.Sources {
-		if !slices.Contains(begun.GetMethods(), source.Method()) || source.Method() == identity.MethodMTLS && !c.hasCertificate() {
+		if !slices.Contains(begun.GetMethods(), source.Method()) || (source.Method() == identity.MethodMTLS && !c.hasCertificate()) {
 			continue
 		}
 		if first != nil { // a nonce is valid only once

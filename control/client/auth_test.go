@@ -213,7 +213,7 @@ func TestLoginMethodsAreTriedInOrder(t *testing.T) {
 		"mtls without its TLS": {Auth{Sources: []identity.Source{identity.NewCertificate()}}, []string{"mtls"}, 0, nil, ErrDenied},
 	} {
 		d := &authServer{methods: c.offer, refuse: c.refuse, renew: time.Hour}
-		if err := ask(t, d.client(t, &c.auth)); !errors.Is(err, c.err) || c.err == nil && err != nil {
+		if err := ask(t, d.client(t, &c.auth)); !errors.Is(err, c.err) || (c.err == nil && err != nil) {
 			t.Errorf("%s: %v", what, err)
 		}
 		if !slices.Equal(d.proofs, c.proofs) {

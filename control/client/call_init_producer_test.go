@@ -34,7 +34,7 @@ func TestProcessReplacesExactlyTheOneBefore(t *testing.T) {
 		}
 		for i, r := range c.requests {
 			checked := i < maxCheckedInits
-			if r.GetChecked() != checked || checked && i > 0 && (r.GetReplaces().GetProducerId() != 7 || r.GetReplaces().GetEpoch() != int32(i)) || !checked && r.GetReplaces() != nil {
+			if r.GetChecked() != checked || (checked && i > 0 && (r.GetReplaces().GetProducerId() != 7 || r.GetReplaces().GetEpoch() != int32(i))) || (!checked && r.GetReplaces() != nil) {
 				t.Errorf("request %d of %d is %v", i, want, r)
 			}
 		}

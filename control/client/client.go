@@ -228,7 +228,7 @@ func (f *fault) mayRetry(r retryPolicy) bool {
 	if r == onlyIfRefused && !f.refused {
 		return false
 	}
-	return f.transient || f.ended && r != always
+	return f.transient || (f.ended && r != always)
 }
 
 // attempt calls the node that answered last. If that does not lead, the next attempt uses the leader.

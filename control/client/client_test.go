@@ -245,7 +245,7 @@ func TestWhatIsRepeated(t *testing.T) {
 	} {
 		s := &script{attempts: c.attempts}
 		body, err := serve(t, s).Call(t.Context(), TunnelCall{Key: c.key, Body: []byte("x"), ClientID: "\xff"})
-		if !errors.Is(err, c.err) || c.err == nil && (err != nil || string(body) != "x") {
+		if !errors.Is(err, c.err) || (c.err == nil && (err != nil || string(body) != "x")) {
 			t.Errorf("%s: %q, %v", name, body, err)
 		}
 		if s.seen != c.seen {
@@ -346,7 +346,7 @@ func TestCommitStreamOpensAtTheLeader(t *testing.T) {
 				t.Fatal(err)
 			}
 			r, err := s.Recv()
-			if outcome == segment.Answered && (err != nil || r.Sequence != 2) || outcome == 99 && !errors.Is(err, ErrInternal) {
+			if (outcome == segment.Answered && (err != nil || r.Sequence != 2)) || (outcome == 99 && !errors.Is(err, ErrInternal)) {
 				t.Errorf("outcome %d: %+v %v", outcome, r, err)
 			}
 		}

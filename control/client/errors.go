@@ -95,8 +95,8 @@ func DenialReason(err error) (reason string, ok bool) {
 // unknownCall reports whether a control node lacks the service, the method or the Kafka request of a call. gRPC also gives the code
 // Unimplemented to the 404 of a web server.
 func unknownCall(s *status.Status) bool {
-	return s.Code() == codes.Unimplemented && !strings.Contains(s.Message(), "HTTP status") ||
-		s.Code() == codes.InvalidArgument && strings.Contains(s.Message(), unsupportedRequest)
+	return (s.Code() == codes.Unimplemented && !strings.Contains(s.Message(), "HTTP status")) ||
+		(s.Code() == codes.InvalidArgument && strings.Contains(s.Message(), unsupportedRequest))
 }
 
 // unsupportedRequest is how the tunnels of all versions refuse an API key or version that they don't know.

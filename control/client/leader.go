@@ -222,7 +222,7 @@ func (c *Client) askAll(all []node, answered bool) (leader *node, trouble []stri
 	for _, n := range all {
 		asking.Go(func() {
 			leads, err := c.meet(ctx, n)
-			leads = leads || c.nodes.mayBeBalancer(n) && c.redial(n)
+			leads = leads || (c.nodes.mayBeBalancer(n) && c.redial(n))
 			answers <- answer{n, leads, err}
 		})
 	}

@@ -10,7 +10,7 @@ func Once(key int32) bool { return kafka.Tunnelled(key).Effect == kafka.FailsTwi
 // would not repeat the assignment that the first answer had.
 func OnceIn(key, version int32) bool {
 	effect := kafka.Tunnelled(key).Effect
-	return Once(key) || effect == kafka.AnswersOnce || effect == kafka.ChangesTransaction && version <= 4
+	return Once(key) || effect == kafka.AnswersOnce || (effect == kafka.ChangesTransaction && version <= 4)
 }
 
 // Changes reports whether a Kafka request changes something, so that a late copy could undo a newer decision. A late Heartbeat or SyncGroup

@@ -38,7 +38,7 @@ type ConsumerHeartbeat struct {
 
 // full reports whether the member sends all that it knows, as it does after an error.
 func (h *ConsumerHeartbeat) full() bool {
-	return h.Epoch == 0 || h.RebalanceTimeoutMs != -1 && (h.Names != nil || h.Regex != nil) && h.Owned != nil
+	return h.Epoch == 0 || (h.RebalanceTimeoutMs != -1 && (h.Names != nil || h.Regex != nil) && h.Owned != nil)
 }
 
 // ConsumerReply answers a ConsumerHeartbeat.

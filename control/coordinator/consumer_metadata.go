@@ -80,7 +80,7 @@ func (r *metadataReader) list(data []byte) (list []byte, ok bool) {
 // assignment reads what the leader of a classic group has assigned to a member.
 func (r *metadataReader) assignment(data []byte) (a kmsg.ConsumerMemberAssignment, ok bool) {
 	r.bytes += len(data)
-	ok = len(data) == 0 || r.bytes <= maxPartitionBytesRead && a.ReadFrom(data) == nil
+	ok = len(data) == 0 || (r.bytes <= maxPartitionBytesRead && a.ReadFrom(data) == nil)
 	return a, ok
 }
 

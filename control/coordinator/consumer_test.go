@@ -161,7 +161,7 @@ func (b *bed) classicBeat(member string, generation int32) int16 {
 
 func (b *bed) has(member string) bool {
 	g, classic := b.m.consumers["g"], b.m.groups["g"]
-	return g != nil && g.members[member] != nil || classic != nil && classic.byID[member] != nil
+	return (g != nil && g.members[member] != nil) || (classic != nil && classic.byID[member] != nil)
 }
 
 func named(partitions []topic.Partition) (all []kmsg.ConsumerMemberAssignmentTopic) {
@@ -195,7 +195,7 @@ func TestConsumerScripts(t *testing.T) {
 			for line := range strings.Lines(d.Input) {
 				words := strings.Fields(line)
 				fmt.Fprintln(&out, ">", strings.Join(words, " "))
-				hold = words[0] == "hold" || hold && words[0] != "store"
+				hold = words[0] == "hold" || (hold && words[0] != "store")
 				b.run(append(words, "", ""), func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) })
 				for !hold && len(b.stores) > 0 {
 					b.persist(true, 0)
@@ -218,7 +218,7 @@ func (b *bed) run(words []string, say func(string, ...any)) {
 	if options["topics"] != "" {
 		names = strings.Split(options["topics"], ",")
 	}
-	if options["owns"] != "" || words[0] == "beat" && n == 0 {
+	if options["owns"] != "" || (words[0] == "beat" && n == 0) {
 		owned = []topic.Partition{}
 	}
 	for p := range strings.SplitSeq(options["owns"], ",") {
@@ -378,7 +378,7 @@ func TestI14OneOwner(t *testing.T) {
 			}
 			for step := range 400 {
 				for _, c := range clients {
-					c.fenced = c.fenced || c.classic && len(c.reads) > 0 && !b.has(c.id)
+					c.fenced = c.fenced || (c.classic && len(c.reads) > 0 && !b.has(c.id))
 				}
 				i := rng.IntN(len(clients))
 				switch c, k := clients[i], rng.IntN(100); {

@@ -245,7 +245,7 @@ func (g *group) check(id, instance string) (*member, int16) {
 		return nil, kafka.FencedInstanceID
 	}
 	m := g.byID[id]
-	if m == nil || instance != "" && g.static[instance] == nil {
+	if m == nil || (instance != "" && g.static[instance] == nil) {
 		return nil, kafka.UnknownMemberID
 	}
 	return m, kafka.None

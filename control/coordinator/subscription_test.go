@@ -89,7 +89,7 @@ func FuzzTopicNames(f *testing.F) {
 	f.Fuzz(func(t *testing.T, list []byte) {
 		var names []string
 		n, size := topicNames(list, 100, func(name []byte) { names = append(names, string(name)) })
-		if size > len(list) || n > 100 || size > 0 && n != len(names) {
+		if size > len(list) || n > 100 || (size > 0 && n != len(names)) {
 			t.Fatalf("%d names in %d of %d bytes, and %d were read", n, size, len(list), len(names))
 		}
 		want := kmsg.NewConsumerMemberMetadata()

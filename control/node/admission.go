@@ -57,7 +57,7 @@ func (a *Admission) check() error {
 	}
 	for _, pair := range a.JWKS {
 		invited, _, _ := strings.Cut(pair, "=") // invitations add the issuers of Google and Azure while the node runs
-		if identity.MethodOfIssuer(invited) == identity.MethodOIDC && !slices.ContainsFunc(a.Issuers, func(issuer string) bool { return strings.HasPrefix(pair, issuer+"=") }) || invited == pair {
+		if (identity.MethodOfIssuer(invited) == identity.MethodOIDC && !slices.ContainsFunc(a.Issuers, func(issuer string) bool { return strings.HasPrefix(pair, issuer+"=") })) || invited == pair {
 			faults = append(faults, fmt.Errorf("--oidc-jwks %q: write ISSUER=URL, with an issuer of --oidc-issuer, of Google or of Azure", pair))
 		}
 	}

@@ -33,7 +33,7 @@ func TestIssuersOfOtherClouds(t *testing.T) {
 		if err == nil {
 			_, err = c.admission.methods(false, time.Now)
 		}
-		if (err == nil) != (c.says == "") || err != nil && !strings.Contains(err.Error(), c.says) {
+		if (err == nil) != (c.says == "") || (err != nil && !strings.Contains(err.Error(), c.says)) {
 			t.Errorf("%+v: %v, want %q", c.admission, err, c.says)
 		}
 	}

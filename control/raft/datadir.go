@@ -84,7 +84,7 @@ func takeLock(file *os.File) error {
 		return err
 	}
 	named, err := os.Stat(file.Name())
-	if errors.Is(err, os.ErrNotExist) || err == nil && !os.SameFile(locked, named) {
+	if errors.Is(err, os.ErrNotExist) || (err == nil && !os.SameFile(locked, named)) {
 		return ErrInUse
 	}
 	return err

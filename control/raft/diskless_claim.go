@@ -120,7 +120,7 @@ func (d *Diskless) newestClaim(ctx context.Context) (found clusterObject, err er
 			err = c.read(ctx, c.key, &found)
 		}
 	}
-	if errors.Is(err, errUnexpectedContent) || err == nil && found.ClusterID == "" {
+	if errors.Is(err, errUnexpectedContent) || (err == nil && found.ClusterID == "") {
 		return found, fmt.Errorf("%w: %s is not a cluster object: use another prefix", ErrSuperseded, c.key)
 	}
 	for err == nil {

@@ -220,7 +220,7 @@ func (d *Diskless) chooseSuccessor(ctx context.Context, to string) (Report, erro
 		var known []heard
 		d.set(func() { known = slices.Collect(maps.Values(d.standbys)) })
 		known = slices.DeleteFunc(known, func(h heard) bool { // one without an entry is still reading the snapshot
-			return time.Since(h.at) > standbyGone/2 || h.Last == 0 || to != "" && quorum.NodeID(h.RaftID) != to
+			return time.Since(h.at) > standbyGone/2 || h.Last == 0 || (to != "" && quorum.NodeID(h.RaftID) != to)
 		})
 		if len(known) == 0 {
 			break

@@ -82,7 +82,7 @@ func (f *machine) awaitJournal(logs []*hraft.Log) (over error) {
 	}
 	w.Add(journalEntries(logs)...)
 	err := w.Wait(context.Background())
-	if errors.Is(err, journal.ErrClosed) || errors.Is(err, journal.ErrForeign) && !f.several() || err != nil && f.stopping() {
+	if errors.Is(err, journal.ErrClosed) || (errors.Is(err, journal.ErrForeign) && !f.several()) || (err != nil && f.stopping()) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.broken = err

@@ -94,7 +94,7 @@ func (n *Node) openJournal(ctx context.Context, place journal.Place, policy jour
 		}
 	})
 	n.workers.Go(func() { n.writeStates(ctx, w) })
-	return len(missing) > 0 || last != nil && last.Sync && !policy.Sync, nil
+	return len(missing) > 0 || (last != nil && last.Sync && !policy.Sync), nil
 }
 
 // deposed reports whether an error of the journal only means that another node leads and has continued it.

@@ -301,7 +301,7 @@ func (n *Node) takeSnapshots(ctx context.Context) {
 func (n *Node) snapshotDue(now time.Duration) bool {
 	oldest := n.machine.pending.Load()
 	return n.machine.bytes.Load() >= max(n.config.SnapshotBytes, n.machine.size.Load()) ||
-		oldest != 0 && now-time.Duration(oldest) >= n.config.SnapshotAge
+		(oldest != 0 && now-time.Duration(oldest) >= n.config.SnapshotAge)
 }
 
 func (n *Node) pause(ctx context.Context, d time.Duration) {

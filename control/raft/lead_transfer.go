@@ -60,7 +60,7 @@ func (n *Node) successor(to string, attempt int) (hraft.Server, error) {
 		return hraft.Server{}, ErrNotLeader
 	}
 	others := slices.DeleteFunc(servers, func(s hraft.Server) bool {
-		return s.Suffrage != hraft.Voter || s.ID == n.identity.raftID() || to != "" && nodeOf(s.ID) != to
+		return s.Suffrage != hraft.Voter || s.ID == n.identity.raftID() || (to != "" && nodeOf(s.ID) != to)
 	})
 	switch {
 	case len(others) == 0 && to == "":

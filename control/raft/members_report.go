@@ -117,7 +117,7 @@ func (n *Node) Reports() (all []Report, complete bool) {
 
 // HearsLeader reports whether this node leads, or has heard from the leader just now.
 func (n *Node) HearsLeader() bool {
-	return n.ledTerm.Load() != 0 || n.Leader().ID != "" && time.Since(n.raft.LastContact()) < quietLeader
+	return n.ledTerm.Load() != 0 || (n.Leader().ID != "" && time.Since(n.raft.LastContact()) < quietLeader)
 }
 
 // Silent returns the other nodes that this one has not heard from for a while.

@@ -58,7 +58,7 @@ func find(peers []Peer, id string) *Peer {
 
 // checkFounders refuses numbers of nodes that make a cluster no safer than it would be with one node fewer.
 func checkFounders(n int) error {
-	if n > 5 || n%2 == 0 && n > 0 {
+	if n > 5 || (n%2 == 0 && n > 0) {
 		return fmt.Errorf("%d nodes: a new cluster has 1, 3 or 5 (with 3, one may fail; with 4, still only one)", n)
 	}
 	return nil

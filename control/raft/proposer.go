@@ -131,7 +131,7 @@ func (p *proposer) append(group string, mine *Pending) error {
 		return ErrNotLeader
 	}
 	own, all := p.queue.SizeOf(group), p.queue.Size()
-	if all+mine.size > p.queueBytes || group != "" && own > 0 && !fair.Admits(own, mine.size, all, p.queueBytes) {
+	if all+mine.size > p.queueBytes || (group != "" && own > 0 && !fair.Admits(own, mine.size, all, p.queueBytes)) {
 		return fmt.Errorf("%w (%d B)", ErrOverloaded, all)
 	}
 	p.queue.Push(group, mine, mine.size)

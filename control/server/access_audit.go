@@ -158,7 +158,7 @@ func (s *service) countRefused(r *controlpb.CommitRequest, reply segment.Reply) 
 		d.Reason = "no grant lets it write to the topic"
 		for i, a := range reply.Answers {
 			id := m.Rows[i].Partition.Topic
-			if !denied(a) || i > 0 && denied(reply.Answers[i-1]) && m.Rows[i-1].Partition.Topic == id {
+			if !denied(a) || (i > 0 && denied(reply.Answers[i-1]) && m.Rows[i-1].Partition.Topic == id) {
 				continue
 			}
 			d.Topic = id.String()
@@ -210,7 +210,7 @@ func (s *service) countUsage(ctx context.Context, x *control.Session, r *control
 
 // countDenied counts a call that failed because the caller was not allowed or not authenticated.
 func (s *service) countDenied(ctx context.Context, method string, err error) {
-	if !errors.Is(err, errDenied) && !errors.Is(err, errUnproven) || s.term.Load() == nil {
+	if (!errors.Is(err, errDenied) && !errors.Is(err, errUnproven)) || s.term.Load() == nil {
 		return
 	}
 	who, unknown := s.callerOf(ctx)

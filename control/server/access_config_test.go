@@ -194,14 +194,14 @@ func TestI6ReadsNeedAGrant(t *testing.T) {
 	plans, err := w.reading.Plan(t.Context(), queries)
 	must(t, err)
 	for i, want := range []int16{0, 29, 29, 100} {
-		if p := plans[i]; p.Code != want || (want != 0) != (len(p.Locations) == 0) || want != 0 && p.HighWatermark > 0 {
+		if p := plans[i]; p.Code != want || (want != 0) != (len(p.Locations) == 0) || (want != 0 && p.HighWatermark > 0) {
 			t.Errorf("plan %d: %+v, want code %d", i, p, want)
 		}
 	}
 	found, err := w.reading.ListOffsets(t.Context(), offsets)
 	must(t, err)
 	for i, want := range []int16{0, 29, 29, 100} {
-		if f := found[i]; f.Code != want || want != 0 && f.Offset != topic.NoOffset {
+		if f := found[i]; f.Code != want || (want != 0 && f.Offset != topic.NoOffset) {
 			t.Errorf("offset %d: %+v, want code %d", i, f, want)
 		}
 	}

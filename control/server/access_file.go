@@ -70,7 +70,7 @@ func (s *service) followAccessFile(ctx context.Context, parse accessParser) {
 		s.node.Peek(func(st *control.State) {
 			hash, _, faults := st.AccessFile()
 			version = st.AccessVersion()
-			due = s.mayApply(st, loaded.file) && (hash != loaded.file.GetHash() || len(faults) > 0 && version != tried)
+			due = s.mayApply(st, loaded.file) && (hash != loaded.file.GetHash() || (len(faults) > 0 && version != tried))
 		})
 		if due && wait <= 0 {
 			if err := s.applyAccessFile(ctx, loaded.file); err == nil {

@@ -70,7 +70,7 @@ func checkSeesGroup(rights control.Rights, group string) error {
 	if err := segment.CheckName("group", group); err != nil && group != "" {
 		return fmt.Errorf("%w: %w", errInvalid, err)
 	}
-	if group == "" && len(rights.Member) == 0 && !rights.SeesAll() || group != "" && !rights.SeesGroup(group) {
+	if (group == "" && len(rights.Member) == 0 && !rights.SeesAll()) || (group != "" && !rights.SeesGroup(group)) {
 		return errNoRight(rights, strings.TrimSpace("admin, view or member "+group))
 	}
 	return nil

@@ -48,7 +48,7 @@ func (s *service) archiveAudit(t *term) error {
 	for {
 		var events []*controlpb.AuditEvent
 		s.node.Peek(func(st *control.State) {
-			if count, waited := unarchived(st, s.node.Now()); count >= archiveBatch || count > 0 && waited >= s.archiveInterval() {
+			if count, waited := unarchived(st, s.node.Now()); count >= archiveBatch || (count > 0 && waited >= s.archiveInterval()) {
 				_, events = st.Unarchived(archiveBatch)
 			}
 		})

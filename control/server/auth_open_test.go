@@ -77,7 +77,7 @@ func TestCallersThroughAProxyMustLogIn(t *testing.T) {
 		_, login := auth.Authenticate(ctx, &controlpb.AuthenticateRequest{Method: methodOpen, Nonce: begun.GetNonce()})
 		_, call := controlpb.NewStatusServiceClient(conn).Status(ctx, &controlpb.StatusRequest{})
 		for _, err := range []error{login, call} {
-			if c.says == "" && err != nil || c.says != "" && (status.Code(err) != codes.Unauthenticated || !strings.Contains(err.Error(), c.says)) {
+			if (c.says == "" && err != nil) || (c.says != "" && (status.Code(err) != codes.Unauthenticated || !strings.Contains(err.Error(), c.says))) {
 				t.Errorf("%s: %v", what, err)
 			}
 		}

@@ -70,7 +70,7 @@ func (x *filling) message(d protoreflect.MessageDescriptor, path fieldPath, n in
 	for i := range d.Fields().Len() {
 		f := d.Fields().Get(i)
 		v, sampled := x.sample(f)
-		if inOneof := f.ContainingOneof() != nil; v != nil || !sampled && !inOneof && f.Message() != nil {
+		if inOneof := f.ContainingOneof() != nil; v != nil || (!sampled && !inOneof && f.Message() != nil) {
 			x.set(m, f, nil, n)
 		}
 	}
@@ -121,7 +121,7 @@ func (x *filling) value(f protoreflect.FieldDescriptor, path fieldPath, n int) p
 		text = fmt.Sprintf("%s%0*d", text[:min(len(text), 8)], 8, n)
 	}
 	number, _ := v.(int)
-	if f.IsList() || f.Name() == "offset" || f.Name() == "slot" || f.Name() == "index" && n%2 == 1 {
+	if f.IsList() || f.Name() == "offset" || f.Name() == "slot" || (f.Name() == "index" && n%2 == 1) {
 		number += n
 	}
 	zero := dynamicpb.NewMessage(f.ContainingMessage()).NewField(f)

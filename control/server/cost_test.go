@@ -157,7 +157,7 @@ func (w *costBed) checkMethod(m protoreflect.MethodDescriptor) {
 		callers = []string{"catalog"} // their proofs are wrong
 	}
 	for _, caller := range []string{"agent", "partner", "catalog", "ops"} {
-		if len(callers) == 0 || caller == "partner" && callers[0] == "agent" {
+		if len(callers) == 0 || (caller == "partner" && callers[0] == "agent") {
 			if code := status.Code(w.call(m, caller, w.request(m, caller, filling{}))); code != codes.PermissionDenied && code != codes.Unauthenticated {
 				callers = append(callers, caller)
 			}
@@ -233,7 +233,7 @@ func (w *costBed) check(m protoreflect.MethodDescriptor, caller, what string, re
 		err = w.call(m, caller, request)
 		memory, hold, logged := allocated()-before, w.hold.Load(), w.logged.Load()
 		if memory <= perByte*size+memoryBase+seen && hold <= holdPerByte*size+holdBase+seen &&
-			(caller == "ops" || logged <= logPerByte*size+logBase && (size <= mostLogged || logged <= mostLogged)) {
+			(caller == "ops" || (logged <= logPerByte*size+logBase && (size <= mostLogged || logged <= mostLogged))) {
 			return status.Code(err)
 		}
 		over = fmt.Sprintf("%d KiB cost %d KiB of memory, %d KiB in one hold of the lock and %d KiB in the log", size>>10, memory>>10, hold>>10, logged>>10)

@@ -59,7 +59,7 @@ func TestCopiesGetOneOutcome(t *testing.T) {
 			t.Errorf("%s: the first copy gets %v", c.name, err)
 		}
 		got, err := b.send(t.Context(), answers(&n, nil))
-		if n != c.executions || c.then != nil && !errors.Is(err, c.then) {
+		if n != c.executions || (c.then != nil && !errors.Is(err, c.then)) {
 			t.Errorf("%s: %d executions, the second copy gets %v, %v", c.name, n, got, err)
 		}
 	}

@@ -152,7 +152,7 @@ func (s *mirrorsService) AskSource(ctx context.Context, r *controlpb.AskSourceRe
 		return nil, err
 	case !rights.ActsFor(group):
 		return nil, errNoRight(rights, "admin, or member of the group whose agents copy")
-	case q == nil || !base.ValidName(group) || q.GetKafka() != "" && schema.CheckRegistry(q.GetKafka()) != nil:
+	case q == nil || !base.ValidName(group) || (q.GetKafka() != "" && schema.CheckRegistry(q.GetKafka()) != nil):
 		return nil, fmt.Errorf("%w: %.80q and %.80q are not the names of a group and its source", errInvalid, group, q.GetKafka())
 	case len(q.GetTopics()) > mirroring.MaxOfGroup || proto.Size(q) > maxQuestionBytes:
 		return nil, fmt.Errorf("%w: a question may have %d topics and %d KiB", errInvalid, mirroring.MaxOfGroup, maxQuestionBytes>>10)
@@ -164,7 +164,7 @@ func (s *mirrorsService) AskSource(ctx context.Context, r *controlpb.AskSourceRe
 	}); err != nil {
 		return nil, err
 	}
-	if len(groups) == 0 || complete && q.GetKafka() != "" && !slices.Contains(groups[0].GetSources(), q.GetKafka()) {
+	if len(groups) == 0 || (complete && q.GetKafka() != "" && !slices.Contains(groups[0].GetSources(), q.GetKafka())) {
 		return &controlpb.AskSourceResponse{Answer: &mirrorpb.Answer{Fault: mirrorwatch.NoAgent(group, q.GetKafka())}}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, mirroring.AnswerTime)

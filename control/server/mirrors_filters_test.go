@@ -59,7 +59,7 @@ func refiltered(name string, f *mirrorpb.Filter, trim bool) *controlpb.ChangeMir
 // wantRefusal wants no error if words is empty.
 func wantRefusal(t *testing.T, about any, err error, words string) {
 	t.Helper()
-	if (err == nil) != (words == "") || err != nil && !strings.Contains(err.Error(), words) {
+	if (err == nil) != (words == "") || (err != nil && !strings.Contains(err.Error(), words)) {
 		t.Errorf("%v: got %v, want %q", about, err, words)
 	}
 }

@@ -463,7 +463,7 @@ func TestWhoMayJoin(t *testing.T) {
 		if err == nil {
 			v.nodes[id] = n
 		}
-		if why == "" && err != nil || why != "" && (err == nil || !strings.Contains(err.Error(), why)) {
+		if (why == "" && err != nil) || (why != "" && (err == nil || !strings.Contains(err.Error(), why))) {
 			t.Errorf("node %s gets %v, not %q", id, err, why)
 		}
 	}

@@ -149,7 +149,7 @@ func TestEveryMethodHasADecision(t *testing.T) {
 				answer, err := invoke(t.Context(), conn, found.(protoreflect.ServiceDescriptor).Methods().ByName(protoreflect.Name(m.Name)), d.request)
 				code := status.Code(err)
 				refused := code == codes.PermissionDenied || code == codes.Unauthenticated
-				if may := slices.Contains(strings.Fields(d.may), person); may && err != nil || !may && !refused {
+				if may := slices.Contains(strings.Fields(d.may), person); (may && err != nil) || (!may && !refused) {
 					t.Errorf("%s by %s, who may call it: %v; got %.200s %v", name, person, may, answer, err)
 				}
 				for _, word := range hidden[person] {

@@ -67,7 +67,7 @@ func (s *tablesService) ListTables(ctx context.Context, r *controlpb.ListTablesR
 	answer = &controlpb.ListTablesResponse{}
 	s.node.Peek(func(st *control.State) {
 		tables := slices.DeleteFunc(st.Tables(), func(t *controlpb.Table) bool {
-			return t.GetTopic() <= r.GetAfter() || r.GetTopic() != "" && t.GetTopic() != r.GetTopic() || !st.SeesTable(rights, t.GetShare(), t.GetTopic())
+			return t.GetTopic() <= r.GetAfter() || (r.GetTopic() != "" && t.GetTopic() != r.GetTopic()) || !st.SeesTable(rights, t.GetShare(), t.GetTopic())
 		})
 		answer.More = len(tables) > tablesPage
 		answer.Tables, err = st.TableStatuses(tables[:min(len(tables), tablesPage)], r.GetTopic() != "", s.node.Now())

@@ -38,7 +38,7 @@ func (s *trafficService) Flows(ctx context.Context, r *controlpb.FlowsRequest) (
 		for at, v := range rates {
 			visited(1)
 			t, ok := st.TopicByID(at.Topic)
-			if !ok || r.GetTopic() != "" && t.Name != r.GetTopic() || !rights.SeesUse(at.Group, t.Share) {
+			if !ok || (r.GetTopic() != "" && t.Name != r.GetTopic()) || !rights.SeesUse(at.Group, t.Share) {
 				continue
 			}
 			key := [2]string{at.Group, t.Share}
@@ -116,7 +116,7 @@ func (s *trafficService) Readers(ctx context.Context, r *controlpb.ReadersReques
 		for _, lag := range lags {
 			visited(1)
 			g, ok := st.Group(lag.Name)
-			if !ok || word != "" && !matches(lag.Name) && !matches(g.AgentGroup) && !matches(lag.Topic) {
+			if !ok || (word != "" && !matches(lag.Name) && !matches(g.AgentGroup) && !matches(lag.Topic)) {
 				continue
 			}
 			if of, _ := st.TopicByName(lag.Topic); !summed && !(rights.SeesUse(g.AgentGroup, of.Share) && st.SeesTopic(rights, of.Share, of.Name)) {

@@ -64,7 +64,7 @@ func (l *clientListeners) sums(group string, since time.Duration) []*controlpb.G
 	defer l.mu.Unlock()
 	sums := map[[4]string]*controlpb.GroupListener{}
 	for _, r := range l.reports {
-		if r.at < since || group != "" && r.group != group {
+		if r.at < since || (group != "" && r.group != group) {
 			continue
 		}
 		for _, x := range r.listeners {

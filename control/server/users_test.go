@@ -147,7 +147,7 @@ func TestThousandsOfLoginsWriteNothing(t *testing.T) {
 	renewals[7].Conn.ID++
 	a.RenewTickets(t.Context(), renewals)
 	for i, r := range renewals {
-		if i == 7 && !isWrongLogin(r.Err) || i != 7 && r.Login.User != "alice" {
+		if (i == 7 && !isWrongLogin(r.Err)) || (i != 7 && r.Login.User != "alice") {
 			t.Fatalf("renewal %d: %+v", i, r)
 		}
 	}

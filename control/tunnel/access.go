@@ -95,7 +95,7 @@ func (t *Tunnel) mayDescribe(s *control.State, c *call, tp topic.Topic) bool {
 // Such a group gets a denial where others get "unknown topic", so its consumers keep their position until they have
 // access again. The offsets of other agent groups would reveal their topics.
 func hasOffset(s *control.State, c *call, group string, tp topic.Topic, partition int32) bool {
-	if g, ok := s.Group(group); !ok || g.AgentGroup != "" && g.AgentGroup != c.who.Group {
+	if g, ok := s.Group(group); !ok || (g.AgentGroup != "" && g.AgentGroup != c.who.Group) {
 		return false
 	}
 	_, yes := s.Offset(group, topic.Partition{Topic: tp.ID, Index: partition})

@@ -125,7 +125,7 @@ func (c *call) permitted(s *control.State, op acl.Operation, r acl.Resource) (ac
 		return mode, true
 	}
 	instead := needsOf[c.req.Key()].instead
-	return mode, op != 0 && client.Permits(op, r).Allowed || instead != 0 && client.Decide(instead, acl.TheCluster).Allowed
+	return mode, (op != 0 && client.Permits(op, r).Allowed) || (instead != 0 && client.Decide(instead, acl.TheCluster).Allowed)
 }
 
 // aclsAllow reports whether the client may do something. It is for what answers show or leave out, and reports no denial.

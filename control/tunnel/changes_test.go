@@ -56,9 +56,9 @@ func TestRequestsThatAreNeverRepeated(t *testing.T) {
 	beforeVersion5 := []kmsg.Key{kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.EndTxn, kmsg.TxnOffsetCommit}
 	for key, a := range allAPIs() {
 		for version := a.min; version <= a.max; version++ {
-			want := slices.Contains(never, kmsg.Key(key)) || slices.Contains(beforeVersion5, kmsg.Key(key)) && version < 5
+			want := slices.Contains(never, kmsg.Key(key)) || (slices.Contains(beforeVersion5, kmsg.Key(key)) && version < 5)
 			once, together := controlpb.OnceIn(int32(key), int32(version)), controlpb.Together(int32(key), int32(version))
-			if once != want || once && together { // if CallAll fails, the client repeats its requests
+			if once != want || (once && together) { // if CallAll fails, the client repeats its requests
 				t.Errorf("%s v%d: sent only once: %t, sent with others: %t", kmsg.NameForKey(key), version, once, together)
 			}
 		}

@@ -66,7 +66,7 @@ func (tm *term) deleteGroup(ctx context.Context, name string, stored bool) (int1
 			return
 		}
 		l.With(now, func(m *coordinator.Machine) { code = m.Drop(name) })
-		if code == kafka.NonEmptyGroup || code == kafka.GroupIDNotFound && !stored {
+		if code == kafka.NonEmptyGroup || (code == kafka.GroupIDNotFound && !stored) {
 			return
 		}
 		code, dropped = 0, code == 0

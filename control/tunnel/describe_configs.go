@@ -62,7 +62,7 @@ func (t *Tunnel) describeResource(s *control.State, c *call, req *kmsg.DescribeC
 		out.Configs, f = t.describeTopic(s, c, req, r.ResourceName)
 	} else if f = t.authorizeResource(s, c, r.ResourceType, r.ResourceName); f == nil {
 		set := s.ResourceConfig(int32(r.ResourceType), c.who.Group, r.ResourceName)
-		exists := len(set) > 0 || r.ResourceType == kmsg.ConfigResourceTypeGroupConfig && (hasGroup(s, r.ResourceName) || s.IsShareGroup(r.ResourceName))
+		exists := len(set) > 0 || (r.ResourceType == kmsg.ConfigResourceTypeGroupConfig && (hasGroup(s, r.ResourceName) || s.IsShareGroup(r.ResourceName)))
 		switch {
 		case r.ResourceType == kmsg.ConfigResourceTypeBroker:
 			out.Configs = t.describeBroker(s, c, req, r.ResourceName)

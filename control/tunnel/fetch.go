@@ -30,7 +30,7 @@ const (
 // control plane answers at once; the agent waits for new records.
 func (t *Tunnel) fetchOffsetsTopic(ctx context.Context, c *call) (kmsg.Response, error) {
 	req := c.req.(*kmsg.FetchRequest)
-	if len(req.Topics) > 1 || len(req.Topics) == 1 && len(req.Topics[0].Partitions) > 1 { // each could get a megabyte
+	if len(req.Topics) > 1 || (len(req.Topics) == 1 && len(req.Topics[0].Partitions) > 1) { // each could get a megabyte
 		return nil, fmt.Errorf("%w: agents fetch one partition at a time", ErrMalformed)
 	}
 	resp := kmsg.NewPtrFetchResponse()
@@ -82,7 +82,7 @@ func (t *Tunnel) groupRecords(s *control.State, c *call, from, end topic.Offset,
 		if r.Offset >= next {
 			break
 		}
-		if looked++; looked > fetchedAtOnce || len(b.Records) >= most && len(b.Records) > 0 {
+		if looked++; looked > fetchedAtOnce || (len(b.Records) >= most && len(b.Records) > 0) {
 			next = r.Offset
 			break
 		}

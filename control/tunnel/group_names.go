@@ -10,7 +10,7 @@ import (
 // checkGroupName refuses names that cannot be stored. Some requests allow the empty
 // name, because Kafka once allowed offset commits without a group.
 func checkGroupName(name string, emptyToo bool) int16 {
-	if name == "" && !emptyToo || len(name) > coordinator.MaxGroupName || !utf8.ValidString(name) {
+	if (name == "" && !emptyToo) || len(name) > coordinator.MaxGroupName || !utf8.ValidString(name) {
 		return kafka.InvalidGroupID
 	}
 	return 0

@@ -345,7 +345,7 @@ func settleAll(t *testing.T, ms ...*member) {
 	for _, m := range ms {
 		wg.Go(func() {
 			for quiet := 0; quiet < 20; quiet++ {
-				if quiet == 0 || len(ms) > 1 && m.heartbeat(t) != 0 {
+				if quiet == 0 || (len(ms) > 1 && m.heartbeat(t) != 0) {
 					if err := m.settle(t.Context()); err != nil {
 						t.Errorf("settle: %v", err)
 						return

@@ -35,7 +35,7 @@ func (t *Tunnel) initProducerID(ctx context.Context, c *call) (kmsg.Response, er
 		resp.ErrorCode = denied.code
 		return resp, nil
 	}
-	if (req.ProducerID == -1) != (req.ProducerEpoch == -1) || req.TransactionalID != nil && *req.TransactionalID == "" {
+	if (req.ProducerID == -1) != (req.ProducerEpoch == -1) || (req.TransactionalID != nil && *req.TransactionalID == "") {
 		resp.ErrorCode = kafka.InvalidRequest
 		return resp, nil
 	}

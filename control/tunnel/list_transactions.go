@@ -35,7 +35,7 @@ func (t *Tunnel) listTransactions(ctx context.Context, c *call) (_ kmsg.Response
 	states, producers := setOf(req.StateFilters), setOf(req.ProducerIDFilters)
 	list := func(s *control.State, visited func(int)) (all []listedTransaction) {
 		for x := range s.Transactions() {
-			old := req.DurationFilterMillis < 0 || x.State == control.TransactionOngoing && s.Time()-x.Began > req.DurationFilterMillis
+			old := req.DurationFilterMillis < 0 || (x.State == control.TransactionOngoing && s.Time()-x.Began > req.DurationFilterMillis)
 			if old && (len(states) == 0 || states[string(x.State)]) && (len(producers) == 0 || producers[x.Producer]) &&
 				c.aclsShow(s, onTransactional(x.ID)) && t.decide(s, c, control.Call{Transactional: x.ID}).Allowed {
 				all = append(all, listedTransaction{TransactionalID: x.ID, ProducerID: x.Producer, TransactionState: string(x.State)})

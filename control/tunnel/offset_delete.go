@@ -63,7 +63,7 @@ func (t *Tunnel) resolveDelete(ctx context.Context, c *call, req *kmsg.OffsetDel
 				switch {
 				case denied != nil:
 					ap.ErrorCode = denied.code
-				case !known || !t.mayDescribe(s, c, tp) && !hasOffset(s, c, req.Group, tp, rp.Partition) || rp.Partition < 0 || rp.Partition >= tp.Partitions:
+				case !known || (!t.mayDescribe(s, c, tp) && !hasOffset(s, c, req.Group, tp, rp.Partition)) || rp.Partition < 0 || rp.Partition >= tp.Partitions:
 					ap.ErrorCode = kafka.UnknownTopicOrPartition
 				case !t.mayDescribe(s, c, tp), t.authorizeTopic(s, c, tp) != nil:
 					ap.ErrorCode = kafka.TopicAuthorizationFailed

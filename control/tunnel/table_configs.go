@@ -101,7 +101,7 @@ func parseTableConfigs(s *table.Settings, configs map[string]string) (err error)
 	}
 	if text, ok := configs[tableFreshness]; ok {
 		ms, err := units.Milliseconds(text)
-		if err != nil || ms != s.Freshness.Milliseconds() && (ms < table.MinFreshness.Milliseconds() || ms > table.MaxFreshness.Milliseconds()) {
+		if err != nil || (ms != s.Freshness.Milliseconds() && (ms < table.MinFreshness.Milliseconds() || ms > table.MaxFreshness.Milliseconds())) {
 			return fmt.Errorf("%s: use a minute to a day, such as 300000 or 5m", tableFreshness)
 		}
 		s.Freshness = time.Duration(ms) * time.Millisecond

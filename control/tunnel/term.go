@@ -144,7 +144,7 @@ func (tm *term) wait(ctx context.Context, budgeted bool, ask func(m *coordinator
 	full, group := false, fair.Group(ctx)
 	err := tm.withLog(func(l *grouplog.Log, now int64) {
 		most := tm.t.cfg.MaxParked
-		if full = l.Waiting() >= most || budgeted && !fair.Admits(tm.parked[group], 1, max(l.Waiting(), tm.parked[group]), most); full {
+		if full = l.Waiting() >= most || (budgeted && !fair.Admits(tm.parked[group], 1, max(l.Waiting(), tm.parked[group]), most)); full {
 			return
 		}
 		tm.parked[group]++

@@ -218,7 +218,7 @@ func TestQuotaOfPartitions(t *testing.T) {
 		grow := request(f, kmsg.NewPtrCreatePartitionsRequest(), func(r *kmsg.CreatePartitionsRequest) {
 			r.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: "orders", Count: count}}
 		})
-		if got := get[*kmsg.CreatePartitionsResponse](t, f, grow).Topics[0]; got.ErrorCode != code || code != 0 && !strings.Contains(text(got.ErrorMessage), "by its quota") {
+		if got := get[*kmsg.CreatePartitionsResponse](t, f, grow).Topics[0]; got.ErrorCode != code || (code != 0 && !strings.Contains(text(got.ErrorMessage), "by its quota")) {
 			t.Errorf("grow to %d: code %d %s", count, got.ErrorCode, text(got.ErrorMessage))
 		}
 	}

@@ -76,7 +76,7 @@ func (e *Error) Unwrap() error { return e.Class }
 // Temporary reports whether a later attempt may succeed without any change.
 func (e *Error) Temporary() bool {
 	var cause *Error
-	return e.passing || errors.Is(e, ErrUnavailable) || errors.Is(e, ErrExpired) && errors.As(e.Cause, &cause) && cause.Temporary()
+	return e.passing || errors.Is(e, ErrUnavailable) || (errors.Is(e, ErrExpired) && errors.As(e.Cause, &cause) && cause.Temporary())
 }
 
 // sourceError marks an error from getting the agent's own credentials.

@@ -53,7 +53,7 @@ func knownPartition(id string) bool {
 // withoutPath returns the ARN of a role or user as STS knows it. Other texts stay as they are.
 func withoutPath(s string) string {
 	a, err := parseARN(s)
-	if err != nil || a.service != "iam" || a.kind != "role" && a.kind != "user" {
+	if err != nil || a.service != "iam" || (a.kind != "role" && a.kind != "user") {
 		return s
 	}
 	return strings.TrimSuffix(s, a.name) + a.name[strings.LastIndexByte(a.name, '/')+1:]

@@ -50,7 +50,7 @@ func SameIssuer(configured, said string) bool {
 		return strings.HasPrefix(url, azureIssuers[0].before) || strings.HasPrefix(url, azureIssuers[1].before)
 	}
 	tenant := AzureTenant(configured)
-	return configured == said || tenant != "" && tenant == AzureTenant(said) && global(configured) && global(said)
+	return configured == said || (tenant != "" && tenant == AzureTenant(said) && global(configured) && global(said))
 }
 
 // CheckBearerURLs returns an error unless keys can be fetched safely from an issuer, or from keys if that is not empty.

@@ -84,7 +84,7 @@ func FuzzToken(f *testing.F) {
 			}
 			return
 		}
-		if parsed.algorithm != "ES384" && parsed.algorithm != "RS256" || !printable(parsed.kid, 256) {
+		if (parsed.algorithm != "ES384" && parsed.algorithm != "RS256") || !printable(parsed.kid, 256) {
 			t.Fatalf("%q is taken for %+v", b, parsed)
 		}
 		var said claims

@@ -101,12 +101,12 @@ func (k *keySet) byID(kid string, algorithm jose.SignatureAlgorithm) any {
 }
 
 func fits(key jose.JSONWebKey, algorithm jose.SignatureAlgorithm) bool {
-	if key.Algorithm != "" && key.Algorithm != string(algorithm) || key.Use != "" && key.Use != "sig" {
+	if (key.Algorithm != "" && key.Algorithm != string(algorithm)) || (key.Use != "" && key.Use != "sig") {
 		return false
 	}
 	switch pub := key.Key.(type) {
 	case *ecdsa.PublicKey:
-		return algorithm == jose.ES384 && pub.Curve == elliptic.P384() || algorithm == jose.ES256 && pub.Curve == elliptic.P256()
+		return (algorithm == jose.ES384 && pub.Curve == elliptic.P384()) || (algorithm == jose.ES256 && pub.Curve == elliptic.P256())
 	case *rsa.PublicKey:
 		return (algorithm == jose.RS256 || algorithm == jose.RS384 || algorithm == jose.RS512 || algorithm == jose.PS256) && pub.Size() >= 256
 	default:

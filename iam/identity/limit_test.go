@@ -27,13 +27,13 @@ func TestFloodLeavesSTSToOthers(t *testing.T) {
 	}
 	named := aws.Credentials{AccessKeyID: honest.AccessKeyID, SecretAccessKey: "guessed", SessionToken: "guessed"}
 	for i := range 5 {
-		if err := login(named, "192.0.2.1:1"); err == nil || i == 4 && !errors.Is(err, ErrLimited) {
+		if err := login(named, "192.0.2.1:1"); err == nil || (i == 4 && !errors.Is(err, ErrLimited)) {
 			t.Fatalf("with the name of another's key: %v", err)
 		}
 	}
 	for i := range 40 {
 		invented := aws.Credentials{AccessKeyID: fmt.Sprintf("AKIAINVENTED%08d", i), SecretAccessKey: "guessed"}
-		if err := login(invented, fmt.Sprintf("192.0.2.%d:1", 1+i%3)); err == nil || i == 39 && !errors.Is(err, ErrLimited) {
+		if err := login(invented, fmt.Sprintf("192.0.2.%d:1", 1+i%3)); err == nil || (i == 39 && !errors.Is(err, ErrLimited)) {
 			t.Fatalf("with an invented key: %v", err)
 		}
 	}

@@ -130,7 +130,7 @@ func validARN(s string) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("the arn of a match: %w", err)
-	case a.service != "iam" || a.kind != "role" && a.kind != "user":
+	case a.service != "iam" || (a.kind != "role" && a.kind != "user"):
 		return fmt.Errorf("the arn %.140q of a match is not arn:aws:iam::ACCOUNT:role/NAME or :user/NAME; leave out names of sessions", s)
 	case strings.Contains(a.name, "/") && exact != s: // without its path, the pattern would match more than was meant
 		return fmt.Errorf("the pattern %.140q of a match has a path, which STS does not report: write %s/NAME", s, a.kind)
@@ -151,7 +151,7 @@ func validSubject(s string) error {
 	if err != nil {
 		return fmt.Errorf("the subject of a match: %w", err)
 	}
-	if a.service != "iam" || a.kind != "role" && a.kind != "user" {
+	if a.service != "iam" || (a.kind != "role" && a.kind != "user") {
 		return fmt.Errorf("the subject %.140q of a match is not the ARN of a role or user", s)
 	}
 	return nil

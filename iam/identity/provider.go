@@ -101,7 +101,7 @@ func parseEndpoints(issuer string, body []byte) (Endpoints, error) {
 	}
 	for _, endpoint := range []string{said.Authorization, said.Token, said.Keys} {
 		u, err := url.Parse(endpoint)
-		if err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !isLoopback(u.Hostname()) || !strings.HasPrefix(issuer, "http:")) {
+		if err != nil || u.Host == "" || (u.Scheme != "https" && (u.Scheme != "http" || !isLoopback(u.Hostname()) || !strings.HasPrefix(issuer, "http:"))) {
 			return Endpoints{}, fmt.Errorf("its endpoint %.200q is not a URL with https", endpoint)
 		}
 	}
@@ -160,7 +160,7 @@ func (p *Provider) personOf(all map[string]any, nonce string) (Person, error) {
 	}
 	// Anybody can type any address at some providers. Those that say nothing about it take addresses from their directory.
 	_, says := all["email_verified"]
-	if !usable(one("email")) || says && !slices.Equal(claims["email_verified"], []string{"true"}) || !VouchesForEmail(p.issuer, all) {
+	if !usable(one("email")) || (says && !slices.Equal(claims["email_verified"], []string{"true"})) || !VouchesForEmail(p.issuer, all) {
 		delete(claims, "email")
 		return Person{p.issuer, one("sub"), claims}, nil
 	}

@@ -41,7 +41,7 @@ func (s *usedProofs) add(now time.Time, owner, name string, until time.Time) err
 	} else if ok {
 		s.forget(name)
 	}
-	if since := now.Sub(s.lastSweep).Abs(); since >= time.Minute || since >= time.Second && s.count[owner] >= s.limit {
+	if since := now.Sub(s.lastSweep).Abs(); since >= time.Minute || (since >= time.Second && s.count[owner] >= s.limit) {
 		s.lastSweep = now
 		for n, p := range s.proofs {
 			if !p.until.After(now) {

@@ -200,7 +200,7 @@ func (s Statement) validate() error {
 	if (len(s.Action) == 0) == (len(s.NotAction) == 0) {
 		faults = append(faults, errors.New("write one of Action and NotAction"))
 	}
-	if len(s.Resource) > 0 && len(s.NotResource) > 0 || s.Principal == nil && len(s.Resource) == 0 && len(s.NotResource) == 0 {
+	if (len(s.Resource) > 0 && len(s.NotResource) > 0) || (s.Principal == nil && len(s.Resource) == 0 && len(s.NotResource) == 0) {
 		faults = append(faults, errors.New("write one of Resource and NotResource"))
 	}
 	for operator, keys := range s.Condition {

@@ -157,7 +157,7 @@ func TestLeast(t *testing.T) {
 					cluster := l.ObjectARN("")
 					below, found := strings.CutPrefix(r, cluster)
 					switch {
-					case r == l.KMSKey || r == l.BucketARN() && s.Condition["StringLike"]["s3:prefix"] != nil:
+					case r == l.KMSKey || (r == l.BucketARN() && s.Condition["StringLike"]["s3:prefix"] != nil):
 					case s.Sid == "EndTableAccess": // see TestJobsOnlyEndTableAccess
 					case !found, role == iam.Control != strings.HasPrefix(below, "meta/"):
 						t.Errorf("%s reaches %s", where, r)

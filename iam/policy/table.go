@@ -44,7 +44,7 @@ func CheckTables(tables []iam.TableScope) error {
 	var c checks
 	c.that(len(tables) > 0, "topic", "is missing: name the tables that the role may read")
 	for _, t := range tables {
-		valid := topicName.MatchString(t.Topic) && (t.Prefix || t.Topic != "." && t.Topic != "..")
+		valid := topicName.MatchString(t.Topic) && (t.Prefix || (t.Topic != "." && t.Topic != ".."))
 		c.that(t.Topic == "" || valid, "topic", "%q: write one like orders, or paid-* for all that begin with paid-", t.Topic)
 	}
 	return c.err()
@@ -220,7 +220,7 @@ func TableTrust(s TableTrustSpec) (Document, error) {
 		}
 		of := s.TrustSpec
 		of.Mode, of.Principals = mode, principals
-		of.WithoutExternalID = s.WithoutExternalID || s.ForConsole && sid == "Readers"
+		of.WithoutExternalID = s.WithoutExternalID || (s.ForConsole && sid == "Readers")
 		statement := of.roleStatements()[0]
 		statement.Sid = sid
 		all = append(all, statement)

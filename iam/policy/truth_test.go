@@ -78,8 +78,8 @@ func may(role iam.Role, o operation, target string, multipart bool) bool {
 	control := target == "journal" || target == "turns" || target == "pin"
 	if tables := target == "granted table" || target == "longer name of the table"; tables || role == iam.Table {
 		reads := o.action == "s3:GetObject" || o.action == "s3:ListBucket"
-		writes := o.action == "s3:PutObject" && once || o.action == "s3:DeleteObject"
-		return role == iam.Jobs && (reads || writes) || role == iam.Table && reads && target == "granted table"
+		writes := (o.action == "s3:PutObject" && once) || o.action == "s3:DeleteObject"
+		return (role == iam.Jobs && (reads || writes)) || (role == iam.Table && reads && target == "granted table")
 	}
 	own := share
 	if role == iam.Produce {
@@ -89,7 +89,7 @@ func may(role iam.Role, o operation, target string, multipart bool) bool {
 	case o.action == "s3:PutObject" && target == "pin":
 		return role == iam.Control
 	case o.action == "s3:PutObject" && part, o.action == "s3:AbortMultipartUpload":
-		return multipart && own && role == iam.Produce || role == iam.Jobs && (own || target == "probes")
+		return (multipart && own && role == iam.Produce) || (role == iam.Jobs && (own || target == "probes"))
 	case o.action == "s3:PutObject":
 		switch role {
 		case iam.Produce, iam.Jobs:
@@ -107,9 +107,9 @@ func may(role iam.Role, o operation, target string, multipart bool) bool {
 			return control
 		}
 	case o.action == "s3:ListBucket":
-		return role == iam.Jobs && (share || target == "probes") || role == iam.Control && control
+		return (role == iam.Jobs && (share || target == "probes")) || (role == iam.Control && control)
 	case o.action == "s3:DeleteObject":
-		return role == iam.Jobs && (share || target == "probes") || role == iam.Control && target == "journal"
+		return (role == iam.Jobs && (share || target == "probes")) || (role == iam.Control && target == "journal")
 	}
 	return false
 }

@@ -52,7 +52,7 @@ func (w *World) authenticate(r *http.Request, query url.Values, s *signed, servi
 	defer w.mu.Unlock()
 	c := w.credentials[s.key]
 	switch {
-	case c == nil || c.token != "" && s.token == "":
+	case c == nil || (c.token != "" && s.token == ""):
 		return nil, &d.unknownKey
 	case !s.verify(r, query, s.payload, c.secret):
 		return nil, &d.mismatch

@@ -44,7 +44,7 @@ func (c *call) newEncryption() encryption {
 // mayEncrypt decides whether the caller may encrypt the object that it stores. S3 also decrypts a bucket key, and the key of an upload's parts.
 func (c *call) mayEncrypt() *fault {
 	e := c.newEncryption()
-	if f := c.mayUseKey(e, "GenerateDataKey"); f != nil || !e.bucketKey && !c.query.Has("uploadId") {
+	if f := c.mayUseKey(e, "GenerateDataKey"); f != nil || (!e.bucketKey && !c.query.Has("uploadId")) {
 		return f
 	}
 	return c.mayUseKey(e, "Decrypt")

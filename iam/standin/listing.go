@@ -95,10 +95,10 @@ func (c *call) page(result *listResult, prefix, delimiter, after string, most in
 	defer c.mu.Unlock()
 	end := c.bucket.pageEnd(prefix, after)
 	c.bucket.objects.Ascend(max(prefix, after), func(key string, o *object) bool {
-		if !strings.HasPrefix(key, prefix) || end != "" && key > end {
+		if !strings.HasPrefix(key, prefix) || (end != "" && key > end) {
 			return key < prefix
 		}
-		if key <= after || common != "" && strings.HasPrefix(key, common) || delimiter != "" && strings.HasSuffix(after, delimiter) && strings.HasPrefix(key, after) && after != prefix {
+		if key <= after || (common != "" && strings.HasPrefix(key, common)) || (delimiter != "" && strings.HasSuffix(after, delimiter) && strings.HasPrefix(key, after) && after != prefix) {
 			return true
 		}
 		if result.KeyCount == most {

@@ -243,7 +243,7 @@ func (c *call) document(v any) *fault {
 
 // supportedPayload reports whether the body is sent as it is, and not in signed chunks.
 func supportedPayload(s string) bool {
-	return s == unsigned || len(s) == sha256.Size*2 && strings.Trim(s, "0123456789abcdef") == ""
+	return s == unsigned || (len(s) == sha256.Size*2 && strings.Trim(s, "0123456789abcdef") == "")
 }
 
 // aclHeaders reports whether the request has a header that sets an access control list.

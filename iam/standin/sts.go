@@ -137,7 +137,7 @@ func (a *stsRequest) known(names ...string) *fault {
 		ok := false
 		for _, known := range names {
 			prefix, many := strings.CutSuffix(known, "*")
-			ok = ok || name == known || many && strings.HasPrefix(name, prefix)
+			ok = ok || name == known || (many && strings.HasPrefix(name, prefix))
 		}
 		if !ok {
 			return validation("The stand-in does not know the parameter %s", name)

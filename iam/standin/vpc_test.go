@@ -95,7 +95,7 @@ func TestDataKeys(t *testing.T) {
 	} {
 		for _, blob := range [][]byte{made.CiphertextBlob, sealed.CiphertextBlob} {
 			got, err := c.client.Decrypt(t.Context(), &kms.DecryptInput{CiphertextBlob: blob, EncryptionContext: c.about})
-			if (err == nil) != (c.code == "") || err == nil && !bytes.Equal(got.Plaintext, made.Plaintext) || err != nil && codeOf(err) != c.code {
+			if (err == nil) != (c.code == "") || (err == nil && !bytes.Equal(got.Plaintext, made.Plaintext)) || (err != nil && codeOf(err) != c.code) {
 				t.Errorf("%s: %v", name, err)
 			}
 		}

@@ -187,7 +187,7 @@ func Documents() ([]byte, error) {
 		m.addStatement("azure", named(bits, "vpce"), d, err)
 	}
 	for bits := range 32 {
-		if bits&8 != 0 && bits&4 == 0 || bits&16 != 0 && bits&8 == 0 {
+		if (bits&8 != 0 && bits&4 == 0) || (bits&16 != 0 && bits&8 == 0) {
 			continue // roles without break-glass are an error, and without roles there is no list
 		}
 		s := policy.BucketSpec{Layout: layout(false, false), ListedRolesOnly: bits&16 != 0}

@@ -94,7 +94,7 @@ func (c *Config) Validate() error {
 	check(c.BatchSize >= units.KiB && c.BatchSize <= 64*units.MiB, "batch-size: %v is not between 1KiB and 64MiB", c.BatchSize)
 	check(c.Linger >= 0 && c.Linger <= time.Minute, "linger: %v is not between 0 and 1m", c.Linger)
 	check(c.Burst >= 0, "burst: %d is negative", c.Burst)
-	check(!c.Transactional || c.Burst > 0 && c.Idempotent, "transactional: a transaction needs a burst of an idempotent producer")
+	check(!c.Transactional || (c.Burst > 0 && c.Idempotent), "transactional: a transaction needs a burst of an idempotent producer")
 	check(slices.Contains(Codecs, c.Compression), "compression: %q is none of %v", c.Compression, Codecs)
 	return errors.Join(faults...)
 }

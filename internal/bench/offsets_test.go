@@ -33,7 +33,7 @@ func TestListOffsetsRetries(t *testing.T) {
 			return kadm.ListedOffsets{"t": {0: {Topic: "t", Err: c.fault}}}, nil
 		}
 		_, err := listOffsets(t.Context(), list, []string{"t"}, c.created)
-		if asked != c.asked || c.asked == 1 && !errors.Is(err, c.fault) || c.asked == 3 && err != nil {
+		if asked != c.asked || (c.asked == 1 && !errors.Is(err, c.fault)) || (c.asked == 3 && err != nil) {
 			t.Errorf("%s: asked %d times, want %d: %v", name, asked, c.asked, err)
 		}
 	}

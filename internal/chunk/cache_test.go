@@ -106,7 +106,7 @@ func (c *cache) check(t *rapid.T) {
 	}
 	for i := range c.accounts {
 		a := &c.accounts[i]
-		if a.unused != idle[i] || a.ahead != ahead[i] || a.used < listed[i] || Class(i) == Tail && a.unused > a.unusedLimit {
+		if a.unused != idle[i] || a.ahead != ahead[i] || a.used < listed[i] || (Class(i) == Tail && a.unused > a.unusedLimit) {
 			t.Fatalf("class %d: used %d idle %d ahead %d, counted %d %d %d", i, a.used, a.unused, a.ahead, listed[i], idle[i], ahead[i])
 		}
 	}

@@ -26,7 +26,7 @@ func (r *Reader) get(ctx context.Context, l *load, s span) (*buffer, error) {
 			return b, r.checkHeader(b.bytes[:s.size()], l, s)
 		}
 		throttled := errors.Is(err, objstore.ErrThrottled)
-		if attempt == r.cfg.ReadAttempts && !throttled || permanent(err) || ctx.Err() != nil {
+		if (attempt == r.cfg.ReadAttempts && !throttled) || permanent(err) || ctx.Err() != nil {
 			return nil, fmt.Errorf("read %s at %d+%d: %w", l.key, s.from, s.size(), err)
 		}
 		r.metrics.retries.Inc()

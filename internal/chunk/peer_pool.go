@@ -45,7 +45,7 @@ func (c *peerPool) Ask(ctx context.Context, addr string, frame []byte, want int6
 	if conn := c.take(addr); conn != nil {
 		b, err := c.exchange(ctx, addr, conn, frame, want)
 		var timeout net.Error
-		if err == nil || ctx.Err() != nil || isRefusal(err) || errors.As(err, &timeout) && timeout.Timeout() {
+		if err == nil || ctx.Err() != nil || isRefusal(err) || (errors.As(err, &timeout) && timeout.Timeout()) {
 			return b, err
 		}
 	}
@@ -76,7 +76,7 @@ func (c *peerPool) exchange(ctx context.Context, addr string, conn net.Conn, fra
 			_ = conn.SetDeadline(time.Now().Add(c.cfg.PeerTimeout + body))
 		})
 	}
-	if !stop() || err != nil && !isRefusal(err) {
+	if !stop() || (err != nil && !isRefusal(err)) {
 		_ = conn.Close()
 		return b, err
 	}

@@ -111,7 +111,7 @@ func (b *bucketPrices) explain() (all []Priced, notes []string) {
 // only returns the place of all buckets, if they are in one that has prices.
 func (b *bucketPrices) only() (at Place, one bool) {
 	for _, of := range b.known {
-		if of.region == nil || one && of.Place != at {
+		if of.region == nil || (one && of.Place != at) {
 			return Place{}, false
 		}
 		at, one = of.Place, true

@@ -130,7 +130,7 @@ func TestPlaceOfZone(t *testing.T) {
 		"rack-2": "", "a": "", "": "", "zone1": "", "use1-az1": "",
 	} {
 		at, ok := p.PlaceOfZone(zone)
-		if ok != (want != "") || ok && at.String() != want {
+		if ok != (want != "") || (ok && at.String() != want) {
 			t.Errorf("%q: %v, %v", zone, at, ok)
 		}
 	}

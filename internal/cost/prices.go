@@ -308,7 +308,7 @@ func (p *Prices) validate() error {
 // checkSteps reports prices of storage that don't cover every amount.
 func checkSteps(region, key string, steps []Step, bad func(format string, args ...any)) {
 	for i, s := range steps {
-		if last := i == len(steps)-1; last != (s.UpToGB == 0) || i > 0 && !last && s.UpToGB <= steps[i-1].UpToGB {
+		if last := i == len(steps)-1; last != (s.UpToGB == 0) || (i > 0 && !last && s.UpToGB <= steps[i-1].UpToGB) {
 			bad("%s: up_to_gb must rise from step to step of %s, and be 0 only in the last one", region, key)
 		}
 	}

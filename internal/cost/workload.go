@@ -64,7 +64,7 @@ func (w *Workload) Validate() error {
 	check(w.Flush >= 25*time.Millisecond && w.Flush <= time.Second, "flush interval %v: from 25ms to 1s", w.Flush)
 	check(w.SegmentMiB >= 0.0625 && w.SegmentMiB <= 64, "segment size %v MiB: from 64KiB to 64MiB", w.SegmentMiB)
 	check(w.Tables >= 0 && w.Tables <= 100_000, "tables %d: from 0 to 100,000", w.Tables)
-	check(w.Tables == 0 || w.Freshness >= time.Minute && w.Freshness <= 24*time.Hour, "freshness %v: from 1m to 1d", w.Freshness)
+	check(w.Tables == 0 || (w.Freshness >= time.Minute && w.Freshness <= 24*time.Hour), "freshness %v: from 1m to 1d", w.Freshness)
 	return errors.Join(faults...)
 }
 

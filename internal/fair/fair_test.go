@@ -41,7 +41,7 @@ func TestQueueServesGroupsInTurn(t *testing.T) {
 	next := 0
 	pop := func() string {
 		x, ok := q.Pop(math.MaxInt)
-		if !ok || x.group == "busy" && x.n != next {
+		if !ok || (x.group == "busy" && x.n != next) {
 			t.Fatalf("got %v, %t; the busy group's next item is %d", x, ok, next)
 		}
 		if x.group == "busy" {

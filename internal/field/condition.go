@@ -71,7 +71,7 @@ func ParseCondition(text string) (c Condition, err error) {
 }
 
 func parseList(text string) (list []operand) {
-	if n := len(text); n > 1 && (text[0] == '(' && text[n-1] == ')' || text[0] == '[' && text[n-1] == ']') {
+	if n := len(text); n > 1 && ((text[0] == '(' && text[n-1] == ')') || (text[0] == '[' && text[n-1] == ']')) {
 		text = text[1 : n-1]
 	}
 	for more := true; more; {
@@ -129,13 +129,13 @@ func (c Condition) Holds(v Value) bool {
 	switch {
 	case err != nil:
 		return false
-	case equal || n == o.number && math.Abs(n) < 1<<53:
+	case equal || (n == o.number && math.Abs(n) < 1<<53):
 		return strings.HasSuffix(c.operator, "=")
 	case n == o.number: // too large for a float to distinguish
 		got, want := exactly(string(v.Text)), exactly(o.text)
 		return got != nil && want != nil && strings.IndexByte(c.operator, "<=>"[got.Cmp(want)+1]) >= 0
 	}
-	return c.operator[0] == '<' && n < o.number || c.operator[0] == '>' && n > o.number
+	return (c.operator[0] == '<' && n < o.number) || (c.operator[0] == '>' && n > o.number)
 }
 
 // exactly returns a number that a float can come close to, or nil if it has so many digits that reading them would be slow.
@@ -176,7 +176,7 @@ func (c Condition) Judge(v Value) (holds, ok bool) {
 
 // suits reports whether an operand can be compared with a number, a boolean or binary data.
 func (o operand) suits(k Kind) bool {
-	return !o.quoted && (o.text == "null" || k == Number && o.numeric || k == Bool && (o.text == "true" || o.text == "false"))
+	return !o.quoted && (o.text == "null" || (k == Number && o.numeric) || (k == Bool && (o.text == "true" || o.text == "false")))
 }
 
 // Implies reports whether other, about the same field, holds whenever c does. It knows equal conditions, and shorter lists.

@@ -80,7 +80,7 @@ func FuzzParseCondition(f *testing.F) {
 			return
 		}
 		v := valueOf(value)
-		if holds, _ := c.Judge(v); holds && v.Kind != Null && !c.Holds(v) || !c.Implies(c) {
+		if holds, _ := c.Judge(v); (holds && v.Kind != Null && !c.Holds(v)) || !c.Implies(c) {
 			t.Errorf("%q of %q", text, value)
 		}
 	})

@@ -97,9 +97,9 @@ func (s *Selection) keepRest() {
 // Beyond returns a path that s lets pass and limit doesn't, if there is one. A hash shows less than the field.
 func (s *Selection) Beyond(limit *Selection) (path string, found bool) {
 	switch {
-	case s == nil || limit != nil && limit.Whole():
+	case s == nil || (limit != nil && limit.Whole()):
 		return "", false
-	case limit == nil || s.Action != limit.Action && (s.Action != Hash || limit.Action != Keep) || s.Rest && !limit.Rest:
+	case limit == nil || (s.Action != limit.Action && (s.Action != Hash || limit.Action != Keep)) || (s.Rest && !limit.Rest):
 		return cmp.Or(s.Path, "*"), true
 	}
 	for _, fields := range []map[string]*Selection{s.Fields, limit.Fields} {

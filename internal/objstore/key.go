@@ -72,7 +72,7 @@ func CheckRange(position, length int64) error {
 func ClipRange(position, length, size int64) (int64, error) {
 	if length < 0 {
 		switch {
-		case position > size || position == size && size > 0:
+		case position > size || (position == size && size > 0):
 			return 0, fmt.Errorf("range begins at %d, but the object has %d bytes", position, size)
 		case size-position > MaxWhole:
 			return 0, fmt.Errorf("rest of the object has %d bytes, more than %d", size-position, MaxWhole)

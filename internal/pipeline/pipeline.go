@@ -157,7 +157,7 @@ type Turn struct {
 // Drop notes that the agent refuses the batch, or can't learn its outcome.
 func (t Turn) Drop() {
 	for t.run != nil {
-		if old := t.run.dropped.Load(); old != 0 && old <= t.number || t.run.dropped.CompareAndSwap(old, t.number) {
+		if old := t.run.dropped.Load(); (old != 0 && old <= t.number) || t.run.dropped.CompareAndSwap(old, t.number) {
 			return
 		}
 	}
@@ -195,7 +195,7 @@ func (t Turn) Answer(stored bool) {
 		}
 	case !r.failed:
 		r.failed = true
-		if all := c.countFailed(1); c.failed > MaxFailed || c.failed > fewFailed && all > maxShared {
+		if all := c.countFailed(1); c.failed > MaxFailed || (c.failed > fewFailed && all > maxShared) {
 			c.forget()
 		}
 	}

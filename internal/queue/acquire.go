@@ -32,7 +32,7 @@ func (q *Queue) Acquire(now int64, by Holder, w Want, r Rules) {
 		}
 		n := min(s.Len(), w.Records, w.Before-s.First)
 		most, suspect := r.atOnce(s)
-		if n <= 0 || suspect && len(ranges) > 0 {
+		if n <= 0 || (suspect && len(ranges) > 0) {
 			w.Records = 0
 			break
 		}

@@ -205,7 +205,7 @@ func (q *Queue) Validate() error {
 		switch {
 		case s.First != next || s.Last < s.First || s.Last > MaxOffset:
 			return errors.New("the spans have a hole, or overlap")
-		case s.State > Done || s.Deliveries < 0 || s.State == Done && (i == 0 || s != done(s)):
+		case s.State > Done || s.Deliveries < 0 || (s.State == Done && (i == 0 || s != done(s))):
 			return errors.New("a span has an impossible state")
 		case s.State == Held && (s.Deliveries == 0 || s.Until == Never), s.State != Held && (s.Holder != Holder{} || s.Until != 0):
 			return errors.New("a span's lock contradicts its state")

@@ -47,7 +47,7 @@ func TestI15RandomCalls(t *testing.T) {
 			if err := q.Validate(); err != nil || !slices.Equal(old.Spans, spans) {
 				t.Fatalf("seed %d: %+v is invalid, or its copy has changed: %v", seed, q, err)
 			}
-			if q.End()-q.Start > r.Window || int64(len(q.Spans)) > q.InFlight() || op > 1 && q.InFlight() > old.InFlight() {
+			if q.End()-q.Start > r.Window || int64(len(q.Spans)) > q.InFlight() || (op > 1 && q.InFlight() > old.InFlight()) {
 				t.Fatalf("seed %d: %+v has grown too much from %+v", seed, q, old)
 			}
 			for at, is := range states(&q)[:len(before)] {

@@ -129,7 +129,7 @@ func TestCheckerRefuses(t *testing.T) {
 			if !errors.Is(err, record.ErrRecords) || !strings.Contains(err.Error(), c.says) {
 				t.Fatalf("got %v, want %q", err, c.says)
 			}
-			if fault, ok := errors.AsType[*record.Fault](err); ok != (c.record >= 0) || ok && fault.Record != c.record {
+			if fault, ok := errors.AsType[*record.Fault](err); ok != (c.record >= 0) || (ok && fault.Record != c.record) {
 				t.Errorf("%v blames %+v, want record %d", err, fault, c.record)
 			}
 		})
@@ -210,7 +210,7 @@ func TestCheckerBoundsBombs(t *testing.T) {
 			runtime.ReadMemStats(&before)
 			_, err := record.NewChecker(most, 1).Check(b)
 			runtime.ReadMemStats(&after)
-			if most < int64(len(one.Value)) != errors.Is(err, record.ErrTooLarge) || most > int64(len(one.Value)) && err != nil {
+			if most < int64(len(one.Value)) != errors.Is(err, record.ErrTooLarge) || (most > int64(len(one.Value)) && err != nil) {
 				t.Errorf("%s, at most %d MiB: %v", record.CodecName(codec), most>>20, err)
 			}
 			if used := after.TotalAlloc - before.TotalAlloc; used > 14<<20 {
@@ -261,7 +261,7 @@ func FuzzCheck(f *testing.F) {
 			if err != nil {
 				t.Fatalf("accepted, but %v", err)
 			}
-			if want := fmt.Sprint(r.OffsetDelta, r.Timestamp); i >= len(got) || !b.LogAppendTime() && got[i] != want {
+			if want := fmt.Sprint(r.OffsetDelta, r.Timestamp); i >= len(got) || (!b.LogAppendTime() && got[i] != want) {
 				t.Fatalf("record %d: %s is not among %q", i, want, got)
 			}
 			i++

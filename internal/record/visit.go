@@ -47,7 +47,7 @@ func (f *field) news(b []byte, at int, n int64) bool {
 		return false
 	}
 	id := int32(binary.BigEndian.Uint32(b[at+1 : at+5]))
-	return b[at] == 1 || id != f.skipped && id >= f.lowest
+	return b[at] == 1 || (id != f.skipped && id >= f.lowest)
 }
 
 func tagOf(b []byte) keptTag {
@@ -57,7 +57,7 @@ func tagOf(b []byte) keptTag {
 
 // tell passes a tag to the visitor.
 func (s *scanner) tell(f *field, t keptTag, inHeader bool) {
-	if t.ok && s.Tag != nil && (t.tag.ID == 0 || t.tag.ID >= s.LowestID && t.tag.ID != f.skipped) && s.Tag(t.tag, f == &s.key, inHeader) {
+	if t.ok && s.Tag != nil && (t.tag.ID == 0 || (t.tag.ID >= s.LowestID && t.tag.ID != f.skipped)) && s.Tag(t.tag, f == &s.key, inHeader) {
 		f.skipped = t.tag.ID
 	}
 }

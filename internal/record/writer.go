@@ -31,8 +31,8 @@ func keptAttributes(b Batch) int16 { return b.Attributes() & (codecMask | append
 
 // Fits reports whether a record of from can follow those that were added.
 func (w *Writer) Fits(from Batch, r Record) bool {
-	return w.count == 0 || keptAttributes(from) == w.attributes && from.BaseOffset()+int64(r.OffsetDelta)-w.base < math.MaxInt32 &&
-		(!from.LogAppendTime() || r.Timestamp == w.first)
+	return w.count == 0 || (keptAttributes(from) == w.attributes && from.BaseOffset()+int64(r.OffsetDelta)-w.base < math.MaxInt32 &&
+		(!from.LogAppendTime() || r.Timestamp == w.first))
 }
 
 // Add adds a record of from with other content. It must fit.

@@ -255,7 +255,7 @@ func (in *inspector) batches(from, to int64, kind uint8, f func(at int64, header
 		if sum != h.CRC() {
 			in.fault(corrupt("batch at %d: CRC-32C is %08x, its header says %08x", at, sum, h.CRC()))
 		}
-		if n, last := h.NumRecords(), h.LastOffsetDelta(); n < 1 || int64(n) > int64(last)+1 || kind == KindLevel0 && !h.Mirrored() && int64(n) != int64(last)+1 {
+		if n, last := h.NumRecords(), h.LastOffsetDelta(); n < 1 || int64(n) > int64(last)+1 || (kind == KindLevel0 && !h.Mirrored() && int64(n) != int64(last)+1) {
 			in.fault(corrupt("batch at %d: %d records, last offset delta %d", at, n, last))
 		}
 		f(at, h, combineCRC(crc32.Checksum(h[:record.Covered], castagnoli), sum, int(length)-record.Covered))

@@ -37,7 +37,7 @@ func CheckName(what, name string) error {
 }
 
 func alphanumeric(c byte) bool {
-	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
+	return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9')
 }
 
 func safe(c byte) bool { return alphanumeric(c) || c == '.' || c == '_' || c == '-' }
@@ -87,7 +87,7 @@ func escape(name string) string {
 	}
 	var b strings.Builder
 	for i := range len(name) {
-		if c := name[i]; alphanumeric(c) || i > 0 && safe(c) {
+		if c := name[i]; alphanumeric(c) || (i > 0 && safe(c)) {
 			b.WriteByte(c)
 		} else {
 			fmt.Fprintf(&b, "%%%02X", c)

@@ -273,7 +273,7 @@ func ParseFooter(b []byte, kind uint8, first, position uint32) ([]Extent, error)
 // before reports whether an extent may come before another one.
 func (e *Extent) before(next *Extent, kind uint8) bool {
 	c := e.Partition.Compare(next.Partition)
-	return c < 0 || c == 0 && kind == KindCompacted && e.End <= next.Base
+	return c < 0 || (c == 0 && kind == KindCompacted && e.End <= next.Base)
 }
 
 func parseExtent(b []byte, kind uint8) Extent {

@@ -55,7 +55,7 @@ func drawAnswers(t *rapid.T) []Answer {
 			Offset:   topic.Offset(rapid.Int64Range(0, math.MaxInt64).Draw(t, "offset")),
 			LogStart: topic.Offset(rapid.Int64Range(-1, math.MaxInt64).Draw(t, "start")),
 		}
-		if a.Verdict == Refused || a.Verdict == Duplicate && rapid.Bool().Draw(t, "forgotten") {
+		if a.Verdict == Refused || (a.Verdict == Duplicate && rapid.Bool().Draw(t, "forgotten")) {
 			a.Code, a.Offset = rapid.Int16Range(1, math.MaxInt16).Draw(t, "code"), topic.NoOffset
 		}
 		return a

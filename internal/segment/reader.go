@@ -49,14 +49,14 @@ func VerifyRange(b []byte, l *Location) error {
 		}
 		base, last, n := next, batch.LastOffsetDelta(), batch.NumRecords()
 		if l.Stamped {
-			if base = topic.Offset(batch.BaseOffset()); l.Empty == 0 && base != next || batch.Epoch() != l.LeaderEpoch() {
+			if base = topic.Offset(batch.BaseOffset()); (l.Empty == 0 && base != next) || batch.Epoch() != l.LeaderEpoch() {
 				return corrupt("%s at %d: batch at %d of leader epoch %d", l.Partition, next, base, batch.Epoch())
 			}
 		}
 		if base < next || base >= end || last < 0 || topic.Offset(last) >= end-base {
 			return corrupt("%s at %d: batch at %d with last offset delta %d, the range ends at %d", l.Partition, next, base, last, end)
 		}
-		if n < 0 || int64(n) > int64(last)+1 || !l.Stamped && (n == 0 || l.Empty == 0 && int64(n) != int64(last)+1) {
+		if n < 0 || int64(n) > int64(last)+1 || (!l.Stamped && (n == 0 || (l.Empty == 0 && int64(n) != int64(last)+1))) {
 			return corrupt("%s at %d: %d records, last offset delta %d", l.Partition, base, n, last)
 		}
 		next = base + topic.Offset(last) + 1

@@ -63,7 +63,7 @@ func (f *Filters) check() (err error) {
 
 // refuseEmpty finds a key of the section without a value, as when a list is commented out. Taking it for absent would allow more.
 func refuseEmpty(n *yaml.Node) error {
-	if n.Tag == "!!null" || n.Kind == yaml.SequenceNode && len(n.Content) == 0 {
+	if n.Tag == "!!null" || (n.Kind == yaml.SequenceNode && len(n.Content) == 0) {
 		return fmt.Errorf("line %d has no value: write one, or remove the key", n.Line)
 	}
 	for _, inner := range n.Content {

@@ -42,7 +42,7 @@ func (r *Registry) check() error {
 		return errors.New("url: move its login to the keys user and password")
 	}
 	u, err := url.Parse(r.URL)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || strings.ContainsAny(r.URL, "?#,") {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" || strings.ContainsAny(r.URL, "?#,") {
 		return errors.New("url: write one address, such as https://registry.example.com:8081")
 	}
 	local, err := units.Loopback(net.JoinHostPort(u.Hostname(), "80"))

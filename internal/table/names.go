@@ -11,7 +11,7 @@ import (
 // letters, digits and _. The control plane stores such names, so the rule must not change.
 func SQLName(name string) string {
 	name = strings.Map(func(r rune) rune {
-		if 'a' <= r && r <= 'z' || '0' <= r && r <= '9' {
+		if ('a' <= r && r <= 'z') || ('0' <= r && r <= '9') {
 			return r
 		}
 		return '_'

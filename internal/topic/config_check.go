@@ -130,8 +130,8 @@ func shareName(value string) error {
 		return errors.New("must have 1 to 63 characters")
 	}
 	for i, r := range value {
-		lower := r >= 'a' && r <= 'z' || r >= '0' && r <= '9'
-		if !lower && (i == 0 || r != '-' && r != '_' && r != '.') {
+		lower := (r >= 'a' && r <= 'z') || (r >= '0' && r <= '9')
+		if !lower && (i == 0 || (r != '-' && r != '_' && r != '.')) {
 			return errors.New("must contain only lower-case letters, digits, '-', '_' and '.', and begin with a letter or digit")
 		}
 	}

@@ -73,7 +73,7 @@ func CheckName(name string) error {
 		return fmt.Errorf("the length of '%s...' is longer than the max allowed length %d", printable(name[:16]), maxName)
 	}
 	for _, b := range []byte(name) {
-		if !('a' <= b && b <= 'z' || 'A' <= b && b <= 'Z' || '0' <= b && b <= '9' || b == '.' || b == '_' || b == '-') {
+		if !(('a' <= b && b <= 'z') || ('A' <= b && b <= 'Z') || ('0' <= b && b <= '9') || b == '.' || b == '_' || b == '-') {
 			return fmt.Errorf("'%s' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'", printable(name))
 		}
 	}

@@ -68,7 +68,7 @@ func TestAnswersThatNobodyReads(t *testing.T) {
 				for range c.hostile {
 					<-ended
 				}
-				if got := testutil.ToFloat64(r.metrics.refused.WithLabelValues("slow_reader")); got != float64(c.hostile) && c.hostile <= allowed || got < float64(c.hostile-allowed) {
+				if got := testutil.ToFloat64(r.metrics.refused.WithLabelValues("slow_reader")); (got != float64(c.hostile) && c.hostile <= allowed) || got < float64(c.hostile-allowed) {
 					t.Errorf("%v of %d were cut", got, c.hostile)
 				}
 			})

@@ -144,7 +144,7 @@ func (p *pool) release(n int64) {
 func (p *pool) grant() {
 	for !p.idle() {
 		line := &p.waiting[0]
-		if line.Len() == 0 || p.waiting[1].Len() > 0 && p.turn%newcomersTurn == newcomersTurn-1 {
+		if line.Len() == 0 || (p.waiting[1].Len() > 0 && p.turn%newcomersTurn == newcomersTurn-1) {
 			line = &p.waiting[1]
 		}
 		w := line.Front().Value.(*waiter)

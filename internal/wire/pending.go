@@ -46,11 +46,11 @@ func (p *pendingConns) remove(c *Conn) bool {
 func (p *pendingConns) victim(origin string, now time.Time) *Conn {
 	var most []*Conn
 	for _, own := range p.byOrigin {
-		if len(own) > len(most) || len(own) == len(most) && own[0].id < most[0].id {
+		if len(own) > len(most) || (len(own) == len(most) && own[0].id < most[0].id) {
 			most = own
 		}
 	}
-	if len(most) > len(p.byOrigin[origin])+1 || len(most) > 0 && now.Sub(most[0].accepted) >= pendingGrace {
+	if len(most) > len(p.byOrigin[origin])+1 || (len(most) > 0 && now.Sub(most[0].accepted) >= pendingGrace) {
 		return most[0]
 	}
 	return nil

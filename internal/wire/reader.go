@@ -220,7 +220,7 @@ func (c *Conn) readFrame(in *bufio.Reader, key int16, size int) ([]byte, *charge
 func (c *Conn) awaitTurn(key int16, from *pool) error {
 	q, most := &c.queue, c.server.cfg.MaxInFlight
 	beyond := func() bool { return len(q.space) > most || q.holds.Load() >= int64(most) }
-	for beyond() && (key != keyProduce && q.others.Load() >= int64(most) || !from.halfFree()) {
+	for beyond() && ((key != keyProduce && q.others.Load() >= int64(most)) || !from.halfFree()) {
 		select {
 		case <-q.freed:
 		case <-c.server.draining:

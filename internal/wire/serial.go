@@ -111,7 +111,7 @@ func (u *unwritten) wait(ctx context.Context) bool {
 		u.mu.Lock()
 		bytes := u.bytes
 		u.mu.Unlock()
-		if bytes == 0 || bytes <= maxUnwritten && !u.all.exceeded() {
+		if bytes == 0 || (bytes <= maxUnwritten && !u.all.exceeded()) {
 			return true
 		}
 		select {

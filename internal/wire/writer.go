@@ -97,7 +97,7 @@ func (w *writer) send(slots []*slot) bool {
 //	int32 length, int32 correlation id, [tags], body
 func (w *writer) add(s *slot) error {
 	r, reply := s.req, s.reply
-	if reply.None || reply.Close && reply.Body == nil && reply.Gathered == nil {
+	if reply.None || (reply.Close && reply.Body == nil && reply.Gathered == nil) {
 		return nil
 	}
 	start := len(w.scratch)
@@ -202,7 +202,7 @@ func (w *writer) flush() error {
 // awaited reports whether other requests wait for memory that the collected answers hold.
 func (w *writer) awaited() bool {
 	return w.conn.server.unwritten.exceeded() || slices.ContainsFunc(w.slots, func(s *slot) bool {
-		return s.reply.Awaited != nil && s.reply.Awaited() || s.req.charge != nil && s.req.charge.pool.contended()
+		return (s.reply.Awaited != nil && s.reply.Awaited()) || (s.req.charge != nil && s.req.charge.pool.contended())
 	})
 }
 

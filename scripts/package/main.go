@@ -170,7 +170,7 @@ func parsePlatforms(list string) ([]platform, error) {
 	var platforms []platform
 	for _, name := range strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' }) {
 		system, arch, _ := strings.Cut(name, "/")
-		if system != "linux" && system != "darwin" || arch != "amd64" && arch != "arm64" {
+		if (system != "linux" && system != "darwin") || (arch != "amd64" && arch != "arm64") {
 			return nil, fmt.Errorf("no packages for the platform %q: choose from linux/amd64, linux/arm64, darwin/amd64 and darwin/arm64", name)
 		}
 		platforms = append(platforms, platform{system, arch})

@@ -108,7 +108,7 @@ func checkout(root string) (source, error) {
 	if err != nil {
 		return source{}, err
 	}
-	if shallow, err := git("rev-parse", "--is-shallow-repository"); err != nil || shallow == "true" && (s.tag == "" || s.commits > 0) {
+	if shallow, err := git("rev-parse", "--is-shallow-repository"); err != nil || (shallow == "true" && (s.tag == "" || s.commits > 0)) {
 		return source{}, errors.Join(err, errors.New("the clone is shallow, so the version is unknown: run git fetch --unshallow --tags, or name it: make package VERSION=1.2.3"))
 	}
 	return s, nil

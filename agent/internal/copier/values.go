@@ -72,7 +72,7 @@ func (v *Values) Schema(ctx context.Context, topic string, id int32, since time.
 			return nil, err
 		}
 		last, known := v.last(l)
-		if last.schema != nil || known && last.err == nil && !last.began.Before(since) { // who waits asks again with the same time
+		if last.schema != nil || (known && last.err == nil && !last.began.Before(since)) { // who waits asks again with the same time
 			return last.schema, nil
 		}
 		select {

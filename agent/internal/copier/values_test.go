@@ -23,7 +23,7 @@ func (r *rig) finds(topic string, id int32, patience time.Duration, want string)
 	} else if s != nil {
 		got = s.Record()
 	}
-	if !strings.Contains(got, want) || want == "none" && got != want || strings.Contains(got, "invalid") || strings.Contains(got, registry.Password) {
+	if !strings.Contains(got, want) || (want == "none" && got != want) || strings.Contains(got, "invalid") || strings.Contains(got, registry.Password) {
 		r.t.Errorf("%d of %s: got %q, want %q", id, topic, got, want)
 	}
 }

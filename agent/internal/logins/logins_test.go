@@ -319,7 +319,7 @@ func FuzzPlain(f *testing.F) {
 	f.Add([]byte("\x00a=,\x00\xff"))
 	f.Fuzz(func(t *testing.T, message []byte) {
 		user, password, err := parsePlain(message)
-		if rest := plain(user, password); err == nil && (user == "" || password == "" || string(message) != rest && string(message) != user+rest) {
+		if rest := plain(user, password); err == nil && (user == "" || password == "" || (string(message) != rest && string(message) != user+rest)) {
 			t.Errorf("read %q and %q", user, password)
 		}
 	})

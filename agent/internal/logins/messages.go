@@ -39,7 +39,7 @@ var unescapeName = strings.NewReplacer("=3D", "=", "=2C", ",")
 func parseBearer(message []byte) (as string, token []byte, err error) {
 	header, rest, found := bytes.Cut(message, []byte{1})
 	parts := strings.SplitN(string(header), ",", 3)
-	if !found || len(parts) < 2 || parts[0] != "n" && parts[0] != "y" || parts[1] != "" && !strings.HasPrefix(parts[1], "a=") {
+	if !found || len(parts) < 2 || (parts[0] != "n" && parts[0] != "y") || (parts[1] != "" && !strings.HasPrefix(parts[1], "a=")) {
 		return "", nil, errors.New("the OAUTHBEARER message is malformed")
 	}
 	as = unescapeName.Replace(strings.TrimPrefix(parts[1], "a="))

@@ -44,7 +44,7 @@ func (r *request) require(op acl.Operation, topic string) error {
 		}
 		return nil
 	}
-	if r.passes(op, "") || r.client.CatchUp() && r.passes(op, "") {
+	if r.passes(op, "") || (r.client.CatchUp() && r.passes(op, "")) {
 		return nil
 	}
 	return schema.Errorf(schema.Forbidden, "the ACLs don't allow %.256s the operation %s on any topic", r.in.Principal, op)
@@ -53,8 +53,8 @@ func (r *request) require(op acl.Operation, topic string) error {
 // mayFind reports whether the client may have a schema that it has asked for. One without sights is missing, which takes as long.
 func (r *request) mayFind(sights []*controlpb.SchemaSight) bool {
 	passes := func(s *controlpb.SchemaSight) bool { return r.passes(acl.Describe, s.GetTopic()) }
-	return slices.ContainsFunc(sights, passes) || r.client.CatchUp() && slices.ContainsFunc(sights, passes) ||
-		len(sights) > 0 && r.require(acl.Describe, sights[0].GetTopic()) == nil
+	return slices.ContainsFunc(sights, passes) || (r.client.CatchUp() && slices.ContainsFunc(sights, passes)) ||
+		(len(sights) > 0 && r.require(acl.Describe, sights[0].GetTopic()) == nil)
 }
 
 // mayRead returns the refusal for a missing subject if the ACLs hide this one.

@@ -98,7 +98,7 @@ func (c *cache) get(key string, since time.Time) (answer proto.Message, recent b
 	now := time.Now().UnixMilli()
 	ended := func(s *controlpb.SchemaSight) bool {
 		known := c.topics[s.GetTopic()].sight
-		return known == nil || !bytes.Equal(known.GetTopicId(), s.GetTopicId()) || known.GetUntil() != 0 && now >= known.GetUntil()
+		return known == nil || !bytes.Equal(known.GetTopicId(), s.GetTopicId()) || (known.GetUntil() != 0 && now >= known.GetUntil())
 	}
 	if slices.ContainsFunc(e.sights, ended) {
 		return e.without(ended), false

@@ -58,7 +58,7 @@ func (r *request) take(name, text string) (err error) {
 	case "{version}":
 		if r.version = int32(number); strings.EqualFold(text, "latest") {
 			r.version = schema.Latest
-		} else if notNumber != nil || number < 1 && number != schema.Latest {
+		} else if notNumber != nil || (number < 1 && number != schema.Latest) {
 			return schema.Errorf(schema.InvalidVersion, "%.80q is no version: use a number from 1 to 2147483647, or latest", text)
 		}
 	}
@@ -73,7 +73,7 @@ func (r *request) asker() *controlpb.SchemaAsker { return &controlpb.SchemaAsker
 // decode reads the body. It must be declared as JSON, which the form of a web page can't do.
 func (r *request) decode(into any) error {
 	media, _, err := mime.ParseMediaType(r.in.ContentType)
-	if err != nil || media != contentType && media != "application/json" && media != "application/vnd.schemaregistry+json" {
+	if err != nil || (media != contentType && media != "application/json" && media != "application/vnd.schemaregistry+json") {
 		return schema.Errorf(http.StatusUnsupportedMediaType, "send the body with the header Content-Type: application/json")
 	}
 	if !utf8.Valid(r.in.Body) {

@@ -34,7 +34,7 @@ func (r *request) versions(subjects []*controlpb.Subject) (all []version) {
 			continue
 		}
 		for _, v := range s.GetVersions() {
-			if v.GetDeleted() == onlyDeleted || v.GetDeleted() && deleted {
+			if v.GetDeleted() == onlyDeleted || (v.GetDeleted() && deleted) {
 				all = append(all, version{v, s})
 			}
 		}
@@ -64,7 +64,7 @@ func (r *request) listSubjects() (any, error) {
 
 func (r *request) listVersions() (any, error) {
 	exists := func(a *controlpb.ListSubjectsResponse) bool {
-		return len(r.versions(a.GetSubjects())) > 0 || r.flag("deletedOnly") && len(a.GetSubjects()[0].GetVersions()) > 0
+		return len(r.versions(a.GetSubjects())) > 0 || (r.flag("deletedOnly") && len(a.GetSubjects()[0].GetVersions()) > 0)
 	}
 	got, err := r.list(&controlpb.ListSubjectsRequest{Name: r.subject}, exists)
 	if err != nil {

@@ -213,10 +213,10 @@ func (l *Config) sources() []identity.Source {
 			all = append(all, &awsSource{method: method, sts: l.STS, region: l.Region, profile: l.Profile, own: l.AWSCredentials()})
 		}
 	}
-	if l.Method == identity.MethodGoogle || l.Method == Auto && machine.NamesGoogle() {
+	if l.Method == identity.MethodGoogle || (l.Method == Auto && machine.NamesGoogle()) {
 		all = append(all, identity.NewGoogleSource(machine.GoogleAccount(l.GoogleAccount()).Token))
 	}
-	if l.Method == identity.MethodAzure || l.Method == Auto && machine.NamesAzure() && l.Audience != "" && !l.Plain {
+	if l.Method == identity.MethodAzure || (l.Method == Auto && machine.NamesAzure() && l.Audience != "" && !l.Plain) {
 		all = append(all, identity.NewAzureSource(l.Audience, new(machine.Azure).Token))
 	}
 	return all

@@ -165,7 +165,7 @@ func (s *Reader) resolveCaller(who *Caller) (pr principal, d Decision) {
 
 // hasRole reports whether the caller claims a role that its binding and its group allow.
 func (ac *accessConfig) hasRole(pr *principal, role string) bool {
-	if !slices.Contains(pr.roles, role) || pr.binding != nil && !slices.Contains(pr.binding.pb.GetRoles(), role) {
+	if !slices.Contains(pr.roles, role) || (pr.binding != nil && !slices.Contains(pr.binding.pb.GetRoles(), role)) {
 		return false
 	}
 	g, ok := ac.groups.Get(pr.group)
@@ -246,7 +246,7 @@ func (ac *accessConfig) allowData(pr *principal, what Call, access string, roles
 	if !slices.ContainsFunc(roles, func(role string) bool { return ac.hasRole(pr, role) }) {
 		return deny(kafka.TopicAuthorizationFailed, "it needs the "+strings.Join(roles, " or ")+" role")
 	}
-	if what.Topic == base.OffsetsTopic || what.Topic == "" && what.Share == "" {
+	if what.Topic == base.OffsetsTopic || (what.Topic == "" && what.Share == "") {
 		return allow() // a fetch of __consumer_offsets checks each record; an unknown topic has no data
 	}
 	g, ok := ac.granted(pr, what.Share, what.Topic, access, false)
@@ -271,7 +271,7 @@ func (ac *accessConfig) allowOffsets(pr *principal, what Call) Decision {
 
 // allowDescribe checks whether a topic exists for the caller: its group needs any grant for it.
 func (ac *accessConfig) allowDescribe(pr *principal, what Call) Decision {
-	if pr.admin || what.Topic == base.OffsetsTopic || what.Topic == "" && what.Share == "" {
+	if pr.admin || what.Topic == base.OffsetsTopic || (what.Topic == "" && what.Share == "") {
 		return allow()
 	}
 	if _, ok := ac.granted(pr, what.Share, what.Topic, "", false); !ok {

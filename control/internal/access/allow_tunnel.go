@@ -168,7 +168,7 @@ func (ac *accessConfig) allowOffsetsInTransaction(pr *principal, what Call) Deci
 
 // grantsOffsets reports whether the group has a grant for offsets of a consumer group in a topic.
 func (ac *accessConfig) grantsOffsets(pr *principal, share, name, consumer string) bool {
-	return ac.needsNoGrant(share) && pr.group != "" || pr.mayUse(share) && ac.grantsOf[pr.group].commits(share, name, consumer, pr.now)
+	return (ac.needsNoGrant(share) && pr.group != "") || (pr.mayUse(share) && ac.grantsOf[pr.group].commits(share, name, consumer, pr.now))
 }
 
 // hasOffsetsGrant reports whether the group has a grant for offsets of a consumer group.

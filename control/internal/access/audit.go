@@ -105,7 +105,7 @@ func isChange(kind string) bool { return kind == AuditChange || kind == AuditJoi
 
 func (q *auditQueues) push(e *controlpb.AuditEvent) {
 	switch kind := e.GetKind(); {
-	case q.rules >= base.TopicAuditRules && (kind == AuditTopic || kind == AuditChange && e.GetTopic() != ""): // such as a change of a table
+	case q.rules >= base.TopicAuditRules && (kind == AuditTopic || (kind == AuditChange && e.GetTopic() != "")): // such as a change of a table
 		// A person has no group, and the cluster itself no binding. No group has a space in its name.
 		if e.GetBinding() != "" {
 			q.topics.push(cmp.Or(e.GetGroup(), "binding "+e.GetBinding()), e)

@@ -278,7 +278,7 @@ func checkForm(about string, m *controlpb.Match) base.Status {
 	case MethodSigV4:
 		part := strings.SplitN(m.GetArn(), ":", 6)
 		if len(part) != 6 || part[0] != "arn" || !strings.HasPrefix(part[1], "aws") || part[2] != "iam" || part[3] != "" || !digits(part[4], 12) ||
-			!strings.HasPrefix(part[5], "role/") && !strings.HasPrefix(part[5], "user/") {
+			(!strings.HasPrefix(part[5], "role/") && !strings.HasPrefix(part[5], "user/")) {
 			return base.Refuse(kafka.InvalidRequest, "%s: arn %.200q is not like arn:aws:iam::ACCOUNT:role/NAME or arn:aws:iam::ACCOUNT:user/NAME", about, m.GetArn())
 		}
 	case MethodOIDC:

@@ -135,7 +135,7 @@ func (x *grantIndex) find(share, topic, access string, create bool, now int64) (
 	}
 	// usable reports whether a grant is the first one so far. The lists are sorted, so the caller can skip the rest of the list.
 	usable := func(g *grant) bool {
-		if !g.lives(now) || create && !g.pb.GetCreate() {
+		if !g.lives(now) || (create && !g.pb.GetCreate()) {
 			return false
 		}
 		if first == nil || g.name() < first.name() {

@@ -14,12 +14,12 @@ import (
 
 func (g *grant) covers(name string) bool {
 	pattern, prefix := g.topicPattern()
-	return name == pattern || prefix && strings.HasPrefix(name, pattern)
+	return name == pattern || (prefix && strings.HasPrefix(name, pattern))
 }
 
 func (g *grant) coversConsumer(name string) bool {
 	pattern, prefix := g.consumerPattern()
-	return g.pb.GetAccess() == AccessOffsets && (name == pattern || prefix && strings.HasPrefix(name, pattern))
+	return g.pb.GetAccess() == AccessOffsets && (name == pattern || (prefix && strings.HasPrefix(name, pattern)))
 }
 
 // TestGrantIndex compares the index of a group's grants with a search of all grants, while grants come, change, expire and go.
@@ -105,7 +105,7 @@ func shareBySearch(s *State, grants []*grant, name string) (share string) {
 	best := -1
 	for _, g := range grants {
 		is, in := specific(g), g.pb.GetShare()
-		if g.pb.Access == RoleProduce && g.pb.GetCreate() && g.lives(s.clock.StateTime) && g.covers(name) && (is > best || is == best && in == topic.DefaultShare) {
+		if g.pb.Access == RoleProduce && g.pb.GetCreate() && g.lives(s.clock.StateTime) && g.covers(name) && (is > best || (is == best && in == topic.DefaultShare)) {
 			share, best = in, is
 		}
 	}

@@ -236,7 +236,7 @@ func (s *State) revokeRole(group, role string, key []byte) base.Status {
 	var taken []*grant
 	if of := s.config.grantsOf[group]; of != nil {
 		of.all.Scan(func(_ string, g *grant) bool {
-			if g.pb.GetAccess() == role || g.pb.GetAccess() == AccessOffsets && role == RoleProduce {
+			if g.pb.GetAccess() == role || (g.pb.GetAccess() == AccessOffsets && role == RoleProduce) {
 				taken = append(taken, g)
 			}
 			return true

@@ -90,7 +90,7 @@ func (s *Reader) AuditSight(r Rights) func(*controlpb.AuditEvent) bool {
 	return func(e *controlpb.AuditEvent) bool {
 		groupID, member := groups[e.GetGroup()]
 		shareID, owner := shares[e.GetShare()]
-		return r.SeesAll() || member && e.GetNumber() >= groupID || owner && e.GetNumber() >= shareID
+		return r.SeesAll() || (member && e.GetNumber() >= groupID) || (owner && e.GetNumber() >= shareID)
 	}
 }
 

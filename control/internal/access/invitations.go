@@ -215,7 +215,7 @@ func (s *Reader) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.I
 		return p, why
 	}
 	// An identity that joins the group gets all that the group has. The owner of a share may hand out only that share.
-	binds := by.GetAdmin() || use.isFree() || p.owner.founder == share && use.keepsTo(share)
+	binds := by.GetAdmin() || use.isFree() || (p.owner.founder == share && use.keepsTo(share))
 	if p.founds = use.isFree(); p.founds {
 		p.owner.founder = share
 	}
@@ -270,7 +270,7 @@ func (s *Reader) checkInvitedGrant(in *controlpb.Grant) base.Status {
 	}
 	g := s.config.grantNamed(in.GetName())
 	i, invited := s.invitations.byName.Get(in.GetName())
-	if g != nil && !sameUse(g, in) || invited && !sameUse(i.pb.GetGrant(), in) {
+	if (g != nil && !sameUse(g, in)) || (invited && !sameUse(i.pb.GetGrant(), in)) {
 		return base.Refuse(kafka.PolicyViolation, "a grant or invitation for something else has the name %q: choose another with --name", in.GetName())
 	}
 	return base.Status{}
@@ -311,7 +311,7 @@ func (s *Reader) checkFreeIDs(group string, hadAgents bool) base.Status {
 	if s.rules() >= base.ConsentRules {
 		used, hadAgents = s.rest.OthersUseIDs(group, prefix, hadAgents), false
 	}
-	if held || !hadAgents && used {
+	if held || (!hadAgents && used) {
 		return base.Refuse(kafka.PolicyViolation, "the consumer groups and transactional ids of group %q would begin with %s, and others use such names: choose another name for the group", group, prefix)
 	}
 	return base.Status{}
@@ -355,7 +355,7 @@ func (s *Reader) describeInvited(use groupUse, in *controlpb.Grant, binds, admin
 		}
 		return &controlpb.AgentGroup{Name: use.name}, base.Status{}
 	}
-	if !binds || !use.keepsTo(in.GetShare()) && !admin {
+	if !binds || (!use.keepsTo(in.GetShare()) && !admin) {
 		return nil, base.Refuse(kafka.PolicyViolation, "group %q has no topic prefix, so it may not create topics by invitation: an operator with admin gives it one with isthmus group alter", use.name)
 	}
 	g := &controlpb.AgentGroup{Name: use.name}
@@ -366,7 +366,7 @@ func (s *Reader) describeInvited(use groupUse, in *controlpb.Grant, binds, admin
 	g.TopicPrefixes = []string{prefix}
 	taken := s.config.checkTopicPrefixes("", g).Code != 0
 	for t := range s.rest.Topics() {
-		if taken = taken || t.Share != in.GetShare() && strings.HasPrefix(topic.Unified(t.Name), topic.Unified(prefix)); taken {
+		if taken = taken || (t.Share != in.GetShare() && strings.HasPrefix(topic.Unified(t.Name), topic.Unified(prefix))); taken {
 			break
 		}
 	}
@@ -382,7 +382,7 @@ func (s *Reader) grantOf(i *invitation) *grant {
 	g, ok := s.config.grants.Get(i.name())
 	if o, offered := s.config.offers.Get(i.name()); offered {
 		part := commonPart(i.pb.GetGrant(), o.pb)
-		if part != nil && (!ok || isWithin(o.pb, part) || isWithin(g.pb, part) && !isWithin(part, g.pb)) {
+		if part != nil && (!ok || isWithin(o.pb, part) || (isWithin(g.pb, part) && !isWithin(part, g.pb))) {
 			g, ok = &grant{pb: part, id: o.id}, true
 		}
 	}

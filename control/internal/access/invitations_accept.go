@@ -60,7 +60,7 @@ func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why b
 	// Until somebody has joined, the group's grants are for whoever accepts. Later ones are for those who have.
 	access := i.pb.GetGrant().GetAccess()
 	unjoined := !use.hasJoined(access) && !(use.members > 0 && s.config.grantsOf[i.group()].forTables())
-	binds := i.pb.GetBinds() && (i.pb.GetByAdmin() || unjoined && owner.agents == "" || use.keepsTo(i.share()))
+	binds := i.pb.GetBinds() && (i.pb.GetByAdmin() || (unjoined && owner.agents == "") || use.keepsTo(i.share()))
 	isAgent := slices.ContainsFunc(use.agents, func(b *Binding) bool { return s.matchCovers(b.pb.GetMatch(), proven) })
 	switch {
 	case access == AccessTable && isAgent:
@@ -77,7 +77,7 @@ func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why b
 	case !isAgent && i.pb.GetAccount().GetCloud() != CloudAWS:
 		return a, base.Refuse(kafka.PolicyViolation, "the agents of group %q have another identity than %s: join with theirs", i.group(), proven.GetSubject())
 	}
-	if s.isMember(proven, i.group()) || isAgent && !binds {
+	if s.isMember(proven, i.group()) || (isAgent && !binds) {
 		return a, s.checkNewBindings(a)
 	}
 	hash := sha256.Sum256([]byte(strings.Join([]string{i.group(), proven.GetArn(), proven.GetUniqueId(), proven.GetIssuer(), proven.GetSubject()}, "\n")))
@@ -238,7 +238,7 @@ func (s *Reader) matchCovers(m, one *controlpb.Match) bool {
 	}
 	like := func(pattern, s string) bool {
 		begin, open := strings.CutSuffix(pattern, "*")
-		return pattern == s || open && strings.HasPrefix(s, begin)
+		return pattern == s || (open && strings.HasPrefix(s, begin))
 	}
 	return m.GetMethod() == one.GetMethod() && m.GetIssuer() == one.GetIssuer() && like(arn, one.GetArn()) && like(m.GetSubject(), one.GetSubject()) &&
 		(m.GetUniqueId() == "" || m.GetUniqueId() == one.GetUniqueId())

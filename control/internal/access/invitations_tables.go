@@ -16,7 +16,7 @@ func tablesNeedUpgrade() base.Status {
 
 // hasJoined reports whether an account has come into the group.
 func (u groupUse) hasJoined(access string) bool {
-	return len(u.agents) > 0 || access == AccessTable && u.members > 0
+	return len(u.agents) > 0 || (access == AccessTable && u.members > 0)
 }
 
 // checkTableReader checks an identity that accepts an invitation to read tables, and that no agents of the group have. Outside AWS, the

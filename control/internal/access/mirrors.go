@@ -16,7 +16,7 @@ import (
 
 // isAgentRole reports whether agents can have a role under some rules.
 func isAgentRole(role string, rules uint32) bool {
-	return role == RoleProduce || role == RoleFetch || role == RoleJobs || role == RoleMirror && rules >= base.MirrorRules
+	return role == RoleProduce || role == RoleFetch || role == RoleJobs || (role == RoleMirror && rules >= base.MirrorRules)
 }
 
 // unknownRole refuses a role. Its text under earlier rules is the result of logged commands.

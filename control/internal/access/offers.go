@@ -37,7 +37,7 @@ func sameUse(a, b *controlpb.Grant) bool {
 func coversTopics(wide, g *controlpb.Grant) bool {
 	pattern, open := (&grant{pb: wide}).topicPattern()
 	other, otherOpen := (&grant{pb: g}).topicPattern()
-	return open && strings.HasPrefix(other, pattern) || !otherOpen && pattern == other
+	return (open && strings.HasPrefix(other, pattern)) || (!otherOpen && pattern == other)
 }
 
 // isWithin reports whether a grant allows nothing that another one doesn't. Their ends may differ.
@@ -76,7 +76,7 @@ func (s *State) putOwnersGrant(in *controlpb.Grant, by string) base.Status {
 	}
 	have, known := s.config.grants.Get(in.GetName())
 	agreed := known && !have.unasked && sameUse(have.pb, in)
-	if !needsAcceptance(in) || agreed && have.lives(s.clock.Now()) && isWithin(in, have.pb) {
+	if !needsAcceptance(in) || (agreed && have.lives(s.clock.Now()) && isWithin(in, have.pb)) {
 		s.storeGrant(in, !agreed)
 		s.noteApprovalOf(have, in, by)
 		return base.Status{}
@@ -213,7 +213,7 @@ func (s *State) acceptGrant(read *controlpb.Grant, by string) base.Status {
 func (s *State) awaitsConsent(name string) bool {
 	_, offered := s.config.offers.Get(name)
 	g, granted := s.config.grants.Get(name)
-	return offered || granted && g.unasked
+	return offered || (granted && g.unasked)
 }
 
 // agreeTo notes that a group agrees to the offer or grant with a name. It must not have ended.

@@ -111,7 +111,7 @@ func (s *Reader) accessGroups(t topic.Topic, visited func(int)) accessGroups {
 // isFor reports whether the grant is for a topic or, without a name, for any topic of its share. The grant may have expired.
 func (g *grant) isFor(t topic.Topic) bool {
 	pattern, prefix := g.topicPattern()
-	return g.pb.GetShare() == t.Share && (t.Name == "" || t.Name == pattern || prefix && strings.HasPrefix(t.Name, pattern))
+	return g.pb.GetShare() == t.Share && (t.Name == "" || t.Name == pattern || (prefix && strings.HasPrefix(t.Name, pattern)))
 }
 
 // lastUses looks up in the audit log when records of a topic were last written and read. Such events have the name of a role as their kind.

@@ -108,7 +108,7 @@ func (ac *accessConfig) checkRights(about string, b *controlpb.Binding, rules ui
 	switch {
 	case !sso && !ForPeople(b):
 		return base.Status{}
-	case rules < base.PeopleRules || rules < base.TableRules && b.GetCatalog():
+	case rules < base.PeopleRules || (rules < base.TableRules && b.GetCatalog()):
 		return base.Refuse(kafka.UnsupportedVersion, "%s %s", about, base.NeedsUpgrade)
 	case b.GetCatalog() && (sso || b.GetGroup() != "" || b.GetAdmin() || b.GetView() || len(b.GetOwn())+len(b.GetMember()) > 0):
 		return base.Refuse(kafka.InvalidRequest, "%s: the catalog faces the internet, so its binding has no group, no claim and no other right", about)

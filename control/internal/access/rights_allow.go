@@ -24,7 +24,7 @@ func (s *Reader) allowLimited(r Rights, what Call) Decision {
 	case CallMeter:
 		return needs(r.SeesShare(what.Share), kafka.ClusterAuthorizationFailed, "admin or view, or own for the share")
 	case CallDecide:
-		return needs(what.Share == "" && len(r.Own) > 0 || r.Decides(what.Share), kafka.ClusterAuthorizationFailed, "admin, or own for the share")
+		return needs((what.Share == "" && len(r.Own) > 0) || r.Decides(what.Share), kafka.ClusterAuthorizationFailed, "admin, or own for the share")
 	case CallTopics:
 		return s.allowSeeing(r, what, kafka.UnknownTopicOrPartition)
 	case CallListOffsets:
@@ -93,7 +93,7 @@ func (s *Reader) allowLimitedTunnel(r Rights, what Call) Decision {
 
 // allowSeeing checks whether a topic exists for a person. The reason names neither the topic's share nor its users.
 func (s *Reader) allowSeeing(r Rights, what Call, code int16) Decision {
-	may := what.Topic == "" && what.Share == "" || what.Topic == base.OffsetsTopic || s.SeesTopic(r, what.Share, what.Topic)
+	may := (what.Topic == "" && what.Share == "") || what.Topic == base.OffsetsTopic || s.SeesTopic(r, what.Share, what.Topic)
 	return needs(may, code, "admin or view, own for the share, or member of a group with a grant")
 }
 

@@ -93,7 +93,7 @@ func (ac *accessConfig) createsElsewhere(r Rights, in *controlpb.Grant, now int6
 	mine, open := (&grant{pb: in}).topicPattern()
 	of.all.Scan(func(_ string, g *grant) bool {
 		theirs, prefix := g.topicPattern()
-		overlap := mine == theirs || prefix && strings.HasPrefix(mine, theirs) || open && strings.HasPrefix(theirs, mine)
+		overlap := mine == theirs || (prefix && strings.HasPrefix(mine, theirs)) || (open && strings.HasPrefix(theirs, mine))
 		found = overlap && g.pb.GetCreate() && g.lives(now) && !r.Decides(g.pb.GetShare())
 		return !found
 	})
@@ -172,7 +172,7 @@ func (b *OwnerBudget) Take(s *Reader, who Caller, share string, topics, partitio
 		b.shares[share] = size
 	}
 	mostTopics, mostPartitions := max(s.limits.MaxTopics/OwnersPart, 1), max(s.limits.MaxPartitions/OwnersPart, 1)
-	if topics > 0 && size.topics+topics > mostTopics || size.partitions+partitions > mostPartitions {
+	if (topics > 0 && size.topics+topics > mostTopics) || size.partitions+partitions > mostPartitions {
 		return kafka.PolicyViolation, fmt.Sprintf("share %q has %d topics with %d partitions, and an owner can add them up to %d and %d: delete some, or ask an operator",
 			share, size.topics, size.partitions, mostTopics, mostPartitions)
 	}

@@ -54,7 +54,7 @@ func (c *schemaCaller) Follows(t *topic.Topic) bool {
 		has := func(access string) bool {
 			return c.s.config.grantsOf[group].find(t.Share, t.Name, access, false, c.s.clock.Now()) != nil
 		}
-		return c.s.config.needsNoGrant(t.Share) || (has(RoleFetch) || has(AccessTable)) && !c.s.IsUnasked(group, t.Share)
+		return c.s.config.needsNoGrant(t.Share) || ((has(RoleFetch) || has(AccessTable)) && !c.s.IsUnasked(group, t.Share))
 	}
 	if c.who.Group != "" {
 		return reads(c.who.Group)
@@ -65,7 +65,7 @@ func (c *schemaCaller) Follows(t *topic.Topic) bool {
 func (c *schemaCaller) Finds(t *topic.Topic) bool { return c.rights.Any() && c.s.isListed(t) }
 
 func (c *schemaCaller) SeesUse(group string, t *topic.Topic) bool {
-	return c.rights.SeesUse(group, t.Share) || group != "" && group == c.who.Group
+	return c.rights.SeesUse(group, t.Share) || (group != "" && group == c.who.Group)
 }
 
 func (c *schemaCaller) May(a registry.Action, t *topic.Topic) error {

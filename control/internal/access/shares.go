@@ -147,12 +147,12 @@ var clientID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
 // isCloudIdentity reports whether name looks like a Google service account or an Azure application.
 func isCloudIdentity(name string) bool {
-	return strings.HasSuffix(name, ".gserviceaccount.com") && strings.Contains(name, "@") || clientID.MatchString(name)
+	return (strings.HasSuffix(name, ".gserviceaccount.com") && strings.Contains(name, "@")) || clientID.MatchString(name)
 }
 
 // isRole reports whether name looks like an AWS role, or like an identity of Google or Azure.
 func isRole(name string) bool {
-	return len(name) <= base.MaxIdentity && (isCloudIdentity(name) || strings.HasPrefix(name, "arn:") && strings.Contains(name, ":role/"))
+	return len(name) <= base.MaxIdentity && (isCloudIdentity(name) || (strings.HasPrefix(name, "arn:") && strings.Contains(name, ":role/")))
 }
 
 // removeShare removes a share. No topic, grant or binding may refer to it.
@@ -180,7 +180,7 @@ func (s *State) removeShare(name string) base.Status {
 		return true
 	})
 	s.config.bindings.Scan(func(_ string, b *Binding) bool {
-		if len(b.pb.GetShares()) > 0 && b.Covers(name) || hasName(b.pb.GetOwn(), name) {
+		if (len(b.pb.GetShares()) > 0 && b.Covers(name)) || hasName(b.pb.GetOwn(), name) {
 			used.add("binding", b.pb.GetName())
 		}
 		return true

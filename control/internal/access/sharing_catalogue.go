@@ -142,7 +142,7 @@ func (q *catalogueSearch) found(kind string, texts ...string) bool {
 		}
 	}
 	q.page.Total++
-	if kind < q.afterKind || kind == q.afterKind && name <= q.afterName {
+	if kind < q.afterKind || (kind == q.afterKind && name <= q.afterName) {
 		return false
 	}
 	if q.more = len(q.page.GetEntries()) == pageSize(q.GetLimit()); !q.more {
@@ -212,7 +212,7 @@ func (s *Reader) addAccessOf(group string, e *controlpb.CatalogueEntry, now int6
 	}
 	for _, r := range s.waitingOf(group) {
 		a := r.GetAsk()
-		if a.GetShare() == e.GetShare() && (a.GetTopic() == "" || a.GetTopic() == name || a.GetPrefix() && strings.HasPrefix(name, a.GetTopic())) {
+		if a.GetShare() == e.GetShare() && (a.GetTopic() == "" || a.GetTopic() == name || (a.GetPrefix() && strings.HasPrefix(name, a.GetTopic()))) {
 			e.Request = r.GetNumber()
 		}
 	}

@@ -138,7 +138,7 @@ func (s *Reader) grantsUsedBy(group, role, share, name string) iter.Seq[*grant] 
 
 // noteUse keeps the time of an event about records with the grants that allowed it. Such events have a role as their kind.
 func (s *State) noteUse(e *controlpb.AuditEvent) {
-	if s.rules() < base.SharingRules || e.GetTopic() == "" || e.GetKind() != RoleProduce && e.GetKind() != RoleFetch && e.GetKind() != AccessTable {
+	if s.rules() < base.SharingRules || e.GetTopic() == "" || (e.GetKind() != RoleProduce && e.GetKind() != RoleFetch && e.GetKind() != AccessTable) {
 		return
 	}
 	for g := range s.grantsUsedBy(e.GetGroup(), e.GetKind(), e.GetShare(), e.GetTopic()) {

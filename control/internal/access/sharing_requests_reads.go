@@ -24,7 +24,7 @@ const MissingRole = "the role at the bucket is not confirmed: the owner creates 
 func (s *Reader) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visited func(entries int)) *controlpb.ListRequestsResponse {
 	var found []*controlpb.GrantRequest
 	for number, r := range base.Each(&s.sharing.requests, q.GetNumber()) {
-		if q.GetNumber() != 0 && number != q.GetNumber() || q.GetBefore() != 0 && number >= q.GetBefore() {
+		if (q.GetNumber() != 0 && number != q.GetNumber()) || (q.GetBefore() != 0 && number >= q.GetBefore()) {
 			break
 		}
 		a := r.GetAsk()
@@ -43,7 +43,7 @@ func (s *Reader) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visit
 	sizes, bindings := s.topicsByShare(visited), s.bindingsByGroup(visited)
 	for _, r := range found[:min(size, len(found))] {
 		a := r.GetAsk()
-		p := &controlpb.RequestProgress{Request: r, Stage: r.GetState(), MayDecide: v.Admin || v.Decides(a.GetShare()) && !r.GetShareDeleted()}
+		p := &controlpb.RequestProgress{Request: r, Stage: r.GetState(), MayDecide: v.Admin || (v.Decides(a.GetShare()) && !r.GetShareDeleted())}
 		if !r.GetShareDeleted() && (a.GetAccess() == RoleFetch || a.GetAccess() == AccessTable || s.seesListing(v, a.GetShare())) {
 			p.ShareTopics = sizes[a.GetShare()]
 		}
@@ -102,7 +102,7 @@ func (s *Reader) usersOf(g *controlpb.Grant, bindings []*Binding) (users []*Bind
 func (s *Reader) stageOf(v *Viewer, r *controlpb.GrantRequest, bindings []*Binding) (stage, missing string) {
 	a := r.GetAsk()
 	g, ok := s.config.grants.Get(r.GetGrant())
-	if !ok || !g.lives(s.clock.At(v.Now)) || !sameScope(g.pb, askedGrant(a)) || r.GetUntil() != 0 && r.GetUntil() <= s.clock.At(v.Now) {
+	if !ok || !g.lives(s.clock.At(v.Now)) || !sameScope(g.pb, askedGrant(a)) || (r.GetUntil() != 0 && r.GetUntil() <= s.clock.At(v.Now)) {
 		return StageEnded, ""
 	}
 	used, proof := s.lastUse(g.name()), s.proofOf(a.GetGroup(), a.GetShare(), a.GetAccess())

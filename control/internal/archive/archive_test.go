@@ -77,7 +77,7 @@ func TestEveryRangeHasItsEventsOnce(t *testing.T) {
 				r.Since, r.Until = all[random.IntN(len(all))].GetTime(), all[random.IntN(len(all))].GetTime()
 			}
 			untimely := func(e *controlpb.AuditEvent) bool {
-				return e.GetTime() < r.Since || r.Until != 0 && e.GetTime() >= r.Until
+				return e.GetTime() < r.Since || (r.Until != 0 && e.GetTime() >= r.Until)
 			}
 			want := slices.DeleteFunc(slices.Clone(all), func(e *controlpb.AuditEvent) bool {
 				return e.GetNumber() <= r.After || e.GetNumber() >= r.Before || untimely(e)

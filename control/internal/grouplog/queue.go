@@ -77,7 +77,7 @@ func (l *Log) Bytes() int { return l.bytes }
 // Settle a batch before you take the next one.
 func (l *Log) Take(limit int) Batch {
 	n, size, deleted := 0, 0, 0
-	for n < len(l.queue) && (n == 0 || size+l.queue[n].size <= limit && deleted+l.queue[n].deleted <= paced.AtOnce) {
+	for n < len(l.queue) && (n == 0 || (size+l.queue[n].size <= limit && deleted+l.queue[n].deleted <= paced.AtOnce)) {
 		deleted += l.queue[n].deleted
 		size += l.queue[n].size
 		n++

@@ -128,7 +128,7 @@ func expect(t testing.TB, got *controlpb.LoginAnswer, want string) {
 		}
 	}
 	wantResult, part, _ := strings.Cut(want, " ")
-	if result != wantResult || !strings.Contains(text, part) || result == OK && (text != part || len(got.GetTicket()) == 0) || result != OK && len(got.GetTicket()) > 0 {
+	if result != wantResult || !strings.Contains(text, part) || (result == OK && (text != part || len(got.GetTicket()) == 0)) || (result != OK && len(got.GetTicket()) > 0) {
 		t.Errorf("%s %s, want %s", result, text, want)
 	}
 }
@@ -368,7 +368,7 @@ func FuzzSteps(f *testing.F) {
 			{Step: &controlpb.LoginStep_ScramFinal{ScramFinal: &controlpb.ScramFinal{State: b}}}, {Step: &controlpb.LoginStep_Token{Token: b}},
 			{Step: &controlpb.LoginStep_Renew{Renew: b}}, {Step: &controlpb.LoginStep_Certificate{Certificate: &controlpb.ClientCertificate{Chain: [][]byte{b}}}},
 		} {
-			if got := w.at("prod").send(step); len(got.GetTicket()) > 0 || got.GetRefusal() == nil && len(got.GetState()) == 0 {
+			if got := w.at("prod").send(step); len(got.GetTicket()) > 0 || (got.GetRefusal() == nil && len(got.GetState()) == 0) {
 				t.Fatalf("%v is answered %v", step, got)
 			}
 		}

@@ -28,7 +28,7 @@ type Unread struct {
 func (r *Registry) firstUnread(x *controlpb.TopicSchemas) int {
 	latest := r.latest(x)
 	return slices.IndexFunc(x.GetSchemas(), func(e *controlpb.TopicSchema) bool {
-		return !e.GetCompared() || !e.GetKey() && e.GetId() == latest && latest != x.GetWords().GetId()
+		return !e.GetCompared() || (!e.GetKey() && e.GetId() == latest && latest != x.GetWords().GetId())
 	})
 }
 

@@ -25,11 +25,11 @@ type change struct {
 // The leader calls Prepare too, so that refused commands stay out of the log.
 func (v View) Prepare(c *controlpb.SchemasCommand, by *controlpb.Author) (execute func(), err error) {
 	x := change{View: v, by: by, topic: v.topicWithID(c.GetTopicId()), payer: v.who.Group(), sessionless: c.GetSession() == 0}
-	ofSubject := c.GetChange() != nil || c.GetAdd() != nil && c.GetAdd().GetCopy() == nil
+	ofSubject := c.GetChange() != nil || (c.GetAdd() != nil && c.GetAdd().GetCopy() == nil)
 	if x.topic == nil && (len(c.GetTopicId()) > 0 || !ofSubject) {
 		return nil, schema.Errorf(schema.NoSubject, "there is no topic with this id")
 	}
-	if x.topic != nil && (x.sessionless && by.GetGroup() == "" || x.payer == "") {
+	if x.topic != nil && ((x.sessionless && by.GetGroup() == "") || x.payer == "") {
 		x.payer = sharePayer + x.topic.Share
 	}
 	if err := x.checkMirror(c); err != nil {

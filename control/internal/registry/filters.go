@@ -30,7 +30,7 @@ func passes(f *mirrorpb.Filter, key bool, t *Text) bool {
 	if key {
 		return ShowsKey(f)
 	}
-	return whole(f) || f.GetFormat() == registryFormat && t != nil && t.Stored.GetSchema().GetType() != schema.JSON
+	return whole(f) || (f.GetFormat() == registryFormat && t != nil && t.Stored.GetSchema().GetType() != schema.JSON)
 }
 
 // Selecting returns the filters that have dropped or hashed fields of a topic's records: its own, that of its source, and so on.
@@ -76,7 +76,7 @@ func (r *Registry) Refilter(id topic.ID, emptied bool) {
 func (r *Registry) narrow(id topic.ID, x *controlpb.TopicSchemas) {
 	f, source := r.host.Filter(id)
 	goes := func(key bool, builtIn, outside int32) bool {
-		return !passes(f, key, r.texts[builtIn]) || source != nil && !r.has(source.ID, key, builtIn, outside)
+		return !passes(f, key, r.texts[builtIn]) || (source != nil && !r.has(source.ID, key, builtIn, outside))
 	}
 	x.Schemas = slices.DeleteFunc(x.Schemas, func(e *controlpb.TopicSchema) bool { return goes(e.GetKey(), e.GetId(), e.GetOutsideId()) })
 	x.Breaks = slices.DeleteFunc(x.Breaks, func(b *controlpb.SchemaBreak) bool { return len(r.side(x.GetSchemas(), b.GetKey())) == 0 })

@@ -25,7 +25,7 @@ func (r *Registry) Inherit(t *topic.Topic, source topic.ID, payer string, follow
 	}
 	f, _ := r.host.Filter(t.ID)
 	concerns := func(outside int32, key bool, text *Text) bool {
-		return follows && passes(f, key, text) || slices.ContainsFunc(old.GetWanted(), wants(outside, key))
+		return (follows && passes(f, key, text)) || slices.ContainsFunc(old.GetWanted(), wants(outside, key))
 	}
 	wanted := base.Those(from.GetWanted(), func(w *controlpb.WantedSchema) bool { return concerns(w.GetId(), w.GetKey(), nil) })
 	var lacking []*controlpb.TopicSchema
@@ -107,7 +107,7 @@ func (c change) checkMirror(command *controlpb.SchemasCommand) error {
 	switch mirror, inherits := c.r.host.Mirrored(c.topic.ID); {
 	case mirror && q.GetContract():
 		return schema.Errorf(schema.NotPermitted, "topic %s is a mirror, which can refuse no record: give its source the contract", c.topic.Name)
-	case inherits && (command.GetAdd() != nil || command.GetChange() != nil || q != nil && (q.Registry != nil || q.GetImport() || q.GetPromoted())):
+	case inherits && (command.GetAdd() != nil || command.GetChange() != nil || (q != nil && (q.Registry != nil || q.GetImport() || q.GetPromoted()))):
 		return schema.Errorf(schema.NotPermitted, "topic %s is a mirror, and has the schemas of its source: change them there", c.topic.Name)
 	}
 	return nil

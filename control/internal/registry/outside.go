@@ -41,7 +41,7 @@ func (v View) findOutside(q *controlpb.FindSchemaRequest, only *topic.Topic, ans
 		for id := range ids {
 			text, wanted := v.r.outside(id, q.GetId())
 			switch seen, registry := v.topicWithID(id[:]), v.r.Of(id).GetRegistry(); {
-			case seen == nil || text == nil && !wanted:
+			case seen == nil || (text == nil && !wanted):
 			case only == nil && registry != q.GetRegistry():
 				elsewhere[seen.Name] = registry
 			case text != nil:

@@ -23,7 +23,7 @@ type Described struct {
 // Topics describes one topic, or a page of them. now is the leader's time.
 func (v View) Topics(q *controlpb.ListTopicSchemasRequest, now int64) (page []Described, more bool, err error) {
 	shown := func(t *topic.Topic) bool {
-		return t != nil && (v.who.Sees(t) || q.GetFields() && v.r.Of(t.ID).GetListFields() && v.who.Finds(t))
+		return t != nil && (v.who.Sees(t) || (q.GetFields() && v.r.Of(t.ID).GetListFields() && v.who.Finds(t)))
 	}
 	var topics []*topic.Topic
 	switch one := v.r.host.Topic(q.GetTopic()); {

@@ -121,7 +121,7 @@ func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic) bool {
 	if len(unused)+len(outside)+len(lacking) == 0 {
 		return true
 	}
-	if len(old.GetSchemas())+len(lacking) > schema.MaxOfTopic || len(lacking) > 0 && n.unaffordable == maxUnaffordable {
+	if len(old.GetSchemas())+len(lacking) > schema.MaxOfTopic || (len(lacking) > 0 && n.unaffordable == maxUnaffordable) {
 		return false
 	}
 	cost, counted := int64(0), map[*Text]bool{}

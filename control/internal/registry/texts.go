@@ -64,7 +64,7 @@ func (t *Text) cost() int64 {
 
 // unpaid returns what it would cost a payer to have a text. It leaves out the counted texts, and adds to them.
 func (r *Registry) unpaid(t *Text, payer string, counted map[*Text]bool) (bytes int64) {
-	if counted[t] || r.texts[t.ID()] == t && r.payers[t.ID()][payer] > 0 {
+	if counted[t] || (r.texts[t.ID()] == t && r.payers[t.ID()][payer] > 0) {
 		return 0
 	}
 	counted[t] = true

@@ -33,7 +33,7 @@ type Step func(work func() error) error
 // Judge decides a request. A person's Protobuf schema with other comments is a new version. A serializer's isn't: descriptors have none.
 func Judge(q *controlpb.SubmitSchemaRequest, s *registry.Submission, person bool, step Step) (v Verdict, err error) {
 	looksUp := q.GetAction() == controlpb.SchemaAction_SCHEMA_ACTION_LOOK_UP
-	versions := base.Those(s.Versions, func(v registry.Version) bool { return !v.Deleted || looksUp && q.GetDeleted() })
+	versions := base.Those(s.Versions, func(v registry.Version) bool { return !v.Deleted || (looksUp && q.GetDeleted()) })
 	if looksUp && len(versions) == 0 {
 		return v, schema.SubjectNotFound(q.GetSubject())
 	}
@@ -42,7 +42,7 @@ func Judge(q *controlpb.SubmitSchemaRequest, s *registry.Submission, person bool
 		return v, err
 	}
 	checks := q.GetAction() == controlpb.SchemaAction_SCHEMA_ACTION_CHECK
-	switch found := c.In(versions, q.GetNormalize() || !person && c.parsed.Type() == schema.Protobuf); {
+	switch found := c.In(versions, q.GetNormalize() || (!person && c.parsed.Type() == schema.Protobuf)); {
 	case found != nil && s.Only == nil:
 		return Verdict{GUID: found.GUID()}, nil
 	case looksUp:

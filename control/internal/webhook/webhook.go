@@ -29,7 +29,7 @@ var ErrRejected = errors.New("the webhook rejects the message")
 
 // Check returns an error unless an address is a URL of HTTP or HTTPS.
 func Check(address string) error {
-	if u, err := url.Parse(address); err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http" {
+	if u, err := url.Parse(address); err != nil || u.Hostname() == "" || (u.Scheme != "https" && u.Scheme != "http") {
 		return errors.New("it is not a URL like https://hooks.example.com/PATH")
 	}
 	return nil

@@ -65,7 +65,7 @@ func (c *request) condition(full, key string, wanted []string, deny bool) bool {
 	if !readable {
 		return deny
 	}
-	if set == "ForAnyValue" || set == "" && !negated {
+	if set == "ForAnyValue" || (set == "" && !negated) {
 		return matched > 0
 	}
 	return matched == len(values)

@@ -123,7 +123,7 @@ func (c *request) decide(docs []policy.Document, by string, principals bool) Dec
 		for i := range doc.Statement {
 			s := &doc.Statement[i]
 			deny := s.Effect == "Deny"
-			if principals && !c.isPrincipal(s.Principal) || !c.covers(s, by == "trust") || !c.holds(s.Condition, deny) {
+			if (principals && !c.isPrincipal(s.Principal)) || !c.covers(s, by == "trust") || !c.holds(s.Condition, deny) {
 				continue
 			}
 			if deny {
@@ -141,7 +141,7 @@ func (c *request) decide(docs []policy.Document, by string, principals bool) Dec
 // role.
 func (c *request) covers(s *policy.Statement, trust bool) bool {
 	action := func(pattern string) bool { return glob(strings.ToLower(pattern), strings.ToLower(c.Action)) }
-	if len(s.Action) > 0 && !anyOf(s.Action, action) || len(s.NotAction) > 0 && anyOf(s.NotAction, action) {
+	if (len(s.Action) > 0 && !anyOf(s.Action, action)) || (len(s.NotAction) > 0 && anyOf(s.NotAction, action)) {
 		return false
 	}
 	if trust {
@@ -197,7 +197,7 @@ func (c *request) isPrincipal(p *policy.Principal) bool {
 		case s == "*", s == arn, s == c.principal, s == roleOf(c.principal):
 			return true
 		}
-		return account != "" && (s == account || strings.HasSuffix(s, ":root") && accountOf(s) == account)
+		return account != "" && (s == account || (strings.HasSuffix(s, ":root") && accountOf(s) == account))
 	})
 }
 

@@ -60,7 +60,7 @@ func (w *wanted) attached(ctx context.Context) (token, error) {
 func (w *wanted) notAccepted(err error, c creds.Claims) error {
 	const service = "Entra ID"
 	var no *azidentity.AuthenticationFailedError
-	if !errors.As(err, &no) || no.RawResponse == nil || no.RawResponse.StatusCode != http.StatusBadRequest && no.RawResponse.StatusCode != http.StatusUnauthorized {
+	if !errors.As(err, &no) || no.RawResponse == nil || (no.RawResponse.StatusCode != http.StatusBadRequest && no.RawResponse.StatusCode != http.StatusUnauthorized) {
 		return w.away(service, err)
 	}
 	why := reason(no.RawResponse)

@@ -76,7 +76,7 @@ func (b *Bucket) Options(role iam.Role, l policy.Layout) preflight.Options {
 		o.Replaceable = "Google Cloud can't keep whoever may create and delete an object from replacing it"
 	case b.scheme == "azblob":
 		o.Printer = "isthmus iam policy --cloud azure"
-		if role == iam.Jobs || role == iam.Produce && l.Multipart {
+		if role == iam.Jobs || (role == iam.Produce && l.Multipart) {
 			o.Replaceable = "Azure can't keep whoever may upload an object in parts from replacing it"
 		}
 	}

@@ -191,7 +191,7 @@ func TestRightRolesPass(t *testing.T) {
 					t.Errorf("%s, %s, multipart %v: waited %v: %+v", name, role, multipart, waited, checks)
 				}
 				told := slices.ContainsFunc(checks, func(c preflight.Check) bool { return strings.Contains(c.Detail, "can't keep") })
-				if want := role == iam.Jobs || name == "Azure" && role == iam.Produce && multipart; told != want {
+				if want := role == iam.Jobs || (name == "Azure" && role == iam.Produce && multipart); told != want {
 					t.Errorf("%s, %s, multipart %v: says that the cloud can't limit it: %v", name, role, multipart, told)
 				}
 				if role == iam.Control {
@@ -310,7 +310,7 @@ func TestOtherFaultsAreInconclusive(t *testing.T) {
 				running.Go(func() {
 					checks, waited := check(t, preflight.Run, s, role, layout)
 					for _, c := range checks {
-						if c.Result != preflight.Inconclusive && !strings.Contains(c.Detail, "can't keep") || waited != 0 {
+						if (c.Result != preflight.Inconclusive && !strings.Contains(c.Detail, "can't keep")) || waited != 0 {
 							t.Errorf("%s, %s, %s: waited %v: %+v", name, fault, role, waited, c)
 						}
 					}

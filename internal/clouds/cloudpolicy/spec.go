@@ -74,7 +74,7 @@ func (s Spec) validate(checks ...check) error {
 // label returns a name for Terraform, from parts that may have characters that it doesn't allow.
 func label(parts ...string) string {
 	return strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' {
+		if (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || r == '-' {
 			return r
 		}
 		return '_'
@@ -87,7 +87,7 @@ func (s Spec) place() []string {
 	if s.Role != iam.Control {
 		parts = append(parts, s.Layout.Share)
 	}
-	if s.Role == iam.Produce || s.Role == iam.Table && s.Layout.Group != "" {
+	if s.Role == iam.Produce || (s.Role == iam.Table && s.Layout.Group != "") {
 		parts = append(parts, s.Layout.Group)
 	}
 	return parts

@@ -161,7 +161,7 @@ var targets = []struct{ name, prefix string }{
 func may(cloud string, role iam.Role, operation, target string, multipart bool) bool {
 	share := slices.Contains([]string{"share itself", "own group", "other group", "longer name of the group"}, target)
 	if role == iam.Table {
-		return target == "granted table" && (operation == "Get" || operation == "Head" || operation == "List its prefix" && cloud == "Azure")
+		return target == "granted table" && (operation == "Get" || operation == "Head" || (operation == "List its prefix" && cloud == "Azure"))
 	}
 	tables := slices.Contains([]string{"granted table", "longer name of the table", "table after its grant's end"}, target)
 	mine := map[iam.Role]bool{
@@ -172,9 +172,9 @@ func may(cloud string, role iam.Role, operation, target string, multipart bool) 
 	case "Put a new object":
 		return mine && role != iam.Fetch
 	case "Put a new object in parts":
-		return mine && (role == iam.Jobs || cloud == "Google" && role != iam.Fetch || role == iam.Produce && multipart)
+		return mine && (role == iam.Jobs || (cloud == "Google" && role != iam.Fetch) || (role == iam.Produce && multipart))
 	case "Replace an object":
-		return mine && (role == iam.Jobs || cloud == "Google" && target == "journal" || cloud == "Azure" && role == iam.Produce && multipart)
+		return mine && (role == iam.Jobs || (cloud == "Google" && target == "journal") || (cloud == "Azure" && role == iam.Produce && multipart))
 	case "Get", "Head":
 		return mine && role != iam.Produce
 	case "List its prefix":

@@ -73,7 +73,7 @@ func (s *Standby) watch(ctx context.Context) (gone bool, err error) {
 			return true, nil
 		case health == Well:
 			answered, silentSince, s.unheard = true, sched.Never, 0
-			if !loaded || last > s.Log.Last() && clock.Now() >= readAt {
+			if !loaded || (last > s.Log.Last() && clock.Now() >= readAt) {
 				_, err = s.Log.CatchUp(ctx)
 				readAt = clock.Now() + readInterval
 			}

@@ -52,7 +52,7 @@ type Contents struct {
 }
 
 // Usable reports whether a restore can start from the journal.
-func (c *Contents) Usable() bool { return len(c.States) > 0 || len(c.Parts) > 0 && c.Parts[0] == 1 }
+func (c *Contents) Usable() bool { return len(c.States) > 0 || (len(c.Parts) > 0 && c.Parts[0] == 1) }
 
 // Contents lists the snapshots, the marks, and the parts that follow the newest snapshot. It may leave out older parts.
 //

@@ -190,7 +190,7 @@ type deleter interface {
 // olderThan returns the keys of the snapshots and marks that precede the snapshot at index.
 func (j Place) olderThan(c *Contents, index uint64) (keys []string) {
 	for _, key := range c.old {
-		if key < fmt.Sprintf("%sstate/%016d-", j.Prefix, index) || key > j.Prefix+"stopped/" && key < j.markKey(index+1) {
+		if key < fmt.Sprintf("%sstate/%016d-", j.Prefix, index) || (key > j.Prefix+"stopped/" && key < j.markKey(index+1)) {
 			keys = append(keys, key)
 		}
 	}

@@ -106,7 +106,7 @@ func (w *Writer) notify() {
 
 // Wait returns when the journal is close enough behind the log for the log to continue.
 func (w *Writer) Wait(ctx context.Context) error {
-	return w.until(ctx, func() bool { return !w.protect || (w.usable || w.opening) && !w.tail.Behind(w.now()) })
+	return w.until(ctx, func() bool { return !w.protect || ((w.usable || w.opening) && !w.tail.Behind(w.now())) })
 }
 
 // Flush returns when everything that was added before is stored.
@@ -235,5 +235,5 @@ func (w *Writer) Age() (age time.Duration, waits bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	age = w.tail.Age(w.now())
-	return age, w.protect && (!w.usable && !w.opening || age >= w.tail.policy.Lag)
+	return age, w.protect && ((!w.usable && !w.opening) || age >= w.tail.policy.Lag)
 }

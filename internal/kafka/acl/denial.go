@@ -140,7 +140,7 @@ func storable(text string) string {
 
 // Check returns an error unless the denial can be stored.
 func (d Denial) Check() error {
-	if !slices.Contains(d.Type.Operations(), d.Operation) || d.Type > TransactionalID || d.Type == Cluster && d.Resource != TheCluster {
+	if !slices.Contains(d.Type.Operations(), d.Operation) || d.Type > TransactionalID || (d.Type == Cluster && d.Resource != TheCluster) {
 		return fmt.Errorf("no request needs the operation %s on %s", d.Operation, d.Resource)
 	}
 	if d.Name != storable(d.Name) || d.Host != storable(d.Host) {

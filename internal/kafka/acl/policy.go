@@ -130,7 +130,7 @@ func matching(acls []ACL, r Resource, visit func(*ACL) bool) bool {
 		}
 		return true
 	}
-	if !last(upTo(Literal, r.Name), Literal, r.Name) || r.Name != Wildcard && !last(upTo(Literal, Wildcard), Literal, Wildcard) {
+	if !last(upTo(Literal, r.Name), Literal, r.Name) || (r.Name != Wildcard && !last(upTo(Literal, Wildcard), Literal, Wildcard)) {
 		return false
 	}
 	// The last prefix that sorts before a name is either its longest one, or shares with it all that a matching prefix can have.

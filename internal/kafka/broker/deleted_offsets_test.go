@@ -27,7 +27,7 @@ func (l *timedLog) record(from, to topic.Offset, ts int64) (topic.Offset, int64)
 	found, at := topic.NoOffset, int64(-1)
 	for offset := from; offset < min(to, topic.Offset(len(l.times))); offset++ {
 		recorded := l.times[offset]
-		if ts == segment.TimestampMax && recorded > at || ts >= 0 && found == topic.NoOffset && recorded >= ts {
+		if (ts == segment.TimestampMax && recorded > at) || (ts >= 0 && found == topic.NoOffset && recorded >= ts) {
 			found, at = offset, recorded
 		}
 	}
@@ -39,7 +39,7 @@ func (l *timedLog) ListOffsets(_ context.Context, qs []segment.OffsetQuery) (fou
 		from, best := max(l.start, q.From), segment.OffsetFound{Offset: topic.NoOffset, Timestamp: -1}
 		for base := from / perLocation * perLocation; base < topic.Offset(len(l.times)); base += perLocation {
 			_, latest := l.record(base, base+perLocation, segment.TimestampMax) // of deleted records too
-			if q.Timestamp == segment.TimestampMax && latest > best.Timestamp || q.Timestamp >= 0 && best.In == nil && latest >= q.Timestamp {
+			if (q.Timestamp == segment.TimestampMax && latest > best.Timestamp) || (q.Timestamp >= 0 && best.In == nil && latest >= q.Timestamp) {
 				best = segment.OffsetFound{Offset: max(base, from), Timestamp: latest, In: &segment.Location{Base: base, Records: perLocation}}
 			}
 		}

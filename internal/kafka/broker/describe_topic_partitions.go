@@ -38,7 +38,7 @@ func (b *broker) serveTopicPartitions(ctx context.Context, r *wire.Request) (kms
 	for _, t := range req.Topics {
 		names = append(names, t.Topic)
 	}
-	if from.Partition < 0 || req.Cursor != nil && len(names) > 0 && !slices.Contains(names, from.Topic) {
+	if from.Partition < 0 || (req.Cursor != nil && len(names) > 0 && !slices.Contains(names, from.Topic)) {
 		for _, name := range names {
 			resp.Topics = append(resp.Topics, refusedTopic(name, kafka.InvalidRequest))
 		}

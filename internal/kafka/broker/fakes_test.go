@@ -221,7 +221,7 @@ func (c *fakeControl) admin(_ context.Context, _ Call, req kmsg.Request) (kmsg.R
 			rt.Topic, rt.TopicID = t.Topic, t.TopicID
 			name := ""
 			for _, known := range c.topics {
-				if t.Topic != nil && known.Name == *t.Topic || t.Topic == nil && known.ID == topic.ID(t.TopicID) {
+				if (t.Topic != nil && known.Name == *t.Topic) || (t.Topic == nil && known.ID == topic.ID(t.TopicID)) {
 					name = known.Name
 				}
 			}

@@ -56,7 +56,7 @@ func compatible(early, late *wire.Request) bool {
 	switch a := early.Body.(type) {
 	case *kmsg.OffsetCommitRequest:
 		b := late.Body.(*kmsg.OffsetCommitRequest)
-		sameInstance := a.InstanceID == b.InstanceID || a.InstanceID != nil && b.InstanceID != nil && *a.InstanceID == *b.InstanceID
+		sameInstance := a.InstanceID == b.InstanceID || (a.InstanceID != nil && b.InstanceID != nil && *a.InstanceID == *b.InstanceID)
 		return a.Group == b.Group && a.MemberID == b.MemberID && a.Generation == b.Generation && sameInstance
 	case *kmsg.ListOffsetsRequest:
 		b := late.Body.(*kmsg.ListOffsetsRequest)
@@ -74,7 +74,7 @@ func compatible(early, late *wire.Request) bool {
 // isHeartbeat reports whether a request is the heartbeat of a member that neither joins nor leaves its consumer group.
 func isHeartbeat(r *wire.Request) bool {
 	beat, ok := r.Body.(*kmsg.ConsumerGroupHeartbeatRequest)
-	return ok && beat.MemberEpoch > 0 || r.Key == kafka.KeyHeartbeat
+	return (ok && beat.MemberEpoch > 0) || r.Key == kafka.KeyHeartbeat
 }
 
 // asksForOneEnd reports whether a request asks for the start or end of one partition. A search by time reads the bucket, and could use up

@@ -63,7 +63,7 @@ func (b *broker) serveMetadata(ctx context.Context, r *wire.Request) (wire.Reply
 }
 
 func asksForAll(req *kmsg.MetadataRequest) bool {
-	return req.Topics == nil || req.Version == 0 && len(req.Topics) == 0
+	return req.Topics == nil || (req.Version == 0 && len(req.Topics) == 0)
 }
 
 func (b *broker) describe(ctx context.Context, r *wire.Request, client *aclgate.Client) kmsg.Response {

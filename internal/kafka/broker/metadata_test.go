@@ -267,7 +267,7 @@ func TestFindCoordinator(t *testing.T) {
 					answers = []kmsg.FindCoordinatorResponseCoordinator{{NodeID: resp.NodeID, Host: resp.Host, Port: resp.Port,
 						ErrorCode: resp.ErrorCode, ErrorMessage: resp.ErrorMessage}}
 				}
-				if n := len(answers); version >= 4 && n != 2 || n == 0 {
+				if n := len(answers); (version >= 4 && n != 2) || n == 0 {
 					t.Fatalf("version %d: %d answers", version, n)
 				}
 				for _, c := range answers {

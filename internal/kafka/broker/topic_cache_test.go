@@ -35,7 +35,7 @@ func TestTopicCache(t *testing.T) {
 			if err == nil && got.ID != idOf("orders", 0) {
 				t.Errorf("found %+v", got)
 			}
-			if byID, e := c.LookupID(t.Context(), idOf("orders", 0)); e == nil && byID.Name != "orders" || (e == nil) != (err == nil) {
+			if byID, e := c.LookupID(t.Context(), idOf("orders", 0)); (e == nil && byID.Name != "orders") || (e == nil) != (err == nil) {
 				t.Errorf("by id: %+v, %v; by name: %v", byID, e, err)
 			}
 			return err

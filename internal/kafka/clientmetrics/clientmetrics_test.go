@@ -118,7 +118,7 @@ func FuzzPush(f *testing.F) {
 		rc := newReceiver(nil)
 		_, code := pushes(t, rc, codec, metrics)
 		series := shown(t, rc)
-		if code != 0 && len(series) > 0 || len(series) > 2*maxClientSeries {
+		if (code != 0 && len(series) > 0) || len(series) > 2*maxClientSeries {
 			t.Errorf("code %d, %d series", code, len(series))
 		}
 		for _, s := range series {

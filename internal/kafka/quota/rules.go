@@ -72,7 +72,7 @@ func (e Entity) Check() error {
 		return errors.New("a quota is for a user, a client id or both")
 	}
 	for _, n := range []Name{e.User, e.Client} {
-		if len(n.Text) > MaxName || !utf8.ValidString(n.Text) || n.Default && n.Text != "" {
+		if len(n.Text) > MaxName || !utf8.ValidString(n.Text) || (n.Default && n.Text != "") {
 			return fmt.Errorf("%.80q is not a name for a quota: it must be UTF-8 of at most %d bytes", n.Text, MaxName)
 		}
 	}

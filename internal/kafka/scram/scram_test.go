@@ -72,7 +72,7 @@ func TestFirstMessages(t *testing.T) {
 		"n,,n=a,r=": "nonce", "n,,n=a,r=x,tokenauth=true": "delegation", "n,,m=x,n=a,r=x": "malformed", "n,,n=\xff,r=x": "malformed", "": "malformed",
 		"n,,n=a,r=" + strings.Repeat("x", MaxMessage): "at most",
 	} {
-		if _, err := ParseFirst([]byte(message)); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if _, err := ParseFirst([]byte(message)); (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%.40q: %v, want %q", message, err, want)
 		}
 	}

@@ -148,7 +148,7 @@ func (r *Reader) pass(f *Filter) (_ *record.Content, err error) {
 
 // addKeyHeader lets readers decode a key that is kept.
 func (r *Reader) addKeyHeader(f *Filter) error {
-	if f.rules.format != Registry && !f.rules.Whole() || !f.rules.Shows(Part{Key: true}) {
+	if (f.rules.format != Registry && !f.rules.Whole()) || !f.rules.Shows(Part{Key: true}) {
 		return nil
 	}
 	return r.addSchemaHeader(schema.KeyHeader)

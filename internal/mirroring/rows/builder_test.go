@@ -62,7 +62,7 @@ func (p *placed) add(t tester, rows ...Row) {
 				t.Fatalf("the header at %d is %x", at, b[:record.HeaderSize])
 			}
 			for _, one := range show(t, b, at) {
-				if n := len(p.records); one.offset < at || one.offset >= at+offsets(b) || n > 0 && p.records[n-1].offset >= one.offset {
+				if n := len(p.records); one.offset < at || one.offset >= at+offsets(b) || (n > 0 && p.records[n-1].offset >= one.offset) {
 					t.Fatalf("the batch at %d has a record at %d", at, one.offset)
 				}
 				p.records = append(p.records, one)
@@ -70,7 +70,7 @@ func (p *placed) add(t tester, rows ...Row) {
 			at, l.Records = at+offsets(b), l.Records+uint32(b.NumRecords())
 		}
 		l.Empty = s.Offsets - l.Records
-		if err := segment.VerifyRange(data, &l); err != nil || s.Base < s.From || at > s.Next || len(r.Batches) > 1 && len(data) > segment.MaxExtent {
+		if err := segment.VerifyRange(data, &l); err != nil || s.Base < s.From || at > s.Next || (len(r.Batches) > 1 && len(data) > segment.MaxExtent) {
 			t.Fatalf("the span %v has %d bytes until %d: %v", s, len(data), at, err)
 		}
 	}

@@ -62,7 +62,7 @@ func checkName(what, name, others string, longest int) error {
 		return fmt.Errorf("%s %q is not a name: write 3 to %d %s", what, name, longest, allowed)
 	}
 	for _, r := range name {
-		if ok := r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || strings.ContainsRune(others, r); !ok {
+		if ok := (r >= 'a' && r <= 'z') || (r >= '0' && r <= '9') || strings.ContainsRune(others, r); !ok {
 			return fmt.Errorf("%s %q contains %q: write %s", what, name, r, allowed)
 		}
 	}

@@ -118,7 +118,7 @@ func TestEveryKindOfFailureIsNoticed(t *testing.T) {
 				b.fail("", c.class)
 				b.send(kind)
 				reason, requests := b.after(13 * time.Second)
-				if strings.Contains(reason, words) != want || strings.Contains(reason, "data") || !want && requests != 1 {
+				if strings.Contains(reason, words) != want || strings.Contains(reason, "data") || (!want && requests != 1) {
 					t.Errorf("%s, %v: reason %q after %d requests", kind, c.class, reason, requests)
 				}
 				b.fail("", nil)

@@ -95,7 +95,7 @@ func (l *limiter) pass(write bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.options.Now()
-	if since := now.Sub(l.opened); since < l.limit.After || l.limit.For > 0 && since >= l.limit.After+l.limit.For {
+	if since := now.Sub(l.opened); since < l.limit.After || (l.limit.For > 0 && since >= l.limit.After+l.limit.For) {
 		return true
 	}
 	if second := now.Unix(); second != l.second {

@@ -85,7 +85,7 @@ func (s *Store) look() error {
 	s.mount.Store(findMount(at))
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.seen = s.seen || info != nil && err == nil
+	s.seen = s.seen || (info != nil && err == nil)
 	return nil
 }
 

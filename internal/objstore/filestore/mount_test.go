@@ -262,7 +262,7 @@ func TestLostAnswers(t *testing.T) {
 				}
 				return nil, false
 			}
-			if err := put(t, s, "k", "x"); !errors.Is(err, c.class) || c.class == nil && err != nil {
+			if err := put(t, s, "k", "x"); !errors.Is(err, c.class) || (c.class == nil && err != nil) {
 				t.Errorf("put: %v, want %v", err, c.class)
 			}
 			if err := put(t, s, "before", "x"); !errors.Is(err, objstore.ErrExists) {

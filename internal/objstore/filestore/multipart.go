@@ -59,7 +59,7 @@ func (u *upload) Part(ctx context.Context, body [][]byte) error {
 
 // ended notes that the upload is over after an error, unless the request didn't begin.
 func (u *upload) ended(c *call, err error) error {
-	u.done = u.done || err != nil && c.started
+	u.done = u.done || (err != nil && c.started)
 	return err
 }
 

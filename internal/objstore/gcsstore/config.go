@@ -51,7 +51,7 @@ func checkBucket(name string) error {
 		return fmt.Errorf("bucket %q is not a bucket name: write 3 to 63 lowercase letters, digits, dots, dashes and underscores", name)
 	}
 	for _, r := range name {
-		if ok := r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || r == '-' || r == '.' || r == '_'; !ok {
+		if ok := (r >= 'a' && r <= 'z') || (r >= '0' && r <= '9') || r == '-' || r == '.' || r == '_'; !ok {
 			return fmt.Errorf("bucket %q contains %q: write lowercase letters, digits, dots, dashes and underscores", name, r)
 		}
 	}

@@ -133,7 +133,7 @@ func (s *Store) sendWith(ctx context.Context, c call, token string) (*http.Respo
 	if err != nil {
 		return nil, withoutURL(err)
 	}
-	if response.StatusCode < 300 || c.session && response.StatusCode == http.StatusPermanentRedirect {
+	if response.StatusCode < 300 || (c.session && response.StatusCode == http.StatusPermanentRedirect) {
 		return response, nil
 	}
 	defer response.Body.Close()

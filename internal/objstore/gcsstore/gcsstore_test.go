@@ -183,7 +183,7 @@ func (u *resumable) serve(w http.ResponseWriter, r *http.Request) {
 	contentRange := r.Header.Get("Content-Range")
 	known, _ := fmt.Sscanf(contentRange, "bytes %d-%d/%d", &first, &last, &total)
 	if known >= 2 {
-		if first != int64(len(u.got)) || last-first+1 != int64(len(body)) || known == 2 && len(body)%granule != 0 {
+		if first != int64(len(u.got)) || last-first+1 != int64(len(body)) || (known == 2 && len(body)%granule != 0) {
 			u.t.Errorf("%s with %d bytes, after %d", contentRange, len(body), len(u.got))
 		}
 		if known == 2 && len(body) > granule && u.requests%3 == 0 {

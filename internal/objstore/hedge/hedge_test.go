@@ -63,7 +63,7 @@ func TestBudget(t *testing.T) {
 	}
 	for i := 1; i <= 100; i++ {
 		h.Began()
-		if got := spend(); got != 0 && i%10 != 0 || got != 1 && i%10 == 0 {
+		if got := spend(); (got != 0 && i%10 != 0) || (got != 1 && i%10 == 0) {
 			t.Fatalf("%d hedges with request %d", got, i)
 		}
 	}

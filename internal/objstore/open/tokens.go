@@ -26,13 +26,13 @@ func (s Spec) CheckTokens(ambient bool) error {
 	if err != nil {
 		return fmt.Errorf("endpoint %q: %w", endpoint, err)
 	}
-	if u.Scheme != "https" || s.GCS.Anonymous || ambient && s.signs() {
+	if u.Scheme != "https" || s.GCS.Anonymous || (ambient && s.signs()) {
 		return nil // there is no other server, or it gets no token
 	}
 	host := strings.ToLower(u.Hostname())
 	ip := net.ParseIP(host)
 	own := func(domain string) bool { return strings.HasSuffix(host, domain) }
-	if host == "localhost" || ip != nil && ip.IsLoopback() || slices.ContainsFunc(serversOf[s.Scheme], own) {
+	if host == "localhost" || (ip != nil && ip.IsLoopback()) || slices.ContainsFunc(serversOf[s.Scheme], own) {
 		return nil
 	}
 	return fmt.Errorf("%s does not belong to the cloud of %s:// buckets, and would get an access token (leave endpoint= out; with azblob://, AZURE_STORAGE_KEY works at other servers)",

@@ -32,7 +32,7 @@ func TestBodyLikeOneBuffer(t *testing.T) {
 				a, b := make([]byte, n), make([]byte, n)
 				gotN, gotErr := ours.Read(a)
 				wantN, wantErr := model.Read(b)
-				if n > 0 && !errors.Is(gotErr, wantErr) || gotN != wantN || !bytes.Equal(a, b) {
+				if (n > 0 && !errors.Is(gotErr, wantErr)) || gotN != wantN || !bytes.Equal(a, b) {
 					t.Fatalf("read %d: %d %v, want %d %v", n, gotN, gotErr, wantN, wantErr)
 				}
 			},

@@ -36,7 +36,7 @@ func TestListsHaveEveryObject(t *testing.T) {
 				from := after
 				page, more, err = remote.List(context.Background(), "", after, limit, func(most int) (some []objstore.Info, more bool, err error) {
 					for _, key := range keys {
-						if order := c.order(key, from); order < 0 || order == 0 && !c.inclusive {
+						if order := c.order(key, from); order < 0 || (order == 0 && !c.inclusive) {
 							continue
 						}
 						if len(some) == most {

@@ -63,7 +63,7 @@ func checkBucket(name string) error {
 		return fmt.Errorf("bucket %q is not a bucket name: write 3 to 63 letters, digits, dots and dashes", name)
 	}
 	for _, r := range name {
-		ok := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '.' || r == '_'
+		ok := (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || r == '-' || r == '.' || r == '_'
 		if !ok {
 			return fmt.Errorf("bucket %q contains %q: write letters, digits, dots and dashes", name, r)
 		}

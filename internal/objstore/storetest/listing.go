@@ -93,7 +93,7 @@ func (s *suite) pages() {
 			if err != nil {
 				s.Fatalf("list in pages of %d: %v", limit, err)
 			}
-			if len(page) == 0 || len(page) > limit || next && len(page) < limit {
+			if len(page) == 0 || len(page) > limit || (next && len(page) < limit) {
 				s.Fatalf("a page of %d objects (more %v) where %d were asked for", len(page), next, limit)
 			}
 			for _, info := range page {

@@ -142,7 +142,7 @@ func (s *suite) ranges() {
 	for _, size := range []int{20, 30, 19} { // just enough, more than that, and too little
 		lent := bytes.Repeat([]byte{0xee}, size)
 		got, err := s.store.GetRange(objstore.Lend(s.Context(), lent), "r/hundred", 10, 20)
-		if err != nil || !bytes.Equal(got, body[10:30]) || size >= 20 && &got[0] != &lent[0] {
+		if err != nil || !bytes.Equal(got, body[10:30]) || (size >= 20 && &got[0] != &lent[0]) {
 			s.Errorf("20 bytes with %d lent: got %d, error %v, or not in what was lent", size, len(got), err)
 		}
 		if rest := lent[min(20, size):]; !bytes.Equal(rest, bytes.Repeat([]byte{0xee}, len(rest))) {

@@ -60,7 +60,7 @@ func (c *Config) Validate() error {
 	switch {
 	case err == nil && u.User != nil:
 		return errors.New("--otlp must not contain a user or password: put credentials into the variable OTEL_EXPORTER_OTLP_HEADERS")
-	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery != "":
+	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.RawQuery != "":
 		return errors.New("--otlp needs the collector's URL, such as http://localhost:4318")
 	case slices.ContainsFunc(Default().Signals, func(signal string) bool { return strings.HasSuffix(u.Path, "/v1/"+signal) }):
 		return fmt.Errorf("--otlp is for all signals: leave out %s", u.Path[strings.LastIndex(u.Path, "/v1/"):])

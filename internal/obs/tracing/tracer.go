@@ -69,7 +69,7 @@ type Record struct {
 // Find returns the traced records of a batch whose offset deltas are at least from. It keeps nothing of the batch.
 func (t *Tracer) Find(b record.Batch, from int32) (found []Record) {
 	compressed := b.Codec() != record.CodecNone
-	if b.IsControl() || !compressed && !bytes.Contains(b, []byte(header)) {
+	if b.IsControl() || (!compressed && !bytes.Contains(b, []byte(header))) {
 		return nil
 	}
 	now := t.now()

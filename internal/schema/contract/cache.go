@@ -123,7 +123,7 @@ func (c *Cache) cached(k key) (_ Schema, old *entry) {
 	if !ok {
 		return nil, nil
 	}
-	if e.incarnation != incarnation || !e.Lasting && time.Since(e.read) > maxAge {
+	if e.incarnation != incarnation || (!e.Lasting && time.Since(e.read) > maxAge) {
 		old = e
 	}
 	p, _ := c.parsed.Get(e.guid)
@@ -160,7 +160,7 @@ func (c *Cache) renew(t *topic.Topic, tag schema.Tag, e *entry) context.Context 
 		s, err := c.readUntil(ctx, t, tag, time.Now())
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if e.renewal = nil; s == nil && err == nil || errors.Is(err, topic.ErrUnknown) {
+		if e.renewal = nil; (s == nil && err == nil) || errors.Is(err, topic.ErrUnknown) {
 			c.tags.Remove(key{t.ID, tag})
 		}
 	}()
@@ -209,7 +209,7 @@ func (c *Cache) readUntil(ctx context.Context, t *topic.Topic, tag schema.Tag, s
 
 func (c *Cache) read(ctx context.Context, t *topic.Topic, tag schema.Tag, since time.Time) (Schema, error) {
 	l, err := c.list(ctx, t, since)
-	if id, listed := l.ids[tag.ID]; err != nil || tag.ID != 0 && !listed {
+	if id, listed := l.ids[tag.ID]; err != nil || (tag.ID != 0 && !listed) {
 		return nil, err
 	} else if id.Wanted {
 		return nil, ErrWanted

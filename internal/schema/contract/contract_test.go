@@ -63,7 +63,7 @@ func (r *rig) expect(value, header, want string) {
 			err = check()
 		}
 	}
-	if !strings.Contains(fmt.Sprint(err), want) || err == nil && b.Skipped() {
+	if !strings.Contains(fmt.Sprint(err), want) || (err == nil && b.Skipped()) {
 		r.t.Errorf("%.30q with the header %q: %v, want %q", value, header, err, want)
 	}
 }

@@ -108,7 +108,7 @@ func (d dice) plant(name string, value any, s *field.Selection) any {
 		if name == "next" && v["sku"] != nil && d.roll(2) == 0 {
 			v = tree([]byte(avroOrder)).(map[string]any)
 		}
-		if name == "tags" && (s == nil || !s.Rest) || name == "any" {
+		if (name == "tags" && (s == nil || !s.Rest)) || name == "any" {
 			v[secret] = ""
 		}
 		for _, key := range slices.Sorted(maps.Keys(v)) {
@@ -169,7 +169,7 @@ func agree(before, after any, s *field.Selection) bool {
 		return after == hashedLong(strconv.FormatInt(n, 10))
 	}
 	text, got := fmt.Sprintf("%s", before), fmt.Sprintf("%s", after)
-	return got == hashedText(text) || text == "" && got == ""
+	return got == hashedText(text) || (text == "" && got == "")
 }
 
 // finds compares Find with the printed record at each of its paths, and just beyond them.

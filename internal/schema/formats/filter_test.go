@@ -140,7 +140,7 @@ func TestSelectExamples(t *testing.T) {
 				must(0, s.Vet(out[3:]))
 				got = string(out[:3]) + string(must(s.ToJSON(out[3:])))
 			}
-			if !strings.Contains(got, want) || err == nil && !strings.HasPrefix(got, "tag") {
+			if !strings.Contains(got, want) || (err == nil && !strings.HasPrefix(got, "tag")) {
 				t.Errorf("%s with %q:\n%s\nlacks\n%s", c.kind, paths, got, want)
 			}
 		}

@@ -61,7 +61,7 @@ func checkSpellings(t testing.TB, kind, text string, imports ...string) {
 	}
 	for i, text := range spellings {
 		b := bundle(kind, text, imports...)
-		if again := stored(t, b, false); again.Normal != first.Normal || i < 2 && again.Text != text {
+		if again := stored(t, b, false); again.Normal != first.Normal || (i < 2 && again.Text != text) {
 			t.Fatalf("spelling %d:\n%s\nis stored as\n%s\nand its normal form is\n%s\nand not\n%s", i, text, again.Text, again.Normal, first.Normal)
 		}
 		if other := must(Parse(b)); Breaks(s, other) != nil {

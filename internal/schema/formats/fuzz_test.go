@@ -44,7 +44,7 @@ func FuzzSchema(f *testing.F) {
 		kind := kinds[i]
 		_, s, err := Canonical(bundle(kind, text, imports[kind]...), true)
 		if err != nil {
-			if schema.CodeOf(err) == 0 || kind != schema.Protobuf && strings.Contains(err.Error(), "the parser failed") {
+			if schema.CodeOf(err) == 0 || (kind != schema.Protobuf && strings.Contains(err.Error(), "the parser failed")) {
 				t.Fatal(err)
 			}
 			return
@@ -67,7 +67,7 @@ func convert(t *testing.T, s *Schema, data []byte) {
 		data = payload
 	}
 	fault := s.Check(data)
-	if line, err := s.ToJSON(data); err == nil && (!json.Valid(line) || fault != nil && s.Type() != schema.JSON) {
+	if line, err := s.ToJSON(data); err == nil && (!json.Valid(line) || (fault != nil && s.Type() != schema.JSON)) {
 		t.Fatalf("%x becomes %s, and Check says %v", data, line, fault)
 	}
 }

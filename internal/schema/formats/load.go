@@ -100,7 +100,7 @@ func (l *loader) load(file string) (*schemapb.Schema, error) {
 
 // stray guards against a $ref to a private file. Almost any JSON object is a valid schema, and would be published.
 func (l *loader) stray(file, text string) bool {
-	if inside, err := filepath.Rel(l.top, file); l.kind != schema.JSON || err == nil && filepath.IsLocal(inside) {
+	if inside, err := filepath.Rel(l.top, file); l.kind != schema.JSON || (err == nil && filepath.IsLocal(inside)) {
 		return false
 	}
 	v, err := jsontree.Parse(text, nil)

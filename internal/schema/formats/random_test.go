@@ -50,7 +50,7 @@ func (d dice) avro(name, outer string, depth int, inUnion bool) string {
 	full := d.pick("x.", "x.", "y.") + name + d.pick("", "", "", "2")
 	head := fmt.Sprintf(`"name":%q%s`, full, d.pick("", "", `,"aliases":["`+name+`"]`, `,"aliases":["x.`+name+`2"]`))
 	switch n := d.roll(12); {
-	case depth == 0 || n < 2 && depth < 3:
+	case depth == 0 || (n < 2 && depth < 3):
 		return `{"type":"record",` + head + `,"fields":[` + d.some("a b c", ",", func(d dice, field string) string {
 			return fmt.Sprintf(`{"name":%q,"type":%s%s%s}`, field+d.pick("", "", "", "2"), d.fork().avro(name+field, full, depth+1, false),
 				d.pick("", `,"default":null`, `,"default":1`), d.pick("", "", "", `,"aliases":["`+field+`2"]`, `,"aliases":["a"]`))

@@ -66,7 +66,7 @@ func (c *Collector) add(tag schema.Tag, key, inHeader bool) (repeated bool) {
 	}
 	kind, room := outsideID, schema.MaxOfRow
 	switch {
-	case inHeader || c.contract && !key:
+	case inHeader || (c.contract && !key):
 		kind = certain
 	case tag.ID >= schema.FirstID:
 		kind = builtInID

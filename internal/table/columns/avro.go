@@ -83,7 +83,7 @@ func (a avroValue) bare() avroValue {
 }
 
 func (a avroValue) is(kind iceberg.Type) bool {
-	return a.avroType.shape.kind == kind || a.kind == "record" && kind == iceberg.Struct
+	return a.avroType.shape.kind == kind || (a.kind == "record" && kind == iceberg.Struct)
 }
 
 func (a avroValue) each(f func(key string, part avroValue, null bool) bool) {
@@ -237,7 +237,7 @@ func (a avroValue) plain(how *fitness) any {
 // ambiguous reports whether JSON hides which branch of its union a value has. JSON names no record, and has bytes as text.
 func (a avroValue) ambiguous() bool {
 	_, binary := a.v.([]byte)
-	return binary || a.branch.kind == "record" && a.records > 1
+	return binary || (a.branch.kind == "record" && a.records > 1)
 }
 
 var timeLayouts = map[iceberg.Type]string{iceberg.Date: time.DateOnly, iceberg.Timestamp: "2006-01-02T15:04:05.999999999", iceberg.Timestamptz: time.RFC3339Nano}

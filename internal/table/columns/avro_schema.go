@@ -189,7 +189,7 @@ func (ts *avroTypes) define(n *avro.SchemaNode, namespace string) {
 		for i := range n.Branches {
 			ts.define(&n.Branches[i], namespace)
 		}
-	case n.Type == "null" || n.Type == "string" || n.Type != "fixed" && avroPrimitives[n.Type] != "":
+	case n.Type == "null" || n.Type == "string" || (n.Type != "fixed" && avroPrimitives[n.Type] != ""):
 	default: // also map, if a record has a name such as shop.map
 		if r := (reference{n, namespace}); !ts.bind(r) {
 			ts.early = append(ts.early, r)

@@ -71,7 +71,7 @@ func (c *avroCounter) skipItems(t *avroType, depth int) bool {
 			return ok && n == 0
 		}
 		for range n {
-			if t.kind == "map" && !c.skipText() || !c.skip(t.item, depth+1) {
+			if (t.kind == "map" && !c.skipText()) || !c.skip(t.item, depth+1) {
 				return false
 			}
 		}

@@ -158,7 +158,7 @@ func (g *growth) extend(c *iceberg.Column, s *shape, further bool, depth int) bo
 	switch {
 	case s.kind == "":
 	case c.Type == iceberg.String:
-		return s.kind == iceberg.String || s.kind.Nested() || !further && !s.bytes
+		return s.kind == iceberg.String || s.kind.Nested() || (!further && !s.bytes)
 	case c.Type.Widens(s.kind):
 		c.Type = s.kind
 		g.changed()

@@ -21,7 +21,7 @@ import (
 func (c *Converter) fromJSON(value []byte) {
 	value = bytes.TrimPrefix(value, []byte("\ufeff"))
 	switch {
-	case len(value) >= 5 && value[0] == 0 && (value[1] == 0 || value[1]>>6 == 1 && value[2] != 0):
+	case len(value) >= 5 && value[0] == 0 && (value[1] == 0 || (value[1]>>6 == 1 && value[2] != 0)):
 		c.misfit("the value begins like one with a schema id: use the format registry")
 	case !utf8.Valid(value):
 		c.misfit("the value is not UTF-8")

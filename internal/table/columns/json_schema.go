@@ -45,7 +45,7 @@ func (j *jsonSchemas) follow(from int, ref string) *shape {
 		}
 	}
 	fragment, err := url.PathUnescape(fragment)
-	if from < 0 || err != nil || fragment != "" && fragment[0] != '/' {
+	if from < 0 || err != nil || (fragment != "" && fragment[0] != '/') {
 		return anyJSON
 	}
 	at := pointer{from, fragment}

@@ -33,7 +33,7 @@ func plainName(source string) string {
 	var b strings.Builder
 	for _, r := range norm.NFC.String(source) {
 		switch base := unicode.ToLower([]rune(norm.NFD.String(string(r)))[0]); {
-		case 'a' <= base && base <= 'z' || '0' <= base && base <= '9': // without its accents
+		case ('a' <= base && base <= 'z') || ('0' <= base && base <= '9'): // without its accents
 			b.WriteRune(base)
 		case r <= unicode.MaxASCII:
 			b.WriteByte('_')
@@ -76,7 +76,7 @@ func contestedNames(members []member) map[string]bool {
 // like that name gets it. So their order doesn't matter.
 func firstName(source string, contested bool, taken iceberg.Schema) string {
 	name := plainName(source)
-	if contested && name != source || has(taken, name) {
+	if (contested && name != source) || has(taken, name) {
 		name = hashed(name, source)
 	}
 	return numbered(name, taken)

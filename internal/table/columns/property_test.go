@@ -52,7 +52,7 @@ func TestEveryValueComesBack(t *testing.T) {
 				if rows++; r.Value != nil {
 					kept++
 				}
-				if r.Error != "" || r.Value != nil && string(r.Value) != g.values[r.Offset] || r.Value == nil && !same(got, g.wants[r.Offset]) {
+				if r.Error != "" || (r.Value != nil && string(r.Value) != g.values[r.Offset]) || (r.Value == nil && !same(got, g.wants[r.Offset])) {
 					t.Fatalf("seed %d: %v became %v with the error %q", seed, g.wants[r.Offset], got, r.Error)
 				}
 				return nil

@@ -214,7 +214,7 @@ func (c *Converter) ofTopic(ctx context.Context, tag schema.Tag) (*registered, e
 	case code != schema.NoSchema:
 		return nil, fmt.Errorf("read schema %v: %w", tag, err)
 	}
-	if tag.ID != 0 && (c.registry != nil || c.Topic == nil && tag.ID < schema.FirstID) {
+	if tag.ID != 0 && (c.registry != nil || (c.Topic == nil && tag.ID < schema.FirstID)) {
 		return nil, nil
 	}
 	return &registered{fault: fmt.Sprintf("the topic has no schema %v", tag)}, nil

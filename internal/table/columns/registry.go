@@ -35,7 +35,7 @@ type RegistryClient struct {
 func NewRegistryClient(address string, transport http.RoundTripper) (*RegistryClient, error) {
 	address, user, password := withoutLogin(address)
 	u, err := url.Parse(address)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
 		return nil, errors.New("the schema registry needs a URL, such as https://registry.example:8081") // the text may contain a password
 	}
 	options := []sr.ClientOpt{sr.UserAgent("isthmus"), sr.HTTPClient(&http.Client{Timeout: registryTimeout, Transport: bounded{transport}})}

@@ -122,7 +122,7 @@ const manyKeys = 50
 // crowded reports whether a struct has many members and would take most of a table's columns, as quotes by their ticker would.
 func (s *shape) crowded() bool {
 	const half = table.MaxColumns / 2
-	return len(s.members) > table.MaxColumns || len(s.members) > manyKeys && s.leaves(half) > half
+	return len(s.members) > table.MaxColumns || (len(s.members) > manyKeys && s.leaves(half) > half)
 }
 
 // holds reports whether a primitive column holds each value of another type exactly.
@@ -135,8 +135,8 @@ func holds(column, t iceberg.Type) bool {
 	case iceberg.Long:
 		p, other = 19, true
 	}
-	return column == t || t.Widens(column) || decimal && other && scale >= s && precision-scale >= p-s ||
-		column == iceberg.Double && t == iceberg.Int || column == iceberg.Binary && t == iceberg.String
+	return column == t || t.Widens(column) || (decimal && other && scale >= s && precision-scale >= p-s) ||
+		(column == iceberg.Double && t == iceberg.Int) || (column == iceberg.Binary && t == iceberg.String)
 }
 
 // roomier returns the type for a further column of numbers. If it can, it holds the values of the field's first column too.

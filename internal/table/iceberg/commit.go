@@ -126,7 +126,7 @@ func (t *Table) nextManifests(ctx context.Context, c *Change, s *snapshot, schem
 	}
 	var kept, replaced []manifest
 	for i := range list {
-		if m := &list[i]; losing[m.Path] || t.moved() || t.outdated() || smallOnes >= maxSmallManifests && small(m) {
+		if m := &list[i]; losing[m.Path] || t.moved() || t.outdated() || (smallOnes >= maxSmallManifests && small(m)) {
 			replaced = append(replaced, *m)
 		} else {
 			kept = append(kept, *m)

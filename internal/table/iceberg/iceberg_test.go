@@ -361,7 +361,7 @@ func TestGarbageIsExactlyWhatNoSnapshotNeeds(t *testing.T) {
 			t.Fatalf("step %d: %d files are stored, and %d needed: %v", step, len(stored), len(needed), err)
 		}
 		list := must(table.list(ctx, table.current()))
-		if n := len(table.meta.Snapshots); n > 60 || len(list) > maxSmallManifests+1 || len(list) > 0 && !strings.HasPrefix(list[0].Path, p.URL) {
+		if n := len(table.meta.Snapshots); n > 60 || len(list) > maxSmallManifests+1 || (len(list) > 0 && !strings.HasPrefix(list[0].Path, p.URL)) {
 			t.Fatalf("step %d: %d snapshots, manifests %v", step, n, list)
 		}
 	}

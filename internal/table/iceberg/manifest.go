@@ -225,7 +225,7 @@ func (e *entry) dataFile() (f DataFile, err error) {
 	for i, lower := range *d.Lower {
 		s, upper := f.stats[int(lower.Key)], (*d.Upper)[i].Value
 		switch width := len(upper); {
-		case s == nil || len(lower.Value) != width || width != 4 && width != 8:
+		case s == nil || len(lower.Value) != width || (width != 4 && width != 8):
 			return f, fmt.Errorf("field %d has invalid bounds", lower.Key)
 		case width == 4:
 			s.width, s.lower, s.upper = width, int64(int32(binary.LittleEndian.Uint32(lower.Value))), int64(int32(binary.LittleEndian.Uint32(upper)))

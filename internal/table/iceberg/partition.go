@@ -53,7 +53,7 @@ func (t *Table) listSpecs(ctx context.Context, m *metadata) error {
 		s := &m.Snapshots[i]
 		sequence := strconv.FormatInt(s.Sequence, 10)
 		uses := sequence == until
-		if i == len(m.Snapshots)-1 || until == "" && len(t.meta.Specs) > 1 { // older versions listed both specs, and no property
+		if i == len(m.Snapshots)-1 || (until == "" && len(t.meta.Specs) > 1) { // older versions listed both specs, and no property
 			list, err := t.list(ctx, s)
 			if err != nil {
 				return err

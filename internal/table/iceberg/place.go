@@ -31,7 +31,7 @@ func (p *Place) url(name string) string { return p.URL + "/" + name }
 // nameOf returns the name of the file at a URL. It doesn't compare the folder, because a table may have moved to another bucket.
 func nameOf(url string) (string, error) {
 	folder, file := path.Base(path.Dir(url)), path.Base(url)
-	if folder != "data" && folder != "metadata" || file == "." || file == ".." {
+	if (folder != "data" && folder != "metadata") || file == "." || file == ".." {
 		return "", fmt.Errorf("%.300q is no file of a table", url)
 	}
 	return folder + "/" + file, nil

@@ -66,7 +66,7 @@ func (t Type) Numeric() bool {
 func (t Type) Widens(to Type) bool {
 	precision, scale, decimal := t.Digits()
 	toPrecision, toScale, _ := to.Digits()
-	return t == Int && to == Long || t == Float && to == Double || decimal && toScale == scale && toPrecision > precision
+	return (t == Int && to == Long) || (t == Float && to == Double) || (decimal && toScale == scale && toPrecision > precision)
 }
 
 // Column is an optional column of a table, or a part of a nested column.
@@ -186,8 +186,8 @@ func (s Schema) check(named bool, ids map[int]bool) error {
 	for i := range s {
 		c := &s[i]
 		parts := len(c.Parts)
-		whole := c.Type == Struct && parts > 0 || c.Type == List && parts == 1 || c.Type == Map && parts == 2 && c.Parts[0].Type == String || c.Type.Valid() && parts == 0
-		if !whole || c.ID < firstColumnID || ids[c.ID] || named && (c.Name == "" || names[c.Name]) {
+		whole := (c.Type == Struct && parts > 0) || (c.Type == List && parts == 1) || (c.Type == Map && parts == 2 && c.Parts[0].Type == String) || (c.Type.Valid() && parts == 0)
+		if !whole || c.ID < firstColumnID || ids[c.ID] || (named && (c.Name == "" || names[c.Name])) {
 			return fmt.Errorf("a table can't have a further column %q of type %.40q with the id %d", c.Name, c.Type, c.ID)
 		}
 		ids[c.ID], names[c.Name] = true, true
@@ -207,7 +207,7 @@ func (s Schema) keeps(old Schema) error {
 		}
 		c := &s[i]
 		named := c.Name == was.Name || slices.ContainsFunc(s, func(o Column) bool { return o.ID != c.ID && o.Source == c.Source })
-		if !named || c.Source != was.Source || c.Type != was.Type && !was.Type.Widens(c.Type) {
+		if !named || c.Source != was.Source || (c.Type != was.Type && !was.Type.Widens(c.Type)) {
 			return fmt.Errorf("column %s %s can't become %s %s", was.Name, was.Type, c.Name, c.Type)
 		}
 		if err := c.Parts.keeps(was.Parts); err != nil {

@@ -142,7 +142,7 @@ func (s *story) prove(ctx context.Context) (passed bool) {
 		{"upgrade", s.underLoad(s.upgrade)}, {"stop nodes", s.underLoad(s.stopNodes)},
 		{"tls", s.useTLS}, {"revoke analytics", s.revokeAnalytics},
 	} {
-		if !passed || i >= always && !isChosen(chosen, step.name) || step.name == "tls" && s.tlsCert == "" {
+		if !passed || (i >= always && !isChosen(chosen, step.name)) || (step.name == "tls" && s.tlsCert == "") {
 			s.results = append(s.results, result{name: step.name, skipped: true})
 			continue
 		}

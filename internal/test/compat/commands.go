@@ -87,7 +87,7 @@ func (p program) help(ctx context.Context, command string) (help, error) {
 			if m[1] != "" {
 				h.options = append(h.options, option{flag: m[1], kind: o.kind, preset: o.preset})
 			}
-			file, printed = file || o.flag == "--config" && o.kind == "string", printed || o.flag == "--print-config"
+			file, printed = file || (o.flag == "--config" && o.kind == "string"), printed || o.flag == "--print-config"
 		case commandLine.MatchString(line): // under the heading of its purpose
 			h.commands = append(h.commands, strings.Fields(line)[0])
 		}
@@ -208,7 +208,7 @@ func (p program) checkCommands(ctx context.Context, released Surface) ([]Break, 
 
 // commandOf returns a usage line without its arguments.
 func commandOf(usage string) string {
-	if at := strings.IndexFunc(usage, func(r rune) bool { return r == '[' || r >= 'A' && r <= 'Z' }); at > 0 {
+	if at := strings.IndexFunc(usage, func(r rune) bool { return r == '[' || (r >= 'A' && r <= 'Z') }); at > 0 {
 		return strings.TrimSuffix(strings.TrimSpace(usage[:at]), " -f")
 	}
 	return usage

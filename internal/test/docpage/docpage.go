@@ -65,7 +65,7 @@ func Commands(page string) (all []Command) {
 		if fenced && language == "console" && !prompt && len(all) > first {
 			all[len(all)-1].Shown += lines[i] + "\n"
 		}
-		if text == "" || !fenced && !strings.HasPrefix(lines[i], "    ") || fenced && !prompt && !slices.Contains([]string{"", "sh", "bash", "shell"}, language) {
+		if text == "" || (!fenced && !strings.HasPrefix(lines[i], "    ")) || (fenced && !prompt && !slices.Contains([]string{"", "sh", "bash", "shell"}, language)) {
 			continue
 		}
 		c := Command{Line: i + 1, Section: section}

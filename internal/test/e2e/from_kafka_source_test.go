@@ -194,7 +194,7 @@ func (f *follower) until(t *testing.T, round int64) (all map[topicPartition][]*k
 		}
 		for at, records := range all {
 			last := records[len(records)-1]
-			if n, err := strconv.ParseInt(string(last.Value), 10, 64); err != nil || n < round || n == round && string(last.Key) != "last" {
+			if n, err := strconv.ParseInt(string(last.Value), 10, 64); err != nil || n < round || (n == round && string(last.Key) != "last") {
 				return errors.Join(fmt.Errorf("%v ends with %s", at, recordText(last)), f.err)
 			}
 		}

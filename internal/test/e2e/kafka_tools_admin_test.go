@@ -75,7 +75,7 @@ func (k *adminTools) ends(t *testing.T, code int, class, args string) string {
 	for k.out.Scan() && !strings.HasPrefix(k.out.Text(), "exit ") {
 		fmt.Fprintln(&printed, k.out.Text())
 	}
-	if k.out.Text() != fmt.Sprint("exit ", code) || code == 0 && complaint.MatchString(printed.String()) {
+	if k.out.Text() != fmt.Sprint("exit ", code) || (code == 0 && complaint.MatchString(printed.String())) {
 		t.Fatalf("%s %s ended with %q (%v), and printed:\n%s", class, args, k.out.Text(), k.out.Err(), printed.String())
 	}
 	return printed.String()

@@ -17,7 +17,7 @@ type event struct {
 	do     func()
 }
 
-func (e event) before(o event) bool { return e.at < o.at || e.at == o.at && e.number < o.number }
+func (e event) before(o event) bool { return e.at < o.at || (e.at == o.at && e.number < o.number) }
 
 // Add schedules do at a time.
 func (q *Queue) Add(at time.Duration, do func()) {

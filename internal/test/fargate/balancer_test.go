@@ -130,7 +130,7 @@ func TestRollingReplacementBehindABalancer(t *testing.T) {
 		stopping.Go(stops[1])
 		stopping.Wait()
 		for _, c := range []*client.Client{lasting, b.caller(w)} {
-			if leader := leaderOf(t, c); leader != "new1" && leader != "new2" || w.pin() != pin {
+			if leader := leaderOf(t, c); (leader != "new1" && leader != "new2") || w.pin() != pin {
 				t.Errorf("the leader is %q, and the pin %s instead of %s", leader, w.pin(), pin)
 			}
 		}

@@ -80,7 +80,7 @@ func (g *game) grant(x *account) *controlpb.Grant {
 	if g.IntN(2) == 0 {
 		grant.Until = g.now + g.Int64N((20 * 24 * time.Hour).Milliseconds()) + 1
 	}
-	if x == g.b && g.holder(grant.GetGroup()) != g.b || x == g.b && grant.GetGroup() == rival {
+	if (x == g.b && g.holder(grant.GetGroup()) != g.b) || (x == g.b && grant.GetGroup() == rival) {
 		grant.Name = pick(g, sharedGrants...) // the group sees it
 	}
 	return grant
@@ -88,7 +88,7 @@ func (g *game) grant(x *account) *controlpb.Grant {
 
 func (g *game) createGroup(x *account) command {
 	group, onlyTables := pick(g, sharedGroups[:2]...), g.IntN(3) == 0
-	if g.holder(group) != nil || x == g.b && g.alone.hasID(group+"-1") { // an operator may give away ids that are in use
+	if g.holder(group) != nil || (x == g.b && g.alone.hasID(group+"-1")) { // an operator may give away ids that are in use
 		return command{}
 	}
 	return command{fmt.Sprint(group, ", only for tables: ", onlyTables), names{group: group}, func(c *cluster) answer {

@@ -143,7 +143,7 @@ type names struct{ topic, topicPrefix, grant, group, id, role string }
 func (g *game) step(x *account) {
 	m := moves[g.IntN(len(moves))]
 	c := m.draw(g, x)
-	if c.do == nil || x == g.a && g.taken(c.names) || g.Violation != "" {
+	if c.do == nil || (x == g.a && g.taken(c.names)) || g.Violation != "" {
 		return
 	}
 	if x == g.a && !g.alone.hasGroup(c.names.group) {
@@ -166,7 +166,7 @@ func (g *game) step(x *account) {
 func (g *game) taken(n names) bool {
 	onlyWithB := func(has func(*cluster) bool) bool { return has(g.together) && !has(g.alone) }
 	for t := range g.together.Topics() {
-		if _, ours := g.alone.TopicByName(t.Name); !ours && (t.Name == n.topic || n.topicPrefix != "" && strings.HasPrefix(t.Name, n.topicPrefix)) {
+		if _, ours := g.alone.TopicByName(t.Name); !ours && (t.Name == n.topic || (n.topicPrefix != "" && strings.HasPrefix(t.Name, n.topicPrefix))) {
 			return true
 		}
 	}

@@ -249,7 +249,7 @@ func compare(kafka, isthmus answer) []difference {
 	}
 	return slices.DeleteFunc(all, func(d difference) bool {
 		return slices.ContainsFunc(covered, func(part string) bool {
-			return strings.HasPrefix(d.path, part) && (d.path != part+"ErrorCode" || slices.Contains(paths, strings.TrimSuffix(part, ".")) && (d.kafka == absent || d.isthmus == absent))
+			return strings.HasPrefix(d.path, part) && (d.path != part+"ErrorCode" || (slices.Contains(paths, strings.TrimSuffix(part, ".")) && (d.kafka == absent || d.isthmus == absent)))
 		})
 	})
 }

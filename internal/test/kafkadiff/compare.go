@@ -100,7 +100,7 @@ func (c *Comparison) run(sc *scenario, round int16) {
 		case s.setup():
 			x.version = min(both.max, s.versions.max)
 		}
-		if x.step == nil || !s.finish && (!both.has(x.version) || !s.versions.has(x.version)) {
+		if x.step == nil || (!s.finish && (!both.has(x.version) || !s.versions.has(x.version))) {
 			continue
 		}
 		if s.start {

@@ -105,7 +105,7 @@ func TestImportsPointInward(t *testing.T) {
 				checkEdge(t, from, to)
 			}
 			for _, forbidden := range pure[from] {
-				if imported == forbidden || strings.HasPrefix(imported, forbidden+"/") && strings.Contains(forbidden, ".") {
+				if imported == forbidden || (strings.HasPrefix(imported, forbidden+"/") && strings.Contains(forbidden, ".")) {
 					t.Errorf("%s imports %s: what decides must be pure, so that a seed replays it", from, imported)
 				}
 			}

@@ -28,7 +28,7 @@ func TestQuotedMessagesExist(t *testing.T) {
 	walk(t, repositoryRoot, ".md", func(path, text string) {
 		page := fromRoot(t, path)
 		// Programs write the tables, and the changelog describes earlier versions.
-		if strings.HasPrefix(page, "docs/evidence/") || !strings.HasPrefix(page, "docs/") && page != "README.md" {
+		if strings.HasPrefix(page, "docs/evidence/") || (!strings.HasPrefix(page, "docs/") && page != "README.md") {
 			return
 		}
 		for _, quote := range quotesIn(text) {

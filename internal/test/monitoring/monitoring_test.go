@@ -73,7 +73,7 @@ func TestGeneratedFiles(t *testing.T) {
 			_, panelErr := d.grafana(dashboard{rows: []row{{"", []panel{graphOf("", number, line{c.query, c.legend})}}}})
 			_, alertErr := d.rules([]Alert{{Query: c.query, Summary: c.legend}})
 			for _, err := range []error{panelErr, alertErr} {
-				if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+				if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 					t.Errorf("%s: got %v, want %q", c.query, err, c.want)
 				}
 			}

@@ -69,7 +69,7 @@ func covered(path string) bool {
 	}
 	// A security group or a table with rules of its own would open what the world keeps closed.
 	inline := slices.Contains([]string{"ingress", "egress", "route"}, attribute)
-	return ignored[kind] != "" && !inline || slices.Contains(strings.Fields(modelled[kind]), attribute)
+	return (ignored[kind] != "" && !inline) || slices.Contains(strings.Fields(modelled[kind]), attribute)
 }
 
 func TestAllThatIsConfiguredIsModelledOrIgnored(t *testing.T) {

@@ -93,7 +93,7 @@ func (w *World) resolve(v *vpc, name string) (all []string) {
 // resolvePrivate answers from the private zones of a VPC.
 func (w *World) resolvePrivate(v *vpc, name string) (all []string) {
 	for _, e := range v.interfaces {
-		if endpoint := w.state.byID("vpc_endpoint", e.owner); e.hostname() == name || endpoint.is("private_dns_enabled") && serves(endpoint, name) {
+		if endpoint := w.state.byID("vpc_endpoint", e.owner); e.hostname() == name || (endpoint.is("private_dns_enabled") && serves(endpoint, name)) {
 			all = append(all, e.Address)
 		}
 	}
@@ -106,7 +106,7 @@ func (w *World) resolvePrivate(v *vpc, name string) (all []string) {
 		registry := w.state.find("service_discovery_service", "arn", t.service.block("service_registries").text("registry_arn"))
 		config := registry.block("dns_config")
 		namespace := w.state.byID("service_discovery_private_dns_namespace", config.text("namespace_id"))
-		if namespace.text("vpc") != v.id || !t.registered || !t.healthy && registry.blocks("health_check_custom_config") != nil {
+		if namespace.text("vpc") != v.id || !t.registered || (!t.healthy && registry.blocks("health_check_custom_config") != nil) {
 			continue
 		}
 		shared := registry.text("name") + "." + namespace.text("name")

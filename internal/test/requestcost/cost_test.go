@@ -36,7 +36,7 @@ const (
 // the request, and many of them share a proposal.
 func (w work) tooMuch(s shape, size int) bool {
 	const little = 4000
-	return w.longestRead > little && w.longestRead > w.read*3/4 || w.applied > little+uint64(size) || w.proposals > 10+s.entries/100
+	return (w.longestRead > little && w.longestRead > w.read*3/4) || w.applied > little+uint64(size) || w.proposals > 10+s.entries/100
 }
 
 // plainErrors are the requests whose plain shape gets an error, with its code. All others must succeed, so that their other shapes

@@ -78,7 +78,7 @@ func refused(err error) bool { return errors.Is(err, errClosed) || errors.Is(err
 func (w *world) costliest(t *testing.T, api kmsg.ApiVersionsResponseApiKey) []trial {
 	best := map[string]trial{}
 	try := func(s shape, r route) {
-		if s.list == "" || s.text != "" || r.tunnel && !s.different { // a long text gets most requests refused before their work
+		if s.list == "" || s.text != "" || (r.tunnel && !s.different) { // a long text gets most requests refused before their work
 			return
 		}
 		body, fits := w.build(s).AppendTo(nil), uint64(w.room(t, s, r))

@@ -70,7 +70,7 @@ func (w *world) shapes(key, oldest, newest int16, entries int) (all []shape) {
 	for _, resource := range resources {
 		for _, text := range texts {
 			values := longTexts
-			if strings.HasSuffix(text, "Regex") || strings.HasSuffix(text, "Pattern") || resource == kmsg.ConfigResourceTypeClientMetrics && strings.HasSuffix(text, "Value") {
+			if strings.HasSuffix(text, "Regex") || strings.HasSuffix(text, "Pattern") || (resource == kmsg.ConfigResourceTypeClientMetrics && strings.HasSuffix(text, "Value")) {
 				values = patterns
 			}
 			for _, value := range values {

@@ -110,7 +110,7 @@ func (p *producer) input(do func()) {
 
 func (p *producer) arm() {
 	at, ok := p.writer.Wake()
-	if !ok || at >= p.wakeAt && p.wakeAt > p.w.now {
+	if !ok || (at >= p.wakeAt && p.wakeAt > p.w.now) {
 		return
 	}
 	p.wakeAt = max(at, p.w.now+time.Millisecond)

@@ -153,7 +153,7 @@ func (c *consumer) seek() {
 // due reports whether to fetch a partition. An unknown partition is skipped for a while, or permanently once its topic is deleted and
 // the faults are over.
 func (c *consumer) due(p *position) bool {
-	return p.absent == 0 || c.w.now-p.absent > 2*time.Second && !(c.w.quiet && c.r.deleted[p.partition.Topic])
+	return p.absent == 0 || (c.w.now-p.absent > 2*time.Second && !(c.w.quiet && c.r.deleted[p.partition.Topic]))
 }
 
 // poll looks up a missing offset, or fetches.
@@ -262,7 +262,7 @@ func (x *fetchExchange) arrive(f *fetcher) {
 // find returns the request entry for a partition in a response.
 func (x *fetchExchange) find(t *kmsg.FetchResponseTopic, index int32) *wantedAt {
 	i := slices.IndexFunc(x.wants, func(n wantedAt) bool {
-		return n.partition.Index == index && (x.version >= 13 && n.partition.Topic == t.TopicID || x.version < 13 && n.name == t.Topic)
+		return n.partition.Index == index && ((x.version >= 13 && n.partition.Topic == t.TopicID) || (x.version < 13 && n.name == t.Topic))
 	})
 	if i < 0 {
 		return nil

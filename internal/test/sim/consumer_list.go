@@ -82,7 +82,7 @@ func (k *fetchChecks) time(q segment.OffsetQuery, found topic.Offset, exact bool
 	first := func(from topic.Offset, left bool) topic.Offset {
 		for i := range log {
 			// The log may start inside a batch, whose records may or may not be found.
-			there := log[i].base >= from || !left && log[i].base+topic.Offset(log[i].records) > from
+			there := log[i].base >= from || (!left && log[i].base+topic.Offset(log[i].records) > from)
 			if there && log[i].bytes.MaxTimestamp() >= q.Timestamp && !(left && log[i].erased) {
 				return max(log[i].base, from)
 			}

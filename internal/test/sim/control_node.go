@@ -371,7 +371,7 @@ func (n *node) watchLeases(term uint64) {
 			n.w.logf("%s ends session %d: its lease has lapsed", n.name, session)
 			n.endSession(session, func() {})
 		}
-		if at, due := n.state.NextDue(); due && at <= n.clock.Now() || n.w.chance(0.3) {
+		if at, due := n.state.NextDue(); (due && at <= n.clock.Now()) || n.w.chance(0.3) {
 			n.propose(&controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}}, func(state.Result) {})
 		}
 		if n.w.chance(0.1) {

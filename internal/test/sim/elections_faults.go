@@ -104,7 +104,7 @@ func (e *election) isolate(n *voter, lasts time.Duration) {
 func (e *election) inSync() bool {
 	var all []string
 	for _, n := range e.nodes {
-		if !n.up || n.joining || n.applied != len(n.disk.log)-1 || len(n.disk.log) != len(e.nodes[0].disk.log) || len(e.away) > 0 && slices.Contains(valuesOf(e.away), true) {
+		if !n.up || n.joining || n.applied != len(n.disk.log)-1 || len(n.disk.log) != len(e.nodes[0].disk.log) || (len(e.away) > 0 && slices.Contains(valuesOf(e.away), true)) {
 			return false
 		}
 		all = append(all, n.disk.id)

@@ -366,13 +366,13 @@ func (n *voter) campaign() {
 
 func (n *voter) vote(term int, candidate string, last, lastTerm int) bool {
 	d := n.disk
-	if n.joining || term < d.term || n.leader != "" && n.leader != candidate && n.e.w.now-n.heard < electionTime {
+	if n.joining || term < d.term || (n.leader != "" && n.leader != candidate && n.e.w.now-n.heard < electionTime) {
 		return false
 	}
 	if term > d.term {
 		n.stepDown(term)
 	}
-	if d.voted != "" && d.voted != candidate || lastTerm < n.lastTerm() || lastTerm == n.lastTerm() && last < len(d.log) {
+	if (d.voted != "" && d.voted != candidate) || lastTerm < n.lastTerm() || (lastTerm == n.lastTerm() && last < len(d.log)) {
 		return false
 	}
 	d.voted, n.heard = candidate, n.e.w.now
@@ -461,7 +461,7 @@ func (n *voter) receive(term int, leader string, from, before int, entries []vot
 	}
 	n.leader, n.heard = leader, n.e.w.now
 	n.rest()
-	if from > len(d.log) || from > 0 && d.log[from-1].term != before {
+	if from > len(d.log) || (from > 0 && d.log[from-1].term != before) {
 		return false, min(from-1, len(d.log))
 	}
 	for i, e := range entries {
@@ -560,7 +560,7 @@ func (n *voter) confirm(done func()) {
 // whenReached calls do when this follower has everything up to an entry.
 func (n *voter) whenReached(confirmed, life int, do func()) {
 	switch {
-	case n.life != life || n.applied < 0 && confirmed > 0 && n.joining:
+	case n.life != life || (n.applied < 0 && confirmed > 0 && n.joining):
 	case quorum.Reached(uint64(n.applied+1), uint64(confirmed+1)):
 		do()
 	default:

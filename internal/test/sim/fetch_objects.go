@@ -35,7 +35,7 @@ func (s shareReader) GetRange(ctx context.Context, key string, position, length 
 	}
 	throttled := condition == throttling && w.chance(0.7)
 	refused := !throttled && w.chance(0.03)
-	lost := condition == losing && w.chance(0.6) || w.chance(0.02)
+	lost := (condition == losing && w.chance(0.6)) || w.chance(0.02)
 	spoilt := w.chance(0.01)
 	came := make(chan struct{}, 1)
 	var data []byte

@@ -183,7 +183,7 @@ func (fd *watchStream) pump() {
 
 // deliver hands a message to the agent. Some of the messages in flight when the stream broke may still arrive.
 func (fd *watchStream) deliver(events []segment.Event) {
-	fd.cut = fd.cut || fd.broken && fd.f.w.rng.IntN(2) == 0
+	fd.cut = fd.cut || (fd.broken && fd.f.w.rng.IntN(2) == 0)
 	if fd.cut || fd.err != nil {
 		return
 	}

@@ -235,7 +235,7 @@ func (g *groups) failover() {
 // changed returns a group whose generation has changed since the failover.
 func (g *groups) changed() string {
 	for _, c := range g.members {
-		if c.phase == consuming && c.generation != g.generation[c.group] || c.phase == away {
+		if (c.phase == consuming && c.generation != g.generation[c.group]) || c.phase == away {
 			return c.group
 		}
 	}

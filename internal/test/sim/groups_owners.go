@@ -117,7 +117,7 @@ func (k *owners) stored(g *controlpb.ConsumerGroupCommand) {
 func (k *owners) committed(o *controlpb.GroupOffset) {
 	m, err := parseMark(o.GetMetadata())
 	p := topic.Partition{Topic: topic.ID(o.GetTopicId()), Index: o.GetPartition()}
-	if epoch, member := k.epochs[m.member]; err != nil || k.consumer && (!member || epoch > m.generation) && k.owned[p] != m.member {
+	if epoch, member := k.epochs[m.member]; err != nil || (k.consumer && (!member || epoch > m.generation) && k.owned[p] != m.member) {
 		k.w.violated("I14: commit %s of %s appears while %q owns it", o.GetMetadata(), p, k.owned[p])
 	}
 }

@@ -324,7 +324,7 @@ func (s jobsStore) request(ctx context.Context, op, key string, do func() error)
 	case w.chance(0.03):
 		fault = objstore.ErrUnavailable
 	}
-	lost := condition == losing && w.chance(0.5) || w.chance(0.02)
+	lost := (condition == losing && w.chance(0.5)) || w.chance(0.02)
 	came := make(chan struct{}, 1)
 	var err error
 	w.after(latency, op, func() {

@@ -170,7 +170,7 @@ func (g *garbage) seen(runs []state.CompactionRun) map[topic.Partition]int {
 
 // expired checks that records are gone within the retention time after the latest ones were placed, however often they are compacted.
 func (g *garbage) expired(s *state.State, now int64) {
-	if due, ok := s.NextDue(); ok && due <= now || s.Frozen() {
+	if due, ok := s.NextDue(); (ok && due <= now) || s.Frozen() {
 		return // there is more to do
 	}
 	for p, life := range g.lives {

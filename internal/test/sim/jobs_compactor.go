@@ -92,7 +92,7 @@ func (c *compactor) merge(t state.Task, session uint64, x *controlpb.CompactedRa
 	for i := range inputs {
 		l := &inputs[i]
 		object, there := c.w.bucket.objects[segment.Key(clusterName, l.Object)]
-		if l.Length == 0 && !erase || l.Length > 0 && !there {
+		if (l.Length == 0 && !erase) || (l.Length > 0 && !there) {
 			return // the task ends with the session, or when the next one is leased
 		}
 		if l.Length == 0 || erase {

@@ -165,7 +165,7 @@ func (a *mirrorAgent) sift(p *kmsg.FetchResponseTopicPartition) {
 	var builders []*rows.Builder
 	var sieves []*rows.Sieve
 	for _, x := range a.m.agents {
-		if x == a || w.chance(0.2) && x.continues(a.builder.Next()) {
+		if x == a || (w.chance(0.2) && x.continues(a.builder.Next())) {
 			room := int64(1 << 20)
 			if w.chance(0.3) {
 				room = w.rng.Int64N(100)

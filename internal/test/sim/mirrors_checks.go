@@ -82,7 +82,7 @@ func (m *mirrors) read(p topic.Partition) mirrorLog {
 	plan := m.state.Plan(p, at, math.MaxInt32)
 	log := mirrorLog{start: int64(at), stable: int64(plan.LastStable), end: int64(end), aborted: plan.Aborted, entries: plan.Locations}
 	for i, l := range plan.Locations {
-		if l.Base > at || i > 0 && l.Base != at {
+		if l.Base > at || (i > 0 && l.Base != at) {
 			m.w.violated("I1: an entry at %d follows %d", l.Base, at)
 		}
 		if at = l.End(); l.Marker.Kind != segment.NoMarker {

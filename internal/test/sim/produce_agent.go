@@ -327,7 +327,7 @@ func (a *agent) openStream(session uint64) {
 
 func (a *agent) connect(session uint64) {
 	a.later(a.w.between(time.Millisecond, 200*time.Millisecond), "connect", func() {
-		if a.session != session || a.stream != nil && !a.stream.broken {
+		if a.session != session || (a.stream != nil && !a.stream.broken) {
 			return
 		}
 		n := a.reach()

@@ -92,7 +92,7 @@ func (o *oracle) row(group string, r *segment.Row, a segment.Answer, now int64) 
 		at.group = ""
 	}
 	before, known := o.at[at]
-	if known || a.Verdict != segment.Refused || !o.full && o.w.control.latestState().Stats().Producers < o.w.control.limits.MaxProducers {
+	if known || a.Verdict != segment.Refused || (!o.full && o.w.control.latestState().Stats().Producers < o.w.control.limits.MaxProducers) {
 		o.at[at] = now // otherwise there was no room for an entry or for the batch, and the state keeps nothing about it
 	}
 	if known {
@@ -139,7 +139,7 @@ func (o *oracle) remembered(at producerKey, p segment.Producer, a segment.Answer
 	}
 	next := p.First == all[len(all)-1].last+1 && !o.full
 	for _, b := range all[max(0, len(all)-remembered):] {
-		if next || b.epoch == p.Epoch && b.first == p.First && b.last == p.Last {
+		if next || (b.epoch == p.Epoch && b.first == p.First && b.last == p.Last) {
 			o.w.violated("I5: producer %d is refused %d-%d of epoch %d in %s with %d, and was placed up to %d", p.ID, p.First, p.Last, p.Epoch, at.partition, a.Code, all[len(all)-1].last)
 			return
 		}
@@ -153,7 +153,7 @@ func (o *oracle) duplicate(at producerKey, p segment.Producer, a segment.Answer)
 			continue
 		}
 		later := len(o.placed[at]) - 1 - i
-		if a.Code == 0 && a.Offset != b.offset || a.Code == kafka.DuplicateSequenceNumber && later < remembered {
+		if (a.Code == 0 && a.Offset != b.offset) || (a.Code == kafka.DuplicateSequenceNumber && later < remembered) {
 			o.w.violated("I5: producer %d is told that %d-%d of %s is a duplicate of %d (code %d): it is at %d, %d batches back",
 				p.ID, p.First, p.Last, at.partition, a.Offset, a.Code, b.offset, later)
 		}

@@ -236,7 +236,7 @@ func (s *partitionStream) pump() {
 	if s.done() || s.pumping {
 		return
 	}
-	if s.c.w.chance(0.04) || s.c.profile == java && s.batches[0].status < acknowledged && s.c.w.chance(0.5) {
+	if s.c.w.chance(0.04) || (s.c.profile == java && s.batches[0].status < acknowledged && s.c.w.chance(0.5)) {
 		s.leader = s.c.w.rng.IntN(len(s.c.w.agents)) // the metadata was refreshed
 	}
 	if last := len(s.c.w.agents) - 1; s.c.steady && s.c.w.agents[last].accepts() {
@@ -307,7 +307,7 @@ func (s *partitionStream) sendable() *outgoing {
 			lowest = b
 		}
 	}
-	if inFlight >= maxInFlight || s.wantsNewEpoch() && firstQueued == nil {
+	if inFlight >= maxInFlight || (s.wantsNewEpoch() && firstQueued == nil) {
 		return nil
 	}
 	switch s.c.profile {
@@ -324,7 +324,7 @@ func (s *partitionStream) sendable() *outgoing {
 		}
 	case librdkafka:
 		// After an error, and before it switches brokers, it waits for all responses.
-		if s.drain != 0 && inFlight > 0 || elsewhere {
+		if (s.drain != 0 && inFlight > 0) || elsewhere {
 			return nil
 		}
 	case sarama:
@@ -333,7 +333,7 @@ func (s *partitionStream) sendable() *outgoing {
 		}
 	case franz:
 		// Batches are retried in order after a drain, and only one broker has batches of a partition.
-		if s.drain != 0 && inFlight > 0 || elsewhere || firstQueued != nil && flyingAfter {
+		if (s.drain != 0 && inFlight > 0) || elsewhere || (firstQueued != nil && flyingAfter) {
 			return nil
 		}
 	}
@@ -345,7 +345,7 @@ func (s *partitionStream) sendable() *outgoing {
 
 func (s *partitionStream) send(b *outgoing) bool {
 	a, c := s.c.w.agents[s.leader], s.conns[s.leader]
-	if !a.up || c == nil && a.draining {
+	if !a.up || (c == nil && a.draining) {
 		s.leader = s.c.w.rng.IntN(len(s.c.w.agents))
 		return false
 	}
@@ -464,7 +464,7 @@ func (s *partitionStream) refused(b *outgoing, code int16) {
 	switch s.c.profile {
 	case java, restless:
 		switch {
-		case code == kafka.OutOfOrderSequenceNumber && (s.unresolved || !b.restart && head), code == kafka.UnknownProducerID && !b.restart:
+		case code == kafka.OutOfOrderSequenceNumber && (s.unresolved || (!b.restart && head)), code == kafka.UnknownProducerID && !b.restart:
 			s.bump()
 		case code == kafka.InvalidProducerEpoch:
 			s.die(b, code)
@@ -561,7 +561,7 @@ func (s *partitionStream) settle() {
 			return
 		}
 	}
-	if s.wantsNewEpoch() && s.lowest() == nil || s.drain == 2 || s.unresolved && s.lowest() == nil && s.lastAcked+1 != s.next {
+	if (s.wantsNewEpoch() && s.lowest() == nil) || s.drain == 2 || (s.unresolved && s.lowest() == nil && s.lastAcked+1 != s.next) {
 		s.bump()
 	}
 	s.drain = 0

@@ -288,8 +288,8 @@ func (m metaStore) request(ctx context.Context, what string, do func() error) er
 	case m.r.condition == stalled && w.chance(0.9):
 		took = w.between(5*time.Second, 40*time.Second)
 	}
-	refused := m.r.condition == throttling && w.chance(0.7) || w.chance(0.01)
-	lost := m.r.condition == losing && w.chance(0.5) || w.chance(0.02)
+	refused := (m.r.condition == throttling && w.chance(0.7)) || w.chance(0.01)
+	lost := (m.r.condition == losing && w.chance(0.5)) || w.chance(0.02)
 	came := make(chan struct{}, 1)
 	var err error
 	w.after(took, what, func() {

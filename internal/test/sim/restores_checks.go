@@ -19,7 +19,7 @@ func (r *restores) checkRestored(st *state.State, complete bool) {
 	for _, a := range r.acked {
 		logStart, end, _ := st.Ends(a.partition)
 		object, there := objectAt(st, a.partition, a.offset)
-		if a.offset < logStart || there && object == a.object {
+		if a.offset < logStart || (there && object == a.object) {
 			kept = append(kept, a)
 		} else {
 			lost = append(lost, a)

@@ -75,7 +75,7 @@ func (c *restoreAgent) ready() bool {
 	if c.asked != 0 && w.now-c.asked < askedAgain {
 		return false
 	}
-	if c.at == nil || !c.at.up || c.r.leader.up && w.chance(0.05) {
+	if c.at == nil || !c.at.up || (c.r.leader.up && w.chance(0.05)) {
 		c.at = c.r.leader // an old leader may keep running, and keep its clients
 	}
 	if c.at.up && c.session == 0 {

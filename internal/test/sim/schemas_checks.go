@@ -174,7 +174,7 @@ func (s *schemas) faultOf(n namedSchema, m meaning) string {
 		return fmt.Sprintf("I19: records name a schema that their topic neither has nor wants: %+v", n)
 	case m.text == "":
 		s.facts.placed[n] = meaning{text, m.registry}
-	case text != m.text || m.registry != "" && m.registry != has.GetRegistry():
+	case text != m.text || (m.registry != "" && m.registry != has.GetRegistry()):
 		return fmt.Sprintf("I18: %+v meant %q, and now means %q of registry %q", n, m, text, has.GetRegistry())
 	}
 	return ""

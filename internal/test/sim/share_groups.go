@@ -242,7 +242,7 @@ func (m *shareMember) take(asked time.Duration, p int, a *kmsg.ShareFetchRespons
 			if value, there := values[offset]; there {
 				g.checkValue(m.id, p, offset, value)
 				kind = []queue.Type{queue.Accept, queue.Reject}[g.w.rng.IntN(2)]
-				if g.w.chance(0.1) || g.limit == shareLowLimit && offset%17 == 0 {
+				if g.w.chance(0.1) || (g.limit == shareLowLimit && offset%17 == 0) {
 					kind = queue.Release
 				}
 			}

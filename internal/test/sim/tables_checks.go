@@ -231,7 +231,7 @@ func (k *tablesChecks) compare(s *state.State, t *controlpb.Table) {
 			k.w.violated("table %s begins at %d, and partition %d at %d", t.GetTopic(), p.GetFirst(), i, start)
 		}
 		for offset := p.GetFirst(); offset < p.GetNext(); offset++ {
-			if r := k.log[at][offset]; r.open || r.row && !has[tableRow{at.Index, offset, r.value}] {
+			if r := k.log[at][offset]; r.open || (r.row && !has[tableRow{at.Index, offset, r.value}]) {
 				k.w.violated("table %s lacks offset %d of partition %d, which is %+v", t.GetTopic(), offset, i, r)
 			} else if !r.row && r.value != "" {
 				k.w.saw("aborted record left out of a table")

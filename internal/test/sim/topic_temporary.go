@@ -150,7 +150,7 @@ func (g *tempTopic) answered(x *batchCopy) {
 	}
 }
 
-func (g *tempTopic) done() bool { return g.deleted || g.sent == g.batches && g.copy == nil }
+func (g *tempTopic) done() bool { return g.deleted || (g.sent == g.batches && g.copy == nil) }
 
 func (g *tempTopic) describe() string {
 	return fmt.Sprintf("topic %s (%s): batch %d of %d", g.name, g.id, g.sent, g.batches)

@@ -405,7 +405,7 @@ func (p *txnProcess) body(b *txnBatch, sequence int32) record.Batch {
 func (p *txnProcess) send(b *txnBatch, sequence int32) (code int16) {
 	w, body := p.w, p.body(b, sequence)
 	until := w.now + w.between(5*time.Second, 30*time.Second)
-	if w.chance(0.05) || p.behavior.keeps && w.chance(0.2) {
+	if w.chance(0.05) || (p.behavior.keeps && w.chance(0.2)) {
 		until = w.now + w.between(0, time.Second)
 	}
 	for !p.over() {

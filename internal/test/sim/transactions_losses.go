@@ -156,7 +156,7 @@ func (l *losses) judgeFindings() {
 func (l *losses) operate() {
 	l.w.after(l.w.between(time.Second, 3*time.Second), "look at the status", func() {
 		l.operate()
-		if l.late && l.w.now <= txnFaults+findingsSettle || len(l.t.control.state.DamageWarnings()) == 0 {
+		if (l.late && l.w.now <= txnFaults+findingsSettle) || len(l.t.control.state.DamageWarnings()) == 0 {
 			return
 		}
 		c := &controlpb.SkipCommand{Share: shareTopics[0].share, Verified: true}

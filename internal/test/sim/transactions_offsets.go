@@ -92,7 +92,7 @@ func (k *txnOffsets) forget(group string) {
 func (k *txnOffsets) end(s *state.State, id string) {
 	now, _ := s.Transaction(id)
 	for _, x := range k.logs[id] {
-		if x.state != state.TransactionOngoing || now.Number == x.number && now.State == state.TransactionOngoing {
+		if x.state != state.TransactionOngoing || (now.Number == x.number && now.State == state.TransactionOngoing) {
 			continue
 		}
 		if x.state = state.TransactionAborted; now.Number == x.number && now.State == state.TransactionCommitted {

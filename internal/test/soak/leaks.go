@@ -127,7 +127,7 @@ func (c *cluster) atRest(ctx context.Context, before map[string]usage) ([]IdleUs
 			rests = append(rests, r)
 		}
 		waited := time.Since(began)
-		if restless == 0 && leaks == 0 || leaks == 0 && waited > restPatience || waited > leakPatience {
+		if (restless == 0 && leaks == 0) || (leaks == 0 && waited > restPatience) || waited > leakPatience {
 			return rests, c.keepGoroutines(ctx, rests)
 		}
 		if !pause(ctx, 2*time.Second) {

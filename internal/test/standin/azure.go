@@ -182,7 +182,7 @@ func (c azureCall) admit(allowed bool) *azureError {
 // the request protects it.
 func (c azureCall) mayStore(r *http.Request, adds bool) *azureError {
 	replaces := c.may(azureWrite)
-	if failed := c.admit(replaces || adds && c.may(azureAdd) || c.mayCreate()); failed != nil {
+	if failed := c.admit(replaces || (adds && c.may(azureAdd)) || c.mayCreate()); failed != nil {
 		return failed
 	}
 	if _, taken := c.blobs[c.key]; taken {

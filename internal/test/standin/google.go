@@ -437,7 +437,7 @@ func (g *Google) resume(w http.ResponseWriter, r *http.Request, id string, body 
 	has := int64(len(s.body))
 	switch {
 	case s.complete:
-	case n >= 2 && (first > has || last-first+1 != int64(len(body)) || n == 2 && len(body)%granule != 0):
+	case n >= 2 && (first > has || last-first+1 != int64(len(body)) || (n == 2 && len(body)%granule != 0)):
 		return googleInvalid("%s with %d bytes, after %d", header, len(body), has)
 	case n >= 2:
 		s.body = append(s.body, body[min(has-first, int64(len(body))):]...)

@@ -61,7 +61,7 @@ func (c azureCall) delegate(w http.ResponseWriter, body []byte) *azureError {
 	if xml.Unmarshal(body, &info) != nil || !info.Expiry.After(info.Start) || time.Until(info.Expiry) > maxDelegation {
 		return &azureError{http.StatusBadRequest, "InvalidXmlDocument"}
 	}
-	if c.signed != nil || !slices.Contains(c.owners, c.member) && !slices.Contains(c.delegators[c.member], c.account) {
+	if c.signed != nil || (!slices.Contains(c.owners, c.member) && !slices.Contains(c.delegators[c.member], c.account)) {
 		return azureDenied
 	}
 	d := delegation{c.member, c.account, make([]byte, sha256.Size), info.Start, info.Expiry}
@@ -96,7 +96,7 @@ func (c *azureCall) authenticate(r *http.Request, query url.Values) *azureError 
 	d, found := c.delegations[query.Get("skoid")]
 	until, err := time.Parse(time.RFC3339, query.Get("se"))
 	now := time.Now()
-	if !found || err != nil || now.After(until) || now.Before(d.from) || now.After(d.until) || query.Get("spr") == "https" && r.TLS == nil {
+	if !found || err != nil || now.After(until) || now.Before(d.from) || now.After(d.until) || (query.Get("spr") == "https" && r.TLS == nil) {
 		return failed
 	}
 	resource, ok := c.signedResource(query)

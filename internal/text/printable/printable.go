@@ -24,7 +24,7 @@ func escape(s, keep string, as func(character string) string) string {
 	done := 0
 	for at := 0; at < len(s); {
 		r, n := utf8.DecodeRuneInString(s[at:])
-		if invalid := r == utf8.RuneError && n == 1; invalid || !strconv.IsPrint(r) && !strings.ContainsRune(keep, r) {
+		if invalid := r == utf8.RuneError && n == 1; invalid || (!strconv.IsPrint(r) && !strings.ContainsRune(keep, r)) {
 			b.WriteString(s[done:at])
 			b.WriteString(as(s[at : at+n]))
 			done = at + n

@@ -6,7 +6,7 @@ import "strings"
 // Quote returns text as one word. It adds quotes only if they are necessary.
 func Quote(text string) string {
 	special := func(r rune) bool {
-		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-/:@%+,=", r))
+		return !((r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || strings.ContainsRune("._-/:@%+,=", r))
 	}
 	if text != "" && text[0] != '=' && !strings.ContainsFunc(text, special) { // zsh expands =NAME
 		return text

@@ -48,7 +48,7 @@ func ParseWhole(s string) (*big.Int, error) {
 // onlyDigits removes thousands separators.
 func onlyDigits(number string) string {
 	return strings.Map(func(r rune) rune {
-		if r == '-' || r >= '0' && r <= '9' {
+		if r == '-' || (r >= '0' && r <= '9') {
 			return r
 		}
 		return -1

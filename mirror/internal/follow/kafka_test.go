@@ -152,7 +152,7 @@ func (k *fakeKafka) Fetch(ctx context.Context, broker int32, _ bool, req *kmsg.F
 				got.ErrorCode = kafka.OffsetOutOfRange
 			}
 			for _, b := range l.from(p.FetchOffset) {
-				if got.ErrorCode != 0 || int64(req.MaxWaitMillis) < k.tiered.Milliseconds() || size > 0 && size+len(b) > int(req.MaxBytes) {
+				if got.ErrorCode != 0 || int64(req.MaxWaitMillis) < k.tiered.Milliseconds() || (size > 0 && size+len(b) > int(req.MaxBytes)) {
 					break
 				}
 				got.RecordBatches, size, k.served = append(got.RecordBatches, b...), size+len(b), k.served+1

@@ -115,7 +115,7 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 	defer one.outbox.building.RUnlock()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !one.valid() || got.LastStableOffset < 0 || m.filter != nil && one.sieve == nil {
+	if !one.valid() || got.LastStableOffset < 0 || (m.filter != nil && one.sieve == nil) {
 		return false
 	}
 	c.saw(got.LastStableOffset, got.HighWatermark, p.asked, time.Now())

@@ -119,7 +119,7 @@ func (c *cursor) progress(now time.Time, leaderAhead time.Duration) *mirrorpb.Pa
 	c.ends.reach(c.placed)
 	if n := len(c.ends); n > 0 && (c.placed >= 0 || !m.follows()) {
 		// A source that has gone silent may have more by now, so the mirror isn't said to have caught up.
-		if last := c.ends[n-1]; m.follows() && last.end > c.placed || now.Sub(last.last) < mirroring.ReportLife {
+		if last := c.ends[n-1]; (m.follows() && last.end > c.placed) || now.Sub(last.last) < mirroring.ReportLife {
 			out.SourceEnd, out.SourceStable = &last.end, new(c.stables[len(c.stables)-1].end)
 			out.SeenAt = c.seen.Add(leaderAhead).UnixMilli()
 		}

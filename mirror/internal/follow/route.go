@@ -170,7 +170,7 @@ func (f *Follower) plan(r *route, l lane) *plan {
 			one.from = c.fetchOffset(one.leaderEpoch, p.asked)
 		}
 		if r.watcher != nil && one.epoch >= 0 && c.pass.checked != one.leaderEpoch {
-			if others := p.unchecked[at]; len(others) == 0 || others[0].epoch == one.epoch && others[0].leaderEpoch == one.leaderEpoch {
+			if others := p.unchecked[at]; len(others) == 0 || (others[0].epoch == one.epoch && others[0].leaderEpoch == one.leaderEpoch) {
 				p.unchecked[at] = append(others, one)
 			}
 			continue

@@ -110,7 +110,7 @@ func (r *route) compare(readers []reader, got kmsg.OffsetForLeaderEpochResponseT
 			r.fail([]reader{one}, fmt.Errorf("the leader of partition %d of %s doesn't know leader epoch %d, which the mirror has: it is out of date, or was restored",
 				one.cursor.index, mirroring.Name(m.source), one.epoch))
 		// A leader that never had the epoch names an earlier one. So does a new replica, if compaction has left no batch of it.
-		case got.EndOffset < one.next || got.LeaderEpoch < one.epoch && !m.stored.Cleanup.Keyed():
+		case got.EndOffset < one.next || (got.LeaderEpoch < one.epoch && !m.stored.Cleanup.Keyed()):
 			r.watcher.suspect(one, true)
 		default:
 			one.pass.checked = one.leaderEpoch

@@ -163,7 +163,7 @@ func TestAnswers(t *testing.T) {
 			t.Fatalf("%s: %v, %v", group, a, err)
 		}
 		p := a.Topics[1].Partitions
-		if p[0].Stable != 2 || p[0].End != 2 || group == "billing" && (p[0].GetPosition() != 1 || p[0].Metadata != "note" || p[1].Position != nil || a.OtherTopics != 1) {
+		if p[0].Stable != 2 || p[0].End != 2 || (group == "billing" && (p[0].GetPosition() != 1 || p[0].Metadata != "note" || p[1].Position != nil || a.OtherTopics != 1)) {
 			t.Errorf("%s: %v", group, a)
 		}
 	}

@@ -42,7 +42,7 @@ type Partition struct {
 }
 
 // Lacks reports whether the broker says that the topic is deleted, or has another id. Kafka says neither to a login without permission.
-func (t *Topic) Lacks(id topic.ID) bool { return t.Absent || t.Err == nil && t.ID != id }
+func (t *Topic) Lacks(id topic.ID) bool { return t.Absent || (t.Err == nil && t.ID != id) }
 
 // Look asks any broker for topics and their leaders.
 func (c *Cluster) Look(ctx context.Context, names []string) (*View, error) {

@@ -142,7 +142,7 @@ func TestProvidersArePinned(t *testing.T) {
 			}
 			provider, _, _ := strings.Cut(b.Labels[0], "_")
 			pin := regexp.MustCompile(`"hashicorp/` + provider + `"\s+version = "(.*)"`).FindStringSubmatch(m.text["versions.tf"])
-			if provider != "terraform" && (pin == nil || pin[1] != want[provider] && pin[1] != newer[filepath.Base(m.dir)]) {
+			if provider != "terraform" && (pin == nil || (pin[1] != want[provider] && pin[1] != newer[filepath.Base(m.dir)])) {
 				t.Errorf("%s: versions.tf does not limit %s to %q", m.dir, provider, want[provider])
 				break
 			}
@@ -225,7 +225,7 @@ func TestScanners(t *testing.T) {
 				if b.Labels[0] != r.resource {
 					continue
 				}
-				if v, ok := m.value(b, r.argument); !ok || r.want != "" && v != strings.ReplaceAll(r.want, "NAME", b.Labels[1]) {
+				if v, ok := m.value(b, r.argument); !ok || (r.want != "" && v != strings.ReplaceAll(r.want, "NAME", b.Labels[1])) {
 					t.Errorf("%s: %s.%s: %s is %q and should be %q (%s)", m.dir, b.Labels[0], b.Labels[1], r.argument, v, r.want, r.names)
 				}
 				met[r]++

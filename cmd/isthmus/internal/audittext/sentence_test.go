@@ -83,7 +83,7 @@ func TestRulesShowAllThatTheyMatch(t *testing.T) {
 				}
 			}
 			expand(m.shown, strings.Clone, func(key string) string {
-				if len(key) > 1 && field(key, &full) == "" || len(key) == 1 && int(key[0]-'0') > len(m.slots) {
+				if (len(key) > 1 && field(key, &full) == "") || (len(key) == 1 && int(key[0]-'0') > len(m.slots)) {
 					t.Errorf("%q: there is no %s", m.shown, key)
 				}
 				return ""

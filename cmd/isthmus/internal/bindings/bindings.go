@@ -71,7 +71,7 @@ func SetMethod(m *client.Match) error {
 	}
 	var methods []string
 	google := isGoogle(*m)
-	if m.ARN != "" || m.UniqueID != "" && !google {
+	if m.ARN != "" || (m.UniqueID != "" && !google) {
 		methods = append(methods, MethodSigV4)
 	}
 	switch {

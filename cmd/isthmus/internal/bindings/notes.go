@@ -52,7 +52,7 @@ func whyNoLogin(w client.AccessConfig, m client.Match) string {
 func inDomain(uri, domain string) bool {
 	all := "spiffe://" + domain + "/"
 	begin, open := strings.CutSuffix(uri, "*")
-	return strings.HasPrefix(uri, all) || open && strings.HasPrefix(all, begin)
+	return strings.HasPrefix(uri, all) || (open && strings.HasPrefix(all, begin))
 }
 
 // NoteFirst explains what the first bindings change.

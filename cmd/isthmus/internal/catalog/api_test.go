@@ -76,7 +76,7 @@ func (r *rig) IssueTableToken(_ context.Context, p client.TableProof) (client.Ta
 		return client.TableToken{}, err
 	}
 	for group := range r.granted {
-		if p.ID == group && p.Secret == "secret-"+group || p.ID == "" && p.Token == "token-"+group {
+		if (p.ID == group && p.Secret == "secret-"+group) || (p.ID == "" && p.Token == "token-"+group) {
 			return client.TableToken{Value: "token-" + group, Life: time.Hour, Login: group}, nil
 		}
 	}

@@ -168,7 +168,7 @@ func (b *budgets) addressOf(r *http.Request) netip.Addr {
 // connectionChanged closes the connections of an address beyond its budget, before their TLS handshake.
 func (b *budgets) connectionChanged(c net.Conn, state http.ConnState) {
 	from := parseAddress(c.RemoteAddr().String())
-	if b.isProxy(from) || state != http.StateNew && state != http.StateClosed {
+	if b.isProxy(from) || (state != http.StateNew && state != http.StateClosed) {
 		return
 	}
 	from = budgetAddress(from)

@@ -115,7 +115,7 @@ func (c Completions) flag(cmd *cobra.Command, f *pflag.Flag) cobra.CompletionFun
 	if offer := c.Flags[f.Name]; offer != nil {
 		return offer
 	}
-	if slices.Contains(c.Free, f.Name) || slices.Contains(plainTypes, f.Value.Type()) && c.Plain {
+	if slices.Contains(c.Free, f.Name) || (slices.Contains(plainTypes, f.Value.Type()) && c.Plain) {
 		return Freely
 	}
 	return nil

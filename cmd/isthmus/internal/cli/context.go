@@ -62,7 +62,7 @@ func chooseContext(flags *pflag.FlagSet, file optionsFile) (chosen chosenContext
 		name, asked = os.LookupEnv(EnvName(ContextFlag))
 	}
 	_, never := flag.Annotations[OnlyAsked]
-	if asked && name == "" || !asked && (never || namesCluster(flags, file)) {
+	if (asked && name == "") || (!asked && (never || namesCluster(flags, file))) {
 		return chosen, nil
 	}
 	path, err := contexts.Path()

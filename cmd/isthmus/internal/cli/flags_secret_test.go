@@ -19,7 +19,7 @@ func TestWebhookStaysSecret(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, err := v.URL()
-		if fault == "" && (err != nil || got != url) || fault != "" && (err == nil || !strings.Contains(err.Error(), fault) || strings.Contains(err.Error(), "s3cret")) {
+		if (fault == "" && (err != nil || got != url)) || (fault != "" && (err == nil || !strings.Contains(err.Error(), fault) || strings.Contains(err.Error(), "s3cret"))) {
 			t.Errorf("%q: %q, %v", typed, got, err)
 		}
 		if fault == "" && strings.Contains(v.String(), "s3cret") {

@@ -91,7 +91,7 @@ func (c *cloud) session(account, name, statements string, tags ...string) aws.Cr
 
 func (c *cloud) expect(what string, allowed bool, as aws.Credentials, role, externalID string, tags ...string) {
 	c.t.Helper()
-	if _, err := c.assume(as, role, externalID, tags...); (err == nil) != allowed || err != nil && !strings.Contains(err.Error(), "AccessDenied") {
+	if _, err := c.assume(as, role, externalID, tags...); (err == nil) != allowed || (err != nil && !strings.Contains(err.Error(), "AccessDenied")) {
 		c.t.Errorf("%s: %v, want allowed: %v", what, err, allowed)
 	}
 }
@@ -352,7 +352,7 @@ func TestScriptStopsAtErrors(t *testing.T) {
 		stops, created := c.says == "", regexp.MustCompile(`create-\S+`).FindAllString(string(ran), -1)
 		last := "(" + c.with + ") when calling the operation\n"
 		if (failed != nil) != stops || strings.Contains(string(ran), "put-role-policy") == stops || strings.Join(created, " ") != c.creates ||
-			!strings.Contains(string(said), c.says) || stops && !strings.HasSuffix(string(said), last) {
+			!strings.Contains(string(said), c.says) || (stops && !strings.HasSuffix(string(said), last)) {
 			t.Errorf("%s fails with %s: %v\n%s\nafter\n%s", c.fails, c.with, failed, said, ran)
 		}
 	}

@@ -66,7 +66,7 @@ func googleBucketRole(f client.BucketRoleFacts, o Options, l policy.Layout, who 
 		skipped = []string{noNewTrust(describe(outside), "A share can name the pool of only one identity outside Google Cloud.")}
 		who, outside = slices.DeleteFunc(slices.Clone(who), func(a agent) bool { return a.cloud != client.CloudGoogle }), nil
 	}
-	if len(outside) > 1 || len(who) > 1 && f.Access != string(iam.Table) {
+	if len(outside) > 1 || (len(who) > 1 && f.Access != string(iam.Table)) {
 		return waiting("The agents have several identities: create the service account with isthmus iam policy --cloud gcp, and name it with --bucket-role."), nil
 	}
 	name := googleRoleName(f, l)

@@ -141,7 +141,7 @@ func written(t *testing.T) (all []judged) {
 		switch kind := filepath.Ext(path); {
 		case err != nil:
 			return err
-		case d.IsDir() && (path != "." && d.Name()[0] == '.' || path == "internal/test"):
+		case d.IsDir() && ((path != "." && d.Name()[0] == '.') || path == "internal/test"):
 			return fs.SkipDir
 		case kind == ".tf":
 			mentions(string(must(fs.ReadFile(repository, path))(t)))

@@ -222,7 +222,7 @@ func quoted(text string) string { return string(hclwrite.TokensForValue(cty.Stri
 // label returns a name for Terraform.
 func label(name string) string {
 	return strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' {
+		if (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') {
 			return r
 		}
 		return '_'

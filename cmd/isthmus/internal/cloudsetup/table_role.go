@@ -84,7 +84,7 @@ func awsTableRole(f client.BucketRoleFacts, o Options, l policy.Layout, joined, 
 	const itself = "the role itself"
 	who := slices.Clone(o.Principals)
 	for i, p := range o.Principals {
-		if p = strings.TrimSpace(p); strings.EqualFold(p, "self") || p == r.arn() || have != "" && p == have {
+		if p = strings.TrimSpace(p); strings.EqualFold(p, "self") || p == r.arn() || (have != "" && p == have) {
 			if r.account == "" {
 				return needsAccount(f), nil
 			}

@@ -105,8 +105,8 @@ func (a *ACL) checkNames(first acl.ACL) error {
 	if _, err := netip.ParseAddr(first.Host); err != nil && first.Host != acl.Wildcard {
 		return a.Faultf("host", "%.80q: give one IP address, because ACLs match neither host names nor ranges", a.Host)
 	}
-	if a.User != strings.TrimSpace(a.User) || first.Principal != acl.Everybody && strings.Contains(a.User, acl.Wildcard) ||
-		strings.Contains(a.User, ",") && !strings.Contains(a.User, "=") {
+	if a.User != strings.TrimSpace(a.User) || (first.Principal != acl.Everybody && strings.Contains(a.User, acl.Wildcard)) ||
+		(strings.Contains(a.User, ",") && !strings.Contains(a.User, "=")) {
 		return a.Faultf("user", "%.80q: give one whole name, because ACLs match neither patterns nor lists of users; the field principal takes a name exactly", a.User)
 	}
 	if a.Topic != "" && a.Topic != acl.Wildcard {

@@ -51,12 +51,12 @@ func (f *Filter) tidy() error {
 func (p Place) refuseEmpty(names ...string) (err error) {
 	empty := func(n *yaml.Node) bool {
 		n = resolved(n)
-		return isNull(n) || len(n.Content) == 0 && strings.TrimSpace(n.Value) == ""
+		return isNull(n) || (len(n.Content) == 0 && strings.TrimSpace(n.Value) == "")
 	}
 	d := decoder{source: p.Source, faults: &Faults{}, left: math.MaxInt} // the entry is decoded, so its merges are sound and bounded
 	d.pairs(p.node, "", 0, func(key, value *yaml.Node) {
-		lacks := empty(value) || value.Kind == yaml.SequenceNode && slices.ContainsFunc(value.Content, empty) ||
-			value.Kind == yaml.ScalarNode && slices.Contains(splitItems(value.Value), "")
+		lacks := empty(value) || (value.Kind == yaml.SequenceNode && slices.ContainsFunc(value.Content, empty)) ||
+			(value.Kind == yaml.ScalarNode && slices.Contains(splitItems(value.Value), ""))
 		if lacks && err == nil && slices.Contains(names, key.Value) {
 			err = p.Faultf(key.Value, "it is empty, or has an empty item: give it a value, or remove the field")
 		}

@@ -28,7 +28,7 @@ func (f *File) YAML() ([]byte, error) {
 
 // isOdd reports whether a character could hide something from a reviewer, or would be refused as an accident of a word processor.
 func isOdd(r rune) bool {
-	return r != '\n' && !unicode.IsPrint(r) || strings.ContainsRune("“”„", r)
+	return (r != '\n' && !unicode.IsPrint(r)) || strings.ContainsRune("“”„", r)
 }
 
 // escapeOdd relies on textNode, which puts these characters into double quotes.
@@ -70,7 +70,7 @@ func (b block) node() *yaml.Node {
 }
 
 func isEmpty(v reflect.Value) bool {
-	return v.IsZero() || (v.Kind() == reflect.Slice || v.Kind() == reflect.Map) && v.Len() == 0
+	return v.IsZero() || ((v.Kind() == reflect.Slice || v.Kind() == reflect.Map) && v.Len() == 0)
 }
 
 func nodeOf(v reflect.Value) *yaml.Node {

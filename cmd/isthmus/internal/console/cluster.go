@@ -72,7 +72,7 @@ func (g *group) Running() string {
 func (g *group) fault(share, role string) (overview.Fault, bool) {
 	for _, a := range g.Agents {
 		for _, f := range a.Faults {
-			if f.Share == share && (f.Role == role || f.Role == "" && (slices.Contains(a.Roles, role) || slices.Contains(a.Roles, control.RoleMirror))) {
+			if f.Share == share && (f.Role == role || (f.Role == "" && (slices.Contains(a.Roles, role) || slices.Contains(a.Roles, control.RoleMirror)))) {
 				return f, true
 			}
 		}
@@ -233,7 +233,7 @@ func endsSoon(until, now time.Time) bool { return until.After(now) && until.Sub(
 
 // later returns the later of two ends, where zero means never.
 func later(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && a.After(b) {
+	if a.IsZero() || (!b.IsZero() && a.After(b)) {
 		return a
 	}
 	return b
@@ -300,7 +300,7 @@ func (c *cluster) judgeShares() {
 	}
 	serves := map[string]bool{}
 	for _, u := range c.uses {
-		serves[u.Share] = serves[u.Share] || !u.Blocked && (u.Of.runs(u.Access()) || u.Of.runs(control.RoleMirror))
+		serves[u.Share] = serves[u.Share] || (!u.Blocked && (u.Of.runs(u.Access()) || u.Of.runs(control.RoleMirror)))
 	}
 	for _, a := range c.Agents {
 		for _, f := range a.Faults {

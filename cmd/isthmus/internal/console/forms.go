@@ -110,7 +110,7 @@ type option struct{ Value, Label string }
 func (f *form) add(x field) *field {
 	x.Kind, x.Value = cmp.Or(x.Kind, textField), f.values.Get(x.Name)
 	if x.Kind != fixedField && x.Kind != confirmField {
-		if x.Value = strings.TrimSpace(x.Value); !f.values.Has(x.Name) || x.Value == "" && x.Kind == radioField {
+		if x.Value = strings.TrimSpace(x.Value); !f.values.Has(x.Name) || (x.Value == "" && x.Kind == radioField) {
 			x.Value = x.Default
 		}
 	}
@@ -137,7 +137,7 @@ func (f *form) Args() []string {
 	var plain, flags []string
 	for _, x := range f.Fields {
 		switch value := cmp.Or(x.Value, x.Needed); {
-		case value == "" && !x.clears || x.Kind == confirmField:
+		case (value == "" && !x.clears) || x.Kind == confirmField:
 		case x.args != nil:
 			flags = append(flags, x.args(value)...)
 		case x.Kind == checkField:

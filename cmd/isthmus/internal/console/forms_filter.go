@@ -49,7 +49,7 @@ func (v *visit) offerFilter(f *form, topic string, reloads bool) bool {
 		if t := v.schemasOf(topic, true); len(t.GetFields()) > 0 {
 			rows, unlisted := ticksOf(t)
 			p.Rows, p.Unlisted = append(p.Rows, rows...), unlisted
-			if p.Format == "" || f.values.Has("listed") && f.values.Get("listed") != topic { // the choice was for another topic
+			if p.Format == "" || (f.values.Has("listed") && f.values.Get("listed") != topic) { // the choice was for another topic
 				p.Format = rules.Registry
 			}
 		}

@@ -31,7 +31,7 @@ func ticksOf(t *controlpb.TopicSchemas) (rows []tick, unlisted int) {
 	for _, f := range t.GetFields() {
 		path, kind := f.GetPath(), f.GetType()
 		row := tick{Path: path, Type: short(kind)}
-		row.Open = strings.Contains(kind, "map<") || t.GetType() == "JSON" && strings.Contains(kind, "object") && !parents[path]
+		row.Open = strings.Contains(kind, "map<") || (t.GetType() == "JSON" && strings.Contains(kind, "object") && !parents[path])
 		// A dot in a name would read as a step. Such a field has no parent in the list.
 		plain := closed[parentOf(path)] && namesItself(path)
 		if row.Open {

@@ -309,7 +309,7 @@ func (v *visit) approveForm(f *form) {
 		}
 		f.until("", "", fmt.Sprintf("Leave it empty for %s, as asked.", words.ShortDay(r.Ends)))
 		hasRole := r.Details != nil && slices.ContainsFunc(r.Details.Share.Roles, func(role client.ShareRole) bool { return role.Role == r.Access })
-		if mirrored || r.Renews == "" && !hasRole || r.Access == tableAccess { // a table role has the topics and ends of its grants
+		if mirrored || (r.Renews == "" && !hasRole) || r.Access == tableAccess { // a table role has the topics and ends of its grants
 			f.printRole()
 		}
 	}

@@ -35,7 +35,7 @@ func (v *visit) accessPage(part string, p accessPage) *page {
 	p.Part = part
 	for _, name := range []string{"Grants", "Requests", "Invitations", "Reviews", "People"} {
 		path := strings.TrimSuffix("/access/"+strings.ToLower(name), "/grants")
-		if name == "Reviews" && !v.reviewsAny() || name == "People" && !v.rights.SeesAll() {
+		if (name == "Reviews" && !v.reviewsAny()) || (name == "People" && !v.rights.SeesAll()) {
 			continue
 		}
 		c := choice{Label: name, Link: path, Chosen: name == part}
@@ -79,7 +79,7 @@ func (r grantRow) line() *client.ReviewLine { return cmp.Or(r.Line, &client.Revi
 
 func (r grantRow) unused(now time.Time) bool {
 	return r.Line != nil && !r.Ended && (r.Access == fetch || r.Access == produce) &&
-		(sharingtext.NeverUsed(*r.Line) || !r.Line.LastUsed.IsZero() && now.Sub(r.Line.LastUsed) > unusedAfter)
+		(sharingtext.NeverUsed(*r.Line) || (!r.Line.LastUsed.IsZero() && now.Sub(r.Line.LastUsed) > unusedAfter))
 }
 
 func (v *visit) readReviews(q client.ReviewQuery) []client.Review {

@@ -122,7 +122,7 @@ func (v *visit) limits(g *group) (all, ample []limit) {
 		} else if b.Pool != "" {
 			l.Text += ", and the pool of share " + b.Pool + " is used up"
 		}
-		if b.Limit > 0 && 2*b.Used >= b.Limit || b.Limit <= 0 && b.Pool != "" {
+		if (b.Limit > 0 && 2*b.Used >= b.Limit) || (b.Limit <= 0 && b.Pool != "") {
 			all = append(all, l)
 		} else {
 			ample = append(ample, l)

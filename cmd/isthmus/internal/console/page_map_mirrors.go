@@ -42,7 +42,7 @@ func (v *visit) filtersOf(g client.AccessGrant) []string {
 	var lines []string
 	found := 0
 	for _, m := range v.cluster.Mirrors {
-		if m.Filter == nil || m.Share != g.Share || g.Access != fetch && g.Access != tableAccess || !grantCovers(g, m.Topic) {
+		if m.Filter == nil || m.Share != g.Share || (g.Access != fetch && g.Access != tableAccess) || !grantCovers(g, m.Topic) {
 			continue
 		}
 		if found++; found <= most {

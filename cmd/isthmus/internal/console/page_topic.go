@@ -236,5 +236,5 @@ func (v *visit) outsiderRow(p *topicPage, g *group, grants []client.AccessGrant)
 }
 
 func grantCovers(g client.AccessGrant, name string) bool {
-	return g.Topic == "" || g.Topic == name || g.Prefix && strings.HasPrefix(name, g.Topic)
+	return g.Topic == "" || g.Topic == name || (g.Prefix && strings.HasPrefix(name, g.Topic))
 }

@@ -110,7 +110,7 @@ func (v *visit) addSchemas(rows []topicRow) {
 	defer cancel()
 	for i, row := range rows {
 		g, has := have[row.Topic]
-		if v.err != nil || row.Topic == "" || row.Numbers != nil && !has {
+		if v.err != nil || row.Topic == "" || (row.Numbers != nil && !has) {
 			continue
 		}
 		if row.Numbers == nil { // the grant may have ended since the reading

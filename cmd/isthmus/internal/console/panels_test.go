@@ -131,9 +131,9 @@ func TestAdviceLinksToPagesThatExist(t *testing.T) {
 		}
 		for _, found := range regexp.MustCompile(`(docs/\S+\.md)#?([a-z-]*)`).FindAllStringSubmatch(string(text), -1) {
 			page, err := os.ReadFile("../../../../" + found[1])
-			if err != nil || found[2] != "" && !slices.ContainsFunc(strings.Split(strings.ToLower(string(page)), "\n"), func(line string) bool {
+			if err != nil || (found[2] != "" && !slices.ContainsFunc(strings.Split(strings.ToLower(string(page)), "\n"), func(line string) bool {
 				return strings.HasSuffix(strings.ReplaceAll(line, " ", "-"), "#-"+found[2])
-			}) {
+			})) {
 				t.Errorf("%s names %s, which doesn't exist", file, found[0])
 			}
 		}

@@ -168,7 +168,7 @@ func (w *world) Readers(_ context.Context, q client.ReadersQuery) (client.Reader
 	all := w.activity.ConsumerGroups
 	if q.ConsumerGroup != "" || strings.Contains(q.Word, "reader") {
 		all = where(all, func(g client.ConsumerGroup) bool {
-			return g.Name == q.ConsumerGroup || q.Word != "" && strings.Contains(g.Name, q.Word)
+			return g.Name == q.ConsumerGroup || (q.Word != "" && strings.Contains(g.Name, q.Word))
 		})
 	}
 	page := client.Readers{Total: int64(len(all))}

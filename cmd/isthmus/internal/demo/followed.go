@@ -31,7 +31,7 @@ type follower struct {
 func (f *follower) sent(e gameEvent, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if e.Event == "move" || f.followed.Number > 0 && (f.followed.Read == 0 || now.Sub(f.readAt) < followPause) {
+	if e.Event == "move" || (f.followed.Number > 0 && (f.followed.Read == 0 || now.Sub(f.readAt) < followPause)) {
 		return
 	}
 	f.followed, f.sequence = Followed{Number: f.followed.Number + 1, Text: e.text(), Partition: e.Stream}, e.Sequence

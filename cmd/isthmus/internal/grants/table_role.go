@@ -18,7 +18,7 @@ func tableRoleOf(w client.AccessConfig, g client.AccessGrant) (role string, need
 				role = r.ARN
 			}
 		}
-		needed = needed || g.Access == Table && s.Name == g.Share && shares.AtCloud(s)
+		needed = needed || (g.Access == Table && s.Name == g.Share && shares.AtCloud(s))
 	}
 	return role, needed
 }

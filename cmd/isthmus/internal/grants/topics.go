@@ -72,7 +72,7 @@ func LookWrong(ctx context.Context, o *cli.Operator, all []client.AccessGrant) (
 			wrong = true
 			o.Note("this opens share %s, where no topic begins with %s: share %s has such topics", g.Share, g.Topic, shares[0])
 		}
-		wrong = wrong || !g.Prefix && o.Sight(ctx).Misspelt("topic", g.Topic, names)
+		wrong = wrong || (!g.Prefix && o.Sight(ctx).Misspelt("topic", g.Topic, names))
 	}
 	return wrong, err
 }
@@ -106,5 +106,5 @@ func Number(w client.AccessConfig, all []client.AccessGrant) {
 
 // Covers reports whether a grant is for a topic of its share.
 func Covers(g client.AccessGrant, name string) bool {
-	return g.Topic == "" || g.Topic == name || g.Prefix && strings.HasPrefix(name, g.Topic)
+	return g.Topic == "" || g.Topic == name || (g.Prefix && strings.HasPrefix(name, g.Topic))
 }

@@ -96,7 +96,7 @@ func Parse(text []byte) (Line, error) {
 // keep drops what can't be in a line: spaces and line ends, marks of quotation and formatting, and invisible characters.
 func keep(r rune) rune {
 	switch {
-	case r == '.' || r == '-' || r == '_' || r < unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r)):
+	case r == '.' || r == '-' || r == '_' || (r < unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r))):
 		return r
 	case unicode.Is(unicode.Pd, r): // editors replace hyphens by dashes
 		return '-'

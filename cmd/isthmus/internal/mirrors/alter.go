@@ -58,7 +58,7 @@ func PrepareFilters(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status
 // mayAlter refuses what the control plane would refuse too, but only after a group has got its grants.
 func (c *cluster) mayAlter(s *mirrorpb.Status, m planned) error {
 	switch {
-	case s.GetLimited() || !c.rights.Decides(m.GetShare()) || m.sourceShare != "" && !c.rights.Decides(m.sourceShare):
+	case s.GetLimited() || !c.rights.Decides(m.GetShare()) || (m.sourceShare != "" && !c.rights.Decides(m.sourceShare)):
 		return fmt.Errorf("altering mirror %s needs a binding with own for its share and its source's, or admin", m.GetTopic())
 	case c.mirrors[m.GetTopic()].GetMirror().GetState() != mirrorpb.State_STATE_FOLLOWING:
 		return fmt.Errorf("mirror %s no longer follows its source, so it can't change, and no group can take it over (isthmus mirror describe %[1]s says why)", m.GetTopic())
@@ -95,7 +95,7 @@ func (p *Plan) refilter(ctx context.Context, o *cli.Operator, c *cluster, m plan
 	if otherSecret {
 		p.note("with the new secret, hashes in %s no longer equal the earlier ones", m.GetTopic())
 	}
-	if c.compacts(m) && !change.GetTrim() && (!rules.SameKeys(old) || otherSecret && !rules.Shows(filter.Part{Key: true})) {
+	if c.compacts(m) && !change.GetTrim() && (!rules.SameKeys(old) || (otherSecret && !rules.Shows(filter.Part{Key: true}))) {
 		return errors.New("the source is compacted, and this changes the mirror's keys, so later records would not replace the earlier ones: add --trim, or create another mirror")
 	}
 	return nil
@@ -115,7 +115,7 @@ func (c *cluster) chooseSecret(change *controlpb.AlterMirror, r Refilter) (err e
 	}
 	// An owner must be able to narrow a filter while no agent runs or only some have its secret, and to trim in any case.
 	all, stays := fingerprints(c.groups, group), group == change.GetWas().GetGroup()
-	if f.SecretFingerprint = had; len(all) == 0 || stays && (!r.Asked() || slices.Contains(all, had)) {
+	if f.SecretFingerprint = had; len(all) == 0 || (stays && (!r.Asked() || slices.Contains(all, had))) {
 		return nil
 	}
 	has, err := Fingerprint(c.groups, group)

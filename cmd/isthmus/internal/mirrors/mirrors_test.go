@@ -89,7 +89,7 @@ func TestDefaultsOpenNothingElse(t *testing.T) {
 		share := client.Share{Name: "for-lab"}
 		p := &Plan{order: Order{Share: share, Reader: "lab", unnamedShare: true}, share: share}
 		p.add("export", "shop", &controlpb.CreateMirror{Topic: "orders-for-lab", Source: "orders"})
-		if err := p.checkDefaults(c); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if err := p.checkDefaults(c); (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 		p.order.unnamedShare, p.order.Settings = false, &mirrorpb.Settings{Group: "export"}

@@ -260,7 +260,7 @@ func (p *Plan) place(ctx context.Context, c *cluster) error {
 			if !ok && len(c.Shares) == 1 {
 				like, ok = c.Shares[0], true
 			}
-			if !ok || want.Region != "" || i > 0 && (like.Bucket != p.share.Bucket || like.KMSKey != p.share.KMSKey) {
+			if !ok || want.Region != "" || (i > 0 && (like.Bucket != p.share.Bucket || like.KMSKey != p.share.KMSKey)) {
 				return usage.Error{Err: fmt.Errorf("give --bucket for the new share %s, such as s3://acme-orders", want.Name)}
 			}
 			p.share = client.Share{Name: want.Name, Bucket: like.Bucket, Region: like.Region, KMSKey: like.KMSKey, Account: like.Account}

@@ -71,7 +71,7 @@ func (p *Plan) otherTopic(c *cluster) string {
 
 // readBy reports whether a grant opens the mirror to agents or query engines.
 func (m planned) readBy(g client.AccessGrant) bool {
-	return g.Share == m.GetShare() && !grants.HasEnded(g) && (g.Access == grants.Fetch || g.Access == grants.Table && grants.Covers(g, m.GetTopic()))
+	return g.Share == m.GetShare() && !grants.HasEnded(g) && (g.Access == grants.Fetch || (g.Access == grants.Table && grants.Covers(g, m.GetTopic())))
 }
 
 // noteReaders says who gets the records at once, and from whom the mirror hides nothing.

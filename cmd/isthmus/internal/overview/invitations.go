@@ -30,7 +30,7 @@ func gatherInvitations(ctx context.Context, from Source) ([]client.Invitation, e
 		return []client.Invitation{}, nil
 	}
 	return slices.DeleteFunc(all, func(i client.Invitation) bool {
-		return i.Stage == client.StageEnded || i.Stage == client.StageReady && time.Now().After(i.Expires)
+		return i.Stage == client.StageEnded || (i.Stage == client.StageReady && time.Now().After(i.Expires))
 	}), err
 }
 

@@ -190,7 +190,7 @@ func (r *Report) groupTable() *table {
 		needed[name] = true
 	}
 	rank := func(g Group) int {
-		if g.Unstarted || g.Agents == 0 && !needed[g.Name] {
+		if g.Unstarted || (g.Agents == 0 && !needed[g.Name]) {
 			return 2
 		}
 		return min(g.Agents, 1)

@@ -76,7 +76,7 @@ func (p *Plan) compareOpenness(after world) {
 	if p.cluster.access.Open && binds {
 		p.report("everybody without a binding", loses, "log in as an operator or an agent")
 	}
-	if e := p.cluster.enforcement; e.Off && (binds || e.UntilFirstGrant && len(allOf[*grant](after)) > 0) {
+	if e := p.cluster.enforcement; e.Off && (binds || (e.UntilFirstGrant && len(allOf[*grant](after)) > 0)) {
 		p.report("every group without a grant", loses, "read and write all topics of %s", topic.DefaultShare)
 	}
 }

@@ -71,7 +71,7 @@ func (p *Plan) label(ctx context.Context, o *cli.Operator, done map[id]bool, goe
 		if i.kind == bindingKind && goesOn {
 			x, created = c.wanted, c.Action == Create
 		}
-		if x != nil && (created || c.old != nil && (p.options.Adopt || p.labels.isOurs(c.old))) {
+		if x != nil && (created || (c.old != nil && (p.options.Adopt || p.labels.isOurs(c.old)))) {
 			now.claim(changes, x, c.wanted.At().Source)
 		}
 	}

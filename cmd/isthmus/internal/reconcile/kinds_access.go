@@ -50,7 +50,7 @@ func (x *group) check(p *Plan, c *Change) error {
 func (x *group) put(s *script) {
 	s.changeAccess(x.Group.Group().Put())
 	a := x.Account
-	if was, exists := s.base[x.id()].(*group); a == nil || exists && was.Account != nil && *was.Account == *a {
+	if was, exists := s.base[x.id()].(*group); a == nil || (exists && was.Account != nil && *was.Account == *a) {
 		return
 	}
 	named := &controlpb.GroupAccount{Group: x.Name, Account: &controlpb.CloudAccount{Cloud: a.Cloud, Id: a.ID, Name: a.Name, Partition: a.Partition}}
@@ -107,7 +107,7 @@ func (x *grant) complete(p *Plan, old object) error {
 func (x *grant) isIdle(p *Plan, old object) bool {
 	offer := p.cluster.offers[x.Name]
 	was, exists := old.(*grant)
-	return x.Waits || offer != nil && same(offer, x) && !p.actsFor(x.Group) || x.hasEnded() && (!exists || was.hasEnded())
+	return x.Waits || (offer != nil && same(offer, x) && !p.actsFor(x.Group)) || (x.hasEnded() && (!exists || was.hasEnded()))
 }
 
 func (x *grant) check(p *Plan, c *Change) error {

@@ -221,7 +221,7 @@ func (x *subject) put(s *script) {
 		s.changeAccess(client.AgentGroup{Name: x.name.Group}.Put())
 	}
 	s.add(nil, func(ctx context.Context, o *cli.Operator) error {
-		if isCopied(was) || was.GetContract() && !next.GetContract() {
+		if isCopied(was) || (was.GetContract() && !next.GetContract()) {
 			r := &controlpb.AlterTopicSchemasRequest{Topic: name, Contract: new(was.GetContract() && next.GetContract())}
 			if isCopied(was) {
 				r.Promoted = new(true)

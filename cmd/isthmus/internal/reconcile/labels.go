@@ -61,7 +61,7 @@ func newLabels(c *Cluster, sources []*clusterfile.Source, options Options) (*lab
 		if err := l.add(s); err != nil {
 			return nil, fmt.Errorf("%s: %w", s.Path, err)
 		}
-		if name := l.nameOf[s]; len(name) > maxFileName || name == "" && (options.Prune || options.Adopt) {
+		if name := l.nameOf[s]; len(name) > maxFileName || (name == "" && (options.Prune || options.Adopt)) {
 			return nil, cli.UsageError(fmt.Errorf("%s: the cluster can't recognize this file by its path: add a line such as label: my-team", s.Path))
 		}
 	}
@@ -143,7 +143,7 @@ func (l *labels) fileOf(x object) string { return l.stored[l.keyOf(x)].GetFile()
 
 // canHave reports whether the caller may label an object, and could ever prune it.
 func (l *labels) canHave(x object) bool {
-	if a, is := x.(*authorizer); is && a.mode() == acl.Off || x.id().kind.lasts() || l.cluster.terraforms[x.id()] {
+	if a, is := x.(*authorizer); (is && a.mode() == acl.Off) || x.id().kind.lasts() || l.cluster.terraforms[x.id()] {
 		return false
 	}
 	return l.cluster.rights.Decides(l.keyOf(x).share) && x.id() != id{shareKind, topic.DefaultShare}

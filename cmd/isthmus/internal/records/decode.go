@@ -116,7 +116,7 @@ func (d *decoder) schema(ctx context.Context, of side, tag schema.Tag) *formats.
 		return s
 	}
 	now := d.now()
-	if now.Before(k.failed[tag].Add(faultPause)) || now.Before(k.pause) && !slices.Contains(k.IDs, tag.ID) {
+	if now.Before(k.failed[tag].Add(faultPause)) || (now.Before(k.pause) && !slices.Contains(k.IDs, tag.ID)) {
 		return nil
 	}
 	s, err := d.ask(ctx, of, k, tag)
@@ -132,7 +132,7 @@ func (d *decoder) schema(ctx context.Context, of side, tag schema.Tag) *formats.
 	} else if k.misses >= freeMisses {
 		k.pause = now.Add(missPause)
 	}
-	if likely := !of.key && (tag.ID != 0 || len(k.IDs) > 0) || slices.Contains(k.IDs, tag.ID); likely && ctx.Err() == nil {
+	if likely := (!of.key && (tag.ID != 0 || len(k.IDs) > 0)) || slices.Contains(k.IDs, tag.ID); likely && ctx.Err() == nil {
 		name := fmt.Sprint(tag.ID)
 		if tag.ID == 0 {
 			name = fmt.Sprintf("%x", tag.GUID)
@@ -160,7 +160,7 @@ func concernsAll(err error) bool {
 
 func (d *decoder) read(ctx context.Context, of side, k *known, tag schema.Tag) (*formats.Schema, error) {
 	outside := tag.ID != 0 && tag.ID < schema.FirstID
-	if !k.listed || d.follows && !slices.Contains(k.IDs, tag.ID) {
+	if !k.listed || (d.follows && !slices.Contains(k.IDs, tag.ID)) {
 		if ids, err := d.registry.IDs(ctx, schema.SubjectOf(of.topic, of.key)); err == nil {
 			k.TopicIDs, k.listed = ids, true
 		} else if outside || concernsAll(err) { // without its control plane, an agent may still have a built-in id

@@ -84,7 +84,7 @@ func (i Input) open(r io.Reader, most int) (source, error) {
 	}
 	return func() (*kgo.Record, int64, error) {
 		record, line, err := next()
-		for err == nil && (i.KeyField != nil || i.hasJSON() && !i.Tombstones) && i.Format != "json" && len(record.Key) == 0 && blank(record.Value) {
+		for err == nil && (i.KeyField != nil || (i.hasJSON() && !i.Tombstones)) && i.Format != "json" && len(record.Key) == 0 && blank(record.Value) {
 			record, line, err = next()
 		}
 		if err != nil {

@@ -83,7 +83,7 @@ func TestInput(t *testing.T) {
 	} {
 		for way, r := range map[string]io.Reader{"at once": strings.NewReader(c.raw), "bytes": iotest.OneByteReader(strings.NewReader(c.raw))} {
 			got, err := readAll(c.input, r, 10)
-			if got != c.want || (err == nil) != (c.fault == "") || err != nil && !strings.Contains(err.Error(), c.fault) {
+			if got != c.want || (err == nil) != (c.fault == "") || (err != nil && !strings.Contains(err.Error(), c.fault)) {
 				t.Errorf("%s, %s: %s, %v; want %s, %q", c.name, way, got, err, c.want, c.fault)
 			}
 		}

@@ -251,7 +251,7 @@ func TestKeyFromAField(t *testing.T) {
 		{"text", `{"user":{"id":1}`, nil, "", "is not JSON"},
 	} {
 		err := k.produce(Produce{Topic: "one", Partition: AnyPartition, Key: c.key, Input: Input{Format: c.format, KeyField: &field}}, c.input)
-		if (err == nil) != (c.fault == "") || err != nil && !strings.Contains(err.Error(), c.fault) {
+		if (err == nil) != (c.fault == "") || (err != nil && !strings.Contains(err.Error(), c.fault)) {
 			t.Fatalf("%s: %v, want %q", c.input, err, c.fault)
 		}
 		written := whole("one")

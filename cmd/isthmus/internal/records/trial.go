@@ -265,7 +265,7 @@ func (s Shown) has(p filter.Part, throughLists bool) bool {
 	case p.Key:
 		return s.raw.Key != nil
 	case p.Header != "":
-		return slices.ContainsFunc(s.raw.Headers, func(h kgo.RecordHeader) bool { return h.Key == p.Header || throughLists && p.Header == "*" })
+		return slices.ContainsFunc(s.raw.Headers, func(h kgo.RecordHeader) bool { return h.Key == p.Header || (throughLists && p.Header == "*") })
 	}
 	return json.Valid(s.valueText()) && reaches(gjson.ParseBytes(s.valueText()), p.Path, throughLists)
 }

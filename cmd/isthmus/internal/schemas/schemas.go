@@ -106,7 +106,7 @@ func SuggestContract(ctx context.Context, o *cli.Operator, granted ...client.Acc
 	var names []string
 	for _, t := range all {
 		covers := func(g client.AccessGrant) bool {
-			return g.Share == t.GetShare() && (g.Topic == "" || g.Topic == t.GetTopic() || g.Prefix && strings.HasPrefix(t.GetTopic(), g.Topic))
+			return g.Share == t.GetShare() && (g.Topic == "" || g.Topic == t.GetTopic() || (g.Prefix && strings.HasPrefix(t.GetTopic(), g.Topic)))
 		}
 		if t.GetLatest() != 0 && !t.GetContract() && slices.ContainsFunc(granted, covers) {
 			names = append(names, t.GetTopic())

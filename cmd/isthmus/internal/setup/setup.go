@@ -97,7 +97,7 @@ func (f *Flags) Check() error {
 
 // Talk returns where a command explains itself. That is standard error if standard output is for a program.
 func (f *Flags) Talk(o *cli.Operator) io.Writer {
-	if o.JSON || f.Print != "" || play.Current() != nil && cli.ConsoleClient(o.Life) != nil {
+	if o.JSON || f.Print != "" || (play.Current() != nil && cli.ConsoleClient(o.Life) != nil) {
 		return o.Err
 	}
 	return o.Out

@@ -23,7 +23,7 @@ type listing struct {
 
 func (l listing) List(_ context.Context, prefix, after string, limit int) (page []objstore.Info, more bool, err error) {
 	for _, key := range slices.SortedFunc(slices.Values(l.keys), l.order) {
-		if !strings.HasPrefix(key, prefix) || l.order(key, after) <= 0 || l.skips != nil && l.skips(prefix, after, key) {
+		if !strings.HasPrefix(key, prefix) || l.order(key, after) <= 0 || (l.skips != nil && l.skips(prefix, after, key)) {
 			continue
 		}
 		if len(page) == limit {

@@ -191,7 +191,7 @@ func WritePage(w io.Writer, cluster string, reviews []client.Review, now time.Ti
 // Proof sums up the checks of doctor for the control plane. as names the credentials that it used.
 func Proof(group, share, role, as string, checks []preflight.Check) client.Proof {
 	code := preflight.ExitCode(checks) // some checks need objects that only the bucket's owner can store, and are inconclusive without
-	p := client.Proof{Group: group, Share: share, Role: role, OK: code == 0 || code == 3 && preflight.Works(checks)}
+	p := client.Proof{Group: group, Share: share, Role: role, OK: code == 0 || (code == 3 && preflight.Works(checks))}
 	var parts []string
 	for _, c := range checks {
 		switch {

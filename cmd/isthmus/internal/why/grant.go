@@ -91,7 +91,7 @@ func (in *inquiry) concerns(g client.AccessGrant) bool {
 }
 
 func (in *inquiry) coveredBy(pattern string, prefix bool) bool {
-	return pattern == "" || pattern == in.Topic || prefix && strings.HasPrefix(in.Topic, pattern)
+	return pattern == "" || pattern == in.Topic || (prefix && strings.HasPrefix(in.Topic, pattern))
 }
 
 func (in *inquiry) ended(g client.AccessGrant) bool {

@@ -121,7 +121,7 @@ func Ask(ctx context.Context, from Source, c Cluster, q Question) (Answer, error
 	switch {
 	case has(a.Checks, No):
 		a.Result, can = No, "can't"
-	case agents.Result == Unknown || q.User != "" && has(clients, Unknown):
+	case agents.Result == Unknown || (q.User != "" && has(clients, Unknown)):
 		a.Result, can = Unknown, "may be able to"
 	}
 	a.Summary = fmt.Sprintf("%s %s %s %s", who, can, words.ShortVerb(q.Access), q.Topic)

@@ -103,7 +103,7 @@ func (b *boltFile) each(name string, visit func(at int64, key, value []byte) err
 	}
 	var last []byte
 	ordered := func(at int64, flags uint32, key, value []byte) error {
-		if flags != 0 || last != nil && bytes.Compare(last, key) >= 0 {
+		if flags != 0 || (last != nil && bytes.Compare(last, key) >= 0) {
 			return b.wrong(at, "the keys of the page there are out of order")
 		}
 		last = append(last[:0], key...)
@@ -144,7 +144,7 @@ func (b *boltFile) read(at int64, id uint64, page []byte, visit func(at int64, f
 		return b.wrong(at, "the page there is cut short")
 	}
 	kind := binary.LittleEndian.Uint16(page[8:])
-	if binary.LittleEndian.Uint64(page) != id || kind != boltBranch && kind != boltLeaf {
+	if binary.LittleEndian.Uint64(page) != id || (kind != boltBranch && kind != boltLeaf) {
 		return b.wrong(at, "the page there isn't the one that was stored")
 	}
 	count := int(binary.LittleEndian.Uint16(page[10:]))

@@ -20,7 +20,7 @@ func (d *Document) Find(path field.Path) (field.Value, error) {
 			break
 		}
 		end := int(d.nodes[at].after)
-		for at++; at < end && (opening == '[' && index > 0 || opening == '{' && string(d.name(at)) != part); index-- {
+		for at++; at < end && ((opening == '[' && index > 0) || (opening == '{' && string(d.name(at)) != part)); index-- {
 			at = int(d.nodes[at].after)
 		}
 		if at == end {

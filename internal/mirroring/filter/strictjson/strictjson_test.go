@@ -112,7 +112,7 @@ func agrees(t interface{ Fatalf(string, ...any) }, s *field.Selection, text []by
 	decoded, _ := decode(text)
 	want, fits := project(decoded, s)
 	out, err := d.Select(nil, s, plainHash)
-	if got, _ := decode(out); fits != (err == nil) || fits && (!json.Valid(out) || !reflect.DeepEqual(got, want)) {
+	if got, _ := decode(out); fits != (err == nil) || (fits && (!json.Valid(out) || !reflect.DeepEqual(got, want))) {
 		t.Fatalf("%q became %q, %v; want %v, %t", text, out, err, want, fits)
 	}
 	found, err := d.Find(field.Path{"b", "1", "a"})
@@ -135,7 +135,7 @@ func agrees(t interface{ Fatalf(string, ...any) }, s *field.Selection, text []by
 	}
 	kinds := map[string]field.Kind{"field.Kind": field.Missing, "<nil>": field.Null, "bool": field.Bool, "json.Number": field.Number, "string": field.String}
 	kind, scalar := kinds[fmt.Sprintf("%T", decoded)]
-	if err != nil || scalar && found.Kind != kind || !scalar && found.Kind != field.Composite || scalar && kind > field.Null && string(found.Text) != fmt.Sprint(decoded) {
+	if err != nil || (scalar && found.Kind != kind) || (!scalar && found.Kind != field.Composite) || (scalar && kind > field.Null && string(found.Text) != fmt.Sprint(decoded)) {
 		t.Fatalf("%q has %v, %v; want %v", text, found, err, decoded)
 	}
 }

@@ -44,7 +44,7 @@ func (c *clock) time(n int64) time.Time {
 // format appends n as a string. It stays a number if c is nil, or if the layout can't express it.
 func (c *clock) format(b []byte, n int64) []byte {
 	if c != nil {
-		if t := c.time(n); 0 <= t.Year() && t.Year() <= 9999 && (c.layout != timeOfDay || 0 <= n && n < int64(day/c.unit)) {
+		if t := c.time(n); 0 <= t.Year() && t.Year() <= 9999 && (c.layout != timeOfDay || (0 <= n && n < int64(day/c.unit))) {
 			return append(t.AppendFormat(append(b, '"'), c.layout), '"')
 		}
 	}

@@ -34,8 +34,8 @@ func (c *comparison) compare(r, w *Schema) (found bounded.Faults) {
 func matches(r, w *Schema) bool {
 	switch {
 	case r.kind != w.kind:
-		return kindInt <= w.kind && w.kind < r.kind && r.kind <= kindDouble ||
-			min(r.kind, w.kind) == kindBytes && max(r.kind, w.kind) == kindString
+		return (kindInt <= w.kind && w.kind < r.kind && r.kind <= kindDouble) ||
+			(min(r.kind, w.kind) == kindBytes && max(r.kind, w.kind) == kindString)
 	case !r.named():
 		return true
 	}

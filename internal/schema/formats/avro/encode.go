@@ -199,7 +199,7 @@ func (s *Schema) suits(v jsontree.Value) int {
 		k == jsontree.Number && exact && s.clock == nil, k == jsontree.String && (s.kind == kindString || s.kind == kindEnum):
 		return exactly
 	case k == jsontree.Object && s.kind == kindMap, k == jsontree.Number && s.kind == kindDouble,
-		k == jsontree.String && (s.clock != nil || !exact && (s.kind == kindBytes || s.kind == kindFixed)):
+		k == jsontree.String && (s.clock != nil || (!exact && (s.kind == kindBytes || s.kind == kindFixed))):
 		return well
 	case k == jsontree.Object && s.kind == kindRecord,
 		(k == jsontree.Number || k == jsontree.String) && (exact || s.kind == kindFloat || s.kind == kindDouble):

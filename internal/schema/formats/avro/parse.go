@@ -154,7 +154,7 @@ func (s *Schema) body() string {
 func checkName(name string) error {
 	valid := name != "" && len(name) <= schema.MaxNameBytes
 	for i, r := range name {
-		valid = valid && (r == '_' || unicode.IsLetter(r) || i > 0 && unicode.IsDigit(r))
+		valid = valid && (r == '_' || unicode.IsLetter(r) || (i > 0 && unicode.IsDigit(r)))
 	}
 	if !valid {
 		return fmt.Errorf("the name %.60q must have 1 to %d letters, digits and _, and not begin with a digit", name, schema.MaxNameBytes)
@@ -167,7 +167,7 @@ const maxAliases = 100
 
 func aliasesOf(v jsontree.Value) (aliases []string, err error) {
 	list := v.Get("aliases")
-	if list != nil && list.Kind() != jsontree.Array || list.Len() > maxAliases {
+	if (list != nil && list.Kind() != jsontree.Array) || list.Len() > maxAliases {
 		return nil, fmt.Errorf(`"aliases" must be an array of at most %d names`, maxAliases)
 	}
 	for _, alias := range list.All() {
@@ -192,7 +192,7 @@ func (p *parser) define(s *Schema, v jsontree.Value, space string) error {
 	if len(s.name) > schema.MaxNameBytes || s.name[0] == '.' {
 		return fmt.Errorf("the full name %.60q must have at most %d bytes, and not begin with a dot", s.name, schema.MaxNameBytes)
 	}
-	if k, ok := kindOf(s.name); ok && k < kindRecord || p.own[s.name] != nil {
+	if k, ok := kindOf(s.name); (ok && k < kindRecord) || p.own[s.name] != nil {
 		return fmt.Errorf("the type %q is already defined", s.name)
 	}
 	p.own[s.name], s.shape.Name, s.places, s.aliases = s, s.name, map[string]int{}, map[string]bool{}

@@ -107,7 +107,7 @@ func (w *selector) entry(s *Schema, ofMap *fields.Selection) error {
 }
 
 func (s *Schema) hashable() bool {
-	return s.kind == kindString || s.kind == kindBytes && s.zero() == "" || s.kind == kindLong && s.logical == ""
+	return s.kind == kindString || (s.kind == kindBytes && s.zero() == "") || (s.kind == kindLong && s.logical == "")
 }
 
 func (w *selector) hashed(s *Schema) error {

@@ -173,10 +173,10 @@ func (c *comparison) keywords(r, w *Schema, of types) (found bounded.Faults) {
 	limit(numbers, r.upper.admits(w.upper, -1), "its maximum")
 	limit(numbers, r.multiple.divides(w.multiple), "multipleOf")
 	limit(text, r.length.covers(w.length), "minLength or maxLength")
-	limit(text, r.pattern == nil || w.pattern != nil && r.pattern.text == w.pattern.text, "its pattern")
+	limit(text, r.pattern == nil || (w.pattern != nil && r.pattern.text == w.pattern.text), "its pattern")
 	limit(array, r.items.covers(w.items), "minItems or maxItems")
 	limit(array, !r.unique || w.unique, "uniqueItems")
-	limit(array, r.contains == nil || w.contains != nil && r.matches.covers(w.matches) && c.same(r.contains, w.contains), "contains")
+	limit(array, r.contains == nil || (w.contains != nil && r.matches.covers(w.matches) && c.same(r.contains, w.contains)), "contains")
 	limit(array, c.later(r, w, r.laterItems, w.laterItems), "unevaluatedItems")
 	limit(object, r.members.covers(w.members), "minProperties or maxProperties")
 	limit(object, c.accepts(r.names, w.names, text) == nil, "propertyNames")
@@ -194,7 +194,7 @@ func (c *comparison) keywords(r, w *Schema, of types) (found bounded.Faults) {
 
 // later compares schemas for what is unevaluated. The reader must evaluate all that the writer does.
 func (c *comparison) later(r, w, ofReader, ofWriter *Schema) bool {
-	return c.accepts(ofReader, nil, anything) == nil || c.accepts(ofReader, ofWriter, anything) == nil && c.evaluates(r, w)
+	return c.accepts(ofReader, nil, anything) == nil || (c.accepts(ofReader, ofWriter, anything) == nil && c.evaluates(r, w))
 }
 
 func (c *comparison) evaluates(r, w *Schema) bool {
@@ -259,10 +259,10 @@ func (s *Schema) forPattern(text string) *Schema {
 
 func (c *comparison) properties(r, w *Schema) (found bounded.Faults) {
 	for i, p := range slices.Concat(r.properties, w.properties) {
-		if _, both := r.places[p.name]; both && i >= len(r.properties) || !c.Spend(1) {
+		if _, both := r.places[p.name]; (both && i >= len(r.properties)) || !c.Spend(1) {
 			continue
 		}
-		if i < len(r.properties) && p.required && !w.property(p.name).required && (p.schema == nil || !p.schema.hasDefault && !p.schema.target().hasDefault) {
+		if i < len(r.properties) && p.required && !w.property(p.name).required && (p.schema == nil || (!p.schema.hasDefault && !p.schema.target().hasDefault)) {
 			found.Addf(p.name, "the reader requires it without a default, and the writer doesn't")
 		}
 		written := c.applying(w, p.name)

@@ -197,7 +197,7 @@ func (r *reader) regexp(text string) *pattern {
 // bound keeps the stricter of two bounds. In draft 4, the exclusive keyword is a flag for the other.
 func (r *reader) bound(to **number, side int, v, flag jsontree.Value) {
 	exclusive := strings.HasPrefix(r.keyword, "exclusive")
-	if exclusive && v.Kind() == jsontree.Bool || !r.expect(v.Kind() == jsontree.Number, v, "a number") {
+	if (exclusive && v.Kind() == jsontree.Bool) || !r.expect(v.Kind() == jsontree.Number, v, "a number") {
 		return
 	}
 	n := numberOf(v.Text())

@@ -223,9 +223,9 @@ func (n *number) admits(other *number, side int) bool {
 	if order == 0 && other.text != n.text {
 		order = other.exact().Cmp(n.exact())
 	}
-	return order == side || order == 0 && (!n.exclusive || other.exclusive)
+	return order == side || (order == 0 && (!n.exclusive || other.exclusive))
 }
 
 func (n *number) divides(other *number) bool {
-	return n == nil || other != nil && new(big.Rat).Quo(other.exact(), n.exact()).IsInt()
+	return n == nil || (other != nil && new(big.Rat).Quo(other.exact(), n.exact()).IsInt())
 }

@@ -146,12 +146,12 @@ func (c *checker) scalar(s *Schema, v jsontree.Value) error {
 		return c.want(v, func() string { return "a match of " + s.pattern.text })
 	case kind == jsontree.String && (len(v.Text())/utf8.UTFMax < s.length.least || len(v.Text()) > s.length.most):
 		return c.within(utf8.RuneCountInString(v.Text()), s.length, "characters")
-	case kind != jsontree.Number || s.lower == nil && s.upper == nil && s.multiple == nil:
+	case kind != jsontree.Number || (s.lower == nil && s.upper == nil && s.multiple == nil):
 		return nil
 	}
 	n := numberOf(v.Text())
 	for _, bound := range []*number{s.lower, s.upper, s.multiple} {
-		if bound != nil && (bound == s.multiple || bound.rounded == n.rounded && bound.text != n.text) {
+		if bound != nil && (bound == s.multiple || (bound.rounded == n.rounded && bound.text != n.text)) {
 			c.spend(n.cost() + bound.cost())
 		}
 	}
@@ -278,7 +278,7 @@ func (c *checker) object(s *Schema, v jsontree.Value, evaluated []bool) error {
 		}
 	}
 	for i := 0; required < s.required; i++ {
-		if c.trials > 0 || s.properties[i].required && !seen[i] {
+		if c.trials > 0 || (s.properties[i].required && !seen[i]) {
 			return c.at(s.properties[i].name, errRequired)
 		}
 	}
@@ -364,7 +364,7 @@ func (c *checker) combined(s *Schema, v jsontree.Value, evaluated []bool) error 
 func (c *checker) choose(choices []*Schema, onlyOne bool, v jsontree.Value, evaluated []bool) error {
 	var matches span
 	for _, choice := range choices {
-		if matches.count(c.try(choice, v, evaluated)) && !onlyOne && evaluated == nil || c.steps < 0 {
+		if (matches.count(c.try(choice, v, evaluated)) && !onlyOne && evaluated == nil) || c.steps < 0 {
 			break
 		}
 	}

@@ -40,7 +40,7 @@ func (p *parser) fail(why string) bool {
 // peek skips spaces and returns the next byte, or 0 at the end.
 func (p *parser) peek() byte {
 	for ; p.at < len(p.text); p.at++ {
-		if c := p.text[p.at]; c > ' ' || c != ' ' && c != '\n' && c != '\t' && c != '\r' {
+		if c := p.text[p.at]; c > ' ' || (c != ' ' && c != '\n' && c != '\t' && c != '\r') {
 			return c
 		}
 	}
@@ -71,7 +71,7 @@ func (p *parser) value(key string, depth int) (ok bool) {
 		return p.children(Object, '}', depth)
 	case c == '[':
 		return p.children(Array, ']', depth)
-	case c == '-' || '0' <= c && c <= '9':
+	case c == '-' || ('0' <= c && c <= '9'):
 		if n.kind, n.text = Number, rest[:numberLength(rest)]; n.text == "" {
 			return p.fail(fmt.Sprintf("expected a JSON number, with a length and an exponent of at most %d", MaxDigits))
 		}
@@ -184,7 +184,7 @@ func numberLength(s string) int {
 		}
 		return i > from
 	}
-	if take('-', '-'); !take('0', '0') && !digits() || take('.', '.') && !digits() {
+	if take('-', '-'); (!take('0', '0') && !digits()) || (take('.', '.') && !digits()) {
 		return 0
 	}
 	if take('e', 'E') {

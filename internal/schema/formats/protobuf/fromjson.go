@@ -167,7 +167,7 @@ func (s *Schema) setMessage(m protoreflect.Message, f protoreflect.FieldDescript
 		}
 	}
 	switch how := notationOf(d); {
-	case how == asFields || v.Kind() == jsontree.Object && !isStruct(d):
+	case how == asFields || (v.Kind() == jsontree.Object && !isStruct(d)):
 		return s.setFields(m, v)
 	case how == asWrapped:
 		return s.setField(m, d.Fields().Get(0), v)

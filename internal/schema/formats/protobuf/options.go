@@ -138,7 +138,7 @@ func quote(s string) string {
 		switch {
 		case c == '"' || c == '\\':
 			b = append(b, '\\', c)
-		case c < ' ' || c >= utf8.RuneSelf && !valid:
+		case c < ' ' || (c >= utf8.RuneSelf && !valid):
 			b = fmt.Appendf(b, `\%03o`, c)
 		default:
 			b = append(b, c)

@@ -163,7 +163,7 @@ func (p *printer) scope(name, path string, messages []*pb.DescriptorProto, field
 	}
 	for _, f := range fields {
 		i, ok := places[strings.TrimPrefix(f.GetTypeName(), name+".")]
-		if ok && !s.taken[i] && (p.isGroup(f) || messages[i].GetOptions().GetMapEntry() && len(messages[i].Field) == 2) {
+		if ok && !s.taken[i] && (p.isGroup(f) || (messages[i].GetOptions().GetMapEntry() && len(messages[i].Field) == 2)) {
 			s.inline[f], s.taken[i] = i, true
 		}
 	}

@@ -98,7 +98,7 @@ func (s *slot) scalarSuits(passes *field.Selection) error {
 			called = bounded.Narrow
 		}
 	}
-	if passes.Whole() || passes.Action == field.Keep || passes.Action == field.Hash && hashable {
+	if passes.Whole() || passes.Action == field.Keep || (passes.Action == field.Hash && hashable) {
 		return nil
 	}
 	return passes.Unexpected(called)

@@ -93,7 +93,7 @@ func (h shaper) field(f protoreflect.FieldDescriptor) shape.Field {
 	rule(!required(f) && f.HasPresence() && f.Message() == nil && oneofOf(f) == "", "optional")
 	rule(oneofOf(f) != "", "in oneof "+string(oneofOf(f)))
 	rule(f.Kind() == protoreflect.GroupKind, "group")
-	rule(f.HasDefault() || f.Enum() != nil && !f.IsList() && f.Default().Enum() != 0, "default "+f.Default().String())
+	rule(f.HasDefault() || (f.Enum() != nil && !f.IsList() && f.Default().Enum() != 0), "default "+f.Default().String())
 	for _, name := range []string{"precision", "scale", "connect.type"} {
 		rule(params[name] != "", name+" "+params[name])
 	}

@@ -39,7 +39,7 @@ func (p *plan) vet(body []byte, keys *int) error {
 		if s == nil {
 			return errUnknown
 		}
-		if seen == nil && (s.place >= 64 || s.message != nil && s.of.IsMap()) {
+		if seen == nil && (s.place >= 64 || (s.message != nil && s.of.IsMap())) {
 			seen = map[mark]bool{}
 		}
 		switch {

@@ -81,7 +81,7 @@ func (c *comparison) sayf(path, format string, args ...any) {
 
 func (c *comparison) compare(path string, before, after *Type) {
 	was, is := before.roles(), after.roles()
-	if before.Name != after.Name || missing(was, is)+missing(is, was) != "" && before.String() != after.String() {
+	if before.Name != after.Name || (missing(was, is)+missing(is, was) != "" && before.String() != after.String()) {
 		c.sayf(path, "changes from %s to %s", before, after)
 		return
 	}

@@ -68,7 +68,7 @@ func fillRequest(part reflect.Value, values map[string]any) {
 	for i := range part.NumField() {
 		field := part.Field(i)
 		value, named := values[part.Type().Field(i).Name]
-		if !field.CanSet() || named && value == nil {
+		if !field.CanSet() || (named && value == nil) {
 			continue
 		}
 		if kind := field.Kind(); kind == reflect.Slice && field.Type().Elem().Kind() != reflect.Uint8 && (named || field.Type().Elem().Kind() == reflect.Struct) {

@@ -54,7 +54,7 @@ func TestStartChecksFolders(t *testing.T) {
 		if err == nil {
 			l.must(a.Stop(l.ctx))
 		}
-		if (err != nil) != c.fails || c.fails && (!strings.Contains(err.Error(), "share default") || !strings.Contains(err.Error(), "no hard links")) {
+		if (err != nil) != c.fails || (c.fails && (!strings.Contains(err.Error(), "share default") || !strings.Contains(err.Error(), "no hard links"))) {
 			t.Errorf("%s, %v: the start ends with %v", c.role, c.err, err)
 		}
 		if warned := strings.Contains(log.String(), "cannot check the folder"); warned != c.warns {

@@ -110,7 +110,7 @@ func (c *caller) closed() {
 	c.t.Helper()
 	n, err := c.conn.Read(make([]byte, 1))
 	var timeout net.Error
-	if n > 0 || err == nil || errors.As(err, &timeout) && timeout.Timeout() {
+	if n > 0 || err == nil || (errors.As(err, &timeout) && timeout.Timeout()) {
 		c.t.Errorf("the connection lives on: read %d bytes, %v", n, err)
 	}
 }

@@ -96,7 +96,7 @@ func (l *testCluster) monitored() {
 				var key kmsg.OffsetCommitKey
 				var value kmsg.OffsetCommitValue
 				if key.ReadFrom(r.Key) == nil && key.Group == "followed" && value.ReadFrom(r.Value) == nil {
-					seen = seen || key.Topic == "watched" && value.Offset == at
+					seen = seen || (key.Topic == "watched" && value.Offset == at)
 				}
 			})
 		}

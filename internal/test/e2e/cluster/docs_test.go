@@ -126,7 +126,7 @@ func (r *pageReader) follow(c docpage.Command) {
 		}
 	}
 	named := contextUsed.FindStringSubmatch(text)
-	if !runsHere(r.t, text) || named != nil && slices.Contains(r.left, named[1]) {
+	if !runsHere(r.t, text) || (named != nil && slices.Contains(r.left, named[1])) {
 		if path == "context create" && named != nil {
 			r.left = append(r.left, named[1])
 		}
@@ -258,7 +258,7 @@ func (r *pageReader) serve(line, kind string) {
 	r.addresses["127.0.0.1:0"] = "127.0.0.1:0"
 	for _, option := range server.defaults {
 		flag, _, valued := strings.Cut(option, " ")
-		if !valued || kind == "agent" && r.playground != nil { // a playground has the usual port
+		if !valued || (kind == "agent" && r.playground != nil) { // a playground has the usual port
 			option = flag + " 127.0.0.1:0"
 		}
 		if !strings.Contains(line, flag) {

@@ -182,7 +182,7 @@ func (d *desk) check(c docpage.Command) error {
 	code := p.wait()
 	said := p.stdout.String() + p.stderr.String()
 	d.t.Logf("$ %s\n%s", c.Text, said)
-	if _, words, _ := strings.Cut(c.Comment, ": "); code != want || !strings.Contains(said, words) || c.Refused() && strings.Contains(said, "order 1") {
+	if _, words, _ := strings.Cut(c.Comment, ": "); code != want || !strings.Contains(said, words) || (c.Refused() && strings.Contains(said, "order 1")) {
 		return fmt.Errorf("exit code %d, but the page says %q", code, c.Comment)
 	}
 	return nil

@@ -157,7 +157,7 @@ func TestMarkersAtTheEndAreNoLoss(t *testing.T) {
 		}
 		for _, topic := range call[*kmsg.OffsetForLeaderEpochResponse](c, 4, ask).Topics {
 			p, end := topic.Partitions[0], listOffset(c, 7, topic.Topic, atLatest).Offset
-			if p.ErrorCode != 0 || p.EndOffset != end || topic.Topic == "ledger" && end != 5 {
+			if p.ErrorCode != 0 || p.EndOffset != end || (topic.Topic == "ledger" && end != 5) {
 				t.Errorf("%s: the epoch of %s ends at %d, with the code %d, and its log at %d", name, topic.Topic, p.EndOffset, p.ErrorCode, end)
 			}
 		}

@@ -133,7 +133,7 @@ func (l *testCluster) configsRefused() {
 		if err != nil || len(changed) != 1 {
 			l.t.Fatalf("alter: %v, %d answers", err, len(changed))
 		}
-		if changed[0].Err == nil || key != "isthmus.share" && !strings.Contains(changed[0].ErrMessage, key) {
+		if changed[0].Err == nil || (key != "isthmus.share" && !strings.Contains(changed[0].ErrMessage, key)) {
 			l.t.Errorf("alter to %s: %v %s", setting, changed[0].Err, changed[0].ErrMessage)
 		}
 	}
@@ -243,7 +243,7 @@ func (l *testCluster) deleted() {
 		l.t.Fatal(err)
 	}
 	for name, want := range map[string]*kerr.Error{"doomed": nil, "never-was": kerr.UnknownTopicOrPartition, "__consumer_offsets": kerr.InvalidTopicException} {
-		if got := answer[name].Err; (got == nil) != (want == nil) || want != nil && !strings.Contains(got.Error(), want.Message) {
+		if got := answer[name].Err; (got == nil) != (want == nil) || (want != nil && !strings.Contains(got.Error(), want.Message)) {
 			l.t.Errorf("delete %s: %v, want %v", name, got, want)
 		}
 	}
@@ -276,7 +276,7 @@ func (l *testCluster) autoCreation() {
 		{"wild-1", "bad name", true, kerr.InvalidTopicException.Code},
 	} {
 		shown := call[*kmsg.MetadataResponse](l.dial(q.agent), 12, metadataOf(q.topic, q.client)).Topics[0]
-		if shown.ErrorCode != q.code || q.code == 0 && len(shown.Partitions) != 1 {
+		if shown.ErrorCode != q.code || (q.code == 0 && len(shown.Partitions) != 1) {
 			l.t.Errorf("%s is asked for %q: code %d, %d partitions, want code %d", q.agent, q.topic, shown.ErrorCode, len(shown.Partitions), q.code)
 		}
 	}

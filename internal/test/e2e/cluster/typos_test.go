@@ -53,7 +53,7 @@ func TestTyposArePointedOut(t *testing.T) {
 		{"binding create me --arn arn:aws:iam::111111111111:user/me --admin", 0, "isthmus control admin-cert"},
 	} {
 		code, _, stderr := command(t, append(strings.Fields(c.line), at...)...)
-		if code != c.code || !strings.Contains(stderr, c.want) || c.want == "" && strings.Contains(stderr, "note: ") {
+		if code != c.code || !strings.Contains(stderr, c.want) || (c.want == "" && strings.Contains(stderr, "note: ")) {
 			t.Errorf("isthmus %s: code %d, want %d and %q:\n%s", c.line, code, c.code, c.want, stderr)
 		}
 	}

@@ -189,7 +189,7 @@ func (c *checker) visible(a Append) bool {
 
 func (c *checker) missing(a Append) bool {
 	l := c.list(a.Partition)
-	return !c.visible(a) && (l.complete || a.Offset != Unacknowledged && a.Offset < l.until)
+	return !c.visible(a) && (l.complete || (a.Offset != Unacknowledged && a.Offset < l.until))
 }
 
 // checkTransactions looks for transactions that are only partly there.
@@ -197,7 +197,7 @@ func (c *checker) checkTransactions() {
 	for i := range c.h.Transactions {
 		t := &c.h.Transactions[i]
 		there := slices.IndexFunc(t.Appends, c.visible)
-		if t.Fenced || t.Outcome == Aborted || t.Outcome == Unknown && there < 0 {
+		if t.Fenced || t.Outcome == Aborted || (t.Outcome == Unknown && there < 0) {
 			continue
 		}
 		for _, a := range t.Appends {

@@ -203,7 +203,7 @@ func (o *order) around(start int, within map[int]bool) (path []int, words int) {
 				if to == start {
 					to = back
 				}
-				if d, reached := distance[to]; !within[e.to] || reached && d <= words+e.words {
+				if d, reached := distance[to]; !within[e.to] || (reached && d <= words+e.words) {
 					continue
 				}
 				distance[to], from[to] = words+e.words, v

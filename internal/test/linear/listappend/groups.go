@@ -68,7 +68,7 @@ type commit struct {
 
 // happened reports whether a transaction definitely committed.
 func (c *checker) happened(t *Transaction) bool {
-	return !t.Fenced && (t.Outcome == Committed || t.Outcome == Unknown && slices.ContainsFunc(t.Appends, c.visible))
+	return !t.Fenced && (t.Outcome == Committed || (t.Outcome == Unknown && slices.ContainsFunc(t.Appends, c.visible)))
 }
 
 // checkOffset compares a group's final offset with those that transactions committed.
@@ -83,7 +83,7 @@ func (c *checker) checkOffset(k groupPartition, commits []commit, final map[grou
 		if c.happened(o.Transaction) && (latest == nil || o.offset > latest.offset) {
 			latest = o
 		}
-		if o.offset == now && (source == nil || !c.happened(source.Transaction) && (c.happened(o.Transaction) || o.Outcome == Unknown)) {
+		if o.offset == now && (source == nil || (!c.happened(source.Transaction) && (c.happened(o.Transaction) || o.Outcome == Unknown))) {
 			source = o
 		}
 	}

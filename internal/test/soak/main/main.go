@@ -46,7 +46,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err := f.Parse(args); err != nil {
 		return 2
 	}
-	if *output != "table" && *output != "json" || f.NArg() > 0 {
+	if (*output != "table" && *output != "json") || f.NArg() > 0 {
 		fmt.Fprintf(stderr, "soak: -output must be table or json, and there must be no arguments\n")
 		return 2
 	}

@@ -68,7 +68,7 @@ func (s *Services) entra(w http.ResponseWriter, r *http.Request) {
 // azureMetadata gives the tokens of a machine's managed identity.
 func (s *Services) azureMetadata(w http.ResponseWriter, r *http.Request) {
 	m, known := s.machines[r.Header.Get("X-Identity-Header")]
-	if asked := r.FormValue("client_id"); !known || asked != "" && asked != m.Client {
+	if asked := r.FormValue("client_id"); !known || (asked != "" && asked != m.Client) {
 		answer(w, http.StatusBadRequest, map[string]string{"error": "invalid_request", "error_description": "Identity not found"})
 		return
 	}

@@ -107,7 +107,7 @@ func (c *Copier) Update(ctx context.Context, now time.Time) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	want, err := c.granted(ctx)
-	if err != nil || now.Before(c.due) && want.equal(c.copied) {
+	if err != nil || (now.Before(c.due) && want.equal(c.copied)) {
 		return err
 	}
 	c.copied, c.due = want, now.Add(recheck)
@@ -249,7 +249,7 @@ func (c *Copier) copyNamespace(ctx context.Context, namespace string, exists boo
 func (c *Copier) copyTable(ctx context.Context, database *string, namespace, name string, old *types.Table) error {
 	now, err := c.control.GrantedTables(ctx, client.TableQuery{Group: c.target.Group, Namespace: namespace, Table: name})
 	switch {
-	case err != nil || old == nil && len(now.Tables) == 0:
+	case err != nil || (old == nil && len(now.Tables) == 0):
 	case len(now.Tables) == 0:
 		c.log.Info("removing a table from Glue", "database", *database, "table", name)
 		_, err = c.glue.deleteTable(ctx, &glue.DeleteTableInput{DatabaseName: database, Name: &name})

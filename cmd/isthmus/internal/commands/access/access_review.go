@@ -240,7 +240,7 @@ func (f *reviewFlags) plan(ctx context.Context, o *cli.Operator, reviews []clien
 				s.decisions = append(s.decisions, d)
 			}
 		}
-		if len(s.decisions) > 0 || mine && (f.finish || f.keepRest) {
+		if len(s.decisions) > 0 || (mine && (f.finish || f.keepRest)) {
 			all = append(all, s)
 		}
 	}
@@ -259,7 +259,7 @@ func (f *reviewFlags) plan(ctx context.Context, o *cli.Operator, reviews []clien
 func (f *reviewFlags) decide(ctx context.Context, o *cli.Operator, all []shareDecisions) (reviews []client.Review, err error) {
 	for _, s := range all {
 		q := client.ReviewQuery{Share: s.review.Share}
-		for rest := s.decisions; len(rest) > 0 || f.finish && q.Number == 0; {
+		for rest := s.decisions; len(rest) > 0 || (f.finish && q.Number == 0); {
 			n := min(len(rest), control.MaxDecisions)
 			if q.Number, err = o.Client.Decide(ctx, q.Share, rest[:n], f.finish && n == len(rest)); err != nil {
 				return nil, err

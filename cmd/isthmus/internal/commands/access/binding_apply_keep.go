@@ -99,7 +99,7 @@ func rolesInUse(ctx context.Context, o *cli.Operator, have client.AccessConfig) 
 		used[roleUse{m.GetShare(), group, grants.Fetch}] = true
 	}
 	for _, g := range grants.WithOffers(have) {
-		if facts.GetGrantOrigins()[g.Name] != "" || g.Access == grants.Jobs && mirrored[g.Share] { // the grant outlives its invitation
+		if facts.GetGrantOrigins()[g.Name] != "" || (g.Access == grants.Jobs && mirrored[g.Share]) { // the grant outlives its invitation
 			used[roleUse{g.Share, g.Group, g.Access}] = true
 		}
 	}

@@ -54,7 +54,7 @@ func newGrantList() *cobra.Command {
 	byTopic := func(ctx context.Context, o *cli.Operator, name string) (func(client.AccessGrant) bool, error) {
 		share, err := grants.ShareOf(ctx, o, name)
 		return func(g client.AccessGrant) bool {
-			return grants.Covers(g, name) && (g.Share == share || share == "" && g.Topic != "")
+			return grants.Covers(g, name) && (g.Share == share || (share == "" && g.Topic != ""))
 		}, err
 	}
 	return grantObject.listCommand(

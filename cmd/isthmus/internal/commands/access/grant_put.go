@@ -73,7 +73,7 @@ func confirmGrants(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes
 		o.Note("an empty --topic or --prefix opens all topics of share %s", all[0].Share)
 	}
 	groups, err := o.Groups(ctx, w)
-	if err != nil || !wrong && !o.Sight(ctx).Misspelt("group", all[0].Group, groups) {
+	if err != nil || (!wrong && !o.Sight(ctx).Misspelt("group", all[0].Group, groups)) {
 		return err
 	}
 	return o.ConfirmOnTerminal(cmd, yes, "grant it anyway")

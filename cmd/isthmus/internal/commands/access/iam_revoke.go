@@ -185,7 +185,7 @@ func planRevocation(w client.AccessConfig, group, role, share string) (revocatio
 	for _, s := range w.Shares {
 		for _, x := range s.Roles {
 			switch {
-			case x.ARN == "" || x.Group != group || role != "" && x.Role != role || share != "" && s.Name != share:
+			case x.ARN == "" || x.Group != group || (role != "" && x.Role != role) || (share != "" && s.Name != share):
 			case x.Role != grants.Table:
 				r.Roles = append(r.Roles, x.ARN)
 			case strings.HasPrefix(x.ARN, "arn:"):

@@ -116,7 +116,7 @@ func mirrorsToImport(ctx context.Context, o *cli.Operator, from string, names []
 	clusters, same := map[string]string{}, map[string]bool{}
 	all = slices.DeleteFunc(all, func(s *mirrorpb.Status) bool {
 		at := s.GetMirror().GetSource().GetKafka()
-		return at == "" && len(names) == 0 || from != "" && at != from
+		return (at == "" && len(names) == 0) || (from != "" && at != from)
 	})
 	// A partner's filtered mirror must not keep the others from their import. If there are only such mirrors, Ask says why they won't do.
 	filtered := func(s *mirrorpb.Status) bool { return s.GetMirror().GetSettings().GetFilter() != nil }

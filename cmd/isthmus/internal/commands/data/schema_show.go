@@ -106,7 +106,7 @@ version came with records whose producer has registered it under another subject
 			}
 		case version > 0 || id != 0:
 			err = fmt.Errorf("subject %s has no such schema: leave out --version and --id to see all", subject)
-		case text || t == nil && len(s.Versions) == 0 && s.Compatibility == "":
+		case text || (t == nil && len(s.Versions) == 0 && s.Compatibility == ""):
 			err = fmt.Errorf("subject %s has no schema (isthmus schema add adds one)", subject)
 		}
 		if err != nil {

@@ -72,7 +72,7 @@ func (d *deployed) deploy(hashed, stored, verdict string) {
 	})
 	d.must(err)
 	eventually.Succeeds(d.T, "the node decides on its file", func() error {
-		if err := d.control.Control().(*server.Node).AccessFileReady(); (err == nil) != (verdict == "") || err != nil && !strings.Contains(err.Error(), verdict) {
+		if err := d.control.Control().(*server.Node).AccessFileReady(); (err == nil) != (verdict == "") || (err != nil && !strings.Contains(err.Error(), verdict)) {
 			return fmt.Errorf("its verdict is %v, want %q", fmt.Sprint(err), verdict)
 		}
 		return nil

@@ -97,7 +97,7 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 			rows = append(rows, []any{"secret", f.SecretFingerprint})
 		}
 	}
-	if m.Misfits > 0 || m.Filter != nil && m.Group != "" {
+	if m.Misfits > 0 || (m.Filter != nil && m.Group != "") {
 		rows = append(rows, []any{"withheld", words.CountOf(m.Misfits, "misfit") + ", which the filter couldn't judge"})
 	}
 	if m.Missed > 0 {

@@ -43,7 +43,7 @@ func askFirst(cmd *cobra.Command) {
 // question describes what a command would do, such as "delete topic orders", or returns "" if it would change nothing.
 func question(cmd *cobra.Command, args []string) string {
 	given := func(flag string) bool { return cmd.Flags().Changed(flag) }
-	if given("print-config") || given("dry-run") || cmd.Name() == "reset" && !given("to") {
+	if given("print-config") || given("dry-run") || (cmd.Name() == "reset" && !given("to")) {
 		return ""
 	}
 	if cmd.Name() == "revoke" {

@@ -128,7 +128,7 @@ func TestCostOfSoftDelete(t *testing.T) {
 	t.Parallel()
 	for option, want := range map[string]string{"--zones=3": " 3543.75\n", "--soft-delete=14d": " 7087.50\n", "--soft-delete=0": ""} {
 		code, stdout, stderr := command(t, "cost", "--region", "europe-west1", option)
-		if line := regexp.MustCompile(`deleted objects, soft delete.*( \S+\n)`).FindStringSubmatch(stdout); code != 0 || (line == nil) != (want == "") || line != nil && line[1] != want {
+		if line := regexp.MustCompile(`deleted objects, soft delete.*( \S+\n)`).FindStringSubmatch(stdout); code != 0 || (line == nil) != (want == "") || (line != nil && line[1] != want) {
 			t.Errorf("%s: code %d: %s%s", option, code, stdout, stderr)
 		}
 	}

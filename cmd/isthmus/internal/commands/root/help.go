@@ -116,7 +116,7 @@ func printCommands(w io.Writer, cmd *cobra.Command) {
 	for _, title := range titles {
 		shown := false
 		for _, child := range cmd.Commands() {
-			if !child.IsAvailableCommand() && child.Name() != "help" || child.GroupID != title && len(cmd.Groups()) > 0 {
+			if (!child.IsAvailableCommand() && child.Name() != "help") || (child.GroupID != title && len(cmd.Groups()) > 0) {
 				continue
 			}
 			if !shown {
@@ -136,7 +136,7 @@ const ownFlags, connectionFlags, globalFlags = "Flags:", "Connection flags (or u
 // flagsByHeading sorts the flags of a command: its own, those under headings, those of its connection, and those of all commands.
 func flagsByHeading(cmd *cobra.Command) (titles []string, flags map[string]*pflag.FlagSet) {
 	titles, flags = []string{ownFlags}, map[string]*pflag.FlagSet{}
-	client := cmd.Flags().Lookup(cli.ContextFlag) != nil && cmd.Flags().Lookup("login") != nil || cmd.Flags().Lookup("brokers") != nil
+	client := (cmd.Flags().Lookup(cli.ContextFlag) != nil && cmd.Flags().Lookup("login") != nil) || cmd.Flags().Lookup("brokers") != nil
 	add := func(f *pflag.Flag) {
 		title := ownFlags
 		switch of := f.Annotations[cli.HeadingOf]; {

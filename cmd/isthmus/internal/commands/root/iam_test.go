@@ -121,7 +121,7 @@ func TestTrustSaysThatItHasNoRoomForPaths(t *testing.T) {
 		for n, letter := range "abcdefghijklmnopqrstuv" {
 			line = append(line, "--principal", "arn:aws:iam::222222222222:role/isthmus-agent-"+string(letter))
 			code, stdout, stderr := command(t, line...)
-			if full := !strings.Contains(stdout, "role/*/"); code != 0 || strings.Contains(stderr, "no room") != full || n == 21 && !full {
+			if full := !strings.Contains(stdout, "role/*/"); code != 0 || strings.Contains(stderr, "no room") != full || (n == 21 && !full) {
 				t.Errorf("%s, %d principals: code %d: %s%s", role, n+1, code, stdout, stderr)
 			}
 		}

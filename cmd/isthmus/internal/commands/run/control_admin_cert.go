@@ -44,7 +44,7 @@ A diskless cluster has its authority in the bucket: give --bucket and --secrets-
 	units.MarkPeriods(cmd.Flags(), "life")
 	output := cli.AddOutputFlag(cmd)
 	cmd.RunE = cli.Configured(func(cmd *cobra.Command) error {
-		if out == "" || config.Raft.Dir == "" && (config.BucketURL == "" || config.SecretsKey == "") {
+		if out == "" || (config.Raft.Dir == "" && (config.BucketURL == "" || config.SecretsKey == "")) {
 			return usage.Error{Err: errors.New("--data-dir and --out: give both, or --bucket, --secrets-key and --out for a diskless cluster (try: isthmus control admin-cert --help)")}
 		}
 		var a *authority.Authority

@@ -98,7 +98,7 @@ holes in partitions, and the later changes of access, filters and trims that it 
 
 func (r *restoring) check() error {
 	var faults []error
-	if r.BucketURL == "" || r.Raft.Dir == "" && !r.Raft.Diskless {
+	if r.BucketURL == "" || (r.Raft.Dir == "" && !r.Raft.Diskless) {
 		faults = append(faults, errors.New("--bucket and --data-dir: give both, or --bucket and --diskless (try: isthmus control restore --help)"))
 	} else {
 		faults = append(faults, shares.CheckBucket(r.BucketURL))

@@ -35,7 +35,7 @@ func (j *joining) readInvitation(args []string) (invite.Line, error) {
 		more, ended := j.ReadLine(j.cmd)
 		text += more
 		line, err := invite.Parse([]byte(text))
-		if err == nil || ended != nil || len(text) > invite.MaxText || strings.TrimSpace(more) == "" && strings.Contains(text, "isthmusinvite") {
+		if err == nil || ended != nil || len(text) > invite.MaxText || (strings.TrimSpace(more) == "" && strings.Contains(text, "isthmusinvite")) {
 			return line, err
 		}
 	}

@@ -56,7 +56,7 @@ func (j *joining) checkFile() error {
 		Group string `yaml:"group"`
 		Pin   string `yaml:"control-pin"`
 	}
-	if err := options.Decode(&have); err != nil || len(options.Content) > 0 && (have.Group != j.offer.Invitation.Grant.Group || have.Pin != j.line.Pin) {
+	if err := options.Decode(&have); err != nil || (len(options.Content) > 0 && (have.Group != j.offer.Invitation.Grant.Group || have.Pin != j.line.Pin)) {
 		return fmt.Errorf("%s exists, and is for another group or cluster: name another file with --out", j.file)
 	}
 	return nil

@@ -191,5 +191,5 @@ func hasBucketRole(r client.Request) bool {
 	if r.Access == grants.Table {
 		return false
 	}
-	return r.Renews != "" || r.Details != nil && slices.ContainsFunc(r.Details.Share.Roles, func(have client.ShareRole) bool { return have.Role == r.Access })
+	return r.Renews != "" || (r.Details != nil && slices.ContainsFunc(r.Details.Share.Roles, func(have client.ShareRole) bool { return have.Role == r.Access }))
 }

@@ -105,7 +105,7 @@ func (p *playground) check() error {
 		if _, err := units.Loopback(p.listen); err != nil {
 			faults = append(faults, fmt.Errorf("--listen: %w", err))
 		}
-		if spec, err := open.Parse(p.bucket); p.bucket == "" || err == nil && !spec.Remote() {
+		if spec, err := open.Parse(p.bucket); p.bucket == "" || (err == nil && !spec.Remote()) {
 			faults = append(faults, errors.New("--listen: agents on other machines can't reach a bucket that is a folder on this one: name a bucket that they can reach with --bucket s3://BUCKET/PREFIX"))
 		}
 	}

@@ -32,7 +32,7 @@ func TestControlPlaneOfAccountsReadsOnlyItsOwnObjects(t *testing.T) {
 	for key, may := range map[string]bool{"playground/meta/pin": true, "playground/data/default/shop/1": false} {
 		c.PutObject(cloudBucket, key, []byte("x"))
 		_, err := api.HeadObject(t.Context(), &s3.HeadObjectInput{Bucket: aws.String(cloudBucket), Key: &key})
-		if (err == nil) != may || err != nil && !strings.Contains(err.Error(), "StatusCode: 403") {
+		if (err == nil) != may || (err != nil && !strings.Contains(err.Error(), "StatusCode: 403")) {
 			t.Errorf("%s: %v", key, err)
 		}
 	}

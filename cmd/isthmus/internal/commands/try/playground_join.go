@@ -70,7 +70,7 @@ func reachable(listens net.Addr, advertise string) (string, error) {
 	}
 	best := ""
 	for _, o := range own {
-		if n, ok := o.(*net.IPNet); ok && n.IP.IsGlobalUnicast() && (best == "" || n.IP.To4() != nil && strings.Contains(best, ":")) {
+		if n, ok := o.(*net.IPNet); ok && n.IP.IsGlobalUnicast() && (best == "" || (n.IP.To4() != nil && strings.Contains(best, ":"))) {
 			best = n.IP.String()
 		}
 	}

@@ -31,7 +31,7 @@ func TestPlaygroundAddresses(t *testing.T) {
 		for _, a := range agents {
 			got = append(got, a.Kafka+">"+a.Advertise)
 		}
-		if err == nil && strings.Join(got, " ") != c.want || err != nil && !strings.Contains(err.Error(), c.want) {
+		if (err == nil && strings.Join(got, " ") != c.want) || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%+v: %v, %v; want %s", c.p, got, err, c.want)
 		}
 	}

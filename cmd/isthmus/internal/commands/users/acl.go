@@ -207,7 +207,7 @@ to it, including those for a prefix or for *.`,
 		l := newACLListOf("", nil, nil)
 		for _, r := range all {
 			acls := slices.DeleteFunc(slices.Clone(r.Policy.ACLs()), func(a acl.ACL) bool {
-				return f.super || f.deny && a.Permission != acl.Deny || !s.selects(&a, true)
+				return f.super || (f.deny && a.Permission != acl.Deny) || !s.selects(&a, true)
 			})
 			supers := slices.DeleteFunc(slices.Clone(r.Policy.SuperUsers()), func(p string) bool { return f.deny || !s.hasPrincipal(p) })
 			noteOddUsers(o, r.Group, acls)
@@ -254,9 +254,9 @@ select an ACL for ord*. ACLs that deny are only deleted with --deny or --all, be
 		}
 		change := client.RulesChange{Group: s.group}
 		change.Delete = slices.DeleteFunc(slices.Clone(rules.Policy.ACLs()), func(a acl.ACL) bool {
-			return f.super || !all && a.Permission != f.permission() || !s.selects(&a, false)
+			return f.super || (!all && a.Permission != f.permission()) || !s.selects(&a, false)
 		})
-		if f.super || all && !narrow {
+		if f.super || (all && !narrow) {
 			change.RemoveSuperUsers = slices.DeleteFunc(slices.Clone(rules.Policy.SuperUsers()), func(p string) bool { return !s.hasPrincipal(p) })
 		}
 		l := newACLListOf(s.group, change.Delete, change.RemoveSuperUsers)

@@ -126,7 +126,7 @@ func noteResources(ctx context.Context, o *cli.Operator, s *aclSelection) error 
 	}
 	for _, r := range s.resources {
 		fits := func(prefix string) bool {
-			return strings.HasPrefix(r.Name, prefix) || r.pattern == acl.Prefixed && strings.HasPrefix(prefix, r.Name)
+			return strings.HasPrefix(r.Name, prefix) || (r.pattern == acl.Prefixed && strings.HasPrefix(prefix, r.Name))
 		}
 		switch isID := r.Type == acl.ConsumerGroup || r.Type == acl.TransactionalID; {
 		case r.Name == acl.Wildcard:

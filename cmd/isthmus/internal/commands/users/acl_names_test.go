@@ -36,7 +36,7 @@ func checkCreating(t *testing.T, f aclFlags, want string) {
 	if err == nil {
 		_, err = f.creating(&s)
 	}
-	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+	if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 		t.Errorf("%q %q %q: %v, want %q", f.users, f.consumerGroups, f.transactionalIDs, err, want)
 	}
 }

@@ -130,7 +130,7 @@ func (g *issuerFlags) set(f *pflag.FlagSet, i *client.TokenIssuer) error {
 
 // setURL applies --url, or the flag of a cloud.
 func (g *issuerFlags) setURL(f *pflag.FlagSet, i *client.TokenIssuer) error {
-	ways := slices.DeleteFunc([]string{"url", "aws", "google", "azure"}, func(flag string) bool { return !f.Changed(flag) || flag == "google" && !g.google })
+	ways := slices.DeleteFunc([]string{"url", "aws", "google", "azure"}, func(flag string) bool { return !f.Changed(flag) || (flag == "google" && !g.google) })
 	switch {
 	case len(ways) == 0 && i.URL != "":
 		return nil

@@ -56,7 +56,7 @@ docs/judge/cost.md has all formulas.`,
 			// With a context or a playground in use, cost still estimates what a workload would cost.
 			inUse := cmd.Flags().Lookup("control").Annotations[cli.FromContext] != nil && !c.given(cli.ContextFlag)
 			played := play.Current() != nil && !typed
-			if c.given("since") || c.given("control") && !inUse && !played {
+			if c.given("since") || (c.given("control") && !inUse && !played) {
 				return measure(cmd, args)
 			}
 			return c.estimate(cmd, cmd.Flags().Lookup("output").Value.String() == "json")

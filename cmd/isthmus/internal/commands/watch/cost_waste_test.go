@@ -29,7 +29,7 @@ func TestAGroupThatReadsMuchMoreThanItDeliversIsNamed(t *testing.T) {
 	} {
 		c.spent.Share = "orders"
 		got := strings.Join(wasteNotes([]cost.Spent{c.spent}, agents), "\n")
-		if !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
+		if !strings.HasPrefix(got, c.want) || (c.want == "" && got != "") {
 			t.Errorf("%s: %q", about, got)
 		}
 	}

@@ -81,7 +81,7 @@ To find out what is wrong in a cluster, run isthmus status.`,
 func readinessURL(address string) (string, error) {
 	if strings.Contains(address, "://") {
 		u, err := url.Parse(address)
-		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+		if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
 			return "", fmt.Errorf("--http %q is not a URL such as http://127.0.0.1:7481/readyz", address)
 		}
 		if u.Path == "" || u.Path == "/" {

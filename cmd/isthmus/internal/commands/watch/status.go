@@ -61,7 +61,7 @@ To see the control plane alone, run isthmus control status. For probes, see isth
 		if r.Open() {
 			grants.NoteUnenforced(o)
 		}
-		if r.State == overview.Problem || strict && r.State == overview.Warning {
+		if r.State == overview.Problem || (strict && r.State == overview.Warning) {
 			return fmt.Errorf("the cluster is not healthy: %s", r.Sum())
 		}
 		return nil

@@ -135,7 +135,7 @@ func FuzzLocalPath(f *testing.F) {
 	f.Fuzz(func(t *testing.T, path string) {
 		got := localPath(path)
 		u, err := base.Parse(strings.NewReplacer(`\`, "/", "\t", "", "\n", "", "\r", "").Replace(got)) // as browsers read it
-		if got[0] != '/' || err == nil && (u.Host != base.Host || u.Scheme != "https") {
+		if got[0] != '/' || (err == nil && (u.Host != base.Host || u.Scheme != "https")) {
 			t.Errorf("%q leads to %q", path, got)
 		}
 	})
@@ -149,7 +149,7 @@ func FuzzResumeAttempt(f *testing.F) {
 		f.Add(state)
 	}
 	f.Fuzz(func(t *testing.T, state string) {
-		if _, path, ok := resumeAttempt(secret, state, now); ok != (state == own.state()) || ok && path != "/" {
+		if _, path, ok := resumeAttempt(secret, state, now); ok != (state == own.state()) || (ok && path != "/") {
 			t.Errorf("%q: %q, %v", state, path, ok)
 		}
 	})
@@ -206,7 +206,7 @@ func TestConfigNeedsALoginAndTLS(t *testing.T) {
 	} {
 		c := valid
 		x.change(&c)
-		if err := c.Validate(); (err == nil) != (x.says == "") || err != nil && !strings.Contains(err.Error(), x.says) {
+		if err := c.Validate(); (err == nil) != (x.says == "") || (err != nil && !strings.Contains(err.Error(), x.says)) {
 			t.Errorf("%+v: %v, want %q", c, err, x.says)
 		}
 	}

@@ -62,7 +62,7 @@ func (c Config) checkURL(local bool) error {
 	}
 	u, err := url.Parse(strings.TrimSpace(c.URL))
 	switch {
-	case err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http":
+	case err != nil || u.Hostname() == "" || (u.Scheme != "https" && u.Scheme != "http"):
 		return fmt.Errorf("--console-url %q: write https://HOST or https://HOST:PORT", c.URL)
 	case u.User != nil || strings.Trim(u.Path, "/")+u.RawQuery+u.Fragment != "":
 		return fmt.Errorf("--console-url %q: the console needs a host name of its own, without a path: write %s://%s", c.URL, u.Scheme, u.Host)

@@ -40,7 +40,7 @@ func unboundNotice(p identity.Person, path string) notice {
 func bindingName(person string) string {
 	user, _, _ := strings.Cut(strings.ToLower(person), "@")
 	name := strings.Map(func(c rune) rune {
-		if c >= 'a' && c <= 'z' || c >= '0' && c <= '9' {
+		if (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') {
 			return c
 		}
 		return '-'

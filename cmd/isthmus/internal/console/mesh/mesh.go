@@ -125,7 +125,7 @@ func (m *Map) drawSide(side string, uses []Use, place map[string]*Row, order []s
 		slices.SortStableFunc(accounts, near)
 		slices.SortStableFunc(groups, near)
 		for _, a := range accounts {
-			others := func(g *Row) bool { return g.Account != a.Account || a.Account == "" && g.Group != a.Group }
+			others := func(g *Row) bool { return g.Account != a.Account || (a.Account == "" && g.Group != a.Group) }
 			boxes = append(boxes, Box{Account: a.Account, Rows: slices.DeleteFunc(slices.Clone(groups), others)})
 		}
 	case len(accounts) == 1:

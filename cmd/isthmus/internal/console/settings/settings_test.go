@@ -40,7 +40,7 @@ func TestTheProtocolFollowsTheListener(t *testing.T) {
 func TestAnAddressAddsNoSetting(t *testing.T) {
 	for _, program := range []string{Java, Librdkafka, Flink} {
 		text, _ := Connection{Addresses: []string{"a', 'b\nc=d"}}.For(program)
-		if strings.Contains(text, "\nc=d") || program == Flink && !strings.Contains(text, "'a'', ''b") {
+		if strings.Contains(text, "\nc=d") || (program == Flink && !strings.Contains(text, "'a'', ''b")) {
 			t.Error(text)
 		}
 	}

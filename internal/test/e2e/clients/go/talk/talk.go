@@ -90,7 +90,7 @@ func Run(library string, verbs map[string]func(context.Context, Options) error) 
 	o.Idempotent, o.Commit, o.Stay = *idempotent == "true", *commit == "true", *stay == "true"
 	o.Committed, o.Linger = *isolation == "read_committed", time.Duration(*linger)*time.Millisecond
 	converse, ok := verbs[o.Verb]
-	if !ok || *bootstrap == "" && o.Logins == "" || o.Topic == "" {
+	if !ok || (*bootstrap == "" && o.Logins == "") || o.Topic == "" {
 		usage(fmt.Errorf("verb %q, bootstrap %q, topic %q", o.Verb, *bootstrap, o.Topic))
 	}
 
