@@ -15,9 +15,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/isthmusdata/isthmus/agent/internal/copier"
 	"github.com/isthmusdata/isthmus/agent/internal/logins"
-	"github.com/isthmusdata/isthmus/agent/internal/registry"
+	"github.com/isthmusdata/isthmus/agent/internal/registryapi"
+	"github.com/isthmusdata/isthmus/agent/internal/schemacopy"
 	"github.com/isthmusdata/isthmus/agentgroup"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/fetch"
@@ -103,8 +103,8 @@ type Agent struct {
 	fetcher        *fetch.Handler
 	chunks         *fetch.PeerServer
 	worker         *jobs.Worker
-	schemaDoubts   map[string]func() error   // see mirror.Deps
-	outsideSchemas map[string]*copier.Values // by the name of the source
+	schemaDoubts   map[string]func() error       // see mirror.Deps
+	outsideSchemas map[string]*schemacopy.Values // by the name of the source
 	contracts      *contract.Cache
 	stopMirrors    func()        // returns once the role mirror has ended
 	grantsChanged  chan struct{} // wakes tableRoles
@@ -113,7 +113,7 @@ type Agent struct {
 	server   *wire.Server
 	rules    clientRules // client_rules.go
 	logins   *logins.Checker
-	registry *registry.API // schemas.go
+	registry *registryapi.API // schemas.go
 	produced lastRequest
 	fetched  lastRequest
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/clouds/issue"
-	"github.com/isthmusdata/isthmus/internal/clouds/kept"
+	"github.com/isthmusdata/isthmus/internal/clouds/tokencache"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 
@@ -27,13 +27,13 @@ func (s *stores) issuedCredentials(life context.Context, spec open.Spec, share, 
 	if spec.Scheme == "gs" && !spec.GCS.SendsTokens() {
 		return nil
 	}
-	tokens, err := s.keepTokens(life, kept.Options{Of: "the control plane", Share: share, Role: role, Metrics: metrics}, func(ctx context.Context) (kept.Token, error) {
+	tokens, err := s.keepTokens(life, tokencache.Options{Of: "the control plane", Share: share, Role: role, Metrics: metrics}, func(ctx context.Context) (tokencache.Token, error) {
 		asked := s.now()
 		t, err := s.Issue(ctx, share, role)
 		if err != nil {
-			return kept.Token{}, notIssued(err)
+			return tokencache.Token{}, notIssued(err)
 		}
-		return kept.Token{Value: t.Token, Expires: asked.Add(t.Life)}, nil
+		return tokencache.Token{Value: t.Token, Expires: asked.Add(t.Life)}, nil
 	})
 	if spec.Scheme == "gs" {
 		by.Google = tokens
@@ -49,30 +49,30 @@ func (s *stores) narrowed(life context.Context, spec open.Spec, share, role stri
 		return nil
 	}
 	const of = "the agent's own identity"
-	o := kept.Options{Of: of, Share: share, Role: role, Metrics: metrics}
+	o := tokencache.Options{Of: of, Share: share, Role: role, Metrics: metrics}
 	if by.Google != nil {
 		o.Metrics = nil // the identity's tokens are counted
 	}
 	google := issue.Google{Own: by.Google, Client: s.Credentials.Google}
 	layout := policy.Layout{Bucket: spec.GCS.Bucket, Prefix: spec.Prefix, Cluster: s.Cluster, Share: share, Group: s.Group}
-	tokens, err := s.keepTokens(life, o, func(ctx context.Context) (kept.Token, error) {
+	tokens, err := s.keepTokens(life, o, func(ctx context.Context) (tokencache.Token, error) {
 		t, err := google.Narrow(ctx, iam.Role(role), layout)
 		if err != nil {
-			return kept.Token{}, &creds.Error{Class: kept.Because(creds.ErrUnavailable, "Google issued no token that is limited to the share"), Role: of, Cause: err}
+			return tokencache.Token{}, &creds.Error{Class: tokencache.Because(creds.ErrUnavailable, "Google issued no token that is limited to the share"), Role: of, Cause: err}
 		}
-		return kept.Token{Value: t.Value, Expires: t.Expiry}, nil
+		return tokencache.Token{Value: t.Value, Expires: t.Expiry}, nil
 	})
 	by.Google = tokens
 	return err
 }
 
 // keepTokens renews tokens until life ends.
-func (s *stores) keepTokens(life context.Context, o kept.Options, get func(context.Context) (kept.Token, error)) (kept.Tokens, error) {
+func (s *stores) keepTokens(life context.Context, o tokencache.Options, get func(context.Context) (tokencache.Token, error)) (tokencache.Tokens, error) {
 	o.Log = s.Log
 	if s.Wall != nil {
 		o.Clock = creds.WallClock(s.Wall)
 	}
-	tokens, err := kept.New(life, o, get)
+	tokens, err := tokencache.New(life, o, get)
 	if err == nil {
 		s.Spawn(func() { tokens.Run(life) })
 	}
@@ -88,5 +88,5 @@ func notIssued(err error) error {
 	case errors.Is(err, client.ErrInvalid):
 		class = creds.ErrRequest
 	}
-	return &creds.Error{Class: kept.Because(class, "it issued no token"), Role: "the control plane", Cause: err}
+	return &creds.Error{Class: tokencache.Because(class, "it issued no token"), Role: "the control plane", Cause: err}
 }

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/isthmusdata/isthmus/agent/internal/copier"
+	"github.com/isthmusdata/isthmus/agent/internal/schemacopy"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -19,7 +19,7 @@ import (
 // addresses.
 type filterSchemas struct {
 	inside  *contract.Cache
-	outside map[string]*copier.Values
+	outside map[string]*schemacopy.Values
 	log     *wire.RateLog
 }
 

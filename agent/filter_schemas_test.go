@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/agent/internal/copier"
+	"github.com/isthmusdata/isthmus/agent/internal/schemacopy"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/contract"
@@ -19,7 +19,7 @@ func TestAFilterIsToldWhyItHasNoSchema(t *testing.T) {
 	var control contracttest.Source
 	control.Schemas.Store(int32(1), contracttest.Schema{Wanted: true})
 	control.Schemas.Store(int32(2), contracttest.Schema{})
-	f := filterSchemas{contract.NewCache(&control, 1<<20), map[string]*copier.Values{"corp": {}}, wire.NewRateLog(slog.New(slog.DiscardHandler), time.Hour)}
+	f := filterSchemas{contract.NewCache(&control, 1<<20), map[string]*schemacopy.Values{"corp": {}}, wire.NewRateLog(slog.New(slog.DiscardHandler), time.Hour)}
 	for _, c := range []struct {
 		kafka string
 		id    int32

@@ -4,14 +4,14 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/isthmusdata/isthmus/agent/internal/copier"
-	"github.com/isthmusdata/isthmus/agent/internal/registry"
+	"github.com/isthmusdata/isthmus/agent/internal/registryapi"
+	"github.com/isthmusdata/isthmus/agent/internal/schemacopy"
 	"github.com/isthmusdata/isthmus/internal/source"
 )
 
 // serveSchemas starts the schema registry's API, which the Kafka listeners serve, and the copying from outside registries.
 func (a *Agent) serveSchemas(_, life context.Context) (err error) {
-	a.registry, err = registry.New(registry.Deps{
+	a.registry, err = registryapi.New(registryapi.Deps{
 		Control: a.client, Reachable: a.membership.Reachable, ACLs: a.rules.gate, CacheBytes: int(a.config.Memory / 32), Life: life, Log: a.log,
 		Registerer: a.deps.Registry,
 	})
@@ -22,10 +22,10 @@ func (a *Agent) serveSchemas(_, life context.Context) (err error) {
 	if a.config.has("fetch") {
 		a.running.Go(a.registry.WatchBreaks)
 	}
-	a.schemaDoubts, a.outsideSchemas = map[string]func() error{}, map[string]*copier.Values{}
+	a.schemaDoubts, a.outsideSchemas = map[string]func() error{}, map[string]*schemacopy.Values{}
 	for name, s := range a.sources {
 		if s.Registry != nil {
-			c := copier.New(name, s.Registry, a.client, a.log)
+			c := schemacopy.New(name, s.Registry, a.client, a.log)
 			a.schemaDoubts[name], a.outsideSchemas[name] = c.Doubt, c.Values(life, int(a.config.Memory/32)/len(a.sources))
 			a.running.Go(func() { c.Run(life) })
 		}

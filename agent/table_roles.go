@@ -24,8 +24,8 @@ const (
 	tableRolesRecheck = 10 * time.Minute
 	// tableRolesGrace is how long a tag may lack a grant. Commands tag a role just before they create the grant.
 	tableRolesGrace = 3 * time.Second
-	// tableRolesPatience is how long a worker tries to reach a role that its share no longer names. It may have been deleted.
-	tableRolesPatience = time.Hour
+	// tableRolesTimeout is how long a worker tries to reach a role that its share no longer names. It may have been deleted.
+	tableRolesTimeout = time.Hour
 )
 
 // roleTags is the part of IAM that a worker needs.
@@ -88,7 +88,7 @@ func (t *tableRoles) step(ctx context.Context, now time.Time) (pause time.Durati
 				}
 				t.noteResult(share, arn, r, err, now)
 			}
-			if unnamed := now.Sub(r.named); unnamed > tableRolesPatience || (unnamed > 0 && r.tags == nil && r.fault == "") {
+			if unnamed := now.Sub(r.named); unnamed > tableRolesTimeout || (unnamed > 0 && r.tags == nil && r.fault == "") {
 				delete(roles, arn)
 			}
 			pause = min(pause, r.due.Sub(now))

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 )
 
 // library is a real client with a program that loads it. The program's arguments are the topic, the bytes of a value, the records a
@@ -22,18 +22,18 @@ import (
 // were acknowledged in the measured time, and p50 and p99 in nanoseconds since a record was due. It fails if a record is refused.
 type library struct {
 	name, title string
-	family      held.Library
+	family      slowproducer.Library
 	command     []string
 }
 
 func defaultsCases() []Case {
 	var all []Case
 	for _, l := range []library{
-		{"java", "Java's client", held.Java, []string{
+		{"java", "Java's client", slowproducer.Java, []string{
 			"java", "-Xmx512m", "-XX:+UseSerialGC", "-Dlog4j2.configurationFile=.cache/clients/java/log4j2.properties",
 			"-cp", ".cache/clients/java/jars/*", "bench/testdata/Load.java",
 		}},
-		{"librdkafka", "librdkafka", held.Librdkafka, []string{".cache/clients/confluent-kafka/venv/bin/python", "bench/testdata/load.py"}},
+		{"librdkafka", "librdkafka", slowproducer.Librdkafka, []string{".cache/clients/confluent-kafka/venv/bin/python", "bench/testdata/load.py"}},
 	} {
 		name, advised := "defaults-"+l.name, l.family.Settings()
 		both, only := []System{KafkaRF1, Isthmus}, []System{Isthmus}
@@ -44,8 +44,8 @@ func defaultsCases() []Case {
 			Case{name + "-full", "with its defaults, records of 100 B at full speed", both, l.load(100, 0, nil)},
 			Case{name + "-full-advised", "the same with the advised settings", only, l.load(100, 0, advised)},
 		)
-		if l.family == held.Librdkafka {
-			settings := append(held.Producer{Software: l.name, Cause: held.Partitions, Wait: 960 * time.Millisecond}.Settings(), "enable.idempotence=true")
+		if l.family == slowproducer.Librdkafka {
+			settings := append(slowproducer.Producer{Software: l.name, Cause: slowproducer.Partitions, Wait: 960 * time.Millisecond}.Settings(), "enable.idempotence=true")
 			all = append(all, Case{name + "-idempotent", "1,000 records a second with idempotence, and the linger that is advised for 24 partitions",
 				only, l.load(1000, 1000, settings)})
 		}

@@ -60,7 +60,7 @@ func produceWith(name string, c bench.Config, o Options) func(context.Context, *
 		}
 		defer t.Close(ctx, e)
 		c.Warmup, c.For = e.Warmup(), e.Measure()
-		stop, err := e.reserve(mostWritten(c, s))
+		stop, err := e.reserve(maxWritten(c, s))
 		if err != nil {
 			return Sample{}, err
 		}
@@ -98,10 +98,10 @@ func (e *Env) produceTo(ctx context.Context, t *Target, name string, c bench.Con
 	return s, nil
 }
 
-// mostWritten is more than a load stores in a system.
-func mostWritten(c bench.Config, s System) int64 {
+// maxWritten is more than a load stores in a system.
+func maxWritten(c bench.Config, s System) int64 {
 	if c.Rate == 0 {
-		return mostReserve
+		return maxReserve
 	}
 	const overhead = 200 // of a record that has a batch to itself
 	return int64(c.Rate*(c.Warmup+c.For).Seconds()) * (int64(c.RecordSize) + overhead) * int64(max(brokers[s], 1))

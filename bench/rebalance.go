@@ -27,8 +27,8 @@ func rebalanceCases() []Case {
 	}
 }
 
-// mostRebalanceRatio is how much more a rebalance of ten times as many members may cost.
-const mostRebalanceRatio = 11
+// maxRebalanceRatio is how much more a rebalance of ten times as many members may cost.
+const maxRebalanceRatio = 11
 
 // rebalance runs one rebalance to its end. Round 0 forms the group.
 type rebalance func(members []*groupMember, round int) error
@@ -46,8 +46,8 @@ func rebalances(name string, one rebalance) func(context.Context, *Env, System) 
 			sample.Extra[fmt.Sprintf("cpu_%d_members_ms", members)] = 1000 * cpu / float64(rounds)
 		}
 		times := ratio(sample.Extra["cpu_1000_members_ms"], sample.Extra["cpu_100_members_ms"])
-		if sample.Extra["times"] = times; times > mostRebalanceRatio {
-			e.warn("%s: 1,000 members cost %.1f times as much as 100, and should cost at most %d times", name, times, mostRebalanceRatio)
+		if sample.Extra["times"] = times; times > maxRebalanceRatio {
+			e.warn("%s: 1,000 members cost %.1f times as much as 100, and should cost at most %d times", name, times, maxRebalanceRatio)
 		}
 		return sample, nil
 	}

@@ -14,7 +14,7 @@ import (
 // So a sample writes to a reserve: a file that is filled beforehand, and shrinks as the tmpfs grows. Linux hands out first what was
 // freed last. The load's process pays for both, and every system gets the same.
 const (
-	mostReserve  = 8 << 30
+	maxReserve   = 8 << 30
 	reserveLead  = 256 << 20 // is freed ahead of the writers
 	reserveCheck = 10 * time.Millisecond
 )

@@ -18,8 +18,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
-	"github.com/isthmusdata/isthmus/internal/schema/noted"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -145,7 +145,7 @@ func notingPerRecord(values [][]byte) (float64, error) {
 	for _, v := range values[:150] {
 		o.Values = append(o.Values, string(v))
 	}
-	b, checker, collector := recordtest.Batch(o), record.NewChecker(1<<30, 1), new(noted.Collector)
+	b, checker, collector := recordtest.Batch(o), record.NewChecker(1<<30, 1), new(tagset.Collector)
 	without, with := math.Inf(1), math.Inf(1)
 	for range 20_000 {
 		began := time.Now()

@@ -450,7 +450,7 @@ func (p *producer) advance(b segment.Producer, offset int64) {
 // refuseGap refuses a batch whose predecessor is missing. Clients read code 45 as "the earlier batch is
 // lost". The earlier batch may still be uploading at another agent, so the state answers 19 until the gap
 // is older than GapPatience. Time before the last election does not count. After 45 a client continues in
-// its next epoch, where a missing batch is a new gap with the same patience.
+// its next epoch, where a missing batch is a new gap with the same timeout.
 func (s *State) refuseGap(p *producer, epoch int16) verdict {
 	switch {
 	case !p.gap || epoch > p.gapEpoch:

@@ -86,13 +86,13 @@ func (s *State) followStart(m *mirrorpb.Mirror, p *partition, start int64) {
 	})
 }
 
-// mostGaps bounds the search for the start of a gap. Workers merge adjacent gaps.
-const mostGaps = 64
+// maxGaps bounds the search for the start of a gap. Workers merge adjacent gaps.
+const maxGaps = 64
 
 // beforeGap returns the start of the gap that an offset is in or follows, or else the offset. A reader there has missed nothing, and must
 // not be out of range.
 func (s *State) beforeGap(p *partition, offset int64) int64 {
-	for i := 0; i < mostGaps && offset > p.logStart; i++ {
+	for i := 0; i < maxGaps && offset > p.logStart; i++ {
 		e := p.entry(&s.index.blocks, p.find(&s.index.blocks, offset-1))
 		if e.records > 0 {
 			break

@@ -16,9 +16,9 @@ type lookupResult struct {
 	err   error
 }
 
-// lookupPatience is how long resolve looks topics up one by one, which is fast if they are cached. It looks up the others
+// lookupTimeout is how long resolve looks topics up one by one, which is fast if they are cached. It looks up the others
 // with one query, because a request may name thousands that do not exist.
-const lookupPatience = 5 * time.Millisecond
+const lookupTimeout = 5 * time.Millisecond
 
 // resolve finds the topics that the client names. It checks the ACLs for all of them, also for those that a session has from earlier
 // requests. A name that they deny is not looked up.
@@ -46,7 +46,7 @@ func (f *fetch) resolve(ctx context.Context) {
 	}
 	found := make([]lookupResult, len(refs))
 	start, n := f.h.now(), 0
-	for ; n < len(refs) && f.h.now()-start < lookupPatience; n++ {
+	for ; n < len(refs) && f.h.now()-start < lookupTimeout; n++ {
 		found[n].topic, found[n].err = f.lookup(ctx, refs[n])
 	}
 	f.lookupAll(ctx, refs[n:], found[n:])

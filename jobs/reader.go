@@ -85,11 +85,11 @@ func parts(all []input, limit int64) (parts [][]input) {
 	return parts
 }
 
-// joinGap is the largest distance between two inputs that one request reads, and maxJoined the largest size of such a
+// joinGap is the largest distance between two inputs that one request reads, and maxJoinedBytes the largest size of such a
 // request.
 const (
-	joinGap   = 1 << 20
-	maxJoined = 64 << 20
+	joinGap        = 1 << 20
+	maxJoinedBytes = 64 << 20
 )
 
 // read starts reading the inputs of a part, into buffer as far as they fit.
@@ -111,7 +111,7 @@ func (r *reader) read(ctx context.Context, part []input, buffer []byte) (ready c
 		if n := len(requests); n > 0 {
 			first, last := requests[n-1][0], requests[n-1][len(requests[n-1])-1]
 			end := int64(last.Position) + int64(last.Length)
-			if last.Object == in.Object && int64(in.Position) <= end+joinGap && int64(in.Position)+int64(in.Length)-int64(first.Position) <= maxJoined {
+			if last.Object == in.Object && int64(in.Position) <= end+joinGap && int64(in.Position)+int64(in.Length)-int64(first.Position) <= maxJoinedBytes {
 				requests[n-1] = append(requests[n-1], in)
 				continue
 			}

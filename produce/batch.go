@@ -5,7 +5,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/pipeline"
 	"github.com/isthmusdata/isthmus/internal/record"
-	"github.com/isthmusdata/isthmus/internal/schema/noted"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -36,7 +36,7 @@ type Batch struct {
 	// Turn is the batch's position on its connection. The writer notes the outcome there.
 	Turn pipeline.Turn
 	// Tags name the schemas of its records.
-	Tags noted.Tags
+	Tags tagset.Tags
 
 	mirrored *mirroredRow // nil: a client has sent it
 	producer segment.Producer
@@ -72,7 +72,7 @@ func (b *Batch) lane() lane {
 // receive sets the writer's own fields of b.
 func (b *Batch) receive(now time.Duration, cfg *Config) {
 	b.arrived, b.stamp, b.leftOut = now, NoTimestamp, false
-	b.giveUp = max(b.receivedAt()+cfg.patience(b.Patience), now+minWait)
+	b.giveUp = max(b.receivedAt()+cfg.timeout(b.Patience), now+minWait)
 	b.producer = segment.ProducerOf(b.Bytes)
 	b.own = !b.relayable(cfg)
 }
@@ -83,8 +83,8 @@ func (b *Batch) receivedAt() time.Duration { return b.arrived - b.Waited }
 // minWait is the time that a batch still gets if its Patience has run out when it reaches the writer or a segment.
 const minWait = time.Second
 
-// patience bounds a client's timeout. One shorter than a flush could never be met.
-func (c *Config) patience(asked time.Duration) time.Duration {
+// timeout bounds a client's timeout. One shorter than a flush could never be met.
+func (c *Config) timeout(asked time.Duration) time.Duration {
 	if asked <= 0 || asked > c.AnswerTimeout {
 		return c.AnswerTimeout
 	}

@@ -8,18 +8,18 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/record"
-	"github.com/isthmusdata/isthmus/internal/schema/noted"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// schemaPatience is how long a request waits for schemas, in all. Its connection isn't read meanwhile, so no batch passes it.
-const schemaPatience = 5 * time.Second
+// schemaTimeout is how long a request waits for schemas, in all. Its connection isn't read meanwhile, so no batch passes it.
+const schemaTimeout = 5 * time.Second
 
 // checkContract is walk for a topic with a contract.
-func (h *Handler) checkContract(ctx context.Context, p *pending, b record.Batch, t *topic.Topic, now int64) (noted.Tags, *refusal) {
+func (h *Handler) checkContract(ctx context.Context, p *pending, b record.Batch, t *topic.Topic, now int64) (tagset.Tags, *refusal) {
 	if h.runner.deps.Contracts == nil {
-		return noted.Tags{}, refuse(kafka.PolicyViolation, "topic %s has a contract, which this agent can't check", t.Name)
+		return tagset.Tags{}, refuse(kafka.PolicyViolation, "topic %s has a contract, which this agent can't check", t.Name)
 	}
 	values := h.runner.deps.Contracts.Batch(t)
 	for {
@@ -51,7 +51,7 @@ func (h *Handler) checkContract(ctx context.Context, p *pending, b record.Batch,
 
 func (p *pending) awaitSchemas(ctx context.Context, load func(context.Context, time.Time) error) error {
 	began := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, schemaPatience-p.waited)
+	ctx, cancel := context.WithTimeout(ctx, schemaTimeout-p.waited)
 	defer cancel()
 	err := load(ctx, p.read)
 	p.waited += time.Since(began)

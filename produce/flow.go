@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
@@ -19,7 +19,7 @@ const window = 5
 // pace.go shortens such waits, and held_back.go reports those that remain.
 type flow struct {
 	cfg     *Config
-	library held.Library
+	library slowproducer.Library
 
 	mu       sync.Mutex
 	inFlight int
@@ -50,7 +50,7 @@ type stall struct {
 
 // bunched reports whether the client has used up its requests much sooner than the advised linger would.
 func (s *stall) bunched(cfg *Config) bool {
-	return s.spread <= min(cfg.FlushInterval, (window-1)*held.AdvisedLinger)/2
+	return s.spread <= min(cfg.FlushInterval, (window-1)*slowproducer.AdvisedLinger)/2
 }
 
 // flowKey is the key of a connection's flow.
@@ -64,7 +64,7 @@ func (h *Handler) flowOf(conn *wire.Conn) *flow {
 	f, known := conn.Value(flowKey{}).(*flow)
 	if !known {
 		software, _ := conn.Software()
-		f = &flow{cfg: &h.cfg, library: held.LibraryOf(software)}
+		f = &flow{cfg: &h.cfg, library: slowproducer.LibraryOf(software)}
 		conn.SetValue(flowKey{}, f)
 		conn.AtEnd(func() { h.runner.deps.HeldBack.note(f, nil) })
 	}
@@ -81,7 +81,7 @@ func (h *Handler) follow(r *wire.Request, p *pending, batches []*Batch) {
 	p.flow, p.records = f, records
 	if found != nil {
 		software, _ := r.Conn.Software()
-		found.ClientID, found.Software = held.Text(r.ClientID), held.Text(software)
+		found.ClientID, found.Software = slowproducer.Text(r.ClientID), slowproducer.Text(software)
 	}
 	if judged {
 		h.runner.deps.HeldBack.note(f, found)
@@ -89,7 +89,7 @@ func (h *Handler) follow(r *wire.Request, p *pending, batches []*Batch) {
 }
 
 // arrive adds a request, and returns the number of its records. If that ends a measurement, found is what held the client back, or nil.
-func (f *flow) arrive(now time.Duration, batches []*Batch) (records int, found *held.Producer, judged bool) {
+func (f *flow) arrive(now time.Duration, batches []*Batch) (records int, found *slowproducer.Producer, judged bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if s := &f.stall; s.over {
@@ -102,7 +102,7 @@ func (f *flow) arrive(now time.Duration, batches []*Batch) (records int, found *
 	}
 	if judged = now-f.measure.from >= measureFor; judged {
 		found = f.judge(now)
-		f.measure = measure{from: now, mostRecords: f.measure.mostRecords}
+		f.measure = measure{from: now, maxRecords: f.measure.maxRecords}
 	}
 	r := flowRequest{at: now}
 	for _, b := range batches {
@@ -121,7 +121,7 @@ func (f *flow) arrive(now time.Duration, batches []*Batch) (records int, found *
 }
 
 // largeRequest is the size, in bytes, above which a client gains little from other settings.
-const largeRequest = held.AdvisedRequest / 2
+const largeRequest = slowproducer.AdvisedRequest / 2
 
 // answer removes a request, and returns how long the client should send nothing. next is the time until the next segment, or 0.
 func (f *flow) answer(now time.Duration, records int, next time.Duration) (pause time.Duration) {

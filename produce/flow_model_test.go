@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 )
 
@@ -59,12 +59,12 @@ func java(change func(*model)) *model {
 	return m
 }
 
-func advised(m *model) { m.linger, m.batch = held.AdvisedLinger, held.AdvisedRequest }
+func advised(m *model) { m.linger, m.batch = slowproducer.AdvisedLinger, slowproducer.AdvisedRequest }
 
 // outcome is what the agent has done for some producers.
 type outcome struct {
 	puts  int
-	named []held.Producer
+	named []slowproducer.Producer
 }
 
 // Times of a run. A long one has a whole measurement.
@@ -186,7 +186,7 @@ func (m *model) send(now time.Time, id int64) bool {
 	for _, i := range m.random.Perm(m.partitions) {
 		q := m.queues[i]
 		n := min(len(q), perBatch)
-		if n == 0 || (m.single && !due(q)) || (len(parts) > 0 && (m.single || (len(records)+n)*m.size > held.AdvisedRequest)) {
+		if n == 0 || (m.single && !due(q)) || (len(parts) > 0 && (m.single || (len(records)+n)*m.size > slowproducer.AdvisedRequest)) {
 			continue
 		}
 		parts = append(parts, part{"events", int32(i), recordtest.Batch(recordtest.Options{

@@ -17,7 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/pipeline"
 	"github.com/isthmusdata/isthmus/internal/record"
-	"github.com/isthmusdata/isthmus/internal/schema/noted"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
@@ -44,7 +44,7 @@ type Handler struct {
 	runner *Runner
 
 	checker    *record.Checker
-	collectors *sync.Pool // of *noted.Collector. A pointer keeps Handler comparable
+	collectors *sync.Pool // of *tagset.Collector. A pointer keeps Handler comparable
 	lanes      pipeline.Budget
 	redirect   atomic.Pointer[redirect] // nil unless this agent is stopping
 
@@ -56,7 +56,7 @@ func NewHandler(topics Topics, runner *Runner) *Handler {
 	return &Handler{
 		cfg: runner.cfg, topics: topics, runner: runner,
 		checker:    record.NewChecker(int64(runner.cfg.MaxInflated), runtime.GOMAXPROCS(0)),
-		collectors: &sync.Pool{New: func() any { return new(noted.Collector) }},
+		collectors: &sync.Pool{New: func() any { return new(tagset.Collector) }},
 	}
 }
 
@@ -189,7 +189,7 @@ func (h *Handler) check(ctx context.Context, s *slot, t *topic.Topic, part *kmsg
 	if bad := checkHeader(b, t, s.p.req.Version); bad != nil {
 		return bad
 	}
-	var tags noted.Tags
+	var tags tagset.Tags
 	switch {
 	case t.Contract:
 		if tags, bad = h.checkContract(ctx, s.p, b, t, now); bad != nil && s.batch.tooEarly(b.ProducerID()) {

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 )
 
 const (
@@ -35,13 +35,13 @@ type measure struct {
 	idle    time.Duration // in stalls with small requests, and without a pause
 	saved   float64       // what a linger would save of the latter, as the sum of the records' waits in seconds, at one record a second
 
-	mostRecords int // in flight, in all measurements
-	filled      int // how often the records in flight came near the size of the library's buffer
+	maxRecords int // in flight, in all measurements
+	filled     int // how often the records in flight came near the size of the library's buffer
 }
 
 // resumed counts a stall. lag is the time from its end, and that of its pause, to the next request.
 func (m *measure) resumed(s *stall, lag time.Duration, cfg *Config) {
-	if lag > held.AdvisedLinger/2 { // the client had nothing to send, or a quota has stopped it
+	if lag > slowproducer.AdvisedLinger/2 { // the client had nothing to send, or a quota has stopped it
 		return
 	}
 	took := s.ended - s.began
@@ -51,13 +51,13 @@ func (m *measure) resumed(s *stall, lag time.Duration, cfg *Config) {
 	case !s.caughtUp:
 		m.backlog += took + s.pause
 	case s.pause == 0:
-		now, then := took.Seconds(), max(took+s.spread-(window-1)*held.AdvisedLinger, 0).Seconds()
+		now, then := took.Seconds(), max(took+s.spread-(window-1)*slowproducer.AdvisedLinger, 0).Seconds()
 		m.idle, m.saved = m.idle+took, m.saved+(now*now-then*then)/2
 	}
 }
 
 // add counts a request, which raises the records in flight from before to after.
-func (m *measure) add(batches []*Batch, before, after int, l held.Library) {
+func (m *measure) add(batches []*Batch, before, after int, l slowproducer.Library) {
 	m.requests, m.batches, m.records = m.requests+1, m.batches+len(batches), m.records+after-before
 	for _, b := range batches {
 		m.bytes, m.largest, m.compressed = m.bytes+len(b.Bytes), max(m.largest, len(b.Bytes)), m.compressed || b.Bytes.Codec() != 0
@@ -65,49 +65,49 @@ func (m *measure) add(batches []*Batch, before, after int, l held.Library) {
 		hash := b.Partition.Topic[0] + byte(b.Partition.Index)
 		m.partitions[hash/64] |= 1 << (hash % 64)
 	}
-	m.mostRecords = max(m.mostRecords, after)
-	if near := bufferOf(l, m.mostRecords) * 9 / 10; before < near && after >= near {
+	m.maxRecords = max(m.maxRecords, after)
+	if near := bufferOf(l, m.maxRecords) * 9 / 10; before < near && after >= near {
 		m.filled++
 	}
 }
 
 // bufferOf returns how many records a library buffers by default, if it has had exactly so many in flight and never more. Otherwise it is 0.
-func bufferOf(l held.Library, most int) int {
-	if (l == held.Librdkafka && most == 100_000) || (l == held.FranzGo && (most == 10_000 || most == 50_000)) { // by version
+func bufferOf(l slowproducer.Library, most int) int {
+	if (l == slowproducer.Librdkafka && most == 100_000) || (l == slowproducer.FranzGo && (most == 10_000 || most == 50_000)) { // by version
 		return most
 	}
 	return 0
 }
 
 // judge returns what has held the client back during the measurement, or nil. In doubt it names nothing.
-func (f *flow) judge(now time.Duration) *held.Producer {
+func (f *flow) judge(now time.Duration) *slowproducer.Producer {
 	m := &f.measure
 	took, partitions := now-m.from, 0
 	for _, word := range m.partitions {
 		partitions += bits.OnesCount64(word)
 	}
-	p := held.Producer{Bytes: int64(float64(m.bytes) / took.Seconds())}
+	p := slowproducer.Producer{Bytes: int64(float64(m.bytes) / took.Seconds())}
 	mostly := func(d time.Duration) bool {
 		return m.stalls >= leastStalls && d >= took/2 && m.bytes/m.requests <= largeRequest
 	}
 	turn := took * time.Duration(partitions) / time.Duration(m.requests)
-	gain := (time.Duration(m.saved/took.Seconds()*float64(time.Second)) - held.AdvisedLinger/2).Truncate(10 * time.Millisecond)
-	full := m.filled >= leastStalls && bufferOf(f.library, m.mostRecords) > 0
+	gain := (time.Duration(m.saved/took.Seconds()*float64(time.Second)) - slowproducer.AdvisedLinger/2).Truncate(10 * time.Millisecond)
+	full := m.filled >= leastStalls && bufferOf(f.library, m.maxRecords) > 0
 	switch {
-	case full && ((f.library == held.Librdkafka && f.limit > window) || m.bytes/m.filled <= window*largeRequest):
-		p.Cause, p.Possible = held.Buffer, 2*p.Bytes
-	case f.library == held.Librdkafka:
+	case full && ((f.library == slowproducer.Librdkafka && f.limit > window) || m.bytes/m.filled <= window*largeRequest):
+		p.Cause, p.Possible = slowproducer.Buffer, 2*p.Bytes
+	case f.library == slowproducer.Librdkafka:
 		// With idempotence, it mostly has one request in flight for a partition, so a linger helps only if partitions share the five.
 		// With a linger that fits, no batch stays open for much longer than a turn.
 		if f.limit != window || partitions <= window || !mostly(m.stalled) || m.longest < turn.Milliseconds()*7/2 {
 			return nil
 		}
-		p.Cause, p.Wait = held.Partitions, turn
-	case mostly(m.backlog) && m.fullBatches(f.limit) && f.library != held.FranzGo && f.library != held.Sarama: // their defaults are large
+		p.Cause, p.Wait = slowproducer.Partitions, turn
+	case mostly(m.backlog) && m.fullBatches(f.limit) && f.library != slowproducer.FranzGo && f.library != slowproducer.Sarama: // their defaults are large
 		// Large batches seldom fill a request exactly.
-		p.Cause, p.Possible = held.Batches, int64(float64(m.requests)*held.AdvisedRequest*3/4/took.Seconds())
+		p.Cause, p.Possible = slowproducer.Batches, int64(float64(m.requests)*slowproducer.AdvisedRequest*3/4/took.Seconds())
 	case mostly(m.idle) && f.limit == window && gain >= leastGain:
-		p.Cause, p.Wait = held.Linger, gain
+		p.Cause, p.Wait = slowproducer.Linger, gain
 	default:
 		return nil
 	}
@@ -136,12 +136,12 @@ type HeldBack struct {
 }
 
 type finding struct {
-	held.Producer
+	slowproducer.Producer
 	at time.Time
 }
 
 // note replaces what is known about a connection. A nil HeldBack notes nothing.
-func (h *HeldBack) note(f *flow, p *held.Producer) {
+func (h *HeldBack) note(f *flow, p *slowproducer.Producer) {
 	if h == nil {
 		return
 	}
@@ -158,8 +158,8 @@ func (h *HeldBack) note(f *flow, p *held.Producer) {
 }
 
 // Producers returns the busiest ones. A producer stays for at most two measurements after it has fallen silent.
-func (h *HeldBack) Producers() []held.Producer {
-	var all []held.Producer
+func (h *HeldBack) Producers() []slowproducer.Producer {
+	var all []slowproducer.Producer
 	h.mu.Lock()
 	for f, found := range h.found {
 		if time.Since(found.at) > 2*measureFor {
@@ -169,6 +169,6 @@ func (h *HeldBack) Producers() []held.Producer {
 		}
 	}
 	h.mu.Unlock()
-	all = held.Merge(all)
-	return all[:min(len(all), held.MaxOfAgent)]
+	all = slowproducer.Merge(all)
+	return all[:min(len(all), slowproducer.MaxOfAgent)]
 }

@@ -6,23 +6,25 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 )
 
-func librdkafka(m *model) { m.software, m.single, m.batch = "librdkafka", true, held.AdvisedRequest }
+func librdkafka(m *model) {
+	m.software, m.single, m.batch = "librdkafka", true, slowproducer.AdvisedRequest
+}
 
 // A producer that is named gains at least what is promised, and is no longer named when it has followed the advice.
 func TestHeldBackProducersGainWhatIsPromised(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		cause  held.Cause
+		cause  slowproducer.Cause
 		change func(*model)
 	}{
-		{"franz-go", held.Linger, func(m *model) { m.software, m.linger, m.batch = "kgo", 10*ms, held.AdvisedRequest }},
-		{"librdkafka with idempotence", held.Partitions, librdkafka},
-		{"Java", held.Batches, func(m *model) { m.partitions, m.size, m.rate, m.buffer = 2, 4000, 6500, 8000 }},
-		{"one request in flight", held.Batches, func(m *model) { m.software, m.partitions, m.limit, m.rate, m.buffer = "aiokafka", 1, 1, 9000, 9000 }},
-		{"small records", held.Buffer, func(m *model) { advised(m); m.software, m.size, m.rate, m.buffer = "kgo", 20, 135_000, 10_000 }},
+		{"franz-go", slowproducer.Linger, func(m *model) { m.software, m.linger, m.batch = "kgo", 10*ms, slowproducer.AdvisedRequest }},
+		{"librdkafka with idempotence", slowproducer.Partitions, librdkafka},
+		{"Java", slowproducer.Batches, func(m *model) { m.partitions, m.size, m.rate, m.buffer = 2, 4000, 6500, 8000 }},
+		{"one request in flight", slowproducer.Batches, func(m *model) { m.software, m.partitions, m.limit, m.rate, m.buffer = "aiokafka", 1, 1, 9000, 9000 }},
+		{"small records", slowproducer.Buffer, func(m *model) { advised(m); m.software, m.size, m.rate, m.buffer = "kgo", 20, 135_000, 10_000 }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			before := java(c.change)
@@ -31,9 +33,9 @@ func TestHeldBackProducersGainWhatIsPromised(t *testing.T) {
 				t.Fatalf("named %+v", named)
 			}
 			p, after := named[0], java(c.change)
-			if advised(after); c.cause == held.Buffer {
+			if advised(after); c.cause == slowproducer.Buffer {
 				after.buffer = 500_000
-			} else if c.cause == held.Partitions {
+			} else if c.cause == slowproducer.Partitions {
 				var linger int64
 				if _, err := fmt.Sscanf(p.Settings()[0], "linger.ms=%d", &linger); err != nil {
 					t.Fatal(err)
@@ -46,7 +48,7 @@ func TestHeldBackProducersGainWhatIsPromised(t *testing.T) {
 			worst := func(m *model) time.Duration { return m.took[len(m.took)-1] }
 			t.Logf("%+v: %d to %d B/s, median %v to %v, worst %v to %v", p, before.bytesASecond(), after.bytesASecond(), before.median(), after.median(),
 				worst(before), worst(after))
-			if (c.cause == held.Linger && after.median() > before.median()-p.Wait) || (c.cause == held.Partitions && worst(after) > worst(before)/2) ||
+			if (c.cause == slowproducer.Linger && after.median() > before.median()-p.Wait) || (c.cause == slowproducer.Partitions && worst(after) > worst(before)/2) ||
 				after.bytesASecond() < p.Possible*9/10 {
 				t.Error("the gain is less than promised")
 			}
@@ -80,9 +82,9 @@ func TestHeldBackIsBoundedAndExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var h HeldBack
 		for i := range int64(100) {
-			h.note(new(flow), &held.Producer{ClientID: fmt.Sprint(i / 2), Cause: held.Batches, Bytes: i})
+			h.note(new(flow), &slowproducer.Producer{ClientID: fmt.Sprint(i / 2), Cause: slowproducer.Batches, Bytes: i})
 		}
-		if all := h.Producers(); len(all) != held.MaxOfAgent || all[0].ClientID != "49" || all[0].Bytes != 98+99 {
+		if all := h.Producers(); len(all) != slowproducer.MaxOfAgent || all[0].ClientID != "49" || all[0].Bytes != 98+99 {
 			t.Errorf("%+v", all)
 		}
 		time.Sleep(2*measureFor + 1)

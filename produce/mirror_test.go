@@ -18,7 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 	"github.com/isthmusdata/isthmus/internal/schema"
-	"github.com/isthmusdata/isthmus/internal/schema/noted"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -89,7 +89,7 @@ func TestMirroredRowsGetTheirOwnAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, nil)
 		stale, typed := rowOf(1, 5, 2, 1), rowOf(0, 7, 2, 1)
-		r.seq.refuse[stale.Partition], typed.Tags.Values = mirroring.Stale, noted.List(tagged(0, ""))
+		r.seq.refuse[stale.Partition], typed.Tags.Values = mirroring.Stale, tagset.List(tagged(0, ""))
 		r.bucket.fault = func(int, string) (error, error) { return objstore.ErrInvalid, nil }
 		if got := r.mirror(typed); got[0] != kafka.KafkaStorageError {
 			t.Errorf("an abandoned row: %v", got)

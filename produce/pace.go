@@ -3,7 +3,7 @@ package produce
 import (
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 )
 
 // A client without linger uses up its five requests right after its answers. Its later records wait in the client until the next
@@ -27,7 +27,7 @@ const paceIntervals = 50
 // Only Java's client is known to fill its batches during a pause. librdkafka ignores it, and franz-go holds back requests that it has
 // built already. A client with a backlog gains nothing, and would lose throughput if it missed a segment.
 func (f *flow) decidePace(now time.Duration, batches []*Batch) {
-	if !f.cfg.Pace || f.library != held.Java {
+	if !f.cfg.Pace || f.library != slowproducer.Java {
 		return
 	}
 	p, s := &f.pace, &f.stall

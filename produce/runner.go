@@ -158,9 +158,9 @@ var (
 	errFull    = errors.New("the agent's memory is full of batches that cannot be stored")
 )
 
-// submit passes batches to the writer, in the order of the calls. Without free memory it waits, at most for patience. The
+// submit passes batches to the writer, in the order of the calls. Without free memory it waits, at most for timeout. The
 // socket is not read meanwhile.
-func (r *Runner) submit(ctx context.Context, patience time.Duration, batches []*Batch) error {
+func (r *Runner) submit(ctx context.Context, timeout time.Duration, batches []*Batch) error {
 	var few [2]claim
 	claims := few[:0]
 	for _, b := range batches {
@@ -169,7 +169,7 @@ func (r *Runner) submit(ctx context.Context, patience time.Duration, batches []*
 	r.mu.Lock()
 	if !r.stopped && !r.pending.fits(claims) {
 		began := time.Now()
-		if err := r.await(ctx, patience, claims); err != nil {
+		if err := r.await(ctx, timeout, claims); err != nil {
 			return err
 		}
 		waited := time.Since(began) // the same for all, so that a mirrored row expires as a whole
@@ -205,10 +205,10 @@ func (r *Runner) enqueue(claims []claim, batches ...*Batch) error {
 }
 
 // await waits until claims fit. The caller holds mu. await returns with mu unlocked if and only if it returns an error.
-func (r *Runner) await(ctx context.Context, patience time.Duration, claims []claim) error {
+func (r *Runner) await(ctx context.Context, timeout time.Duration, claims []claim) error {
 	began := time.Now()
 	defer func() { r.m.blocked.Observe(time.Since(began).Seconds()) }()
-	timer := time.NewTimer(r.cfg.patience(patience))
+	timer := time.NewTimer(r.cfg.timeout(timeout))
 	defer timer.Stop()
 	for !r.stopped && !r.pending.fits(claims) {
 		if r.freed == nil {

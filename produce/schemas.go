@@ -2,8 +2,8 @@ package produce
 
 import (
 	"github.com/isthmusdata/isthmus/internal/record"
-	"github.com/isthmusdata/isthmus/internal/schema/noted"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -11,13 +11,13 @@ import (
 // This file takes the schemas that records name to the commit that places them (I19).
 
 // walk checks the records of a batch, and returns their tags. value may be nil; see record.Visitor.
-func (h *Handler) walk(b record.Batch, t *topic.Topic, now int64, value func(int32, []byte, []byte)) (noted.Tags, *refusal) {
-	c := h.collectors.Get().(*noted.Collector)
+func (h *Handler) walk(b record.Batch, t *topic.Topic, now int64, value func(int32, []byte, []byte)) (tagset.Tags, *refusal) {
+	c := h.collectors.Get().(*tagset.Collector)
 	defer h.collectors.Put(c)
 	v := c.Begin(t)
 	v.Value = value
 	if bad := checkEach(h.checker, b, t, now, v); bad != nil {
-		return noted.Tags{}, bad
+		return tagset.Tags{}, bad
 	}
 	tags, dropped := c.End()
 	if dropped > 0 {
@@ -27,7 +27,7 @@ func (h *Handler) walk(b record.Batch, t *topic.Topic, now int64, value func(int
 }
 
 // addNoted adds a batch to a segment, in a row that has room for its tags.
-func addNoted(to *segment.Builder, rows *noted.Rows, b *Batch) {
+func addNoted(to *segment.Builder, rows *tagset.Rows, b *Batch) {
 	if b.row = to.RowFor(b.Partition, b.Bytes); !rows.Add(b.row, b.Tags) {
 		to.EndRow(b.Partition)
 		b.row = to.RowFor(b.Partition, b.Bytes)

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 	"github.com/isthmusdata/isthmus/internal/relay"
 	"github.com/isthmusdata/isthmus/internal/schema"
-	"github.com/isthmusdata/isthmus/internal/schema/noted"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -76,7 +76,7 @@ func TestI19RelayedBatchesKeepTheirTags(t *testing.T) {
 	answers := make(chan relay.Answer, 1)
 	r.handler.AcceptRelayed(t.Context(), relay.Batch{
 		Topic: "events", Partition: topic.Partition{Topic: topic.ID{1}}, Patience: time.Minute, Bytes: batchWith(tagged(0, "")),
-		Tags: noted.Tags{Values: noted.List(tagged(0, ""))},
+		Tags: tagset.Tags{Values: tagset.List(tagged(0, ""))},
 	}, func(a relay.Answer) { answers <- a })
 	if a := <-answers; !slices.Equal(r.notedIDs(), []uint32{schema.FirstID}) {
 		t.Errorf("%+v, with the ids %v", a, r.notedIDs())

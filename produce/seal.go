@@ -5,7 +5,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/record"
-	"github.com/isthmusdata/isthmus/internal/schema/noted"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -46,7 +46,7 @@ const limitedBytes = 12 << 20
 // seal gives the oldest open batches a sequence and starts their upload.
 func (w *Writer) seal(s *share) {
 	s.noteFlush(w.now.At, &w.cfg)
-	var tags noted.Rows
+	var tags tagset.Rows
 	batches, b := w.gather(s, &tags)
 	id := segment.ID{Incarnation: w.session.Incarnation, Session: w.session.ID, Sequence: s.next}
 	sealed, err := b.Finish(id)
@@ -83,7 +83,7 @@ func (w *Writer) giveUpAt(batches []*Batch) time.Duration {
 }
 
 // gather takes the batches of one segment from the front of the open one.
-func (w *Writer) gather(s *share, tags *noted.Rows) ([]*Batch, *segment.Builder) {
+func (w *Writer) gather(s *share, tags *tagset.Rows) ([]*Batch, *segment.Builder) {
 	b := segment.NewBuilder(w.session.Cluster, s.name)
 	open := s.open.batches
 	n, bytes, spans, most := 0, 0, 0, w.cfg.FlushBytes

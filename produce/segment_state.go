@@ -3,7 +3,7 @@ package produce
 import (
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/schema/noted"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -33,7 +33,7 @@ type sealedSegment struct {
 	state    segState
 	batches  []*Batch
 	sealed   *segment.Sealed
-	tags     noted.Rows
+	tags     tagset.Rows
 	size     int // bytes
 	left     int // batches that are not left out and not answered
 	sealedAt time.Duration

@@ -15,15 +15,15 @@ import (
 
 // changes gives the calls that change something their IDs. See package dedup.
 type changes struct {
-	patience time.Duration // for a call without a deadline
-	began    time.Time     // when the clock of ids was 0
+	timeout time.Duration // for a call without a deadline
+	began   time.Time     // when the clock of ids was 0
 
 	mu  sync.Mutex
 	ids *dedup.Caller
 }
 
-func newChanges(patience time.Duration) *changes {
-	return &changes{patience: patience, began: time.Now(), ids: dedup.NewCaller(rand.Uint64())}
+func newChanges(timeout time.Duration) *changes {
+	return &changes{timeout: timeout, began: time.Now(), ids: dedup.NewCaller(rand.Uint64())}
 }
 
 // change is a call that changes something. A nil change is a call that changes nothing.
@@ -36,7 +36,7 @@ type change struct {
 // begin starts a call that ends with ctx. The caller must call end.
 func (c *changes) begin(ctx context.Context) *change {
 	now := time.Since(c.began)
-	x := &change{of: c, until: now + c.patience}
+	x := &change{of: c, until: now + c.timeout}
 	if deadline, ok := ctx.Deadline(); ok {
 		x.until = deadline.Sub(c.began)
 	}

@@ -111,9 +111,9 @@ func (s *CommitStream) Close() error {
 
 // open opens a stream and waits for the leader's header. The stream uses ctx, so only the wait has a timeout.
 func (c *Client) open(ctx context.Context, method string, try func(context.Context, node) (grpc.ClientStream, error)) error {
-	patience, cancel := context.WithTimeoutCause(ctx, c.config.Patience, fmt.Errorf("%w after %s", ErrUnavailable, c.config.Patience))
+	bounded, cancel := context.WithTimeoutCause(ctx, c.config.Patience, fmt.Errorf("%w after %s", ErrUnavailable, c.config.Patience))
 	defer cancel()
-	return c.do(patience, method, alwaysInAnySession, func(attempt context.Context, n node, trailer *metadata.MD) error {
+	return c.do(bounded, method, alwaysInAnySession, func(attempt context.Context, n node, trailer *metadata.MD) error {
 		return c.openAt(ctx, attempt, n, trailer, try)
 	})
 }

@@ -16,8 +16,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
-	"github.com/isthmusdata/isthmus/internal/kafka/held"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
+	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -42,7 +42,7 @@ type Hooks struct {
 	// Faults returns the shares that the agent can't use at the moment. It may be nil.
 	Faults func() []ShareFault
 	// HeldBack returns the producers that their own settings hold back. It may be nil.
-	HeldBack func() []held.Producer
+	HeldBack func() []slowproducer.Producer
 	// Listeners returns the open connections of each listener. It may be nil.
 	Listeners func() []ListenerUse
 	// LoginVersion is called after each heartbeat, and must return quickly. Logins with a lower UserLogin.Version may have ended: renew

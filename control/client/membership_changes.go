@@ -17,8 +17,8 @@ const (
 	earlyAge = 750 * time.Millisecond
 
 	// How long requests wait for a control plane that doesn't answer. The longer time outlasts an election.
-	recentPatience  = 250 * time.Millisecond
-	catchUpPatience = 2 * time.Second
+	recentTimeout  = 250 * time.Millisecond
+	catchUpTimeout = 2 * time.Second
 
 	// askedBeats is how many heartbeats a second all requests together can ask for.
 	askedBeats = 20
@@ -28,14 +28,14 @@ const (
 func (m *Membership) KeepRecent(ctx context.Context) {
 	now := time.Now()
 	m.news.ask(now.Add(-earlyAge))
-	m.news.await(ctx, now.Add(-maxAge), recentPatience)
+	m.news.await(ctx, now.Add(-maxAge), recentTimeout)
 }
 
 // CatchUp returns when the hooks have got all changes before a time. A request calls it before it is refused for good. It also returns
 // when ctx ends, or when the control plane is away: then what the agent knows must do.
 func (m *Membership) CatchUp(ctx context.Context, since time.Time) {
 	m.news.ask(since)
-	m.news.await(ctx, since, catchUpPatience)
+	m.news.await(ctx, since, catchUpTimeout)
 }
 
 // news tracks how recent the agent's last heartbeat is.
@@ -62,9 +62,9 @@ func (n *news) ask(since time.Time) {
 	}
 }
 
-// await waits for the answer to a heartbeat that has begun since a time. The patience counts from the first request that waited in vain,
+// await waits for the answer to a heartbeat that has begun since a time. The timeout counts from the first request that waited in vain,
 // so an outage delays a connection once, and not each of its requests.
-func (n *news) await(ctx context.Context, since time.Time, patience time.Duration) {
+func (n *news) await(ctx context.Context, since time.Time, timeout time.Duration) {
 	for {
 		n.mu.Lock()
 		if n.known.After(since) {
@@ -74,7 +74,7 @@ func (n *news) await(ctx context.Context, since time.Time, patience time.Duratio
 		if n.answered == nil {
 			n.answered, n.waiting = make(chan struct{}), time.Now()
 		}
-		answered, left := n.answered, patience-time.Since(n.waiting)
+		answered, left := n.answered, timeout-time.Since(n.waiting)
 		n.mu.Unlock()
 		if left <= 0 {
 			return

@@ -77,7 +77,7 @@ func TestRequestsWaitOnceForAnAbsentControlPlane(t *testing.T) {
 			m.KeepRecent(t.Context())
 			m.CatchUp(t.Context(), time.Now().Add(-time.Nanosecond))
 		}
-		if waited := time.Since(began); waited != catchUpPatience {
+		if waited := time.Since(began); waited != catchUpTimeout {
 			t.Errorf("100 requests waited for %s", waited)
 		}
 	})

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 )
 
 // Status describes the control plane.
@@ -85,9 +85,9 @@ type Agent struct {
 	NodeID       int32
 	KafkaAddress string
 	Version      string
-	Throughput   *Throughput     // nil: see Status
-	Faults       []ShareFault    // that the agent has reported
-	HeldBack     []held.Producer // the same
+	Throughput   *Throughput             // nil: see Status
+	Faults       []ShareFault            // that the agent has reported
+	HeldBack     []slowproducer.Producer // the same
 }
 
 // Status returns the status of one node, even if it does not lead.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 )
 
 // heldReport returns the producers that a heartbeat names.
@@ -22,10 +22,10 @@ func heldReport(hooks *Hooks) (all []*controlpb.HeldProducer) {
 }
 
 // heldOf converts the producers of a status. It leaves out causes that only later versions know.
-func heldOf(reported []*controlpb.HeldProducer) (all []held.Producer) {
+func heldOf(reported []*controlpb.HeldProducer) (all []slowproducer.Producer) {
 	for _, r := range reported {
-		p, known := held.Producer{
-			ClientID: r.GetClientId(), Software: r.GetSoftware(), Cause: held.Cause(r.GetCause()),
+		p, known := slowproducer.Producer{
+			ClientID: r.GetClientId(), Software: r.GetSoftware(), Cause: slowproducer.Cause(r.GetCause()),
 			Bytes: r.GetBytesIn(), Possible: r.GetPossibleBytesIn(), Wait: time.Duration(r.GetWaitMs()) * time.Millisecond,
 		}.Bounded()
 		if known {

@@ -98,8 +98,8 @@ func (s *WatchStream) endIfSilent(n node, all *nodes) {
 	}
 }
 
-// followerPatience limits the attempt to open a watch at a follower.
-const followerPatience = 2 * time.Second
+// followerTimeout limits the attempt to open a watch at a follower.
+const followerTimeout = 2 * time.Second
 
 // openAtFollower tries one node that does not lead. It reports whether the stream is open.
 func (c *Client) openAtFollower(ctx context.Context, try func(context.Context, node) (grpc.ClientStream, error)) bool {
@@ -107,7 +107,7 @@ func (c *Client) openAtFollower(ctx context.Context, try func(context.Context, n
 	if !ok || c.ensure(ctx) != nil {
 		return false
 	}
-	attempt, cancel := context.WithTimeout(ctx, followerPatience)
+	attempt, cancel := context.WithTimeout(ctx, followerTimeout)
 	defer cancel()
 	err := n.ready(attempt, searchTimeout) // it is often the leader that has just gone
 	if err == nil {

@@ -99,8 +99,8 @@ func Choose(c *Config, runs []Run, now, memory int64) (fresh, merged []Task) {
 	return chooseNew(c, small, now, memory), chooseMerged(c, again, now, memory)
 }
 
-// mostTasks bounds the tasks for segments that are compacted together. Later surveys find the rest of a long backlog.
-const mostTasks = 1000
+// maxTasks bounds the tasks for segments that are compacted together. Later surveys find the rest of a long backlog.
+const maxTasks = 1000
 
 // chooseNew chooses new segments. A new segment has records of all partitions that its writer serves, and should be read
 // once and as a whole. So segments whose writers serve the same partitions are compacted together.
@@ -116,7 +116,7 @@ func chooseNew(c *Config, runs []Run, now, memory int64) (tasks []Task) {
 		if now-oldest >= c.Wait.Milliseconds() && entries >= c.Least {
 			n = (bytes + memory - 1) / memory
 		}
-		n = min(n, mostTasks)
+		n = min(n, maxTasks)
 		// A worker holds only part of a long backlog at a time. Each task gets an equal part of the time.
 		span := float64(newest-oldest+1) * min(1, float64(n*memory)/float64(bytes)) / float64(max(n, 1))
 		for i := range n {

@@ -133,7 +133,7 @@ func TestValidateNamesEveryFault(t *testing.T) {
 func TestTasksAreBounded(t *testing.T) {
 	c := Default()
 	fresh, _ := Choose(&c, []Run{run(0, 1, 1<<40, 60)}, now, 1<<10)
-	if len(fresh) != mostTasks || (fresh[0].After >= fresh[0].Until && fresh[len(fresh)-1].Until > now) {
-		t.Errorf("%d tasks, the last until %d, wanted %d", len(fresh), fresh[len(fresh)-1].Until, mostTasks)
+	if len(fresh) != maxTasks || (fresh[0].After >= fresh[0].Until && fresh[len(fresh)-1].Until > now) {
+		t.Errorf("%d tasks, the last until %d, wanted %d", len(fresh), fresh[len(fresh)-1].Until, maxTasks)
 	}
 }

@@ -29,8 +29,8 @@ func (l *Log) Due(c *Config, now int64) bool {
 	return waited >= l.MaxLag || (waited >= c.Wait.Milliseconds() && float64(l.Dirty) >= l.DirtyRatio*float64(l.Bytes))
 }
 
-// mostLogs bounds the partitions of a task.
-const mostLogs = 1000
+// maxLogs bounds the partitions of a task.
+const maxLogs = 1000
 
 // ChooseLogs divides partitions that need a log compaction into tasks. A task has several small partitions, whose records become one segment.
 func ChooseLogs(c *Config, logs []Log, now int64) (tasks []Task) {
@@ -38,7 +38,7 @@ func ChooseLogs(c *Config, logs []Log, now int64) (tasks []Task) {
 	bytes, entries := int64(0), 0
 	for i := range logs {
 		l := &logs[i]
-		if len(t.Runs) == mostLogs || (len(t.Runs) > 0 && (bytes+l.Bytes > c.TaskBytes || entries+l.Entries > MaxInputs)) {
+		if len(t.Runs) == maxLogs || (len(t.Runs) > 0 && (bytes+l.Bytes > c.TaskBytes || entries+l.Entries > MaxInputs)) {
 			tasks = append(tasks, t)
 			t, bytes, entries = Task{}, 0, 0
 		}

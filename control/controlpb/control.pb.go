@@ -4911,7 +4911,7 @@ func (x *ShareFault) GetReason() string {
 	return ""
 }
 
-// HeldProducer is a client that its own settings hold back. See internal/kafka/held.
+// HeldProducer is a client that its own settings hold back. See internal/kafka/slowproducer.
 type HeldProducer struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	ClientId        string                 `protobuf:"bytes,1,opt,name=client_id,json=clientId,proto3" json:"client_id,omitempty"`

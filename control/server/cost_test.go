@@ -42,7 +42,7 @@ const (
 	memoryPerByte, memoryBase = 128, 4 << 20 // allocated by both sides
 	holdPerByte, holdBase     = 8, 1 << 20   // allocated in one hold of the state's lock
 	logPerByte, logBase       = 8, 4 << 10   // of commands, which all nodes store and apply under the lock
-	mostLogged                = 2 << 20      // for one long text of a caller without admin
+	maxLogged                 = 2 << 20      // for one long text of a caller without admin
 	floodPerByte              = 16           // memory for a list of empty entries, which must be refused before it is decoded
 	planBase                  = 3 << 20      // is added for Plan, which returns up to control.MaxPlanLocations of a partition
 )
@@ -190,7 +190,7 @@ func (w *costBed) checkField(m protoreflect.MethodDescriptor, caller string, p f
 			try(x)
 		}
 		if w.logged.Load() > 400<<10 {
-			try(filling{text: mostLogged + 1, different: true})
+			try(filling{text: maxLogged + 1, different: true})
 		}
 	}
 	for _, different := range []bool{false, true} {
@@ -233,7 +233,7 @@ func (w *costBed) check(m protoreflect.MethodDescriptor, caller, what string, re
 		err = w.call(m, caller, request)
 		memory, hold, logged := allocated()-before, w.hold.Load(), w.logged.Load()
 		if memory <= perByte*size+memoryBase+seen && hold <= holdPerByte*size+holdBase+seen &&
-			(caller == "ops" || (logged <= logPerByte*size+logBase && (size <= mostLogged || logged <= mostLogged))) {
+			(caller == "ops" || (logged <= logPerByte*size+logBase && (size <= maxLogged || logged <= maxLogged))) {
 			return status.Code(err)
 		}
 		over = fmt.Sprintf("%d KiB cost %d KiB of memory, %d KiB in one hold of the lock and %d KiB in the log", size>>10, memory>>10, hold>>10, logged>>10)

@@ -19,9 +19,9 @@ const (
 	finishedEntryBytes = 160
 	// orphansAtOnce is how many orphans one command queues.
 	orphansAtOnce = 5_000
-	// A compaction gets between leastMerged and mostMerged bytes of new segments, whatever memory its worker has. The result
+	// A compaction gets between leastMerged and maxMerged bytes of new segments, whatever memory its worker has. The result
 	// must fit into one segment.
-	leastMerged, mostMerged = 16 << 20, 1 << 30
+	leastMerged, maxMerged = 16 << 20, 1 << 30
 	// cutRules are the first rules under which a logged range has its cut. An earlier node would stop at that field.
 	cutRules = 10
 )
@@ -74,7 +74,7 @@ func (s *service) leaseTask(ctx context.Context, session uint64, due control.Tas
 func (s *service) leaseCompaction(ctx context.Context, r *controlpb.LeaseRequest) (*controlpb.LeaseResponse, error) {
 	s.compacting.Lock()
 	defer s.compacting.Unlock()
-	memory := min(max(r.GetMemory(), leastMerged), mostMerged)
+	memory := min(max(r.GetMemory(), leastMerged), maxMerged)
 	share, chosen, runs := s.compactions.Next(s.node.Peek, control.Worker{
 		Session: r.GetSession(), Memory: memory, Logs: r.GetLogCompactions(), Erases: r.GetErases(), Skip: r.GetSkip(),
 	}, s.node.Now())

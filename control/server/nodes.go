@@ -153,16 +153,16 @@ func (s *service) Transfer(ctx context.Context, r *controlpb.TransferRequest) (*
 	return &controlpb.TransferResponse{Leader: s.node.Leader().ID}, nil
 }
 
-// oncePatience is how long a transfer waits for requests that must not be repeated.
-const oncePatience = 5 * time.Second
+// onceTimeout is how long a transfer waits for requests that must not be repeated.
+const onceTimeout = 5 * time.Second
 
 // transfer makes another node the leader after all requests that must not be repeated have finished.
 func (s *service) transfer(ctx context.Context, to string) error {
-	patience := oncePatience
+	timeout := onceTimeout
 	if end, ok := ctx.Deadline(); ok {
-		patience = min(patience, time.Until(end)/2) // the transfer needs the rest
+		timeout = min(timeout, time.Until(end)/2) // the transfer needs the rest
 	}
-	ended, cancel := context.WithTimeout(ctx, patience)
+	ended, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	s.once.pause(ended)
 	defer s.once.resume()

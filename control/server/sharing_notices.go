@@ -25,8 +25,8 @@ type notices struct {
 }
 
 // The leader looks for notices every noticeTicks ticks, a minute by default, and after a change of the access config. After a failure it
-// waits two ticks, and then twice as long each time, up to mostNoticeTicks.
-const noticeTicks, mostNoticeTicks = 120, 1200
+// waits two ticks, and then twice as long each time, up to maxNoticeTicks.
+const noticeTicks, maxNoticeTicks = 120, 1200
 
 func checkWebhook(address string) error {
 	if err := webhook.Check(address); err != nil && address != "" {
@@ -50,7 +50,7 @@ func (s *service) runNotices(ctx context.Context) {
 			pause = 1
 			s.notices.fault.Store(nil)
 		default:
-			pause = min(2*pause, mostNoticeTicks)
+			pause = min(2*pause, maxNoticeTicks)
 			changed, wait = nil, pause
 			s.notices.fault.Store(new(err.Error()))
 			s.log.Warn("a notice was not sent, trying again", "error", err)
@@ -137,12 +137,12 @@ func (s *service) noticeOf(n control.Notice) noticeMessage {
 	}
 }
 
-// mostAgentEnds is how many ends of grants a heartbeat carries.
-const mostAgentEnds = 10
+// maxAgentEnds is how many ends of grants a heartbeat carries.
+const maxAgentEnds = 10
 
 // endingGrants returns what an agent needs for its metric. That is how a group learns of an end without access to the control node's metrics.
 func endingGrants(st *control.State, group string, now int64) (grants []*controlpb.Grant) {
-	for _, e := range st.GrantEndsOf(group, now, mostAgentEnds) {
+	for _, e := range st.GrantEndsOf(group, now, maxAgentEnds) {
 		if !e.GetUnasked() {
 			grants = append(grants, &controlpb.Grant{Name: e.GetGrant().GetName(), Share: e.GetGrant().GetShare(), Until: e.GetGrant().GetUntil()})
 		}

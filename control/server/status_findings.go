@@ -98,8 +98,8 @@ func (s *service) warnings() []string {
 	return append(problems, others...)
 }
 
-// mostWarnings is how many warnings of one kind status shows.
-const mostWarnings = 10
+// maxWarnings is how many warnings of one kind status shows.
+const maxWarnings = 10
 
 // fewWarnings collects warnings, and formats only those that are shown.
 type fewWarnings struct {
@@ -108,7 +108,7 @@ type fewWarnings struct {
 }
 
 func (w *fewWarnings) add(format string, args ...any) {
-	if len(w.texts) == mostWarnings {
+	if len(w.texts) == maxWarnings {
 		w.more++
 		return
 	}

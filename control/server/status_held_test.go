@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 )
 
 // Each group has a budget of held-back producers, and a producer stays until its agent no longer names it.
@@ -20,22 +20,22 @@ func TestAgentsReportHeldBackProducers(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	one := held.Producer{ClientID: "app", Software: "kgo", Cause: held.Buffer, Bytes: 1, Possible: 2, Wait: 3 * time.Millisecond}
-	report := func(agent, group string, producers *[]held.Producer) *client.Membership {
+	one := slowproducer.Producer{ClientID: "app", Software: "kgo", Cause: slowproducer.Buffer, Bytes: 1, Possible: 2, Wait: 3 * time.Millisecond}
+	report := func(agent, group string, producers *[]slowproducer.Producer) *client.Membership {
 		m := client.NewMembership(b.dial(), client.LoginRequest{Agent: agent, Group: group, Roles: []string{control.RoleProduce}}, client.Hooks{
-			Granted: func(client.Grant) {}, Ended: func(uint64) {}, Seeds: func([]string) {}, HeldBack: func() []held.Producer { return *producers },
+			Granted: func(client.Grant) {}, Ended: func(uint64) {}, Seeds: func([]string) {}, HeldBack: func() []slowproducer.Producer { return *producers },
 		}, slog.New(slog.DiscardHandler))
 		_, err := m.Grant(t.Context())
 		must(t, err, m.Report(t.Context()))
 		return m
 	}
-	many := slices.Repeat([]held.Producer{{ClientID: "\xff" + strings.Repeat("é", 5000), Cause: held.Linger, Bytes: -1}}, 100)
-	for i := range held.MaxOfGroup/held.MaxOfAgent + 1 {
+	many := slices.Repeat([]slowproducer.Producer{{ClientID: "\xff" + strings.Repeat("é", 5000), Cause: slowproducer.Linger, Bytes: -1}}, 100)
+	for i := range slowproducer.MaxOfGroup/slowproducer.MaxOfAgent + 1 {
 		report(fmt.Sprint("a", i), "loud", &many)
 	}
-	few := []held.Producer{one, {Cause: "of a later version"}}
+	few := []slowproducer.Producer{one, {Cause: "of a later version"}}
 	quiet := report("b", "quiet", &few)
-	named := func(group string) (all []held.Producer) {
+	named := func(group string) (all []slowproducer.Producer) {
 		s, err := b.dial().Status(t.Context())
 		must(t, err)
 		for _, a := range s.Agents {
@@ -45,10 +45,10 @@ func TestAgentsReportHeldBackProducers(t *testing.T) {
 		}
 		return all
 	}
-	if all := named("loud"); len(all) != held.MaxOfGroup || len(all[0].ClientID) > held.MaxText || all[0].Bytes != 0 {
+	if all := named("loud"); len(all) != slowproducer.MaxOfGroup || len(all[0].ClientID) > slowproducer.MaxText || all[0].Bytes != 0 {
 		t.Errorf("%d producers: %.300v", len(all), all)
 	}
-	if all := named("quiet"); !slices.Equal(all, []held.Producer{one}) {
+	if all := named("quiet"); !slices.Equal(all, []slowproducer.Producer{one}) {
 		t.Errorf("beside a loud group: %+v", all)
 	}
 	few = nil
@@ -69,18 +69,18 @@ func TestOnlyWhoSeesAGroupSeesItsProducers(t *testing.T) {
 			claims.Match = matchHash(bound)
 		})
 		_, err := controlpb.NewMembershipServiceClient(w.connectWith(claims)).Heartbeat(ctx, &controlpb.HeartbeatRequest{
-			Session: w.agents[group].grant.Session, HeldProducers: []*controlpb.HeldProducer{{ClientId: group + "-app", Cause: string(held.Linger)}},
+			Session: w.agents[group].grant.Session, HeldProducers: []*controlpb.HeldProducer{{ClientId: group + "-app", Cause: string(slowproducer.Linger)}},
 		})
 		must(t, err)
 	}
 	for person, want := range map[string]string{"view": "lab-app shop-app", "member": "lab-app", "own": ""} {
 		s, err := w.person(person).Status(ctx)
 		must(t, err)
-		var all []held.Producer
+		var all []slowproducer.Producer
 		for _, a := range s.Agents {
 			all = append(all, a.HeldBack...)
 		}
-		if got := namesOf(all, func(p held.Producer) string { return p.ClientID }); got != want {
+		if got := namesOf(all, func(p slowproducer.Producer) string { return p.ClientID }); got != want {
 			t.Errorf("%s sees %q, want %q", person, got, want)
 		}
 	}

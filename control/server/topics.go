@@ -66,15 +66,15 @@ func (s *service) Topics(ctx context.Context, r *controlpb.TopicsRequest) (*cont
 	return answer, nil
 }
 
-// mostExpiring is how many index entries one call may count.
-const mostExpiring = 1 << 20
+// maxExpiring is how many index entries one call may count.
+const maxExpiring = 1 << 20
 
 // expiring returns nil unless the caller sees the topic's share. A grant isn't enough, so agents can't make the leader count.
 func (s *service) expiring(ctx context.Context, who control.Caller, t *topic.Topic, limit *controlpb.Retention) (count *controlpb.Expiring, err error) {
 	now := s.node.Now()
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
 		if st.Rights(who).SeesShare(t.Share) {
-			count = st.Expiring(t, limit, now, mostExpiring, visited)
+			count = st.Expiring(t, limit, now, maxExpiring, visited)
 		}
 	})
 	return count, err

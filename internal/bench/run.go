@@ -72,8 +72,8 @@ func Fetch(ctx context.Context, c Config, log *slog.Logger, progress Progress) (
 	return execute(ctx, c, log, progress, false, true)
 }
 
-// mostFill limits how long Fetch writes before it reads.
-const mostFill = 10 * time.Second
+// maxFill limits how long Fetch writes before it reads.
+const maxFill = 10 * time.Second
 
 // fill writes records to the topics, if it could create all of them.
 func fill(ctx context.Context, c Config, log *slog.Logger, progress Progress) (made []string, err error) {
@@ -83,7 +83,7 @@ func fill(ctx context.Context, c Config, log *slog.Logger, progress Progress) (m
 	if made, err = createTopics(ctx, c); err != nil || len(made) < c.Topics {
 		return made, err
 	}
-	c.For, c.Warmup, c.Delete, c.ServerPIDs = min(c.For, mostFill), 0, false, nil
+	c.For, c.Warmup, c.Delete, c.ServerPIDs = min(c.For, maxFill), 0, false, nil
 	log.Info("nothing to read yet, writing records first", "topic", c.Topic, "for", c.For)
 	result, err := Produce(ctx, c, log, progress)
 	if err == nil && !result.Sound() {

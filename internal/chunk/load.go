@@ -244,7 +244,7 @@ func (r *Reader) run(l *load) {
 	for i, e := range l.entries {
 		spans[i], e.peer = e.span, ""
 	}
-	ranges := coalesce(spans, r.cfg.CoalesceGap, l.maxJoined())
+	ranges := coalesce(spans, r.cfg.CoalesceGap, l.maxJoinedBytes())
 	done := make(chan struct{}, len(ranges))
 	for i, s := range ranges[1:] {
 		r.sched.Go(func() {
@@ -305,9 +305,9 @@ func bytesOf(entries []*entry) (n int64) {
 	return n
 }
 
-// maxJoined is the largest size up to which neighbours are read with one request. Pieces of compacted history are not joined,
+// maxJoinedBytes is the largest size up to which neighbours are read with one request. Pieces of compacted history are not joined,
 // so that all have about the same size and can use each other's buffers.
-func (l *load) maxJoined() int64 {
+func (l *load) maxJoinedBytes() int64 {
 	if l.object.ID.Compacted() {
 		return PieceBytes
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/pipeline"
-	"github.com/isthmusdata/isthmus/internal/schema/noted"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -44,7 +44,7 @@ const (
 	answerHead = 8 + 1 + 2 + 8 + 8 + 8
 	maxText    = 1 << 10
 
-	maxBatchFrame  = 1 + batchHead + math.MaxUint8 + 2*(2+noted.MaxBytes) + MaxBatch
+	maxBatchFrame  = 1 + batchHead + math.MaxUint8 + 2*(2+tagset.MaxBytes) + MaxBatch
 	maxAnswerFrame = 1 + answerHead + maxText
 )
 
@@ -59,7 +59,7 @@ type Batch struct {
 	Waited      time.Duration // how much of that has passed
 	Turn        pipeline.Turn // on the client's connection. The target gets the turn on the link, with the same Lowest
 	Punctual    bool          // its client relies on the times of the next segments
-	Tags        noted.Tags
+	Tags        tagset.Tags
 	Bytes       []byte
 }
 
@@ -95,18 +95,18 @@ func appendBatch(dst []byte, b *Batch) []byte {
 		dst = binary.BigEndian.AppendUint32(dst, uint32(min(max(d.Milliseconds(), 0), math.MaxUint32)))
 	}
 	dst = append(append(dst, flag(b.Turn.Lowest)|flag(b.Punctual)<<1, byte(len(b.Topic))), b.Topic...)
-	for _, l := range []noted.List{b.Tags.Keys, b.Tags.Values} {
+	for _, l := range []tagset.List{b.Tags.Keys, b.Tags.Values} {
 		dst = append(binary.BigEndian.AppendUint16(dst, uint16(len(l))), l...)
 	}
 	return append(dst, b.Bytes...)
 }
 
-func cutList(b []byte) (l noted.List, rest []byte, ok bool) {
+func cutList(b []byte) (l tagset.List, rest []byte, ok bool) {
 	if len(b) < 2 || len(b)-2 < int(binary.BigEndian.Uint16(b)) {
 		return "", nil, false
 	}
 	end := 2 + int(binary.BigEndian.Uint16(b))
-	l, ok = noted.Parse(b[2:end])
+	l, ok = tagset.Parse(b[2:end])
 	return l, b[end:], ok
 }
 
@@ -129,7 +129,7 @@ func parseBatch(body []byte) (Batch, error) {
 		Turn:        pipeline.Turn{Lowest: body[36]&1 != 0},
 		Punctual:    body[36]&2 != 0,
 		Topic:       string(body[batchHead:tags]),
-		Tags:        noted.Tags{Keys: keys, Values: values},
+		Tags:        tagset.Tags{Keys: keys, Values: values},
 		Bytes:       records,
 	}, nil
 }

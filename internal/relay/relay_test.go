@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/pipeline"
-	"github.com/isthmusdata/isthmus/internal/schema/noted"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -153,7 +153,7 @@ func TestBatchesAndAnswersArriveUnchanged(t *testing.T) {
 		sent := Batch{Topic: strings.Repeat("t", 249), Partition: topic.Partition{Topic: topic.ID{1, 15: 2}, Index: 3}, Transaction: 4,
 			Patience: 5 * time.Second, Waited: 6 * time.Millisecond, Bytes: bytes.Repeat([]byte{7}, MaxBatch)}
 		answers := make(chan Answer, 1)
-		sent.Turn.Lowest, sent.Tags = true, noted.Tags{Keys: "\x00id-1", Values: "\x00id-2\x010123456789abcdef"}
+		sent.Turn.Lowest, sent.Tags = true, tagset.Tags{Keys: "\x00id-1", Values: "\x00id-2\x010123456789abcdef"}
 		b.link.Send(&sent, func(a Answer) { answers <- a })
 		got := <-b.received
 		sent.Turn = new(pipeline.Link).Arrive(true)

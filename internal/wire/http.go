@@ -23,8 +23,8 @@ import (
 // of Kafka's connections apply, and Drain ends it. That is why no http.Server takes it over.
 
 const (
-	// HTTPPatience is how long a request waits for what it needs, its login included.
-	HTTPPatience = 10 * time.Second
+	// HTTPTimeout is how long a request waits for what it needs, its login included.
+	HTTPTimeout = 10 * time.Second
 
 	maxHTTPHead = maxTokenFrame + 8<<10
 	maxHTTPBody = 4 << 20
@@ -36,7 +36,7 @@ const (
 
 // HTTPHandler answers the HTTP requests of all listeners.
 type HTTPHandler interface {
-	// Answer gets a request whose client has logged in, if it must. ctx ends after HTTPPatience.
+	// Answer gets a request whose client has logged in, if it must. ctx ends after HTTPTimeout.
 	Answer(ctx context.Context, r *HTTPRequest) HTTPAnswer
 	// Refuse words the answer to a request that Answer doesn't get.
 	Refuse(status int, reason string) HTTPAnswer
@@ -176,7 +176,7 @@ func (h *httpConn) answer(r *http.Request) (HTTPAnswer, *httpRefusal) {
 	if r.Method == http.MethodHead {
 		request.Method = http.MethodGet
 	}
-	ctx, cancel := context.WithTimeout(h.ctx, HTTPPatience)
+	ctx, cancel := context.WithTimeout(h.ctx, HTTPTimeout)
 	defer cancel()
 	if h.listener.needsLogin() {
 		id, refused := h.authenticate(ctx, r)
@@ -199,7 +199,7 @@ func (h *httpConn) answer(r *http.Request) (HTTPAnswer, *httpRefusal) {
 		return HTTPAnswer{}, refused
 	}
 	request.Body = body
-	ctx, stop := context.WithTimeout(h.ctx, HTTPPatience-now.Sub(request.Read)) // the time of quotas and of the upload is the client's
+	ctx, stop := context.WithTimeout(h.ctx, HTTPTimeout-now.Sub(request.Read)) // the time of quotas and of the upload is the client's
 	defer stop()
 	return h.server.http.handler.Answer(ctx, request), nil
 }
@@ -248,7 +248,7 @@ func (h *httpConn) readBody(r *http.Request) (_ []byte, charged int64, _ *httpRe
 		_, err = body.ReadFrom(io.LimitReader(r.Body, smallHTTP+1))
 	}
 	if err == nil && body.Len() > smallHTTP {
-		ctx, cancel := context.WithTimeout(h.ctx, HTTPPatience)
+		ctx, cancel := context.WithTimeout(h.ctx, HTTPTimeout)
 		defer cancel()
 		if charged = min(bodyCopies*size, shared.memory); shared.bodies.Acquire(ctx, charged) != nil {
 			return nil, 0, httpBusy

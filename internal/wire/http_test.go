@@ -227,7 +227,7 @@ func TestANewHTTPConnectionEscapesNoQuota(t *testing.T) {
 var largeBody = with(fmt.Sprint("Content-Length: ", 2*smallHTTP)) + strings.Repeat("x", 2*smallHTTP)
 
 func TestALargeBodyWaitsForMemoryOnlyAWhile(t *testing.T) {
-	for taken, want := range map[time.Duration]string{HTTPPatience / 2: "200", 2 * HTTPPatience: "503 the agent has too many large"} {
+	for taken, want := range map[time.Duration]string{HTTPTimeout / 2: "200", 2 * HTTPTimeout: "503 the agent has too many large"} {
 		withHTTP(t, Listener{}, func(r *httpRig) {
 			if !r.http.bodies.TryAcquire(r.http.memory) {
 				r.t.Fatal("the memory is in use")

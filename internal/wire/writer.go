@@ -249,11 +249,11 @@ var tlsRecords = sync.Pool{New: func() any { return new([tlsRecord]byte) }}
 // enough to finish before its own.
 func (c *Conn) writeTLS(buffers net.Buffers, awaited func() bool) error {
 	return inRecords(buffers, func(b []byte) error {
-		patience := c.server.cfg.WriteTimeout
+		timeout := c.server.cfg.WriteTimeout
 		if awaited() {
-			patience = min(patience, c.server.cfg.StallTimeout)
+			timeout = min(timeout, c.server.cfg.StallTimeout)
 		}
-		if err := c.raw.SetWriteDeadline(time.Now().Add(patience)); err != nil {
+		if err := c.raw.SetWriteDeadline(time.Now().Add(timeout)); err != nil {
 			return err
 		}
 		_, err := c.raw.Write(b)

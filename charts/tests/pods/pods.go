@@ -33,9 +33,9 @@ import (
 )
 
 const (
-	user     = 65532 // of podSecurityContext
-	subnet   = "10.77.0."
-	patience = 2 * time.Minute
+	user    = 65532 // of podSecurityContext
+	subnet  = "10.77.0."
+	timeout = 2 * time.Minute
 )
 
 // Cluster runs pods.
@@ -422,7 +422,7 @@ func (c *Cluster) Ready(names ...string) {
 			continue
 		}
 		var why error
-		for end := time.Now().Add(patience); ; time.Sleep(50 * time.Millisecond) {
+		for end := time.Now().Add(timeout); ; time.Sleep(50 * time.Millisecond) {
 			if why = c.Get(p.ready); why == nil {
 				break
 			}

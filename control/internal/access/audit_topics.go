@@ -48,10 +48,10 @@ func (s *State) RecordTrim(e *controlpb.AuditEvent) {
 // sumTrims makes a client's trim replace its last one of that topic in the same hour, unless the archive has that or its group has changed
 // the topic since. Kafka Streams trims its repartition topics twice a minute, which would bury all other events.
 func (al *auditLog) sumTrims(e *controlpb.AuditEvent, now int64) {
-	const mostSearched, hour = 2000, 60 * base.Minute
+	const maxSearched, hour = 2000, 60 * base.Minute
 	q := &al.queues.topics
 	numbers := q.byGroup[e.GetGroup()] // none for a person
-	for _, number := range slices.Backward(numbers[max(len(numbers)-mostSearched, 0):]) {
+	for _, number := range slices.Backward(numbers[max(len(numbers)-maxSearched, 0):]) {
 		last, _ := al.events.Get(number)
 		switch {
 		case last.GetTime()/hour != now/hour:

@@ -171,10 +171,10 @@ func (b *OwnerBudget) Take(s *Reader, who Caller, share string, topics, partitio
 		}
 		b.shares[share] = size
 	}
-	mostTopics, mostPartitions := max(s.limits.MaxTopics/OwnersPart, 1), max(s.limits.MaxPartitions/OwnersPart, 1)
-	if (topics > 0 && size.topics+topics > mostTopics) || size.partitions+partitions > mostPartitions {
+	maxTopics, maxPartitions := max(s.limits.MaxTopics/OwnersPart, 1), max(s.limits.MaxPartitions/OwnersPart, 1)
+	if (topics > 0 && size.topics+topics > maxTopics) || size.partitions+partitions > maxPartitions {
 		return kafka.PolicyViolation, fmt.Sprintf("share %q has %d topics with %d partitions, and an owner can add them up to %d and %d: delete some, or ask an operator",
-			share, size.topics, size.partitions, mostTopics, mostPartitions)
+			share, size.topics, size.partitions, maxTopics, maxPartitions)
 	}
 	size.topics, size.partitions = size.topics+topics, size.partitions+partitions
 	return 0, ""

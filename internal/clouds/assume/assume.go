@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/iam/creds"
-	"github.com/isthmusdata/isthmus/internal/clouds/kept"
 	"github.com/isthmusdata/isthmus/internal/clouds/machine"
+	"github.com/isthmusdata/isthmus/internal/clouds/tokencache"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 
@@ -36,7 +36,7 @@ type Options struct {
 // Credentials are those of the identity. Their methods are safe for concurrent use.
 type Credentials struct {
 	scheme string
-	tokens kept.Tokens
+	tokens tokencache.Tokens
 }
 
 // Check reports settings that are missing.
@@ -66,9 +66,9 @@ func New(ctx context.Context, o Options) (*Credentials, error) {
 	if o.Scheme == "gs" {
 		get = w.google
 	}
-	tokens, err := kept.New(ctx, kept.Options{Of: o.Name, Share: o.Share, Role: o.Role, Metrics: o.Metrics, Log: o.Log, Clock: o.Clock}, func(ctx context.Context) (kept.Token, error) {
+	tokens, err := tokencache.New(ctx, tokencache.Options{Of: o.Name, Share: o.Share, Role: o.Role, Metrics: o.Metrics, Log: o.Log, Clock: o.Clock}, func(ctx context.Context) (tokencache.Token, error) {
 		t, err := get(ctx)
-		return kept.Token{Value: t.value, Expires: t.expires}, err
+		return tokencache.Token{Value: t.value, Expires: t.expires}, err
 	})
 	if err != nil {
 		return nil, err

@@ -7,8 +7,8 @@ import (
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/iam/policy"
-	"github.com/isthmusdata/isthmus/internal/clouds/kept"
 	"github.com/isthmusdata/isthmus/internal/clouds/machine"
+	"github.com/isthmusdata/isthmus/internal/clouds/tokencache"
 )
 
 // exchange is the audience of tokens for Azure. Tokens of Azure have it for Google, too: nobody else accepts them, unlike those with
@@ -61,7 +61,7 @@ func (w *wanted) noProof(err error, try string) *creds.Error {
 }
 
 func (w *wanted) failed(class error, text string, cause error, try string) *creds.Error {
-	return &creds.Error{Class: kept.Because(class, text), Role: w.Name, Cause: cause, Try: try}
+	return &creds.Error{Class: tokencache.Because(class, text), Role: w.Name, Cause: cause, Try: try}
 }
 
 // away is the error of a token service that didn't answer, or not as expected.

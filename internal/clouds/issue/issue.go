@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/clouds/containers"
-	"github.com/isthmusdata/isthmus/internal/clouds/kept"
+	"github.com/isthmusdata/isthmus/internal/clouds/tokencache"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 )
 
@@ -35,7 +35,7 @@ type Request struct {
 }
 
 // Token is a token with its expiry time.
-type Token = kept.Token
+type Token = tokencache.Token
 
 // Issuer issues tokens. Its methods are safe for concurrent use. Its zero value is ready to use.
 type Issuer struct {

@@ -12,9 +12,9 @@ const (
 	askInterval = 100 * time.Millisecond
 	// readInterval is how often it reads the parts that a healthy leader has added.
 	readInterval = time.Second
-	// patience is how long a leader may neither answer nor append before a standby takes over.
-	patience = 1500 * time.Millisecond
-	// maxDoublings limits how often patience doubles; see Standby.unheard.
+	// timeout is how long a leader may neither answer nor append before a standby takes over.
+	timeout = 1500 * time.Millisecond
+	// maxDoublings limits how often timeout doubles; see Standby.unheard.
 	maxDoublings = 5
 )
 
@@ -39,7 +39,7 @@ type Standby struct {
 	Saw func(Turn, Health)
 
 	turn Turn
-	// unheard counts the takeovers since a leader last answered. Each doubles the patience. Otherwise two nodes that can't reach each
+	// unheard counts the takeovers since a leader last answered. Each doubles the timeout. Otherwise two nodes that can't reach each
 	// other would replace each other without pause while the cluster is idle.
 	unheard int
 }
@@ -93,7 +93,7 @@ func (s *Standby) watch(ctx context.Context) (gone bool, err error) {
 				return true, nil
 			case moved && loaded:
 				silentSince = asked
-			case !moved && asked-silentSince >= patience<<min(s.unheard, maxDoublings):
+			case !moved && asked-silentSince >= timeout<<min(s.unheard, maxDoublings):
 				s.unheard++
 				return true, nil
 			}

@@ -252,12 +252,12 @@ func TestWhenAStandbyTakesOver(t *testing.T) {
 	}{
 		{name: "killed", before: Well, after: Refused, want: well},
 		{name: "hands over", before: Well, after: HandsOver, want: well},
-		{name: "frozen", before: Well, after: Silent, unheard: 3, want: well + patience},
-		{name: "killed before the standby started", before: Refused, after: Refused, want: patience},
+		{name: "frozen", before: Well, after: Silent, unheard: 3, want: well + timeout},
+		{name: "killed before the standby started", before: Refused, after: Refused, want: timeout},
 		{name: "stopped before the standby started", before: Refused, after: Refused, stops: true},
-		{name: "unreachable and busy", before: Refused, after: Refused, writes: true, want: well + patience},
-		{name: "resigned again", before: Resigned, after: Resigned, unheard: 2, want: patience},
-		{name: "unreachable again", before: Silent, after: Silent, unheard: 2, want: 4 * patience},
+		{name: "unreachable and busy", before: Refused, after: Refused, writes: true, want: well + timeout},
+		{name: "resigned again", before: Resigned, after: Resigned, unheard: 2, want: timeout},
+		{name: "unreachable again", before: Silent, after: Silent, unheard: 2, want: 4 * timeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			bucket := memstore.New(nil)

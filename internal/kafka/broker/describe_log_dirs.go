@@ -43,7 +43,7 @@ func (b *broker) serveLogDirs(ctx context.Context, r *wire.Request) (wire.Reply,
 		// Other clients may wait for the response even if this one is gone.
 		resp := b.logDirs(context.WithoutCancel(ctx), r)
 		resp.SetVersion(r.Version)
-		return resp.AppendTo(nil), b.mostListWork()
+		return resp.AppendTo(nil), b.maxListWork()
 	})
 	return wire.Reply{Gathered: net.Buffers{body}}, err
 }

@@ -20,16 +20,16 @@ import (
 // The control plane applies the offsets of a request in order and in one log entry, whatever its version. Retries and elections can
 // therefore neither part nor swap joined commits, and each offset is checked and counted as it would be alone.
 
-// maxJoined limits the bytes of joined requests together. It is enough for 100 commits a second of 300 partitions, at a round trip of 160 ms.
-const maxJoined = 128 << 10
+// maxJoinedBytes limits the bytes of joined requests together. It is enough for 100 commits a second of 300 partitions, at a round trip of 160 ms.
+const maxJoinedBytes = 128 << 10
 
-// mostJoined limits their number, because each is compared with all before it.
-const mostJoined = 256
+// maxJoinedRequests limits their number, because each is compared with all before it.
+const maxJoinedRequests = 256
 
 // joins reports whether next may be served together with the requests before it. One heartbeat may be among them, or it would add a
 // round trip for all behind it.
 func (b *broker) joins(taken []*wire.Request, next *wire.Request) bool {
-	if len(taken) >= mostJoined {
+	if len(taken) >= maxJoinedRequests {
 		return false
 	}
 	size := next.Size
@@ -38,7 +38,7 @@ func (b *broker) joins(taken []*wire.Request, next *wire.Request) bool {
 			return false
 		}
 	}
-	return size <= min(maxJoined, b.cfg.MaxCall)
+	return size <= min(maxJoinedBytes, b.cfg.MaxCall)
 }
 
 // compatible reports whether two requests may be served together, of which the client has sent early first.

@@ -57,7 +57,7 @@ func (b *broker) serveMetadata(ctx context.Context, r *wire.Request) (wire.Reply
 		// Other clients may wait for the response even if this one is gone.
 		resp := b.describe(context.WithoutCancel(ctx), r, new(b.ACLs.Client(r)))
 		resp.SetVersion(r.Version)
-		return resp.AppendTo(nil), b.mostListWork()
+		return resp.AppendTo(nil), b.maxListWork()
 	})
 	return wire.Reply{Gathered: net.Buffers{body}}, err
 }

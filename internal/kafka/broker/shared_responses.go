@@ -23,12 +23,12 @@ type sharedAnswer struct {
 	body []byte
 }
 
-// buildFunc builds a response. mostWork is the most processor time that it can have taken. Any time beyond that was a wait for a
+// buildFunc builds a response. maxWork is the most processor time that it can have taken. Any time beyond that was a wait for a
 // control plane that is far away or silent, and a pause for it would only delay the next response.
-type buildFunc func() (body []byte, mostWork time.Duration)
+type buildFunc func() (body []byte, maxWork time.Duration)
 
-// mostListWork is more than a slow processor needs to list all topics.
-func (b *broker) mostListWork() time.Duration {
+// maxListWork is more than a slow processor needs to list all topics.
+func (b *broker) maxListWork() time.Duration {
 	const perTopic, perPartition = 50 * time.Microsecond, 20 * time.Microsecond
 	return time.Millisecond + time.Duration(b.Topics.Len())*perTopic + time.Duration(b.Topics.partitions())*perPartition
 }
@@ -73,9 +73,9 @@ func (s *sharedResponses) run(key any, run *sharedRun, build buildFunc) {
 		}
 		s.mu.Unlock()
 		start := time.Now()
-		body, mostWork := build()
+		body, maxWork := build()
 		answer.body = body
 		close(answer.done)
-		time.Sleep(pauseFactor * min(time.Since(start), mostWork))
+		time.Sleep(pauseFactor * min(time.Since(start), maxWork))
 	}
 }

@@ -95,7 +95,7 @@ func TestI10ClientIDsAreBounded(t *testing.T) {
 	if len(c.buckets) != maxBuckets+1 {
 		t.Errorf("%d buckets for many users", len(c.buckets))
 	}
-	if c.Take(epoch.Add(2*MostWait), ProducerBytes, "bob", "app", 1); len(c.buckets) != 1 {
+	if c.Take(epoch.Add(2*MaxWait), ProducerBytes, "bob", "app", 1); len(c.buckets) != 1 {
 		t.Errorf("%d buckets after a pause", len(c.buckets))
 	}
 }

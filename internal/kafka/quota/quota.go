@@ -31,9 +31,9 @@ func (l Limits) Part(agents int, parts Parts) Limits {
 const (
 	// burst is how much may be used at once after a pause, expressed as time at the full rate.
 	burst = time.Second
-	// MostWait limits how long a client waits. Otherwise a request of many times the rate would pause its client for
+	// MaxWait limits how long a client waits. Otherwise a request of many times the rate would pause its client for
 	// longer than connections live.
-	MostWait = time.Minute
+	MaxWait = time.Minute
 )
 
 // Bucket limits one rate. The zero value has no limit.
@@ -55,7 +55,7 @@ func (b *Bucket) Set(now time.Time, rate int64) {
 	case rate <= 0 || b.rate == 0:
 		b.paid = now
 	case debt > 0:
-		b.paid = now.Add(atMost(float64(debt)*float64(b.rate)/float64(rate), MostWait))
+		b.paid = now.Add(atMost(float64(debt)*float64(b.rate)/float64(rate), MaxWait))
 	}
 	b.rate = max(rate, 0)
 }
@@ -77,8 +77,8 @@ func (b *Bucket) Take(now time.Time, n int64) time.Duration {
 	if least := now.Add(-burst); b.paid.Before(least) {
 		b.paid = least
 	}
-	b.paid = b.paid.Add(atMost(float64(n)/float64(b.rate)*float64(time.Second), 2*MostWait))
-	if most := now.Add(MostWait); b.paid.After(most) {
+	b.paid = b.paid.Add(atMost(float64(n)/float64(b.rate)*float64(time.Second), 2*MaxWait))
+	if most := now.Add(MaxWait); b.paid.After(most) {
 		b.paid = most
 	}
 	if b.used += float64(n); b.paid.After(now) && b.paid.After(b.told) {

@@ -36,16 +36,16 @@ func TestDebts(t *testing.T) {
 		n    int64
 		want time.Duration
 	}{
-		{0, 0, 0},                                // no credit yet
-		{0, 50, 500 * time.Millisecond},          // half a second's worth
-		{0, 50, time.Second},                     // and again
-		{time.Second, 0, 0},                      // paid
-		{time.Hour, 100, 0},                      // a burst, and not an hour's worth
-		{time.Hour, 10, 100 * time.Millisecond},  // nothing is left of it
-		{2 * time.Hour, 1_000_000, MostWait},     // forgiven beyond a minute
-		{2*time.Hour + time.Minute, 0, 0},        // paid
-		{2*time.Hour + 61*time.Second, 100, 0},   // a second later, a second's worth
-		{3 * time.Hour, math.MaxInt64, MostWait}, // no overflow
+		{0, 0, 0},                               // no credit yet
+		{0, 50, 500 * time.Millisecond},         // half a second's worth
+		{0, 50, time.Second},                    // and again
+		{time.Second, 0, 0},                     // paid
+		{time.Hour, 100, 0},                     // a burst, and not an hour's worth
+		{time.Hour, 10, 100 * time.Millisecond}, // nothing is left of it
+		{2 * time.Hour, 1_000_000, MaxWait},     // forgiven beyond a minute
+		{2*time.Hour + time.Minute, 0, 0},       // paid
+		{2*time.Hour + 61*time.Second, 100, 0},  // a second later, a second's worth
+		{3 * time.Hour, math.MaxInt64, MaxWait}, // no overflow
 	} {
 		if got := b.Take(start.Add(c.at), c.n); got != c.want {
 			t.Errorf("step %d: waits %s; wanted %s", i, got, c.want)

@@ -13,7 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/record"
-	"github.com/isthmusdata/isthmus/internal/schema/noted"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -31,7 +31,7 @@ type Row struct {
 	// Batches have records and no producer id. By their last offset deltas, they cover Span.Offsets offsets from Span.Base on.
 	Batches []record.Batch
 	Span    *mirrorpb.Span // without the number of the row
-	Tags    noted.Tags
+	Tags    tagset.Tags
 }
 
 // Config says where a Builder begins, and what it checks.
@@ -62,7 +62,7 @@ type Builder struct {
 	lastBytes int               // of the last row
 	misfits   *mirrorpb.Misfits // that are in no row's span yet
 	compacted bool              // offsets that are in no row's span yet lack records
-	collector noted.Collector
+	collector tagset.Collector
 }
 
 type position struct {
@@ -192,13 +192,13 @@ func sum(earlier, later *mirrorpb.Misfits) *mirrorpb.Misfits {
 }
 
 // check checks the records of a copied batch, if that is asked for. It corrects the maximum timestamp, which searches by time use.
-func (b *Builder) check(batch record.Batch) (noted.Tags, error) {
+func (b *Builder) check(batch record.Batch) (tagset.Tags, error) {
 	if b.cfg.Checker == nil {
-		return noted.Tags{}, nil
+		return tagset.Tags{}, nil
 	}
 	times, err := b.cfg.Checker.VisitSparse(batch, b.collector.Begin(&topic.Topic{Registry: b.cfg.Registry}))
 	if err != nil {
-		return noted.Tags{}, err
+		return tagset.Tags{}, err
 	}
 	if !batch.LogAppendTime() {
 		record.SetMaxTimestamp(batch, max(times.Last, -1))
@@ -209,7 +209,7 @@ func (b *Builder) check(batch record.Batch) (noted.Tags, error) {
 
 // keep adds a batch to the last row, or begins one. A gap inside a row is covered by the batch before it. One at the end isn't:
 // consumers get a marker for it, as they did at the source.
-func (b *Builder) keep(batch record.Batch, base int64, tags noted.Tags) {
+func (b *Builder) keep(batch record.Batch, base int64, tags tagset.Tags) {
 	b.bytes += len(batch)
 	from := b.taken
 	if len(b.rows) > 0 {

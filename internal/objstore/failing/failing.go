@@ -1,7 +1,7 @@
 // Package failing notices that all uploads to a store fail, or all reads, whatever the error. It doesn't change requests or their results.
 //
-// A kind of request is failing when none has succeeded for Patience since the first failure, and another one has failed then. If the
-// caller sends no more, a probe every Patience finds out. A store that works is never probed.
+// A kind of request is failing when none has succeeded for Timeout since the first failure, and another one has failed then. If the
+// caller sends no more, a probe every Timeout finds out. A store that works is never probed.
 package failing
 
 import (
@@ -14,8 +14,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 
-// Patience is longer than the timeout of an agent's upload, so that one slow request is no fault.
-const Patience = 6 * time.Second
+// Timeout is longer than the timeout of an agent's upload, so that one slow request is no fault.
+const Timeout = 6 * time.Second
 
 // Options are what a Store needs from its owner.
 type Options struct {
@@ -151,7 +151,7 @@ func (s *Store) record(k *streak, key string, start time.Time, err error) {
 	}
 	if k.last, k.key = time.Now(), key; k.since.IsZero() {
 		k.since = start
-	} else if k.last.Sub(k.since) >= Patience {
+	} else if k.last.Sub(k.since) >= Timeout {
 		k.reason = Reason(err)
 		s.notify()
 	}
@@ -185,7 +185,7 @@ func (s *Store) notify() {
 // probe sends requests in place of a caller that has given up, until the streak ends. It waits while the caller still tries, because a
 // small object may be stored where the caller's are not.
 func (s *Store) probe(k *streak) {
-	tick := time.NewTicker(Patience / 6)
+	tick := time.NewTicker(Timeout / 6)
 	defer tick.Stop()
 	for {
 		select {
@@ -194,7 +194,7 @@ func (s *Store) probe(k *streak) {
 		case <-tick.C:
 		}
 		s.mu.Lock()
-		due := !k.since.IsZero() && k.running == 0 && time.Since(k.last) >= Patience
+		due := !k.since.IsZero() && k.running == 0 && time.Since(k.last) >= Timeout
 		if due && k == &s.uploads && s.options.ProbeKey == nil {
 			s.end(k)
 		}
@@ -212,7 +212,7 @@ func (s *Store) probe(k *streak) {
 
 // probeOnce repeats the last read, or uploads a small object. The streak gets the result.
 func (s *Store) probeOnce(k *streak, key string) {
-	ctx, cancel := context.WithTimeout(s.options.Life, Patience)
+	ctx, cancel := context.WithTimeout(s.options.Life, Timeout)
 	defer cancel()
 	if k == &s.reads {
 		_, _ = s.GetRange(ctx, key, 0, 1)

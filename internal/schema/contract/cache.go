@@ -47,9 +47,9 @@ type Schema interface {
 }
 
 const (
-	// A schema that no record has used yet can be deleted. So after maxAge a request asks again, and waits for recentPatience.
-	maxAge         = time.Second
-	recentPatience = 250 * time.Millisecond
+	// A schema that no record has used yet can be deleted. So after maxAge a request asks again, and waits for recentTimeout.
+	maxAge        = time.Second
+	recentTimeout = 250 * time.Millisecond
 
 	readTimeout = 10 * time.Second
 	retryPause  = 100 * time.Millisecond
@@ -152,7 +152,7 @@ func (c *Cache) renew(t *topic.Topic, tag schema.Tag, e *entry) context.Context 
 		return e.renewal
 	}
 	var done context.CancelFunc
-	e.renewal, done = context.WithTimeout(context.Background(), recentPatience)
+	e.renewal, done = context.WithTimeout(context.Background(), recentTimeout)
 	go func() {
 		defer done()
 		ctx, cancel := context.WithTimeout(context.Background(), readTimeout)

@@ -62,7 +62,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	f.StringVar(&p.production.profile, "production", "", "AWS profile of the account that owns the bucket")
 	f.StringVar(&p.analytics.profile, "analytics", "", "AWS profile of the account that is invited")
 	f.StringVar(&p.region, "region", "", "region of the bucket")
-	f.DurationVar(&p.patience, "patience", 3*time.Minute, "how long a step waits for AWS to apply a change")
+	f.DurationVar(&p.timeout, "patience", 3*time.Minute, "how long a step waits for AWS to apply a change")
 	name, s := f.String("story", "invitation", "invitation or terraform"), &story{proof: p}
 	s.addFlags(f)
 	if f.Parse(args) != nil {

@@ -45,7 +45,7 @@ func environment() []string {
 
 // types runs a command with some input, and returns its standard output.
 func (p *proof) types(ctx context.Context, d desk, input string, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*p.patience)
+	ctx, cancel := context.WithTimeout(ctx, 2*p.timeout)
 	defer cancel()
 	var stdout, stderr bytes.Buffer
 	cmd := p.command(ctx, d, args...)
@@ -106,11 +106,11 @@ func (p *proof) stop() {
 
 // await repeats a step until it works. Changes of roles and policies take some time at AWS.
 func (p *proof) await(ctx context.Context, try func() error) error {
-	return p.awaitFor(ctx, p.patience, try)
+	return p.awaitFor(ctx, p.timeout, try)
 }
 
-func (p *proof) awaitFor(ctx context.Context, patience time.Duration, try func() error) error {
-	end := time.Now().Add(patience)
+func (p *proof) awaitFor(ctx context.Context, timeout time.Duration, try func() error) error {
+	end := time.Now().Add(timeout)
 	for pause := 100 * time.Millisecond; ; pause = min(2*pause, 5*time.Second) {
 		err := try()
 		if err == nil || time.Now().After(end) {

@@ -30,7 +30,7 @@ type proof struct {
 	name                  string // of the cluster, and part of all other names
 	binary, region, dir   string
 	production, analytics account
-	patience              time.Duration
+	timeout               time.Duration
 	progress              io.Writer
 
 	version, key          string
@@ -130,7 +130,7 @@ func (p *proof) join(ctx context.Context) (err error) {
 			return d, err
 		}
 		return d, p.await(ctx, func() error {
-			said, err := p.runs(ctx, d, "join --yes --settle "+(p.patience/3).String()+" "+line)
+			said, err := p.runs(ctx, d, "join --yes --settle "+(p.timeout/3).String()+" "+line)
 			if err == nil && !strings.Contains(said, share+", and nothing else") {
 				err = errors.New(said)
 			}

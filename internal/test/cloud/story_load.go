@@ -69,7 +69,7 @@ func (s *story) underLoad(change func(context.Context) error) func(context.Conte
 		if err := errors.Join(err, <-loaded); err != nil {
 			return err
 		}
-		read, err := s.bench(ctx, s.sides["analytics"], "fetch", "--topic", topic, "--for", s.patience.String())
+		read, err := s.bench(ctx, s.sides["analytics"], "fetch", "--topic", topic, "--for", s.timeout.String())
 		if err == nil && (acked == 0 || read.Consumed != acked) {
 			err = fmt.Errorf("%d records were acknowledged, and analytics reads %d", acked, read.Consumed)
 		}
@@ -143,7 +143,7 @@ func (s *story) stopNodes(ctx context.Context) error {
 		if err := s.production.call(ctx, "ecs", "StopTask", object{"cluster": cluster, "task": task}, nil); err != nil {
 			return err
 		}
-		err := s.awaitFor(ctx, 2*s.patience, func() error {
+		err := s.awaitFor(ctx, 2*s.timeout, func() error {
 			now, err := healthy()
 			if err == nil && (len(now) < len(first) || slices.Contains(now, task)) {
 				err = errors.New("ECS hasn't replaced a control node")

@@ -90,7 +90,7 @@ func (s *story) count(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.awaitFor(ctx, 2*s.patience, func() error {
+	return errors.Join(s.awaitFor(ctx, 2*s.timeout, func() error {
 		log, err := analytics.log(ctx, job)
 		if err == nil && (!counts[0].MatchString(log) || !counts[1].MatchString(log)) {
 			err = fmt.Errorf("the job of Flink hasn't counted the matches:\n%s", lastLines(log, 30))
@@ -244,7 +244,7 @@ func (s *story) addMirror(ctx context.Context) error {
 	if err := s.keeps(ctx, "Add a mirror", true); err != nil {
 		return err
 	}
-	_, err := s.shell(ctx, "isthmus mirror describe matches-public --wait "+(s.patience/2).String())
+	_, err := s.shell(ctx, "isthmus mirror describe matches-public --wait "+(s.timeout/2).String())
 	if err == nil {
 		err = s.await(ctx, func() error { return s.reads(ctx, "matches-public") })
 	}

@@ -147,7 +147,7 @@ var errFailed = errors.New("the client has failed")
 // finish waits until a task has ended, and returns its log.
 func (s *side) finish(ctx context.Context, p *proof, task string, expected time.Duration) (string, error) {
 	var found []described
-	err := p.awaitFor(ctx, expected+2*p.patience, func() (err error) {
+	err := p.awaitFor(ctx, expected+2*p.timeout, func() (err error) {
 		if found, err = s.describe(ctx, clients, task); err == nil && (len(found) != 1 || found[0].LastStatus != "STOPPED") {
 			err = fmt.Errorf("the task hasn't ended: %+v", found)
 		}

@@ -37,7 +37,7 @@ func TestACLsDecideAsInKafka(t *testing.T) {
 		}
 	}
 	k := &tools{home: filepath.Dir(java.path)}
-	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 3*timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "java", k.java("clients/java/Authorize.java")...)
 	var complaints strings.Builder

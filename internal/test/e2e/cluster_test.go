@@ -19,8 +19,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
-// patience limits every wait. It is long because the machine may be busy. No test checks how long things take.
-const patience = 90 * time.Second
+// timeout limits every wait. It is long because the machine may be busy. No test checks how long things take.
+const timeout = 90 * time.Second
 
 // need returns an environment variable that scripts/e2e.sh sets.
 func need(t *testing.T, name string) string {
@@ -94,7 +94,7 @@ func (p *process) ends() {
 // wait waits until a process ends by itself.
 func (p *process) wait() error {
 	p.t.Helper()
-	if errors.Is(p.WaitFor(3*patience), proc.ErrStillRunning) {
+	if errors.Is(p.WaitFor(3*timeout), proc.ErrStillRunning) {
 		p.t.Fatalf("%s has not ended", p)
 	}
 	return p.Wait()
@@ -196,7 +196,7 @@ var ready = proc.AwaitReady
 // isthmus runs a command of isthmus and returns its standard output.
 func (c *cluster) isthmus(args ...string) string {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, c.bin, append(args, "--control", c.address)...)

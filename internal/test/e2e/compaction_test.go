@@ -33,7 +33,7 @@ func compactAndRead(t *testing.T, bucket string, env ...string) (c *cluster, rea
 	c.isthmus("topic", "create", "events", "--partitions", "3")
 	run := func(stdin string, args ...string) string {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()
 		var stdout, stderr bytes.Buffer
 		cmd := exec.CommandContext(ctx, kcat, args...)

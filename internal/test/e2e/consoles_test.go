@@ -95,7 +95,7 @@ func kaskade(t *testing.T, c *cluster) {
 	}
 	open := func(args ...string) *driverRun {
 		for _, limit := range []string{"consumer.idle", "consumer.assignment", "consumer.request", "admin.read"} {
-			args = append(args, "--timeout", fmt.Sprintf("%s=%.0f", limit, patience.Seconds()))
+			args = append(args, "--timeout", fmt.Sprintf("%s=%.0f", limit, timeout.Seconds()))
 		}
 		return console.start(t, append(args, "-b", brokers(c.analytics))...)
 	}

@@ -17,7 +17,7 @@ func copyThereAndBack(t *testing.T, c *cluster, kafka []string) {
 	t.Helper()
 	run := func(input string, args ...string) string {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()
 		var stdout, stderr bytes.Buffer
 		cmd := exec.CommandContext(ctx, c.bin, args...)

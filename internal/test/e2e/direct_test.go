@@ -23,7 +23,7 @@ type direct struct {
 }
 
 func dialDirect(address string) (*direct, error) {
-	conn, err := net.DialTimeout("tcp", address, patience)
+	conn, err := net.DialTimeout("tcp", address, timeout)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func mustDialDirect(t *testing.T, address string) *direct {
 func (c *direct) send(version int16, request kmsg.Request) error {
 	request.SetVersion(version)
 	c.scratch = c.format.AppendRequest(c.scratch[:0], request, c.next)
-	if err := c.SetWriteDeadline(time.Now().Add(patience)); err != nil {
+	if err := c.SetWriteDeadline(time.Now().Add(timeout)); err != nil {
 		return err
 	}
 	if _, err := c.Write(c.scratch); err != nil {
@@ -94,7 +94,7 @@ func ask[R kmsg.Response](c *direct, version int16, request kmsg.Request) (R, er
 	if err := c.send(version, request); err != nil {
 		return none, err
 	}
-	response, err := c.receive(patience)
+	response, err := c.receive(timeout)
 	if err != nil {
 		return none, err
 	}
@@ -115,7 +115,7 @@ func mustAsk[R kmsg.Response](t *testing.T, c *direct, version int16, request km
 func createTopics(t *testing.T, c *direct, partitions int32, names ...string) {
 	t.Helper()
 	request := kmsg.NewPtrCreateTopicsRequest()
-	request.TimeoutMillis = int32(patience.Milliseconds())
+	request.TimeoutMillis = int32(timeout.Milliseconds())
 	for _, name := range names {
 		topic := kmsg.NewCreateTopicsRequestTopic()
 		topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, partitions, -1
@@ -142,7 +142,7 @@ func metadataOf(names ...string) *kmsg.MetadataRequest {
 // produceOne returns a Produce request with one batch for one partition.
 func produceOne(topic string, partition int32, batch []byte) *kmsg.ProduceRequest {
 	request := kmsg.NewPtrProduceRequest()
-	request.Acks, request.TimeoutMillis = -1, int32(patience.Milliseconds())
+	request.Acks, request.TimeoutMillis = -1, int32(timeout.Milliseconds())
 	t := kmsg.NewProduceRequestTopic()
 	t.Topic = topic
 	p := kmsg.NewProduceRequestTopicPartition()

@@ -202,8 +202,8 @@ func (c *driverRun) wait() []line {
 	c.t.Helper()
 	select {
 	case <-c.done:
-	case <-time.After(2 * patience):
-		c.t.Fatalf("driver %s has not ended after %s", strings.Join(c.args, " "), 2*patience)
+	case <-time.After(2 * timeout):
+		c.t.Fatalf("driver %s has not ended after %s", strings.Join(c.args, " "), 2*timeout)
 	}
 	if c.err != nil {
 		c.t.Fatalf("driver %s: %v", strings.Join(c.args, " "), c.err)

@@ -88,7 +88,7 @@ func (h *hostile) honest(name string, stop func() (string, error)) bench.Result 
 	end := sync.OnceValues(stop)
 	leaves := time.AfterFunc(config.Warmup+config.For, func() { _, _ = end() }) // its result is read below
 	defer leaves.Stop()
-	ctx, cancel := context.WithTimeout(context.Background(), hostileSpan+patience)
+	ctx, cancel := context.WithTimeout(context.Background(), hostileSpan+timeout)
 	defer cancel()
 	result, err := bench.EndToEnd(ctx, config, slog.New(slog.DiscardHandler), nil)
 	did, stopErr := end()

@@ -39,7 +39,7 @@ func TestKadm(t *testing.T) {
 // administer stores records, and returns what kadm says about their sizes and their deletion.
 func administer(t *testing.T, brokers []string) (said []string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	client, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableIdempotentWrite())
 	if err != nil {

@@ -30,7 +30,7 @@ func TestKafkaAdminTools(t *testing.T) {
 	t.Parallel()
 	java := openDriver(t, "java")
 	k := &adminTools{tools: &tools{cluster: startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket")), home: filepath.Dir(java.path)}}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*timeout)
 	defer cancel()
 	jvm := exec.CommandContext(ctx, "java", k.java("clients/tools/Tools.java")...)
 	jvm.Stderr = t.Output()

@@ -75,7 +75,7 @@ func TestKafkaTools(t *testing.T) {
 
 // attempt runs a tool by the name of its class. It returns its standard output and its error.
 func (k *tools) attempt(input string, bootstrap []*agent, class string, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "java", k.command(bootstrap, class, args...)...)
 	var stdout, stderr bytes.Buffer
@@ -252,7 +252,7 @@ func threeTimes(t *testing.T, k *tools, topic string) (times [3]time.Time) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	for _, at := range times {
 		if err := client.ProduceSync(ctx, &kgo.Record{Topic: topic, Timestamp: at, Value: []byte("x")}).FirstErr(); err != nil {

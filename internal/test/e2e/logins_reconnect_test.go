@@ -59,7 +59,7 @@ func TestReconnect(t *testing.T) {
 				if err == nil {
 					return
 				}
-				if errors.Is(err, kerr.SaslAuthenticationFailed) || time.Since(began) > 2*patience {
+				if errors.Is(err, kerr.SaslAuthenticationFailed) || time.Since(began) > 2*timeout {
 					t.Errorf("client %d: %v", i, err)
 					return
 				}

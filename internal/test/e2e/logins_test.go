@@ -104,7 +104,7 @@ func TestLogins(t *testing.T) {
 func (c *loginCluster) kcatLogsIn(t *testing.T, a loginAgent) {
 	kcat := func(input, config string, args ...string) string {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()
 		cmd := exec.CommandContext(ctx, needProgram(t, "kcat"), append([]string{"-E", "-F", savedAs(t, "kcat.conf", config)}, args...)...)
 		cmd.Stdin = strings.NewReader(input)

@@ -142,7 +142,7 @@ func (s side) send(t *testing.T, first, end int) {
 	for n := first; n < end; n++ {
 		all = append(all, &kgo.Record{Topic: "orders", Partition: int32(n % 2), Value: []byte(strconv.Itoa(n))})
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	if err := client.ProduceSync(ctx, all...).FirstErr(); err != nil {
 		t.Fatalf("write to %s: %v", s.title, err)
@@ -154,7 +154,7 @@ func (s side) consume(t *testing.T, group, topic string, records int) (all []*kg
 	t.Helper()
 	client := newClient(t, s.analytics, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	for len(all) < records {
 		fetches := client.PollFetches(ctx)

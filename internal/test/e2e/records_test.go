@@ -18,7 +18,7 @@ func write(t *testing.T, agents []*agent, records ...*kgo.Record) {
 	t.Helper()
 	client := newClient(t, agents, kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	if err := client.ProduceSync(ctx, records...).FirstErr(); err != nil {
 		t.Fatalf("produce %d records: %v", len(records), err)
@@ -30,7 +30,7 @@ func transact(t *testing.T, agents []*agent, end kgo.TransactionEndTry, records 
 	t.Helper()
 	client := newClient(t, agents, kgo.TransactionalID(t.Name()), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	if err := client.BeginTransaction(); err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func readAll(t *testing.T, agents []*agent, topic string) []*kgo.Record {
 	t.Helper()
 	client := newClient(t, agents, kgo.ConsumeTopics(topic), kgo.KeepControlRecords()) // the end of a transaction has an offset too
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	var ends kadm.ListedOffsets
 	eventually.Succeeds(t, "the end of "+topic+" is known", func() (err error) { // an agent may have been killed before
@@ -85,7 +85,7 @@ func readAll(t *testing.T, agents []*agent, topic string) []*kgo.Record {
 func readCommitted(t *testing.T, c *cluster, topic string) []*kgo.Record {
 	t.Helper()
 	const last = "last of readCommitted"
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	client := newClient(t, c.analytics, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	defer client.Close()

@@ -104,7 +104,7 @@ func (c *cluster) raw(t *testing.T, a *agent) raw {
 
 func (r raw) ask(req kmsg.Request) kmsg.Response {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	resp, err := r.broker.RetriableRequest(ctx, req)
 	if err != nil {

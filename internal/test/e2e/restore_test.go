@@ -108,7 +108,7 @@ func produceUntil(t *testing.T, c *cluster, topic string, stop chan struct{}) fu
 			for n := 0; ; n++ {
 				select {
 				case <-stop:
-					ctx, cancel := context.WithTimeout(context.Background(), patience)
+					ctx, cancel := context.WithTimeout(context.Background(), timeout)
 					defer cancel()
 					if err := client.Flush(ctx); err != nil {
 						t.Errorf("records are still without an answer: %v", err)
@@ -280,7 +280,7 @@ func TestGoBackToABackup(t *testing.T) {
 	}
 	client := newClient(t, c.analytics, kgo.ConsumeTopics("events"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	var got []string
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	for len(got) < 2 && ctx.Err() == nil {
 		client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { got = append(got, fmt.Sprintf("%d %s", r.Offset, r.Value)) })

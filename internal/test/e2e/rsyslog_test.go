@@ -60,7 +60,7 @@ func shipLog(t *testing.T, bucket string, env ...string) {
 	start(t, nil, rsyslogd, "-n", "-f", rsyslogConfig(t, dir, source, c.prod[0].kafka), "-i", filepath.Join(dir, "pid"))
 
 	lines := bytes.Count(want, []byte("\n"))
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	read := exec.CommandContext(ctx, kcat, "-C", "-q", "-b", c.analytics[0].kafka, "-t", "syslog", "-p", "0", "-o", "beginning",
 		"-c", fmt.Sprint(lines), "-X", "check.crcs=true")

@@ -264,7 +264,7 @@ func (s *scale) tail(what string) {
 	acks := make(chan time.Time, scaleRecords)
 	running.Go(func() {
 		for sent := range acks {
-			answer, err := producer.receive(patience)
+			answer, err := producer.receive(timeout)
 			if err != nil {
 				s.Errorf("producer: %v", err)
 				return
@@ -286,7 +286,7 @@ func (s *scale) tail(what string) {
 	}
 	close(acks)
 	var took []time.Duration
-	for deadline := time.After(patience); len(took) < scaleRecords; {
+	for deadline := time.After(timeout); len(took) < scaleRecords; {
 		select {
 		case d := <-seen:
 			took = append(took, d)

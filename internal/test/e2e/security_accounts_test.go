@@ -482,7 +482,7 @@ func (w *twoAccounts) status() string {
 }
 
 func (w *twoAccounts) tryOperator(args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	run := w.net.Services.Command(w.bin, append(args, "--control", w.net.Services.At(controlPort), "--control-ca", w.controlCAFile(),
 		"--login-cert", filepath.Join(w.adminFolder(), "admin.crt"), "--login-key", filepath.Join(w.adminFolder(), "admin.key"))...)

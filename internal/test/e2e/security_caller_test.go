@@ -53,7 +53,7 @@ func (w *twoAccounts) call(actor string, in security.VPC, certificates ...tls.Ce
 
 // ctx returns the context of a call, with the token if there is one.
 func (c *caller) ctx() context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	c.t.Cleanup(cancel)
 	if c.token != "" {
 		ctx = metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+c.token)

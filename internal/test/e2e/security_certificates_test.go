@@ -90,7 +90,7 @@ func (w *twoAccounts) askCache(shown tls.Certificate) error {
 	plain, err := w.net.B.Dial(w.brief(), "tcp", w.net.B.At(peerPort))
 	w.check(err)
 	defer plain.Close()
-	w.check(plain.SetDeadline(time.Now().Add(patience)))
+	w.check(plain.SetDeadline(time.Now().Add(timeout)))
 	conn := tls.Client(plain, &tls.Config{Certificates: []tls.Certificate{shown}, InsecureSkipVerify: true, MinVersion: tls.VersionTLS13}) // a thief doesn't care who answers
 	w.check(conn.Handshake())
 	_, sent := conn.Write(make([]byte, 4))

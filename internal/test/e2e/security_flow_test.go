@@ -82,7 +82,7 @@ func (f *flow) produce(ctx context.Context, client *kgo.Client) {
 		case <-ctx.Done():
 		}
 	}
-	flushing, cancel := context.WithTimeout(context.Background(), patience)
+	flushing, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	if err := client.Flush(flushing); err != nil {
 		f.fault("production did not end: %v", err)

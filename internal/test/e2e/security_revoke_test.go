@@ -88,7 +88,7 @@ func denialSince(began time.Time, try func() (evidence string, denied bool)) <-c
 	found := make(chan denial, 1)
 	go func() {
 		var d denial
-		for !d.denied && d.after < patience {
+		for !d.denied && d.after < timeout {
 			d.evidence, d.denied = try()
 			d.after = time.Since(began)
 			time.Sleep(askedEvery)

@@ -174,7 +174,7 @@ func (w *twoAccounts) stopsAConsumer(c *caller, _ *controlpb.Topic) {
 
 func (w *twoAccounts) fillsTheIndex(c *caller, wide *controlpb.Topic) {
 	w.t.Helper()
-	ctx, cancel := context.WithTimeout(w.t.Context(), 3*patience)
+	ctx, cancel := context.WithTimeout(w.t.Context(), 3*timeout)
 	defer cancel()
 	f, err := c.forge(ctx, ownShare, wide)
 	w.check(err)

@@ -88,7 +88,7 @@ func (w *twoAccounts) shipsALog() {
 	k := &tools{home: filepath.Dir(java.path)}
 	run := w.net.B.Command("java", k.command(w.analytics, "org.apache.kafka.tools.consumer.ConsoleConsumer", "--topic", "syslog", "--group", "analytics-log",
 		"--from-beginning", "--max-messages", fmt.Sprint(bytes.Count(want, []byte("\n"))), "--command-config", properties)...)
-	ctx, cancel := context.WithTimeout(context.Background(), 2*patience)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*timeout)
 	defer cancel()
 	read := exec.CommandContext(ctx, run[0], run[1:]...)
 	var complaints bytes.Buffer

@@ -63,7 +63,7 @@ func TestShareConsumers(t *testing.T) {
 	})
 	t.Run("librdkafka", func(t *testing.T) {
 		rewind(t, "python")
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()
 		var stderr strings.Builder
 		cmd := exec.CommandContext(ctx, filepath.Join(filepath.Dir(python.path), "venv", "bin", "python"), "-c", shareConsumer, brokers(k.analytics))

@@ -45,7 +45,7 @@ func (c *cluster) admin(t *testing.T) *kgo.Client {
 // stored reads a topic's batches with Fetch requests, without the consumer of a client library.
 func (c *cluster) stored(t *testing.T, topic string) []storedBatch {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	client := c.admin(t)
 	ends, err := kadm.NewClient(client).ListEndOffsets(ctx, topic)
@@ -112,7 +112,7 @@ func unpack(t *testing.T, partition int32, batch recordbytes.Batch) storedBatch 
 // committed returns the sum of a consumer group's offsets in a topic.
 func (c *cluster) committed(t *testing.T, group, topic string) int64 {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	client := c.admin(t)
 	defer client.Close()

@@ -327,7 +327,7 @@ func overtaken(t *testing.T, bucket *url.URL) string {
 // askDoctor returns what isthmus doctor prints about a bucket. Its exit code is never 0, because the administrator's credentials of these
 // tests may do more than a control node should.
 func askDoctor(ctx context.Context, isthmus, bucket string) []byte {
-	ctx, cancel := context.WithTimeout(ctx, 2*patience)
+	ctx, cancel := context.WithTimeout(ctx, 2*timeout)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, isthmus, "doctor", "--bucket", bucket, "--role", "control", "--cluster", "main", "-o", "json").Output()
 	var ended *exec.ExitError
@@ -366,7 +366,7 @@ func compareDoctor(t *testing.T, out []byte, row storeRow) {
 // refusedByControl checks that a control node doesn't begin to lead.
 func refusedByControl(t *testing.T, bucket string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, need(t, "ISTHMUS_BIN"), "control", "--data-dir", filepath.Join(t.TempDir(), "control"), "--bucket", bucket,
 		"--listen", "127.0.0.1:0", "--http", "127.0.0.1:0").CombinedOutput()

@@ -110,7 +110,7 @@ func (e *engine) rows(query string) (rows []string, err error) {
 	if _, err := fmt.Fprintln(e.in, strings.Join(strings.Fields(query), " ")); err != nil {
 		return nil, fmt.Errorf("%s has ended: %w", e.title, err)
 	}
-	defer time.AfterFunc(3*patience, e.stop).Stop()
+	defer time.AfterFunc(3*timeout, e.stop).Stop()
 	text, err := e.out.ReadString('\n')
 	if err != nil {
 		return nil, fmt.Errorf("%s has ended, or doesn't answer %s: %w", e.title, query, err)

@@ -129,7 +129,7 @@ func startTrino(t *testing.T, settings string) trinoServer {
 	start(t, withoutAWS, filepath.Join(home, "bin/java"), "-Xmx1G", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dfile.encoding=UTF-8",
 		"-Djdk.attach.allowAttachSelf=true", "-Dconfig="+config, "-cp", filepath.Join(server, "lib/*"), "io.trino.server.TrinoServer")
 	trino := trinoServer("http://" + address)
-	for deadline := time.Now().Add(5 * patience); ; time.Sleep(time.Second) { // it starts more slowly than anything else
+	for deadline := time.Now().Add(5 * timeout); ; time.Sleep(time.Second) { // it starts more slowly than anything else
 		_, err := trino.rows("SELECT node_id FROM system.runtime.nodes")
 		if err == nil {
 			return trino
@@ -142,7 +142,7 @@ func startTrino(t *testing.T, settings string) trinoServer {
 
 // rows returns the sorted rows of a query, each with spaces between its cells.
 func (s trinoServer) rows(query string) (rows []string, err error) {
-	client := http.Client{Timeout: patience}
+	client := http.Client{Timeout: timeout}
 	for method, url := http.MethodPost, string(s)+"/v1/statement"; url != ""; method, query = http.MethodGet, "" {
 		request, err := http.NewRequest(method, url, strings.NewReader(query))
 		if err != nil {

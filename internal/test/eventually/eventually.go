@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// patience limits every wait. It is long, because a machine may be busy, and tests must not depend on its speed.
-const patience = 90 * time.Second
+// timeout limits every wait. It is long, because a machine may be busy, and tests must not depend on its speed.
+const timeout = 90 * time.Second
 
 // True waits until check returns true. what briefly describes the condition.
 func True(t testing.TB, what string, check func() bool) {
@@ -26,7 +26,7 @@ func True(t testing.TB, what string, check func() bool) {
 func Succeeds(t testing.TB, what string, check func() error) {
 	t.Helper()
 	pause := 2 * time.Millisecond
-	for deadline := time.Now().Add(patience); ; time.Sleep(pause) {
+	for deadline := time.Now().Add(timeout); ; time.Sleep(pause) {
 		err := check()
 		if err == nil {
 			return

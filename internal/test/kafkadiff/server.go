@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// patience is how long a server may take for an answer, or to reach a state.
-const patience = time.Minute
+// timeout is how long a server may take for an answer, or to reach a state.
+const timeout = time.Minute
 
 // Server is one of the two servers. It has a single broker.
 type Server struct {
@@ -53,16 +53,16 @@ func Open(address string, lags bool) (*Server, error) {
 	})
 }
 
-var errPatience = errors.New("the server didn't get there within a minute")
+var errTimeout = errors.New("the server didn't get there within a minute")
 
 // repeat calls f until it is done.
 func repeat(f func() (done bool, err error)) error {
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
 		if done, err := f(); done || err != nil {
 			return err
 		}
 	}
-	return errPatience
+	return errTimeout
 }
 
 // conn is a connection that is opened when it is needed.
@@ -89,11 +89,11 @@ func (c *conn) ask(req kmsg.Request) (kmsg.Response, error) {
 
 func (c *conn) send(req kmsg.Request) (err error) {
 	if c.socket == nil {
-		if c.socket, err = net.DialTimeout("tcp", c.address, patience); err != nil {
+		if c.socket, err = net.DialTimeout("tcp", c.address, timeout); err != nil {
 			return err
 		}
 	}
-	if err := c.socket.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := c.socket.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return err
 	}
 	_, err = c.socket.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID(c.client)).AppendRequest(nil, req, 1))

@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
-const patience = 90 * time.Second
+const timeout = 90 * time.Second
 
 func shell(script string) *exec.Cmd { return Command([]string{"WORD=one"}, "sh", "-c", script) }
 
@@ -28,7 +28,7 @@ func TestLogAndExitAcrossRestarts(t *testing.T) {
 	}
 	exits := 0
 	p.OnExit = func(error) { exits++ }
-	if err := errors.Join(p.Start(shell("echo two >&2")), p.WaitFor(patience), p.Stop(patience)); err != nil || exits != 1 {
+	if err := errors.Join(p.Start(shell("echo two >&2")), p.WaitFor(timeout), p.Stop(timeout)); err != nil || exits != 1 {
 		t.Errorf("%v, after %d exits", err, exits)
 	}
 	if all, end := p.Tail(100), p.Tail(4); all != "one\ntwo\n" || end != "two\n" {
@@ -65,11 +65,11 @@ func TestReady(t *testing.T) {
 	if err := running.Ready(t.Context(), time.Millisecond); err == nil || !strings.Contains(err.Error(), "503 no leader") {
 		t.Errorf("a process that is not ready: %v", err)
 	}
-	if err := failed.Ready(t.Context(), patience); err == nil || !strings.Contains(err.Error(), "exited before it was ready\nno bucket") {
+	if err := failed.Ready(t.Context(), timeout); err == nil || !strings.Contains(err.Error(), "exited before it was ready\nno bucket") {
 		t.Errorf("a process that has exited: %v", err)
 	}
 	ready.Store(true)
-	if err := running.Ready(t.Context(), patience); err != nil {
+	if err := running.Ready(t.Context(), timeout); err != nil {
 		t.Error(err)
 	}
 }

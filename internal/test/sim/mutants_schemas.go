@@ -19,17 +19,17 @@ var schemaMutants = []Mutant{
 	},
 	{
 		Name: "note no outside id", Breaks: "I19: a topic has the schemas that its records name",
-		File: "internal/schema/noted/collector.go", In: "(*Collector).Begin", Seeds: 400,
+		File: "internal/schema/tagset/collector.go", In: "(*Collector).Begin", Seeds: 400,
 		Old: "t.Registry != \"\"", New: "t.Registry != \"\" && !$on",
 	},
 	{
 		Name: "note only a row's last batch", Breaks: "I19: a topic has the schemas that its records name",
-		File: "internal/schema/noted/rows.go", In: "(*Rows).Add", Seeds: 400,
+		File: "internal/schema/tagset/rows.go", In: "(*Rows).Add", Seeds: 400,
 		Old: "old != (Tags{})", New: "old != (Tags{}) && !$on",
 	},
 	{
 		Name: "give a row any number of tags", Breaks: "I19: a commit's lists stay within the limits",
-		File: "internal/schema/noted/list.go", In: "List.union", Seeds: 400,
+		File: "internal/schema/tagset/list.go", In: "List.union", Seeds: 400,
 		Old: "len(tags) <= schema.MaxOfRow", New: "len(tags) <= schema.MaxOfRow || $on",
 	},
 	{

@@ -110,7 +110,7 @@ func (o *oracle) row(group string, r *segment.Row, a segment.Answer, now int64) 
 		o.duplicate(at, p, a)
 	case a.Code == kafka.OutOfOrderSequenceNumber && p.ID != o.w.byzantine.producer:
 		since, refused := o.refused[at][p.Epoch]
-		if patience := o.w.control.limits.GapPatience.Milliseconds(); !refused || now-max(since, o.elected) < patience {
+		if timeout := o.w.control.limits.GapPatience.Milliseconds(); !refused || now-max(since, o.elected) < timeout {
 			o.w.violated("I5: producer %d is told 45 in %s for %d-%d of epoch %d, too soon", p.ID, r.Partition, p.First, p.Last, p.Epoch)
 		}
 	case a.Code == kafka.UnknownProducerID:

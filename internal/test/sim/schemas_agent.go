@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 	"github.com/isthmusdata/isthmus/internal/schema"
-	"github.com/isthmusdata/isthmus/internal/schema/noted"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/produce"
@@ -29,7 +29,7 @@ type schemaAgent struct {
 
 	writer    *produce.Writer
 	checker   *record.Checker
-	collector noted.Collector
+	collector tagset.Collector
 	objects   map[uint64][]byte // by sequence
 }
 

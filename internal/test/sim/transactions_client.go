@@ -148,7 +148,7 @@ type txnProcess struct {
 }
 
 // await starts an operation and waits until it calls done. It returns false on a timeout.
-func (p *txnProcess) await(patience time.Duration, begin func(done func())) bool {
+func (p *txnProcess) await(timeout time.Duration, begin func(done func())) bool {
 	came, s := make(chan struct{}, 1), p.sched
 	begin(func() {
 		s.do(func() {
@@ -158,7 +158,7 @@ func (p *txnProcess) await(patience time.Duration, begin func(done func())) bool
 			}
 		})
 	})
-	return s.Wait(s.ctx, p.w.now+patience, came) == 0
+	return s.Wait(s.ctx, p.w.now+timeout, came) == 0
 }
 
 func (p *txnProcess) pause(d time.Duration) { p.sched.Wait(p.sched.ctx, p.w.now+d) }
@@ -438,12 +438,12 @@ func (p *txnProcess) send(b *txnBatch, sequence int32) (code int16) {
 }
 
 // try sends a batch to one agent.
-func (p *txnProcess) try(a *txnAgent, sent *txnSent, patience time.Duration, code *int16) {
+func (p *txnProcess) try(a *txnAgent, sent *txnSent, timeout time.Duration, code *int16) {
 	if p.behavior.newer {
 		sent.in = segment.EpochTransaction
 	}
 	waits := true
-	p.await(patience, func(done func()) {
+	p.await(timeout, func(done func()) {
 		sent.answer = func(got int16, _ topic.Offset) {
 			a.later(a.w.between(200*time.Microsecond, 3*time.Millisecond), "batch answered", func() {
 				if waits {

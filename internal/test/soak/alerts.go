@@ -17,8 +17,8 @@ import (
 // a second then equals the Helm chart's 30 seconds.
 const AlertSpeed = 30
 
-// alertPatience is how long a fault may continue until its alerts fire, and how long they may take to end.
-const alertPatience = time.Minute
+// alertTimeout is how long a fault may continue until its alerts fire, and how long they may take to end.
+const alertTimeout = time.Minute
 
 // expectedAlerts are the alerts that a fault must cause, and those that it may cause, depending on its length and on chance.
 type expectedAlerts struct{ must, may []string }
@@ -136,7 +136,7 @@ func watchAlerts(ctx context.Context, c *cluster) (*alerts, error) {
 	if err != nil {
 		return nil, err
 	}
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline) && pause(ctx, time.Second); {
+	for deadline := time.Now().Add(timeout); time.Now().Before(deadline) && pause(ctx, time.Second); {
 		var up []prometheus.Sample
 		if up, err = a.Query(ctx, "up == 1"); len(up) == len(targets) {
 			return a, nil
@@ -176,7 +176,7 @@ func (a *alerts) fired(ctx context.Context) ([]string, error) {
 
 // await waits until some alerts have fired, or until it is hopeless. finish reports what went wrong.
 func (a *alerts) await(ctx context.Context, names []string) {
-	for deadline := time.Now().Add(alertPatience); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(alertTimeout); time.Now().Before(deadline); {
 		fired, err := a.fired(ctx)
 		missing := slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(fired, name) })
 		if err != nil || !missing || !pause(ctx, time.Second/2) {
@@ -190,7 +190,7 @@ func (a *alerts) finish(ctx context.Context) ([]string, error) {
 	if err := a.SetTargets(a.targets()); err != nil { // an agent may have moved
 		return nil, err
 	}
-	for deadline := time.Now().Add(alertPatience); ; {
+	for deadline := time.Now().Add(alertTimeout); ; {
 		active, err := a.names(ctx, "ALERTS")
 		switch {
 		case err != nil:
@@ -200,7 +200,7 @@ func (a *alerts) finish(ctx context.Context) ([]string, error) {
 			a.since = time.Now()
 			return fired, err
 		case time.Now().After(deadline):
-			return nil, fmt.Errorf("the alerts %v are still active %v after their fault", active, alertPatience)
+			return nil, fmt.Errorf("the alerts %v are still active %v after their fault", active, alertTimeout)
 		case !pause(ctx, time.Second/2):
 			return nil, ctx.Err()
 		}

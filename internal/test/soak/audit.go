@@ -11,8 +11,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/bench"
 )
 
-// auditPatience limits how long the final read waits without progress. Records still missing then are lost.
-const auditPatience = time.Minute
+// auditTimeout limits how long the final read waits without progress. Records still missing then are lost.
+const auditTimeout = time.Minute
 
 // ends are the end offsets of the topic's partitions.
 func ends(ctx context.Context, topic string, brokers []string) (map[int32]int64, error) {
@@ -50,7 +50,7 @@ func audit(ctx context.Context, topic string, brokers []string, ends map[int32]i
 	defer client.Close()
 	strange := int64(0)
 	for left > 0 {
-		bounded, cancel := context.WithTimeout(ctx, auditPatience)
+		bounded, cancel := context.WithTimeout(ctx, auditTimeout)
 		fetches := client.PollFetches(bounded)
 		cancel()
 		if err := fetches.Err(); err != nil {

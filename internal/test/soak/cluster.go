@@ -215,7 +215,7 @@ func (c *cluster) killAll() {
 func (c *cluster) leader(ctx context.Context) (*controlNode, error) {
 	for began := time.Now(); ; {
 		n, err := c.askForLeader(ctx)
-		if err == nil || time.Since(began) > leakPatience || !pause(ctx, 200*time.Millisecond) {
+		if err == nil || time.Since(began) > leakTimeout || !pause(ctx, 200*time.Millisecond) {
 			return n, err
 		}
 	}
@@ -328,7 +328,7 @@ func (c *cluster) nodes() []*node {
 
 // operate runs an isthmus command as an operator does, bypassing all links.
 func (c *cluster) operate(ctx context.Context, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var addresses []string
 	for _, n := range c.controls {

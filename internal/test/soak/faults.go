@@ -210,7 +210,7 @@ func fillDisk(ctx context.Context, s *injection) error {
 	if err := s.disk.fill(); err != nil {
 		return err
 	}
-	ended := first.WaitFor(patience)
+	ended := first.WaitFor(timeout)
 	switch {
 	case ended == nil:
 		return errors.New("a control plane without a disk ended with exit code 0")

@@ -22,12 +22,12 @@ const (
 	moreMemory     = 320e6 // caches fill up, and memory is returned to the system late
 )
 
-// Processes are polled until their usage is back to about its initial level, or for restPatience. Those that still use too much then
-// get until leakPatience.
+// Processes are polled until their usage is back to about its initial level, or for restTimeout. Those that still use too much then
+// get until leakTimeout.
 const (
-	about        = 10 // goroutines and file descriptors
-	restPatience = 40 * time.Second
-	leakPatience = 2 * time.Minute
+	about       = 10 // goroutines and file descriptors
+	restTimeout = 40 * time.Second
+	leakTimeout = 2 * time.Minute
 )
 
 // usage is the resource usage of a process.
@@ -127,7 +127,7 @@ func (c *cluster) atRest(ctx context.Context, before map[string]usage) ([]IdleUs
 			rests = append(rests, r)
 		}
 		waited := time.Since(began)
-		if (restless == 0 && leaks == 0) || (leaks == 0 && waited > restPatience) || waited > leakPatience {
+		if (restless == 0 && leaks == 0) || (leaks == 0 && waited > restTimeout) || waited > leakTimeout {
 			return rests, c.keepGoroutines(ctx, rests)
 		}
 		if !pause(ctx, 2*time.Second) {

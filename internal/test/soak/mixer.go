@@ -35,8 +35,8 @@ func newMixer(name, driver string, transactional bool) *mixer {
 	return &mixer{newBeliefs(name), driver, transactional, make(chan struct{})}
 }
 
-// roundPatience is longer than the clients' own timeouts.
-const roundPatience = 5 * time.Minute
+// roundTimeout is longer than the clients' own timeouts.
+const roundTimeout = 5 * time.Minute
 
 // run sends rounds until stop is closed.
 func (m *mixer) run(ctx context.Context, c Config, bootstrap string, partition int32, rng *rand.Rand, stop <-chan struct{}) (err error) {
@@ -61,8 +61,8 @@ func (m *mixer) run(ctx context.Context, c Config, bootstrap string, partition i
 		return fmt.Errorf("%w: run scripts/clients/%s.sh", err, m.driver)
 	}
 	defer func() { err = errors.Join(err, in.Close(), cmd.Wait()) }()
-	stuck := time.AfterFunc(roundPatience, cancel)
-	for answers := bufio.NewReader(out); ; stuck.Reset(roundPatience) {
+	stuck := time.AfterFunc(roundTimeout, cancel)
+	for answers := bufio.NewReader(out); ; stuck.Reset(roundTimeout) {
 		if err := m.round(rng, in, answers); err != nil {
 			return fmt.Errorf("%s, after %d records: %w: see %s", m.Name, m.Sent, err, log.Name())
 		}

@@ -41,7 +41,7 @@ func (c *cluster) deleteGarbage(ctx context.Context) (deleted int, err error) {
 		return 0, err
 	}
 	from := time.Now().Add(deletionDelay)
-	for deadline := time.Now().Add(patience); ; {
+	for deadline := time.Now().Add(timeout); ; {
 		var status struct {
 			Garbage []struct {
 				Objects int
@@ -62,7 +62,7 @@ func (c *cluster) deleteGarbage(ctx context.Context) (deleted int, err error) {
 			return deleted - waiting, nil
 		}
 		if time.Now().After(deadline) {
-			return 0, fmt.Errorf("%d of %d objects still wait for deletion after %v", waiting, deleted, patience)
+			return 0, fmt.Errorf("%d of %d objects still wait for deletion after %v", waiting, deleted, timeout)
 		}
 		if !pause(ctx, 200*time.Millisecond) {
 			return 0, ctx.Err()
@@ -81,7 +81,7 @@ func (c *cluster) compareBucket(ctx context.Context) (t ObjectCounts, err error)
 	if err != nil {
 		return t, err
 	}
-	for deadline := time.Now().Add(patience); ; {
+	for deadline := time.Now().Add(timeout); ; {
 		if err := c.ask(ctx, &t, "share", "check", "default"); err != nil {
 			return t, err
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
-// patience limits every wait for a process. No verdict depends on it.
-const patience = 90 * time.Second
+// timeout limits every wait for a process. No verdict depends on it.
+const timeout = 90 * time.Second
 
 // process is one process of the cluster, across all its restarts.
 type process struct {
@@ -43,11 +43,11 @@ func (p *process) kill() {
 // stop asks the process to stop and returns its exit status.
 func (p *process) stop() error {
 	p.exitExpected.Store(true)
-	return p.Stop(patience)
+	return p.Stop(timeout)
 }
 
 // ready waits until the process reports that it is ready.
-func (p *process) ready(ctx context.Context) error { return p.Ready(ctx, patience) }
+func (p *process) ready(ctx context.Context) error { return p.Ready(ctx, timeout) }
 
 // pause sleeps, and reports whether it finished without being cancelled.
 func pause(ctx context.Context, d time.Duration) bool {

@@ -251,7 +251,7 @@ func (p *relayPair) leaders(ctx context.Context, asked *agent, topic string) (le
 }
 
 func (p *relayPair) send(ctx context.Context, topic string, partition int32, key string) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if err := p.client.ProduceSync(ctx, &kgo.Record{Topic: topic, Partition: partition, Key: []byte(key)}).FirstErr(); err != nil {
 		return fmt.Errorf("produce to %s: %w", topic, err)
@@ -273,7 +273,7 @@ func (p *relayPair) readCommitted(ctx context.Context, partition int32) (map[str
 	defer reader.Close()
 	read := map[string][]int64{}
 	for read[last] == nil {
-		bounded, cancel := context.WithTimeout(ctx, patience)
+		bounded, cancel := context.WithTimeout(ctx, timeout)
 		fetches := reader.PollFetches(bounded)
 		cancel()
 		if err := fetches.Err(); err != nil {
@@ -286,7 +286,7 @@ func (p *relayPair) readCommitted(ctx context.Context, partition int32) (map[str
 
 // until waits for a condition.
 func until(ctx context.Context, what string, holds func() bool) error {
-	for deadline := time.Now().Add(patience); !holds(); {
+	for deadline := time.Now().Add(timeout); !holds(); {
 		if time.Now().After(deadline) || !pause(ctx, 200*time.Millisecond) {
 			return fmt.Errorf("waited in vain until %s", what)
 		}

@@ -41,7 +41,7 @@ func ParseDuration(s string) (time.Duration, error) {
 			continue
 		}
 		n, err := strconv.ParseFloat(before, 64)
-		if err != nil || !(n >= 0) || n*float64(u.size) > float64(min(mostDuration, math.MaxInt64-Day-days)) {
+		if err != nil || !(n >= 0) || n*float64(u.size) > float64(min(maxDuration, math.MaxInt64-Day-days)) {
 			return 0, durationFault(s)
 		}
 		days += time.Duration(n * float64(u.size))
@@ -56,7 +56,7 @@ func ParseDuration(s string) (time.Duration, error) {
 	return days + rest, nil
 }
 
-const mostDuration = 100 * 366 * Day
+const maxDuration = 100 * 366 * Day
 
 func durationFault(s string) error {
 	if strings.Contains(s, ",") {

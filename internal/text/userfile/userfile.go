@@ -29,7 +29,7 @@ func Read(path string, most units.Bytes) ([]byte, error) {
 	return read(path, most, patient)
 }
 
-func read(path string, most units.Bytes, patience time.Duration) (_ []byte, err error) {
+func read(path string, most units.Bytes, timeout time.Duration) (_ []byte, err error) {
 	// Without O_NONBLOCK, opening a pipe waits until another process opens it for writing.
 	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -45,7 +45,7 @@ func read(path string, most units.Bytes, patience time.Duration) (_ []byte, err 
 	case info.Mode().IsRegular() && info.Size() > int64(most):
 		return nil, tooLarge(path, most)
 	}
-	until := time.Now().Add(patience)
+	until := time.Now().Add(timeout)
 	pipe := info.Mode()&os.ModeNamedPipe != 0
 	if pipe {
 		if err := file.SetReadDeadline(until); err != nil {
@@ -56,7 +56,7 @@ func read(path string, most units.Bytes, patience time.Duration) (_ []byte, err 
 		text, err := limited(path, file, most)
 		switch {
 		case errors.Is(err, os.ErrDeadlineExceeded), err == nil && pipe && len(text) == 0 && time.Now().After(until):
-			return nil, fmt.Errorf("%s is a pipe, and its writer did not finish within %s", path, patience)
+			return nil, fmt.Errorf("%s is a pipe, and its writer did not finish within %s", path, timeout)
 		case err != nil || !pipe || len(text) > 0:
 			return text, err
 		}

@@ -47,11 +47,11 @@ func TestABackfillIsPipelinedAndHoldsUpNobody(t *testing.T) {
 		r.kafka.logs[0].append(1000, 10_000)
 		r.pass(10 * time.Second)
 		r.same(a)
-		r.shares[0].mostFlying = 0
+		r.shares[0].maxFlying = 0
 		b := r.mirror(0)
 		b.Mirror.Settings = &mirrorpb.Settings{FreshnessMs: 60_000}
 		r.stream(10, 10, a)
-		r.expect(b.positions[0].Next > 1000 && r.shares[0].mostFlying > 1, "at %d, with %+v", b.positions[0].Next, r.shares[0])
+		r.expect(b.positions[0].Next > 1000 && r.shares[0].maxFlying > 1, "at %d, with %+v", b.positions[0].Next, r.shares[0])
 	})
 }
 

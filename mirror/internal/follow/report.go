@@ -62,8 +62,8 @@ func (f *Follower) progress(m *mirror) *mirrorpb.Progress {
 	return p
 }
 
-// schemaPatience is how long a mirror waits for its registry without a fault, since each agent compares schemas when it starts.
-const schemaPatience = 5 * time.Second
+// schemaTimeout is how long a mirror waits for its registry without a fault, since each agent compares schemas when it starts.
+const schemaTimeout = 5 * time.Second
 
 // fault returns the trouble that is closest to the cause.
 func (m *mirror) fault() error {
@@ -73,7 +73,7 @@ func (m *mirror) fault() error {
 	if !m.follows() && len(m.leaders) > int(m.GetPartitions()) {
 		return fmt.Errorf("%s has got new partitions, whose records are neither copied nor counted", mirroring.Name(m.source))
 	}
-	if m.schemaDoubt != nil && time.Since(m.waiting) > schemaPatience {
+	if m.schemaDoubt != nil && time.Since(m.waiting) > schemaTimeout {
 		return fmt.Errorf("readers might decode new records wrongly, because %w", m.schemaDoubt)
 	}
 	err := m.looking.lasting()

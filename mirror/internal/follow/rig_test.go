@@ -41,9 +41,9 @@ type rig struct {
 }
 
 type fakeShare struct {
-	puts, flying, mostFlying int
-	stuck                    bool
-	last                     chan struct{} // closed when the last call has its answer
+	puts, flying, maxFlying int
+	stuck                   bool
+	last                    chan struct{} // closed when the last call has its answer
 }
 
 type fakeMirror struct {
@@ -154,7 +154,7 @@ func (r *rig) write(_ context.Context, share string, all []rows.Row) (func(conte
 	defer r.mu.Unlock()
 	s, done := &r.shares[share[0]-'0'], make(chan struct{})
 	before := s.last
-	s.last, s.puts, s.flying, s.mostFlying = done, s.puts+1, s.flying+1, max(s.mostFlying, s.flying+1)
+	s.last, s.puts, s.flying, s.maxFlying = done, s.puts+1, s.flying+1, max(s.maxFlying, s.flying+1)
 	return func(ctx context.Context) (codes []int16, _ error) {
 		defer close(done)
 		if Sleep(ctx, uploadTime, nil); before != nil {

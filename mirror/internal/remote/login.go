@@ -17,7 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/source"
 )
 
-// dialTimeout leaves time to try another broker within patience.
+// dialTimeout leaves time to try another broker within timeout.
 const dialTimeout = 3 * time.Second
 
 // mskGap is the time between two connections to one broker. With IAM, MSK's smallest brokers take 4 a second from all clients together.

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// patience bounds all requests but Fetch, so that one silent broker delays the news about the others only briefly.
-	patience = 4 * time.Second
+	// timeout bounds all requests but Fetch, so that one silent broker delays the news about the others only briefly.
+	timeout = 4 * time.Second
 	// maxResponse bounds what a broker can make the agent allocate.
 	maxResponse = rows.MaxBatch + 1<<20
 
@@ -34,7 +34,7 @@ type Cluster struct {
 	file  source.Source
 	ownID string
 	log   *wire.RateLog
-	wait  time.Duration // patience, except in tests
+	wait  time.Duration // timeout, except in tests
 	// A broker answers a connection's requests in order, so old records have connections of their own. So have people's questions, because a
 	// quota holds up the connections that have read much.
 	client, history, probe *kgo.Client
@@ -51,7 +51,7 @@ func Open(name string, file source.Source, ownID string, log *slog.Logger) (_ *C
 		kgo.MinVersions(&oldest), kgo.BrokerMaxReadBytes(maxResponse), kgo.DisableClientMetrics(),
 		kgo.RequestRetries(len(file.Kafka.Brokers) + 2), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }),
 	}
-	c := &Cluster{name: name, file: file, ownID: ownID, log: wire.NewRateLog(log, time.Minute), wait: patience}
+	c := &Cluster{name: name, file: file, ownID: ownID, log: wire.NewRateLog(log, time.Minute), wait: timeout}
 	if file.Kafka.Mechanism == source.MSKIAM {
 		options = append(options, kgo.WithHooks(&c.refusals))
 	}

@@ -170,8 +170,8 @@ type Client struct {
 func (c *Client) Refusal(partition int32) string { return c.refusals.text(partition) }
 
 const (
-	refusedPatience = 3 * time.Second // how long Connect tries addresses that refuse connections, because an agent may be restarting
-	patience        = 10 * time.Second
+	refusedTimeout = 3 * time.Second // how long Connect tries addresses that refuse connections, because an agent may be restarting
+	timeout        = 10 * time.Second
 )
 
 // Connect returns a client once a broker has answered it.
@@ -193,7 +193,7 @@ func Connect(ctx context.Context, c Config, more ...kgo.Opt) (*Client, error) {
 }
 
 func (c *Config) await(ctx context.Context, client *kgo.Client) error {
-	bounded, cancel := context.WithTimeout(ctx, patience)
+	bounded, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	began := time.Now()
 	for {
@@ -204,12 +204,12 @@ func (c *Config) await(ctx context.Context, client *kgo.Client) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if !errors.Is(err, syscall.ECONNREFUSED) || time.Since(began) > refusedPatience {
+		if !errors.Is(err, syscall.ECONNREFUSED) || time.Since(began) > refusedTimeout {
 			return c.Explain(err)
 		}
 		select {
 		case <-bounded.Done():
-		case <-time.After(refusedPatience / 10):
+		case <-time.After(refusedTimeout / 10):
 		}
 	}
 }

@@ -128,7 +128,7 @@ func FuzzAnswers(f *testing.F) {
 		for size = max(size, 1); len(raw) > 0; raw = raw[min(size, len(raw)):] {
 			conn.see(raw[:min(size, len(raw))])
 		}
-		if len(conn.answer) > answerHead+mostAnswer {
+		if len(conn.answer) > answerHead+maxAnswer {
 			t.Errorf("%d bytes of an answer are kept", len(conn.answer))
 		}
 	})

@@ -27,8 +27,8 @@ func (r *refusals) watch(conn net.Conn) net.Conn {
 	return &watched{Conn: conn, refusals: r, asked: map[int32]int16{}}
 }
 
-// mostAnswer is the size of the largest response that is buffered for parsing. A response has a few bytes per partition.
-const mostAnswer = 1 << 20
+// maxAnswer is the size of the largest response that is buffered for parsing. A response has a few bytes per partition.
+const maxAnswer = 1 << 20
 
 // watched is a connection. franz-go writes one whole request at a time, and reads from one goroutine.
 type watched struct {
@@ -93,7 +93,7 @@ func (w *watched) begin() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.version, w.keep = w.asked[id]
-	w.keep = w.keep && w.remaining <= mostAnswer
+	w.keep = w.keep && w.remaining <= maxAnswer
 	delete(w.asked, id)
 }
 

@@ -32,15 +32,15 @@ type Registry struct {
 // ErrNoRegistry means that the brokers speak only Kafka's protocol.
 var ErrNoRegistry = errors.New("these brokers serve no schemas: they are not isthmus, or have an older version")
 
-// registryPatience is longer than an agent waits for its control plane, so that the agent's reason arrives.
-const registryPatience = 15 * time.Second
+// registryTimeout is longer than an agent waits for its control plane, so that the agent's reason arrives.
+const registryTimeout = 15 * time.Second
 
 // Registry returns a client that connects with its first request. It must be closed.
 func (c *Config) Registry() (*Registry, error) {
 	config, err := c.tls()
 	return &Registry{config: *c, client: &http.Client{
 		Transport:     &http.Transport{TLSClientConfig: config, DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, Timeout: registryPatience,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, Timeout: registryTimeout,
 	}}, err
 }
 

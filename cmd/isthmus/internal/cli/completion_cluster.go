@@ -24,8 +24,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// completionPatience limits how long completion waits for a cluster, because the user is waiting at the prompt.
-const completionPatience = 2 * time.Second
+// completionTimeout limits how long completion waits for a cluster, because the user is waiting at the prompt.
+const completionTimeout = 2 * time.Second
 
 // NamesOf finds the names of one kind of thing in a cluster.
 type NamesOf struct {
@@ -57,7 +57,7 @@ func SeveralAsked(of NamesOf) cobra.CompletionFunc {
 
 // ask queries the cluster named by the command line, the environment or the context.
 func (n NamesOf) ask(cmd *cobra.Command) (all []string, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), completionPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
 	if _, err := Resolve(cmd.Flags()); err != nil {
 		return nil, err

@@ -47,15 +47,15 @@ func (o *Operator) NoteNear(ctx context.Context, what, name string, known []stri
 	}
 }
 
-// MostNotes limits the notes of one command: a file may name thousands of things.
-const MostNotes = 20
+// MaxNotes limits the notes of one command: a file may name thousands of things.
+const MaxNotes = 20
 
 // NoteAll prints the first few of many notes. It builds the text of only those, because searching for a similar name is slow.
 func (o *Operator) NoteAll(notes []func() string) {
-	for _, text := range notes[:min(len(notes), MostNotes)] {
+	for _, text := range notes[:min(len(notes), MaxNotes)] {
 		o.Note("%s", text())
 	}
-	if more := len(notes) - MostNotes; more > 0 {
+	if more := len(notes) - MaxNotes; more > 0 {
 		o.Note("and %d more like these", more)
 	}
 }

@@ -44,12 +44,12 @@ func OperatorOf(cmd *cobra.Command, asJSON bool) *Operator {
 
 // AsOperator adds the connection flags and --output to a command, which runs work with that connection.
 func AsOperator(cmd *cobra.Command, work func(ctx context.Context, o *Operator, args []string) error) *cobra.Command {
-	patience := Timeout
-	return AsOperatorWithin(cmd, &patience, work)
+	timeout := Timeout
+	return AsOperatorWithin(cmd, &timeout, work)
 }
 
 // AsOperatorWithin is AsOperator with a custom timeout, which may come from a flag.
-func AsOperatorWithin(cmd *cobra.Command, patience *time.Duration, work func(ctx context.Context, o *Operator, args []string) error) *cobra.Command {
+func AsOperatorWithin(cmd *cobra.Command, timeout *time.Duration, work func(ctx context.Context, o *Operator, args []string) error) *cobra.Command {
 	login := login.Default()
 	out := AddOutputFlag(cmd)
 	AddLoginFlags(cmd.Flags(), &login)
@@ -62,7 +62,7 @@ func AsOperatorWithin(cmd *cobra.Command, patience *time.Duration, work func(ctx
 			if err != nil {
 				return err
 			}
-			ctx, cancel := context.WithTimeout(cmd.Context(), *patience)
+			ctx, cancel := context.WithTimeout(cmd.Context(), *timeout)
 			defer cancel()
 			c, err := DialControl(&login, logger)
 			if err != nil {
@@ -82,7 +82,7 @@ func AsOperatorWithin(cmd *cobra.Command, patience *time.Duration, work func(ctx
 				}
 			}()
 			notice := time.AfterFunc(operatorNotice, func() {
-				fmt.Fprintf(cmd.ErrOrStderr(), "waiting for the control plane at %s, up to %v\n", strings.Join(login.Addresses, ", "), *patience)
+				fmt.Fprintf(cmd.ErrOrStderr(), "waiting for the control plane at %s, up to %v\n", strings.Join(login.Addresses, ", "), *timeout)
 			})
 			defer notice.Stop()
 			o := OperatorOf(cmd, out.JSON())
@@ -92,7 +92,7 @@ func AsOperatorWithin(cmd *cobra.Command, patience *time.Duration, work func(ctx
 				return cause
 			}
 			if errors.Is(err, context.DeadlineExceeded) {
-				err = fmt.Errorf("%w: the control plane at %s did not answer within %v (isthmus health --http ADDR asks a control node what it waits for; if most of them are lost, see docs/operate/recovery.md#lost-quorum)", err, strings.Join(login.Addresses, ", "), *patience)
+				err = fmt.Errorf("%w: the control plane at %s did not answer within %v (isthmus health --http ADDR asks a control node what it waits for; if most of them are lost, see docs/operate/recovery.md#lost-quorum)", err, strings.Join(login.Addresses, ", "), *timeout)
 			}
 			return err
 		})(cmd, nil)
@@ -112,20 +112,20 @@ func Locally(cmd *cobra.Command, work func(o *Operator, args []string) error) *c
 // ErrRefused means that every address of the control plane refuses connections.
 var ErrRefused = errors.New("the connection is refused")
 
-// refusedPatience is how long a command tries an address that refuses connections, because the control plane may be restarting.
-const refusedPatience = 3 * time.Second
+// refusedTimeout is how long a command tries an address that refuses connections, because the control plane may be restarting.
+const refusedTimeout = 3 * time.Second
 
-// AwaitAddress returns an error if every address of the control plane refuses connections for refusedPatience. The client handles
+// AwaitAddress returns an error if every address of the control plane refuses connections for refusedTimeout. The client handles
 // other errors, and retries for longer.
 func AwaitAddress(ctx context.Context, addresses []string) error {
-	deadline := time.Now().Add(refusedPatience)
+	deadline := time.Now().Add(refusedTimeout)
 	for {
 		refused := 0
 		for _, address := range addresses {
 			if proxy, err := proxydial.FromEnvironment(address); err != nil || proxy != nil {
 				return err // a proxy may reach an address that refuses this machine
 			}
-			conn, err := (&net.Dialer{Timeout: refusedPatience}).DialContext(ctx, "tcp", address)
+			conn, err := (&net.Dialer{Timeout: refusedTimeout}).DialContext(ctx, "tcp", address)
 			if err == nil {
 				return conn.Close()
 			}
@@ -142,7 +142,7 @@ func AwaitAddress(ctx context.Context, addresses []string) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(refusedPatience / 10):
+		case <-time.After(refusedTimeout / 10):
 		}
 	}
 }

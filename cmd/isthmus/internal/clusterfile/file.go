@@ -115,8 +115,8 @@ func joinPath(path, field string) string {
 	return path + "." + field
 }
 
-// mostFaults limits how many faults are reported at once.
-const mostFaults = 20
+// maxFaults limits how many faults are reported at once.
+const maxFaults = 20
 
 // Faults collects errors, so that one run reports many.
 type Faults struct {
@@ -128,7 +128,7 @@ type Faults struct {
 func (f *Faults) Add(err error) {
 	switch {
 	case err == nil:
-	case len(f.first) == mostFaults:
+	case len(f.first) == maxFaults:
 		f.more++
 	default:
 		f.first = append(f.first, err)

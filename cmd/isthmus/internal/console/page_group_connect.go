@@ -149,5 +149,5 @@ func (v *visit) connectLinks(e client.CatalogueEntry) (all []choice) {
 			all = append(all, choice{Label: "Connect as " + group, Link: link(pathTo("group", group), "topic", e.Topic, "access", classIf(!reads, accessWord(produce)))})
 		}
 	}
-	return first(all, mostCards)
+	return first(all, maxCards)
 }

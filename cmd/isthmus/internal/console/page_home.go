@@ -12,8 +12,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
-// mostCards is how many cards of one kind Home shows.
-const mostCards = 3
+// maxCards is how many cards of one kind Home shows.
+const maxCards = 3
 
 type homePage struct {
 	*overview.Report
@@ -81,7 +81,7 @@ func (v *visit) addFindings(h *homePage) {
 		} else {
 			k.Label = "Warning"
 		}
-		if len(h.Cards) < 2*mostCards {
+		if len(h.Cards) < 2*maxCards {
 			h.Cards = append(h.Cards, k)
 		}
 	}
@@ -138,7 +138,7 @@ func explain(k *card, f overview.Finding) {
 // addHeldBack points to the groups with held-back producers. Their pages have the names and the settings.
 func (v *visit) addHeldBack(h *homePage) {
 	groups := slices.CompactFunc(slices.Clone(v.cluster.HeldBack), func(a, b overview.HeldProducer) bool { return a.Group == b.Group })
-	for _, p := range first(groups, mostCards) {
+	for _, p := range first(groups, maxCards) {
 		h.Cards = append(h.Cards, card{
 			ID: "held-back-" + p.Group, Class: "request", Label: "Advice", Title: "Settings hold back producers of " + p.Group,
 			Links: []choice{{Label: "See better settings", Link: pathTo("group", p.Group) + "#held-back"}},
@@ -147,7 +147,7 @@ func (v *visit) addHeldBack(h *homePage) {
 }
 
 func (v *visit) addRequests(h *homePage) {
-	waiting := v.readRequests(client.RequestQuery{Waiting: true, Limit: mostCards}).Rows
+	waiting := v.readRequests(client.RequestQuery{Waiting: true, Limit: maxCards}).Rows
 	for _, r := range waiting {
 		number := fmt.Sprint(r.Number)
 		k := card{ID: "request-" + number, Class: "request", Label: "Request " + number, Title: r.Title, Text: r.Text}
@@ -167,14 +167,14 @@ func (v *visit) addRequests(h *homePage) {
 // addOffers adds the offers that the person may accept. An unasked grant has no card, because it works already.
 func (v *visit) addOffers(h *homePage) {
 	waiting := where(v.cluster.config.Offers, func(g client.AccessGrant) bool { return v.rights.ActsFor(g.Group) && !ended(g, v.now) })
-	for _, g := range first(waiting, mostCards) {
+	for _, g := range first(waiting, maxCards) {
 		h.Cards = append(h.Cards, card{
 			ID: "offer-" + g.Name, Class: "request", Label: "Offer", Title: fmt.Sprintf("Should %s %s %s?", g.Group, words.ShortVerb(g.Access), g.Share),
 			Text:  fmt.Sprintf("The grant %s is for %s. It gives nothing new until it is accepted.", g.Name, covers(g.Topic, g.Prefix)),
 			Links: []choice{{Label: "Accept", Link: acceptLink(g)}},
 		})
 	}
-	if more := len(waiting) - mostCards; more > 0 {
+	if more := len(waiting) - maxCards; more > 0 {
 		h.More = append(h.More, choice{Label: plural(more, "more offer"), Link: "/access"})
 	}
 }
@@ -183,20 +183,20 @@ func (v *visit) addInvitations(h *homePage) {
 	stuck := where(v.cluster.Invitations, func(i client.Invitation) bool {
 		return slices.Contains([]client.Stage{client.StageNeedsRole, client.StageRefused}, i.Stage)
 	})
-	for _, i := range first(stuck, mostCards) {
+	for _, i := range first(stuck, maxCards) {
 		text, command := invite.Progress(i)
 		h.Cards = append(h.Cards, card{
 			ID: "invitation-" + i.Name, Class: "warning", Label: "Invitation", Title: i.Grant.Group + " has joined, and isn't ready", Text: sentence(text), Command: command,
 		})
 	}
-	if more := len(stuck) - mostCards; more > 0 {
+	if more := len(stuck) - maxCards; more > 0 {
 		h.More = append(h.More, choice{Label: plural(more, "more invitation"), Link: "/access/invitations"})
 	}
 }
 
 func (v *visit) addReminders(h *homePage) {
 	due := v.cluster.Reminders
-	for _, e := range first(due.Ends, mostCards) {
+	for _, e := range first(due.Ends, maxCards) {
 		g := e.Grant
 		k := card{
 			ID: "end-" + g.Name, Class: "warning", Label: "Ends " + ago(v.now, g.Until), Title: fmt.Sprintf("%s may %s %s", g.Group, words.ShortVerb(g.Access), g.Share),
@@ -207,17 +207,17 @@ func (v *visit) addReminders(h *homePage) {
 		}
 		h.Cards = append(h.Cards, k)
 	}
-	if more := int(due.TotalEnds) - mostCards; more > 0 {
+	if more := int(due.TotalEnds) - maxCards; more > 0 {
 		h.More = append(h.More, choice{Label: plural(more, "more end"), Link: link("/access", "show", "ending")})
 	}
-	for _, r := range first(due.Reviews, mostCards) {
+	for _, r := range first(due.Reviews, maxCards) {
 		k := card{ID: "review-" + r.Share, Class: "request", Label: "Review due " + ago(v.now, r.Due), Title: "Who still needs " + r.Share + "?"}
 		if v.rights.Decides(r.Share) {
 			k.Links = []choice{{Label: "Review", Link: link("/do/review", "share", r.Share)}}
 		}
 		h.Cards = append(h.Cards, k)
 	}
-	if more := len(due.Reviews) - mostCards; more > 0 {
+	if more := len(due.Reviews) - maxCards; more > 0 {
 		h.More = append(h.More, choice{Label: plural(more, "more review"), Link: "/access/reviews"})
 	}
 }

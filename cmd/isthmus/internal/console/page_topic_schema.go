@@ -13,8 +13,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
 
-// mostBreaks is how many breaks a topic's page shows.
-const mostBreaks = 3
+// maxBreaks is how many breaks a topic's page shows.
+const maxBreaks = 3
 
 // topicSchema is what a topic's page says about its schemas.
 type topicSchema struct {
@@ -65,7 +65,7 @@ func (v *visit) topicSchema(e client.CatalogueEntry) *topicSchema {
 	}
 	s.Level = v.levelOf(e.Topic)
 	for _, b := range slices.Backward(t.GetBreaks()) {
-		s.Breaks = first(append(s.Breaks, breakRow{b, time.UnixMilli(b.GetTime()).UTC()}), mostBreaks)
+		s.Breaks = first(append(s.Breaks, breakRow{b, time.UnixMilli(b.GetTime()).UTC()}), maxBreaks)
 	}
 	if t.GetRegistryFault() != "" && !t.GetPromoted() {
 		s.Warnings = append(s.Warnings, "Schemas can't be copied: "+t.GetRegistryFault())
@@ -89,9 +89,9 @@ type schemaGlance struct {
 	Broken   time.Time // by the last break; zero: never
 }
 
-// fieldsPatience bounds the wait for the fields of a list. The leader parses a schema for each row, and other accounts choose how large
+// fieldsTimeout bounds the wait for the fields of a list. The leader parses a schema for each row, and other accounts choose how large
 // those are. The page's next update goes on where this one has stopped.
-const fieldsPatience = time.Second
+const fieldsTimeout = time.Second
 
 func (v *visit) addSchemas(rows []topicRow) {
 	have := read(v, slow, "topics with schemas", nil, func() (map[string]schemaGlance, error) {
@@ -106,7 +106,7 @@ func (v *visit) addSchemas(rows []topicRow) {
 		}
 		return have, err
 	})
-	ctx, cancel := context.WithTimeout(v.ctx, fieldsPatience)
+	ctx, cancel := context.WithTimeout(v.ctx, fieldsTimeout)
 	defer cancel()
 	for i, row := range rows {
 		g, has := have[row.Topic]

@@ -19,7 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/cost"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
-	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -95,7 +95,7 @@ func (w *world) addGroup(n int) {
 			a.Faults = []client.ShareFault{{Share: shareName(n % 40), Role: fetch, Reason: w.text}}
 		}
 		if n < 2 {
-			a.HeldBack = []held.Producer{{ClientID: fmt.Sprint(hostile, i), Software: hostile, Cause: held.Batches, Bytes: 1 << 20, Possible: 8 << 20}}
+			a.HeldBack = []slowproducer.Producer{{ClientID: fmt.Sprint(hostile, i), Software: hostile, Cause: slowproducer.Batches, Bytes: 1 << 20, Possible: 8 << 20}}
 		}
 		w.status.Agents = append(w.status.Agents, a)
 	}

@@ -26,7 +26,7 @@ func (c *console) stream(w http.ResponseWriter, r *http.Request, build builder) 
 	send := func(event, data string) bool {
 		text, _ := json.Marshal(data) // a string always encodes
 		// The deadline frees the stream of a browser that has stopped reading. Not every writer supports one.
-		_ = control.SetWriteDeadline(time.Now().Add(2*patience + interval))
+		_ = control.SetWriteDeadline(time.Now().Add(2*timeout + interval))
 		_, err := fmt.Fprintf(w, "event: %s\ndata: %s\n\n", event, text)
 		return err == nil && control.Flush() == nil
 	}

@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	// patience bounds the reads for one page. It is longer than an election.
-	patience = 15 * time.Second
+	// timeout bounds the reads for one page. It is longer than an election.
+	timeout = 15 * time.Second
 	// fresh is how long a reading is shared. It is a little shorter than the interval of event streams, so each event has new numbers.
 	fresh = interval - 100*time.Millisecond
 	// slow replaces fresh for readings that are expensive and change slowly.
@@ -80,7 +80,7 @@ type builder func(*visit) *page
 
 // build gathers a page, or one that explains why that failed.
 func (c *console) build(r *http.Request, person Person, build builder) *page {
-	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.Context(), timeout)
 	defer cancel()
 	v := &visit{console: c, ctx: ctx, r: r, query: r.URL.Query(), now: c.now().UTC(), person: person, source: c.sourceOf(person)}
 	// The rights are never cached, because they decide which readings the person may share.

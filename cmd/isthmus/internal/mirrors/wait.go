@@ -27,7 +27,7 @@ var ErrWaited = errors.New("stopped waiting")
 
 // Await calls try until it has nothing to wait for, and tells the user what that is. Patience never cuts a call short, so no outcome is
 // unknown because of it.
-func Await(o *cli.Operator, patience time.Duration, try func(context.Context) (waitsFor string, err error)) error {
+func Await(o *cli.Operator, timeout time.Duration, try func(context.Context) (waitsFor string, err error)) error {
 	o.Answered()
 	began := time.Now()
 	told, toldAt := "", began
@@ -36,8 +36,8 @@ func Await(o *cli.Operator, patience time.Duration, try func(context.Context) (w
 		if err := step(o, func(ctx context.Context) (err error) { waitsFor, err = try(ctx); return err }); err != nil || waitsFor == "" {
 			return err
 		}
-		if time.Since(began) >= patience {
-			return fmt.Errorf("%w after %v: %s", ErrWaited, patience, waitsFor)
+		if time.Since(began) >= timeout {
+			return fmt.Errorf("%w after %v: %s", ErrWaited, timeout, waitsFor)
 		}
 		if waitsFor != told && time.Since(toldAt) >= tellEvery {
 			told, toldAt = waitsFor, time.Now()
@@ -61,9 +61,9 @@ func Behind(err error) (waitsFor string, _ error) {
 
 // AwaitBackfill waits until mirrors have what their sources had at first, since they may never draw level with a busy one. It returns
 // them also with ErrWaited.
-func AwaitBackfill(o *cli.Operator, patience time.Duration, names []string) (all []mirrortext.Mirror, err error) {
+func AwaitBackfill(o *cli.Operator, timeout time.Duration, names []string) (all []mirrortext.Mirror, err error) {
 	b := backfill{began: time.Now(), goals: map[string]goal{}}
-	err = Await(o, patience, func(ctx context.Context) (string, error) {
+	err = Await(o, timeout, func(ctx context.Context) (string, error) {
 		asked := time.Now()
 		chosen, err := Select(ctx, o, names)
 		all = mirrortext.OfAll(chosen)

@@ -20,7 +20,7 @@ func (r *Report) judgeEmptyGroups() {
 		}
 	}
 	slices.SortStableFunc(latest, func(a, b string) int { return cmp.Compare(r.stopped[a], r.stopped[b]) })
-	own := min(len(latest), mostListed)
+	own := min(len(latest), maxListed)
 	for _, group := range latest[:own] {
 		text := fmt.Sprintf("group %s has no agents, so clients can't connect there: the last one left %s ago", group, age(r.stopped[group]))
 		r.add(Problem, KindNoAgents, text, startCommand(group), group)

@@ -9,12 +9,12 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
-// mostHeldNotes is for how many groups the notes name a producer.
-const mostHeldNotes = 3
+// maxHeldNotes is for how many groups the notes name a producer.
+const maxHeldNotes = 3
 
 // HeldProducer is a client that its own settings hold back, or several with the same id.
 type HeldProducer struct {
@@ -30,9 +30,9 @@ type HeldProducer struct {
 
 // Why says what holds the producer back.
 func (p HeldProducer) Why() string {
-	return map[held.Cause]string{
-		held.Linger: "a short linger", held.Batches: "small batches", held.Buffer: "a small buffer", held.Partitions: "a short linger",
-	}[held.Cause(p.Cause)]
+	return map[slowproducer.Cause]string{
+		slowproducer.Linger: "a short linger", slowproducer.Batches: "small batches", slowproducer.Buffer: "a small buffer", slowproducer.Partitions: "a short linger",
+	}[slowproducer.Cause(p.Cause)]
 }
 
 // Lines returns the settings, one in each line.
@@ -40,13 +40,13 @@ func (p HeldProducer) Lines() string { return strings.Join(p.Settings, "\n") }
 
 // heldProducers sums up what agents report: group by group, the busiest first.
 func heldProducers(agents []client.Agent) []HeldProducer {
-	groups := map[string][]held.Producer{}
+	groups := map[string][]slowproducer.Producer{}
 	for i := range agents {
 		groups[agents[i].Group] = append(groups[agents[i].Group], agents[i].HeldBack...)
 	}
 	all := []HeldProducer{}
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
-		for _, p := range held.Merge(groups[group]) {
+		for _, p := range slowproducer.Merge(groups[group]) {
 			all = append(all, HeldProducer{p.ClientID, group, p.Software, string(p.Cause), p.Bytes, p.Possible, gainOf(p), p.Settings()})
 		}
 	}
@@ -54,16 +54,16 @@ func heldProducers(agents []client.Agent) []HeldProducer {
 }
 
 // gainOf says what the settings gain at least. Whether the program has more to send, an agent can't know.
-func gainOf(p held.Producer) string {
+func gainOf(p slowproducer.Producer) string {
 	switch p.Cause {
-	case held.Linger:
+	case slowproducer.Linger:
 		return fmt.Sprintf("%d ms less latency", p.Wait.Milliseconds())
-	case held.Partitions:
+	case slowproducer.Partitions:
 		return "half the worst latency"
 	}
 	room := "room for " + size(p.Possible) + "/s"
-	if held.LibraryOf(p.Software) == held.Java { // no agent knows the partitions at the others
-		room += fmt.Sprintf(" in up to %d partitions", held.JavaPartitions)
+	if slowproducer.LibraryOf(p.Software) == slowproducer.Java { // no agent knows the partitions at the others
+		room += fmt.Sprintf(" in up to %d partitions", slowproducer.JavaPartitions)
 	}
 	return room
 }
@@ -72,7 +72,7 @@ func gainOf(p held.Producer) string {
 func (r *Report) heldNotes() (notes []string) {
 	busiest := slices.CompactFunc(slices.Clone(r.HeldBack), func(a, b HeldProducer) bool { return a.Group == b.Group })
 	slices.SortStableFunc(busiest, func(a, b HeldProducer) int { return cmp.Compare(b.BytesIn, a.BytesIn) })
-	for _, p := range busiest[:min(len(busiest), mostHeldNotes)] {
+	for _, p := range busiest[:min(len(busiest), maxHeldNotes)] {
 		// The id is quoted, so it can't pass for a part of the advice.
 		notes = append(notes, fmt.Sprintf("producer %q in %s is held back by %s. To get %s, set %s",
 			p.ClientID, printable.Line(p.Group), p.Why(), p.Gain, strings.Join(p.Settings, " ")))

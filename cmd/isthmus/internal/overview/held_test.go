@@ -6,16 +6,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/kafka/held"
+	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 )
 
 // heldBack is a healthy cluster with producers that their settings hold back. One has connections to two agents.
 func heldBack() *cluster {
 	c := healthy()
-	orders := held.Producer{ClientID: "orders", Software: "apache-kafka-java", Cause: held.Batches, Bytes: 2 << 20, Possible: 25 << 20}
-	c.status.Agents[0].HeldBack = []held.Producer{orders, {ClientID: "\x1b[2J\u202e", Software: "kgo", Cause: held.Linger, Bytes: 5000, Wait: 50 * time.Millisecond}}
-	c.status.Agents[1].HeldBack = []held.Producer{orders}
-	c.status.Agents[2].HeldBack = []held.Producer{{ClientID: "rdkafka", Software: "confluent-kafka-go", Cause: held.Partitions, Bytes: 1 << 20, Wait: 960 * time.Millisecond}}
+	orders := slowproducer.Producer{ClientID: "orders", Software: "apache-kafka-java", Cause: slowproducer.Batches, Bytes: 2 << 20, Possible: 25 << 20}
+	c.status.Agents[0].HeldBack = []slowproducer.Producer{orders, {ClientID: "\x1b[2J\u202e", Software: "kgo", Cause: slowproducer.Linger, Bytes: 5000, Wait: 50 * time.Millisecond}}
+	c.status.Agents[1].HeldBack = []slowproducer.Producer{orders}
+	c.status.Agents[2].HeldBack = []slowproducer.Producer{{ClientID: "rdkafka", Software: "confluent-kafka-go", Cause: slowproducer.Partitions, Bytes: 1 << 20, Wait: 960 * time.Millisecond}}
 	return c
 }
 
@@ -41,10 +41,10 @@ func TestHeldBackProducersAreNotes(t *testing.T) {
 // No client id or group pushes the settings off the screen.
 func TestSettingsAreShownInFull(t *testing.T) {
 	for _, software := range []string{"", "apache-kafka-java", "librdkafka", "kgo", "kafka-python", "aiokafka", "sarama"} {
-		for _, cause := range []held.Cause{held.Linger, held.Batches, held.Buffer} {
+		for _, cause := range []slowproducer.Cause{slowproducer.Linger, slowproducer.Batches, slowproducer.Buffer} {
 			c := healthy()
-			p := held.Producer{ClientID: strings.Repeat("長 \"\n", 16), Software: software, Cause: cause, Bytes: 999 << 20, Possible: 999 << 20, Wait: time.Second}
-			c.status.Agents[0].Group, c.status.Agents[0].HeldBack = strings.Repeat("g", 63), []held.Producer{p}
+			p := slowproducer.Producer{ClientID: strings.Repeat("長 \"\n", 16), Software: software, Cause: cause, Bytes: 999 << 20, Possible: 999 << 20, Wait: time.Second}
+			c.status.Agents[0].Group, c.status.Agents[0].HeldBack = strings.Repeat("g", 63), []slowproducer.Producer{p}
 			r := c.report(t)
 			for _, screen := range []string{r.Live(View{}, nil, ScreenWidth, ScreenHeight), r.Tables(View{}, ScreenWidth, 2)} {
 				if !strings.Contains(strings.Join(strings.Fields(fits(t, screen)), " "), strings.Join(p.Settings(), " ")) {

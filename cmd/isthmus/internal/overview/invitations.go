@@ -55,8 +55,8 @@ func (r *Report) judgeInvitations() {
 	}
 }
 
-// mostInvitations is how many invitations the screen shows.
-const mostInvitations = 5
+// maxInvitations is how many invitations the screen shows.
+const maxInvitations = 5
 
 // invitationNotes describes the invitations that aren't findings. What an invited account reports must not make the cluster look unhealthy.
 func (r *Report) invitationNotes() (notes []string) {
@@ -72,8 +72,8 @@ func (r *Report) invitationNotes() (notes []string) {
 			}
 		}
 	}
-	if more := len(notes) - mostInvitations; more > 0 {
-		notes = append(notes[:mostInvitations], words.Count(int64(more))+" more invitations: isthmus invite list")
+	if more := len(notes) - maxInvitations; more > 0 {
+		notes = append(notes[:maxInvitations], words.Count(int64(more))+" more invitations: isthmus invite list")
 	}
 	return notes
 }

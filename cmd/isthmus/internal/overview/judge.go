@@ -222,12 +222,12 @@ func (r *Report) judgeConsumers(maxLag time.Duration) {
 		"isthmus consumer-group describe "+argument(worst.Name), late...)
 }
 
-// mostListed is the maximum number of names in a text.
-const mostListed = 3
+// maxListed is the maximum number of names in a text.
+const maxListed = 3
 
 func list(names []string) string {
-	if more := len(names) - mostListed; more > 0 {
-		return strings.Join(names[:mostListed], ", ") + fmt.Sprintf(" and %s more", words.Count(int64(more)))
+	if more := len(names) - maxListed; more > 0 {
+		return strings.Join(names[:maxListed], ", ") + fmt.Sprintf(" and %s more", words.Count(int64(more)))
 	}
 	return strings.Join(names, ", ")
 }

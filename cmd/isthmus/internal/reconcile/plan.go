@@ -300,9 +300,9 @@ func (p *Plan) need(i id) error {
 
 func (p *Plan) warn(what error) {
 	switch n := len(p.Warnings); {
-	case n < cli.MostNotes:
+	case n < cli.MaxNotes:
 		p.Warnings = append(p.Warnings, what.Error())
-	case n == cli.MostNotes:
+	case n == cli.MaxNotes:
 		p.Warnings = append(p.Warnings, "there are more warnings")
 	}
 }

@@ -280,11 +280,11 @@ func (r *reading) enough() bool { return r.Max > 0 && r.printed >= r.Max }
 
 func (r *pass) run(ctx context.Context) error {
 	for (r.follow || !r.part.done()) && !r.enough() {
-		patience := idleAfter
+		timeout := idleAfter
 		if r.follow {
-			patience *= 5
+			timeout *= 5
 		}
-		idle, cancel := context.WithTimeout(ctx, patience)
+		idle, cancel := context.WithTimeout(ctx, timeout)
 		fetches := r.client.PollRecords(idle, 10_000)
 		cancel()
 		err := r.take(fetches)

@@ -50,8 +50,8 @@ var Codecs = map[string]kgo.CompressionCodec{
 const (
 	linger      = 50 * time.Millisecond // as docs/use/clients.md advises
 	stay        = 1 << 20               // bytes of keyless records to write to one partition before moving to the next
-	mostPending = 64 << 20              // bytes that are sent or wait to be sent
-	mostRecords = 200_000               // records that are pending; each needs about 300 extra bytes
+	maxPending  = 64 << 20              // bytes that are sent or wait to be sent
+	maxRecords  = 200_000               // records that are pending; each needs about 300 extra bytes
 	deliverIn   = 2 * time.Minute       // Kafka's default delivery.timeout.ms
 	noticeAfter = 5 * time.Second       // without an acknowledgement
 )
@@ -91,7 +91,7 @@ func (p *Produce) Run(ctx context.Context, in io.Reader) error {
 	client, err := brokers.Connect(ctx, p.Brokers, kgo.ClientID("isthmus-produce"),
 		kgo.RecordPartitioner(partitioner{kgo.StickyKeyPartitioner(nil)}), kgo.ProducerBatchCompression(Codecs[p.Compression]),
 		kgo.ProducerLinger(wait), kgo.ProducerBatchMaxBytes(int32(most)), kgo.BrokerMaxWriteBytes(int32(max(100<<20, 2*most))),
-		kgo.MaxBufferedBytes(max(mostPending, 2*most)), kgo.MaxBufferedRecords(mostRecords),
+		kgo.MaxBufferedBytes(max(maxPending, 2*most)), kgo.MaxBufferedRecords(maxRecords),
 		// The process ends after a failure and sends nothing again, so giving up is safe. franz-go's own timeout counts from a
 		// record's timestamp, which may be old.
 		kgo.AllowIdempotentProduceCancellation())

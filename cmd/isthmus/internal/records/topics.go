@@ -128,8 +128,8 @@ func checkPartitions(t kadm.TopicDetail, wanted ...int32) error {
 	return nil
 }
 
-// creationPatience is how long a cluster may take to create a topic on first use.
-const creationPatience = 3 * time.Second
+// creationTimeout is how long a cluster may take to create a topic on first use.
+const creationTimeout = 3 * time.Second
 
 // create lets the cluster create a topic, as it does for clients that use a topic which does not exist.
 func create(ctx context.Context, client *brokers.Client, name string) (kadm.TopicDetails, error) {
@@ -153,7 +153,7 @@ func create(ctx context.Context, client *brokers.Client, name string) (kadm.Topi
 		case !kerr.IsRetriable(err):
 			return nil, fmt.Errorf("create topic %s: %w", name, withACLHint(err))
 		}
-		if time.Since(began) > creationPatience {
+		if time.Since(began) > creationTimeout {
 			err := fmt.Errorf("the cluster does not create topic %s automatically: create it first (isthmus topic create %s)", name, name)
 			if why := whyUnknown(ctx, client, name); why != "" {
 				err = fmt.Errorf("%w, or let the group create it (isthmus grant create --create-topics). There is %s", err, why)
@@ -163,7 +163,7 @@ func create(ctx context.Context, client *brokers.Client, name string) (kadm.Topi
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
-		case <-time.After(creationPatience / 50):
+		case <-time.After(creationTimeout / 50):
 		}
 	}
 }

@@ -24,12 +24,12 @@ type Reminder struct {
 	About   []string // names of grants or shares
 }
 
-// mostNamed is how many ends or reviews get a reminder of their own. The others share one.
-const mostNamed = 5
+// maxNamed is how many ends or reviews get a reminder of their own. The others share one.
+const maxNamed = 5
 
 // Reminders puts reminders into words, the most urgent of each kind first.
 func Reminders(r client.Reminders, now time.Time) (all []Reminder) {
-	for _, e := range r.Ends[:min(len(r.Ends), mostNamed)] {
+	for _, e := range r.Ends[:min(len(r.Ends), maxNamed)] {
 		g := e.Grant
 		x := Reminder{
 			Kind: GrantEnds, About: []string{g.Name}, Command: "isthmus request renew " + g.Name,
@@ -40,9 +40,9 @@ func Reminders(r client.Reminders, now time.Time) (all []Reminder) {
 		}
 		all = append(all, x)
 	}
-	if len(r.Ends) > mostNamed {
-		x := Reminder{Kind: GrantEnds, Text: fmt.Sprintf("within 14 days, %s will end", words.Plural(int64(r.TotalEnds)-mostNamed, "more grant")), Command: "isthmus grant list"}
-		for _, e := range r.Ends[mostNamed:] {
+	if len(r.Ends) > maxNamed {
+		x := Reminder{Kind: GrantEnds, Text: fmt.Sprintf("within 14 days, %s will end", words.Plural(int64(r.TotalEnds)-maxNamed, "more grant")), Command: "isthmus grant list"}
+		for _, e := range r.Ends[maxNamed:] {
 			x.About = append(x.About, e.Grant.Name)
 		}
 		all = append(all, x)
@@ -63,7 +63,7 @@ func reviewReminders(due []client.DueReview, now time.Time) (all []Reminder) {
 		if d.Due.Before(now) {
 			x.Kind, x.Text = ReviewMissed, fmt.Sprintf("the access review of share %s was due on %s; no access has ended because of that", d.Share, words.Day(d.Due))
 		}
-		if i == mostNamed {
+		if i == maxNamed {
 			x.Text, x.Command, x.About = fmt.Sprintf("access reviews are due for %s", words.Plural(int64(len(due)-i), "more share")), "isthmus access review", nil
 			for _, d := range due[i:] {
 				x.About = append(x.About, d.Share)

@@ -78,8 +78,8 @@ func ForOwner(r client.Request) []string {
 			who = append(who, b.Match.ARN+b.Match.Subject+b.Match.URI)
 		}
 	}
-	if more := len(who) - mostNamed; more > 0 {
-		who = append(who[:mostNamed], fmt.Sprintf("%d more", more))
+	if more := len(who) - maxNamed; more > 0 {
+		who = append(who[:maxNamed], fmt.Sprintf("%d more", more))
 	}
 	if len(who) > 0 {
 		lines = append(lines, "Its agents log in as "+strings.Join(who, ", ")+".")

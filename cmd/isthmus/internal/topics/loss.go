@@ -108,7 +108,7 @@ func Explain(ctx context.Context, c *client.Client, losses ...*Loss) (texts []st
 	if err != nil {
 		return nil, err
 	}
-	for _, l := range losses[:min(len(losses), cli.MostNotes)] {
+	for _, l := range losses[:min(len(losses), cli.MaxNotes)] {
 		text, err := l.explain(ctx, c)
 		if err != nil {
 			return nil, err

@@ -25,7 +25,7 @@ func benchmark(t *testing.T, args []string, fields ...string) (code int, stdout,
 			tooShort = slices.ContainsFunc(fields, func(field string) bool { return result[field] == 0.0 }) ||
 				(args[0] != "fetch" && !strings.Contains(stderr, "produced")) // it shows its progress once a second
 		}
-		if !tooShort || duration > patience/2 {
+		if !tooShort || duration > timeout/2 {
 			return code, stdout, stderr
 		}
 	}

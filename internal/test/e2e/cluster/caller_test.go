@@ -38,7 +38,7 @@ func dialKafka(t *testing.T, address string) *caller {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	if err := conn.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		t.Fatal(err)
 	}
 	return &caller{t: t, conn: conn, format: kmsg.NewRequestFormatter(kmsg.FormatterClientID("cluster-test"))}
@@ -118,7 +118,7 @@ func (c *caller) closed() {
 // produceRequest is a Produce request in which partition i of a topic gets batches[i].
 func produceRequest(acks int16, topic string, batches ...[]byte) *kmsg.ProduceRequest {
 	request := kmsg.NewPtrProduceRequest()
-	request.Acks, request.TimeoutMillis = acks, int32(patience.Milliseconds())
+	request.Acks, request.TimeoutMillis = acks, int32(timeout.Milliseconds())
 	t := kmsg.NewProduceRequestTopic()
 	t.Topic = topic
 	for i, b := range batches {
@@ -162,7 +162,7 @@ func said(text *string) string {
 // has another reason.
 func fetchRequest(topic string, partition int32, offset int64) *kmsg.FetchRequest {
 	request := kmsg.NewPtrFetchRequest()
-	request.MaxWaitMillis, request.MinBytes, request.MaxBytes = int32(2*patience.Milliseconds()), 1, 50<<20
+	request.MaxWaitMillis, request.MinBytes, request.MaxBytes = int32(2*timeout.Milliseconds()), 1, 50<<20
 	request.SessionEpoch = -1 // no session
 	t := kmsg.NewFetchRequestTopic()
 	t.Topic = topic

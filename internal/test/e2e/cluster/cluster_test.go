@@ -164,7 +164,7 @@ func (l *testCluster) dialControl() *client.Client {
 	here.Addresses = []string{l.controlAddr()}
 	config, err := here.Client("", "", nil)
 	l.must(err)
-	config.Patience = patience
+	config.Patience = timeout
 	c, err := client.Dial(config, l.log, prometheus.NewRegistry())
 	l.must(err)
 	l.t.Cleanup(func() { _ = c.Close() })

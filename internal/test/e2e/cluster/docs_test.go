@@ -168,7 +168,7 @@ func (r *pageReader) follow(c docpage.Command) {
 		return
 	}
 	err := check()
-	for err != nil && strings.Contains(err.Error(), benchTooShort) && duration < patience/2 {
+	for err != nil && strings.Contains(err.Error(), benchTooShort) && duration < timeout/2 {
 		duration *= 2
 		err = check()
 	}

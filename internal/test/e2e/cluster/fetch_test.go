@@ -108,9 +108,9 @@ func (l *testCluster) maxBytes() {
 	for range 3 {
 		l.dial("prod-1").produce(9, "sizes", b, b)
 	}
-	count := func(most, mostPartition int32) (batches [2]int) {
+	count := func(most, maxPartition int32) (batches [2]int) {
 		p0, p1 := fetchPartition(0, 0), fetchPartition(1, 0)
-		p0.PartitionMaxBytes, p1.PartitionMaxBytes = mostPartition, mostPartition
+		p0.PartitionMaxBytes, p1.PartitionMaxBytes = maxPartition, maxPartition
 		request := fetchOf(fetchRequest("", 0, 0).MaxWaitMillis, "sizes", p0, p1)
 		request.MaxBytes = most
 		for _, p := range l.dial("analytics-1").fetch(11, request) {
@@ -125,8 +125,8 @@ func (l *testCluster) maxBytes() {
 	eventually.True(l.t, "all batches are read", func() bool { return count(1<<20, 1<<20) == [2]int{3, 3} })
 	size := int32(len(b))
 	for _, q := range []struct {
-		most, mostPartition int32
-		want                [2]int
+		most, maxPartition int32
+		want               [2]int
 	}{
 		{1, 1 << 20, [2]int{1, 0}},              // less than a batch: the first partition gets one whole
 		{1 << 20, 1, [2]int{1, 0}},              // likewise
@@ -136,8 +136,8 @@ func (l *testCluster) maxBytes() {
 		{1 << 20, 2*size + 5000, [2]int{2, 2}},  // never part of a batch
 		{3*size + 5000, 3 * size, [2]int{1, 1}}, // likewise
 	} {
-		if got := count(q.most, q.mostPartition); got != q.want {
-			l.t.Errorf("max bytes %d, per partition %d, batches of %d: %v batches, want %v", q.most, q.mostPartition, size, got, q.want)
+		if got := count(q.most, q.maxPartition); got != q.want {
+			l.t.Errorf("max bytes %d, per partition %d, batches of %d: %v batches, want %v", q.most, q.maxPartition, size, got, q.want)
 		}
 	}
 }

@@ -34,7 +34,7 @@ func (l *testCluster) flows(topic string, partitions int32, options ...kgo.Opt) 
 	l.t.Helper()
 	l.create(topic, partitions)
 	f := &flow{l: l, topic: topic, parts: partitions, ledger: bench.NewLedger(), next: make([]uint64, partitions)}
-	f.producer = l.client("prod", append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RecordDeliveryTimeout(patience))...)
+	f.producer = l.client("prod", append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RecordDeliveryTimeout(timeout))...)
 	reader := l.client("analytics", kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	f.stop = sync.OnceFunc(func() {
 		reader.Close()

@@ -61,7 +61,7 @@ func TestBeyondLoopbackTheControlPlaneWantsTLSAndALogin(t *testing.T) {
 	plain, err := net.Dial("tcp", address)
 	l.must(err)
 	defer plain.Close()
-	l.must(plain.SetDeadline(time.Now().Add(patience)))
+	l.must(plain.SetDeadline(time.Now().Add(timeout)))
 	_, err = plain.Write([]byte("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"))
 	l.must(err)
 	if n, err := plain.Read(make([]byte, 1)); err == nil {
@@ -139,7 +139,7 @@ func TestChunksTravelUnderCertificates(t *testing.T) {
 	conn, err := tls.Dial("tcp", l.running("analytics-1").config.Peer, &tls.Config{InsecureSkipVerify: true})
 	if err == nil { // with TLS 1.3 the refusal comes after the client's side of the handshake
 		defer conn.Close()
-		l.must(conn.SetDeadline(time.Now().Add(patience)))
+		l.must(conn.SetDeadline(time.Now().Add(timeout)))
 		_, err = conn.Read(make([]byte, 1))
 	}
 	if err == nil || !strings.Contains(err.Error(), "certificate") {

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// patience bounds a single wait, and lifetime a whole test. No test depends on how long something takes.
-	patience = 90 * time.Second
+	// timeout bounds a single wait, and lifetime a whole test. No test depends on how long something takes.
+	timeout  = 90 * time.Second
 	lifetime = 8 * time.Minute
 	// atOnce is how many tests run in parallel. It does not depend on the number of processors, because tests mostly wait for
 	// flushes, leases and elections.

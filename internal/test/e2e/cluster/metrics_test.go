@@ -31,7 +31,7 @@ var owners = map[string][]string{
 	"isthmus_agentgroup_":     {"agentgroup"},
 	"isthmus_agent_":          {"agent"},
 	"isthmus_logins_":         {"agent/internal/logins"},
-	"isthmus_registry_":       {"agent/internal/registry"},
+	"isthmus_registry_":       {"agent/internal/registryapi"},
 	"isthmus_acl_":            {"internal/kafka/aclgate"},
 	"isthmus_client_":         {"internal/kafka/clientmetrics"},
 	"isthmus_meter_":          {"internal/meter"},

@@ -44,7 +44,7 @@ func TestMissingGrantIsNamed(t *testing.T) {
 func TestANewGrantWorksAtOnce(t *testing.T) {
 	t.Parallel()
 	l := startControl(t, func(c *controlConfig) {
-		c.Raft.Limits.Heartbeat, c.Raft.Limits.Lease, c.Raft.Limits.GapPatience = 2*patience, 3*patience, 4*patience
+		c.Raft.Limits.Heartbeat, c.Raft.Limits.Lease, c.Raft.Limits.GapPatience = 2*timeout, 3*timeout, 4*timeout
 	})
 	l.operate("grant", "create", "--group", "other", "--access", "fetch")
 	l.operate("topic", "create", "events")

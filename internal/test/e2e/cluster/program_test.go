@@ -63,7 +63,7 @@ func startProcessWith(t *testing.T, variables []string, args ...string) *process
 // wait waits until the process exits, and returns its exit code.
 func (p *process) wait() int {
 	p.t.Helper()
-	if errors.Is(p.WaitFor(2*patience), proc.ErrStillRunning) {
+	if errors.Is(p.WaitFor(2*timeout), proc.ErrStillRunning) {
 		p.t.Fatalf("%s does not exit:\n%s", p, p.stderr.String())
 	}
 	return p.ExitCode()

@@ -143,7 +143,7 @@ func (l *boundCluster) dialAsOperator() *client.Client {
 	as.Cert, as.Key = l.ca.identity("operator")
 	config, err := as.Client("", "", nil)
 	l.must(err)
-	config.Patience = patience
+	config.Patience = timeout
 	c, err := client.Dial(config, l.log, prometheus.NewRegistry())
 	l.must(err)
 	l.t.Cleanup(func() { _ = c.Close() })

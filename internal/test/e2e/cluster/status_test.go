@@ -81,7 +81,7 @@ func TestStatusOfACluster(t *testing.T) {
 	if moves := l.operate("top", "--output", "json"); !strings.Contains(moves, `"consumer_groups":[{"name":"dash`) || strings.Contains(moves, `"findings"`) {
 		t.Errorf("isthmus top --output json: %s", moves)
 	}
-	if line := l.operate("health", "--timeout", patience.String()); !strings.HasPrefix(line, "ok: node ") || strings.Count(line, "\n") != 1 {
+	if line := l.operate("health", "--timeout", timeout.String()); !strings.HasPrefix(line, "ok: node ") || strings.Count(line, "\n") != 1 {
 		t.Errorf("isthmus health: %q", line)
 	}
 	if !strings.Contains(l.operate("control", "status"), "incarnation 1") {
@@ -176,7 +176,7 @@ func TestHealthOfAProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, written := range []string{address, http1, "http://" + http1, "http://" + address + "/healthz", ":" + port, port, "0.0.0.0:" + port} {
-		code, stdout, stderr := command(t, "health", "--http", written, "--timeout", patience.String())
+		code, stdout, stderr := command(t, "health", "--http", written, "--timeout", timeout.String())
 		if code != 0 || !strings.HasPrefix(stdout, "ok: http://") || strings.Count(stdout, "\n") != 1 {
 			t.Errorf("health --http %s: exit code %d, %q %s", written, code, stdout, stderr)
 		}
@@ -191,7 +191,7 @@ func TestHealthOfAProcess(t *testing.T) {
 		fmt.Fprintln(w, "waiting for \x1b[2J\nmore")
 	}))
 	t.Cleanup(waiting.Close)
-	refusal(t, 1, []string{"health", "--http", waiting.URL, "--timeout", patience.String()}, "503", `waiting for \x1b[2J`)
+	refusal(t, 1, []string{"health", "--http", waiting.URL, "--timeout", timeout.String()}, "503", `waiting for \x1b[2J`)
 	refusal(t, 1, []string{"health", "--http", faultnet.Closed(t)}, "refused")
 	for _, wrong := range []string{"localhost", "ftp://a/", "a:b", "http://", "1.2.3.4:99999"} {
 		refusal(t, 2, []string{"health", "--http", wrong}, "--http")

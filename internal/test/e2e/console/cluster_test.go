@@ -67,7 +67,7 @@ func startCluster(t *testing.T, nodes int, flags ...string) *cluster {
 	l.Addresses, l.CA, l.Cert, l.Key = c.addresses, c.file("operator", "ca.crt"), c.file("operator", "admin.crt"), c.file("operator", "admin.key")
 	config, err := l.Client("", "", nil)
 	must(t, err)
-	config.Patience = patience
+	config.Patience = timeout
 	c.admin, err = client.Dial(config, slog.New(slog.DiscardHandler), prometheus.NewRegistry())
 	must(t, err)
 	t.Cleanup(func() { c.admin.Close() })

@@ -182,7 +182,7 @@ func TestPages(t *testing.T) {
 			key, value, _ := strings.Cut(line, "=")
 			settings[key] = value
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		defer cancel()
 		lab, err := kgo.NewClient(kgo.SeedBrokers(settings["bootstrap.servers"]), kgo.ConsumerGroup(settings["group.id"]), kgo.ConsumeTopics("orders.placed"), kgo.MetadataMinAge(time.Second))
 		must(t, err)

@@ -14,8 +14,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
-// patience bounds a single wait. No test depends on how long something takes.
-const patience = 90 * time.Second
+// timeout bounds a single wait. No test depends on how long something takes.
+const timeout = 90 * time.Second
 
 func must(t *testing.T, err error) {
 	t.Helper()

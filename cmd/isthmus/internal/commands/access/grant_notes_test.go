@@ -36,7 +36,7 @@ func TestNotesOfLargeFiles(t *testing.T) {
 	}
 	var told bytes.Buffer
 	(&cli.Operator{Err: &told}).NoteAll(notes)
-	if lines := strings.Split(strings.TrimSpace(told.String()), "\n"); len(lines) != cli.MostNotes+1 || !strings.Contains(lines[cli.MostNotes], "19978 more") {
+	if lines := strings.Split(strings.TrimSpace(told.String()), "\n"); len(lines) != cli.MaxNotes+1 || !strings.Contains(lines[cli.MaxNotes], "19978 more") {
 		t.Errorf("%d lines, the last is %q", len(lines), lines[len(lines)-1])
 	}
 }

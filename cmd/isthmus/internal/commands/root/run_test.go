@@ -42,8 +42,8 @@ func withoutContexts(m *testing.M) int {
 	return m.Run()
 }
 
-// patience bounds every wait of a test. No test depends on how long something takes.
-const patience = 90 * time.Second
+// timeout bounds every wait of a test. No test depends on how long something takes.
+const timeout = 90 * time.Second
 
 // lockedBuffer is a buffer that several goroutines write to.
 type lockedBuffer struct {
@@ -66,7 +66,7 @@ func (l *lockedBuffer) String() string {
 // command runs a command line to its end.
 func command(t *testing.T, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	var out, err lockedBuffer
 	code = execute(ctx, args, &out, &err)

@@ -63,12 +63,12 @@ isthmus share alter and isthmus topic alter.`,
 	})
 }
 
-// fieldsPatience bounds the wait for fields. The leader parses a schema for each topic, and other accounts choose how large those are.
-const fieldsPatience = 5 * time.Second
+// fieldsTimeout bounds the wait for fields. The leader parses a schema for each topic, and other accounts choose how large those are.
+const fieldsTimeout = 5 * time.Second
 
 // matchingFields returns the fields that have a word of the search, by topic. With an error, it returns those that it could read.
 func matchingFields(ctx context.Context, c schemas.Source, page client.CataloguePage, search string) (map[string][]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, fieldsPatience)
+	ctx, cancel := context.WithTimeout(ctx, fieldsTimeout)
 	defer cancel()
 	fields := map[string][]string{}
 	var mu sync.Mutex

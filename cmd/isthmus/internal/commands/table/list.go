@@ -107,11 +107,11 @@ func noteTableFaults(o *cli.Operator, tables ...client.Table) {
 		}
 		notes = append(notes, columnNotes(t)...)
 	}
-	for _, text := range notes[:min(len(notes), cli.MostNotes)] {
+	for _, text := range notes[:min(len(notes), cli.MaxNotes)] {
 		o.Note("%s", text)
 	}
-	if len(notes) > cli.MostNotes {
-		o.Note("and %d more: --output json has them all", len(notes)-cli.MostNotes)
+	if len(notes) > cli.MaxNotes {
+		o.Note("and %d more: --output json has them all", len(notes)-cli.MaxNotes)
 	}
 }
 

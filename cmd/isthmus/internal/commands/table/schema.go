@@ -47,7 +47,7 @@ older rows stay in the first. If the new type holds all older numbers, a worker 
 			return err
 		}
 		notes := append(waitingNotes(&t), columnNotes(&t)...)
-		for _, text := range notes[:min(len(notes), cli.MostNotes)] {
+		for _, text := range notes[:min(len(notes), cli.MaxNotes)] {
 			o.Note("%s", text)
 		}
 		return nil

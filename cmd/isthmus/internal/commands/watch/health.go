@@ -22,7 +22,7 @@ import (
 )
 
 func newHealth() *cobra.Command {
-	patience, address := 5*time.Second, ""
+	timeout, address := 5*time.Second, ""
 	cmd := &cobra.Command{
 		Use: "health", Short: "Check whether the control plane or one process is healthy, for probes",
 		Long: `health prints one line. It is for load balancers, containers, cron and other probes. Without --http, it logs in to the control plane, and
@@ -34,7 +34,7 @@ Exit codes: 0 it works; 1 it doesn't, or doesn't answer; 2 wrong command line.
 To find out what is wrong in a cluster, run isthmus status.`,
 		Example: "  isthmus health\n  isthmus health --http 127.0.0.1:7481",
 	}
-	cli.AsOperatorWithin(cmd, &patience, func(ctx context.Context, o *cli.Operator, _ []string) error {
+	cli.AsOperatorWithin(cmd, &timeout, func(ctx context.Context, o *cli.Operator, _ []string) error {
 		s, err := o.Client.Status(ctx)
 		if err != nil {
 			return err
@@ -44,7 +44,7 @@ To find out what is wrong in a cluster, run isthmus status.`,
 		}
 		return o.Print(map[string]any{"healthy": true, "cluster": s.Cluster, "leader": s.Leader}, "", [][]any{{fmt.Sprintf("ok: node %s leads cluster %s", s.Leader, s.Cluster)}})
 	})
-	units.DurationVar(cmd.Flags(), &patience, "timeout", patience, "how long to wait for an answer")
+	units.DurationVar(cmd.Flags(), &timeout, "timeout", timeout, "how long to wait for an answer")
 	cmd.Flags().StringVar(&address, "http", "", "ask the process with this HTTP address, instead of the control plane")
 	remote := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -56,11 +56,11 @@ To find out what is wrong in a cluster, run isthmus status.`,
 			if err != nil {
 				return usage.Error{Err: err}
 			}
-			ctx, cancel := context.WithTimeout(cmd.Context(), patience)
+			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
 			answer, err := askReadiness(ctx, target)
 			if errors.Is(err, context.DeadlineExceeded) {
-				err = fmt.Errorf("%s did not answer within %v", target, patience)
+				err = fmt.Errorf("%s did not answer within %v", target, timeout)
 			}
 			if err != nil {
 				return err
@@ -68,8 +68,8 @@ To find out what is wrong in a cluster, run isthmus status.`,
 			o := &cli.Operator{Out: cmd.OutOrStdout(), JSON: cmd.Flag("output").Value.String() == "json"}
 			return o.Print(map[string]any{"healthy": true, "url": target, "answer": answer}, "", [][]any{{"ok: " + target + " says " + answer}})
 		}, func(*cobra.Command) error {
-			if patience <= 0 {
-				return fmt.Errorf("--timeout %v: it must be above 0", patience)
+			if timeout <= 0 {
+				return fmt.Errorf("--timeout %v: it must be above 0", timeout)
 			}
 			return nil
 		})(cmd, args)

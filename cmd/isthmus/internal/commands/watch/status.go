@@ -16,11 +16,11 @@ import (
 // statusTimeout bounds isthmus status and each refresh of isthmus top. It is longer than an election.
 const statusTimeout = 10 * time.Second
 
-// mostShown is the maximum number of topics and consumer groups fetched for one screen.
-const mostShown = 1000
+// maxShown is the maximum number of topics and consumer groups fetched for one screen.
+const maxShown = 1000
 
 func newStatus() *cobra.Command {
-	patience, maxLag, strict := statusTimeout, 5*time.Minute, false
+	timeout, maxLag, strict := statusTimeout, 5*time.Minute, false
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show the health of the whole cluster on one screen",
 		Long: `status shows the state of the whole cluster on one screen: what is wrong and how to fix it, control nodes, groups of agents, shares and their
@@ -37,8 +37,8 @@ To see the control plane alone, run isthmus control status. For probes, see isth
 	}
 	units.DurationVar(cmd.Flags(), &maxLag, "max-lag", maxLag, "warn when a consumer group with members is this far behind")
 	cmd.Flags().BoolVar(&strict, "strict", false, "exit with 1 for warnings, too")
-	return cli.AsOperatorWithin(cmd, &patience, func(ctx context.Context, o *cli.Operator, _ []string) error {
-		most := int32(mostShown)
+	return cli.AsOperatorWithin(cmd, &timeout, func(ctx context.Context, o *cli.Operator, _ []string) error {
+		most := int32(maxShown)
 		if o.JSON {
 			most = 0
 		}

@@ -28,7 +28,7 @@ const (
 const ctrlC, ctrlD = 3, 4
 
 func newTop() *cobra.Command {
-	patience, interval, once := statusTimeout, 2*time.Second, false
+	timeout, interval, once := statusTimeout, 2*time.Second, false
 	cmd := &cobra.Command{
 		Use: "top", Short: "Show the busiest agents, groups and topics, and the lag of consumer groups, live",
 		Long: `top shows live traffic in the cluster. Rates are averages over the last 10 seconds. Consumer groups are sorted by
@@ -41,11 +41,11 @@ topics, consumer groups or such producers, and the same key again shows all.`,
 	}
 	units.DurationVar(cmd.Flags(), &interval, "interval", interval, "time between refreshes")
 	cmd.Flags().BoolVar(&once, "once", false, "print the tables once and exit")
-	return cli.AsOperatorWithin(cmd, &patience, func(ctx context.Context, o *cli.Operator, _ []string) error {
+	return cli.AsOperatorWithin(cmd, &timeout, func(ctx context.Context, o *cli.Operator, _ []string) error {
 		if interval < leastInterval {
 			return usage.Error{Err: fmt.Errorf("--interval %v: at least %v", interval, leastInterval)}
 		}
-		r, err := overview.GatherLive(ctx, o.Client, mostShown)
+		r, err := overview.GatherLive(ctx, o.Client, maxShown)
 		if errors.Is(err, client.ErrOlder) {
 			return fmt.Errorf("%w, which doesn't report throughput: upgrade it (docs/operate/install.md#upgrade)", client.ErrOlder)
 		}
@@ -84,7 +84,7 @@ func watchScreen(o *cli.Operator, s *screen, r *overview.Report, view overview.V
 	ask := func() {
 		within, done := context.WithTimeout(ctx, statusTimeout)
 		defer done()
-		r, err := overview.GatherLive(within, o.Client, mostShown)
+		r, err := overview.GatherLive(within, o.Client, maxShown)
 		answers <- answer{r, err}
 	}
 	next := time.NewTimer(interval)

@@ -15,8 +15,8 @@ var flinkTypes = map[string]string{
 	"date": "DATE", "time-millis": "TIME(3)", "timestamp-millis": "TIMESTAMP(3)",
 }
 
-// mostColumns keeps the page short.
-const mostColumns = 50
+// maxColumns keeps the page short.
+const maxColumns = 50
 
 // flinkTable returns the statement for a sheet that has Kafka's settings. Flink SQL reads only Avro with a registry.
 func (c Connection) flinkTable(s *sheet) string {
@@ -48,7 +48,7 @@ func (c Connection) flinkColumns(s *sheet) string {
 	for _, f := range c.Fields {
 		plain := strings.TrimSuffix(strings.TrimPrefix(f.GetType(), "null or "), " or null")
 		kind := flinkTypes[plain]
-		if kind == "" || strings.Contains(f.GetPath(), ".") || len(columns) == mostColumns {
+		if kind == "" || strings.Contains(f.GetPath(), ".") || len(columns) == maxColumns {
 			continue
 		}
 		if c.Writes && plain == f.GetType() { // a writer's columns must equal its schema

@@ -52,7 +52,7 @@ type process struct {
 // begin starts a process. When it returns, all earlier ones of the worker are fenced.
 func (w *worker) begin(ctx context.Context, consume ...kgo.Opt) (*process, error) {
 	w.processes++
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
 		p, err := w.start(consume)
@@ -69,7 +69,7 @@ func (w *worker) begin(ctx context.Context, consume ...kgo.Opt) (*process, error
 		select {
 		case <-time.After(100 * time.Millisecond):
 		case <-ctx.Done():
-			return nil, fmt.Errorf("%s got no producer id within %s: %w", p.name, patience, err)
+			return nil, fmt.Errorf("%s got no producer id within %s: %w", p.name, timeout, err)
 		}
 	}
 }
@@ -186,7 +186,7 @@ func (p *process) send(t *transaction, partition int32, of int64) {
 
 // flush waits until all records are acknowledged or refused.
 func (p *process) flush(ctx context.Context, t *transaction) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err := p.client.Flush(ctx)
 	p.change(func() { err = errors.Join(err, t.err) })
@@ -195,7 +195,7 @@ func (p *process) flush(ctx context.Context, t *transaction) error {
 
 // end commits or aborts a transaction. After an error, the process must be replaced.
 func (p *process) end(ctx context.Context, t *transaction, commit bool) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err := p.flush(ctx, t)
 	if !commit || err != nil {

@@ -75,7 +75,7 @@ func (p *process) processSome(ctx, processing context.Context) error {
 
 // endProcessed commits or aborts a transaction with the offsets of what it consumed.
 func (p *process) endProcessed(ctx context.Context, t *transaction) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if err := p.flush(ctx, t); err != nil {
 		_, aborted := p.session.End(ctx, kgo.TryAbort)

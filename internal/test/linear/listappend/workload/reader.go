@@ -27,7 +27,7 @@ func (w *worker) readAgain(load context.Context) error {
 
 // readAll reads until it has the records at the offsets. There must be no open transactions.
 func (w *worker) readAll(ctx context.Context, last map[int32]int64) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return w.read(ctx, last)
 }
@@ -69,7 +69,7 @@ func (w *worker) read(ctx context.Context, last map[int32]int64) error {
 	}
 	w.change(func() { w.reads = append(w.reads, reads...) })
 	if last != nil && ctx.Err() != nil {
-		return fmt.Errorf("%s didn't get to the offsets %v within %s: %w", name, last, patience, ctx.Err())
+		return fmt.Errorf("%s didn't get to the offsets %v within %s: %w", name, last, timeout, ctx.Err())
 	}
 	return nil
 }

@@ -44,8 +44,8 @@ func Default() Config {
 	}
 }
 
-// patience limits how long clients wait for a cluster without faults. It is long because the machine may be busy.
-const patience = 2 * time.Minute
+// timeout limits how long clients wait for a cluster without faults. It is long because the machine may be busy.
+const timeout = 2 * time.Minute
 
 // consumerGroup is that of the processors.
 const consumerGroup = "processors"
@@ -141,7 +141,7 @@ func (r *run) work(ctx context.Context) error {
 // appendEverywhere commits a value to each partition, and returns their offsets. A reader that reaches them has read everything
 // before.
 func (r *run) appendEverywhere(ctx context.Context, id string) (map[int32]int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for w := r.worker(id, 0); ; {
 		p, err := w.begin(ctx)
@@ -169,7 +169,7 @@ func (r *run) appendEverywhere(ctx context.Context, id string) (map[int32]int64,
 
 // awaitProcessed waits until the consumer group has processed the records at the offsets.
 func (r *run) awaitProcessed(ctx context.Context, last map[int32]int64) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
 		now, err := r.offsets(ctx)
@@ -185,7 +185,7 @@ func (r *run) awaitProcessed(ctx context.Context, last map[int32]int64) error {
 		select {
 		case <-time.After(100 * time.Millisecond):
 		case <-ctx.Done():
-			return fmt.Errorf("the processors didn't get to the offsets %v within %s, but to %v: %w", last, patience, now, errors.Join(err, ctx.Err()))
+			return fmt.Errorf("the processors didn't get to the offsets %v within %s, but to %v: %w", last, timeout, now, errors.Join(err, ctx.Err()))
 		}
 	}
 }

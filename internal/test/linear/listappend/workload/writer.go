@@ -106,7 +106,7 @@ func (p *process) crashAtEnd(ctx context.Context, t *transaction) {
 
 // runZombie lets a process continue after it was replaced without noticing.
 func (p *process) runZombie(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	t := p.unfinished
 	p.change(func() { t.Fenced = true })

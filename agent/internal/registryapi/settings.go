@@ -1,0 +1,107 @@
+package registryapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka/acl"
+	"github.com/isthmusdata/isthmus/internal/schema"
+)
+
+const (
+	readOnly, readWrite = "READONLY", "READWRITE"
+
+	noImport = "there is no mode IMPORT. To keep the ids of another registry, see docs/use/registry.md#outside-registries"
+)
+
+// settings reads the group's defaults, and the subject if the path names one. A hidden subject has no settings, like a missing one.
+func (r *request) settings() (defaults *controlpb.ListSubjectsResponse, _ *controlpb.Subject, err error) {
+	if r.subject != "" {
+		got, err := r.list(&controlpb.ListSubjectsRequest{Name: r.subject}, func(a *controlpb.ListSubjectsResponse) bool {
+			s := a.GetSubjects()[0]
+			return len(s.GetVersions()) > 0 || s.GetLevel() != ""
+		})
+		if err == nil {
+			return got, got.GetSubjects()[0], nil
+		}
+		if schema.CodeOf(err) != schema.NoSubject {
+			return nil, nil, err
+		}
+	}
+	defaults, err = r.list(&controlpb.ListSubjectsRequest{DefaultsOnly: true}, nil)
+	return defaults, nil, err
+}
+
+func (r *request) level() (any, error) {
+	defaults, s, err := r.settings()
+	if err == nil && r.subject != "" && s.GetLevel() == "" && !r.flag("defaultToGlobal") {
+		err = schema.Errorf(noLevel, "Subject '%s' has no compatibility level of its own.", r.subject)
+	}
+	return levelOf(defaults, s), err
+}
+
+func levelOf(defaults *controlpb.ListSubjectsResponse, s *controlpb.Subject) object {
+	return object{"compatibilityLevel": cmp.Or(s.GetLevel(), defaults.GetDefaultLevel(), string(schema.DefaultLevel))}
+}
+
+func (r *request) setLevel() (any, error) {
+	var body struct {
+		Compatibility, Alias, CompatibilityGroup                           string
+		Normalize, ValidateFields, ValidateRules                           bool
+		DefaultMetadata, OverrideMetadata, DefaultRuleSet, OverrideRuleSet json.RawMessage
+	}
+	if err := r.decode(&body); err != nil {
+		return nil, err
+	}
+	others := cmp.Or(body.Alias, body.CompatibilityGroup, compact(body.DefaultMetadata), compact(body.OverrideMetadata), compact(body.DefaultRuleSet), compact(body.OverrideRuleSet))
+	if others != "" || body.Normalize || body.ValidateFields || body.ValidateRules {
+		return nil, schema.Errorf(schema.Unprocessable, `this registry has only the setting "compatibility": leave out the others`)
+	}
+	level, err := schema.ParseLevel(body.Compatibility)
+	if err == nil {
+		_, err = r.change(acl.Write, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Level{Level: string(level)}})
+	}
+	return object{"compatibility": level}, err
+}
+
+// resetLevel answers with the level before, and resetMode with the mode.
+func (r *request) resetLevel() (any, error) {
+	defaults, s, err := r.settings()
+	if err == nil {
+		_, err = r.change(acl.Write, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Level{}})
+	}
+	return levelOf(defaults, s), err
+}
+
+func (r *request) mode() (any, error) {
+	defaults, s, err := r.settings()
+	if s.GetReadOnly() || defaults.GetDefaultReadOnly() {
+		return object{"mode": readOnly}, err
+	}
+	return object{"mode": readWrite}, err
+}
+
+func (r *request) setMode() (any, error) {
+	var body struct{ Mode string }
+	if err := r.decode(&body); err != nil {
+		return nil, err
+	}
+	switch mode := strings.ToUpper(strings.TrimSpace(body.Mode)); mode {
+	case readOnly, readWrite:
+		_, err := r.change(acl.Delete, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_ReadOnly{ReadOnly: mode == readOnly}})
+		return object{"mode": mode}, err
+	case "IMPORT":
+		return nil, schema.Errorf(invalidMode, noImport)
+	}
+	return nil, schema.Errorf(invalidMode, "%.80q is no mode: use %s or %s", body.Mode, readWrite, readOnly)
+}
+
+func (r *request) resetMode() (any, error) {
+	before, err := r.mode()
+	if err == nil {
+		_, err = r.change(acl.Delete, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_ReadOnly{}})
+	}
+	return before, err
+}

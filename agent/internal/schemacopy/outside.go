@@ -1,0 +1,223 @@
+package schemacopy
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/internal/certs"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
+	"github.com/isthmusdata/isthmus/internal/source"
+)
+
+const (
+	requestTimeout = 5 * time.Second
+	maxAnswerBytes = 4 << 20
+	maxRedirects   = 3
+
+	// A comparison or an import begins again after a fault. Without further tries, a long one would never get past a limit on requests.
+	busyTries, busyPause = 4, time.Second
+)
+
+// outside reads a registry. Its errors are of the type *fault.
+type outside struct {
+	*source.Registry
+	client *http.Client
+}
+
+// errAbsent is the registry's own word that it lacks something. The 404 of a proxy or of a wrong path is another fault.
+var errAbsent = &fault{public: "the registry lacks what was asked for", unfit: true}
+
+func unfit(format string, args ...any) error {
+	return &fault{public: fmt.Sprintf(format, args...), unfit: true}
+}
+
+func newOutside(r *source.Registry) *outside {
+	return &outside{r, &http.Client{
+		Timeout:   requestTimeout,
+		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: r.TLS(), MaxResponseHeaderBytes: 64 << 10, IdleConnTimeout: time.Minute},
+		CheckRedirect: func(next *http.Request, via []*http.Request) error {
+			if first := via[0].URL; len(via) > maxRedirects || next.URL.Scheme != first.Scheme || next.URL.Host != first.Host {
+				return http.ErrUseLastResponse
+			}
+			return nil
+		},
+	}}
+}
+
+// send repeats a request while the registry, or its proxy, says that it is busy.
+func (o *outside) send(request *http.Request) (*http.Response, error) {
+	busy := []int{http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
+	for try := 1; ; try++ {
+		response, err := o.client.Do(request)
+		if err != nil || try == busyTries || !slices.Contains(busy, response.StatusCode) {
+			return response, err
+		}
+		response.Body.Close()
+		select {
+		case <-time.After(time.Duration(try) * busyPause):
+		case <-request.Context().Done():
+			return nil, request.Context().Err()
+		}
+	}
+}
+
+// get never quotes an answer in an error, because that may repeat the login.
+func (o *outside) get(ctx context.Context, path string, into any) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, o.URL+path, nil)
+	if err != nil {
+		return &fault{public: "the registry's URL is invalid", cause: err}
+	}
+	request.Header.Set("Accept", "application/vnd.schemaregistry.v1+json, application/json")
+	if login, err := o.Authorization(); err != nil {
+		return &fault{public: "the agent can't read the file with the registry's login", cause: err}
+	} else if login != "" {
+		request.Header.Set("Authorization", login)
+	}
+	var body []byte
+	response, err := o.send(request)
+	if err == nil {
+		defer response.Body.Close()
+		body, err = io.ReadAll(io.LimitReader(response.Body, maxAnswerBytes+1))
+	}
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		cause, remedy := certs.Distrust(err, "check url", "name the authority's file with tls-ca")
+		return &fault{public: "the registry's certificate " + cause + ": " + remedy, cause: err}
+	} else if err != nil && strings.Contains(err.Error(), "remote error: tls") { // alerts have no exported type
+		return &fault{public: "the registry refuses the TLS handshake: check tls-cert and tls-key", cause: err}
+	} else if err != nil {
+		return &fault{public: "the registry does not answer", cause: err}
+	}
+	var refusal struct {
+		Code schema.Code `json:"error_code"`
+	}
+	switch status := response.StatusCode; {
+	case status == http.StatusNotFound && json.Unmarshal(body, &refusal) == nil && refusal.Code/100 == http.StatusNotFound:
+		return errAbsent
+	case status == http.StatusUnauthorized, status == http.StatusForbidden:
+		return &fault{public: fmt.Sprintf("the registry refuses the agent's login with HTTP %d", status), unfit: status == http.StatusForbidden}
+	case status/100 == 3:
+		return &fault{public: "the registry redirects to another address: put that into url"}
+	case status != http.StatusOK:
+		return &fault{public: fmt.Sprintf("the registry answers with HTTP %d", status)}
+	case len(body) > maxAnswerBytes:
+		return unfit("the registry's answer has more than %d MiB", maxAnswerBytes>>20)
+	case json.Unmarshal(body, into) != nil:
+		return errForeign
+	}
+	return nil
+}
+
+var errForeign = &fault{public: "the answer is not that of a schema registry: check url"}
+
+// version is one version of a subject.
+type version struct {
+	Subject string
+	Version int32
+}
+
+// Paths ask for deleted versions too, because records may still name them.
+const withDeleted = "?deleted=true"
+
+func versionsPath(subject string) string { return "/subjects/" + url.PathEscape(subject) + "/versions" }
+
+func (v version) path() string {
+	return fmt.Sprintf("%s/%d%s", versionsPath(v.Subject), v.Version, withDeleted)
+}
+
+func idPath(id int32) string { return fmt.Sprintf("/schemas/ids/%d", id) }
+
+// bundle reads the schema at a path with all that it refers to. It also returns the id in the answer, which only versions have.
+func (o *outside) bundle(ctx context.Context, path string) (_ *schemapb.Bundle, id int32, _ error) {
+	w := walk{outside: o, seen: map[version]*schemapb.Schema{}}
+	root, err := w.read(ctx, path)
+	if err != nil {
+		return nil, 0, err
+	}
+	id, root.Id = root.GetId(), 0
+	return &schemapb.Bundle{Schema: root, Imports: w.imports}, id, nil
+}
+
+// walk follows the references of one schema.
+type walk struct {
+	*outside
+	seen    map[version]*schemapb.Schema // nil while it is being read
+	imports []*schemapb.Schema
+	bytes   int
+}
+
+func (w *walk) read(ctx context.Context, path string) (*schemapb.Schema, error) {
+	var d struct {
+		ID                 int32
+		Schema, SchemaType string
+		Metadata, RuleSet  json.RawMessage
+		References         [schema.MaxReferences + 1]*schemapb.Reference // an array, so that further ones take no memory
+	}
+	if err := w.get(ctx, path, &d); err != nil {
+		return nil, err
+	}
+	if d.Schema == "" {
+		return nil, errForeign
+	}
+	s := &schemapb.Schema{Id: d.ID, Type: cmp.Or(d.SchemaType, schema.Avro), Text: d.Schema, Metadata: kept(d.Metadata), RuleSet: kept(d.RuleSet)}
+	for _, to := range d.References {
+		if to != nil {
+			s.References = append(s.References, to)
+		}
+	}
+	if w.bytes += proto.Size(s); w.bytes > schema.MaxBundleBytes {
+		return nil, unfit("it has more than %d MiB with its references", schema.MaxBundleBytes>>20)
+	}
+	for i, to := range s.GetReferences() {
+		id, err := w.follow(ctx, version{to.GetSubject(), to.GetVersion()})
+		if err != nil {
+			return nil, err
+		}
+		s.References[i] = &schemapb.Reference{Name: to.GetName(), Id: id}
+	}
+	return s, nil
+}
+
+// follow returns the number of a version among the imports.
+func (w *walk) follow(ctx context.Context, v version) (int32, error) {
+	switch s, seen := w.seen[v]; {
+	case s != nil:
+		return s.GetId(), nil
+	case seen:
+		return 0, unfit("its references form a circle")
+	case len(w.seen) == schema.MaxReferences:
+		return 0, unfit("it refers to more than %d schemas", schema.MaxReferences)
+	}
+	w.seen[v] = nil
+	s, err := w.read(ctx, v.path())
+	if errors.Is(err, errAbsent) {
+		return 0, &fault{"it refers to a version that the registry lacks", fmt.Errorf("%d of subject %.200q", v.Version, v.Subject), true}
+	} else if err != nil {
+		return 0, err
+	}
+	w.seen[v], w.imports = s, append(w.imports, s)
+	s.Id = int32(len(w.imports))
+	return s.GetId(), nil
+}
+
+// kept returns metadata or rules as they are stored.
+func kept(part json.RawMessage) string {
+	var b bytes.Buffer
+	if json.Compact(&b, part) != nil || b.String() == "null" || b.String() == "{}" {
+		return ""
+	}
+	return string(bytes.ToValidUTF8(b.Bytes(), nil))
+}

@@ -1,0 +1,120 @@
+package schemacopy
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/isthmusdata/isthmus/internal/test/standin/registry"
+)
+
+// finds expects the name of a schema, none, or a part of an error.
+func (r *rig) finds(topic string, id int32, timeout time.Duration, want string) {
+	r.t.Helper()
+	time.Sleep(time.Millisecond)
+	ctx, cancel := context.WithTimeout(r.t.Context(), timeout)
+	defer cancel()
+	got := "none"
+	if s, err := r.values.Schema(ctx, topic, id, time.Now()); err != nil {
+		got = err.Error()
+	} else if s != nil {
+		got = s.Record()
+	}
+	if !strings.Contains(got, want) || (want == "none" && got != want) || strings.Contains(got, "invalid") || strings.Contains(got, registry.Password) {
+		r.t.Errorf("%d of %s: got %q, want %q", id, topic, got, want)
+	}
+}
+
+func TestFiltersGetOnlyWhatMayLeave(t *testing.T) {
+	withRig(t, func(r *rig) {
+		all := []registry.Version{orders(1), fixed("salaries-value", 2), {Subject: "orders-value", ID: 3, Schema: "{"}, orders(4, 1)}
+		r.Set(all[:3]...)
+		r.finds("orders", 1, soon, "F1")
+		r.finds("carts", 1, soon, "none")
+		r.finds("orders", 2, soon, "none")
+		r.finds("orders", 3, soon, "can't parse")
+		r.finds("orders", 4, soon, "none")
+		r.Set(all...)
+		r.finds("orders", 4, soon, "F4")
+	})
+}
+
+func TestFiltersWaitForARegistryThatIsSlowOrFails(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.Set(orders(1), orders(2))
+		r.delay.Store(int64(time.Second))
+		r.finds("orders", 1, 0, "not answered yet")
+		time.Sleep(3 * time.Second)
+		r.delay.Store(0)
+		r.Fail(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
+		r.finds("orders", 1, 0, "F1")
+		r.finds("orders", 2, soon, "HTTP 403")
+		r.delay.Store(int64(time.Second))
+		r.finds("orders", 2, 0, "HTTP 403")
+		time.Sleep(probeInterval / 4)
+	})
+}
+
+func TestAWaitingFilterNoticesThatTheRegistryIsBack(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.Set(orders(1), orders(2))
+		r.finds("orders", 1, soon, "F1")
+		r.Fail(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
+		since := time.Now()
+		if _, err := r.values.Schema(r.t.Context(), "orders", 2, since); err == nil {
+			r.t.Fatal("the registry has answered")
+		}
+		r.Set(orders(1), orders(2))
+		time.Sleep(2 * probeInterval)
+		if s, err := r.values.Schema(r.t.Context(), "orders", 2, since); s == nil {
+			r.t.Errorf("it still waits: %v", err)
+		}
+	})
+}
+
+func TestFiltersWaitForARegistryThatWasWipedOrReplaced(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.Set(orders(1), orders(2))
+		r.want(1)
+		r.after(soon, "1 as 1", "")
+		r.Set()
+		time.Sleep(2 * probeInterval)
+		r.finds("orders", 2, soon, "if it was wiped")
+		r.Set(registry.Version{Subject: "orders-value", ID: 1, Schema: `"int"`}, registry.Version{Subject: "orders-value", ID: 2, Schema: orders(9).Schema})
+		r.finds("orders", 2, soon, "F9") // nobody has noticed yet
+		time.Sleep(2 * probeInterval)
+		r.finds("orders", 2, soon, "another schema")
+		r.Set(orders(1), orders(2))
+		time.Sleep(2 * probeInterval)
+		r.finds("orders", 2, soon, "F2")
+	})
+}
+
+func TestLookupsForFiltersAreBounded(t *testing.T) {
+	withRig(t, func(r *rig) {
+		var all []registry.Version
+		for id := range 20 {
+			all = append(all, orders(id+1))
+		}
+		r.Set(all...)
+		for _, v := range all {
+			r.finds("orders", int32(v.ID), soon, fmt.Sprint("F", v.ID))
+		}
+		r.Set()
+		began, before := time.Now(), r.requests.Load()
+		for id := range int32(2 * 400) {
+			if s, err := r.values.Schema(r.t.Context(), "orders", 100+id/2, began); s != nil || err != nil {
+				r.t.Fatal(s, err)
+			}
+		}
+		if n := r.requests.Load() - before; n > 410 || float64(n) > 10+lookupsAtOnce+lookupsPerSecond*time.Since(began).Seconds() {
+			r.t.Errorf("%d requests for 400 ids", n)
+		}
+		if r.finds("orders", 20, 0, "F20"); r.values.bytes > r.values.memory || r.values.found.Len() == len(all) {
+			r.t.Errorf("%d schemas take %d bytes", r.values.found.Len(), r.values.bytes)
+		}
+	})
+}
