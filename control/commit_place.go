@@ -124,7 +124,8 @@ func (s *State) mayPlace(x *session, b *access.Binding, t *topicEntry, now int64
 	if s.access.NeedsNoGrant(t.topic.Share) {
 		return true
 	}
-	return (b == nil || b.Covers(t.topic.Share)) && s.mayProduce(t, x.group, now)
+	bindingAllows := b == nil || b.Covers(t.topic.Share)
+	return bindingAllows && s.mayProduce(t, x.group, now)
 }
 
 // grantCacheSlots is the number of groups whose right to produce is cached per topic.
@@ -162,9 +163,11 @@ func (pl *placement) answerRow(r *segment.Row, room int64) segment.Answer {
 	switch {
 	case end > math.MaxInt64-int64(r.Records):
 		return refused(kafka.PolicyViolation) // only an agent that sends false record counts gets here
-	case r.Producer.ID == segment.NoProducer && room <= 0:
-		return refused(kafka.NotEnoughReplicas)
-	case r.Producer.ID != segment.NoProducer && (room <= 0 || !pl.placeNext(r, end)):
+	case r.Producer.ID == segment.NoProducer:
+		if room <= 0 {
+			return refused(kafka.NotEnoughReplicas)
+		}
+	case room <= 0 || !pl.placeNext(r, end):
 		v := pl.sequence(r, end, room)
 		if v.verdict == segment.Refused {
 			return refused(v.code)

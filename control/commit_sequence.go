@@ -182,7 +182,8 @@ func (s *State) sequenceIn(t *transactional, slot uint32, group uint16, b segmen
 
 // ofEarlierTransaction reports whether the last batches of a producer belong to an earlier transaction of the same epoch.
 func ofEarlierTransaction(p *producer, t *transactional, b segment.Producer) bool {
-	return p.placed && p.epoch == b.Epoch && (t.phase != open || p.transaction != t.number)
+	ofOpenTransaction := t.phase == open && p.transaction == t.number
+	return p.placed && p.epoch == b.Epoch && !ofOpenTransaction
 }
 
 // allowGap lets resume decide on a batch of a transaction that comes after a gap. librdkafka, aiokafka and kafka-python don't use the
@@ -368,7 +369,10 @@ func (s *State) isFirst(p *producer, b segment.Producer) bool {
 
 // afterGap reports whether batches are missing between the last one placed and b.
 func afterGap(p *producer, b segment.Producer) bool {
-	return (b.Epoch > p.epoch && b.First != 0) || (b.Epoch == p.epoch && segment.Distance(p.last, b.First) > 1)
+	if b.Epoch > p.epoch {
+		return b.First != 0
+	}
+	return b.Epoch == p.epoch && segment.Distance(p.last, b.First) > 1
 }
 
 // resume decides on a batch after a gap, if the batches between may never come: a restore lost them after they were

@@ -161,8 +161,8 @@ var controlMutants = []Mutant{
 	{
 		Name: "place without a grant", Breaks: "I6: a commit needs a valid grant",
 		File: "control/commit_place.go", In: "(*State).mayPlace", Seeds: 100,
-		Old: "(b == nil || b.Covers(t.topic.Share))",
-		New: "$on || (b == nil || b.Covers(t.topic.Share))",
+		Old: "bindingAllows && s.mayProduce(t, x.group, now)",
+		New: "$on || (bindingAllows && s.mayProduce(t, x.group, now))",
 	},
 	{
 		Name: "ignore the end of a grant", Breaks: "I6: a grant ends at its time, even before the next tick",
