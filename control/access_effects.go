@@ -6,7 +6,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// This file has what a change of access does to the rest of the state. access.Effects describes the methods of accessHost.
+// This file applies a change of the access config to the rest of the state. access.Effects describes these methods of accessHost.
 
 func (h accessHost) EndSessions(end func(access.Agent) bool) {
 	h.s.endSessions(func(x *session) bool { return end(h.agent(x)) })
@@ -60,7 +60,7 @@ func (h accessHost) DropTasksOf(share uint16) {
 	h.s.garbage.dropShare(share)
 }
 
-// handOver makes a topic count against the budgets of another group, or of none. It returns the topic's new entry.
+// handOver charges a topic to the budgets of another group, or of no group if the name is empty. It returns the new topicEntry.
 func (s *State) handOver(t *topicEntry, group string) *topicEntry {
 	next := &topicEntry{topic: t.topic, slots: t.slots, creator: group}
 	s.budgets.chargeTopic(t, -1)
@@ -69,7 +69,7 @@ func (s *State) handOver(t *topicEntry, group string) *topicEntry {
 	return next
 }
 
-// releaseTopics takes the topics that a group has created off its budgets.
+// releaseTopics stops counting the topics that a group has created against the group's budgets.
 func (s *State) releaseTopics(group string) {
 	for _, t := range s.topics.byName.Values() {
 		if t.creator == group {
@@ -84,9 +84,10 @@ func (s *State) releaseTopics(group string) {
 	}
 }
 
-// dropConsumersOf deletes the consumer groups, share groups, their configs and the transactional ids of a group without bindings. A
-// consumer group that other agents may use only loses its owner: its application may have moved there. Members that have not timed out
-// yet keep their group for that long, but without offsets. Open transactions time out too.
+// dropConsumersOf cleans up after an agent group that has no bindings. It deletes the group's consumer groups and share groups, their
+// configs, and its transactional ids. A consumer group that other agents may use only loses its owner, because its application may have
+// moved to those agents. A consumer group with members loses its offsets, and stays until the members time out. The agent group's open
+// transactions are left to time out too.
 func (s *State) dropConsumersOf(name string, used func(id string) bool) {
 	for _, g := range s.groups.byName.Values() {
 		if g.owner != name {

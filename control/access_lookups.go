@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// accessHost gives package access the rest of the state: this file has its Lookups, and access_effects.go its Effects.
+// accessHost connects package access to the rest of the state. This file implements access.Lookups, and access_effects.go access.Effects.
 type accessHost struct{ s *State }
 
 func (h accessHost) Topic(name string) *topic.Topic {

@@ -7,10 +7,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// These reads need both package access and the rest of the state. All other reads of access are methods of access.Reader.
+// The reads in this file need both package access and the rest of the state. All other reads about access are methods of access.Reader.
 
-// AllowPartition is Allow for a call on a partition. For an unknown topic it only checks the role; the call
-// itself then reports that the topic does not exist.
+// AllowPartition decides, like Allow, whether a caller may make a call on a partition. For an unknown topic it only checks the caller's
+// role. The call itself then reports that the topic does not exist.
 func (s *State) AllowPartition(who Caller, kind CallKind, p topic.Partition) Decision {
 	call := Call{Kind: kind}
 	t, ok := s.topics.byID[p.Topic]
@@ -23,13 +23,14 @@ func (s *State) AllowPartition(who Caller, kind CallKind, p topic.Partition) Dec
 	return s.Allow(who, call)
 }
 
-// Agents returns how many agents of a group are logged in. They share its quota.
+// Agents returns how many agents of a group are logged in. These agents share the group's quota.
 func (s *State) Agents(group string) int32 { return int32(s.budgets.used(group, agentsBudget)) }
 
 // SharesOf returns the shares that a session's group may use now, with the IAM roles of that group only.
 func (s *State) SharesOf(x Session) []*controlpb.Share { return s.access.SharesFor(x.Caller()) }
 
-// TableRoles returns, for each share that a session works on, its table roles at AWS with their valid grants at a time of the clock.
+// TableRoles returns the AWS roles for reading tables, for each share that a session works on. Each role comes with the grants that are
+// valid at now, a time of the state's clock.
 func (s *State) TableRoles(session uint64, now int64) (all []*controlpb.ShareTableRoles) {
 	x, ok := s.sessions.byID.Get(session)
 	if !ok {
@@ -41,7 +42,7 @@ func (s *State) TableRoles(session uint64, now int64) (all []*controlpb.ShareTab
 	return all
 }
 
-// LagsFor returns the lag of the consumer groups that a person sees, counted in the topics that the person sees.
+// LagsFor returns the lag of the consumer groups that a person may see. It counts only the topics that the person may see.
 func (s *State) LagsFor(r Rights, visited func(int)) (all []GroupLag) {
 	for name, members := range s.AllGroups() {
 		visited(1)
@@ -67,7 +68,7 @@ func (s *State) LagsFor(r Rights, visited func(int)) (all []GroupLag) {
 	return all
 }
 
-// TopicsFor returns the topics that a person sees, by name.
+// TopicsFor returns the topics that a person may see, sorted by name.
 func (s *State) TopicsFor(r Rights, visited func(int)) (all []TopicSize) {
 	for t := range s.Topics() {
 		if s.SeesTopic(r, t.Share, t.Name) {
@@ -81,16 +82,16 @@ func (s *State) TopicsFor(r Rights, visited func(int)) (all []TopicSize) {
 	return all
 }
 
-// OwnerBudget counts the topics and partitions that one request of an owner adds. The zero value is ready to use.
+// OwnerBudget counts the topics and partitions that a share's owner adds in one request. The zero value is ready to use.
 type OwnerBudget struct{ counted access.OwnerBudget }
 
-// Take counts new topics and partitions of a share, or returns why an owner may not add them. Admins and agents have other limits.
+// Take counts new topics and partitions of a share, or returns why its owner may not add them. Admins and agents have other limits.
 func (b *OwnerBudget) Take(s *State, who Caller, share string, topics, partitions int) (code int16, reason string) {
 	return b.counted.Take(s.readerOfAccess, who, share, topics, partitions)
 }
 
-// CheckOwnersDeleted returns why an owner may not restore a deleted topic or, if restore is nil, purge it. The topics of other shares don't
-// exist for the owner.
+// CheckOwnersDeleted returns why a share's owner may not restore a deleted topic, or code 0. If restore is nil, it checks a purge instead.
+// A topic in somebody else's share is reported as unknown.
 func (s *State) CheckOwnersDeleted(who Caller, id []byte, restore *controlpb.RestoreTopicCommand) (code int16, reason string) {
 	r := s.Rights(who)
 	d, ok := s.deleted.byID.Get(string(id))
@@ -108,7 +109,7 @@ func (s *State) CheckOwnersDeleted(who Caller, id []byte, restore *controlpb.Res
 	return new(OwnerBudget).Take(s, who, d.entry.topic.Share, 1, len(d.entry.slots))
 }
 
-// readsOwnShare reports whether a consumer group has an offset in a share that the person owns. It visits one offset of each topic.
+// readsOwnShare reports whether a consumer group has an offset in a share that the holder of r owns. It visits one offset of each topic.
 func (s *State) readsOwnShare(r Rights, consumerGroup string) bool {
 	if g, ok := s.shareGroups.byName.Get(consumerGroup); ok {
 		return len(r.Own) > 0 && s.readsShareOf(r, g)

@@ -5,7 +5,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/access"
 )
 
-// Package control exports these names of package access.
+// This file re-exports names of the internal package access.
 
 // Roles of agents.
 const (
@@ -15,14 +15,13 @@ const (
 	RoleMirror  = access.RoleMirror
 )
 
-// Caller identifies the sender of a call by its token and session. Allow looks up what its binding allows
-// at that moment.
+// Caller identifies the sender of a call by its token and session. Allow looks up what the sender's binding allows at the time of the call.
 type Caller = access.Caller
 
 // CallKind is the kind of a call.
 type CallKind = access.CallKind
 
-// Kinds of calls. Package access describes each.
+// Kinds of calls. Package access describes each kind.
 const (
 	CallCommit        = access.CallCommit
 	CallPlan          = access.CallPlan
@@ -49,14 +48,14 @@ const (
 	CallCatalog       = access.CallCatalog
 )
 
-// Call describes a call. Share and Topic are empty if the call has none. If a call names several topics or
-// consumer groups, the server asks Allow for each.
+// Call describes a call for Allow. Share and Topic are empty if the call names none. If a call names several topics or consumer groups, the
+// server asks Allow once for each of them.
 type Call = access.Call
 
 // Decision is the result of Allow. Reason is for logs and people.
 type Decision = access.Decision
 
-// AnyID is the id prefix that matches every id.
+// AnyID is the prefix that matches every consumer group id and transactional id.
 const AnyID = access.AnyID
 
 // Authentication methods.
@@ -69,18 +68,18 @@ const (
 	MethodSSO    = access.MethodSSO
 )
 
-// AuditCopy is the kind of the audit event for a copied certificate. A binding has one at most.
+// AuditCopy is the kind of the audit event for a copied certificate. There is at most one such event for each binding.
 const AuditCopy = access.AuditCopy
 
-// AccessOffsets lets a group commit offsets of a consumer group in its transactions.
+// AccessOffsets is the access that lets an agent group commit a consumer group's offsets in its transactions.
 const AccessOffsets = access.AccessOffsets
 
-// AccessTable lets a group's query engines read the tables of topics from the bucket. It gives the group's agents nothing. It is also the
-// name of the role with which a share gives such a group its identity at the bucket.
+// AccessTable is the access that lets a group's query engines read the tables of topics from the bucket. It gives the group's agents
+// nothing. The share's bucket role for those query engines has the same name.
 const AccessTable = access.AccessTable
 
-// ClientRules are the ACLs and client quotas of an agent group. A change replaces them, so callers may use them after they have
-// released the state. They must not change them.
+// ClientRules are the ACLs and client quotas of an agent group. A change replaces the whole value, so callers may keep using it after they
+// have unlocked the state. Callers must not change it.
 type ClientRules = access.ClientRules
 
 // Kinds of audit events that Apply records. The leader counts other events, such as denied calls and bytes
@@ -94,12 +93,12 @@ const (
 // MaxAuditAnswer is the maximum number of events in one answer.
 const MaxAuditAnswer = access.MaxAuditAnswer
 
-// AuditMatches reports whether an event meets the conditions of a request, other than those for its number.
+// AuditMatches reports whether an audit event meets the conditions of a request. It ignores conditions on the event's number.
 func AuditMatches(q *controlpb.AuditRequest, e *controlpb.AuditEvent) bool {
 	return access.AuditMatches(q, e)
 }
 
-// IsArchived reports whether events of a kind go to the archive.
+// IsArchived reports whether audit events of a kind go to the audit's archive.
 func IsArchived(kind string) bool { return access.IsArchived(kind) }
 
 // AuditTopic is the kind of the events that say who has created, changed or deleted a topic, or has removed records.
@@ -108,7 +107,7 @@ const AuditTopic = access.AuditTopic
 // InvitationLife is how long the secret of an invitation works.
 const InvitationLife = access.InvitationLife
 
-// Clouds of an account.
+// The clouds that an account can belong to.
 const (
 	CloudAWS    = access.CloudAWS
 	CloudGoogle = access.CloudGoogle
@@ -118,38 +117,39 @@ const (
 // BucketKind returns the scheme of a bucket's URL.
 func BucketKind(url string) string { return access.BucketKind(url) }
 
-// Rights are what a person, or a tool that acts for one, may see and change. They are the sum of all bindings that the person matches.
-// An agent has none, unless its binding has admin.
+// Rights say what a person, or a tool that acts for a person, may see and change. They are the sum of all bindings that the person matches.
+// An agent has no rights, unless its binding gives the right admin.
 type Rights = access.Rights
 
-// ForPeople reports whether a binding gives a right that only people and their tools can have, and no agent.
+// ForPeople reports whether a binding gives a right that only people and their tools can have. No agent can have such a right.
 func ForPeople(b *controlpb.Binding) bool { return access.ForPeople(b) }
 
-// DefaultAccessDays is how long the access lasts that an invitation or a request gives, unless somebody chooses another end.
+// DefaultAccessDays is how many days access lasts after an invitation or an approved request, unless somebody chooses another end.
 const DefaultAccessDays = access.DefaultAccessDays
 
-// CheckFind returns an error for a query that Find can't answer.
+// CheckFind returns an error for a search of the catalogue that Find can't answer.
 func CheckFind(q *controlpb.FindRequest) error { return access.CheckFind(q) }
 
-// NoticeDays lists how many days before the end of a grant both sides are told, nearest first.
+// NoticeDays lists how many days before a grant ends the share's owner and the group get a notice, smallest number first.
 func NoticeDays() [3]int32 { return access.NoticeDays() }
 
-// MaxEnds is the most ends of grants in one answer.
+// MaxEnds is the maximum number of ending grants that one answer lists.
 const MaxEnds = access.MaxEnds
 
-// Notice tells both sides that a grant ends.
+// Notice tells a share's owner and a group that the group's grant will end.
 type Notice = access.Notice
 
 // AuditNotice is the kind of the audit event for a notice that the webhook has accepted.
 const AuditNotice = access.AuditNotice
 
-// Use is a role in which agents of a group have used a topic.
+// Use records that agents of a group have used a topic in some role.
 type Use = access.Use
 
-// AuditProof is the kind of the audit event for what doctor has reported. It is no change: agents decide how many there are.
+// AuditProof is the kind of the audit event for a result that "isthmus doctor" has reported. The audit doesn't keep these events among the
+// changes of access, because agents can send any number of them.
 const AuditProof = access.AuditProof
 
-// States of a request.
+// States of a request for access.
 const (
 	RequestAsked     = access.RequestAsked
 	RequestApproved  = access.RequestApproved
@@ -157,7 +157,7 @@ const (
 	RequestWithdrawn = access.RequestWithdrawn
 )
 
-// Stages of an approved request, after RequestApproved.
+// Stages that a request for access goes through after RequestApproved.
 const (
 	StageBucketReady = access.StageBucketReady
 	StageReading     = access.StageReading
@@ -165,29 +165,29 @@ const (
 	StageEnded       = access.StageEnded
 )
 
-// MissingRole is what an approved request lacks until somebody has created, checked or used its role at the bucket.
+// MissingRole is the message that an approved request for access shows until somebody has created, checked or used its bucket role.
 const MissingRole = access.MissingRole
 
-// What an owner can decide about a grant in a review.
+// The decisions that a share's owner can make about a grant in an access review.
 const (
 	ReviewKeep    = access.ReviewKeep
 	ReviewShorten = access.ReviewShorten
 	ReviewEnd     = access.ReviewEnd
 )
 
-// MaxDecisions is the most decisions in one change.
+// MaxDecisions is the maximum number of decisions about grants in one change of an access review.
 const MaxDecisions = access.MaxDecisions
 
-// Viewer is the caller of a read of the catalogue, requests, reminders or reviews.
+// Viewer is a caller who reads the catalogue, requests for access, reminders or access reviews.
 type Viewer = access.Viewer
 
-// TableLoginIdentity is the prefix with which the audit names a login. It is stored, so it must not change.
+// TableLoginIdentity is the prefix of a table login's identity in the audit. The prefix is stored, so it must not change.
 const TableLoginIdentity = access.TableLoginIdentity
 
-// LoginSource is a certificate rule or a token issuer: it gives names to users that the state doesn't list. It never changes.
+// LoginSource is a certificate rule or a token issuer. It gives names to users that the state doesn't list. A LoginSource never changes.
 type LoginSource = access.LoginSource
 
-// InCase applies the letter case of a certificate rule.
+// InCase converts a name to the letter case that a certificate rule asks for: "lower" or "upper". Otherwise the name stays as it is.
 func InCase(letterCase, name string) string { return access.InCase(letterCase, name) }
 
 // CheckUserName returns an error for a name that no user may have.

@@ -9,10 +9,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Apply executes one command and returns its result. The same commands in the same order give the same
-// results and the same state on every machine (I4).
+// Apply executes one command and returns its result. The same commands in the same order give the same results and the same state on every
+// machine (I4).
 //
-// It never panics. Check must have accepted the command.
+// Apply never panics. Check must have accepted the command.
 func (s *State) Apply(c *controlpb.Command) Result {
 	before := s.clock.StateTime
 	s.clock.StateTime = max(s.clock.StateTime, c.GetTime())
@@ -143,37 +143,37 @@ func topicID(b []byte) (topic.ID, bool) {
 
 // Result is the answer to a command. It shares data with the state: callers must not change it.
 type Result struct {
-	// Code is Kafka's error code; 0 is success. Only Reply says what became of a commit.
+	// Code is Kafka's error code; 0 is success. For a commit, read Reply instead: Code doesn't show its outcome.
 	Code int16
 	// Reason explains Code to people. It may be empty.
 	Reason string
 	// Codes answers CommitOffsets, DeleteOffsets and JoinTransaction, with one code for each offset in the command.
 	Codes []int16
-	// Reply answers a commit.
+	// Reply is the answer to a commit.
 	Reply segment.Reply
-	// Login answers a login; nil when Code is not 0.
+	// Login is the answer to a login. It is nil when Code is not 0.
 	Login *controlpb.LoginResponse
 	// ProducerID and ProducerEpoch answer InitProducer, InitTransactions and EndTransaction.
 	ProducerID    int64
 	ProducerEpoch int16
 	// TopicID answers CreateTopic: the id of the new topic, or of the existing one with that name.
 	TopicID topic.ID
-	// Binding answers ConsumeToken.
+	// Binding is the answer to the command ConsumeToken.
 	Binding *controlpb.Binding
 	// Task answers LeaseTask. Its Number is 0 if there is nothing to do.
 	Task Task
 	// LeaseOver says that a task's result came too late and changed nothing.
 	LeaseOver bool
-	// LogStart answers DeleteRecords, together with Code. LogStarts and Codes answer for its further partitions.
+	// LogStart and Code answer DeleteRecords for the command's first partition. LogStarts and Codes answer for the other partitions.
 	LogStart  topic.Offset
 	LogStarts []topic.Offset
-	// Number answers Sharing: that of the request, or of the review that was finished. For Schemas, it is the code of a refusal.
+	// Number answers Sharing with the number of the access request or of the finished review. For Schemas, it is the code of a refusal.
 	Number uint64
-	// Skipped answers Skip.
+	// Skipped is the answer to the command Skip.
 	Skipped Skipped
-	// Queues answers the call of a share group.
+	// Queues is the answer to a command of a share group.
 	Queues *queuepb.Answer
-	// Events are for watchers, in order.
+	// Events are the changes of partitions that watches must announce, in order.
 	Events []segment.Event
 }
 

@@ -14,7 +14,7 @@ func Check(c *controlpb.Command) error {
 	switch op := c.GetOp().(type) {
 	case nil:
 		return &UnknownError{"a command of an unknown kind"}
-	case *controlpb.Command_Commit: // the most frequent one is checked without a walk over its fields
+	case *controlpb.Command_Commit: // commits are the most frequent commands, so check them without a walk over their fields
 		unknown := len(c.ProtoReflect().GetUnknown()) + len(op.Commit.ProtoReflect().GetUnknown())
 		for _, list := range op.Commit.GetSchemas() {
 			unknown += len(list.ProtoReflect().GetUnknown())
@@ -50,8 +50,8 @@ func checkFields(m protoreflect.Message) (err error) {
 	return err
 }
 
-// UnknownError means that a log contains something that this version does not understand. A node that skipped it would diverge
-// from the others.
+// UnknownError means that a log contains a command or field that this version does not understand. A node that skipped it would diverge
+// from the other nodes.
 type UnknownError struct{ What string }
 
 func (e *UnknownError) Error() string {

@@ -5,8 +5,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// rebuildSchedule creates the schedule from the state. If the limits have changed, it also computes new
-// expiry times for committed offsets.
+// rebuildSchedule recreates all timers from the state. If the limits have changed, it also computes new expiry times for committed offsets.
 func (s *State) rebuildSchedule(changed bool) {
 	s.schedule.Clear()
 	s.topics.byName.Scan(func(_ string, t *topicEntry) bool {
@@ -69,8 +68,8 @@ func (s *State) scheduleGroup(name string, changed bool) {
 // the time since the last entry as an outage, which does not count toward the transaction's timeout.
 const keepAliveEvery = 10_000
 
-// NextDue returns the state time at which the next tick is due; ok is false if there is none. The leader ticks only
-// then, so an idle cluster without transactions writes nothing to the log.
+// NextDue returns the state time at which the next tick is due, or ok false if no tick is due. A tick is the command that runs timers. The
+// leader writes a tick only when one is due, so an idle cluster without transactions writes nothing to the log.
 func (s *State) NextDue() (at int64, ok bool) {
 	if len(s.index.purged) > 0 {
 		return s.clock.StateTime, true
@@ -88,8 +87,8 @@ func (s *State) NextDue() (at int64, ok bool) {
 	return at, at != base.Never
 }
 
-// tick runs due timers, at most TickWork steps. NextDue reports whether work is left. While the clock is frozen
-// nothing expires, but deleted partitions are still freed.
+// tick runs the timers that are due, for at most TickWork steps. NextDue then shows whether work is left. While the clock is frozen nothing
+// expires, but tick still frees the partitions of purged topics.
 func (s *State) tick(r *Result) {
 	work := s.limits.TickWork
 	for work > 0 && len(s.index.purged) > 0 {

@@ -11,10 +11,10 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// entryCommands is the field of Entry with its commands.
+// entryCommands is the number of the protobuf field that holds the commands of a log entry.
 const entryCommands protowire.Number = 1
 
-// secretFields are the fields with debug_redact, by the field of Command that contains them.
+// secretFields maps the field number of each kind of command to the numbers of its secret fields. The option debug_redact marks a secret.
 var secretFields = sync.OnceValue(findSecrets)
 
 func findSecrets() map[protowire.Number][]protowire.Number {
@@ -64,7 +64,7 @@ func WithoutSecrets(entry []byte) []byte {
 	return out
 }
 
-// eachField calls f for the fields of a message that have a length, with the positions of their content.
+// eachField calls f for each length-delimited field of the protobuf message b[at:]. The field's content is b[from:to].
 func eachField(b []byte, at int, f func(number protowire.Number, from, to int)) {
 	for at < len(b) {
 		number, kind, n := protowire.ConsumeTag(b[at:])

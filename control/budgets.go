@@ -12,11 +12,11 @@ import (
 )
 
 // Limits apply to the whole cluster, so one agent group could exhaust them for everyone. A budget is the part of a limit that a group may
-// use. A group that reaches it gets the same answer as if the limit itself were reached.
+// use. A group that reaches its budget gets the same answer as if the limit itself were reached.
 //
-// An operator can set a budget. The default applies while a second group can use the same limit: a quarter of what was free
-// when the second group was added, or twice the group's usage at that time, whichever is greater. So no group is refused
-// because another one is added, or because the cluster is upgraded.
+// An operator can set a budget. Otherwise a default budget applies, but only while at least two groups can use the limit. The default is a
+// quarter of what was free when the second group was added, or twice the group's usage at that time, whichever is greater. So no group is
+// refused because another group is added, or because the cluster is upgraded.
 
 // budget is a kind of budget. Snapshots contain its number.
 type budget uint8
@@ -38,12 +38,12 @@ const (
 
 // budgetKind describes a kind of budget.
 type budgetKind struct {
-	name    string // of the flag that sets it; empty: none does
-	what    string // in messages
+	name    string // the flag that sets the budget; empty: there is no such flag
+	what    string // what the budget counts, in the words that messages use
 	writers bool   // only groups with a grant to produce can use the limit
 	limit   func(*Limits) int
 	total   func(*State) int64                 // the usage of the whole cluster
-	set     func(*controlpb.AgentGroup) *int64 // by an operator; nil: the default
+	set     func(*controlpb.AgentGroup) *int64 // returns the budget that an operator has set; nil: the default applies
 }
 
 var budgetKindOf = [budgetKinds]budgetKind{
@@ -61,7 +61,8 @@ var budgetKindOf = [budgetKinds]budgetKind{
 	},
 	transactionalBudget: {
 		"transactional-ids", "transactional ids", false, func(l *Limits) int { return l.MaxTransactionalIDs },
-		func(s *State) int64 { return int64(s.transactions.open.Len()) }, // the others make room
+		// Only ids with an open transaction count, because the other ids can be evicted.
+		func(s *State) int64 { return int64(s.transactions.open.Len()) },
 		func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).TransactionalIds },
 	},
 	consumerGroupsBudget: {
@@ -100,7 +101,7 @@ var budgetKindOf = [budgetKinds]budgetKind{
 	},
 }
 
-// unlimited is the budget of a group that has none.
+// unlimited is the size of a budget that doesn't restrict its group.
 const unlimited = base.Never
 
 // budgetOf returns the size of a group's budget.
@@ -119,7 +120,7 @@ func (s *State) budgetOf(group string, b budget) int64 {
 	return max((int64(budgetKindOf[b].limit(&s.limits))-s.budgets.defaults[b].taken)/4, floor, 1)
 }
 
-// hasRoom reports whether a group's budget allows more.
+// hasRoom reports whether a group stays within a budget if its usage grows by the given amount.
 func (s *State) hasRoom(group string, b budget, more int64) bool {
 	return s.budgets.used(group, b)+more <= s.budgetOf(group, b)
 }
@@ -138,7 +139,7 @@ func (s *State) describeUse(group string, b budget) string {
 	return limittext.OverBudget(group, kind.name, s.budgetOf(group, b), "%s", use)
 }
 
-// reviewBudgets turns the default budgets on or off after grants, bindings or the rules have changed.
+// reviewBudgets turns the default budgets on or off after grants, bindings or the version of the log's rules have changed.
 func (s *State) reviewBudgets() {
 	for b := range budgetKinds {
 		s.reviewBudget(b)
@@ -177,8 +178,8 @@ func (s *State) beginDefault(b budget) {
 	}
 }
 
-// MaxAgents returns how many agents a binding admits. The default is a tenth of the cluster's limit while there is a second group, or
-// twice as many as it had when the second group was added. 0 means that only the cluster's limit applies.
+// MaxAgents returns how many agents a binding admits. 0 means that only the cluster's limit applies. While there are at least two groups,
+// the default is a tenth of the cluster's limit, or twice the binding's agents when the second group was added, whichever is greater.
 func (s *State) MaxAgents(b *controlpb.Binding) int64 {
 	if b.GetMaxAgents() > 0 || !s.budgets.defaults[agentsBudget].apply {
 		return int64(b.GetMaxAgents())
@@ -213,22 +214,22 @@ func (s *State) GroupBudgets(group string) (all []*controlpb.BudgetUse) {
 	return all
 }
 
-// isGroup reports whether a name is that of a group that is described, has a grant or a binding, or uses something.
+// isGroup reports whether an agent group exists: the access config describes it, or it has a binding, an accepted grant or any usage.
 func (s *State) isGroup(name string) bool {
 	u := s.budgets.usage[name]
 	return s.access.KnowsGroup(name) || (u != nil && u.of != [budgetKinds]int64{})
 }
 
-// AgentGroupNames returns the groups that are described, have a grant or a binding, or use something, sorted by name.
+// AgentGroupNames returns the sorted names of all groups that the access config describes, or that have a binding, accepted grant or usage.
 func (s *State) AgentGroupNames() (names []string) {
-	names = slices.Concat(s.names.ByID, s.access.KnownGroups()) // an owner's grant numbers no name
+	names = slices.Concat(s.names.ByID, s.access.KnownGroups()) // a group may have no name id if it only has a grant from an owner
 	return base.Sorted(slices.DeleteFunc(names, func(name string) bool { return !s.isGroup(name) }))
 }
 
-// BudgetWarnings describes the budgets that are more than 80% used: first those that are used up, then the others.
+// BudgetWarnings describes the budgets that are more than 80% used. reached has those that are used up, and near has the rest.
 func (s *State) BudgetWarnings() (reached, near []string) { return s.BudgetWarningsOf(s.names.ByID) }
 
-// BudgetWarningsOf is BudgetWarnings for some groups.
+// BudgetWarningsOf is like BudgetWarnings, but covers only the given groups.
 func (s *State) BudgetWarningsOf(groups []string) (reached, near []string) {
 	for _, group := range groups {
 		if s.budgets.usage[group] == nil {
@@ -236,7 +237,8 @@ func (s *State) BudgetWarningsOf(groups []string) (reached, near []string) {
 		}
 		for b := range budgetKinds {
 			used := s.budgets.used(group, b)
-			if (used == 0 && s.budgetOf(group, b) > 0) || budgetKindOf[b].name == "" || b == transactionalBudget { // ids without a transaction make room for new ones
+			// Transactional ids need no warning, because ids without a transaction make room for new ids.
+			if (used == 0 && s.budgetOf(group, b) > 0) || budgetKindOf[b].name == "" || b == transactionalBudget {
 				continue
 			}
 			most := s.budgetOf(group, b)

@@ -2,13 +2,14 @@ package control
 
 import "github.com/isthmusdata/isthmus/control/internal/base"
 
-// An owner can invite any number of groups. If each had a default budget, together they would fill the cluster. So the groups that the
-// owners of one share have invited share a pool: a quarter of each limit, like one group of an operator. Each of them may use half of the
-// pool, so that no single one starves the others. A budget that an operator sets takes the group out of the pool, for that limit.
+// A share's owner can invite any number of groups. If each group had a default budget, together they would fill the cluster. So the groups
+// that the owners of one share have invited share a pool. The pool is a quarter of each limit, like the default budget of a single group.
+// Each group may use half of the pool, so that it can't starve the others. If an operator sets a budget for a group, the group leaves the
+// pool for that limit.
 
 const poolsPart, pooledGroupsPart = 4, 8
 
-// add changes a group's usage, and that of its pool.
+// add adds n to a group's usage of a budget, and to the usage of the group's pool.
 func (u *usage) add(b budget, n int64) {
 	u.of[b] += n
 	if pool := u.pools[b]; pool != nil {
@@ -16,7 +17,7 @@ func (u *usage) add(b budget, n int64) {
 	}
 }
 
-// assignPool is called after the sponsor or the budgets of a group have changed.
+// assignPool puts a group into the pool of the share whose owner has invited it. Call it after that share or the group's budgets change.
 func (s *State) assignPool(group string) {
 	sponsor := s.access.Sponsor(group)
 	if sponsor == "" && s.budgets.usage[group] == nil {
@@ -47,7 +48,7 @@ func (bs *budgets) poolOf(share string) *usage {
 	return bs.pools[share]
 }
 
-// poolFor returns the share whose pool a budget of a group counts against, or "".
+// poolFor returns the share whose pool a group uses for a budget, or "" if the group uses no pool for that budget.
 func (s *State) poolFor(group string, b budget) string {
 	if u := s.budgets.usage[group]; u == nil || u.pools[b] == nil {
 		return ""
@@ -55,8 +56,9 @@ func (s *State) poolFor(group string, b budget) string {
 	return s.access.Sponsor(group)
 }
 
-// roomInPool returns how much the pool of a group has left of something that is counted apart from the budgets, but shared like the budget
-// b. It is unlimited for a group without a pool.
+// roomInPool returns how much a group's pool has left of a resource that has no budget of its own. used has the usage of each group, and
+// size is what the whole pool may use. The groups that share a pool for budget b share this resource too. For a group without a pool,
+// roomInPool returns unlimited.
 func (s *State) roomInPool(group string, b budget, used base.Counts, size int) int64 {
 	u := s.budgets.usage[group]
 	if u == nil || u.pools[b] == nil {
@@ -70,12 +72,13 @@ func (s *State) roomInPool(group string, b budget, used base.Counts, size int) i
 	return int64(size)
 }
 
-// poolFloorKey is the key of the floor of a pool or, with a group, of the group's part. It equals no floorKey.
+// poolFloorKey returns the key in budgets.floors for the lower bound of a pool's size. With a group, the key is for the lower bound of that
+// group's part of the pool. No floorKey equals such a key.
 func poolFloorKey(b budget, share, group string) string {
 	return "pool/" + floorKey(b, base.UseKey(group, share))
 }
 
-// dropFloorsOf removes the floors of a group, which may be in the pool of a share. Without a group, it removes those of the pool.
+// dropFloorsOf removes the lower bounds of a group's budgets, also in a share's pool. If group is empty, it removes the pool's own bounds.
 func (bs *budgets) dropFloorsOf(group, share string) {
 	for b := range budgetKinds {
 		bs.floors.Delete(floorKey(b, group))
@@ -84,7 +87,7 @@ func (bs *budgets) dropFloorsOf(group, share string) {
 	bs.floors.Delete(timeoutFloorKey(group))
 }
 
-// beginPools puts the invited groups of an upgraded cluster into pools. Each may grow to twice its usage.
+// beginPools puts the invited groups of an upgraded cluster into pools. Each group and each pool may grow to twice its current usage.
 func (s *State) beginPools() {
 	s.assignPools()
 	for group, u := range s.budgets.usage {
@@ -97,14 +100,15 @@ func (s *State) beginPools() {
 	}
 }
 
-// pooledBudget returns the budget of a group in a pool: its part, or less if the pool has no room for that.
+// pooledBudget returns the budget of a group in a pool. That is the group's part of the pool, or less if the pool has too little left.
 func (s *State) pooledBudget(group string, u *usage, b budget) int64 {
 	limit, sponsor := int64(budgetKindOf[b].limit(&s.limits)), s.access.Sponsor(group)
 	ofGroup, _ := s.budgets.floors.Get(poolFloorKey(b, sponsor, group))
 	return min(max(limit/pooledGroupsPart, ofGroup, 1), u.of[b]+max(s.leftOfPool(group, b), 0))
 }
 
-// leftOfPool returns what is left of a budget in the pool of a group. That is negative after a limit was lowered, and unlimited without a pool.
+// leftOfPool returns how much of a budget is left in a group's pool. The result can be negative after a limit was lowered. It is unlimited
+// for a group without a pool.
 func (s *State) leftOfPool(group string, b budget) int64 {
 	u := s.budgets.usage[group]
 	if u == nil || u.pools[b] == nil {

@@ -13,13 +13,13 @@ import (
 // budgets tracks the usage of agent groups, and the data from which their default budgets are computed.
 type budgets struct {
 	defaults [budgetKinds]budgetDefault
-	floors   btree.Map[string, int64] // lower bounds of the defaults, by floorKey, bindingFloorKey and timeoutFloorKey
+	floors   btree.Map[string, int64] // lower bounds of default budgets; the keys come from floorKey, bindingFloorKey and timeoutFloorKey
 
-	usage map[string]*usage // by group; derived
-	pools map[string]*usage // by share; derived
-	byID  []*usage          // the same by name id, which is faster; nil: not looked up yet
+	usage map[string]*usage // by group name; derived, so not in snapshots
+	pools map[string]*usage // by share name; derived, so not in snapshots
+	byID  []*usage          // the values of usage by the group's name id, which is faster; nil: not looked up yet
 
-	// Shared with the other parts of the state.
+	// The other parts of the state use the same name table.
 	names *base.Names
 }
 
@@ -31,15 +31,15 @@ type budgetDefault struct {
 // usage counts the resources that a group uses.
 type usage struct {
 	of      [budgetKinds]int64
-	pools   [budgetKinds]*usage // that it counts against too; nil: none
-	answers int64               // rows in the stored answers of its sessions
-	joined  int64               // partitions in its open transactions
-	nodes   int64               // agents with a node id
+	pools   [budgetKinds]*usage // for each budget, the usage of the group's pool; nil: no pool
+	answers int64               // rows in the stored answers to the group's commits
+	joined  int64               // partitions in the group's open transactions
+	nodes   int64               // the group's agents that have a Kafka node id
 }
 
 func floorKey(b budget, group string) string { return string([]byte{byte(b)}) + group }
 
-// bindingFloorKey and timeoutFloorKey equal no floorKey, because the name of a group has no /.
+// bindingFloorKey and timeoutFloorKey never collide with the floorKey of a group, because a group's name contains no slash.
 func bindingFloorKey(binding string) string { return floorKey(agentsBudget, "binding/"+binding) }
 
 func timeoutFloorKey(group string) string { return "timeout/" + group }
@@ -65,7 +65,7 @@ func (bs *budgets) dropFloors(b budget) {
 	}
 }
 
-// used returns a group's usage of a budget. Unlike of, it changes nothing, so readers may call it.
+// used returns a group's usage of a budget. Unlike budgets.of, it changes nothing, so concurrent readers may call it.
 func (bs *budgets) used(group string, b budget) int64 {
 	if u := bs.usage[group]; u != nil {
 		return u.of[b]
@@ -73,7 +73,7 @@ func (bs *budgets) used(group string, b budget) int64 {
 	return 0
 }
 
-// of returns the usage of a group, for writing. Usage without a group is charged to the empty name.
+// of returns the usage of a group, so that the caller can change it. Usage without a group is charged to the empty name.
 func (bs *budgets) of(group string) *usage {
 	u := bs.usage[group]
 	if u == nil {
@@ -83,7 +83,7 @@ func (bs *budgets) of(group string) *usage {
 	return u
 }
 
-// usageOf is budgets.of for a name id.
+// usageOf is like budgets.of, but takes the group's name id.
 func (bs *budgets) usageOf(group uint16) *usage {
 	for int(group) >= len(bs.byID) {
 		bs.byID = append(bs.byID, nil)
@@ -94,15 +94,15 @@ func (bs *budgets) usageOf(group uint16) *usage {
 	return bs.byID[group]
 }
 
-// chargeProducer charges the group that owns a producer id.
+// chargeProducer adds n to the usage of budget b by the group that owns a producer id.
 func (bs *budgets) chargeProducer(id int64, b budget, n int64) {
 	if group, owned := ownerOf(id); owned && int(group) < len(bs.names.ByID) {
 		bs.usageOf(group).add(b, n)
 	}
 }
 
-// chargeEntry adds (sign 1) or subtracts (sign -1) an index entry. Entries made by compaction belong to no group: they only
-// replace several entries with one, and the worker's group didn't cause them.
+// chargeEntry adds an index entry to its group's usage (sign 1), or subtracts it (sign -1). Entries made by compaction belong to no group:
+// they only replace several entries with one, and the worker's group didn't cause them.
 func (ix *recordIndex) chargeEntry(e *extent, sign int64) {
 	if e.segment == cow.None {
 		if m := e.marker(); m.Kind != segment.NoMarker {
@@ -115,7 +115,7 @@ func (ix *recordIndex) chargeEntry(e *extent, sign int64) {
 	}
 }
 
-// chargeSegment is chargeEntry for a segment.
+// chargeSegment adds a segment to its group's usage (sign 1), or subtracts it (sign -1). Compacted segments belong to no group.
 func (bs *budgets) chargeSegment(g *segmentEntry, sign int64) {
 	if !g.compacted() {
 		bs.usageOf(g.group).add(segmentsBudget, sign)
@@ -148,7 +148,7 @@ func (x *budgetsSnapshot) write(e *base.Encoder) {
 	})
 }
 
-// read reads the defaults. Snapshots before version 10 have none.
+// read reads the default budgets and their lower bounds from a snapshot. Snapshots before version 10 have neither.
 func (bs *budgets) read(d *base.Decoder) {
 	if d.Version < 10 {
 		return

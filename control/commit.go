@@ -12,25 +12,25 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// maxKeptRows bounds the stored answers to a session in one share: 64 commits of the largest size. Agents have only a few
-// commits in flight.
+// maxKeptRows limits the rows in the stored answers of one session in one share. It allows 64 commits of the largest size. Agents have only
+// a few commits in flight.
 const maxKeptRows = 64 * segment.MaxRows
 
-// commit handles a commit of an agent. The order of the checks matters:
+// commit handles a commit of an agent. The order of the steps matters:
 //
-//  1. Drop the answers that acked names, whatever happens to the rest.
-//  2. If the sequence is not above the last one, repeat the stored answer, or answer Gone. This comes
+//  1. Drop the stored answers up to the commit's Acked, whatever the later steps decide.
+//  2. If the commit's sequence is not above the last sequence, repeat the stored answer, or answer Gone. This comes
 //     before the check of the session: otherwise a batch that was placed could get an error.
 //  3. Refuse a commit of an ended session.
 //  4. Refuse a caller that may not write, an invalid manifest and an unknown share. Only a broken or
 //     hostile agent sends these, so the sequence is not used up.
-//  5. Answer OutOfOrder unless after is the last sequence and abandoned names every sequence in
-//     between. Answer it also if too many answers are unacknowledged: the agent sends the commit again
-//     later, with a higher acked.
-//  6. Place or refuse each row. A row whose topic the group may not write gets code 29, which is
-//     final (I11); the session continues with other topics and shares.
+//  5. Answer OutOfOrder unless the commit's After is the last sequence and its Abandoned names every sequence in
+//     between. Also answer OutOfOrder if too many answers are unacknowledged: the agent sends the commit again
+//     later, with a higher Acked.
+//  6. Place or refuse each row. A row whose topic the group may not write gets TopicAuthorizationFailed, which is
+//     final (I11). The session continues with other topics and shares.
 //
-// An empty commit whose sequence equals after only acknowledges answers; it is never stored.
+// An empty commit whose sequence equals its After only acknowledges answers. Such a commit is never stored.
 func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Event) {
 	reply := segment.Reply{Session: c.GetSession(), Share: c.GetShare(), Sequence: c.GetSequence()}
 	m, err := parseCommit(c, s.limits.MaxLosers, s.rows)
@@ -96,7 +96,7 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 	return reply, events
 }
 
-// parseCommit validates the manifest, the nonce and the losers of a commit. It reuses the memory of rows.
+// parseCommit validates a commit's manifest, its nonce and the nonces of hedged uploads that lost. The result reuses the memory of rows.
 func parseCommit(c *controlpb.CommitRequest, maxLosers int, rows []segment.Row) (segment.Manifest, error) {
 	if len(c.GetManifest()) == 0 {
 		return segment.Manifest{}, nil
@@ -132,8 +132,8 @@ func (st *sessionTable) outcomeOfUnknown(id uint64, ackOnly bool) segment.Outcom
 	return segment.Gone
 }
 
-// acknowledge drops the answers that the agent has received. It returns the session and the index of the
-// commits in a share, or -1.
+// acknowledge drops the stored answers that the agent has received. It returns the session, which may be a new copy, and the index of the
+// commit's share in session.commits. The index is -1 if the session has no commits in that share.
 func (st *sessionTable) acknowledge(x *session, c *controlpb.CommitRequest, gen uint64) (*session, int) {
 	nameID, ok := st.names.IDs[c.GetShare()]
 	if !ok {
@@ -152,17 +152,17 @@ func (st *sessionTable) acknowledge(x *session, c *controlpb.CommitRequest, gen 
 	return x, at
 }
 
-// find returns the index of a share's commits, or the index at which to insert it.
+// find returns the index of a share in session.commits, or the index at which to insert the share.
 func (x *session) find(share uint16) (int, bool) {
 	return slices.BinarySearchFunc(x.commits, share, func(l shareCommits, nameID uint16) int { return cmp.Compare(l.share, nameID) })
 }
 
-// shareCommits is the commit sequence of one session in one share.
+// shareCommits tracks the commits of one session in one share: the last sequence and the stored answers.
 type shareCommits struct {
-	share   uint16 // name id
+	share   uint16 // name id of the share
 	last    uint64 // the last sequence committed or abandoned
 	acked   uint64 // answers up to this sequence are dropped
-	rows    int    // in all stored answers
+	rows    int    // total number of rows in the stored answers
 	answers []storedAnswer
 }
 
@@ -173,7 +173,7 @@ type storedAnswer struct {
 	answers  []segment.Answer
 }
 
-// trim drops the answers up to acked.
+// trim drops the stored answers up to the sequence acked.
 func (l *shareCommits) trim(acked uint64) {
 	l.acked = max(l.acked, min(acked, l.last))
 	for len(l.answers) > 0 && l.answers[0].sequence <= l.acked {
@@ -202,7 +202,7 @@ func (s *State) callerOf(x *session) Caller {
 	return Caller{Session: x.id, Agent: x.agent, Binding: x.binding, Group: s.names.ByID[x.group], Roles: x.roles, Open: x.binding == ""}
 }
 
-// follows reports whether a commit comes after last and names every sequence that it skips.
+// follows reports whether a commit comes directly after the sequence in last, apart from sequences that the commit lists as abandoned.
 func follows(c *controlpb.CommitRequest, last uint64) bool {
 	if c.GetAfter() != last || c.GetSequence() <= last {
 		return false
@@ -218,13 +218,13 @@ func follows(c *controlpb.CommitRequest, last uint64) bool {
 	return true
 }
 
-// roomForAnswers reports whether the state can store the answers to more rows of a group. All its sessions together may store
-// MaxUnanswered commits of the largest size.
+// roomForAnswers reports whether the state can store the answers to a group's new rows. All sessions of the group together may store the
+// answers to MaxUnanswered commits of the largest size.
 func (s *State) roomForAnswers(group uint16, rows int) bool {
 	return s.rules < base.BudgetRules || s.budgets.usageOf(group).answers+int64(rows) <= int64(s.limits.MaxUnanswered)*segment.MaxRows
 }
 
-// commitsOf returns the session's commits in a share, for writing. It adds them if they are missing.
+// commitsOf returns a session's shareCommits for a share, so that the caller can change it. It creates the shareCommits if necessary.
 func (st *sessionTable) commitsOf(x *session, share uint16, gen uint64) *shareCommits {
 	x = st.mut(x, gen)
 	at, ok := x.find(share)
@@ -234,7 +234,7 @@ func (st *sessionTable) commitsOf(x *session, share uint16, gen uint64) *shareCo
 	return &x.commits[at]
 }
 
-// store keeps the answer to a sequence.
+// store keeps the answers to a commit, and makes the commit's sequence the last sequence.
 func (l *shareCommits) store(sequence uint64, answers []segment.Answer) {
 	l.last = sequence
 	l.rows += len(answers)

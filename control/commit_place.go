@@ -20,8 +20,8 @@ type placement struct {
 	state       *State
 	commit      *controlpb.CommitRequest
 	session     *session
-	binding     *access.Binding // of the session; nil if the cluster is open
-	incarnation uint32          // in which the object was stored
+	binding     *access.Binding // the session's binding; nil if the agent was admitted because the cluster had no bindings
+	incarnation uint32          // the incarnation in which the segment was stored
 	share       uint16
 	group       uint16
 	size        uint32
@@ -29,15 +29,15 @@ type placement struct {
 	placed      bool
 	events      []segment.Event
 
-	// The group's usage and budgets. usage is nil if they don't apply.
+	// The group's usage, and its budgets for index entries and segments. usage is nil if no budgets apply.
 	usage                   *usage
 	maxEntries, maxSegments int64
 
-	// The schemas that the rows name, and what the group sees of the registry. notes is nil if they name none.
+	// notes has the schemas that the rows name, or is nil if they name none. schemas is the part of the registry that the group may see.
 	notes   *registry.Notes
 	schemas registry.View
 
-	mirrored mirrorRows // mirrors_rows.go
+	mirrored mirrorRows // what the commit says about rows of mirrors; see mirrors_rows.go
 
 	// The last topic that was checked, and whether the caller may write to it. Rows of a topic are
 	// adjacent.
@@ -47,14 +47,14 @@ type placement struct {
 	// The partition whose rows are being placed.
 	partition     topic.Partition
 	started       bool
-	code          int16 // refuses every row of the partition; 0: rows are placed
+	code          int16 // the error code for every row of the partition; 0: rows may be placed
 	partitionSlot uint32
 	topic         *topicEntry
 	log           *partition
-	pending       extent // placed rows that are not an index entry yet; no records: none
+	pending       extent // placed rows that are not an index entry yet; pending.records is 0 if there are none
 	locations     []segment.Location
-	wasEmpty      bool      // it had no entries before this commit
-	run           *producer // of the last row, if placeNext has placed that; nil: none
+	wasEmpty      bool      // the partition had no index entries before this commit
+	run           *producer // the producer of the previous row, if placeNext placed that row; otherwise nil
 }
 
 // useBudgets makes the group's budgets apply to the rows.
@@ -79,7 +79,8 @@ func (pl *placement) place(rows []segment.Row) []segment.Answer {
 			answers[i] = a
 		} else if pl.log == nil || pl.schemasFit(i) {
 			answers[i] = pl.answerRow(r, pl.room())
-		} else if answers[i] = pl.answerRow(r, 0); answers[i].Code == kafka.NotEnoughReplicas { // a duplicate still gets its offset
+		} else if answers[i] = pl.answerRow(r, 0); answers[i].Code == kafka.NotEnoughReplicas {
+			// The row's schemas don't fit. Answer as if the index were full, so that a duplicate still gets its offset.
 			answers[i].Code = kafka.PolicyViolation
 		}
 	}
@@ -119,7 +120,7 @@ func (pl *placement) startPartition(at topic.Partition) {
 	pl.wasEmpty = pl.log.entries == 0
 }
 
-// mayPlace is a faster Allow for the rows of a commit. A test checks that both give the same answer.
+// mayPlace decides whether a session may write to a topic, as Allow does, but faster. A test checks that both give the same answer.
 func (s *State) mayPlace(x *session, b *access.Binding, t *topicEntry, now int64) bool {
 	if s.access.NeedsNoGrant(t.topic.Share) {
 		return true
@@ -131,12 +132,12 @@ func (s *State) mayPlace(x *session, b *access.Binding, t *topicEntry, now int64
 // grantCacheSlots is the number of groups whose right to produce is cached per topic.
 const grantCacheSlots = 4
 
-// cachedGrant caches until when a group may produce to a topic, so that a commit looks up grants once for
-// each access version and not for each batch. Only Apply uses it: concurrent readers would race on it.
+// cachedGrant caches until when a group may produce to a topic. So commits look up grants once for each version of the access config, and
+// not for each batch. Only Apply uses the cache, because concurrent readers would race on it.
 type cachedGrant struct {
-	version uint64 // the access version for which it holds
-	group   uint16 // name id
-	until   int64  // clock time; 0: the group may not produce
+	version uint64 // the version of the access config for which until is valid
+	group   uint16 // name id of the group
+	until   int64  // when the group's last grant to produce ends, by the state's clock; 0: the group may not produce
 }
 
 // mayProduce reports whether a grant allows the group to produce to a topic at time now.
@@ -148,7 +149,7 @@ func (s *State) mayProduce(t *topicEntry, group uint16, now int64) bool {
 	return now < slot.until
 }
 
-// answerRow places a row, or refuses it. Without room in the index, it only recognizes duplicates.
+// answerRow places a row, or refuses it. If the index has no room, it places nothing, but still recognizes duplicates.
 func (pl *placement) answerRow(r *segment.Row, room int64) segment.Answer {
 	p := pl.log
 	if p == nil {
@@ -158,7 +159,7 @@ func (pl *placement) answerRow(r *segment.Row, room int64) segment.Answer {
 	refused := func(code int16) segment.Answer {
 		return segment.Answer{Verdict: segment.Refused, Code: code, Offset: topic.NoOffset, LogStart: logStart}
 	}
-	end := p.end + int64(pl.pending.records) // pending records have offsets already
+	end := p.end + int64(pl.pending.records) // the rows in pl.pending have offsets already, but p.end doesn't include them
 	a := segment.Answer{Verdict: segment.Placed, Offset: topic.Offset(end), LogStart: logStart}
 	switch {
 	case end > math.MaxInt64-int64(r.Records):
@@ -180,7 +181,7 @@ func (pl *placement) answerRow(r *segment.Row, room int64) segment.Answer {
 	return a
 }
 
-// room returns how many more entries fit into the index, and into the group's part of it. At 0 or below, the index is full.
+// room returns how many more entries fit into both the index and the group's budget. At 0 or below, the index counts as full.
 func (pl *placement) room() int64 {
 	s := pl.state
 	if !pl.placed && s.index.segments.used >= s.limits.MaxSegments {
@@ -199,7 +200,7 @@ func (pl *placement) room() int64 {
 	return room
 }
 
-// add places a row at offset end.
+// add places a row. end is the offset that the row's first record gets.
 func (pl *placement) add(r *segment.Row, end int64) {
 	if !pl.placed {
 		pl.placed = true
@@ -253,13 +254,13 @@ func (pl *placement) finishPartition() {
 	event := pl.log.event()
 	event.Locations = pl.locations
 	pl.events = append(pl.events, event)
-	if pl.wasEmpty || pl.topic.topic.Config.RetentionBytes >= 0 { // otherwise only the oldest entry counts, and it is the same
+	// Without retention by size, only the oldest entry decides when retention is due. Appending changes it only in an empty partition.
+	if pl.wasEmpty || pl.topic.topic.Config.RetentionBytes >= 0 {
 		pl.state.index.scheduleRetention(pl.partitionSlot, pl.topic)
 	}
 }
 
-// queueUnused queues unused objects for deletion: the losers of hedged uploads, and the segment itself if
-// none of its rows was placed.
+// queueUnused queues unused objects for deletion: the hedged uploads that lost, and the segment itself if none of its rows was placed.
 func (pl *placement) queueUnused() {
 	s := pl.state
 	o := s.index.object(&segmentEntry{share: pl.share, group: pl.group, incarnation: pl.incarnation,

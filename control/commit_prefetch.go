@@ -4,13 +4,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// prefetchRows is how many rows are prefetched at a time. What they need fits into the processor's first or second cache.
+// prefetchRows is how many rows are prefetched at a time. The memory that so many rows need fits into the processor's L1 or L2 cache.
 const prefetchRows = 256
 
-// prefetch reads the memory that placing some rows will use, and changes nothing.
+// prefetch loads the memory that placing some rows will use into the processor's cache. It changes no data.
 //
-// In a large cluster, that memory is in no cache of the processor. Placing waits for each piece before it can find the next, which takes
-// most of its time. In each of these loops, no read depends on the one before, so the processor waits for many at once.
+// In a large cluster, that memory is not cached. Placing a row must wait for each read before it knows the address of the next read, and
+// these waits take most of its time. In each loop below, no read depends on the previous one, so the processor waits for many at once.
 func (s *State) prefetch(rows []segment.Row) {
 	var slots [prefetchRows]uint32
 	n, sum := 0, uint64(0)
@@ -34,7 +34,7 @@ func (s *State) prefetch(rows []segment.Row) {
 	producers := 0
 	for _, slot := range slots[:n] {
 		p := s.index.partitions.At(slot)
-		if n := p.tail.n; n > 0 { // the next entry begins where the last one ends
+		if n := p.tail.n; n > 0 { // appending an index entry reads where the last entry ends
 			cells := s.index.blocks.Block(p.tail.cells)
 			sum += uint64(cells[n-1][cellEnd] + cells[n][cellCommitted])
 		}
@@ -50,5 +50,5 @@ func (s *State) prefetch(rows []segment.Row) {
 			sum += uint64(s.producers.ids.At(id).at) + s.producers.ids.Generation(id)
 		}
 	}
-	s.prefetched = sum // or the compiler would drop the reads
+	s.prefetched = sum // without this store, the compiler would drop the reads
 }

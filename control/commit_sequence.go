@@ -20,8 +20,9 @@ type verdict struct {
 
 func refusal(code int16) verdict { return verdict{segment.Refused, code, -1} }
 
-// placeNext is a shortcut for nearly all rows: it accepts the batch that follows the last one of a group's own producer, outside of
-// transactions. For other rows it returns false and changes nothing. A test checks that sequence would do the same.
+// placeNext is a shortcut for nearly all rows. It accepts a batch that directly follows its producer's last batch, if the producer belongs
+// to the committing group and uses no transactions. For other rows it returns false and changes nothing. A test checks that
+// placement.sequence would decide the same.
 func (pl *placement) placeNext(r *segment.Row, end int64) bool {
 	s, b, p := pl.state, r.Producer, pl.run
 	pl.run = nil
@@ -48,11 +49,12 @@ func (pl *placement) placeNext(r *segment.Row, end int64) bool {
 	return true
 }
 
-// find returns the slot of a producer in a partition. It first tries that of the last call, which saves a search in a large map.
+// find returns the slot that holds a producer's state for a partition. It first tries the slot that it last found for the partition, which
+// saves a search in a large map.
 func (pt *producerTable) find(log *partition, id int64) (slot uint32, known bool) {
 	key := producerKey{id: id, partition: log.number}
 	if pt.list.Has(log.lastProducer) {
-		if p := pt.list.At(log.lastProducer); p.placed && p.key == key { // a free slot has nothing placed
+		if p := pt.list.At(log.lastProducer); p.placed && p.key == key { // placed is false in a free slot
 			return log.lastProducer, true
 		}
 	}
@@ -65,8 +67,8 @@ func (p *producer) isNext(b segment.Producer) bool {
 	return p.placed && p.epoch == b.Epoch && segment.Distance(p.last, b.First) == 1
 }
 
-// sequence decides on a row with a producer id. room is that of the index. If the index is full, it places nothing and
-// records no gap, but a repeated batch still gets its first answer.
+// sequence decides on a row with a producer id. room is how many more entries fit into the index. If the index is full, sequence places
+// nothing and records no gap in the sequence numbers, but a repeated batch still gets its first answer.
 func (pl *placement) sequence(r *segment.Row, end, room int64) verdict {
 	s := pl.state
 	t, code := s.transactionOf(r, pl.log.number)
@@ -85,8 +87,8 @@ func (pl *placement) sequence(r *segment.Row, end, room int64) verdict {
 	return s.sequence(pl.log.number, pl.group, r.Producer, end)
 }
 
-// transactionOf returns the transactional id that sent a batch, or the code with which to refuse it. It is nil for a producer without
-// transactions.
+// transactionOf returns the state of the transactional id that sent a batch, or the code with which to refuse the batch. For a producer
+// without transactions, it returns nil and 0.
 func (s *State) transactionOf(r *segment.Row, partition uint64) (t *transactional, code int16) {
 	id, known := s.transactions.byProducer[r.Producer.ID]
 	if !known {
@@ -94,7 +96,7 @@ func (s *State) transactionOf(r *segment.Row, partition uint64) (t *transactiona
 		case r.Transaction == segment.NoTransaction:
 			return nil, 0
 		case r.Transaction == segment.EpochTransaction && s.issuer.issuedBeforeRestore(r.Producer.ID):
-			return nil, kafka.TransactionAbortable // its client gets another epoch when it aborts
+			return nil, kafka.TransactionAbortable // the client aborts, and then gets a new epoch
 		}
 		return nil, kafka.InvalidProducerIDMapping
 	}
@@ -115,7 +117,7 @@ func (s *State) transactionOf(r *segment.Row, partition uint64) (t *transactiona
 	return t, 0
 }
 
-// markerEntries is how many entries a batch of a transaction needs besides its own.
+// markerEntries returns how many index entries a transactional batch must reserve for the transaction's marker in a partition.
 func (t *transactional) markerEntries(partition uint64) int64 {
 	if at, joined := t.search(partition); joined && t.parts[at].first >= 0 {
 		return 0
@@ -123,7 +125,7 @@ func (t *transactional) markerEntries(partition uint64) int64 {
 	return markerRoom
 }
 
-// repeatIn is answerRepeat for a batch of a transaction.
+// repeatIn answers a transactional batch while the index is full. Only a repeat of a batch of the open transaction can succeed.
 func (pt *producerTable) repeatIn(t *transactional, partition uint64, b segment.Producer) verdict {
 	slot, ok := pt.slots[producerKey{id: b.ID, partition: partition}]
 	if !ok {
@@ -136,15 +138,15 @@ func (pt *producerTable) repeatIn(t *transactional, partition uint64, b segment.
 	return p.answerRepeat(b)
 }
 
-// sequenceIn is sequence for a batch of a transaction. Some clients use a sequence again in their next transaction, if they
-// abandoned its batch in the previous one. So only batches of the same transaction can be duplicates.
+// sequenceIn decides whether a transactional batch is placed, a duplicate or refused. Some clients abandon a batch in one transaction, and
+// reuse its sequence numbers in the next transaction. So only batches of the same transaction can be duplicates.
 func (s *State) sequenceIn(t *transactional, slot uint32, group uint16, b segment.Producer, end int64) verdict {
 	log := s.index.partitions.At(slot)
 	key := producerKey{id: b.ID, partition: log.number}
 	var v verdict
 	if at, ok := s.producers.slots[key]; ok && ofEarlierTransaction(s.producers.list.At(at), t, b) && segment.Distance(s.producers.list.At(at).last, b.First) <= 1 {
 		if s.rules >= base.OrderRules && b.Order == segment.Behind && !s.producers.list.At(at).isNext(b) {
-			return refusal(kafka.NotEnoughReplicas) // its client uses sequences again, and begins with a lower one
+			return refusal(kafka.NotEnoughReplicas) // the client reuses sequence numbers, and a lower batch must come first
 		}
 		s.producers.touch(at, s.clock.StateTime)
 		p := s.producers.list.Mut(at)
@@ -186,8 +188,8 @@ func ofEarlierTransaction(p *producer, t *transactional, b segment.Producer) boo
 	return p.placed && p.epoch == b.Epoch && !ofOpenTransaction
 }
 
-// allowGap lets resume decide on a batch of a transaction that comes after a gap. librdkafka, aiokafka and kafka-python don't use the
-// sequence of a refused record again, so the missing batch may never come.
+// allowGap handles a transactional batch that skips sequence numbers: it marks the producer, so that State.resume decides on the batch.
+// librdkafka, aiokafka and kafka-python don't reuse the sequence number of a refused record, so the missing batch may never come.
 func (pt *producerTable) allowGap(key producerKey, b segment.Producer, rules uint32) {
 	slot, ok := pt.slots[key]
 	if !ok || rules < base.TransactionGapRules {
@@ -199,8 +201,8 @@ func (pt *producerTable) allowGap(key producerKey, b segment.Producer, rules uin
 	}
 }
 
-// answerRepeat answers a batch while the index is full: a repeated batch gets the answer that sequence
-// gives, any other gets code 19. It records no gap, but it does record which batch of a new producer may be the first.
+// answerRepeat answers a batch while the index is full. A repeated batch gets the same answer as from State.sequence, and any other batch
+// gets NotEnoughReplicas. It records no gap in the sequence numbers, but it does record which batch of a new producer may be the first.
 func (s *State) answerRepeat(partition uint64, group uint16, b segment.Producer) verdict {
 	key := producerKey{id: s.internalID(b.ID, group), partition: partition}
 	slot, ok := s.producers.slots[key]
@@ -253,7 +255,7 @@ func (s *State) sequence(partition uint64, group uint16, b segment.Producer, end
 		}
 		return s.refuseGap(p, b.Epoch)
 	case b.Epoch < p.epoch:
-		return refusal(kafka.NotEnoughReplicas) // the client has a new epoch and retries under it
+		return refusal(kafka.NotEnoughReplicas) // the client has a newer epoch, and retries the batch in that epoch
 	}
 	return s.sameEpoch(p, b, end)
 }
@@ -276,8 +278,7 @@ func (s *State) firstBatch(key producerKey, group uint16, b segment.Producer, en
 	return s.refuseGap(p, b.Epoch)
 }
 
-// issuedLongAgo reports whether an id was issued longer ago than ProducerExpiration. Only rules 0 and 1
-// need this.
+// issuedLongAgo reports whether a producer id is older than ProducerExpiration. Only versions 0 and 1 of the log's rules need this.
 func (is *idIssuer) issuedLongAgo(id int64, now int64, producerExpiration time.Duration) bool {
 	horizon := now - producerExpiration.Milliseconds()
 	for _, m := range is.marks {
@@ -295,7 +296,7 @@ func (is *idIssuer) issuedLongAgo(id int64, now int64, producerExpiration time.D
 func (pt *producerTable) touch(slot uint32, stateTime int64) {
 	p := pt.list.Mut(slot)
 	if p.at == stateTime {
-		return // already at the end of the lists
+		return // the producer and its id are already last in the lists that are ordered by activity
 	}
 	p.at = stateTime
 	pt.list.Touch(slot)
@@ -304,13 +305,13 @@ func (pt *producerTable) touch(slot uint32, stateTime int64) {
 	pt.idsByGroup.touch(p.idSlot, p.key.id)
 }
 
-// beginSequence decides on a batch while no batch of its producer is known to be placed in the partition.
+// beginSequence decides on a batch while the state knows no placed batch of its producer in the partition.
 //
-// Sequence 0 is placed at once. A producer may also start in the middle of its sequence: because this
-// cluster replaced another, because its topic was created again, or because it was idle until the state
-// forgot it. Then the state does not know which batch comes first, and with several agents a later one may
-// arrive before it. If the later one were placed, the first would be refused permanently. So the state refuses
-// batches above 0 with code 19 until one is repeated, no lower one is on its way, and its agent vouches for it.
+// A batch with sequence number 0 is placed at once. A producer may also start at a higher number: because this cluster replaced another,
+// because its topic was created again, or because it was idle until the state forgot it. Then the state does not know which batch comes
+// first, and with several agents a later batch may arrive earlier. If the later batch were placed, the first batch would be refused
+// permanently. So the state answers NotEnoughReplicas until a batch is repeated, no lower batch is on its way, and the agent confirms that
+// the batch is its client's lowest.
 func (s *State) beginSequence(p *producer, b segment.Producer, end int64) verdict {
 	first := s.isFirst(p, b)
 	switch {
@@ -322,15 +323,15 @@ func (s *State) beginSequence(p *producer, b segment.Producer, end int64) verdic
 	return refusal(kafka.NotEnoughReplicas)
 }
 
-// vouched reports whether a repeated batch may be placed over a gap. The repetition alone proves nothing: an agent may have refused a
-// lower batch each time, and librdkafka takes the success of a batch as success of all before it. Only the agent sees whether the
-// client has gone back to this batch, and has thus finished with all lower ones.
+// vouched reports whether the agent confirms that a repeated batch is its client's lowest. Only then may the batch skip sequence numbers.
+// The repetition alone proves nothing: an agent may have refused a lower batch each time, and librdkafka takes the success of a batch as
+// success of all earlier batches. Only the agent sees whether the client has gone back to this batch, and so is done with all lower ones.
 func (s *State) vouched(b segment.Producer) bool {
 	return s.rules < base.OrderRules || b.Order == segment.Lowest
 }
 
-// refuseUnvouched refuses a batch for which its agent doesn't vouch. An agent of an earlier version never will, so its client gets code
-// 45 in the end, and can continue in its next epoch.
+// refuseUnvouched refuses a batch that its agent doesn't confirm as the client's lowest. An agent of an earlier version never confirms
+// that. So its client gets OutOfOrderSequenceNumber in the end, and can continue in its next epoch.
 func (s *State) refuseUnvouched(p *producer, b segment.Producer) verdict {
 	if b.Order == segment.OrderUnknown {
 		return s.refuseGap(p, b.Epoch)
@@ -338,16 +339,16 @@ func (s *State) refuseUnvouched(p *producer, b segment.Producer) verdict {
 	return refusal(kafka.NotEnoughReplicas)
 }
 
-// isFirst reports whether a batch has arrived before, and no lower one since or within GapPatience. It
-// remembers the batch. A lower one may have arrived before it and still be on its way, because an agent or a
-// connection can lose the lower one alone. A client that has abandoned a batch continues after GapPatience.
+// isFirst reports whether a batch can be its producer's first, and remembers the batch. The batch must be a repeat. No batch with lower
+// sequence numbers may have arrived since its previous attempt, or within GapPatience. Such a lower batch may still be on its way, because
+// an agent or a connection can lose that batch alone. If the client has abandoned the lower batch, it can continue after GapPatience.
 func (s *State) isFirst(p *producer, b segment.Producer) bool {
 	if !p.gap || b.Epoch > p.gapEpoch {
 		p.gap, p.gapEpoch, p.gapSince = true, b.Epoch, s.clock.StateTime
 		p.forget()
 	}
 	if b.Epoch < p.gapEpoch {
-		return false // the client has left this epoch
+		return false // the client has moved on to a later epoch
 	}
 	at, first := p.find(b), false
 	if at >= 0 {
@@ -367,7 +368,7 @@ func (s *State) isFirst(p *producer, b segment.Producer) bool {
 	return first
 }
 
-// afterGap reports whether batches are missing between the last one placed and b.
+// afterGap reports whether batches are missing between the producer's last placed batch and b.
 func afterGap(p *producer, b segment.Producer) bool {
 	if b.Epoch > p.epoch {
 		return b.First != 0
@@ -375,9 +376,9 @@ func afterGap(p *producer, b segment.Producer) bool {
 	return b.Epoch == p.epoch && segment.Distance(p.last, b.First) > 1
 }
 
-// resume decides on a batch after a gap, if the batches between may never come: a restore lost them after they were
-// acknowledged, or their client skipped their sequence. So the state places the batch that is repeated while no lower one is on
-// its way, and for which its agent vouches, as beginSequence does.
+// resume decides on a batch that skips sequence numbers, in cases where the missing batches may never come: a restore lost them after they
+// were acknowledged, or their client skipped them. Like beginSequence, it places a batch once the batch is repeated, no lower batch is on
+// its way, and the agent confirms that the batch is its client's lowest.
 func (s *State) resume(p *producer, b segment.Producer, end int64) verdict {
 	same := p.gap && b.Epoch == p.gapEpoch
 	switch above := segment.Distance(p.gapFirst, b.First); {
@@ -385,7 +386,7 @@ func (s *State) resume(p *producer, b segment.Producer, end int64) verdict {
 		return s.refuseUnvouched(p, b)
 	case same && above == 0:
 		p.forget()
-		p.firstPlaced = b.First // a lower one that arrives later was abandoned by its client
+		p.firstPlaced = b.First // if a lower batch arrives later, its client has abandoned it
 		return s.producers.accept(p, b, end)
 	case p.gap && b.Epoch < p.gapEpoch:
 	case same && above > 0 && !base.Passed(s.clock.StateTime, max(p.gapSince, s.clock.ElectedAt), s.limits.GapPatience):
@@ -395,9 +396,9 @@ func (s *State) resume(p *producer, b segment.Producer, end int64) verdict {
 	return refusal(kafka.NotEnoughReplicas)
 }
 
-// sameEpoch compares a batch with the last one placed in its epoch.
+// sameEpoch decides on a batch that has the same epoch as its producer's last placed batch.
 func (s *State) sameEpoch(p *producer, b segment.Producer, end int64) verdict {
-	from := segment.Distance(p.last, b.First) - 1 // 0: no gap
+	from := segment.Distance(p.last, b.First) - 1 // 0: the batch directly follows the last placed batch
 	to := segment.Distance(p.last, b.Last) - 1
 	switch {
 	case from == 0:
@@ -410,7 +411,7 @@ func (s *State) sameEpoch(p *producer, b segment.Producer, end int64) verdict {
 	return p.answerRepeat(b)
 }
 
-// answerRepeat answers a batch that ends at or below the last sequence placed.
+// answerRepeat answers a batch that ends at or below the last sequence number that was placed.
 func (p *producer) answerRepeat(b segment.Producer) verdict {
 	to := segment.Distance(p.last, b.Last) - 1
 	if i := p.find(b); i >= 0 {
@@ -418,16 +419,16 @@ func (p *producer) answerRepeat(b segment.Producer) verdict {
 	}
 	switch {
 	case p.n > 0 && to >= segment.Distance(p.last, p.window[0].first)-1:
-		return refusal(kafka.OutOfOrderSequenceNumber) // overlaps the window but equals none of its batches
+		return refusal(kafka.OutOfOrderSequenceNumber) // the batch overlaps the remembered batches, but equals none of them
 	case p.firstPlaced > 0 && segment.Distance(p.firstPlaced, b.First) < 0:
-		// The client gave up this batch before it sent the first batch placed here. Code 46 would mean that
+		// The client gave up this batch before it sent the first batch that was placed here. DuplicateSequenceNumber would tell the client that
 		// this batch is placed.
 		return refusal(kafka.NotEnoughReplicas)
 	}
 	return verdict{segment.Duplicate, kafka.DuplicateSequenceNumber, -1}
 }
 
-// accept records a batch that is placed at offset. It closes any gap.
+// accept records in the producer's state that a batch is placed at offset. The producer then no longer waits for missing batches.
 func (pt *producerTable) accept(p *producer, b segment.Producer, offset int64) verdict {
 	id := pt.ids.Mut(p.idSlot)
 	if !p.placed {
@@ -442,26 +443,26 @@ func (pt *producerTable) accept(p *producer, b segment.Producer, offset int64) v
 	return verdict{segment.Placed, 0, offset}
 }
 
-// advance makes b the last batch that was placed.
+// advance makes b the producer's last placed batch.
 func (p *producer) advance(b segment.Producer, offset int64) {
 	p.placed, p.epoch, p.last, p.gap, p.lost = true, b.Epoch, b.Last, false, false
 	if segment.Distance(p.firstPlaced, p.last) < 0 {
-		p.firstPlaced = 0 // a billion records later no batch from before is in flight, and sequences will wrap soon
+		p.firstPlaced = 0 // after a billion records no older batch is in flight, and sequence numbers will soon wrap around
 	}
 	p.remember(b, offset)
 }
 
-// refuseGap refuses a batch whose predecessor is missing. Clients read code 45 as "the earlier batch is
-// lost". The earlier batch may still be uploading at another agent, so the state answers 19 until the gap
-// is older than GapPatience. Time before the last election does not count. After 45 a client continues in
-// its next epoch, where a missing batch is a new gap with the same timeout.
+// refuseGap refuses a batch whose predecessor is missing. Clients read OutOfOrderSequenceNumber as "the earlier batch is lost", but another
+// agent may still be uploading that batch. So the state answers NotEnoughReplicas until the batch has been missing for GapPatience. Time
+// before the last election does not count. After OutOfOrderSequenceNumber a client continues in its next epoch, where a missing batch
+// starts the same wait again.
 func (s *State) refuseGap(p *producer, epoch int16) verdict {
 	switch {
 	case !p.gap || epoch > p.gapEpoch:
 		p.gap, p.gapEpoch, p.gapSince = true, epoch, s.clock.StateTime
 		return refusal(kafka.NotEnoughReplicas)
 	case epoch < p.gapEpoch:
-		return refusal(kafka.NotEnoughReplicas) // the client has left this epoch
+		return refusal(kafka.NotEnoughReplicas) // the client has moved on to a later epoch
 	}
 	if base.Passed(s.clock.StateTime, max(p.gapSince, s.clock.ElectedAt), s.limits.GapPatience) {
 		return refusal(kafka.OutOfOrderSequenceNumber)
@@ -469,7 +470,7 @@ func (s *State) refuseGap(p *producer, epoch int16) verdict {
 	return refusal(kafka.NotEnoughReplicas)
 }
 
-// find returns the index in the window of a batch with the same sequences, or -1.
+// find returns the index of the remembered batch that has the same sequence numbers as b, or -1.
 func (p *producer) find(b segment.Producer) int {
 	for i, w := range p.window[:p.n] {
 		if w.first == b.First && w.last == b.Last {
@@ -481,7 +482,7 @@ func (p *producer) find(b segment.Producer) int {
 
 func (p *producer) forget() { p.n, p.window = 0, [windowLen]batch{} }
 
-// remember adds a batch to the window. A full window drops its oldest batch.
+// remember adds a batch to the producer's window of recent batches. A full window drops its oldest batch.
 func (p *producer) remember(b segment.Producer, offset int64) {
 	if p.n == windowLen {
 		copy(p.window[:], p.window[1:])

@@ -8,12 +8,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// A compaction replaces consecutive index entries of a partition with one, whose records are in a new object. Its result is
-// applied partition by partition, where the index still names the same inputs. Applying all or nothing would never succeed with
-// a short retention.
+// A compaction replaces consecutive index entries of a partition with one entry, whose records are in a new object. The state applies the
+// result partition by partition, wherever the index still has the entries that the worker read. With a short retention some of those
+// entries are always gone, so applying all or nothing would never succeed.
 
-// inputs finds the entries that cover exactly the offsets from start to end. n is 0 if there are none, or if one is quarantined.
-// merged holds the fields that the replacement inherits from them.
+// inputs finds the n index entries that cover exactly the offsets from start to end. n is 0 if there are no such entries, or if one of them
+// is quarantined. merged holds the fields that their replacement inherits.
 func (ix *recordIndex) inputs(p *partition, start, end int64, rules uint32) (from cursor, n int, sum uint64, merged extent) {
 	if p.entries == 0 || start < p.first(&ix.blocks).base || end > p.end || start >= end {
 		return from, 0, 0, merged
@@ -36,7 +36,7 @@ func (ix *recordIndex) inputs(p *partition, start, end int64, rules uint32) (fro
 	return from, n, uint64(sums), merged
 }
 
-// input returns the part of a location that segment.Inputs uses.
+// input converts an index entry to a location that has only the fields that segment.Inputs needs.
 func (ix *recordIndex) input(e *extent) *segment.Location {
 	l := &segment.Location{Length: e.length, Records: e.records, Empty: e.empty}
 	if e.segment != cow.None {
@@ -48,12 +48,12 @@ func (ix *recordIndex) input(e *extent) *segment.Location {
 	return l
 }
 
-// outputs are the objects that a task has stored. Those without live records are garbage.
+// outputs are the objects that a compaction has stored. An object is garbage if the index takes none of its records.
 type outputs struct {
 	s       *State
 	l       *lease
 	objects []*controlpb.CompactedObject
-	slots   []uint32 // in the segment table; cow.None: not there yet
+	slots   []uint32 // each object's slot in the segment table; cow.None: the object is not in the table yet
 }
 
 func (s *State) outputs(l *lease, c *controlpb.FinishTaskCommand) *outputs {
@@ -67,7 +67,7 @@ func (s *State) outputs(l *lease, c *controlpb.FinishTaskCommand) *outputs {
 	return o
 }
 
-// entry returns the segment table's entry for an object. ok is false if the object can't belong to the task.
+// entry builds the segment table's entry for the task's output i. ok is false if the task's session is unknown or the nonce is invalid.
 func (o *outputs) entry(i int) (g segmentEntry, ok bool) {
 	x, known := o.s.sessions.byID.Get(o.l.session)
 	if !known || len(o.objects[i].GetNonce()) != len(segment.Nonce{}) {
@@ -79,7 +79,7 @@ func (o *outputs) entry(i int) (g segmentEntry, ok bool) {
 	}, true
 }
 
-// slot returns the slot of the object that has the records of a range, or cow.None if there is none.
+// slot returns the slot in the segment table of the object with a compacted range's records, or cow.None if there is no such object.
 func (o *outputs) slot(x *controlpb.CompactedRange) uint32 {
 	i := int(x.GetOutput())
 	if x.GetLength() == 0 || i >= len(o.objects) {
@@ -93,7 +93,7 @@ func (o *outputs) slot(x *controlpb.CompactedRange) uint32 {
 	return o.slots[i]
 }
 
-// release queues the objects that no range uses for deletion.
+// release queues for deletion the outputs that no applied range refers to.
 func (o *outputs) release() {
 	for i, slot := range o.slots {
 		if slot != cow.None {
@@ -125,12 +125,12 @@ func (s *State) compact(l *lease, c *controlpb.FinishTaskCommand, r *Result) {
 	}
 }
 
-// holdsRange reports whether the records of a range lie inside the object that has them.
+// holdsRange reports whether the bytes of a compacted range fit inside the object in a slot of the segment table.
 func (ix *recordIndex) holdsRange(slot uint32, x *controlpb.CompactedRange) bool {
 	return x.GetLength() == 0 || (slot != cow.None && uint64(x.GetPosition())+uint64(x.GetLength()) <= uint64(ix.segments.at(slot).size))
 }
 
-// compactRange replaces the entries of one range, and returns 0 on success.
+// compactRange replaces the index entries of one compacted range with a single entry. It returns a Kafka error code, or 0 on success.
 func (s *State) compactRange(l *lease, x *controlpb.CompactedRange, slot uint32) (code int16) {
 	t, at, ok := s.leasedPartition(l, x.GetPartition())
 	if !ok {
@@ -139,7 +139,7 @@ func (s *State) compactRange(l *lease, x *controlpb.CompactedRange, slot uint32)
 	p := s.index.partitions.Mut(at)
 	from, n, sum, by := s.index.inputs(p, x.GetBase(), x.GetBase()+int64(x.GetOffsets()), s.rules)
 	if n == 0 || sum != x.GetInputs() {
-		return kafka.OffsetOutOfRange // retention or another task was faster
+		return kafka.OffsetOutOfRange // retention or another task has changed the entries meanwhile
 	}
 	if x.GetRecords() > x.GetOffsets() || (x.GetRecords() > 0) != (x.GetLength() > 0) || !s.index.holdsRange(slot, x) || !s.useLevel(compactedLevel) {
 		return kafka.InvalidRequest
@@ -153,21 +153,21 @@ func (s *State) compactRange(l *lease, x *controlpb.CompactedRange, slot uint32)
 	if cut := x.GetCut(); s.rules >= base.ErasureRules && by.base < cut && cut < by.end() && cut <= p.logStart {
 		p.cut = max(p.cut, cut)
 	}
-	if p.hasDeleted(&by) { // the worker is too old to leave them out, or they were deleted meanwhile
+	if p.hasDeleted(&by) { // the worker's version can't leave out deleted records, or records were deleted meanwhile
 		s.leave(slot, p.topic, true)
 	}
 	s.index.scheduleRetention(at, t)
 	return 0
 }
 
-// leaveRefused notes the bytes of a refused range, which stay in its object if other ranges are applied.
+// leaveRefused notes that a compaction's output has the unused bytes of a refused range. The object stays if other ranges are applied.
 func (s *State) leaveRefused(l *lease, x *controlpb.CompactedRange, slot uint32) {
 	id, _ := topicID(x.GetPartition().GetTopicId())
 	_, at, ok := s.leasedPartition(l, x.GetPartition())
 	s.leave(slot, id, !ok || x.GetBase() < s.index.partitions.At(at).logStart)
 }
 
-// leasedPartition finds a partition in the share of a task.
+// leasedPartition looks up a partition that a task names. ok is false unless the partition is in the share of the task's lease.
 func (s *State) leasedPartition(l *lease, p *controlpb.Partition) (t *topicEntry, slot uint32, ok bool) {
 	id, ok := topicID(p.GetTopicId())
 	t = s.topics.byID[id]

@@ -7,25 +7,25 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// A log compaction keeps the latest record of each key of a partition. Its result is applied like that of any compaction, range
-// by range. So some superseded records may remain.
+// A log compaction keeps the latest record of each key of a partition. The state applies its result range by range, as for any compaction,
+// and may refuse a range. So some superseded records may remain.
 //
-// A tombstone must stay for as long as there is an older record of its key, and then for delete.retention.ms, so that consumers
-// that have read the older one learn of the deletion. So it is removed by a later log compaction than the older records, and only
-// if the result of that one was applied as a whole.
+// A tombstone must stay while there is an older record of its key. It must then stay for delete.retention.ms, so that consumers that have
+// read the older record learn of the deletion. So one log compaction removes the older records, and a later one removes the tombstone, but
+// only if the whole result of the first one was applied.
 
 // latestKeys is the progress of log compaction in a partition. Times are state times.
 type latestKeys struct {
 	clean int64 // before this offset, no key has two records
 	last  int64 // when the last log compaction ended
-	// tombstones is an offset before which tombstones wait to be removed, and since is when they became the only records of their
-	// keys. 0: there are none.
+	// tombstones is an offset: the tombstones before it wait to be removed. It is 0 if none wait. since is the time at which they became the
+	// only records of their keys.
 	tombstones, since int64
-	// stale means that the next result may come from a log compaction that skipped an entry which is no longer quarantined.
+	// stale means that a quarantine was lifted. The next result can't be trusted: its log compaction may have skipped the released entry.
 	stale bool
 }
 
-// log records that a partition needs a log compaction, and returns the end of the compactable range.
+// log adds a partition to the survey if it needs a log compaction. It then returns the end of the offsets that can be compacted.
 func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(int)) (end topic.Offset, due bool) {
 	c := &t.topic.Config
 	p, _ := s.partition(at)
@@ -39,7 +39,9 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 	if keys.tombstones > 0 && v.now-keys.since >= c.DeleteRetentionMs {
 		l.Tombstones = topic.Offset(keys.tombstones)
 	}
-	fresh := 0 // new segments are merged first: those have records of many partitions, which would each need requests of their own
+	// Count the entries in uncompacted segments. A plain compaction must merge them first: such a segment mixes many partitions, and each
+	// partition would need requests of its own.
+	fresh := 0
 	for e := range v.entries.from(s, at, 0, visited) {
 		if e.committed > settled {
 			break
@@ -50,17 +52,18 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 	}
 	for e := range v.entries.from(s, at, 0, visited) {
 		if e.committed > settled || (fresh >= v.config.Least && e.segment != cow.None && !s.index.isMerged(e)) || e.end() > stable {
-			break // the outcome of an open transaction is not known yet
+			// Stop at recent entries, at entries that must be merged first, and at an open transaction, whose outcome is not known yet.
+			break
 		}
 		if s.tableNeeds(at, e, v.now) {
 			break
 		}
 		if s.index.isQuarantined(v.entries.p, e) {
-			l.Tombstones = min(l.Tombstones, topic.Offset(e.base)) // it may have older records
+			l.Tombstones = min(l.Tombstones, topic.Offset(e.base)) // the skipped entry may have older records of a tombstone's key
 			continue
 		}
 		if s.index.isMissing(e) {
-			break // the object may come back, with any keys
+			break // the missing object may come back, and may have any key
 		}
 		if l.Entries == 0 {
 			l.Base = topic.Offset(e.base)
@@ -69,7 +72,7 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 			if l.Dirty == 0 {
 				l.Since = e.committed
 				if s.index.isMerged(e) {
-					l.Since = min(l.Since, keys.last) // its first records may be as old
+					l.Since = min(l.Since, keys.last) // the entry's first records may be as old as the last log compaction
 				}
 			}
 			l.Dirty += int64(e.length)
@@ -85,12 +88,12 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 	return l.End, true
 }
 
-// isMerged reports whether an entry may have records of several commits.
+// isMerged reports whether an index entry is in a compacted segment, and so may have records of several commits.
 func (ix *recordIndex) isMerged(e *extent) bool {
 	return e.segment != cow.None && ix.segments.at(e.segment).compacted()
 }
 
-// changed returns the partitions in which a range was refused, by slot. Records before the log start don't count.
+// changed returns the slots of the partitions in which the state refused a compacted range. It ignores ranges before the log start.
 func (s *State) changed(l *lease, ranges []*controlpb.CompactedRange, codes []int16) map[uint32]bool {
 	slots := map[uint32]bool{}
 	for i, x := range ranges {

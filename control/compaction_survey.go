@@ -10,24 +10,25 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// survey finds the runs of index entries of a share that can be compacted. The state may change meanwhile, because a result is
-// compared with the index before it is applied.
+// survey searches a share for runs of consecutive index entries that can be compacted. The state may change during a survey. That is safe,
+// because the state compares a compaction's result with the index before it applies the result.
 type survey struct {
 	config *compact.Config
 	share  string
 	now    int64
-	busy   map[topic.Partition]bool // left out
+	busy   map[topic.Partition]bool // partitions with a running task, which the survey leaves out
 
 	runs []compact.Run
-	logs []compact.Log // those that need a log compaction
+	logs []compact.Log // partitions that need a log compaction
 
-	// Entries in objects with deleted records: of topics that were ever trimmed, and of others.
+	// Index entries in objects that hold deleted records. trimmed has the entries of topics that ever had a DeleteRecords, and bystanders has
+	// the entries of all other topics.
 	trimmed, bystanders []compact.Run
 
 	entries entryReader
 }
 
-// look examines the index. It calls visited with the number of entries that it has visited since the last call.
+// look runs the survey over the index. It calls visited with the number of entries that it has visited since the previous call.
 func (v *survey) look(s *State, visited func(int)) {
 	v.erasures(s, visited)
 	for _, t := range base.Each(&s.topics.byName, "") {
@@ -42,7 +43,7 @@ func (v *survey) look(s *State, visited func(int)) {
 			}
 			before := len(v.runs)
 			v.partition(s, at, t, visited)
-			if end, due := v.log(s, at, t, visited); due { // it merges segments too
+			if end, due := v.log(s, at, t, visited); due { // a log compaction also merges entries, so drop the runs that it covers
 				v.runs = append(v.runs[:before], slices.DeleteFunc(v.runs[before:], func(r compact.Run) bool { return r.Base < end })...)
 			}
 		}
@@ -53,24 +54,24 @@ func (v *survey) look(s *State, visited func(int)) {
 type runBuilder struct {
 	compact.Run
 	epoch   uint32
-	entries []extent // of a run in compacted segments
+	entries []extent // kept only if the entries are in compacted segments
 }
 
-// partition finds the runs of a partition.
+// partition finds the runs of consecutive index entries that can be merged in one partition.
 func (v *survey) partition(s *State, at topic.Partition, t *topicEntry, visited func(int)) {
 	var b runBuilder
 	maxBytes, maxSpan := v.bounds(&t.topic.Config)
 	retention, _ := s.retentionOf(&t.topic)
 	for e := range v.entries.from(s, at, 0, visited) {
 		if t.topic.Config.Cleanup.Keyed() && v.entries.p.opensIn(e) {
-			v.end(s, at, &b, false) // a log compaction takes only whole entries before an open transaction
+			v.end(s, at, &b, false) // split here, because a log compaction takes only whole entries before an open transaction
 		}
 		fresh := false
 		if e.segment != cow.None {
 			g := s.index.segments.at(e.segment)
 			fresh = !g.compacted()
 			if fresh && v.now-e.committed < min(v.config.Settle, v.config.Wait).Milliseconds() {
-				break // the rest is younger
+				break // this entry is too recent, and so are all later entries
 			}
 			if s.index.isQuarantined(v.entries.p, e) || s.index.isMissing(e) || v.expiresSoon(retention, e) || (!fresh && int64(e.length) >= v.config.Small) {
 				v.end(s, at, &b, true)
@@ -90,8 +91,8 @@ func (v *survey) partition(s *State, at topic.Partition, t *topicEntry, visited 
 	v.end(s, at, &b, false)
 }
 
-// bounds returns the largest size and time span of an extent. Retention removes whole extents, so each must be a small part of
-// the retained data.
+// bounds returns the largest size and time span of a merged index entry. Retention removes whole entries, so each entry must be a small
+// part of the retained data.
 func (v *survey) bounds(c *topic.Config) (bytes, span int64) {
 	bytes, span = v.config.Large, math.MaxInt64
 	if !c.Cleanup.Expires() {
@@ -107,7 +108,7 @@ func (v *survey) bounds(c *topic.Config) (bytes, span int64) {
 	return bytes, span
 }
 
-// expiresSoon reports whether retention removes an entry before compacting it would pay off.
+// expiresSoon reports whether retention will remove an index entry too soon for a compaction to pay off.
 func (v *survey) expiresSoon(retentionMs int64, e *extent) bool {
 	return retentionMs >= 0 && e.committed+retentionMs-v.now < 2*v.config.Wait.Milliseconds()
 }
@@ -138,7 +139,7 @@ func (v *survey) sparse(g *segmentEntry) bool {
 	return int64(g.size)-g.live > max(g.live, v.config.Garbage)
 }
 
-// end ends a run, and keeps it if a compaction can improve it.
+// end finishes the run of entries that b has collected. It adds the run to the survey if a compaction can improve the run.
 func (v *survey) end(s *State, at topic.Partition, b *runBuilder, full bool) {
 	r := b.Run
 	entries := b.entries
@@ -147,7 +148,7 @@ func (v *survey) end(s *State, at topic.Partition, b *runBuilder, full bool) {
 		return
 	}
 	if r.Merged {
-		// Rewriting a large extent for a few small ones isn't worth it. This way each record is rewritten only a few times.
+		// Leave out a large first entry: merging a few small entries isn't worth rewriting it. So each record is rewritten only a few times.
 		for r.Entries > 1 && (2*int64(entries[0].length) > r.Bytes || (r.Bytes > 0 && s.keepsGap(at, &entries[0]))) {
 			r.Bytes -= int64(entries[0].length)
 			r.Entries--

@@ -15,25 +15,25 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Compactions chooses compactions for workers. The leader has one, outside the state: a result is compared with the
-// index before it is applied, so after an election two workers may compact the same records, which costs only time.
+// Compactions chooses compactions for workers. The leader keeps it outside the replicated state, so after an election two workers may
+// compact the same records. That costs only time, because the state compares each result with the index before it applies the result.
 type Compactions struct {
 	config  compact.Config
 	shares  map[string]*plannedCompactions
 	running map[uint64]compact.Task // by number of the task
 	checks  *Checks
-	erased  string // the share of the last task that erases
+	erased  string // the share that got the most recent task to erase deleted records
 }
 
-// plannedCompactions are the tasks of a share that are not leased yet. Tasks for new segments go first, because those have by
-// far the most index entries.
+// plannedCompactions are the tasks of a share that no worker has leased yet. Tasks for uncompacted segments go first, because those
+// segments have by far the most index entries.
 type plannedCompactions struct {
 	fresh, logs, merged []compact.Task
 	erasures            []compact.Task
-	next                int64 // when the next survey may start
+	next                int64 // the earliest time for the next search for tasks
 }
 
-// take removes the next task, and reports whether there was one.
+// take removes and returns the next planned task, if there is one. It skips log compactions unless logs is true.
 func (p *plannedCompactions) take(logs bool) (t compact.Task, ok bool) {
 	list := &p.fresh
 	if len(*list) == 0 && logs {
@@ -49,41 +49,40 @@ func (p *plannedCompactions) take(logs bool) (t compact.Task, ok bool) {
 	return t, true
 }
 
-// surveyEvery is the shortest time between two surveys of a share, in milliseconds.
+// surveyEvery is the shortest time between two searches for tasks in one share, in milliseconds.
 const surveyEvery = 5000
 
-// NewCompactions returns the compactions of a new leader.
+// NewCompactions returns an empty Compactions for a new leader.
 func NewCompactions(c compact.Config) *Compactions {
 	return &Compactions{config: c, shares: map[string]*plannedCompactions{}, running: map[uint64]compact.Task{}, checks: NewChecks(min(c.Settle, c.Wait) / 2)}
 }
 
-// Checks returns the checks that come before the compactions.
+// Checks returns the chooser of object checks. Workers get those checks before they get compactions.
 func (c *Compactions) Checks() *Checks { return c.checks }
 
-// CompactionRun is a list of locations of a partition. In a compaction, they are consecutive and are merged into one. In a log
-// compaction, they are all that can be compacted.
+// CompactionRun lists the locations of one partition that a task reads. A plain compaction gets consecutive locations, and merges them into
+// one. A log compaction gets all locations that can be compacted.
 type CompactionRun struct {
 	Partition topic.Partition
 	Locations []segment.Location
-	// Of a log compaction: before Dirty, no key has two records. Tombstones before Tombstones are removed.
+	// For a log compaction: no key has two records before the offset Dirty. The worker removes the tombstones before the offset Tombstones.
 	Dirty, Tombstones topic.Offset
-	// Also of a log compaction: the transactions whose records are removed. Their markers stay, and all others are removed.
+	// For a log compaction: the aborted transactions. The worker removes their records and keeps their markers. It removes all other markers.
 	Aborted []segment.AbortedTransaction
-	// Of a compaction: the records before Start are deleted, and left out.
+	// For a plain compaction: the records before the offset Start are deleted, so the worker leaves them out.
 	Start topic.Offset
 }
 
 // Worker describes the capabilities of an agent with the jobs role.
 type Worker struct {
 	Session uint64
-	Memory  int64    // bytes that a compaction may hold
-	Logs    bool     // it can do log compactions
-	Erases  bool     // it can leave out deleted records
-	Skip    []string // shares that it leaves out
+	Memory  int64    // how many bytes a compaction may hold in memory
+	Logs    bool     // the worker can do log compactions
+	Erases  bool     // the worker can leave out deleted records
+	Skip    []string // shares for which the worker wants no tasks
 }
 
-// Next chooses a compaction for a worker, at a time.
-// peek runs a function while the state is locked. If there is nothing to do, share is empty.
+// Next chooses a compaction for a worker. peek runs a function while the state is locked. If there is nothing to do, share is empty.
 func (c *Compactions) Next(peek func(func(*State)), w Worker, now int64) (share string, t compact.Task, runs []CompactionRun) {
 	var shares []string
 	peek(func(s *State) {
@@ -107,13 +106,14 @@ func (c *Compactions) Next(peek func(func(*State)), w Worker, now int64) (share 
 			}
 		}
 	}
-	// Erasing comes last, and shares take turns. Otherwise an account that trims all the time could keep workers from the others.
+	// Tasks that erase deleted records come last, and shares take turns. Otherwise an account that deletes records all the time could keep the
+	// workers from serving other accounts.
 	busy := sync.OnceValue(c.busy)
 	after := sort.Search(len(shares), func(i int) bool { return shares[i] > c.erased })
 	for _, name := range slices.Concat(shares[after:], shares[:after]) {
 		for planned := c.shares[name]; w.Erases && len(planned.erasures) > 0; {
 			t, planned.erasures = planned.erasures[0], planned.erasures[1:]
-			// Another task of the same survey may have these entries. The next survey finds those that are left.
+			// A running task from the same survey may already have these entries. The next survey finds any entries that are left.
 			t.Runs = slices.DeleteFunc(t.Runs, func(r compact.Run) bool { return busy()[r.Partition] })
 			if len(t.Runs) > 0 && inputs(&t) {
 				c.erased = name
@@ -146,7 +146,7 @@ func (c *Compactions) busy() map[topic.Partition]bool {
 	return busy
 }
 
-// plan returns the tasks of a share that are not leased. If there are none for new segments, it looks for more.
+// plan returns the tasks of a share that no worker has leased. If none is for uncompacted segments, it searches the index for new tasks.
 func (c *Compactions) plan(peek func(func(*State)), share string, now, memory int64) *plannedCompactions {
 	planned := c.shares[share]
 	if planned == nil {
@@ -165,7 +165,7 @@ func (c *Compactions) plan(peek func(func(*State)), share string, now, memory in
 	return planned
 }
 
-// compactable returns the shares that a session may compact, if all agents can read compacted segments.
+// compactable returns the shares that a session may compact. It returns none unless all agents can read compacted segments.
 func (s *State) compactable(session uint64, skip []string) (names []string) {
 	if s.readable(compactedLevel) {
 		s.eachShareOf(session, skip, func(name string, _ access.Share) { names = append(names, name) })
@@ -173,8 +173,8 @@ func (s *State) compactable(session uint64, skip []string) (names []string) {
 	return names
 }
 
-// compactionInputs returns the locations of a task as they are now. If new segments have more bytes than the worker can
-// hold, it leaves out the latest ones, which later tasks get.
+// compactionInputs returns the current locations of a task's inputs. If the inputs in uncompacted segments have more bytes than the worker
+// can hold, it leaves the latest inputs to later tasks.
 func (s *State) compactionInputs(t *compact.Task, memory int64, visited func(int)) []CompactionRun {
 	until := t.Until
 	for !t.Log && !t.Runs[0].Merged && until > t.After+1 {
@@ -189,8 +189,8 @@ func (s *State) compactionInputs(t *compact.Task, memory int64, visited func(int
 	return runs
 }
 
-// inputsUntil returns the locations of a task that were committed until a time, or only counts them. Later tasks get the runs that would
-// make the result larger than a segment or a message may be.
+// inputsUntil returns the locations of a task's inputs that were committed up to the time until. If list is false, it only counts them. It
+// leaves inputs to later tasks if the result would exceed the limits of a segment or a message.
 func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited func(int)) (runs []CompactionRun, bytes int64, entries int) {
 	var index entryReader
 	for i := range t.Runs {
@@ -200,22 +200,22 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 		}
 		run, n := CompactionRun{Partition: r.Partition, Dirty: r.DirtyFrom, Tombstones: r.Tombstones}, 0
 		from := int64(r.Base)
-		if t.Log { // it needs all entries, even if another task has merged some across the start of the run
+		if t.Log { // a log compaction needs all entries, even if another task has merged entries across r.Base
 			from = 0
 		}
 		for e := range index.from(s, r.Partition, from, visited) {
 			if e.end() > int64(r.End) || e.committed > until {
 				break
 			}
-			if s.index.isQuarantined(index.p, e) || (!t.Log && s.index.isMissing(e)) { // maybe only since the survey
+			if s.index.isQuarantined(index.p, e) || (!t.Log && s.index.isMissing(e)) { // this may have happened after the task was planned
 				if t.Log {
-					run.Tombstones = min(run.Tombstones, topic.Offset(e.base)) // it may have older records
+					run.Tombstones = min(run.Tombstones, topic.Offset(e.base)) // the skipped entry may have older records of a tombstone's key
 				} else if n > 0 {
-					break // the locations of a merge must be consecutive
+					break // a plain compaction can merge only consecutive entries
 				}
 				continue
 			}
-			// Since the survey, another task may have merged entries across the start of the run.
+			// Since this task was planned, another task may have merged entries across the first offset of this task's range.
 			if !t.Log && (e.base < int64(r.Base) || e.committed <= t.After) {
 				continue
 			}

@@ -15,15 +15,15 @@ import (
 type groupTable struct {
 	byName     btree.Map[string, *group]
 	nextRecord int64 // the end of __consumer_offsets
-	lastSent   int64 // the last number given to an offset, see nextSent
+	lastSent   int64 // the last number that nextSent has given to a committed offset
 
-	// Derived from byName.
-	offsets    int                         // committed offsets of all groups
-	subscribed int                         // topics in the subscriptions of all groups
-	records    btree.Map[int64, recordKey] // of __consumer_offsets, by offset
-	byTopic    btree.Map[string, struct{}] // groups with offsets of a topic, as topic id and group name
+	// The next fields are derived from byName.
+	offsets    int                         // number of committed offsets of all consumer groups
+	subscribed int                         // number of topics in the subscriptions of all consumer groups
+	records    btree.Map[int64, recordKey] // the keys of the records of __consumer_offsets, by offset
+	byTopic    btree.Map[string, struct{}] // a key is a topic id plus the name of a consumer group with offsets in that topic
 
-	// Shared with the other parts of the state.
+	// The other parts of the state use the same budgets and schedule.
 	budgets  *budgets
 	schedule *btree.BTreeG[base.Timer]
 }
@@ -31,7 +31,7 @@ type groupTable struct {
 // Member is a member of a classic consumer group as of the group's last sync.
 type Member struct {
 	ID                 string
-	InstanceID         string // empty: none
+	InstanceID         string // empty if the member is not static
 	ClientID           string
 	ClientHost         string
 	SessionTimeoutMs   int32
@@ -40,7 +40,7 @@ type Member struct {
 	Protocols          []Protocol
 }
 
-// Protocol is a protocol that a member supports, with its metadata.
+// Protocol is an assignment protocol that a member of a consumer group supports, with the member's metadata for it.
 type Protocol struct {
 	Name     string
 	Metadata []byte
@@ -50,15 +50,15 @@ type Protocol struct {
 // alive. A group that only commits offsets has no members, no protocol and generation 0.
 type Group struct {
 	Name         string
-	AgentGroup   string // against whose budgets it counts; may be empty
+	AgentGroup   string // the agent group whose budgets are charged for the consumer group; may be empty
 	ProtocolType string
 	Protocol     string
 	Generation   int32
 	Leader       string
 	Members      []Member
-	Packed       []byte // the members of a large group, instead of Members (controlpb.GroupMembers)
-	Offsets      int    // committed offsets
-	Consumers    int    // members of a group of the consumer protocol: see State.ConsumerGroup
+	Packed       []byte // a large group has its members here, as an encoded controlpb.GroupMembers, and not in Members
+	Offsets      int    // number of committed offsets
+	Consumers    int    // number of members, if the group uses the consumer protocol; see State.ConsumerGroup
 }
 
 // HasMembers reports whether the group had members when it was last stored.
@@ -67,29 +67,29 @@ func (g *Group) HasMembers() bool { return len(g.Members)+len(g.Packed)+g.Consum
 type group struct {
 	gen          uint64
 	name         string
-	owner        string // the agent group against whose budgets it counts; empty: none has used it under rules 7
+	owner        string // the agent group whose budgets are charged; empty: none has used this group since version 7 of the log's rules
 	protocolType string
 	protocol     string
 	generation   int32
 	leader       string
 	members      []Member
-	packed       []byte     // instead of members
-	consumers    *consumers // instead of both; nil: the group is classic
+	packed       []byte     // the encoded members of a large group; replaces the field members
+	consumers    *consumers // replaces members and packed under the consumer protocol; nil: the group is classic
 	subscription subscription
-	emptySince   int64 // state time at which the last member left; 0: it never had any
+	emptySince   int64 // state time at which the last member left; 0: the group never had members
 	synced       int64 // state time of the last sync, or of the last change of the topics that consumers read
 	record       int64 // the group's offset in __consumer_offsets, or noRecord
 	offsets      btree.Map[string, CommittedOffset]
-	due          int64 // when its next offset expiry is scheduled, or never
+	due          int64 // when the next check for expired offsets is scheduled, or base.Never
 }
 
-// subscription lists the topics that the members of a group read.
+// subscription lists the topics that the members of a consumer group read.
 type subscription struct {
 	known  bool
-	topics []uint64 // hashes of their names, sorted
+	topics []uint64 // hashes of the topics' names, sorted
 }
 
-// mut returns an existing group for writing. If a snapshot may use the group, it replaces the group with a copy.
+// mut returns an existing consumer group that the caller may change. If a snapshot may use the group, mut first replaces it with a copy.
 func (gt *groupTable) mut(name string, gen uint64) *group {
 	g, _ := gt.byName.Get(name)
 	if g.gen == gen {
@@ -102,7 +102,7 @@ func (gt *groupTable) mut(name string, gen uint64) *group {
 	return &c
 }
 
-// openGroup returns a group for writing. It creates a missing group if MaxGroups and the budget of the agent group allow.
+// openGroup returns a consumer group that the caller may change. It creates a missing one if MaxGroups and the agent group's budget allow.
 func (s *State) openGroup(name, agentGroup string) (*group, base.Status) {
 	if _, ok := s.groups.byName.Get(name); ok {
 		g := s.groups.mut(name, s.gen)
@@ -134,7 +134,7 @@ func (s *State) roomForGroup(agentGroup string) base.Status {
 // MaxConsumerGroups returns how many consumer groups the clients of an agent group may have. 0 means that only the cluster's limit applies.
 func (s *State) MaxConsumerGroups(agentGroup string) int64 {
 	if most := s.budgetOf(agentGroup, consumerGroupsBudget); most != unlimited {
-		return max(most, 1) // openGroup refuses that one if a pool has no room
+		return max(most, 1) // 0 would mean no limit; openGroup still refuses a consumer group if the pool has no room
 	}
 	return 0
 }
@@ -146,8 +146,8 @@ func (gt *groupTable) add(name, owner string, gen uint64) *group {
 	return g
 }
 
-// adopt gives a consumer group without an owner to the agent group that uses it. The agent group was already using it, so its
-// default budgets grow as if it had been counted when they took effect.
+// adopt makes an agent group the owner of a consumer group that has no owner. The agent group was already using the consumer group. So its
+// default budgets grow as if the consumer group had been counted when those budgets took effect.
 func (gt *groupTable) adopt(g *group, owner string) {
 	if g.owner != "" || owner == "" {
 		return
@@ -162,15 +162,15 @@ func (gt *groupTable) adopt(g *group, owner string) {
 	}
 }
 
-// chargeGroup adds (sign 1) or subtracts (sign -1) a consumer group with its offsets.
+// chargeGroup adds a consumer group and its offsets to its owner's usage (sign 1), or subtracts them (sign -1).
 func (bs *budgets) chargeGroup(g *group, sign int64) {
 	u := bs.of(g.owner)
 	u.add(consumerGroupsBudget, sign)
 	u.add(offsetsBudget, sign*int64(g.offsets.Len()))
 }
 
-// syncGroup stores a group with the assignment of its leader. A group without members stays, keeps its
-// generation, and its offsets expire.
+// syncGroup stores a consumer group with the assignment that its leading member has made. A consumer group without members stays and keeps
+// its generation, but its offsets start to expire.
 func (s *State) syncGroup(c *controlpb.SyncGroupCommand) base.Status {
 	if size := groupBytes(c); size > s.limits.MaxGroupBytes {
 		return base.OverLimit(kafka.GroupMaxSizeReached, limittext.GroupBytes, s.limits.MaxGroupBytes, "consumer group %q has %d bytes of members and assignments", c.GetGroup(), size)
@@ -196,16 +196,16 @@ func (s *State) syncGroup(c *controlpb.SyncGroupCommand) base.Status {
 	return base.Status{}
 }
 
-// scheduleAfterRebalance schedules the expiry of offsets after the members of a group or their topics have changed.
+// scheduleAfterRebalance schedules the expiry of offsets after the members of a consumer group or their topics have changed.
 func (s *State) scheduleAfterRebalance(g *group) {
 	s.groups.scheduleExpiry(g, s.clock.StateTime, s.limits.OffsetsRetention)
 	if g.subscription.known && g.offsets.Len() > 0 {
-		s.groups.setDue(g, min(g.due, s.clock.StateTime+s.rebalancePause())) // another topic may have lost its readers
+		s.groups.setDue(g, min(g.due, s.clock.StateTime+s.rebalancePause())) // the members may have stopped reading a topic
 	}
 }
 
-// subscribe stores the topics that the members of a group read. All groups together may have as many as there may be
-// offsets. The subscription of a group that exceeds this is unknown.
+// subscribe stores the topics that the members of a consumer group read. All subscriptions together may list at most maxOffsets topics. A
+// subscription that would exceed this limit is stored as unknown.
 func (gt *groupTable) subscribe(g *group, c *controlpb.Subscription, maxOffsets int) {
 	gt.subscribed -= len(g.subscription.topics)
 	g.subscription = subscription{}

@@ -8,13 +8,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// emptyGroupRetention is how long the state keeps a group without members and offsets, in milliseconds.
+// emptyGroupRetention is how long the state keeps a consumer group without members and offsets, in milliseconds.
 const emptyGroupRetention = 10 * base.Minute
 
-// scheduleExpiry schedules the next check for expired offsets: never while the group has members that may read
-// everything, else no later than its first offset expires. The check may be too early, because an offset that is committed
-// again expires later. Finding the exact time would need a search at every commit. The scheduled time is part of the state,
-// so all nodes check at the same time.
+// scheduleExpiry schedules a consumer group's next check for expired offsets, no later than the first expiry. There is no check while the
+// group has members whose subscription is unknown. The check may come too early, because an offset that is committed again expires later.
+// Finding the exact time would need a search at every commit. The scheduled time is part of the state, so all nodes check at the same time.
 func (gt *groupTable) scheduleExpiry(g *group, stateTime int64, offsetsRetention time.Duration) {
 	at := int64(base.Never)
 	if !g.hasMembers() || (g.subscription.known && g.offsets.Len() > 0) {
@@ -42,8 +41,8 @@ func (gt *groupTable) setDue(g *group, at int64) {
 	}
 }
 
-// expireOffsets removes up to work expired offsets of a group and returns how many steps it took. It also
-// removes a group that has neither members nor offsets. An offset that an open transaction will commit stays until the transaction ends.
+// expireOffsets removes expired offsets of a consumer group, in at most work steps, and returns how many steps it took. It also removes the
+// group if that has neither members nor offsets. An offset that an open transaction will commit stays until the transaction ends.
 func (s *State) expireOffsets(name string, work int) (done int) {
 	g := s.groups.mut(name, s.gen)
 	s.access.KeepOffsetsOfDue(g.owner)
@@ -67,7 +66,8 @@ func (s *State) expireOffsets(name string, work int) (done int) {
 	case g.offsets.Len() == 0 && !g.hasMembers() && s.rules >= base.OffsetLifeRules && s.transactions.holdsOffset(name, ""):
 		s.groups.setDue(g, s.clock.StateTime+base.Minute)
 	case g.offsets.Len() == 0 && !g.hasMembers() && s.rules >= base.ConsentRules && s.deleted.keepsOffsetsOf(name):
-		s.groups.setDue(g, s.clock.StateTime+emptyGroupRetention) // it goes on counting, so that restoring the topic needs no room
+		// Keep the consumer group. It still counts against the limits, so restoring the deleted topic needs no extra room.
+		s.groups.setDue(g, s.clock.StateTime+emptyGroupRetention)
 	case g.offsets.Len() == 0 && !g.hasMembers():
 		s.groups.drop(g)
 	case len(expired) < work:
@@ -76,11 +76,11 @@ func (s *State) expireOffsets(name string, work int) (done int) {
 	return max(len(expired), 1)
 }
 
-// eachExpiry calls f with the time at which each offset of a group expires, until f returns false.
+// eachExpiry calls f with the time at which each offset of a consumer group expires, until f returns false.
 //
-// Without members, retention counts from the last commit or from when the last member left. While consumers are in the group,
-// only offsets of topics that none of them reads expire (KIP-211). Other groups with members keep all.
-// None expires in the 30 days after the end of a grant of its agent group in its share.
+// Without members, retention counts from the offset's last commit or from when the last member left. If the members' subscription is known,
+// only offsets of topics that no member reads expire (KIP-211). If it is unknown, no offset expires. After a grant of the owning agent
+// group ends, no offset in the grant's share expires for 30 days.
 func (s *State) eachExpiry(g *group, f func(key string, at int64) bool) {
 	retention := s.limits.OffsetsRetention.Milliseconds()
 	last, read := "", false
@@ -99,20 +99,21 @@ func (s *State) eachExpiry(g *group, f func(key string, at int64) bool) {
 	})
 }
 
-// reads reports whether a member of a group may read a topic.
+// reads reports whether a member of a consumer group might be reading a topic. In doubt it returns true.
 func (s *State) reads(g *group, id topic.ID) bool {
 	t, exists := s.TopicByID(id)
 	_, found := slices.BinarySearch(g.subscription.topics, topic.Hash(t.Name))
 	return !g.subscription.known || !exists || found
 }
 
-// rebalancePause is how long offsets are protected from expiry after a rebalance of a group with members. Its next generation may read
-// the topic again, such as when a deployment is rolled back.
+// rebalancePause is how long offsets are protected from expiry after a rebalance of a consumer group with members. The group's next
+// generation may read a dropped topic again, such as when a deployment is rolled back.
 func (s *State) rebalancePause() int64 {
 	return min(10*base.Minute, s.limits.OffsetsRetention.Milliseconds())
 }
 
-// afterKept wraps the function of eachExpiry, so that it gets no time at which the offsets of a group are still kept.
+// afterKept wraps the callback of eachExpiry. After an agent group's grant has ended, its offsets in that share are kept for a while. The
+// wrapper delays each expiry until that time is over.
 func (s *State) afterKept(group string, f func(key string, at int64) bool) func(key string, at int64) bool {
 	kept := s.access.OffsetsKeptFor(group)
 	if kept == nil {

@@ -15,8 +15,9 @@ import (
 type keptOffset struct {
 	group     string
 	partition int32
-	offset    CommittedOffset // without its time and record
-	// owner is the agent group against whose budget it goes on counting. Otherwise deleting topics would fill the table. Empty before rules 10.
+	offset    CommittedOffset // the fields At and record are zero
+	// owner is the agent group whose budget is still charged for the offset. Without that charge, a group could fill the offset table by
+	// deleting topics. owner is empty before version 10 of the log's rules.
 	owner string
 }
 
@@ -27,7 +28,7 @@ func (s *State) newKeptOffset(group, owner string, partition int32, o CommittedO
 	return keptOffset{group, partition, o, owner}
 }
 
-// keptOffsets are the kept offsets of a deleted topic, by consumer group and partition.
+// keptOffsets are the committed offsets that the state keeps for a deleted topic, sorted by consumer group and partition.
 type keptOffsets struct{ *btree.BTreeG[keptOffset] }
 
 func newKeptOffsets(all []keptOffset) keptOffsets {
@@ -69,13 +70,13 @@ func (t keptOffsets) eachGroup(f func(group string)) {
 		more = false
 		t.Ascend(from, func(k keptOffset) bool {
 			f(k.group)
-			from, more = keptOffset{group: k.group + "\x00"}, true // the first possible name after it
+			from, more = keptOffset{group: k.group + "\x00"}, true // the first possible name after k.group
 			return false
 		})
 	}
 }
 
-// mut returns a deleted topic for writing. If a snapshot may use it, it is replaced with a copy.
+// mut returns a deleted topic that the caller may change. If a snapshot may use the topic, mut first replaces it with a copy.
 func (dt *deletedTopics) mut(id topic.ID, gen uint64) (*deletedTopic, bool) {
 	d, ok := dt.byID.Get(deletedKey(id))
 	if !ok || d.gen == gen {
@@ -87,7 +88,7 @@ func (dt *deletedTopics) mut(id topic.ID, gen uint64) (*deletedTopic, bool) {
 	return &c, true
 }
 
-// charge adds (sign 1) or subtracts (sign -1) a kept offset of a deleted topic.
+// charge adds a kept offset of a deleted topic to the counts and to its owner's usage (sign 1), or subtracts it (sign -1).
 func (dt *deletedTopics) charge(d *deletedTopic, k keptOffset, sign int) {
 	if dt.offsets += sign; k.owner == "" {
 		return
@@ -103,7 +104,7 @@ func (dt *deletedTopics) charge(d *deletedTopic, k keptOffset, sign int) {
 	}
 }
 
-// hasRoomForOffsets reports whether a group's budget allows more offsets after makeRoomForOffsets.
+// hasRoomForOffsets reports whether an agent group's budget allows more offsets, counting the room that makeRoomForOffsets can free.
 func (s *State) hasRoomForOffsets(group string, more int64) bool {
 	if s.hasRoom(group, offsetsBudget, more) {
 		return true
@@ -112,8 +113,9 @@ func (s *State) hasRoomForOffsets(group string, more int64) bool {
 	return n > 0 && s.hasRoom(group, offsetsBudget, more-n) && more-n <= s.leftOfPool(group, offsetsBudget)
 }
 
-// makeRoomForOffsets lets a group at its budget give up what it has in deleted topics of shares that it has not agreed to. Otherwise an owner
-// could fill the budget with topics that come and go. Call it when the new offsets have passed all checks.
+// makeRoomForOffsets frees room in an agent group's full budget of offsets. It drops the group's offsets in deleted topics of shares that
+// the group has not agreed to use. Otherwise a share's owner could fill the budget by creating and deleting topics. Call it after the new
+// offsets have passed all checks.
 func (s *State) makeRoomForOffsets(group string, more int64) {
 	for !s.hasRoom(group, offsetsBudget, more) {
 		_, d := s.unaskedKeptOffsets(group)
@@ -128,10 +130,11 @@ func (s *State) makeRoomForOffsets(group string, more int64) {
 	}
 }
 
-// unaskedKeptOffsets counts the kept offsets of a group in shares where it has only unasked grants, or none. It also returns one of their topics.
+// unaskedKeptOffsets counts an agent group's offsets in deleted topics of shares where the group has only unasked grants, or no grant. It
+// also returns one of those topics.
 func (s *State) unaskedKeptOffsets(group string) (n int64, one *deletedTopic) {
 	for from := heldBy(group); ; {
-		var keys []string // of a share, and of its first topic
+		var keys []string // two keys of byOwner: a share's key, and the key of the share's first topic
 		s.deleted.byOwner.Ascend(from, func(key string, _ int) bool { keys = append(keys, key); return len(keys) < 2 })
 		if len(keys) < 2 || !strings.HasPrefix(keys[0], heldBy(group)) {
 			return n, one
@@ -141,16 +144,16 @@ func (s *State) unaskedKeptOffsets(group string) (n int64, one *deletedTopic) {
 			inShare, _ := s.deleted.byOwner.Get(keys[0])
 			n, one = n+int64(inShare), d
 		}
-		from = keys[0] + strings.Repeat("\xff", idBytes+1) // past the share's topics
+		from = keys[0] + strings.Repeat("\xff", idBytes+1) // skip the keys of this share's topics
 	}
 }
 
-// keepOffset commits an offset of a transaction in a deleted topic. Restoring the topic brings it back together with the
-// transaction's output.
+// keepOffset stores a consumer group's offset in a deleted topic, such as when a transaction commits the offset. Restoring the topic brings
+// the offset back together with the transaction's records.
 func (dt *deletedTopics) keepOffset(id topic.ID, k keptOffset, gen uint64) {
 	d, ok := dt.mut(id, gen)
 	if !ok || int(k.partition) >= len(d.entry.slots) {
-		return // purged
+		return // the topic was purged, or has no such partition
 	}
 	before, replaces := d.offsets.Get(k)
 	if before.offset.sent > k.offset.sent {
@@ -164,7 +167,8 @@ func (dt *deletedTopics) keepOffset(id topic.ID, k keptOffset, gen uint64) {
 	dt.byGroup.Set(heldBy(k.group)+deletedKey(id), struct{}{})
 }
 
-// dropOwner removes the offsets of a deleted agent group from all deleted topics. Those that others may use only lose their owner.
+// dropOwner removes the offsets of a deleted agent group from all deleted topics. If other agents may use an offset's consumer group, the
+// offset stays and only loses its owner.
 func (dt *deletedTopics) dropOwner(owner string, used func(id string) bool, gen uint64) {
 	for _, d := range dt.byID.Values() {
 		for _, k := range d.offsets.Items() {

@@ -12,17 +12,17 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// CommittedOffset is a committed offset of a group in a partition.
+// CommittedOffset is the offset that a consumer group has committed in a partition.
 type CommittedOffset struct {
 	Offset      topic.Offset
 	LeaderEpoch int32
 	Metadata    string
-	At          int64 // state time
-	record      int64 // its offset in __consumer_offsets
-	sent        int64 // its place among all offsets that clients have sent, see nextSent; 0: sent before rules 6
+	At          int64 // state time of the commit
+	record      int64 // the offset of this commit's record in __consumer_offsets
+	sent        int64 // orders all offsets by when clients sent them, see nextSent; 0: sent before version 6 of the log's rules
 }
 
-// idBytes is the length of a topic id, the prefix of the keys of partitionKey and groupTable.byTopic.
+// idBytes is the length of a topic id. Each partitionKey and each key of groupTable.byTopic begins with a topic id.
 const idBytes = len(topic.ID{})
 
 // partitionBytes is the length of a partitionKey.
@@ -42,8 +42,8 @@ func partitionOfKey(k string) (p topic.Partition) {
 	return p
 }
 
-// commitOffsets stores offsets of any groups. If a command has two for the same partition, the last one
-// wins. If a limit refuses some, the result has the reason of the last of them.
+// commitOffsets stores offsets of any number of consumer groups. If a command has two offsets of a group for the same partition, the later
+// offset wins. If limits refuse several offsets, the result has the reason for the last refusal.
 func (s *State) commitOffsets(c *controlpb.CommitOffsetsCommand, r *Result) {
 	r.Codes = make([]int16, len(c.GetOffsets()))
 	for i, o := range c.GetOffsets() {
@@ -75,7 +75,7 @@ func (s *State) commitOffset(o *controlpb.GroupOffset, sent int64) base.Status {
 	case replaces:
 	case s.allOffsets() >= s.limits.MaxOffsets:
 		return base.OverLimit(kafka.PolicyViolation, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.groups.offsets)
-	case o.GetAgentGroup() != "" && !s.hasRoomForOffsets(owner, 1): // operators need no budget
+	case o.GetAgentGroup() != "" && !s.hasRoomForOffsets(owner, 1): // an operator names no agent group, and needs no budget
 		return s.overBudget(kafka.PolicyViolation, owner, offsetsBudget)
 	}
 	g, why := s.openGroup(o.GetGroup(), o.GetAgentGroup())
@@ -108,7 +108,7 @@ func (gt *groupTable) setOffset(g *group, key string, o CommittedOffset, stateTi
 	gt.scheduleExpiry(g, stateTime, offsetsRetention)
 }
 
-// deleteOffsets removes offsets of one group, also from open transactions. It succeeds for offsets that do not exist.
+// deleteOffsets removes offsets of one consumer group, also from open transactions. It succeeds for offsets that do not exist.
 func (s *State) deleteOffsets(c *controlpb.DeleteOffsetsCommand) (int16, []int16) {
 	if _, ok := s.groups.byName.Get(c.GetGroup()); !ok {
 		return kafka.GroupIDNotFound, nil
@@ -125,15 +125,15 @@ func (s *State) deleteOffsets(c *controlpb.DeleteOffsetsCommand) (int16, []int16
 		s.groups.forgetOffset(g, partitionKey(at))
 		if s.rules >= base.OffsetLifeRules {
 			s.transactions.dropHeld(g.name, partitionKey(at), s.gen)
-			s.deleted.dropOffset(g.name, at, s.gen) // the topic was deleted while the request was on its way
+			s.deleted.dropOffset(g.name, at, s.gen) // the topic may have been deleted while the request was on its way
 		}
 	}
 	s.groups.scheduleExpiry(g, s.clock.StateTime, s.limits.OffsetsRetention)
 	return 0, codes
 }
 
-// dropOffsetsOfTopic removes the offsets that all groups have committed for a topic, and returns them.
-// groupTable.byTopic saves a scan of all groups.
+// dropOffsetsOfTopic removes the offsets that all consumer groups have committed for a topic, and returns them. It uses groupTable.byTopic
+// to avoid a scan of all consumer groups.
 func (s *State) dropOffsetsOfTopic(id topic.ID) (dropped []keptOffset) {
 	prefix := string(id[:])
 	var names []string

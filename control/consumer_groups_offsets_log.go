@@ -12,20 +12,19 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// In Kafka, committed offsets and consumer groups are records of the compacted topic __consumer_offsets,
-// which monitors read. Here they are part of the state. The functions below present them as records of that
-// topic: each key has one record, at the offset of its latest change.
+// In Kafka, committed offsets and consumer groups are records of the compacted topic __consumer_offsets, which monitoring tools read. Here
+// they are part of the state. The functions below present them as records of that topic: each key has one record, at the offset of its
+// latest change.
 //
-// A deleted key disappears without a tombstone. A reader has to notice by itself that a group is gone, as
-// monitors do.
+// A deleted key disappears without a tombstone. A reader has to notice by itself that a consumer group is gone, as monitoring tools do.
 
-// noRecord means that there is no record in __consumer_offsets.
+// noRecord replaces an offset in __consumer_offsets if a consumer group or a committed offset has no record there.
 const noRecord = -1
 
-// recordKey is the key of a record: a committed offset, or the group itself.
+// recordKey is the key of a record in __consumer_offsets. It names a committed offset, or a consumer group itself.
 type recordKey struct {
 	group     string
-	partition string // see partitionKey; empty: the group
+	partition string // a partitionKey; empty: the record describes the consumer group itself
 }
 
 // logRecord moves the record of a key to the next offset of __consumer_offsets.
@@ -48,12 +47,11 @@ type GroupRecord struct {
 	Offset    topic.Offset
 	At        int64 // state time of the change
 	Group     Group
-	Partition topic.Partition  // if Committed is set
+	Partition topic.Partition  // valid only if Committed is set
 	Committed *CommittedOffset // nil: the record describes the group and its members
 }
 
-// EachGroupRecord calls f for the records of __consumer_offsets with at least offset from, until f returns
-// false.
+// EachGroupRecord calls f for the records of __consumer_offsets, starting at the offset from, until f returns false.
 func (s *State) EachGroupRecord(from topic.Offset, f func(GroupRecord) bool) {
 	s.groups.records.Ascend(int64(from), func(at int64, key recordKey) bool { return f(s.groups.groupRecord(at, key)) })
 }
@@ -68,7 +66,7 @@ func (gt *groupTable) groupRecord(at int64, key recordKey) GroupRecord {
 	return r
 }
 
-// findRecord is FindOffset for __consumer_offsets.
+// findRecord finds an offset of __consumer_offsets by time or by special timestamp, as FindOffset does for other topics.
 func (gt *groupTable) findRecord(timestamp int64) segment.OffsetFound {
 	found := segment.OffsetFound{Offset: topic.NoOffset, Timestamp: -1}
 	switch timestamp {
@@ -109,7 +107,7 @@ func (gt *groupTable) recordSince(ts int64) (r GroupRecord, found bool) {
 	}))
 }
 
-// readRecords indexes the records of the groups in a snapshot. No two may have the same offset.
+// readRecords rebuilds the records of __consumer_offsets from a snapshot's consumer groups. It fails if two records have the same offset.
 func (gt *groupTable) readRecords(d *base.Decoder) {
 	put := func(at int64, key recordKey) {
 		if at < 0 || at >= gt.nextRecord {
@@ -135,7 +133,7 @@ func (gt *groupTable) readRecords(d *base.Decoder) {
 	}
 }
 
-// makeRecords creates the records for a snapshot that has none, in the order of the last changes.
+// makeRecords creates the records of __consumer_offsets for an old snapshot that has none. It orders them by the time of their last change.
 func (gt *groupTable) makeRecords() {
 	type change struct {
 		at  int64
@@ -166,7 +164,7 @@ func (gt *groupTable) makeRecords() {
 	}
 }
 
-// GroupRecords yields the records of __consumer_offsets with at least offset from.
+// GroupRecords yields the records of __consumer_offsets, starting at the offset from.
 func (s *State) GroupRecords(from topic.Offset) iter.Seq[GroupRecord] {
 	return func(yield func(GroupRecord) bool) {
 		for at, key := range base.Each(&s.groups.records, int64(from)) {

@@ -8,11 +8,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// ConsumerProtocolRules are the first rules with groups of the consumer protocol.
+// ConsumerProtocolRules is the first version of the log's rules that supports the consumer protocol (KIP-848).
 const ConsumerProtocolRules = base.ConsumerProtocolRules
 
-// consumers is the part of a group that only the consumer protocol (KIP-848) has. The coordinator decides what is in it, and
-// limits its size. The group's generation is its epoch. A change replaces a message.
+// consumers is the part of a consumer group that only the consumer protocol (KIP-848) has. The coordinator decides its content, and limits
+// its size. group.generation holds the group's epoch. A change replaces a stored protobuf message, and never modifies one.
 type consumers struct {
 	assignmentEpoch int32
 	members         btree.Map[string, *controlpb.ConsumerMember]
@@ -33,8 +33,8 @@ func (c *consumers) len() int {
 	return c.members.Len()
 }
 
-// changeConsumerGroup stores changes of a group of the consumer protocol. A classic group with that name becomes one, and keeps its
-// offsets.
+// changeConsumerGroup stores changes of a group that uses the consumer protocol. A classic consumer group with the same name is converted
+// to that protocol, and keeps its offsets.
 func (s *State) changeConsumerGroup(c *controlpb.ConsumerGroupCommand) base.Status {
 	if s.rules < ConsumerProtocolRules {
 		return base.Refuse(kafka.UnsupportedVersion, "the consumer protocol needs newer control nodes: upgrade all of them")
@@ -48,7 +48,7 @@ func (s *State) changeConsumerGroup(c *controlpb.ConsumerGroupCommand) base.Stat
 	if whole {
 		g.consumers = &consumers{}
 		g.protocolType, g.protocol, g.leader, g.members, g.packed = "consumer", "", "", nil, nil
-		s.groups.unlogRecord(g.record) // the record describes a classic group
+		s.groups.unlogRecord(g.record) // only classic groups have a record in __consumer_offsets
 		g.record = noRecord
 	}
 	g.generation = c.GetEpoch()
@@ -86,8 +86,8 @@ func (c *consumers) apply(change *controlpb.ConsumerGroupCommand) {
 	}
 }
 
-// ConsumerGroup returns a whole group of the consumer protocol, or nil if the name belongs to none. Callers must not change its
-// members and subscriptions.
+// ConsumerGroup returns the whole state of a group that uses the consumer protocol, or nil if no such group has the name. Callers must not
+// change its members and subscriptions.
 func (s *State) ConsumerGroup(name string) *controlpb.ConsumerGroupCommand {
 	g, ok := s.groups.byName.Get(name)
 	if !ok || g.consumers == nil {
@@ -99,7 +99,7 @@ func (s *State) ConsumerGroup(name string) *controlpb.ConsumerGroupCommand {
 	}
 }
 
-// TopicsVersion rises when a topic is created, changed or deleted. It is not stored, so only values from one term can be compared.
+// TopicsVersion rises when a topic is created, changed or deleted. It is not stored, so compare only values from one leader's term.
 func (s *State) TopicsVersion() uint64 { return s.topics.changes }
 
 func (c *consumers) write(e *base.Encoder) {

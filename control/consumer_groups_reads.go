@@ -39,7 +39,7 @@ func (g *group) export() Group {
 	}
 }
 
-// Offset returns the committed offset of a group in a partition.
+// Offset returns the committed offset of a consumer group in a partition.
 func (s *State) Offset(group string, p topic.Partition) (CommittedOffset, bool) {
 	g, ok := s.groups.byName.Get(group)
 	if !ok {
@@ -48,7 +48,7 @@ func (s *State) Offset(group string, p topic.Partition) (CommittedOffset, bool) 
 	return g.offsets.Get(partitionKey(p))
 }
 
-// EachOffset calls f for every offset of a group, sorted by topic id and partition, until f returns false.
+// EachOffset calls f for every offset of a consumer group, sorted by topic id and partition, until f returns false.
 func (s *State) EachOffset(group string, f func(topic.Partition, CommittedOffset) bool) {
 	if g, ok := s.groups.byName.Get(group); ok {
 		g.offsets.Scan(func(k string, o CommittedOffset) bool { return f(partitionOfKey(k), o) })
@@ -74,32 +74,32 @@ func (s *State) Offsets(group string) iter.Seq2[topic.Partition, CommittedOffset
 type GroupLag struct {
 	Name    string
 	Members bool   // the group has members
-	Records int64  // to consume. If the next record was deleted, a consumer continues at the start of the log
-	Since   int64  // state time at which the oldest of them was placed; 0: there are none
-	Topic   string // that has the most of them
+	Records int64  // records left to consume. If the next record was deleted, the count begins at the log start
+	Since   int64  // state time at which the oldest unconsumed record was placed; 0: there is no such record
+	Topic   string // the topic with the most unconsumed records
 }
 
-// GroupLags reads the lag of all consumer groups, part by part, while the state changes.
+// GroupLags reads the lag of all consumer groups in parts. The state may change between two parts.
 type GroupLags struct {
-	group string // the next one
-	from  string // its next offset; empty: the first one
-	sum   lagSum // of its offsets before that
+	group string // the consumer group to read next
+	from  string // the partitionKey of the group's next offset; empty: start at its first offset
+	sum   lagSum // the lag of the group's offsets that were already read
 
-	shares bool // it has reached the share groups
+	shares bool // the consumer groups are done, and the share groups are being read
 }
 
-// lagPart is how many offsets are compared with their partitions while the state is locked once.
+// lagPart is how many committed offsets GroupLags reads each time that it holds the state's lock.
 const lagPart = searchPart / 8
 
-// lagSum adds up the lag of a group's offsets, which are sorted by topic.
+// lagSum adds up the lag of a consumer group's offsets, which must arrive sorted by topic.
 type lagSum struct {
 	GroupLag
 	topic   topic.ID
-	records int64 // of that topic
+	records int64 // unconsumed records of the current topic
 	most    int64
 }
 
-// Next calls f for the groups of the next part, sorted by name. done means that there are no more.
+// Next reads the next part, and calls f for each consumer group that it completes, sorted by name. done means that no groups are left.
 func (l *GroupLags) Next(s *State, f func(GroupLag)) (done bool) {
 	if l.shares {
 		return l.nextShareGroups(s, f)
@@ -145,7 +145,7 @@ func (s *State) addLag(lag *lagSum, at topic.Partition, o CommittedOffset) {
 	s.addRecords(lag, p, next, p.end-next)
 }
 
-// addRecords adds records of a partition, of which the first is at the offset next.
+// addRecords adds a partition's unconsumed records to a lag. next is the offset of the first unconsumed record.
 func (s *State) addRecords(lag *lagSum, p *partition, next, records int64) {
 	if p.topic != lag.topic {
 		lag.topic, lag.records = p.topic, 0

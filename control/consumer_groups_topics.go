@@ -7,8 +7,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// TopicLags yields the lag of a consumer group in each topic in which it has offsets. If only is not zero, it yields only that topic.
-// The caller may release the state in visited.
+// TopicLags yields the lag of a consumer group in each topic in which the group has offsets. If the topic id is not zero, it yields the lag
+// in that topic alone. The callback visited may unlock the state for a while.
 func (s *State) TopicLags(name string, only topic.ID, visited func(int)) iter.Seq[GroupLag] {
 	return func(yield func(GroupLag) bool) {
 		if g, ok := s.shareGroups.byName.Get(name); ok {
@@ -26,7 +26,8 @@ func (s *State) TopicLags(name string, only topic.ID, visited func(int)) iter.Se
 			return !ok || t.Internal || yield(GroupLag{Name: name, Members: g.hasMembers(), Records: sum.Records, Since: sum.Since, Topic: t.Name})
 		}
 		from := partitionKey(topic.Partition{Topic: only})
-		if only != (topic.ID{}) && !g.hasOffsetIn(only) { // most groups, and each would copy many offsets to find that out
+		// Most consumer groups have no offset in the topic. The loop below would copy many offsets to find that out.
+		if only != (topic.ID{}) && !g.hasOffsetIn(only) {
 			return
 		}
 		for key, o := range base.Each(&g.offsets, from) {

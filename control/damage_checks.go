@@ -13,21 +13,21 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// MaxChecks is the maximum number of objects in a check.
+// MaxChecks is the maximum number of objects that a worker looks for in one check.
 const MaxChecks = 20_000
 
 const (
-	// recheckEvery is how long an object with a fault waits for its next check, in rounds.
+	// recheckEvery is how many rounds of checks an object with a fault waits until it is checked again.
 	recheckEvery = 2
-	// minRound is the shortest time between two rounds, in milliseconds.
+	// minRound is the shortest time between two rounds of checks, in milliseconds.
 	minRound = 1000
 )
 
-// Checks chooses the objects that workers look for in the bucket. The leader has one, outside the state: while all objects are
-// there, checks write nothing to the log. After an election, all objects are checked again.
+// Checks chooses the objects that workers look for in the bucket. The leader keeps it outside the replicated state, so checks write nothing
+// to the log while all objects exist. After an election, all objects are checked again.
 //
-// A round finds the objects that no worker has confirmed, and divides them by share and group. Groups take turns, so one that names
-// very many objects delays each of the others by one check at most. Objects that a worker doesn't report on return in the next round.
+// Each round finds the objects that no worker has confirmed, and queues them by share and group. Groups take turns, so a group that commits
+// very many objects delays each other group by at most one check. Objects that a worker doesn't report on return in the next round.
 type Checks struct {
 	// Most is the maximum number of objects in a check.
 	Most int
@@ -35,19 +35,19 @@ type Checks struct {
 	every int64 // milliseconds between two rounds
 	seed  maphash.Seed
 
-	reporting sync.Map // groups with a report on its way to the log
+	reporting sync.Map // the groups that have a report on its way to the log
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	round   uint32
 	next    int64         // when the next round may start
 	slots   []checkedSlot // by slot of the segment table
-	waiting []*checkQueue // in the order of their turns
+	waiting []*checkQueue // the queues, in the order in which they are served
 }
 
-// checkedSlot records when a worker last looked for the object in a slot.
+// checkedSlot records the round in which a worker last looked for the object in a slot of the segment table.
 type checkedSlot struct {
-	object uint32 // hash, because slots are reused
-	round  uint32 // 0: never
+	object uint32 // a hash that identifies the object, because slots are reused
+	round  uint32 // 0: no worker has looked yet
 }
 
 // checkQueue holds the objects of one group in one share that wait for a check.
@@ -56,12 +56,12 @@ type checkQueue struct {
 	slots        []uint32
 }
 
-// NewChecks returns the checks of a new leader, with one round per interval.
+// NewChecks returns an empty Checks for a new leader. every is the time between two rounds of checks.
 func NewChecks(every time.Duration) *Checks {
 	return &Checks{Most: MaxChecks, every: max(every.Milliseconds(), minRound), seed: maphash.MakeSeed()}
 }
 
-// hash has a secret seed, so no agent can name an object that counts as checked.
+// hash identifies an object. Its seed is secret, so an agent can't craft a new object that collides with an object that was checked.
 func (c *Checks) hash(g *segmentEntry) uint32 {
 	type identity struct {
 		nonce             segment.Nonce
@@ -71,8 +71,8 @@ func (c *Checks) hash(g *segmentEntry) uint32 {
 	return uint32(maphash.Comparable(c.seed, identity{g.nonce, g.share, g.session, g.sequence}))
 }
 
-// Next returns objects of one share and group for a worker, at a time. It ignores the shares in skip. peek runs a function while
-// the state is locked.
+// Next returns the objects that a worker should check next, all of one share and group. It ignores the shares in skip. peek runs a function
+// while the state is locked.
 func (c *Checks) Next(peek func(func(*State)), session uint64, skip []string, now int64) (objects []segment.Check) {
 	shares := map[string]bool{}
 	peek(func(s *State) {
@@ -101,7 +101,7 @@ func (c *Checks) Next(peek func(func(*State)), session uint64, skip []string, no
 	return objects
 }
 
-// take removes the objects of one check from a queue.
+// take removes from a queue as many objects as fit into one check, and returns them.
 func (c *Checks) take(s *State, q *checkQueue, visited func(int)) (objects []segment.Check) {
 	for ; len(q.slots) > 0 && len(objects) < c.Most; q.slots = q.slots[1:] {
 		if g := s.index.segments.at(q.slots[0]); g.used && s.names.ByID[g.share] == q.share && s.names.ByID[g.group] == q.group {
@@ -112,11 +112,11 @@ func (c *Checks) take(s *State, q *checkQueue, visited func(int)) (objects []seg
 	return objects
 }
 
-// slotsAtOnce is how many slots of the segment table count as one visit for package paced.
+// slotsAtOnce is how many slots of the segment table count as one visited entry when package paced decides to unlock the state.
 const slotsAtOnce = 16
 
-// beginRound fills the queues, and keeps their order. New objects come first. Objects with a fault get one check per queue and
-// round, longest waiting first.
+// beginRound refills the queues of objects to check, and keeps the order of the queues. Unchecked objects come first in a queue. Objects
+// with a fault follow, longest waiting first, but only as many as fit into one check.
 func (c *Checks) beginRound(peek func(func(*State))) {
 	c.round++
 	again := map[*checkQueue][]uint32{}
@@ -129,7 +129,7 @@ func (c *Checks) beginRound(peek func(func(*State))) {
 	c.waiting = slices.DeleteFunc(c.waiting, func(q *checkQueue) bool { return len(q.slots) == 0 })
 }
 
-// findDue puts new objects into their queues, and those that need another check into again.
+// findDue puts unchecked objects into their queues. It puts objects that need another check into the map again.
 func (c *Checks) findDue(s *State, again map[*checkQueue][]uint32, visited func(int)) {
 	type key struct{ share, group uint16 }
 	queues := map[key]*checkQueue{}
@@ -205,8 +205,8 @@ func (c *Checks) Done(peek func(func(*State)), r *controlpb.CheckedRequest) {
 	})
 }
 
-// BeginReport lets one report of a group at a time go into the log. Otherwise any number of copies could be on their way before the
-// first one is applied. If ok is true, call end afterwards.
+// BeginReport lets only one report of a group at a time go into the log. Otherwise any number of copies could be on their way before the
+// first copy is applied. If ok is true, call end afterwards.
 func (c *Checks) BeginReport(group string) (end func(), ok bool) {
 	_, busy := c.reporting.LoadOrStore(group, true)
 	return func() { c.reporting.Delete(group) }, !busy

@@ -15,26 +15,27 @@ import (
 )
 
 // The control plane can't read the objects of shares, so it has to trust a commit. An agent can name an object that it has never stored,
-// and consumers then stop at its first offset. Three sources report such faults:
+// and consumers then stop at the object's first offset. Three sources report such faults:
 //
 //   - A worker's check finds objects that are missing or too short (damage_checks.go).
 //   - A compaction finds damaged entries (damage_quarantine.go).
 //   - An agent with the fetch role reports where its consumers stop (damage_reports.go).
 //
-// Any of them may lie. So a fault only shows in the status, and keeps compactions away. Only an operator removes records (damage_skip.go).
+// Any source may lie. So a fault only shows in the status, and makes compactions skip the records. Only an operator removes records
+// (damage_skip.go).
 
-// KnowsFaults reports whether all control nodes understand the commands about faults.
+// KnowsFaults reports whether all control nodes understand the commands about missing and damaged objects.
 func (s *State) KnowsFaults() bool { return s.rules >= base.FaultRules }
 
 // finding is a fault that a worker found in an object.
 type finding struct {
 	fault  segment.Fault
-	finder uint16 // name id of the worker's group; unset for damage
+	finder uint16 // name id of the worker's group; unset if the fault is segment.Damaged
 }
 
-// faultKey is what the objects in one line of the status have in common.
+// faultKey groups faulty objects for the status: objects with the same share, writer and finding share one line.
 type faultKey struct {
-	share, writer uint16 // name ids
+	share, writer uint16 // name ids of the share and of the group that wrote the objects
 	finding
 }
 
@@ -48,7 +49,7 @@ func (t *segmentTable) countFault(g *segmentEntry, f finding, sign int64) {
 	}
 }
 
-// note replaces the finding of an object.
+// note replaces the fault that is recorded for an object. A finding with NoFault clears it.
 func (t *segmentTable) note(slot uint32, f finding) {
 	if old, ok := t.findings.Delete(slot); ok {
 		t.countFault(t.at(slot), old, -1)
@@ -64,13 +65,13 @@ func (t *segmentTable) faultOf(slot uint32) segment.Fault {
 	return f.fault
 }
 
-// isMissing reports whether a worker failed to find the object of an entry. An object that is too short doesn't count: a compaction
-// saves what is there.
+// isMissing reports whether a worker failed to find the object of an index entry. An object that is too short doesn't count as missing,
+// because a compaction can still save the records that it has.
 func (ix *recordIndex) isMissing(e *extent) bool {
 	return ix.segments.faultOf(e.segment) == segment.Missing
 }
 
-// checkedSegment returns the object of a share that a worker names, or nil if the index no longer refers to it.
+// checkedSegment returns the segment that a worker's report names, or nil if the share's index no longer refers to that segment.
 func (ix *recordIndex) checkedSegment(share string, o *controlpb.CheckedObject) *segmentEntry {
 	if int64(o.GetSlot()) >= int64(ix.segments.slab.Len()) {
 		return nil
@@ -109,12 +110,12 @@ func (s *State) noteChecked(c *controlpb.CheckedCommand) base.Status {
 // namedEntry is an index entry that a caller has named.
 type namedEntry struct {
 	topic *topicEntry
-	slot  uint32 // of the partition
+	slot  uint32 // the partition's slot in recordIndex.partitions
 	at    cursor
 	extent
 }
 
-// restorable finds a topic, even if it is deleted and can be restored.
+// restorable finds a topic by its id. It also finds a deleted topic that can still be restored.
 func (s *State) restorable(id topic.ID) (t *topicEntry, deleted bool) {
 	if t, ok := s.topics.byID[id]; ok {
 		return t, false
@@ -125,7 +126,7 @@ func (s *State) restorable(id topic.ID) (t *topicEntry, deleted bool) {
 	return nil, false
 }
 
-// findEntry finds the entry with an offset, if its records are in an object with this nonce.
+// findEntry finds the index entry that covers an offset. ok is false unless the entry's object has the given nonce.
 func (s *State) findEntry(at topic.Partition, offset int64, nonce []byte) (n namedEntry, ok bool) {
 	if n.topic, _ = s.restorable(at.Topic); n.topic == nil || at.Index < 0 || int(at.Index) >= len(n.topic.slots) {
 		return n, false
@@ -140,7 +141,7 @@ func (s *State) findEntry(at topic.Partition, offset int64, nonce []byte) (n nam
 	return n, n.segment != cow.None && string(s.index.segments.at(n.segment).nonce[:]) == string(nonce)
 }
 
-// named is findEntry for a name in a message.
+// named finds the index entry that a message names by partition, offset and nonce.
 func (s *State) named(e *controlpb.IndexEntry) (n namedEntry, ok bool) {
 	id, ok := topicID(e.GetPartition().GetTopicId())
 	if !ok {
@@ -149,7 +150,7 @@ func (s *State) named(e *controlpb.IndexEntry) (n namedEntry, ok bool) {
 	return s.findEntry(topic.Partition{Topic: id, Index: e.GetPartition().GetIndex()}, e.GetOffset(), e.GetNonce())
 }
 
-// maxFaultLines is how many lines of each source describe faults. One more counts the rest.
+// maxFaultLines limits the status lines about workers' findings, and separately those about agents' reports. An extra line counts the rest.
 const maxFaultLines = 20
 
 // DamageWarnings describes objects that are missing or damaged.
@@ -173,12 +174,12 @@ func (s *State) DamageWarnings() []string {
 	return append(found, s.reportWarnings()...)
 }
 
-// faultLine puts the command before the source, because the status truncates long lines.
+// faultLine formats a fault for the status. It puts the suggested command before the fault's source, as the status truncates long lines.
 func faultLine(share, objects string, fault segment.Fault, source string) string {
 	return fmt.Sprintf("share %q: %s %s, and consumers stop there: see isthmus segment skip %s --dry-run (%s) (docs/operate/recovery.md#missing-objects)", share, objects, fault, share, source)
 }
 
-// someLines returns the first of n lines.
+// someLines returns at most maxFaultLines of n lines. If it leaves lines out, it adds a line that counts them.
 func someLines(n int, line func(i int) string) (lines []string) {
 	for i := range min(n, maxFaultLines) {
 		lines = append(lines, line(i))

@@ -10,13 +10,14 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
-// A compaction that finds damage quarantines the index entry. Its records stay in the index until they expire, so that readers get an
-// error instead of a gap.
+// A compaction that finds damage quarantines the index entry. The entry's records stay in the index until they expire, so that readers get
+// an error instead of a gap.
 //
-// No later compaction reads the entry or replaces it. So when a log compaction ends, the entries that it skipped are still
-// quarantined, and its result for the partition doesn't apply to them.
+// No later compaction reads or replaces a quarantined entry. So when a log compaction ends, the entries that it skipped are still
+// quarantined. Its result for the partition says nothing about their keys.
 
-// isQuarantined reports whether compactions must skip an entry. Before rules 6, all entries of a damaged segment were quarantined.
+// isQuarantined reports whether compactions must skip an index entry because of damage. Before version 6 of the log's rules, damage
+// quarantined all entries of a segment.
 func (ix *recordIndex) isQuarantined(p *partition, e *extent) bool {
 	if e.segment == cow.None {
 		return false
@@ -25,9 +26,9 @@ func (ix *recordIndex) isQuarantined(p *partition, e *extent) bool {
 	return found || ix.segments.at(e.segment).damaged
 }
 
-// quarantine marks the entries in which a compaction found damage. It ignores those that are replaced or gone.
+// quarantine marks the index entries in which a compaction found damage. It ignores entries that were replaced or removed meanwhile.
 func (s *State) quarantine(l *lease, damaged []*controlpb.DamagedExtent) {
-	found := map[uint32][]int64{} // first offsets, by the slot of the partition
+	found := map[uint32][]int64{} // the first offsets of the damaged entries, by the slot of their partition
 	for _, d := range damaged {
 		_, at, ok := s.leasedPartition(l, d.GetPartition())
 		if !ok {
@@ -40,7 +41,7 @@ func (s *State) quarantine(l *lease, damaged []*controlpb.DamagedExtent) {
 		e := p.entry(&s.index.blocks, p.find(&s.index.blocks, d.GetBase()))
 		switch {
 		case e.segment == cow.None || string(s.index.segments.at(e.segment).nonce[:]) != string(d.GetNonce()) || s.index.isQuarantined(p, &e):
-		case s.index.isMissing(&e): // compactions leave it alone until the object is back
+		case s.index.isMissing(&e): // compactions already skip the entry until its object is back
 		case s.rules < base.QuarantineRules:
 			g := s.index.segments.slab.Mut(e.segment)
 			s.index.segments.count(g, -1)
@@ -52,7 +53,7 @@ func (s *State) quarantine(l *lease, damaged []*controlpb.DamagedExtent) {
 	}
 	for _, at := range slices.Sorted(maps.Keys(found)) {
 		slices.Sort(found[at])
-		bases := slices.Compact(found[at]) // pieces of one entry are reported one by one
+		bases := slices.Compact(found[at]) // remove duplicates: a worker reports each damaged piece of an entry
 		p := s.index.partitions.Mut(at)
 		for _, base := range bases {
 			s.index.segments.countDamage(p.entry(&s.index.blocks, p.find(&s.index.blocks, base)).segment, 1)
@@ -62,7 +63,7 @@ func (s *State) quarantine(l *lease, damaged []*controlpb.DamagedExtent) {
 	}
 }
 
-// unquarantine clears the mark of an entry that leaves the index.
+// unquarantine removes an entry from its partition's quarantine when the entry leaves the index.
 func (ix *recordIndex) unquarantine(p *partition, e *extent) {
 	i, found := slices.BinarySearch(p.quarantined, e.base)
 	switch {
@@ -76,10 +77,10 @@ func (ix *recordIndex) unquarantine(p *partition, e *extent) {
 	ix.segments.countDamage(e.segment, -1)
 }
 
-// offsetRange is the offsets from base up to end.
+// offsetRange is the range of offsets [base, end).
 type offsetRange struct{ base, end int64 }
 
-// quarantinedIn returns the ranges of a partition that are quarantined, in order.
+// quarantinedIn returns the offset ranges of a partition's quarantined entries, in order.
 func (ix *recordIndex) quarantinedIn(share uint16, p *partition) (all []offsetRange) {
 	if ix.segments.usageOf(share).damaged == 0 {
 		return nil
@@ -142,7 +143,7 @@ func (ix *recordIndex) restoreQuarantine(d *base.Decoder, p *partition, quaranti
 	p.quarantined = quarantined
 }
 
-// unquarantineAll is unquarantine for many entries of a partition.
+// unquarantineAll removes many entries from a partition's quarantine at once.
 func (ix *recordIndex) unquarantineAll(p *partition, entries []extent) {
 	gone := map[int64]bool{}
 	for i := range entries {
@@ -157,10 +158,10 @@ func (ix *recordIndex) unquarantineAll(p *partition, entries []extent) {
 	}
 }
 
-// liftQuarantine lets compactions read quarantined entries again. They are given by the slot of their partition.
+// liftQuarantine lets compactions read quarantined entries again. It gets them by the slot of their partition.
 //
-// The results of earlier log compactions don't apply to these entries, nor will the result of a running one. So running ones
-// are canceled, and the next one compares all keys. The leader may have chosen one that has no lease yet: see latestKeys.stale.
+// Earlier log compactions skipped these entries, and so does any that is running. So liftQuarantine cancels the running log compactions,
+// and the next one compares all keys. The leader may also have chosen a log compaction that has no lease yet: see latestKeys.stale.
 func (s *State) liftQuarantine(share string, entries map[uint32][]extent) {
 	if len(entries) == 0 {
 		return

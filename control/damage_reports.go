@@ -15,15 +15,15 @@ import (
 // workers, and shows damage before a compaction finds it. The agent repeats its report while the fault lasts.
 
 const (
-	// maxReports is the maximum number of reports per group.
+	// maxReports is the maximum number of reports about stuck consumers that the state keeps for one agent group.
 	maxReports = 16
-	// reportLife is how long a report lasts, and reportAgain is the age at which a repeated one is logged again, in milliseconds.
+	// reportLife is how long a report lasts. A repeated report goes into the log again only after reportAgain. Both are in milliseconds.
 	reportLife, reportAgain = 2 * base.Minute, base.Minute / 3
 )
 
 // report records that the consumers of a group are stuck at an index entry.
 type report struct {
-	group     uint16 // name id
+	group     uint16 // name id of the agent group
 	partition topic.Partition
 	base      int64
 	nonce     segment.Nonce
@@ -34,7 +34,7 @@ type report struct {
 // groupKey is the common prefix of the keys of a group's reports.
 func (x *report) groupKey() string { return string(binary.BigEndian.AppendUint16(nil, x.group)) }
 
-// reportKey has no nonce, so a group has one report for an offset.
+// reportKey returns the key of a report. The key leaves out the object's nonce, so a group has at most one report for an offset.
 func (x *report) reportKey() string {
 	b := binary.BigEndian.AppendUint32(append([]byte(x.groupKey()), x.partition.Topic[:]...), uint32(x.partition.Index))
 	return string(binary.BigEndian.AppendUint64(b, uint64(x.base)))
@@ -44,8 +44,8 @@ func (x *report) timer(key string) base.Timer {
 	return base.Timer{At: x.at + reportLife, Kind: base.TimerReport, Name: key}
 }
 
-// newReport returns the report that a request makes at a time. ok is false if the agent may not read the partition, the entry is
-// gone, the state has a recent report of it, or the group has too many.
+// newReport turns an agent's request into a report with the time now. ok is false if the agent may not read the partition, the index entry
+// is gone, the state has a recent report of that entry, or the group has too many reports.
 func (s *State) newReport(r *controlpb.UnreadableRequest, now int64) (x report, ok bool) {
 	agent, known := s.sessions.byID.Get(r.GetSession())
 	n, found := s.named(r.GetEntry())
@@ -74,7 +74,7 @@ func (s *State) newReport(r *controlpb.UnreadableRequest, now int64) (x report, 
 	return x, count < maxReports
 }
 
-// WantsReport reports whether a report would change the state at a time. Only those go into the log.
+// WantsReport reports whether an agent's report of unreadable records would change the state now. Only such reports go into the log.
 func (s *State) WantsReport(r *controlpb.UnreadableRequest, now int64) bool {
 	_, ok := s.newReport(r, now)
 	return ok
@@ -114,7 +114,8 @@ func (s *State) eachReport(f func(x *report, n namedEntry)) {
 	})
 }
 
-// reportWarnings describes the first report of each group about each writer in a share, unless a worker has found the fault too.
+// reportWarnings returns status lines about stuck consumers: one for each combination of share, writing group and reporting group. It
+// leaves out faults that a worker has found too.
 func (s *State) reportWarnings() []string {
 	type line struct {
 		report
@@ -152,7 +153,7 @@ func (sn *Snapshot) writeReports(e *base.Encoder) {
 	})
 }
 
-// readReports reads the reports. Snapshots before version 10 have none.
+// readReports reads the reports about stuck consumers from a snapshot. Snapshots before version 10 have none.
 func (ix *recordIndex) readReports(d *base.Decoder) {
 	if d.Version < 10 {
 		return

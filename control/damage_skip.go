@@ -21,11 +21,10 @@ import (
 // seen, whatever agents commit or report meanwhile.
 
 const (
-	// MaxSkips is the maximum number of entries in a request.
+	// MaxSkips is the maximum number of index entries in a request to skip unreadable records.
 	MaxSkips = 4096
-	// One command changes at most skipWindows ranges of the index, each of at most skipWindow consecutive entries. A range costs a
-	// copy of the partition's list of blocks. The blocks themselves can't be the measure: they differ after a snapshot is read
-	// (I4).
+	// One command changes at most skipWindows ranges of the index, each of at most skipWindow consecutive entries. Each range costs a copy of
+	// the partition's list of blocks. The limit can't count blocks, because their boundaries differ after a snapshot is read (I4).
 	skipWindows, skipWindow = 64, 256
 )
 
@@ -35,19 +34,19 @@ type Entry struct {
 	EntryNotes
 }
 
-// EntryNotes holds the fields that adjacent entries of a list often share.
+// EntryNotes holds the fields of an Entry that adjacent entries in a list often share.
 type EntryNotes struct {
 	Topic    string
-	Deleted  bool          // the topic can be restored
-	Fault    segment.Fault // by a worker
-	Finder   string        // the group of this worker; empty: unknown
+	Deleted  bool          // the topic is deleted, but can be restored
+	Fault    segment.Fault // the fault that a worker has found
+	Finder   string        // the group of the worker that found the fault; empty: unknown
 	Reporter string        // a group whose consumers stop here
 }
 
-// EntryList lists the entries of a share in parts. The state may change between two of them.
+// EntryList lists the index entries of a share in parts. The state may change between two parts.
 type EntryList struct {
-	topics    []topic.ID // that are left
-	partition int32      // of the first one
+	topics    []topic.ID // the topics that are left to list
+	partition int32      // the partition of topics[0] at which the list continues
 	offset    int64
 	reporters map[entryName]string
 }
@@ -70,20 +69,20 @@ func (s *State) ListEntries(share string, visited func(int)) *EntryList {
 		add(t)
 	}
 	for _, d := range base.Each(&s.deleted.byID, "") {
-		if !slices.Contains(l.topics, d.entry.topic.ID) { // it was deleted meanwhile
+		if !slices.Contains(l.topics, d.entry.topic.ID) { // a topic that was deleted during this call may be listed already
 			add(d.entry)
 		}
 	}
 	return l
 }
 
-// Done reports whether the list has ended.
+// Done reports whether all index entries have been listed.
 func (l *EntryList) Done() bool { return len(l.topics) == 0 }
 
 // entriesAtOnce is the maximum number of entries in one part of a list.
 const entriesAtOnce = 2000
 
-// Next yields the next part.
+// Next yields the index entries of the list's next part.
 func (l *EntryList) Next(s *State) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		for work := entriesAtOnce; work > 0 && !l.Done(); work-- {
@@ -123,13 +122,13 @@ func (l *EntryList) entry(s *State, p *partition, e *extent, notes EntryNotes) E
 
 // Skipped is the result of a command that skips entries.
 type Skipped struct {
-	// Entries is how many of its entries it has handled. The others need another command.
+	// Entries is how many of the command's index entries were handled. The remaining entries need another command.
 	Entries int
-	// Records is the number of records that it removed, by topic.
+	// Records is the number of records that the command removed, by topic.
 	Records map[topic.ID]int64
 }
 
-// skip removes the records of entries, and forgets the faults of others.
+// skip removes the records of the index entries that the command lists as unreadable. It clears the faults of those listed as readable.
 func (s *State) skip(c *controlpb.SkipCommand, r *Result) {
 	switch {
 	case !s.KnowsFaults():
@@ -155,16 +154,17 @@ func (s *State) skip(c *controlpb.SkipCommand, r *Result) {
 	}
 }
 
-// skipping is the work of one command.
+// skipping holds the progress of one Skip command.
 type skipping struct {
 	s       *State
 	share   string
-	windows int // changed
+	windows int // number of index ranges changed so far
 	records map[*topicEntry]int64
 	writers map[string]bool
 }
 
-// window skips the first entries of a list while they are close together, and returns how many it has handled.
+// window removes the records of the first index entries in names, as far as these lie within skipWindow entries of one partition. It
+// returns how many names it has handled.
 func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 	s := x.s
 	first, ok := s.named(names[0])
@@ -187,7 +187,7 @@ func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 		chosen[n.base], lastBlock = true, max(lastBlock, n.at.block)
 	}
 	var entries, gone []extent
-	from := -1 // entries from this index on are remnants that this command created
+	from := -1 // from this index on, entries has only replacements that this command created; -1: there are none
 	for c, e := range p.from(&s.index.blocks, p.start(first.at.block)) {
 		if c.block > lastBlock {
 			break
@@ -223,8 +223,8 @@ func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 	return handled
 }
 
-// join merges the next entry into an entry without records, and reports whether it could. Such entries count for no group's budget, so
-// few should be left.
+// join merges next into e, an index entry without records, and reports whether it could. Entries without records count against no group's
+// budget, so a skip should leave few of them.
 func (e *extent) join(next *extent) bool {
 	if e.marker().Kind != segment.NoMarker || next.marker().Kind != segment.NoMarker || e.epoch != next.epoch || int64(e.empty)+int64(next.empty) > math.MaxInt32 {
 		return false
@@ -233,7 +233,7 @@ func (e *extent) join(next *extent) bool {
 	return true
 }
 
-// event describes the command for the audit.
+// event returns the audit event for a Skip command.
 func (x *skipping) event(c *controlpb.SkipCommand) *controlpb.AuditEvent {
 	e := &controlpb.AuditEvent{Kind: AuditChange, Identity: c.GetIdentity(), Share: x.share}
 	var topics []string
@@ -255,10 +255,10 @@ func (x *skipping) event(c *controlpb.SkipCommand) *controlpb.AuditEvent {
 	return e
 }
 
-// forgetFaults clears the faults that agents reported for entries that an operator could read.
+// forgetFaults clears the reported faults of index entries that an operator was able to read.
 func (s *State) forgetFaults(share string, names []*controlpb.IndexEntry) {
 	readable := map[entryName]bool{}
-	quarantined := map[uint32][]extent{} // by the slot of the partition
+	quarantined := map[uint32][]extent{} // the readable entries that are in quarantine, by the slot of their partition
 	for _, name := range names {
 		n, ok := s.named(name)
 		if !ok || n.topic.topic.Share != share {

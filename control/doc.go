@@ -8,10 +8,11 @@
 // apply.go and commit.go. Two packages below internal hold the rest:
 //
 //   - access has grants, bindings, rights, users, ACLs, sharing, invitations and the audit. State embeds its Reader, so
-//     "go doc ./control/internal/access Reader" describes Allow and the other reads of access. The files access_* connect it.
+//     "go doc ./control/internal/access Reader" describes Allow and the other reads of access. The files access_* connect that
+//     package to the rest of the state.
 //   - base has what both packages need: the codec of snapshots, names, the clock, the schedule, limits and refusals.
 //
-// The files aliases_* export the names of both. docs/architecture/adding-state.md shows how to add a kind of state.
+// The files aliases_* re-export names of both packages. docs/architecture/adding-state.md shows how to add a kind of state.
 //
 // # Terms
 //
@@ -33,8 +34,8 @@
 // key, size and live bytes. An object without live bytes moves to the deletion queue.
 //
 // For each producer and partition, the state keeps the epoch, the last sequence number and the last five batches. The
-// batches are dropped after an idle day, and the rest once the id is idle in all partitions. When room is short, the
-// least recently used producer is evicted, but only after 15 idle minutes.
+// batches are dropped after an idle day. The epoch and sequence number are dropped once the id is idle in all partitions.
+// When room is short, the least recently used producer is evicted, but only after 15 idle minutes.
 //
 // Whatever can be derived is left out of snapshots, such as the usage of budgets and the schedule of what is due
 // (NextDue). Snapshot copies only page pointers (package cow) and marks the B-trees copy-on-write. An index entry takes

@@ -12,48 +12,54 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// An object is deleted only when no index entry refers to it. Until then it has remnants: bytes of entries that have expired, were merged
-// into another object or were deleted, and of batches that were never placed. People delete records to erase them. So the state notes which
-// topics have remnants in an object, and workers rewrite the object if one of these topics is trimmed or purged.
+// An object is deleted only when no index entry refers to it. Until then it may have remnants: bytes that no consumer can read. They come
+// from entries that have expired, were merged into another object or were deleted, and from batches that were never placed. People who
+// delete records want them erased from the bucket. So the state notes which topics have remnants in an object. Workers rewrite the object
+// if one of these topics is purged, or trimmed by DeleteRecords.
 
-// maxRemnants is how many topics are noted for an object. One with more is rewritten if any topic of its share is trimmed or purged.
+// maxRemnants is how many topics with unreadable bytes the state notes for one object. An object with more such topics is rewritten after a
+// DeleteRecords or a purge of any topic in its share.
 const maxRemnants = 32
 
 // erasureTable holds what is needed to remove deleted records from the bucket.
 type erasureTable struct {
-	remnants btree.Map[uint64, []remnant] // by remnantKey; snapshots share the slices: change no element
-	trims    btree.Map[string, trim]      // by deletedKey, of the topics that were ever trimmed
-	shares   btree.Map[uint16, trim]      // the same for remnants of any topic; at is also moved by a purge
+	remnants btree.Map[uint64, []remnant] // by remnantKey; snapshots share the slices, so never change an element
+	trims    btree.Map[string, trim]      // by deletedKey; has every topic that ever had a DeleteRecords
+	shares   btree.Map[uint16, trim]      // like trims, but by share, for remnants without a topic; a purge also sets trim.at
 
-	// left collects remnants during a command. Most objects lose all their entries in the same command, and need no note.
+	// left collects the unreadable bytes that one command leaves in objects. noteRemnants stores them at the end of the command, because most
+	// objects lose all their entries in the same command and need no note.
 	left []leftBytes
 }
 
 // remnant says that an object has bytes of a topic that no consumer can read.
 type remnant struct {
-	topic topic.ID // zero: any
-	since int64    // state time; for deleted records, that of their deletion
-	noted int64    // state time at which this object got the note. The wait counts from it, so a copy with deleted records waits again
+	topic topic.ID // zero: the bytes may belong to any topic of the share
+	since int64    // state time since which the bytes are unreadable; for deleted records, the time of their deletion
+	// noted is the state time at which this object got the note. The wait before a rewrite counts from noted, so a new copy of deleted records
+	// waits again.
+	noted int64
 }
 
-// trim holds state times of a topic's last DeleteRecords, and of the last time that an object with its deleted records became garbage.
+// trim holds two state times of a topic. at is the time of its last DeleteRecords. released is the last time that an object with its
+// deleted records became garbage.
 type trim struct{ at, released int64 }
 
 type leftBytes struct {
 	slot              uint32
-	session, sequence uint64 // of the object, because its slot may be given to another
+	session, sequence uint64 // identify the object, because its slot may be reused
 	topic             topic.ID
-	deleted           bool // by DeleteRecords
+	deleted           bool // DeleteRecords has removed the records
 }
 
 func remnantKey(share uint16, slot uint32) uint64 { return uint64(share)<<32 | uint64(slot) }
 
-// hasDeleted reports whether the bytes of an entry may include records before the log start. Retention alone leaves no such entry.
+// hasDeleted reports whether an index entry's bytes may include records before the log start. Retention alone never causes that.
 func (p *partition) hasDeleted(e *extent) bool {
 	return e.segment != cow.None && e.base < p.logStart && (e.end() <= p.logStart || p.cut < p.logStart)
 }
 
-// leave notes that the object in a slot has bytes of a topic that no consumer can read.
+// leave notes that the object in a slot of the segment table now has bytes of a topic that no consumer can read.
 func (s *State) leave(slot uint32, id topic.ID, deleted bool) {
 	if s.rules >= base.ErasureRules && slot != cow.None {
 		g := s.index.segments.at(slot)
@@ -61,7 +67,7 @@ func (s *State) leave(slot uint32, id topic.ID, deleted bool) {
 	}
 }
 
-// leaveHoles notes the batches of a commit that were not placed. They may be copies of records that are deleted later.
+// leaveHoles notes that a segment has bytes of batches that were not placed. Those batches may be copies of records that are deleted later.
 func (pl *placement) leaveHoles(rows []segment.Row, answers []segment.Answer) {
 	for i := range answers {
 		if a := &answers[i]; pl.placed && a.Verdict != segment.Placed {
@@ -71,7 +77,7 @@ func (pl *placement) leaveHoles(rows []segment.Row, answers []segment.Answer) {
 	}
 }
 
-// trimmed notes a DeleteRecords. Even if the log start stays, it asks to erase what retention has removed.
+// trimmed notes a DeleteRecords. Even if the log start doesn't move, that command asks to erase the records that retention has removed.
 func (s *State) trimmed(p *partition) {
 	if s.rules < base.ErasureRules {
 		return
@@ -85,13 +91,13 @@ func (s *State) trimmed(p *partition) {
 	}
 }
 
-// purged notes that a topic is gone for good.
+// purged notes that a topic is permanently deleted, so that workers erase its bytes.
 func (s *State) purged(t *topicEntry) {
 	s.erasure.trims.Delete(deletedKey(t.topic.ID))
 	s.askToErase(t.topic.Share)
 }
 
-// askToErase asks to erase the remnants of any topic that a share has so far.
+// askToErase requests a rewrite of the share's objects that now have unreadable bytes for which no single topic is noted.
 func (s *State) askToErase(name string) {
 	if share, known := s.names.IDs[name]; known && s.rules >= base.ErasureRules {
 		t, _ := s.erasure.shares.Get(share)
@@ -99,7 +105,7 @@ func (s *State) askToErase(name string) {
 	}
 }
 
-// noteRemnants ends a command.
+// noteRemnants runs at the end of each command. It stores which objects the command has left with unreadable bytes.
 func (s *State) noteRemnants() {
 	for _, l := range s.erasure.left {
 		r := remnant{topic: l.topic, since: s.clock.StateTime, noted: s.clock.StateTime}
@@ -112,7 +118,7 @@ func (s *State) noteRemnants() {
 		}
 		if g := s.index.segments.at(l.slot); g.used && g.session == l.session && g.sequence == l.sequence {
 			s.erasure.add(remnantKey(g.share, l.slot), r)
-			if s.goneForGood(l.topic) { // its entries are freed only after the purge
+			if s.goneForGood(l.topic) { // a purged topic's entries are freed only after the purge, so request the rewrite again
 				s.askToErase(s.names.ByID[g.share])
 			}
 		} else if trimmed {
@@ -142,7 +148,7 @@ func (et *erasureTable) add(key uint64, r remnant) {
 	et.remnants.Set(key, all)
 }
 
-// forget is called when an object becomes garbage.
+// forget drops the notes about an object's unreadable bytes when the object becomes garbage.
 func (et *erasureTable) forget(share uint16, slot uint32, now int64) {
 	all, _ := et.remnants.Delete(remnantKey(share, slot))
 	for _, r := range all {
@@ -154,14 +160,15 @@ func (et *erasureTable) forget(share uint16, slot uint32, now int64) {
 	}
 }
 
-// release notes that a remnant of a topic or a share is in the deletion queue from now on, if a trim has asked to erase it.
+// release notes that an object with unreadable bytes enters the deletion queue now. It does so only if a DeleteRecords or a purge has asked
+// to erase those bytes. id names their topic or share.
 func release[K string | uint16](trims *btree.Map[K, trim], id K, since, now int64) {
 	if t, trimmed := trims.Get(id); trimmed && since <= t.at {
 		trims.Set(id, trim{at: t.at, released: now})
 	}
 }
 
-// mustErase reports whether a remnant's topic was trimmed since, or is gone for good.
+// mustErase reports whether unreadable bytes must be erased: their topic had a DeleteRecords since they became unreadable, or was purged.
 func (s *State) mustErase(share uint16, r remnant) bool {
 	if r.topic == (topic.ID{}) {
 		t, asked := s.erasure.shares.Get(share)
@@ -181,16 +188,16 @@ func (s *State) goneForGood(id topic.ID) bool {
 	return !restorable
 }
 
-// Erasing returns how many objects may still have records that DeleteRecords has removed from a topic. It may count too many, but is 0
-// only if workers have deleted all that the state knows of. trimmed is false if there was no DeleteRecords.
+// Erasing returns how many objects may still have records that DeleteRecords has removed from a topic. It may count too many. It returns 0
+// only after workers have deleted all such objects that the state knows of. trimmed is false if there was no DeleteRecords.
 func (s *State) Erasing(id topic.ID, visited func(int)) (objects int64, trimmed bool) {
 	asked, trimmed := s.erasure.trims.Get(deletedKey(id))
 	t := s.topics.byID[id]
 	if !trimmed || t == nil {
 		return 0, false
 	}
-	// The state may change whenever visited is called. Deleted records move from tasks and the index to remnants, and from there to
-	// the deletion queue. So they are counted in this order.
+	// The state may change whenever visited is called. Deleted records move from running tasks and the index to erasureTable.remnants, and
+	// from there to the deletion queue. Counting in the same order misses no record that moves meanwhile.
 	share := s.names.IDs[t.topic.Share]
 	s.tasks.leases.Scan(func(_ uint64, l *lease) bool {
 		if compacts(l.kind) && l.share == share && l.since <= asked.at {

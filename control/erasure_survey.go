@@ -9,8 +9,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// erasures finds the index entries that keep deleted records of the share in the bucket. Each is a run of its own, so that retention
-// removes it at the same time as before.
+// erasures finds the share's index entries whose objects must be rewritten to erase deleted records. Each entry is rewritten without being
+// merged, so that retention removes it at the same time as before.
 func (v *survey) erasures(s *State, visited func(int)) {
 	due := v.dueForErasure(s, visited)
 	if len(due) == 0 {
@@ -40,7 +40,7 @@ func (v *survey) erasures(s *State, visited func(int)) {
 	}
 }
 
-// dueForErasure returns the slots of the objects to rewrite.
+// dueForErasure returns the slots of the objects that must be rewritten now to erase deleted records.
 func (v *survey) dueForErasure(s *State, visited func(int)) map[uint32]bool {
 	share, known := s.names.IDs[v.share]
 	if !known {

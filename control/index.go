@@ -16,23 +16,23 @@ import (
 // recordIndex maps the offsets of all partitions to bytes of segments.
 type recordIndex struct {
 	partitions    cow.List[partition, *partition]
-	purged        []uint32 // slots in partitions, of purged topics whose entries are not freed yet; oldest first
-	lastPartition uint64   // the last number given
+	purged        []uint32 // the slots of purged topics' partitions whose entries are not freed yet, oldest first
+	lastPartition uint64   // the last partition.number that was assigned
 	blocks        cow.Pool[entryCell]
 	segments      segmentTable
 	reports       btree.Map[string, report] // entries at which consumers are stuck, by reportKey
 
-	// Derived from the partitions.
+	// The next fields are derived from the partitions.
 	entries     int64
 	liveBytes   int64
-	undecided   int64 // partitions of open transactions that have records
-	abortedKept int64 // aborted transactions that readers must know of
+	undecided   int64 // for all open transactions, the number of partitions in which they have records
+	abortedKept int64 // number of aborted transactions that consumers must still learn of
 
-	// Shared with the other parts of the state.
+	// The other parts of the state use the same names, budgets and schedule.
 	names    *base.Names
 	budgets  *budgets
 	schedule *btree.BTreeG[base.Timer]
-	// retentionOf returns the limits by age and size that apply to a topic. A negative one is no limit.
+	// retentionOf returns a topic's retention limits by age and by size. A negative value means no limit.
 	retentionOf func(*topic.Topic) (ms, bytes int64)
 }
 
@@ -42,50 +42,50 @@ type recordIndex struct {
 // The index keeps entries packed (index_blocks.go), and its readers get copies.
 type extent struct {
 	base      int64  // first offset of the range
-	maxTime   int64  // greatest timestamp of the records, or noTime; of a marker: see markerOf
+	maxTime   int64  // greatest timestamp of the records, or noTime; a marker keeps its producer id here, see markerOf
 	committed int64  // state time of the latest commit in the range, from which retention counts
 	segment   uint32 // slot in the segment table, or cow.None
 	position  uint32
 	length    uint32
 	records   uint32
-	empty     uint32 // offsets of the range that have no record
+	empty     uint32 // number of offsets in the range that have no record
 	epoch     uint32 // leader epoch of the records
 }
 
-// noTime is the greatest timestamp of no records. No search by time finds it.
+// noTime is the maxTime of an index entry without records. No search by time finds such an entry.
 const noTime = math.MinInt64
 
-// end returns the offset after the range.
+// end returns the offset after the entry's last offset.
 func (e *extent) end() int64 { return e.base + int64(e.records) + int64(e.empty) }
 
-// partition is the log of a partition. Its entries are in blocks of the shared pool. They cover its offsets
-// without holes (I1). They are appended at the end and removed at the front, so a snapshot copies no entries.
-// Compaction replaces entries by writing new blocks.
+// partition is the log of a partition. Its index entries are in blocks from a pool that all partitions share. The entries cover every
+// offset (I1). They are appended at the end and removed at the front, so a snapshot copies no entries. Compaction replaces entries by
+// writing new blocks.
 type partition struct {
 	links    cow.Links
 	topic    topic.ID
 	index    int32
-	number   uint64 // never reused, unlike the slot in recordIndex.partitions
-	logStart int64  // never decreases; it may be inside an entry or after it, until a tick removes the entry
-	cut      int64  // the entry that has this offset has no records before it; see erasure.go
+	number   uint64 // identifies the partition; never reused, unlike its slot in recordIndex.partitions
+	logStart int64  // never decreases; may be inside the first entry, or past it until retention removes that entry
+	cut      int64  // a compaction has erased the records before this offset from the entry that covers it; see erasure.go
 	end      int64
-	bytes    int64 // of all entries
+	bytes    int64 // total size of the records of all entries
 	entries  int
 
-	head         int          // removed entries of the first block
-	full         []entryBlock // no longer appended to; snapshots share this slice: change no element
-	tail         entryBlock   // being filled; it may have no entries
-	lastProducer uint32       // slot in the producer table where the next batch's producer probably is; only a hint, and in no snapshot
+	head         int          // number of entries that were removed from the front of the first block
+	full         []entryBlock // blocks that get no more entries; snapshots share this slice, so never change an element
+	tail         entryBlock   // the block that is being filled; it may have no entries
+	lastProducer uint32       // a hint: the slot in the producer table of the last batch's producer; not in snapshots
 	keys         latestKeys
-	quarantined  []int64 // first offsets of the entries in quarantine, in order; snapshots share this slice: change no element
+	quarantined  []int64 // first offsets of the quarantined entries, sorted; snapshots share this slice, so never change an element
 
-	transactions *partitionTransactions // nil: none
+	transactions *partitionTransactions // nil if the partition has no transactions to track
 }
 
 // Chain implements cow.List.
 func (p *partition) Chain() *cow.Links { return &p.links }
 
-// blocks returns the number of blocks.
+// blocks returns how many blocks of index entries the partition has.
 func (p *partition) blocks() int {
 	if p.tail.n == 0 {
 		return len(p.full)
@@ -100,10 +100,10 @@ func (p *partition) block(i int) *entryBlock {
 	return &p.tail
 }
 
-// cursor points to an entry of a partition: a block, and a place in it.
+// cursor points to an index entry of a partition: it has the number of a block, and a position in that block.
 type cursor struct{ block, at int }
 
-// start points to the first entry of a block that is not removed.
+// start returns a cursor to a block's first entry, not counting removed entries.
 func (p *partition) start(block int) cursor {
 	if block == 0 {
 		return cursor{0, p.head}
@@ -116,10 +116,10 @@ func (p *partition) entry(r blockReader, c cursor) (e extent) {
 	return e
 }
 
-// first returns the oldest entry. There must be one.
+// first returns the oldest index entry. The partition must have at least one entry.
 func (p *partition) first(r blockReader) extent { return p.entry(r, p.start(0)) }
 
-// from yields the entries from a cursor on.
+// from yields the partition's index entries, starting at a cursor.
 func (p *partition) from(r blockReader, c cursor) iter.Seq2[cursor, extent] {
 	return func(yield func(cursor, extent) bool) {
 		var e extent
@@ -133,10 +133,10 @@ func (p *partition) from(r blockReader, c cursor) iter.Seq2[cursor, extent] {
 	}
 }
 
-// all yields all entries, oldest first.
+// all yields all index entries of the partition, oldest first.
 func (p *partition) all(r blockReader) iter.Seq2[cursor, extent] { return p.from(r, p.start(0)) }
 
-// find points to the entry whose range has the offset, which must be in [logStart, end).
+// find returns a cursor to the index entry that covers an offset. The offset must be in [logStart, end).
 func (p *partition) find(r blockReader, offset int64) cursor {
 	c := p.start(sort.Search(p.blocks(), func(i int) bool { return p.block(i).base > offset }) - 1)
 	b := p.block(c.block).open(r)
@@ -144,7 +144,7 @@ func (p *partition) find(r blockReader, offset int64) cursor {
 	return c
 }
 
-// append adds an entry at the end.
+// append adds an index entry at the end of a partition.
 func (s *State) append(p *partition, e extent) {
 	if p.tail.add(&s.index.blocks, &e); p.tail.n == cow.BlockLen {
 		p.full, p.tail = append(p.full, p.tail), entryBlock{}
@@ -153,7 +153,7 @@ func (s *State) append(p *partition, e extent) {
 	s.countEntry(p, &e, 1)
 }
 
-// countEntry adds (sign 1) or subtracts (sign -1) an entry. A segment without entries is queued for deletion.
+// countEntry adds an index entry to all counts (sign 1), or subtracts it (sign -1). It queues a segment without entries for deletion.
 func (s *State) countEntry(p *partition, e *extent, sign int64) {
 	p.entries += int(sign)
 	p.bytes += sign * int64(e.length)
@@ -170,7 +170,7 @@ func (s *State) countEntry(p *partition, e *extent, sign int64) {
 	}
 }
 
-// dropFirst removes the oldest entry.
+// dropFirst removes a partition's oldest index entry.
 func (s *State) dropFirst(p *partition) {
 	e := p.first(&s.index.blocks)
 	p.head++
@@ -186,17 +186,17 @@ func (s *State) dropFirst(p *partition) {
 	s.countEntry(p, &e, -1)
 }
 
-// replace substitutes other entries for the n entries that start at a cursor. It writes new blocks, because snapshots
-// may read the old ones.
+// replace replaces n index entries, starting at the cursor from, with the entries in by. It writes new blocks, because snapshots may read
+// the old blocks.
 func (s *State) replace(p *partition, from cursor, n int, by ...extent) {
 	first, last := from.block, from.block
-	size := int(p.block(first).n) - p.start(first).at // entries in the blocks from first to last
+	size := int(p.block(first).n) - p.start(first).at // number of entries in blocks first to last
 	for left := n - int(p.block(first).n) + from.at; left > 0; left -= int(p.block(last).n) {
 		last++
 		size += int(p.block(last).n)
 	}
 	if first > 0 {
-		// Join the block with the one before, so that compaction does not leave many blocks with few entries.
+		// Join the block with the previous block, so that compaction does not leave many blocks with few entries.
 		if before := int(p.block(first-1).n) - p.start(first-1).at; before+size-n+len(by) <= cow.BlockLen {
 			first--
 		}
@@ -222,7 +222,7 @@ func (s *State) replace(p *partition, from cursor, n int, by ...extent) {
 	s.index.rewriteBlocks(p, first, last, entries)
 }
 
-// rewriteBlocks replaces the blocks from first to last with new ones with these entries.
+// rewriteBlocks replaces a partition's blocks first to last with new blocks that hold the given entries.
 func (ix *recordIndex) rewriteBlocks(p *partition, first, last int, entries []extent) {
 	full := slices.Clone(p.full[:first])
 	for part := range slices.Chunk(entries, cow.BlockLen) {

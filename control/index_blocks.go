@@ -2,49 +2,50 @@ package control
 
 import "github.com/isthmusdata/isthmus/control/internal/cow"
 
-// The index is what limits a cluster, so its entries are packed. Neighbours in a partition differ little: each begins where the last
-// one ends (I1), and they have the same epoch and similar times. A narrow block keeps what they share once, and 24 bytes for each.
+// The size of the index limits a cluster, so index entries are packed into blocks. Neighbouring entries of a partition differ little: each
+// begins where the previous entry ends (I1), and they have the same epoch and similar times. A narrow block stores the common values once,
+// and a cell of 24 bytes for each entry.
 //
-// An entry that can't be told that way makes its block wide, with all 48 bytes for each entry. Beginning a new block instead would let
-// a producer with wild timestamps spend a block on every entry. Both kinds take their cells from one pool, so either reuses what the
-// other has freed. No decision and no snapshot depends on the kind.
+// An entry that doesn't fit that form makes its block wide, with two cells (48 bytes) for each entry. Beginning a new block instead would
+// let a producer with erratic timestamps use up a block for every entry. Narrow and wide blocks take their cells from one pool, so each
+// kind reuses what the other has freed. No decision and no snapshot depends on the kind of a block.
 
-// entryCell is the unit of the pool. It has no pointers, so the garbage collector skips it.
+// entryCell holds a packed index entry, or half of one in a wide block. It has no pointers, so Go's garbage collector skips it.
 type entryCell [6]uint32
 
-// The parts of a cell in a narrow block.
+// The positions of an index entry's fields in its entryCell, in a narrow block.
 const (
-	cellEnd       = iota // from the block's base. All offsets have a record if the entry has a segment, and else none
-	cellSegment          // as in the entry
-	cellPosition         // as in the entry
-	cellLength           // without a segment: the upper half of maxTime, which a marker needs whole
-	cellTime             // maxTime, from the block's time. Without a segment: its lower half
-	cellCommitted        // from the block's
+	cellEnd       = iota // the entry's end, relative to the block's base. With a segment, every offset has a record; without, none has
+	cellSegment          // extent.segment, unchanged
+	cellPosition         // extent.position, unchanged
+	cellLength           // extent.length. Without a segment: the upper half of maxTime, because a marker needs all 64 bits
+	cellTime             // maxTime, relative to the block's time. Without a segment: the lower half of maxTime
+	cellCommitted        // extent.committed, relative to the block's committed
 )
 
-// entryBlock is up to cow.BlockLen entries of a partition. The zero value has none, and owns no cells.
+// entryBlock holds up to cow.BlockLen index entries of a partition. The zero value has no entries, and owns no memory in the pool.
 type entryBlock struct {
-	cells, more uint32 // in the pool; only a wide block has more
-	n           int16  // entries, removed ones included
+	cells, more uint32 // ids of the block's arrays of cells in the pool; only a wide block has the second array
+	n           int16  // number of entries, including removed entries
 	wide        bool
-	timed       bool // time is set
+	timed       bool // the field time is set
 
-	// Of the first entry. time is the maxTime of the first one with a segment.
+	// epoch, base and committed are those of the block's first entry. time is the maxTime of the first entry that has a segment.
 	epoch                 uint32
 	base, committed, time int64
 
-	maxTime int64 // the greatest of the block; lets a search by time skip the block
+	maxTime int64 // the greatest timestamp in the block; lets a search by time skip the block
 }
 
-// blockReader reads cells from the pool or from a snapshot of it.
+// blockReader reads packed index entries from the pool of blocks, or from a snapshot of that pool.
 type blockReader interface {
 	Block(id uint32) *cow.Block[entryCell]
 }
 
-// openBlock is a block with its cells.
+// openBlock is an entryBlock together with pointers to its packed entries.
 type openBlock struct {
 	*entryBlock
-	first, second *cow.Block[entryCell] // second is nil in a narrow block
+	first, second *cow.Block[entryCell] // second is nil unless the block is wide
 }
 
 func (b *entryBlock) open(r blockReader) openBlock {
@@ -54,7 +55,7 @@ func (b *entryBlock) open(r blockReader) openBlock {
 	return openBlock{b, r.Block(b.cells), nil}
 }
 
-// baseOf returns the first offset of an entry.
+// baseOf returns the first offset of the block's entry i.
 func (b openBlock) baseOf(i int) int64 {
 	switch {
 	case b.second != nil:
@@ -65,7 +66,7 @@ func (b openBlock) baseOf(i int) int64 {
 	return b.base + int64(b.first[i-1][cellEnd])
 }
 
-// read unpacks an entry.
+// read unpacks the block's entry i into e.
 func (b openBlock) read(i int, e *extent) {
 	c := &b.first[i]
 	e.base = b.baseOf(i)
@@ -84,7 +85,7 @@ func (b openBlock) read(i int, e *extent) {
 	}
 }
 
-// writeNarrow packs an entry, and reports whether it reads back the same.
+// writeNarrow packs an index entry into one cell. It reports whether the entry fits, that is, whether unpacking gives the same entry.
 func (b openBlock) writeNarrow(i int, e *extent) bool {
 	c := &b.first[i]
 	c[cellEnd], c[cellSegment], c[cellPosition] = uint32(e.end()-b.base), e.segment, e.position
@@ -110,8 +111,8 @@ func halves(v int64) (upper, lower uint32) { return uint32(v >> 32), uint32(v) }
 
 func joinHalves(upper, lower uint32) int64 { return int64(upper)<<32 | int64(lower) }
 
-// add appends an entry to a block that isn't full. It may write while a snapshot is in use, because a snapshot has its own copy of the
-// entryBlock, and never reads beyond its end.
+// add appends an index entry to a block that isn't full. It may write while a snapshot is in use, because a snapshot has its own copy of
+// the entryBlock, and reads only as many entries as that copy counts.
 func (b *entryBlock) add(pool *cow.Pool[entryCell], e *extent) {
 	if b.n == 0 {
 		*b = entryBlock{cells: pool.Alloc(), epoch: e.epoch, base: e.base, committed: e.committed, maxTime: noTime}
@@ -129,7 +130,7 @@ func (b *entryBlock) add(pool *cow.Pool[entryCell], e *extent) {
 	b.maxTime = max(b.maxTime, e.latest())
 }
 
-// widen moves the entries to new cells, because snapshots may read the old ones.
+// widen converts a block to two cells for each entry. It moves the entries to new cells, because snapshots may read the old cells.
 func (b *entryBlock) widen(pool *cow.Pool[entryCell]) {
 	narrow := *b
 	b.cells, b.more, b.wide = pool.Alloc(), pool.Alloc(), true

@@ -6,8 +6,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Expiring counts the records that a retention would remove from a topic at the time now, whatever the topic's configs are. It follows
-// the rule of nextRetention, and gives up after most index entries. It calls visited as paced.Read describes.
+// Expiring counts the records that the given retention limit would remove from a topic at the time now, ignoring the topic's own configs.
+// It follows the rule of nextRetention. The parameter most limits how many index entries it counts: beyond that, it gives up. It calls
+// visited as paced.Read describes.
 func (s *State) Expiring(t *topic.Topic, limit *controlpb.Retention, now int64, most int, visited func(int)) *controlpb.Expiring {
 	var reader entryReader
 	count := &controlpb.Expiring{}
@@ -26,7 +27,8 @@ func (s *State) Expiring(t *topic.Topic, limit *controlpb.Retention, now int64, 
 			}
 			count.Records += min(int64(e.records), e.end()-reader.p.logStart)
 		}
-		visited(base.EachPart) // the reader doesn't report a part that the loop has left
+		// entryReader doesn't call visited for the entries that it had read when the loop above stopped.
+		visited(base.EachPart)
 	}
 	count.Complete = true
 	return count

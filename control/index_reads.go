@@ -22,7 +22,7 @@ func (s *State) Ends(p topic.Partition) (logStart, highWatermark topic.Offset, o
 	return topic.Offset(x.logStart), topic.Offset(x.end), true
 }
 
-// Changed returns an event with the current ends of a partition.
+// Changed returns an event with a partition's current log start offset and end offsets.
 func (s *State) Changed(p topic.Partition) (e segment.Event, ok bool) {
 	x, ok := s.partition(p)
 	switch {
@@ -46,13 +46,12 @@ func (s *State) StoredBytes(p topic.Partition) (bytes int64, ok bool) {
 // MaxPlanLocations is the maximum number of locations in a plan. The caller asks again for more.
 const MaxPlanLocations = 4096
 
-// Plan returns the locations of the records from offset on. It stops after the location that reaches
-// maxBytes.
+// Plan returns the locations of a partition's records, starting at offset. It stops as soon as the locations add up to maxBytes.
 func (s *State) Plan(p topic.Partition, offset topic.Offset, maxBytes int64) segment.PartitionPlan {
 	return s.PlanSome(p, offset, maxBytes, MaxPlanLocations)
 }
 
-// PlanSome is Plan with a limit on the number of locations. It returns at least one if there are any.
+// PlanSome is like Plan, but also limits the number of locations. It returns at least one location if there is any.
 func (s *State) PlanSome(p topic.Partition, offset topic.Offset, maxBytes int64, most int) segment.PartitionPlan {
 	x, ok := s.partition(p)
 	if !ok {
@@ -67,7 +66,7 @@ func (s *State) PlanSome(p topic.Partition, offset topic.Offset, maxBytes int64,
 	if int64(offset) < x.logStart || int64(offset) >= x.end {
 		return plan
 	}
-	// Reading the entries twice is faster than a slice of locations that grows.
+	// Count the entries first. Reading them twice is faster than growing a slice of locations.
 	from, n, bytes := x.find(&s.index.blocks, int64(offset)), 0, int64(0)
 	for _, e := range x.from(&s.index.blocks, from) {
 		if n, bytes = n+1, bytes+int64(e.length); bytes >= maxBytes || n >= min(most, MaxPlanLocations) {
@@ -80,15 +79,15 @@ func (s *State) PlanSome(p topic.Partition, offset topic.Offset, maxBytes int64,
 			break
 		}
 	}
-	// Not only those from offset on: agents keep the plan for other readers.
+	// Include aborted transactions before offset too, because agents keep the plan for other consumers.
 	plan.Aborted = x.abortedIn(int64(plan.Locations[0].Base), min(int64(plan.Locations[len(plan.Locations)-1].End()), x.stable()), s.clock.StateTime, s.limits.DeletionDelay)
 	return plan
 }
 
-// FindOffset finds an offset by time or by special timestamp. For a time it returns the first offset of the first entry that
-// has a record at or after it, or the log start if that is later. That offset is never too high; the caller finds the exact
-// record in the location In. All such records of the entry may have been deleted. Then the caller asks again, starting at the
-// end of the entry.
+// FindOffset finds an offset by time or by special timestamp. For a time, it finds the first index entry with a record at or after that
+// time. It returns that entry's first offset, or the log start if that is later. So the offset is never too high, and the caller finds the
+// exact record in the location OffsetFound.In. If all matching records of the entry have been deleted, the caller asks again, starting at
+// the end of the entry.
 func (s *State) FindOffset(q segment.OffsetQuery) segment.OffsetFound {
 	x, ok := s.partition(q.Partition)
 	found := segment.OffsetFound{Offset: topic.NoOffset, Timestamp: -1}
@@ -131,14 +130,14 @@ func (s *State) FindOffset(q segment.OffsetQuery) segment.OffsetFound {
 	return found
 }
 
-// EndOfEpoch returns where a leader epoch ended in a partition: the first offset of a later epoch, or the end of the
-// log. found is the greatest epoch up to the given one that has offsets.
+// EndOfEpoch returns where a leader epoch ended in a partition: the first offset of a later epoch, or the end of the log. found is the
+// greatest epoch that has offsets and is not above the given epoch. If there is none, found is the given epoch.
 func (s *State) EndOfEpoch(at topic.Partition, epoch uint32) (found uint32, end topic.Offset, ok bool) {
 	p, ok := s.partition(at)
 	switch {
 	case !ok:
 		return 0, 0, false
-	case p == nil: // the records of the internal topic are made anew for each reader
+	case p == nil: // __consumer_offsets has no index entries: its records are generated for each reader
 		return epoch, topic.Offset(s.groups.nextRecord), true
 	}
 	found, end = epoch, topic.Offset(p.end)
@@ -165,14 +164,14 @@ func (s *State) EachSegment(f func(o segment.Object, size uint32) bool) {
 	}
 }
 
-// entryReader reads the index entries of a partition. It calls visited between two parts, so an entry and its segment exist
-// while the entry is in use.
+// entryReader reads the index entries of a partition in parts. It calls visited, which may unlock the state, only between two parts. So an
+// entry and its segment still exist while the caller uses the entry.
 type entryReader struct {
 	part [base.EachPart]extent
-	p    *partition // that has the entry
+	p    *partition // the partition of the current entry
 }
 
-// from yields the entries from an offset or the log start on.
+// from yields a partition's index entries, starting at the offset next, or at the log start if that is later.
 func (r *entryReader) from(s *State, at topic.Partition, next int64, visited func(int)) iter.Seq[*extent] {
 	return func(yield func(*extent) bool) {
 		for {

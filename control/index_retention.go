@@ -8,14 +8,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Retention removes whole entries from the front of a partition and raises its log start offset. It also removes
-// those before a log start offset that DeleteRecords has raised.
+// Retention removes whole index entries from the front of a partition, and raises its log start offset. Retention also removes the entries
+// before a log start offset that DeleteRecords has raised.
 //
-// Retention by time uses the time of the commit, not the timestamps of records. Retention by size counts
-// stored bytes and keeps at least retention.bytes: like Kafka, it removes an entry only if the rest is
-// still that large.
+// Retention by time uses the time of the commit, not the timestamps of records. Retention by size counts stored bytes and keeps at least
+// retention.bytes: like Kafka, it removes an entry only if the rest is still that large.
 
-// nextRetention returns when to remove the oldest entry: 0 for now, or never.
+// nextRetention returns the state time at which to remove a partition's oldest index entry. 0 means now, and base.Never means never.
 func (ix *recordIndex) nextRetention(p *partition, t *topicEntry) int64 {
 	if p.entries == 0 {
 		return base.Never
@@ -34,8 +33,8 @@ func (ix *recordIndex) nextRetention(p *partition, t *topicEntry) int64 {
 	return first.committed + ms
 }
 
-// retentionOf implements recordIndex.retentionOf. A mirror leaves retention to its source, whose log start it follows: the configs that
-// it has copied may be out of date.
+// retentionOf returns a topic's retention limits by age and by size, for recordIndex.retentionOf. A mirror follows the log start of its
+// source instead of applying the configs that it has copied, because those configs may be out of date.
 func (s *State) retentionOf(t *topic.Topic) (ms, bytes int64) {
 	switch m := s.mirrors.of(t.ID); {
 	case !t.Config.Cleanup.Expires():
@@ -46,7 +45,7 @@ func (s *State) retentionOf(t *topic.Topic) (ms, bytes int64) {
 	return t.Config.RetentionMs, t.Config.RetentionBytes
 }
 
-// scheduleRetention schedules the partition's next retention.
+// scheduleRetention schedules the next removal of expired index entries from a partition.
 func (ix *recordIndex) scheduleRetention(slot uint32, t *topicEntry) {
 	p := ix.partitions.At(slot)
 	at := ix.nextRetention(p, t)
@@ -61,8 +60,8 @@ func (ix *recordIndex) scheduleRetention(slot uint32, t *topicEntry) {
 	}
 }
 
-// retentionTimer is the timer of the partition that is due first. The schedule holds no other timer of the topic, so changing or deleting a
-// topic with many partitions is fast.
+// retentionTimer returns a topic's timer, which belongs to the partition whose retention is due first. The schedule holds no other timer of
+// the topic, so changing or deleting a topic with many partitions is fast.
 func (ix *recordIndex) retentionTimer(t *topicEntry) base.Timer {
 	index, at := t.retention.earliest()
 	if at == base.Never {
@@ -78,7 +77,7 @@ func (ix *recordIndex) scheduleTopic(t *topicEntry) {
 	}
 }
 
-// retain removes up to work expired entries of a partition. It returns how many steps it took.
+// retain removes expired index entries of a partition, at most as many as the parameter work. It returns how many steps it took.
 func (s *State) retain(slot uint32, work int, r *Result) (done int) {
 	p := s.index.partitions.Mut(slot)
 	t := s.topics.byID[p.topic]
@@ -101,8 +100,7 @@ func (s *State) retain(slot uint32, work int, r *Result) (done int) {
 	return max(done, 1)
 }
 
-// freeDeleted removes up to work entries of the partition that was deleted first. It returns how many steps
-// it took.
+// freeDeleted removes index entries of the oldest purged partition, at most as many as the parameter work. It returns the steps it took.
 func (s *State) freeDeleted(work int) (done int) {
 	slot := s.index.purged[0]
 	p := s.index.partitions.Mut(slot)

@@ -8,8 +8,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// later yields the entries from the log start on, and leaves out blocks whose greatest timestamp is below least, which may rise
-// meanwhile. Timestamps may be out of order, so it checks the blocks one by one; there are 64 entries in each.
+// later yields the index entries, starting at the log start. It skips blocks whose greatest timestamp is below *least, which the caller may
+// raise between two entries. Timestamps may be out of order, so it checks the blocks one by one. Each block has up to 64 entries.
 func (p *partition) later(r blockReader, least *int64) iter.Seq[extent] {
 	return func(yield func(extent) bool) {
 		if p.entries == 0 || p.logStart >= p.end {
@@ -23,7 +23,7 @@ func (p *partition) later(r blockReader, least *int64) iter.Seq[extent] {
 			}
 			at := 0
 			if i == first.block {
-				at = first.at // the greatest timestamp may be that of an entry before it
+				at = first.at // skip entries before the log start, although the block's greatest timestamp may come from them
 			}
 			var e extent
 			for entries := b.open(r); at < int(b.n); at++ {
@@ -35,7 +35,7 @@ func (p *partition) later(r blockReader, least *int64) iter.Seq[extent] {
 	}
 }
 
-// byTime returns the first entry from the log start on whose greatest timestamp is at least ts.
+// byTime returns the first index entry whose greatest timestamp is at least ts. It ignores entries before the log start.
 func (p *partition) byTime(r blockReader, ts int64) (extent, bool) {
 	for e := range p.later(r, &ts) {
 		if e.latest() >= ts {
@@ -45,9 +45,9 @@ func (p *partition) byTime(r blockReader, ts int64) (extent, bool) {
 	return extent{}, false
 }
 
-// latest returns the first entry with the greatest timestamp.
+// latest returns the index entry with the partition's greatest timestamp. If several entries have it, latest returns the first.
 func (p *partition) latest(r blockReader) (found extent, some bool) {
-	// Most logs are sorted by time. So it finds the block first, and reads the entries of only a few blocks.
+	// Most logs are sorted by time. So find the greatest timestamp of the blocks first, and then read the entries of only a few blocks.
 	least := int64(noTime + 1)
 	if p.entries > 0 && p.logStart < p.end {
 		for i := p.find(r, max(p.logStart, p.first(r).base)).block + 1; i < p.blocks(); i++ {
@@ -62,7 +62,7 @@ func (p *partition) latest(r blockReader) (found extent, some bool) {
 	return found, some
 }
 
-// location converts an entry to the form that agents read.
+// location converts an index entry to the form that agents read.
 func (ix *recordIndex) location(p *partition, e *extent) segment.Location {
 	l := segment.Location{
 		Partition:    topic.Partition{Topic: p.topic, Index: p.index},
@@ -80,7 +80,7 @@ func (ix *recordIndex) location(p *partition, e *extent) segment.Location {
 	} else if l.Marker = e.marker(); l.Marker.Kind != segment.NoMarker {
 		l.Position, l.MaxTimestamp = 0, e.committed
 	} else {
-		l.Position = 0 // see gapPayer
+		l.Position = 0 // a mirror's gap keeps a group's name id in its position, see gapPayer
 	}
 	return l
 }

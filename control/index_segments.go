@@ -7,22 +7,22 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// segmentEntry is a stored object. Index entries refer to it by its slot.
+// segmentEntry describes a stored object. Index entries refer to it by its slot in the segment table.
 type segmentEntry struct {
 	nonce       segment.Nonce
-	share       uint16 // share and group are name ids
+	share       uint16 // share and group are the ids of their names in base.Names
 	group       uint16
 	incarnation uint32
 	size        uint32
-	next        uint32 // the next free slot, if this one is free
+	next        uint32 // in a free slot: the next free slot
 	used        bool
-	damaged     bool // quarantined as a whole, see recordIndex.isQuarantined
+	damaged     bool // all entries of the segment are quarantined, see recordIndex.isQuarantined
 	session     uint64
 	sequence    uint64
 	live        int64 // bytes that index entries refer to; at 0 the slot is freed
 }
 
-// compacted reports whether the object is the output of a task.
+// compacted reports whether a worker has written the object in a compaction.
 func (g *segmentEntry) compacted() bool { return g.sequence > firstTask }
 
 // segmentTable holds the stored objects by slot. It reuses the slot that was freed last. Snapshots contain
@@ -33,16 +33,16 @@ type segmentTable struct {
 	used int
 
 	usage  []shareUsage   // by the name id of the share; derived from the entries
-	damage map[uint32]int // how many index entries with damage a segment has, by slot; derived from the partitions
+	damage map[uint32]int // by slot, the number of damaged index entries of a segment; derived from the partitions
 
-	findings btree.Map[uint32, finding] // by slot
-	faults   map[faultKey]int64         // numbers of objects; derived
+	findings btree.Map[uint32, finding] // the faults that workers have found, by the object's slot
+	faults   map[faultKey]int64         // how many objects have each kind of fault; derived, so not in snapshots
 }
 
 // shareUsage is how much is stored in a share. damaged counts the objects in which a compaction has found damage.
 type shareUsage struct{ bytes, objects, damaged int64 }
 
-// count adds (sign 1) or subtracts (sign -1) an object.
+// count adds an object to its share's usage (sign 1), or subtracts it (sign -1).
 func (t *segmentTable) count(g *segmentEntry, sign int64) {
 	for int(g.share) >= len(t.usage) {
 		t.usage = append(t.usage, shareUsage{})
@@ -54,7 +54,7 @@ func (t *segmentTable) count(g *segmentEntry, sign int64) {
 	}
 }
 
-// countDamage adds (sign 1) or subtracts (sign -1) an index entry with damage.
+// countDamage counts one more (sign 1) or one fewer (sign -1) damaged index entry in a segment.
 func (t *segmentTable) countDamage(slot uint32, sign int) {
 	if t.damage == nil {
 		t.damage = map[uint32]int{}
@@ -69,7 +69,7 @@ func (t *segmentTable) countDamage(slot uint32, sign int) {
 	}
 }
 
-// countDamaged adds (sign 1) or subtracts (sign -1) an object with damage.
+// countDamaged counts one more (sign 1) or one fewer (sign -1) damaged object in a share.
 func (t *segmentTable) countDamaged(g *segmentEntry, sign int64) {
 	t.usage[g.share].damaged += sign
 	t.countFault(g, finding{fault: segment.Damaged}, sign)
@@ -114,8 +114,7 @@ func (ix *recordIndex) object(g *segmentEntry) segment.Object {
 	}
 }
 
-// changeLive adds or subtracts the bytes of an index entry. When the last entry of a segment is removed, the segment is queued
-// for deletion.
+// changeLive changes how many bytes of a segment the index refers to. When no such bytes are left, it queues the segment for deletion.
 func (s *State) changeLive(slot uint32, bytes int64) {
 	g := s.index.segments.slab.Mut(slot)
 	g.live += bytes

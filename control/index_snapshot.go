@@ -54,8 +54,8 @@ func (sn *Snapshot) writeSegments(e *base.Encoder) {
 	})
 }
 
-// readSegments returns when each segment was committed, if the snapshot is of a version before 5. Later ones
-// have this time in the index entries.
+// readSegments reads the segment table and the deletion queue. For a snapshot before version 5, it returns when each segment was committed.
+// Later snapshots have that time in the index entries.
 func (s *State) readSegments(d *base.Decoder) (committed []int64) {
 	n := d.Count("segments")
 	s.index.segments.free = readSlot(d, n)
@@ -108,7 +108,7 @@ func (s *State) readSegments(d *base.Decoder) (committed []int64) {
 	return committed
 }
 
-// checkFree checks that the list of free slots contains only free ones, each once.
+// checkFree checks that the segment table's free list contains every free slot exactly once, and no used slot.
 func (ix *recordIndex) checkFree(d *base.Decoder) {
 	steps := 0
 	for slot := ix.segments.free; d.Err == nil && slot != cow.None; slot = ix.segments.at(slot).next {
@@ -121,7 +121,7 @@ func (ix *recordIndex) checkFree(d *base.Decoder) {
 	}
 }
 
-// readSlot reads the slot of one of n segments, or cow.None.
+// readSlot reads a slot number of a segment table with n slots. The number may also be cow.None.
 func readSlot(d *base.Decoder, n int) uint32 {
 	v := d.Uint32("segment")
 	if v != cow.None && int64(v) >= int64(n) {
@@ -131,16 +131,16 @@ func readSlot(d *base.Decoder, n int) uint32 {
 	return v
 }
 
-// Bits of an entry's first number, below its number of records.
+// In a snapshot, an index entry begins with a number: these flags are its low bits, and the number of records is in the bits above.
 const (
 	entryHasEmpty = 1 << iota // the number of offsets without a record follows
-	entryNewEpoch             // the epoch differs from that of the entry before, and follows
-	entryIsMarker             // it is the end of a transaction or a mirror's gap, and its other fields follow
+	entryNewEpoch             // the epoch follows, because it differs from the previous entry's epoch
+	entryIsMarker             // the entry is a transaction's marker or a mirror's gap; its position and maxTime follow
 	entryBits     = iota
 )
 
-// writePartition does not write the first offset of each entry. It follows from the entries before, because
-// they cover all offsets.
+// writePartition writes a partition to a snapshot. It leaves out the first offset of each index entry, because each entry begins where the
+// previous entry ends.
 func (sn *Snapshot) writePartition(e *base.Encoder, p *partition) {
 	e.Uint(p.number)
 	e.Int(p.logStart)
@@ -250,7 +250,7 @@ func (r *topicReader) entry(before *extent) (e extent) {
 	}
 	width := entryBits
 	if d.Version < 8 {
-		width-- // there were no markers
+		width-- // snapshots before version 8 have no bit entryIsMarker
 	}
 	bits := d.UpTo(math.MaxUint32<<width|1<<width-1, "records")
 	e.records = uint32(bits >> width)
@@ -276,7 +276,7 @@ func (r *topicReader) entry(before *extent) (e extent) {
 	return e
 }
 
-// place reads in which segment an entry is, and its greatest timestamp.
+// place reads the segment and the greatest timestamp of an index entry. Both are stored as differences from the values in before.
 func (r *topicReader) place(e, before *extent) {
 	d := r.d
 	slot, at := int64(before.segment)+d.Int(), before.maxTime+d.Int()
