@@ -39,10 +39,15 @@ func (s *Reader) AccessFile() (hash string, issued int64, faults []string) {
 
 // names reports whether any entry refers to a group.
 func (f *accessFile) names(group string) bool {
-	_, described := f.groups.Get(group)
-	return described || (group != "" && (base.AnyWith(&f.grants, "", func(g *controlpb.Grant) bool { return g.GetGroup() == group }) ||
+	if _, described := f.groups.Get(group); described {
+		return true
+	}
+	if group == "" {
+		return false
+	}
+	return base.AnyWith(&f.grants, "", func(g *controlpb.Grant) bool { return g.GetGroup() == group }) ||
 		base.AnyWith(&f.bindings, "", func(b *controlpb.Binding) bool { return slices.Contains(groupsOfBinding(b), group) }) ||
-		base.AnyWith(&f.shares, "", func(sh *controlpb.Share) bool { return slices.Contains(groupsOfShare(sh), group) })))
+		base.AnyWith(&f.shares, "", func(sh *controlpb.Share) bool { return slices.Contains(groupsOfShare(sh), group) })
 }
 
 func groupsOfBinding(b *controlpb.Binding) []string {

@@ -173,7 +173,10 @@ func (r *fileRun) takeGrant(entry *controlpb.Grant) {
 		}
 	}
 	before, owned := r.file.grants.Get(entry.GetName())
-	if owned && (!isWithin(before, entry) || before.GetConsumerGroup() != entry.GetConsumerGroup() || endOf(before) > endOf(entry)) {
+	if !owned {
+		return
+	}
+	if !isWithin(before, entry) || before.GetConsumerGroup() != entry.GetConsumerGroup() || endOf(before) > endOf(entry) {
 		r.dropGrant(before)
 	}
 }

@@ -77,7 +77,8 @@ func (f *accessFile) limitBinding(entry *controlpb.Binding) *controlpb.Binding {
 		return f.withholds(bindingKey(b, role)) || f.revocationOf(b.GetGroup(), role) != ""
 	})
 	b.Member = slices.DeleteFunc(b.Member, func(group string) bool { return f.revocationOf(group) != "" })
-	if proto.Equal(b, entry) || len(b.GetRoles()) > 0 || (b.GetGroup() == "" && (b.GetAdmin() || ForPeople(b))) {
+	givesRights := b.GetGroup() == "" && (b.GetAdmin() || ForPeople(b))
+	if proto.Equal(b, entry) || len(b.GetRoles()) > 0 || givesRights {
 		return b
 	}
 	return nil

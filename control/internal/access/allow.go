@@ -99,6 +99,10 @@ type Call struct {
 	Role          string // of a CallBucketToken: what the token is for
 }
 
+func (c Call) namesNoTopicOrShare() bool { return c.Topic == "" && c.Share == "" }
+
+func (c Call) namesConsumerGroup() bool { return c.Group != "" || c.Unnamed }
+
 // Decision is the result of Allow. Reason is for logs and people.
 type Decision struct {
 	Allowed bool
@@ -165,7 +169,10 @@ func (s *Reader) resolveCaller(who *Caller) (pr principal, d Decision) {
 
 // hasRole reports whether the caller claims a role that its binding and its group allow.
 func (ac *accessConfig) hasRole(pr *principal, role string) bool {
-	if !slices.Contains(pr.roles, role) || (pr.binding != nil && !slices.Contains(pr.binding.pb.GetRoles(), role)) {
+	if !slices.Contains(pr.roles, role) {
+		return false
+	}
+	if pr.binding != nil && !slices.Contains(pr.binding.pb.GetRoles(), role) {
 		return false
 	}
 	g, ok := ac.groups.Get(pr.group)
@@ -246,7 +253,7 @@ func (ac *accessConfig) allowData(pr *principal, what Call, access string, roles
 	if !slices.ContainsFunc(roles, func(role string) bool { return ac.hasRole(pr, role) }) {
 		return deny(kafka.TopicAuthorizationFailed, "it needs the "+strings.Join(roles, " or ")+" role")
 	}
-	if what.Topic == base.OffsetsTopic || (what.Topic == "" && what.Share == "") {
+	if what.Topic == base.OffsetsTopic || what.namesNoTopicOrShare() {
 		return allow() // a fetch of __consumer_offsets checks each record; an unknown topic has no data
 	}
 	g, ok := ac.granted(pr, what.Share, what.Topic, access, false)
@@ -271,7 +278,7 @@ func (ac *accessConfig) allowOffsets(pr *principal, what Call) Decision {
 
 // allowDescribe checks whether a topic exists for the caller: its group needs any grant for it.
 func (ac *accessConfig) allowDescribe(pr *principal, what Call) Decision {
-	if pr.admin || what.Topic == base.OffsetsTopic || (what.Topic == "" && what.Share == "") {
+	if pr.admin || what.Topic == base.OffsetsTopic || what.namesNoTopicOrShare() {
 		return allow()
 	}
 	if _, ok := ac.granted(pr, what.Share, what.Topic, "", false); !ok {
@@ -341,7 +348,11 @@ func (ac *accessConfig) granted(pr *principal, share, name, access string, creat
 
 // mayUse reports whether the caller's binding lets it use its group's grants for a share.
 func (pr *principal) mayUse(share string) bool {
-	return pr.group != "" && (pr.binding == nil || pr.binding.Covers(share))
+	return pr.group != "" && pr.bindingCoversShare(share)
+}
+
+func (pr *principal) bindingCoversShare(share string) bool {
+	return pr.binding == nil || pr.binding.Covers(share)
 }
 
 // allowBucketToken checks whether the caller may have a token for the bucket of a share: it needs the token's role, and its group a

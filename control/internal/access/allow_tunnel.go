@@ -13,7 +13,8 @@ import (
 //
 // Requests that are not listed here need admin.
 func (ac *accessConfig) allowTunnel(pr *principal, what Call) Decision {
-	if what.Group != "" && (what.Key == kafka.KeyDescribeConfigs || what.Key == kafka.KeyAlterConfigs || what.Key == kafka.KeyIncrementalAlterConfigs) {
+	aboutConfigs := what.Key == kafka.KeyDescribeConfigs || what.Key == kafka.KeyAlterConfigs || what.Key == kafka.KeyIncrementalAlterConfigs
+	if what.Group != "" && aboutConfigs {
 		return ac.allowGroup(pr, what)
 	}
 	if d, decided := ac.allowInGroup(pr, what); decided {
@@ -28,7 +29,7 @@ func (ac *accessConfig) allowTunnel(pr *principal, what Call) Decision {
 		kafka.KeyDescribeShareGroupOffsets, kafka.KeyAlterShareGroupOffsets, kafka.KeyDeleteShareGroupOffsets:
 		return ac.allowOffset(pr, what)
 	case kafka.KeyInitProducerID, kafka.KeyAddPartitionsToTxn, kafka.KeyAddOffsetsToTxn, kafka.KeyEndTxn, kafka.KeyTxnOffsetCommit:
-		if what.Group != "" || what.Unnamed {
+		if what.namesConsumerGroup() {
 			return ac.allowOffsetsInTransaction(pr, what)
 		}
 		return ac.allowProducer(pr, what)
@@ -127,7 +128,7 @@ func (ac *accessConfig) allowGroup(pr *principal, what Call) Decision {
 		return allow()
 	case !ac.hasRole(pr, RoleFetch):
 		return deny(kafka.GroupAuthorizationFailed, "it needs the fetch role")
-	case (what.Group != "" || what.Unnamed) && !pr.owns(what.Group):
+	case what.namesConsumerGroup() && !pr.owns(what.Group):
 		return deny(kafka.GroupAuthorizationFailed, fmt.Sprintf("consumer group %q does not begin with an id prefix of group %q%s", what.Group, pr.group, pr.prefixes()))
 	}
 	return allow()
@@ -168,7 +169,10 @@ func (ac *accessConfig) allowOffsetsInTransaction(pr *principal, what Call) Deci
 
 // grantsOffsets reports whether the group has a grant for offsets of a consumer group in a topic.
 func (ac *accessConfig) grantsOffsets(pr *principal, share, name, consumer string) bool {
-	return (ac.needsNoGrant(share) && pr.group != "") || (pr.mayUse(share) && ac.grantsOf[pr.group].commits(share, name, consumer, pr.now))
+	if ac.needsNoGrant(share) && pr.group != "" {
+		return true
+	}
+	return pr.mayUse(share) && ac.grantsOf[pr.group].commits(share, name, consumer, pr.now)
 }
 
 // hasOffsetsGrant reports whether the group has a grant for offsets of a consumer group.
@@ -192,7 +196,7 @@ func (ac *accessConfig) anyShare(pr *principal, f func(share string) bool) bool 
 		return false
 	}
 	for share := range of.shares {
-		if (pr.binding == nil || pr.binding.Covers(share)) && f(share) {
+		if pr.bindingCoversShare(share) && f(share) {
 			return true
 		}
 	}

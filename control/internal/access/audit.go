@@ -104,8 +104,9 @@ func newAuditQueues() auditQueues {
 func isChange(kind string) bool { return kind == AuditChange || kind == AuditJoin || kind == AuditCopy }
 
 func (q *auditQueues) push(e *controlpb.AuditEvent) {
+	changeOfTopic := e.GetKind() == AuditChange && e.GetTopic() != "" // such as a change of a table
 	switch kind := e.GetKind(); {
-	case q.rules >= base.TopicAuditRules && (kind == AuditTopic || (kind == AuditChange && e.GetTopic() != "")): // such as a change of a table
+	case q.rules >= base.TopicAuditRules && (kind == AuditTopic || changeOfTopic):
 		// A person has no group, and the cluster itself no binding. No group has a space in its name.
 		if e.GetBinding() != "" {
 			q.topics.push(cmp.Or(e.GetGroup(), "binding "+e.GetBinding()), e)

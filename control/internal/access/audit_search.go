@@ -55,9 +55,16 @@ func (s *Reader) LastAuditEvent() uint64 { return s.audit.last }
 
 // AuditMatches reports whether an event meets the conditions of a request, other than those for its number.
 func AuditMatches(q *controlpb.AuditRequest, e *controlpb.AuditEvent) bool {
-	return (q.GetGroup() == "" || q.GetGroup() == e.GetGroup()) && (q.GetShare() == "" || q.GetShare() == e.GetShare()) &&
-		(q.GetTopic() == "" || q.GetTopic() == e.GetTopic()) && e.GetTime() >= q.GetSince() && (q.GetUntil() == 0 || e.GetTime() < q.GetUntil()) &&
-		(len(q.GetKinds()) == 0 || slices.Contains(q.GetKinds(), e.GetKind())) && (q.GetContains() == "" || eventMentions(e, strings.ToLower(q.GetContains())))
+	fits := func(wanted, value string) bool { return wanted == "" || wanted == value }
+	namesFit := fits(q.GetGroup(), e.GetGroup()) && fits(q.GetShare(), e.GetShare()) && fits(q.GetTopic(), e.GetTopic())
+	timeFits := e.GetTime() >= q.GetSince() && (q.GetUntil() == 0 || e.GetTime() < q.GetUntil())
+	if !namesFit || !timeFits {
+		return false
+	}
+	if len(q.GetKinds()) > 0 && !slices.Contains(q.GetKinds(), e.GetKind()) {
+		return false
+	}
+	return q.GetContains() == "" || eventMentions(e, strings.ToLower(q.GetContains()))
 }
 
 func eventMentions(e *controlpb.AuditEvent, lower string) bool {

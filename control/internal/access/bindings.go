@@ -265,7 +265,9 @@ func checkMatch(about string, m *controlpb.Match, rules uint32) base.Status {
 			return base.Refuse(kafka.InvalidRequest, "%s: its %s has %d bytes, at most %d", about, field, len(value), base.MaxIdentity)
 		}
 		patterned := field == "arn" || field == "subject" || field == "uri"
-		if star := strings.IndexByte(value, '*'); star >= 0 && (!patterned || star != len(value)-1) {
+		star := strings.IndexByte(value, '*')
+		endsPattern := patterned && star == len(value)-1
+		if star >= 0 && !endsPattern {
 			return base.Refuse(kafka.InvalidRequest, "%s: %s %.200q: a * is allowed only at the end of an arn, a subject or a uri", about, field, value)
 		}
 	}
@@ -277,8 +279,9 @@ func checkForm(about string, m *controlpb.Match) base.Status {
 	switch m.GetMethod() {
 	case MethodSigV4:
 		part := strings.SplitN(m.GetArn(), ":", 6)
-		if len(part) != 6 || part[0] != "arn" || !strings.HasPrefix(part[1], "aws") || part[2] != "iam" || part[3] != "" || !digits(part[4], 12) ||
-			(!strings.HasPrefix(part[5], "role/") && !strings.HasPrefix(part[5], "user/")) {
+		isIAM := len(part) == 6 && part[0] == "arn" && strings.HasPrefix(part[1], "aws") && part[2] == "iam" && part[3] == "" && digits(part[4], 12)
+		isRoleOrUser := isIAM && (strings.HasPrefix(part[5], "role/") || strings.HasPrefix(part[5], "user/"))
+		if !isRoleOrUser {
 			return base.Refuse(kafka.InvalidRequest, "%s: arn %.200q is not like arn:aws:iam::ACCOUNT:role/NAME or arn:aws:iam::ACCOUNT:user/NAME", about, m.GetArn())
 		}
 	case MethodOIDC:

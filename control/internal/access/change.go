@@ -221,7 +221,8 @@ func DescribeBinding(b *controlpb.Binding) string {
 // must not enter the log, because that node would stop there.
 func (s *Reader) CheckChange(c *controlpb.WallChange) error {
 	_, enforces := c.GetChange().(*controlpb.WallChange_EnforceGrants)
-	if g := c.GetPutGroup(); s.rules() < base.BudgetRules && (enforces || g.GetBudgets() != nil || len(g.GetTopicPrefixes()) > 0) {
+	needsBudgetRules := enforces || c.GetPutGroup().GetBudgets() != nil || len(c.GetPutGroup().GetTopicPrefixes()) > 0
+	if s.rules() < base.BudgetRules && needsBudgetRules {
 		return errors.New("this change " + base.NeedsUpgrade)
 	}
 	if b := c.GetPutBinding(); s.rules() < base.PeopleRules && (ForPeople(b) || b.GetMatch().GetClaim() != "") {

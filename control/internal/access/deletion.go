@@ -21,8 +21,9 @@ func (s *State) deleteAgentGroup(name string, key []byte) base.Status {
 	}
 	use := s.useOf(name)
 	_, known := s.config.origins.Get(name)
+	exists := known || !use.isFree()
 	switch used := s.config.usersOfGroup(name); {
-	case name == "" || (!known && use.isFree()):
+	case name == "" || !exists:
 		return base.Refuse(kafka.ResourceNotFound, "there is no group %.80q", name)
 	case s.acls.enforced(name):
 		return authorizerIsOn(name)

@@ -121,6 +121,8 @@ func (ac *accessConfig) unindexGrant(g *grant) {
 }
 
 func (ac *accessConfig) checkGrant(in *controlpb.Grant, now int64, rules uint32) base.Status {
+	forJobs := in.GetAccess() == RoleJobs && rules >= base.JobRules
+	forTables := in.GetAccess() == AccessTable && rules >= base.TableRules
 	switch {
 	case !base.ValidName(in.GetName()):
 		return base.InvalidName("grant", in.GetName())
@@ -130,7 +132,7 @@ func (ac *accessConfig) checkGrant(in *controlpb.Grant, now int64, rules uint32)
 		if name := in.GetConsumerGroup(); name == "" || len(name) > base.MaxGroupName {
 			return base.Refuse(kafka.InvalidRequest, "grant %q: the access offsets is for a consumer group, whose name has 1 to %d bytes", in.GetName(), base.MaxGroupName)
 		}
-	case in.GetAccess() != RoleProduce && in.GetAccess() != RoleFetch && (in.GetAccess() != RoleJobs || rules < base.JobRules) && (in.GetAccess() != AccessTable || rules < base.TableRules):
+	case in.GetAccess() != RoleProduce && in.GetAccess() != RoleFetch && !forJobs && !forTables:
 		return base.Refuse(kafka.InvalidRequest, "grant %q: access %.32q is neither produce nor fetch nor jobs nor offsets nor table", in.GetName(), in.GetAccess())
 	case in.GetConsumerGroup() != "":
 		return base.Refuse(kafka.InvalidRequest, "grant %q: only the access offsets is for a consumer group", in.GetName())

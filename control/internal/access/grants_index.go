@@ -135,7 +135,8 @@ func (x *grantIndex) find(share, topic, access string, create bool, now int64) (
 	}
 	// usable reports whether a grant is the first one so far. The lists are sorted, so the caller can skip the rest of the list.
 	usable := func(g *grant) bool {
-		if !g.lives(now) || (create && !g.pb.GetCreate()) {
+		lacksCreate := create && !g.pb.GetCreate()
+		if !g.lives(now) || lacksCreate {
 			return false
 		}
 		if first == nil || g.name() < first.name() {
@@ -144,8 +145,9 @@ func (x *grantIndex) find(share, topic, access string, create bool, now int64) (
 		return true
 	}
 	for has, l := range x.shares[share].accesses {
+		matchesAny := access == "" && has != AccessTable
 		switch {
-		case access != has && (access != "" || has == AccessTable):
+		case access != has && !matchesAny:
 		case topic == "":
 			l.all.Scan(func(_ string, g *grant) bool { return !usable(g) })
 		default:

@@ -223,7 +223,8 @@ func (ac *accessConfig) bindingsOf(group string) (of []*Binding, why base.Status
 
 // revokeRole removes a role from the bindings of a group, and the grants for that role.
 func (s *State) revokeRole(group, role string, key []byte) base.Status {
-	if !isAgentRole(role, s.rules()) && (role != AccessTable || s.rules() < base.TableRules) {
+	forTables := role == AccessTable && s.rules() >= base.TableRules
+	if !isAgentRole(role, s.rules()) && !forTables {
 		return base.Refuse(kafka.InvalidRequest, "role %.32q is neither produce nor fetch nor jobs nor table", role)
 	}
 	var changed []*Binding
@@ -236,17 +237,18 @@ func (s *State) revokeRole(group, role string, key []byte) base.Status {
 	var taken []*grant
 	if of := s.config.grantsOf[group]; of != nil {
 		of.all.Scan(func(_ string, g *grant) bool {
-			if g.pb.GetAccess() == role || (g.pb.GetAccess() == AccessOffsets && role == RoleProduce) {
+			goesWithProduce := role == RoleProduce && g.pb.GetAccess() == AccessOffsets
+			if g.pb.GetAccess() == role || goesWithProduce {
 				taken = append(taken, g)
 			}
 			return true
 		})
 	}
-	if len(changed)+len(taken) == 0 && (s.config.dropOffersTo(group, role) > 0 || s.file.names(group)) {
-		s.file.noteRevoked(group, role)
-		return base.Status{}
-	}
 	if len(changed)+len(taken) == 0 {
+		if offers := s.config.dropOffersTo(group, role); offers > 0 || s.file.names(group) {
+			s.file.noteRevoked(group, role)
+			return base.Status{}
+		}
 		return base.Refuse(kafka.ResourceNotFound, "group %.80q has neither a binding with the role %s nor a grant to %s", group, role, role)
 	}
 	if role == AccessTable { // no agent has this role, so the group keeps its sessions and keys

@@ -90,7 +90,9 @@ func (s *Reader) AuditSight(r Rights) func(*controlpb.AuditEvent) bool {
 	return func(e *controlpb.AuditEvent) bool {
 		groupID, member := groups[e.GetGroup()]
 		shareID, owner := shares[e.GetShare()]
-		return r.SeesAll() || (member && e.GetNumber() >= groupID) || (owner && e.GetNumber() >= shareID)
+		asMember := member && e.GetNumber() >= groupID
+		asOwner := owner && e.GetNumber() >= shareID
+		return r.SeesAll() || asMember || asOwner
 	}
 }
 

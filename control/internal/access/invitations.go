@@ -215,7 +215,8 @@ func (s *Reader) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.I
 		return p, why
 	}
 	// An identity that joins the group gets all that the group has. The owner of a share may hand out only that share.
-	binds := by.GetAdmin() || use.isFree() || (p.owner.founder == share && use.keepsTo(share))
+	onlyOfThisShare := p.owner.founder == share && use.keepsTo(share)
+	binds := by.GetAdmin() || use.isFree() || onlyOfThisShare
 	if p.founds = use.isFree(); p.founds {
 		p.owner.founder = share
 	}
@@ -270,7 +271,9 @@ func (s *Reader) checkInvitedGrant(in *controlpb.Grant) base.Status {
 	}
 	g := s.config.grantNamed(in.GetName())
 	i, invited := s.invitations.byName.Get(in.GetName())
-	if (g != nil && !sameUse(g, in)) || (invited && !sameUse(i.pb.GetGrant(), in)) {
+	otherGrant := g != nil && !sameUse(g, in)
+	otherInvitation := invited && !sameUse(i.pb.GetGrant(), in)
+	if otherGrant || otherInvitation {
 		return base.Refuse(kafka.PolicyViolation, "a grant or invitation for something else has the name %q: choose another with --name", in.GetName())
 	}
 	return base.Status{}
@@ -294,7 +297,8 @@ func (s *Reader) checkInvitedAgents(use groupUse, owner groupAccount, in *contro
 	case len(use.agents) == 0:
 		return s.checkFreeIDs(group, owner.agents != "")
 	case !slices.ContainsFunc(use.agents, func(b *Binding) bool {
-		return b.Covers(in.GetShare()) && (b.pb.GetName() == owner.agents || slices.Contains(b.pb.GetRoles(), in.GetAccess()))
+		willHaveRole := b.pb.GetName() == owner.agents || slices.Contains(b.pb.GetRoles(), in.GetAccess())
+		return b.Covers(in.GetShare()) && willHaveRole
 	}):
 		return base.Refuse(kafka.PolicyViolation, "no binding of group %q lets its agents %s in share %s: an operator with admin changes that with isthmus binding alter", group, in.GetAccess(), in.GetShare())
 	}
@@ -311,7 +315,8 @@ func (s *Reader) checkFreeIDs(group string, hadAgents bool) base.Status {
 	if s.rules() >= base.ConsentRules {
 		used, hadAgents = s.rest.OthersUseIDs(group, prefix, hadAgents), false
 	}
-	if held || (!hadAgents && used) {
+	usedByOthers := used && !hadAgents
+	if held || usedByOthers {
 		return base.Refuse(kafka.PolicyViolation, "the consumer groups and transactional ids of group %q would begin with %s, and others use such names: choose another name for the group", group, prefix)
 	}
 	return base.Status{}
@@ -355,7 +360,8 @@ func (s *Reader) describeInvited(use groupUse, in *controlpb.Grant, binds, admin
 		}
 		return &controlpb.AgentGroup{Name: use.name}, base.Status{}
 	}
-	if !binds || (!use.keepsTo(in.GetShare()) && !admin) {
+	mayChangeGroup := admin || use.keepsTo(in.GetShare())
+	if !binds || !mayChangeGroup {
 		return nil, base.Refuse(kafka.PolicyViolation, "group %q has no topic prefix, so it may not create topics by invitation: an operator with admin gives it one with isthmus group alter", use.name)
 	}
 	g := &controlpb.AgentGroup{Name: use.name}
@@ -366,9 +372,10 @@ func (s *Reader) describeInvited(use groupUse, in *controlpb.Grant, binds, admin
 	g.TopicPrefixes = []string{prefix}
 	taken := s.config.checkTopicPrefixes("", g).Code != 0
 	for t := range s.rest.Topics() {
-		if taken = taken || (t.Share != in.GetShare() && strings.HasPrefix(topic.Unified(t.Name), topic.Unified(prefix))); taken {
+		if taken {
 			break
 		}
+		taken = t.Share != in.GetShare() && strings.HasPrefix(topic.Unified(t.Name), topic.Unified(prefix))
 	}
 	if taken {
 		return nil, base.Refuse(kafka.PolicyViolation, "the topics of group %q would begin with %s, and others use such names: choose another name for the group", use.name, prefix)
@@ -381,9 +388,11 @@ func (s *Reader) describeInvited(use groupUse, in *controlpb.Grant, binds, admin
 func (s *Reader) grantOf(i *invitation) *grant {
 	g, ok := s.config.grants.Get(i.name())
 	if o, offered := s.config.offers.Get(i.name()); offered {
-		part := commonPart(i.pb.GetGrant(), o.pb)
-		if part != nil && (!ok || isWithin(o.pb, part) || (isWithin(g.pb, part) && !isWithin(part, g.pb))) {
-			g, ok = &grant{pb: part, id: o.id}, true
+		if part := commonPart(i.pb.GetGrant(), o.pb); part != nil {
+			widensGrant := ok && isWithin(g.pb, part) && !isWithin(part, g.pb)
+			if !ok || isWithin(o.pb, part) || widensGrant {
+				g, ok = &grant{pb: part, id: o.id}, true
+			}
 		}
 	}
 	if !ok || g.id != i.grantID || !sameUse(g.pb, i.pb.GetGrant()) {
@@ -415,7 +424,8 @@ func (s *Reader) isForgettable(i *invitation) bool {
 func (s *State) forgetEndedInvitations(share string) {
 	forgotten := 0
 	for _, i := range s.invitations.byName.Values() {
-		if i.share() == share && s.isForgettable(i) && (forgotten < 2 || s.rules() < base.ConsentRules) {
+		mayForgetMore := forgotten < 2 || s.rules() < base.ConsentRules
+		if i.share() == share && s.isForgettable(i) && mayForgetMore {
 			s.dropInvitation(i)
 			forgotten++
 		}

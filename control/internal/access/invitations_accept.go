@@ -60,7 +60,9 @@ func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why b
 	// Until somebody has joined, the group's grants are for whoever accepts. Later ones are for those who have.
 	access := i.pb.GetGrant().GetAccess()
 	unjoined := !use.hasJoined(access) && !(use.members > 0 && s.config.grantsOf[i.group()].forTables())
-	binds := i.pb.GetBinds() && (i.pb.GetByAdmin() || (unjoined && owner.agents == "") || use.keepsTo(i.share()))
+	firstToJoin := unjoined && owner.agents == ""
+	mayStillBind := i.pb.GetByAdmin() || firstToJoin || use.keepsTo(i.share())
+	binds := i.pb.GetBinds() && mayStillBind
 	isAgent := slices.ContainsFunc(use.agents, func(b *Binding) bool { return s.matchCovers(b.pb.GetMatch(), proven) })
 	switch {
 	case access == AccessTable && isAgent:
@@ -77,7 +79,8 @@ func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why b
 	case !isAgent && i.pb.GetAccount().GetCloud() != CloudAWS:
 		return a, base.Refuse(kafka.PolicyViolation, "the agents of group %q have another identity than %s: join with theirs", i.group(), proven.GetSubject())
 	}
-	if s.isMember(proven, i.group()) || (isAgent && !binds) {
+	staysOnlyAgent := isAgent && !binds
+	if s.isMember(proven, i.group()) || staysOnlyAgent {
 		return a, s.checkNewBindings(a)
 	}
 	hash := sha256.Sum256([]byte(strings.Join([]string{i.group(), proven.GetArn(), proven.GetUniqueId(), proven.GetIssuer(), proven.GetSubject()}, "\n")))
@@ -237,11 +240,14 @@ func (s *Reader) matchCovers(m, one *controlpb.Match) bool {
 		arn = kind + arn[strings.LastIndexByte(arn, '/'):]
 	}
 	like := func(pattern, s string) bool {
-		begin, open := strings.CutSuffix(pattern, "*")
-		return pattern == s || (open && strings.HasPrefix(s, begin))
+		if begin, open := strings.CutSuffix(pattern, "*"); open {
+			return strings.HasPrefix(s, begin)
+		}
+		return pattern == s
 	}
-	return m.GetMethod() == one.GetMethod() && m.GetIssuer() == one.GetIssuer() && like(arn, one.GetArn()) && like(m.GetSubject(), one.GetSubject()) &&
-		(m.GetUniqueId() == "" || m.GetUniqueId() == one.GetUniqueId())
+	sameSource := m.GetMethod() == one.GetMethod() && m.GetIssuer() == one.GetIssuer()
+	idFits := m.GetUniqueId() == "" || m.GetUniqueId() == one.GetUniqueId()
+	return sameSource && like(arn, one.GetArn()) && like(m.GetSubject(), one.GetSubject()) && idFits
 }
 
 // plannedAgents returns the identity that an invited account creates for its agents. Its name is fixed, so only somebody who may create

@@ -37,7 +37,8 @@ func checkAccount(a *controlpb.CloudAccount) base.Status {
 	valid := false
 	switch a.GetCloud() {
 	case CloudAWS:
-		valid = digits(a.GetId(), 12) && (a.GetPartition() == "" || (strings.HasPrefix(a.GetPartition(), "aws-") && base.ValidName(a.GetPartition())))
+		validPartition := strings.HasPrefix(a.GetPartition(), "aws-") && base.ValidName(a.GetPartition())
+		valid = digits(a.GetId(), 12) && (a.GetPartition() == "" || validPartition)
 	case CloudGoogle:
 		valid = googleProject.MatchString(a.GetId()) && a.GetPartition() == ""
 	case CloudAzure:
@@ -125,7 +126,10 @@ func (s *Reader) useOf(group string) groupUse {
 	})
 	_, described := s.config.groups.Get(group)
 	_, ruled := s.acls.groups.Get(group)
-	use.other = use.other || use.grants > 0 || described || ruled || s.users.groups[group] != nil || (s.rules() >= base.ConsentRules && len(s.tableLogins.of(group)) > 0)
+	use.other = use.other || use.grants > 0 || described || ruled || s.users.groups[group] != nil
+	if !use.other && s.rules() >= base.ConsentRules {
+		use.other = len(s.tableLogins.of(group)) > 0
+	}
 	use.other = use.other || s.file.names(group)
 	s.config.joinTokens.Scan(func(_ string, t *controlpb.JoinToken) bool {
 		use.other = use.other || t.GetGroup() == group
@@ -139,7 +143,8 @@ func (u groupUse) isFree() bool { return len(u.agents)+u.members+len(u.shares) =
 
 // keepsTo reports whether the group uses no other share.
 func (u groupUse) keepsTo(share string) bool {
-	return len(u.shares) == 0 || (len(u.shares) == 1 && u.shares[share])
+	onlyThisShare := len(u.shares) == 1 && u.shares[share]
+	return len(u.shares) == 0 || onlyThisShare
 }
 
 // ownerFor returns the record of a group for which an account is invited. It refuses a group of another account, whose grants the invited
@@ -151,8 +156,13 @@ func (s *Reader) ownerFor(use groupUse, invited *controlpb.CloudAccount, admin b
 		// once nothing counts against its budgets any more.
 		_, hadAgents := s.config.gossip.Get(use.name)
 		_, exists := s.config.origins.Get(use.name)
-		if !admin && (s.rules() < base.ConsentRules || exists || s.rest.IsGroup(use.name)) && (hadAgents || len(s.sharing.requestsOf[use.name]) > 0) && (!named || !sameAccount(owner.account, invited)) {
-			return owner, base.Refuse(kafka.PolicyViolation, "the name %q has been used before: choose another name for the group", use.name)
+		if !admin {
+			notFreed := s.rules() < base.ConsentRules || exists || s.rest.IsGroup(use.name)
+			hasHistory := hadAgents || len(s.sharing.requestsOf[use.name]) > 0
+			sameOwner := named && sameAccount(owner.account, invited)
+			if notFreed && hasHistory && !sameOwner {
+				return owner, base.Refuse(kafka.PolicyViolation, "the name %q has been used before: choose another name for the group", use.name)
+			}
 		}
 		if s.rules() >= base.ConsentRules && s.rest.HasConsumerGroups(use.name) {
 			return owner, base.Refuse(kafka.PolicyViolation, "the name %q has been used before: choose another name for the group, or let an operator with admin run isthmus group delete", use.name)
@@ -161,13 +171,17 @@ func (s *Reader) ownerFor(use groupUse, invited *controlpb.CloudAccount, admin b
 	}
 	foreign, unknown := named && !sameAccount(owner.account, invited), len(use.agents) == 0 && use.grants > 0
 	for _, b := range use.agents {
-		a := accountOfMatch(b.pb.GetMatch())
-		foreign, unknown = foreign || (a != nil && !sameAccount(a, invited)), unknown || a == nil
+		if a := accountOfMatch(b.pb.GetMatch()); a == nil {
+			unknown = true
+		} else if !sameAccount(a, invited) {
+			foreign = true
+		}
 	}
+	needsAdmin := !admin && len(use.agents) == 0 && !use.isFree()
 	switch {
 	case foreign:
 		return owner, base.Refuse(kafka.PolicyViolation, "group %q belongs to another account, whose grants %s would inherit: choose another name for the group", use.name, invited.GetId())
-	case !named && (unknown || (!admin && len(use.agents) == 0 && !use.isFree())):
+	case !named && (unknown || needsAdmin):
 		return owner, base.Refuse(kafka.PolicyViolation, "group %q exists, and nothing shows that it belongs to %s: choose another name, or let an operator with admin say so with isthmus group account %s --account %s",
 			use.name, invited.GetId(), use.name, invited.GetId())
 	}

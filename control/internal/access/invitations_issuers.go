@@ -54,7 +54,9 @@ func (s *State) dropUnusedIssuer(a *controlpb.CloudAccount) {
 	})
 	s.config.bindings.Scan(func(_ string, b *Binding) bool {
 		m := b.pb.GetMatch()
-		used = used || (a.GetCloud() == CloudGoogle && m.GetMethod() == MethodGoogle) || (m.GetMethod() == MethodAzure && m.GetIssuer() == a.GetId())
+		usesGoogle := a.GetCloud() == CloudGoogle && m.GetMethod() == MethodGoogle
+		usesTenant := m.GetMethod() == MethodAzure && m.GetIssuer() == a.GetId()
+		used = used || usesGoogle || usesTenant
 		return !used
 	})
 	if !used {

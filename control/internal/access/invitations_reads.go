@@ -76,7 +76,11 @@ func (s *Reader) statusOf(i *invitation, issues bool) *controlpb.InvitationStatu
 	stored, _ := s.config.grants.Get(i.name())
 	offered := g != stored // a wider invitation must be joined again
 	kind, joined := BucketKind(sh.PB.GetBucket()), i.pb.GetJoined() != 0 && !offered
-	needsRole := st.BucketRole == nil && (kind == "s3" || ((!issues || access == AccessTable) && (kind == "gs" || kind == "azblob")))
+	usesRoles := kind == "s3"
+	if kind == "gs" || kind == "azblob" {
+		usesRoles = !issues || access == AccessTable
+	}
+	needsRole := st.BucketRole == nil && usesRoles
 	proof := s.proofOf(i.group(), i.share(), access)
 	switch {
 	case g == nil || !g.lives(s.clock.Now()):

@@ -16,7 +16,8 @@ func tablesNeedUpgrade() base.Status {
 
 // hasJoined reports whether an account has come into the group.
 func (u groupUse) hasJoined(access string) bool {
-	return len(u.agents) > 0 || (access == AccessTable && u.members > 0)
+	asMember := access == AccessTable && u.members > 0
+	return len(u.agents) > 0 || asMember
 }
 
 // checkTableReader checks an identity that accepts an invitation to read tables, and that no agents of the group have. Outside AWS, the
@@ -41,7 +42,8 @@ func (s *Reader) joinedIdentities(group string, account *controlpb.CloudAccount)
 	for _, b := range base.Each(&s.config.bindings, "") {
 		m := b.pb.GetMatch()
 		known := slices.ContainsFunc(all, func(have *controlpb.Match) bool { return s.matchCovers(have, m) })
-		if !known && (b.pb.GetGroup() == group || hasName(b.pb.GetMember(), group)) && sameAccount(accountOfMatch(m), account) {
+		inGroup := b.pb.GetGroup() == group || hasName(b.pb.GetMember(), group)
+		if !known && inGroup && sameAccount(accountOfMatch(m), account) {
 			all = append(all, m)
 		}
 	}
