@@ -9,25 +9,26 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// accessFile says what Terraform owns: the entries of the file of isthmus control --access. The other files that begin with access_file
-// apply a file, guard its objects, and remember what people have taken away from them.
+// accessFile holds the shares, groups, grants and bindings that Terraform owns. They are the entries of the access file, which isthmus
+// control --access reads. The other files named access_file*.go apply the access file, guard its objects, and record what people have taken
+// away from those objects.
 //
-// An object is what its entry says, less what is withheld. Everything here is empty until the first file.
+// Each object equals its entry, minus the access that people have taken away. All fields are empty until the first file is applied.
 type accessFile struct {
 	hash   string
 	issued int64
-	faults []string // about entries of the file that were refused. Such an entry stays as it was, unless that allows more
+	faults []string // why entries of the file were refused. The previous entry then stays, unless it allows more than the refused entry
 
-	// By name; the values are immutable.
+	// The entries of the access file, by name. The values are immutable.
 	shares   btree.Map[string, *controlpb.Share]
 	groups   btree.Map[string, *controlpb.AgentGroup]
 	grants   btree.Map[string, *controlpb.Grant]
 	bindings btree.Map[string, *controlpb.Binding]
 
-	// withheld has what people have taken away; see access_file_withheld.go. It outlives the entries, because a later file may name them
-	// again. Only what a file has named gets a key, so nobody but Terraform can make it grow.
+	// withheld records the access that people have taken away; see access_file_withheld.go. A key outlives its entry, because a later file may
+	// name the entry again. Only access that a file has named gets a key, so only Terraform can make the map grow.
 	withheld btree.Map[string, int64]
-	// left has "share NAME" and "group NAME" for what a file has dropped while it was in use. Commands own these again.
+	// left has "share NAME" or "group NAME" for each share or group that a file dropped while it was in use. Terraform no longer owns them.
 	left btree.Set[string]
 }
 
@@ -37,7 +38,7 @@ func (s *Reader) AccessFile() (hash string, issued int64, faults []string) {
 	return s.file.hash, s.file.issued, s.file.faults
 }
 
-// names reports whether any entry refers to a group.
+// names reports whether any entry of the access file refers to a group.
 func (f *accessFile) names(group string) bool {
 	if _, described := f.groups.Get(group); described {
 		return true
@@ -64,7 +65,8 @@ func groupsOfShare(sh *controlpb.Share) (groups []string) {
 	return groups
 }
 
-// seenBy returns the entries that a person sees, or nil before the first file. It calls visited as paced.Read describes.
+// seenBy returns the access file's entries that a person may see, or nil if no file was applied.
+// It reports to visited how many entries it has read, so writers can take a turn during a long read (see paced.Read).
 func (f *accessFile) seenBy(r Rights, visited func(int)) *controlpb.AccessFile {
 	if f.hash == "" {
 		return nil
@@ -80,7 +82,8 @@ func (f *accessFile) seenBy(r Rights, visited func(int)) *controlpb.AccessFile {
 	return seen
 }
 
-// ForgetGroup keeps what is withheld. That gives a later group nothing, and a revocation must outlast a file that drops the group.
+// ForgetGroup keeps the record of access that people have taken away from the group. That record gives a later group with the same name
+// nothing, and a revocation must outlast an access file that drops the group.
 func (f *accessFile) ForgetGroup(name string) { f.left.Delete("group " + name) }
 
 // Since, Snapshot and Read implement base.Part.

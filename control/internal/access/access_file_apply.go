@@ -22,8 +22,8 @@ const fileAuthor = "Terraform"
 // maxFileFaults is how many refusals of one file are kept.
 const maxFileFaults = 10
 
-// ApplyAccessFile makes the cluster agree with an access file. It skips entries that the file before had too, so applying a file again
-// changes nothing. A refused entry doesn't stop the others, because a file that takes access away must always do so.
+// ApplyAccessFile makes the cluster agree with an access file. It skips entries that the previous file had too, so applying a file again
+// changes nothing. A refused entry doesn't stop the other entries, because a file that takes access away must always take effect.
 func (s *State) ApplyAccessFile(c *controlpb.AccessFileCommand) base.Status {
 	in, f := c.GetFile(), &s.file
 	switch {
@@ -42,7 +42,7 @@ func (s *State) ApplyAccessFile(c *controlpb.AccessFileCommand) base.Status {
 	f.carryLimits(in.GetGrants())
 	grants, bindings := dropped(&f.grants, in.GetGrants()), dropped(&f.bindings, in.GetBindings())
 
-	// Removals free id prefixes and room for the puts. But the last binding with admin can go only after a new one has come.
+	// Remove first, which frees id prefixes and room for the new entries. But the last binding with admin can go only after a new one exists.
 	for _, entry := range grants {
 		run.dropGrant(entry)
 	}
@@ -67,13 +67,13 @@ func (s *State) ApplyAccessFile(c *controlpb.AccessFileCommand) base.Status {
 	return base.Status{}
 }
 
-// named is an entry of any kind.
+// named is an entry of the access file: a share, group, grant or binding.
 type named interface {
 	proto.Message
 	GetName() string
 }
 
-// dropped returns the entries that a new file omits.
+// dropped returns the current entries that the next access file omits.
 func dropped[T named](entries *btree.Map[string, T], next []T) []T {
 	gone := entries.Copy()
 	for _, x := range next {
@@ -82,8 +82,8 @@ func dropped[T named](entries *btree.Map[string, T], next []T) []T {
 	return gone.Values()
 }
 
-// replaceEntry stores an entry if put succeeds. While put runs, the object has no entry. So the guards let the change pass, and nothing
-// takes it for a person's.
+// replaceEntry stores an entry of the access file if put succeeds. While put runs, the entry is absent, so Terraform doesn't own the
+// object. The guards therefore allow the change, and nothing records it as access that a person has taken away.
 func replaceEntry[T named](entries *btree.Map[string, T], entry T, put func(before T) bool) bool {
 	before, had := entries.Delete(entry.GetName())
 	ok := put(before)
@@ -108,7 +108,7 @@ func adminsFirst(all []*controlpb.Binding) []*controlpb.Binding {
 	)
 }
 
-// fileRun makes the changes of one command. They have the checks, effects and audit events of an operator's changes.
+// fileRun makes the changes of one command for the access file. Each has the checks, effects and audit events of an operator's change.
 type fileRun struct {
 	*State
 	seed    []byte
@@ -116,7 +116,7 @@ type fileRun struct {
 	faults  []string
 }
 
-// refuse notes why an entry was refused, and returns false.
+// refuse records why an entry of the access file was refused, and returns false.
 func (r *fileRun) refuse(format string, args ...any) bool {
 	if len(r.faults) < maxFileFaults {
 		r.faults = append(r.faults, fmt.Sprintf(format, args...))
@@ -124,7 +124,7 @@ func (r *fileRun) refuse(format string, args ...any) bool {
 	return false
 }
 
-// try makes a change. Each gets a key of its own, because no group may know another's.
+// try makes a change of access. Each change gets its own gossip key, because no group may know the key of another group.
 func (r *fileRun) try(c *controlpb.WallChange) base.Status {
 	r.changes++
 	key := sha256.Sum256(fmt.Appendf(nil, "%x %d", r.seed, r.changes))
@@ -136,7 +136,7 @@ func (r *fileRun) change(c *controlpb.WallChange) bool {
 	return why.Code == 0 || r.refuse("%s", why.Reason)
 }
 
-// takeAll puts the entries that are new or have changed.
+// takeAll applies the entries of an access file that are new or have changed.
 func (r *fileRun) takeAll(in *controlpb.AccessFile) {
 	f := &r.file
 	for _, g := range in.GetGroups() {
@@ -164,8 +164,8 @@ func (r *fileRun) takeAll(in *controlpb.AccessFile) {
 	}
 }
 
-// takeGrant puts an entry. If the entry is refused, the one before stays only if it allows no more: a conflict must not keep access that
-// Terraform has taken away.
+// takeGrant applies a grant of the access file. If the new grant is refused, the previous grant stays only if it allows no more than the
+// new one: a conflict must not keep access that Terraform has taken away.
 func (r *fileRun) takeGrant(entry *controlpb.Grant) {
 	if r.mayName(entry.GetGroup()) && r.mayTakeGrant(entry) {
 		if r.keepEnd(entry); r.putGrant(entry) {
@@ -181,11 +181,11 @@ func (r *fileRun) takeGrant(entry *controlpb.Grant) {
 	}
 }
 
-// takeBinding is takeGrant for a binding.
+// takeBinding applies a binding of the access file. If the new binding is refused, the previous one stays only if it allows no more.
 func (r *fileRun) takeBinding(entry *controlpb.Binding) {
 	if r.mayName(groupsOfBinding(entry)...) && r.mayTakeBinding(entry) && r.putBinding(entry) {
 		if owner, _ := r.invitations.groups.Get(entry.GetGroup()); owner.agents == entry.GetName() {
-			owner.agents = "" // or the next invitation would add its role to Terraform's binding
+			owner.agents = "" // otherwise the next invitation would add its role to Terraform's binding
 			r.invitations.groups.Set(entry.GetGroup(), owner)
 		}
 		return
@@ -198,14 +198,14 @@ func (r *fileRun) takeBinding(entry *controlpb.Binding) {
 // allowsNoMore reports whether another binding is for the same identity and group, and has all rights of b.
 func allowsNoMore(b, other *controlpb.Binding) bool {
 	both := proto.CloneOf(other)
-	proto.Merge(both, b) // it joins the lists and the flags
+	proto.Merge(both, b) // Merge concatenates the lists, and sets the flags that either binding has
 	if both.MaxAgents = other.GetMaxAgents(); len(b.GetShares()) == 0 || len(other.GetShares()) == 0 {
-		both.Shares = nil // all shares
+		both.Shares = nil // an empty list means all shares
 	}
 	return proto.Equal(b.GetMatch(), other.GetMatch()) && proto.Equal(normalBinding(both), other)
 }
 
-// mayName refuses a group that an invitation has made. The invited account would get what Terraform means for a group of its own.
+// mayName refuses an entry that names a group made by an invitation. The invited account would get access meant for Terraform's group.
 func (r *fileRun) mayName(groups ...string) bool {
 	for _, group := range groups {
 		if owner, _ := r.invitations.groups.Get(group); owner.founder+owner.agents != "" && !r.file.names(group) {
@@ -229,7 +229,7 @@ func (r *fileRun) mayTakeBinding(entry *controlpb.Binding) bool {
 		r.refuse("an invitation has made the binding %s: isthmus binding delete %[1]s leaves the name to Terraform", entry.GetName())
 }
 
-// keepEnd lets a grant that Terraform takes over keep its earlier end.
+// keepEnd is called when Terraform takes over an existing grant. If the grant ends earlier than the file says, it keeps that end.
 func (r *fileRun) keepEnd(entry *controlpb.Grant) {
 	_, owned := r.file.grants.Get(entry.GetName())
 	if have, exists := r.config.grants.Get(entry.GetName()); exists && !owned && endOf(have.pb) < endOf(entry) {
@@ -237,7 +237,7 @@ func (r *fileRun) keepEnd(entry *controlpb.Grant) {
 	}
 }
 
-// putShare keeps the bucket roles that no file has named.
+// putShare applies a share of the access file. It keeps the share's bucket roles that neither this file nor the previous one names.
 func (r *fileRun) putShare(entry *controlpb.Share) bool {
 	return replaceEntry(&r.file.shares, entry, func(before *controlpb.Share) bool {
 		have, _ := r.config.shares.Get(entry.GetName())
@@ -256,7 +256,7 @@ func (r *fileRun) putShare(entry *controlpb.Share) bool {
 	})
 }
 
-// putGroup keeps everything but the roles.
+// putGroup applies a group of the access file. Of an existing group, it changes only the roles.
 func (r *fileRun) putGroup(entry *controlpb.AgentGroup) bool {
 	return replaceEntry(&r.file.groups, entry, func(*controlpb.AgentGroup) bool {
 		next := proto.CloneOf(entry)
@@ -293,7 +293,7 @@ func (r *fileRun) removeGrant(name string) bool {
 
 func (r *fileRun) removeBinding(name string) bool {
 	have, exists := r.Binding(name)
-	if have.GetAdmin() && r.config.index.admins == 1 { // an operator may delete the very last binding, which opens the cluster
+	if have.GetAdmin() && r.config.index.admins == 1 { // unlike the file, an operator may delete the last binding and so open the cluster
 		return r.refuse("binding %q is the last one with admin, so it stays: name another in admin_role_arns", name)
 	}
 	return !exists || r.change(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveBinding{RemoveBinding: name}})
@@ -310,7 +310,7 @@ func (r *fileRun) dropBinding(entry *controlpb.Binding) {
 	}
 }
 
-// dropShare removes a share that nothing uses, and otherwise only Terraform's bucket roles.
+// dropShare removes a share that the access file omits. If the share is still in use, it removes only Terraform's bucket roles.
 func (r *fileRun) dropShare(entry *controlpb.Share) {
 	name := entry.GetName()
 	have, _ := r.config.shares.Get(name)
@@ -328,12 +328,12 @@ func (r *fileRun) dropShare(entry *controlpb.Share) {
 	}
 }
 
-// dropGroup removes a group only if it has nothing but its roles. Its offsets, users and quotas are not Terraform's to delete.
+// dropGroup removes a group that the access file omits, if it has nothing but roles. Terraform must not delete offsets, users or quotas.
 func (r *fileRun) dropGroup(name string) {
 	entry, _ := r.file.groups.Delete(name)
 	have, _ := r.config.groups.Get(name)
 	bare := proto.Size(have.GetQuota())+proto.Size(have.GetBudgets())+len(have.GetZones())+len(have.GetNote())+len(have.GetTopicPrefixes()) == 0
-	r.config.deleteGroup(name) // for a moment, because the description itself counts as a use
+	r.config.deleteGroup(name) // only for the next check, which would count the group's own description as a use
 	unused := r.useOf(name).isFree() && !r.rest.IsGroup(name)
 	r.config.setGroup(cmp.Or(have, entry))
 	if !bare || !unused || r.try(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: name}}).Code != 0 {

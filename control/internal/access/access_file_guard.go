@@ -11,10 +11,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// The guards refuse changes to what Terraform owns, except those that take access away. The functions that put and remove objects call
-// them, so every command, file, request and invitation passes them.
+// The guard functions refuse changes to objects that Terraform owns, except changes that take access away. The functions that put and
+// remove objects call the guards, so the guards check every command, file, request and invitation.
 
-// CheckAgainstAccessFile returns why the guards would refuse a change, or "".
+// CheckAgainstAccessFile returns why a change would be refused because Terraform owns its object, or "".
 func (s *Reader) CheckAgainstAccessFile(c *controlpb.WallChange) (reason string) {
 	return cmp.Or(
 		s.guardShare(c.GetPutShare()), s.guardGroup(c.GetPutGroup()), s.guardGrant(c.GetPutGrant()), s.guardBinding(c.GetPutBinding()),
@@ -22,12 +22,12 @@ func (s *Reader) CheckAgainstAccessFile(c *controlpb.WallChange) (reason string)
 	).Reason
 }
 
-// belongsToTerraform names the input of the Terraform module bucket that makes the entry.
+// belongsToTerraform refuses a change of an object that Terraform owns. It names the input to change in the Terraform module "bucket".
 func belongsToTerraform(what, name, input string) base.Status {
 	return base.Refuse(kafka.PolicyViolation, "Terraform owns %s %q: change the input %s of the module bucket, and run terraform apply", what, name, input)
 }
 
-// inputFor returns the input for the grants and bucket roles of an access.
+// inputFor returns the input of the Terraform module that defines the grants and bucket roles for a kind of access.
 func inputFor(access string) string {
 	if access == AccessTable {
 		return "table_readers"
@@ -35,7 +35,7 @@ func inputFor(access string) string {
 	return "groups"
 }
 
-// guardShare lets commands add and remove bucket roles of their own.
+// guardShare refuses changes to Terraform's settings and bucket roles of a share. Commands may add and remove other bucket roles.
 func (s *Reader) guardShare(in *controlpb.Share) base.Status {
 	entry, owned := s.file.shares.Get(in.GetName())
 	switch {
@@ -72,7 +72,7 @@ func (s *Reader) guardShareRemoval(name string) base.Status {
 	return base.Status{}
 }
 
-// guardGroup leaves everything but the roles to commands.
+// guardGroup refuses a change to the roles of a group that Terraform owns. Commands may change the group's other fields.
 func (s *Reader) guardGroup(in *controlpb.AgentGroup) base.Status {
 	if entry, owned := s.file.groups.Get(in.GetName()); owned && !slices.Equal(base.Sorted(in.GetRoles()), entry.GetRoles()) {
 		return belongsToTerraform("the roles of group", in.GetName(), "groups")
@@ -87,7 +87,7 @@ func (s *Reader) guardGroupRemoval(name string) base.Status {
 	return base.Status{}
 }
 
-// guardGrant allows an earlier end.
+// guardGrant refuses changes to a grant that Terraform owns, except an earlier end.
 func (s *Reader) guardGrant(in *controlpb.Grant) base.Status {
 	entry, owned := s.file.grants.Get(in.GetName())
 	switch left := s.file.limitGrant(entry); {
@@ -100,7 +100,7 @@ func (s *Reader) guardGrant(in *controlpb.Grant) base.Status {
 	return base.Status{}
 }
 
-// guardInvitation keeps an invitation from adopting a grant, which it would then shorten or delete.
+// guardInvitation keeps an invitation from taking over a grant that Terraform owns. The invitation could then shorten or delete the grant.
 func (s *Reader) guardInvitation(in *controlpb.Grant) base.Status {
 	if _, owned := s.file.grants.Get(in.GetName()); owned {
 		return base.Refuse(kafka.PolicyViolation, "Terraform owns grant %q: give the invitation another name with --name", in.GetName())
@@ -108,7 +108,7 @@ func (s *Reader) guardInvitation(in *controlpb.Grant) base.Status {
 	return base.Status{}
 }
 
-// guardBinding allows fewer roles.
+// guardBinding refuses changes to a binding that Terraform owns, except the removal of roles.
 func (s *Reader) guardBinding(in *controlpb.Binding) base.Status {
 	entry, owned := s.file.bindings.Get(in.GetName())
 	switch {

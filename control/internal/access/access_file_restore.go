@@ -13,7 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// grantDifference says how a grant differs from its entry, and which command undoes that. It is empty if they agree.
+// grantDifference says how a grant differs from its entry in the access file, and which command restores it. It returns "" if they agree.
 func (f *accessFile) grantDifference(entry *controlpb.Grant) string {
 	command := cmp.Or(f.revocationOf(entry.GetGroup(), entry.GetAccess()), "isthmus grant restore "+entry.GetName())
 	switch g := f.limitGrant(entry); {
@@ -25,7 +25,8 @@ func (f *accessFile) grantDifference(entry *controlpb.Grant) string {
 	return ""
 }
 
-// bindingDifference is grantDifference for a binding.
+// bindingDifference says how a binding differs from its entry in the access file, and which command restores it.
+// It returns "" if they agree.
 func (f *accessFile) bindingDifference(entry *controlpb.Binding) string {
 	command := cmp.Or(f.revocationOfBinding(entry), "isthmus binding restore "+entry.GetName())
 	switch b := f.limitBinding(entry); {
@@ -44,7 +45,8 @@ func (f *accessFile) revocationOfBinding(entry *controlpb.Binding) (command stri
 	return command
 }
 
-// AccessFileDifferences describes where the cluster differs from the access file on purpose. It calls visited as paced.Read describes.
+// AccessFileDifferences describes where the cluster differs from the access file on purpose.
+// It reports to visited how many entries it has read, so writers can take a turn during a long read (see paced.Read).
 func (s *Reader) AccessFileDifferences(visited func(int)) (all []string) {
 	add := func(text string) {
 		if text != "" {
@@ -58,7 +60,7 @@ func (s *Reader) AccessFileDifferences(visited func(int)) (all []string) {
 	if s.file.withheld.Len() == 0 {
 		return all
 	}
-	// Two entries for the same access share their key, but only the one that was taken away differs.
+	// Two entries for the same access have the same key in withheld. Report only the entry whose binding or grant really differs.
 	for name, entry := range base.Each(&s.file.bindings, "") {
 		if have, _ := s.Binding(name); !proto.Equal(have, entry) {
 			add(s.file.bindingDifference(entry))
@@ -74,7 +76,7 @@ func (s *Reader) AccessFileDifferences(visited func(int)) (all []string) {
 	return all
 }
 
-// restoredBy returns the group and the share that a restoration is about, for the audit.
+// restoredBy returns the group and the share for the audit event of a change that restores a grant, binding or group.
 func (f *accessFile) restoredBy(c *controlpb.WallChange) (group, share string) {
 	g, _ := f.grants.Get(c.GetRestoreGrant())
 	b, _ := f.bindings.Get(c.GetRestoreBinding())
@@ -103,7 +105,7 @@ func (s *State) restoreBinding(name string, seed []byte) base.Status {
 	return s.restore(bindingKey(entry, ""), seed)
 }
 
-// restoreGroup ends revocations. What was taken away before them, or beside them, stays away.
+// restoreGroup ends the revocation of a group or of one of its roles. Access that people have taken away separately is not restored.
 func (s *State) restoreGroup(c *controlpb.RevokeRole, seed []byte) base.Status {
 	if revoked := s.file.revocationOf(c.GetGroup()); revoked != "" && c.GetRole() != "" {
 		return stillRevoked(revoked)
@@ -119,8 +121,8 @@ func stillRevoked(command string) base.Status {
 	return base.Refuse(kafka.PolicyViolation, "the group's access was revoked: end that first, with %s", command)
 }
 
-// restore forgets the withheld keys with a prefix, and puts the entries that they have limited. An entry that is refused stays withheld
-// under keys of its own, so that status goes on showing it.
+// restore deletes the keys of accessFile.withheld that have a prefix, and applies again the entries that those keys limited. If an entry is
+// refused, restore withholds it under the entry's own keys, so isthmus status still shows it.
 func (s *State) restore(prefix string, seed []byte) base.Status {
 	f, before := &s.file, &accessFile{withheld: *s.file.withheld.Copy()}
 	for _, key := range slices.DeleteFunc(f.withheld.Keys(), func(key string) bool { return !strings.HasPrefix(key, prefix) }) {

@@ -12,23 +12,23 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// The keys of accessFile.withheld say what an entry allows, and not its name. Terraform numbers names by their place in a list, so a name
-// passes to another identity or topic when the list gets shorter. Keys are stored, so their form never changes.
+// A key of accessFile.withheld describes what an entry allows, and doesn't contain the entry's name. Terraform numbers names by their place
+// in a list, so a name passes to another identity or topic when the list gets shorter. Keys are stored, so their form never changes.
 
-// deleted is the value of a key in accessFile.withheld. Only a grant can have another one: its earlier end.
+// deleted is the value in accessFile.withheld for access that was removed. A grant's key may instead hold the grant's earlier end.
 const deleted = -1
 
-// revokedKey is for one role of a group or, without a role, for the whole group.
+// revokedKey returns the key in accessFile.withheld for a revoked role of a group or, if role is empty, for the whole group.
 func revokedKey(group, role string) string { return fmt.Sprintf("group %q %s", group, role) }
 
-// reopened follows a revokedKey with a role. It marks a revocation that has missed a bucket role, because Terraform made the role later.
+// reopened is a suffix for the key of a revoked role. It marks a revocation that missed a bucket role, which Terraform created later.
 const reopened = " reopened"
 
 func grantKey(g *controlpb.Grant) string {
 	return fmt.Sprintf("grant %q %t", []string{g.GetGroup(), g.GetShare(), g.GetAccess(), g.GetTopic(), g.GetConsumerGroup()}, g.GetPrefix())
 }
 
-// bindingKey is for one role of a binding or, without a role, for the whole binding.
+// bindingKey returns the key in accessFile.withheld for one role of a binding or, if role is empty, for the whole binding.
 func bindingKey(b *controlpb.Binding, role string) string {
 	m := b.GetMatch()
 	return fmt.Sprintf("binding %q %s", []string{b.GetGroup(), m.GetArn(), m.GetIssuer(), m.GetSubject(), m.GetUri(), m.GetClaim()}, role)
@@ -36,14 +36,14 @@ func bindingKey(b *controlpb.Binding, role string) string {
 
 func (f *accessFile) withholds(key string) bool { _, ok := f.withheld.Get(key); return ok }
 
-// revocationOf returns the command that ends the revocation of a group, or of one of some roles. It is empty if there is none.
+// revocationOf returns the isthmus command that ends the revocation of a group or of any of the given roles, or "" if none is revoked.
 func (f *accessFile) revocationOf(group string, roles ...string) string {
 	command := "isthmus iam revoke --group " + group + " --restore --apply"
 	if f.withholds(revokedKey(group, "")) {
 		return command
 	}
 	for _, role := range roles {
-		if role == AccessOffsets { // see revokeRole
+		if role == AccessOffsets { // revoking the role produce also removes grants for offsets
 			role = RoleProduce
 		}
 		if f.withholds(revokedKey(group, role)) {
@@ -53,7 +53,7 @@ func (f *accessFile) revocationOf(group string, roles ...string) string {
 	return ""
 }
 
-// limitGrant returns what is left of an entry, or nil.
+// limitGrant returns a grant of the access file, minus what people have taken away. It returns nil if nothing is left.
 func (f *accessFile) limitGrant(entry *controlpb.Grant) *controlpb.Grant {
 	end, limited := f.withheld.Get(grantKey(entry))
 	switch {
@@ -67,7 +67,7 @@ func (f *accessFile) limitGrant(entry *controlpb.Grant) *controlpb.Grant {
 	return g
 }
 
-// limitBinding returns what is left of an entry, or nil.
+// limitBinding returns a binding of the access file, minus what people have taken away. It returns nil if nothing is left.
 func (f *accessFile) limitBinding(entry *controlpb.Binding) *controlpb.Binding {
 	if entry == nil || f.withholds(bindingKey(entry, "")) {
 		return nil
@@ -84,7 +84,8 @@ func (f *accessFile) limitBinding(entry *controlpb.Binding) *controlpb.Binding {
 	return nil
 }
 
-// noteRevoked comes before the removals of a revocation. So they get no keys of their own, and ending the revocation restores them.
+// noteRevoked records the revocation of a group or role. Call it before removing the grants and bindings. They then get no keys of their
+// own in accessFile.withheld, so ending the revocation restores them.
 func (f *accessFile) noteRevoked(group, role string) {
 	if !f.names(group) {
 		return
@@ -95,7 +96,8 @@ func (f *accessFile) noteRevoked(group, role string) {
 	}
 }
 
-// noteNewRoles follows a share's entry that was put. A role that Terraform has just created lacks the policy of isthmus iam revoke.
+// noteNewRoles marks the revocations that a share's new bucket roles escape. A role that Terraform has just created lacks the policy that
+// isthmus iam revoke attaches.
 func (f *accessFile) noteNewRoles(before, entry *controlpb.Share) {
 	had := rolesByUse(before)
 	for _, r := range entry.GetRoles() {
@@ -117,7 +119,7 @@ func (f *accessFile) reopenedKeys(prefix string) (keys []string) {
 	return keys
 }
 
-// ReopenedRoles describes the revoked groups that Terraform has given a new bucket role since.
+// ReopenedRoles describes the groups to which Terraform has given a new bucket role after they were revoked.
 func (s *Reader) ReopenedRoles() (all []string) {
 	for _, key := range s.file.reopenedKeys("group ") {
 		words := strings.Fields(key) // names have no spaces
@@ -127,8 +129,8 @@ func (s *Reader) ReopenedRoles() (all []string) {
 	return all
 }
 
-// carryLimits comes before a file is applied. What was withheld from an entry of the last file is also withheld from new entries that
-// overlap it, whatever their names. An entry that both files have was left on purpose.
+// carryLimits runs before an access file is applied. If people have shortened or deleted a grant of the previous file, the same limit
+// applies to new grants that overlap it, whatever their names. Grants that both files have are skipped: people left those on purpose.
 func (f *accessFile) carryLimits(next []*controlpb.Grant) {
 	known := map[string]bool{}
 	for _, before := range f.grants.Values() {
@@ -144,7 +146,7 @@ func (f *accessFile) carryLimits(next []*controlpb.Grant) {
 	}
 }
 
-// carryLimit gives an entry an end, if the entry overlaps another grant and has no earlier end.
+// carryLimit gives the grant "to" an end if it overlaps the grant "from". If people have already set an earlier end, that end stays.
 func (f *accessFile) carryLimit(from, to *controlpb.Grant, end int64) {
 	if commonPart(from, to) != nil && from.GetConsumerGroup() == to.GetConsumerGroup() {
 		other, _ := f.withheld.Get(grantKey(to))
@@ -152,7 +154,7 @@ func (f *accessFile) carryLimit(from, to *controlpb.Grant, end int64) {
 	}
 }
 
-// noteEnd follows a grant that was put or deleted.
+// noteEnd is called after a grant was put or deleted. If the grant now ends earlier than the access file says, noteEnd records that end.
 func (f *accessFile) noteEnd(name string, end int64) {
 	entry, _ := f.grants.Get(name)
 	if g := f.limitGrant(entry); g != nil && end != 0 && end < endOf(g) {
@@ -160,7 +162,7 @@ func (f *accessFile) noteEnd(name string, end int64) {
 	}
 }
 
-// noteRoles follows a binding that was put.
+// noteRoles is called after a binding was put. It records the roles that the access file gives the binding, but that it now lacks.
 func (f *accessFile) noteRoles(b *controlpb.Binding) {
 	entry, _ := f.bindings.Get(b.GetName())
 	for _, role := range f.limitBinding(entry).GetRoles() {
@@ -170,7 +172,7 @@ func (f *accessFile) noteRoles(b *controlpb.Binding) {
 	}
 }
 
-// noteDeleted follows a binding that was deleted.
+// noteDeleted records that a binding was deleted although the access file has it.
 func (f *accessFile) noteDeleted(name string) {
 	if entry, _ := f.bindings.Get(name); f.limitBinding(entry) != nil {
 		f.withheld.Set(bindingKey(entry, ""), deleted)

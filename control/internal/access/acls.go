@@ -19,22 +19,22 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
-// aclTable holds the ACLs and quotas of Kafka clients. Each belongs to one agent group, and affects only the clients of its agents.
+// aclTable holds the ACLs and quotas of Kafka clients. Each ACL or quota belongs to one agent group, and affects only that group's clients.
 type aclTable struct {
 	groups  btree.Map[string, *ClientRules]
-	version uint64 // the last one given
+	version uint64 // the latest ClientRules.Version of any group
 }
 
 // ForgetGroup implements base.Part.
 func (t *aclTable) ForgetGroup(name string) { t.groups.Delete(name) }
 
-// ClientRules are the ACLs and client quotas of an agent group. A change replaces them, so callers may use them after they have
-// released the state. They must not change them.
+// ClientRules are the ACLs and client quotas of an agent group. A change replaces the whole value, so callers may keep using it after they
+// have released the state. Callers must not modify it.
 type ClientRules struct {
 	Version uint64 // changes with Policy and Quotas; 0: both are empty
 	Policy  acl.Policy
 	Quotas  quota.Rules
-	denials []notedDenial // acls_denials.go
+	denials []notedDenial // what the ACLs have denied; see acls_denials.go
 }
 
 var noClientRules = &ClientRules{}
@@ -57,15 +57,15 @@ func (t *aclTable) set(group string, r *ClientRules) {
 	t.groups.Set(group, r)
 }
 
-// ClientRules returns the rules of a group. They are never nil.
+// ClientRules returns the ACLs and client quotas of a group. The result is never nil.
 func (s *Reader) ClientRules(group string) *ClientRules { return s.acls.of(group) }
 
-// AllClientRules yields the groups that have rules, by name.
+// AllClientRules yields each group that has ClientRules, sorted by name.
 func (s *Reader) AllClientRules() iter.Seq2[string, *ClientRules] {
 	return base.Each(&s.acls.groups, "")
 }
 
-// Proto returns the rules as agents get them.
+// Proto returns the ACLs and client quotas in the form that agents receive.
 func (r *ClientRules) Proto(group string) *controlpb.ClientRules {
 	return &controlpb.ClientRules{
 		Group: group, Version: r.Version, Mode: int32(r.Policy.Mode), Acls: controlpb.EncodeACLs(r.Policy.ACLs()),
@@ -73,7 +73,7 @@ func (r *ClientRules) Proto(group string) *controlpb.ClientRules {
 	}
 }
 
-// The budgets of each group. Its agents get all its rules whenever one changes.
+// Limits of each group's ACLs and client quotas. Whenever one ACL or quota changes, the group's agents receive all of them again.
 const (
 	maxACLs         = 20_000
 	maxACLBytes     = 4 << 20
@@ -81,7 +81,7 @@ const (
 	maxClientQuotas = 5_000
 )
 
-// ruleBudget is how much of one of these budgets a group uses.
+// ruleBudget is one limit of a group's ACLs or client quotas, and how much of it the group uses.
 type ruleBudget struct {
 	used, most   int
 	what, advice string
@@ -101,7 +101,7 @@ func (b ruleBudget) describe(group, verb string) string {
 	return limittext.Fixed(int64(b.most), b.advice, "group %q %s %d %s", group, verb, b.used, b.what)
 }
 
-// CheckClientRules returns an error while a control node with an earlier version could stop at an AclsCommand.
+// CheckClientRules returns an error while the cluster may have a control node that is too old to apply an AclsCommand.
 func (s *Reader) CheckClientRules() error {
 	if s.rules() < base.ClientLoginRules {
 		return errors.New("a change of ACLs or client quotas " + base.NeedsUpgrade)
@@ -109,7 +109,7 @@ func (s *Reader) CheckClientRules() error {
 	return nil
 }
 
-// ChangeACLs changes the rules of a group, or notes what they have denied.
+// ChangeACLs changes the ACLs and client quotas of a group, or records requests that its ACLs have denied.
 func (s *State) ChangeACLs(c *controlpb.AclsCommand) base.Status {
 	switch group := c.GetChange().GetGroup(); {
 	case s.rules() < base.ClientLoginRules:
@@ -124,7 +124,7 @@ func (s *State) ChangeACLs(c *controlpb.AclsCommand) base.Status {
 	}
 }
 
-// changeClientRules makes a change completely, or not at all.
+// changeClientRules changes the ACLs and client quotas of a group. It applies all of the command or none of it.
 func (s *State) changeClientRules(group string, c *controlpb.AclsCommand) base.Status {
 	old, change := s.acls.of(group), c.GetChange()
 	next, done, why := old.with(change, s.clock.Now())
@@ -152,14 +152,14 @@ func (s *State) changeClientRules(group string, c *controlpb.AclsCommand) base.S
 		s.effects.EndSessions(func(x Agent) bool { return x.Group == group && x.Level < aclLevel })
 	}
 	if next.Policy.Mode != old.Policy.Mode {
-		s.accessChanged() // it changes what the group's bindings with admin may do
+		s.accessChanged() // the authorizer's mode decides what the group's bindings with admin may do
 	}
 	s.recordRules(group, c, done)
 	return base.Status{}
 }
 
-// with returns the rules after a change, and what it has changed, for the audit. These texts are part of the replicated state and must
-// not change.
+// with returns the ACLs and quotas after a change, and one text for the audit for each thing that changed. These texts are part of the
+// replicated state and must not change.
 func (r *ClientRules) with(c *controlpb.ClientRulesChange, now int64) (_ *ClientRules, done []string, _ base.Status) {
 	create, gone, quotas := controlpb.DecodeACLs(c.GetCreate()), controlpb.DecodeACLs(c.GetDelete()), controlpb.DecodeQuotas(c.GetQuotas())
 	mode := r.Policy.Mode
@@ -234,7 +234,7 @@ func checkRules(acls []acl.ACL, supers []string, quotas []quota.Change, mode acl
 	return err
 }
 
-// recordRules writes what a command has changed to the audit, in as few events as hold it.
+// recordRules writes the changes of ACLs and client quotas to the audit. It packs their texts into as few events as possible.
 func (s *State) recordRules(group string, c *controlpb.AclsCommand, done []string) {
 	for len(done) > 0 {
 		n, size := 1, len(done[0])
@@ -257,7 +257,8 @@ func WholeCharacters(text string) string {
 // aclLevel is the first feature level at which agents apply ACLs and client quotas.
 const aclLevel = 3
 
-// checkTurningOn refuses to turn an authorizer on if that would lock out its author, or, unless it is forced, clients or agents.
+// checkTurningOn refuses to turn an authorizer on if that would lock out the operator who asks. Unless the change is forced, it also
+// refuses to lock out clients or agents.
 func (s *State) checkTurningOn(group string, next *ClientRules, c *controlpb.AclsCommand) base.Status {
 	if b, ok := s.config.bindings.Get(c.GetBinding()); ok && b.pb.GetGroup() == group {
 		return base.Refuse(kafka.PolicyViolation, "you are an operator by the binding %q of group %q, which would administer only that group from then on: "+
@@ -289,7 +290,7 @@ func (s *State) CheckEnforces(q *controlpb.LoginRequest) base.Status {
 	return base.Status{}
 }
 
-// ClientRuleWarnings describes budgets of rules that are more than 80% used, and agents that ignore the rules of their group.
+// ClientRuleWarnings warns of limits of ACLs and client quotas that are more than 80% used, and of agents that are too old to apply them.
 func (s *Reader) ClientRuleWarnings() (all []string) {
 	if s.acls.groups.Len() == 0 {
 		return nil

@@ -6,11 +6,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// A binding with a group and admin makes its agents operators of the whole cluster. While the group's authorizer is on, they
-// administer only their own group. Otherwise a stolen agent could turn the authorizer off, and whoever the group's ACLs allow could
+// A binding with a group and admin makes its agents operators of the whole cluster. While the group's authorizer is on, these agents
+// administer only their own group. Otherwise a stolen agent could turn the authorizer off, and any client that the group's ACLs allow could
 // change the topics of other accounts.
 
-// confine takes admin from a caller of such a binding. Without a group the caller is refused, because no ACLs would apply to it.
+// confine limits an admin to its own group if its binding belongs to a group whose authorizer is on. It refuses such a caller that claims
+// no group, because no ACLs would apply to that caller.
 func (t *aclTable) confine(pr *principal) Decision {
 	group := pr.binding.pb.GetGroup()
 	switch {
@@ -24,14 +25,14 @@ func (t *aclTable) confine(pr *principal) Decision {
 	return allow()
 }
 
-// allowInGroup decides about the requests that administer one group. decided is false for all others.
+// allowInGroup decides about the Kafka requests that administer one group. If decided is false, the usual checks of allowTunnel apply.
 func (ac *accessConfig) allowInGroup(pr *principal, what Call) (_ Decision, decided bool) {
 	switch what.Key {
-	case kafka.KeyDescribeClientQuotas: // agents have them anyway
+	case kafka.KeyDescribeClientQuotas: // agents receive their group's quotas anyway
 		return allow(), pr.group != ""
 	case kafka.KeyDescribeACLs, kafka.KeyCreateACLs, kafka.KeyDeleteACLs, kafka.KeyAlterClientQuotas, kafka.KeyDescribeUserSCRAMCredentials, kafka.KeyAlterUserSCRAMCredentials:
 		return allow(), pr.groupAdmin
-	case kafka.KeyElectLeaders, kafka.KeyAlterPartitionAssignments, kafka.KeyUpdateFeatures: // they change nothing
+	case kafka.KeyElectLeaders, kafka.KeyAlterPartitionAssignments, kafka.KeyUpdateFeatures: // these requests change nothing in isthmus
 		return allow(), pr.groupAdmin
 	case kafka.KeyCreateTopics, kafka.KeyDeleteTopics, kafka.KeyCreatePartitions, kafka.KeyAlterConfigs, kafka.KeyIncrementalAlterConfigs, kafka.KeyDeleteRecords:
 		if pr.groupAdmin {

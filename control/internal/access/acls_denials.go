@@ -8,17 +8,17 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
-// The state keeps what clients have tried in vain, because turning an authorizer on depends on it: a new leader must not forget it.
-// A client may repeat a denied request thousands of times a second, so the log only gets what is new.
+// The state keeps the client requests that ACLs have denied. The check before turning an authorizer on reads these denials, so a new leader
+// must not forget them. A client may repeat a denied request thousands of times a second, so the log gets only new denials.
 
 const (
 	// denialsKept is how long a denial counts after its last attempt. It covers jobs that run once a week.
 	denialsKept = int64(8 * 24 * time.Hour / time.Millisecond)
-	// denialsRenewed is how old the time of the last attempt must be for another to be written.
+	// denialsRenewed is the minimum time between two log entries for the same denial.
 	denialsRenewed = int64(10 * time.Minute / time.Millisecond)
 )
 
-// notedDenial is a denial in the state. ClientRules has them in the order of acl.CompareAttempts.
+// notedDenial is a client's denied request, as the state keeps it. ClientRules sorts its denials with acl.CompareAttempts.
 type notedDenial struct {
 	acl.Attempt
 	host        string
@@ -38,7 +38,7 @@ func (r *ClientRules) permits(a acl.Attempt, host string) bool {
 	return client.Permits(a.Operation, a.Resource).Allowed
 }
 
-// Denials returns what clients have tried recently, and the ACLs still don't allow.
+// Denials returns the requests that clients have tried recently and that the ACLs still don't allow.
 func (r *ClientRules) Denials(now int64) []*controlpb.AclDenial {
 	return encodeDenials(r.openDenials(now))
 }
@@ -52,7 +52,7 @@ func encodeDenials(denials []notedDenial) (all []*controlpb.AclDenial) {
 	return all
 }
 
-// NewDenials returns those of some denials that would change the state.
+// NewDenials returns the denials in seen that would change the state.
 func (r *ClientRules) NewDenials(seen []acl.Denial, now int64) []acl.Denial {
 	_, changing := r.note(seen, now)
 	return changing
@@ -68,7 +68,8 @@ func (r *ClientRules) withDenials(seen []*controlpb.AclDenial, now int64) *Clien
 	return &next
 }
 
-// note returns the group's denials with more of them, and those that have changed something. It leaves out what is beyond the limits.
+// note merges seen into the group's denials. It returns the merged list, and the denials in seen that changed the list. It skips new
+// denials beyond the limits per group and per principal.
 func (r *ClientRules) note(seen []acl.Denial, now int64) (all []notedDenial, changing []acl.Denial) {
 	if r.Policy.Mode == acl.Off {
 		return nil, nil

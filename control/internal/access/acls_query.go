@@ -12,9 +12,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// These queries explain what clients can do. Like Access, they decide nothing themselves: they ask the ACLs and Allow.
+// The queries in this file explain what clients can do. Like Reader.Access, they decide nothing themselves: they ask the ACLs and Allow.
 
-// CheckClient returns the checks that a client must pass to do something. It calls visited as paced.Read describes.
+// CheckClient returns the results of the checks that a client must pass for an operation.
+// It reports to visited how many entries it has read, so writers can take a turn during a long read (see paced.Read).
 func (s *Reader) CheckClient(group, host string, a acl.Attempt, visited func(entries int)) []*controlpb.ClientCheck {
 	return []*controlpb.ClientCheck{s.checkUserOf(group, a.Principal), s.acls.of(group).check(host, a), s.checkGrantsOf(group, a, visited)}
 }
@@ -47,7 +48,7 @@ func (r *ClientRules) check(host string, a acl.Attempt) *controlpb.ClientCheck {
 	return c
 }
 
-// callsFor lists the calls by which agents do an operation for their clients. One of them must be allowed.
+// callsFor lists, for each ACL operation, the calls by which agents do it for their clients. Access control must allow at least one call.
 var callsFor = map[acl.ResourceType]map[acl.Operation][]Call{
 	acl.Topic: {
 		acl.Read: {{Kind: CallPlan}}, acl.Write: {{Kind: CallCommit}}, acl.Describe: {{Kind: CallTopics}},
@@ -72,7 +73,8 @@ func (s *Reader) agentsOf(group string, visited func(int)) (all []Caller) {
 	}
 	for b := range s.Bindings() {
 		if visited(1); b.GetGroup() == group {
-			roles := slices.DeleteFunc(slices.Clone(b.GetRoles()), func(role string) bool { return role == RoleJobs || role == RoleMirror }) // they serve no client
+			// The roles jobs and mirror serve no client.
+			roles := slices.DeleteFunc(slices.Clone(b.GetRoles()), func(role string) bool { return role == RoleJobs || role == RoleMirror })
 			all = append(all, Caller{Binding: b.GetName(), Group: group, Roles: roles, Admin: b.GetAdmin()})
 		}
 	}
@@ -104,7 +106,7 @@ func (s *Reader) checkGrantsOf(group string, a acl.Attempt, visited func(int)) *
 	return c
 }
 
-// about returns a call with its resource. A topic that doesn't exist is in the share in which the caller would create it.
+// about adds an ACL resource to a call. For a topic that doesn't exist, it names the share in which the caller would create the topic.
 func (s *Reader) about(who Caller, what Call, r acl.Resource) Call {
 	switch r.Type {
 	case acl.Topic:
@@ -121,7 +123,8 @@ func (s *Reader) about(who Caller, what Call, r acl.Resource) Call {
 	return what
 }
 
-// TopicUsers returns who can write or read a topic at the agents of a group. It calls visited as paced.Read describes.
+// TopicUsers returns the users who can write or read a topic at the agents of a group.
+// It reports to visited how many entries it has read, so writers can take a turn during a long read (see paced.Read).
 func (s *Reader) TopicUsers(group, name string, visited func(entries int)) (all []*controlpb.TopicUser) {
 	policy := &s.acls.of(group).Policy
 	principals := policy.Principals()
@@ -156,7 +159,7 @@ func (s *Reader) TopicUsers(group, name string, visited func(entries int)) (all 
 	return all
 }
 
-// topicUser describes a principal that the ACLs let do something from some host, or returns nil.
+// topicUser describes a principal if the ACLs allow its attempt from at least one host. Otherwise it returns nil.
 func topicUser(policy *acl.Policy, a acl.Attempt) *controlpb.TopicUser {
 	u := &controlpb.TopicUser{Principal: a.Principal, Reason: "the authorizer's mode is " + policy.Mode.String()}
 	if policy.Mode != acl.On {

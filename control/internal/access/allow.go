@@ -18,18 +18,17 @@ const (
 	RoleMirror  = "mirror"
 )
 
-// Caller identifies the sender of a call by its token and session. Allow looks up what its binding allows
-// at that moment.
+// Caller identifies the sender of a call by its token and session. For each call, Allow looks up what the caller's binding allows now.
 type Caller struct {
 	Session  uint64 // 0: an operator's tool, or an agent before its login
 	Agent    string
-	Identity string   // as authenticated
-	Binding  string   // by which it logged in; empty: the cluster was open, or an operator has a certificate of the control plane's own CA
+	Identity string   // the identity that the caller has proven
+	Binding  string   // used at login; empty: the cluster had no bindings, or an operator has a certificate of the control plane's own CA
 	Group    string   // the agent group; empty: an operator
-	Roles    []string // as claimed; Allow ignores those that the binding or the group no longer has
+	Roles    []string // as the caller claims them; Allow ignores roles that the binding or the group no longer has
 	Admin    bool
 	Open     bool // admitted from loopback, because the cluster had no bindings
-	// MoreBindings are further bindings that a person matches. They add their rights view, own and member.
+	// MoreBindings are further bindings that a person matches. The person also gets their rights "view", "own" and "member".
 	MoreBindings []string
 }
 
@@ -46,7 +45,7 @@ const (
 	// CallListOffsets asks for offsets of a topic.
 	CallListOffsets
 	// CallTopics asks for the description of a topic. If it is denied, the topic does not exist for the
-	// caller: the code is 3, or 100 if the caller named the topic by id.
+	// caller: the error is UNKNOWN_TOPIC_OR_PARTITION, or UNKNOWN_TOPIC_ID if the caller named the topic by id.
 	CallTopics
 	// CallCreateTopic creates a topic because a client asked for its description.
 	CallCreateTopic
@@ -58,7 +57,7 @@ const (
 	CallTunnel
 	// CallStatus asks for the status of the control plane.
 	CallStatus
-	// CallConfirmClock unfreezes the clock.
+	// CallConfirmClock says that an operator has checked the leader's clock. It ends the freeze that a jump of that clock has caused.
 	CallConfirmClock
 	// CallAccessConfig reads all shares, groups, grants and bindings.
 	CallAccessConfig
@@ -66,7 +65,7 @@ const (
 	CallChange
 	// CallAudit reads the audit.
 	CallAudit
-	// CallMeter reads the usage, objects and index entries of a share, or of all.
+	// CallMeter reads the usage, objects and index entries of one share, or of all shares.
 	CallMeter
 	// CallJobs leases and finishes tasks on the objects of a share.
 	CallJobs
@@ -76,9 +75,9 @@ const (
 	CallNodes
 	// CallBucketToken gets a token for the bucket of a share, for one role.
 	CallBucketToken
-	// CallPerson is a call that everybody with a right may make. The call itself limits what it does to State.Rights.
+	// CallPerson is a call that any person with a right may make. Its handler limits what it does to the caller's rights (State.Rights).
 	CallPerson
-	// CallDecide changes the grants, bucket roles or deleted topics of a share. Without a share it asks whether the caller owns any.
+	// CallDecide changes the grants, bucket roles or deleted topics of a share. Without a share it asks whether the caller owns any share.
 	CallDecide
 	// CallBackup copies the whole state, which contains secrets.
 	CallBackup
@@ -86,17 +85,17 @@ const (
 	CallCatalog
 )
 
-// Call describes a call. Share and Topic are empty if the call has none. If a call names several topics or
-// consumer groups, the server asks Allow for each.
+// Call describes a call. Share and Topic are empty if the call names no share or topic. If a call names several topics or consumer groups,
+// the server asks Allow for each.
 type Call struct {
 	Kind          CallKind
 	Share         string
 	Topic         string
 	Key           int16  // the Kafka API key of a CallTunnel
 	Group         string // the consumer group, if any
-	Unnamed       bool   // the call names the consumer group with the empty name, not none
+	Unnamed       bool   // the call names a consumer group, and that group's name is empty
 	Transactional string // the transactional id, if any
-	Role          string // of a CallBucketToken: what the token is for
+	Role          string // for CallBucketToken: the role that the token is for
 }
 
 func (c Call) namesNoTopicOrShare() bool { return c.Topic == "" && c.Share == "" }
@@ -106,30 +105,30 @@ func (c Call) namesConsumerGroup() bool { return c.Group != "" || c.Unnamed }
 // Decision is the result of Allow. Reason is for logs and people.
 type Decision struct {
 	Allowed bool
-	Code    int16 // Kafka's; 0 when allowed
+	Code    int16 // a Kafka error code; 0 when allowed
 	Reason  string
-	// Login: the caller must log in again, because its binding no longer allows its session.
+	// Login is true if the caller must log in again, because its binding no longer allows its session.
 	Login bool
 	// Grant is the name of the grant that allows access to a topic's data. The audit log records it.
 	Grant string
 }
 
-// principal is a resolved caller.
+// principal is a caller with what its bindings allow at this moment.
 type principal struct {
-	now     int64 // the clock when it was resolved; grants expire by it
+	now     int64 // when the caller was looked up; the ends of grants are compared with this time
 	group   string
-	roles   []string // as claimed; check them with accessConfig.hasRole
-	binding *Binding // nil: the cluster is open, or an operator has a certificate
+	roles   []string // as the caller claims them; check a role with accessConfig.hasRole
+	binding *Binding // nil: the cluster has no bindings, or an operator has a certificate
 	admin   bool
 	open    bool
 
-	groupAdmin bool // instead of admin: see confine
+	groupAdmin bool // the caller administers only its own group, and admin is false; see aclTable.confine
 
-	// The other rights of a person, as in Rights.
+	// A person's rights other than admin, as in Rights.
 	view        bool
 	own, member []string
 
-	catalog bool // may run the catalog of tables
+	catalog bool // the caller may run the catalog of tables
 }
 
 // resolveCaller checks the caller's binding and session against the current state.
@@ -211,7 +210,7 @@ func (s *Reader) Allow(who Caller, what Call) Decision {
 	case CallCommit:
 		return s.config.allowData(&pr, what, RoleProduce, RoleProduce)
 	case CallPlan, CallWatch:
-		// An operator's tool asks for the lag of a consumer group. It has no bucket credentials.
+		// This is an operator's tool that asks for the lag of a consumer group. It can't read records, because it has no bucket credentials.
 		if pr.admin && pr.group == "" {
 			return allow()
 		}
@@ -247,14 +246,14 @@ func allowAdmin(pr *principal, code int16) Decision {
 	return deny(code, "it needs a binding with admin")
 }
 
-// allowData checks access to the records of a topic: the caller needs one of the roles, and its group a
-// grant. Without a topic it checks for a grant anywhere in the share.
+// allowData checks access to the records of a topic. The caller needs one of the given roles, and its group needs a grant. If the call
+// names no topic, a grant anywhere in the share is enough.
 func (ac *accessConfig) allowData(pr *principal, what Call, access string, roles ...string) Decision {
 	if !slices.ContainsFunc(roles, func(role string) bool { return ac.hasRole(pr, role) }) {
 		return deny(kafka.TopicAuthorizationFailed, "it needs the "+strings.Join(roles, " or ")+" role")
 	}
 	if what.Topic == base.OffsetsTopic || what.namesNoTopicOrShare() {
-		return allow() // a fetch of __consumer_offsets checks each record; an unknown topic has no data
+		return allow() // each record of __consumer_offsets is checked when it is fetched, and an unknown topic has no data
 	}
 	g, ok := ac.granted(pr, what.Share, what.Topic, access, false)
 	if !ok {
@@ -276,7 +275,7 @@ func (ac *accessConfig) allowOffsets(pr *principal, what Call) Decision {
 	return allow()
 }
 
-// allowDescribe checks whether a topic exists for the caller: its group needs any grant for it.
+// allowDescribe checks whether the caller may see that a topic exists. Any grant of its group for the topic is enough.
 func (ac *accessConfig) allowDescribe(pr *principal, what Call) Decision {
 	if pr.admin || what.Topic == base.OffsetsTopic || what.namesNoTopicOrShare() {
 		return allow()
@@ -287,7 +286,7 @@ func (ac *accessConfig) allowDescribe(pr *principal, what Call) Decision {
 	return allow()
 }
 
-// allowCreate checks whether the caller may create a topic by asking for it.
+// allowCreate checks whether the caller may create a topic, as when a client asks for the metadata of an unknown topic.
 func (ac *accessConfig) allowCreate(pr *principal, what Call) Decision {
 	if pr.admin {
 		return allow()
@@ -331,8 +330,8 @@ func notGranted(pr *principal, what Call, access string) string {
 	return fmt.Sprintf("group %q has no grant to %s topic %q of share %q", pr.group, access, what.Topic, what.Share)
 }
 
-// granted returns the name of a valid grant that covers a topic or, without a name, any topic of a share. If access is empty,
-// any access matches. Until grants are enforced, every group may use the default share.
+// granted returns the name of a valid grant that covers the named topic or, if name is empty, any topic of the share. If access is empty,
+// any access of agents matches. Until grants are enforced, every group may use the default share.
 func (ac *accessConfig) granted(pr *principal, share, name, access string, create bool) (string, bool) {
 	if ac.needsNoGrant(share) && pr.group != "" {
 		return "", true
@@ -355,15 +354,15 @@ func (pr *principal) bindingCoversShare(share string) bool {
 	return pr.binding == nil || pr.binding.Covers(share)
 }
 
-// allowBucketToken checks whether the caller may have a token for the bucket of a share: it needs the token's role, and its group a
-// grant for that role, at least for some topic of the share. An operator has no role.
+// allowBucketToken checks whether the caller may have a token for the bucket of a share. The caller needs the token's role, and its group
+// needs a grant for that role for at least one topic of the share. An operator has no role.
 func (ac *accessConfig) allowBucketToken(pr *principal, what Call) Decision {
 	switch {
 	case what.Role != RoleProduce && what.Role != RoleFetch && what.Role != RoleJobs:
 		return deny(kafka.InvalidRequest, fmt.Sprintf("a token for a bucket is for produce, fetch or jobs, not for %.32q", what.Role))
 	case what.Share == "":
 		return deny(kafka.InvalidRequest, "a token for a bucket is for one share, which the call doesn't name")
-	case !base.ValidName(what.Share): // so no answer or log line repeats a long text of the caller
+	case !base.ValidName(what.Share): // this check keeps a caller's long text out of answers and log lines
 		return deny(kafka.InvalidRequest, fmt.Sprintf("a token for a bucket is for one share, and %.80q is not the name of one", what.Share))
 	}
 	return ac.allowData(pr, what, what.Role, what.Role)

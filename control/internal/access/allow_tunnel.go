@@ -8,8 +8,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// allowTunnel decides about a forwarded Kafka request. The caller asks once for each transactional id,
-// consumer group and topic in the request. A request without any of these concerns the cluster.
+// allowTunnel decides about a forwarded Kafka request. The server asks once for each transactional id, consumer group and topic in the
+// request. A request without any of these concerns the cluster.
 //
 // Requests that are not listed here need admin.
 func (ac *accessConfig) allowTunnel(pr *principal, what Call) Decision {
@@ -71,8 +71,7 @@ func (ac *accessConfig) allowDescribeProducers(pr *principal, what Call) Decisio
 	return allow()
 }
 
-// allowAlter allows admins to change topics. For other callers, topics that they may not describe do not
-// exist.
+// allowAlter allows only admins to change topics. If another caller may not describe the topic, the error says that it does not exist.
 func (ac *accessConfig) allowAlter(pr *principal, what Call) Decision {
 	if what.Topic == "" {
 		return allowAdmin(pr, kafka.ClusterAuthorizationFailed)
@@ -83,9 +82,10 @@ func (ac *accessConfig) allowAlter(pr *principal, what Call) Decision {
 	return allowAdmin(pr, kafka.TopicAuthorizationFailed)
 }
 
-// allowNewTopic allows admins to create topics with any configs, and agents that can read, write and create the topic: Kafka
-// Streams and Connect create their internal topics. An agent with only one of the roles may not, because an attacker who
-// controls it could choose configs that affect others. It creates topics with the defaults by using them (CallCreateTopic).
+// allowNewTopic decides who may create a topic with any configs: admins, and agents that may read, write and create the topic. Kafka
+// Streams and Connect need this for their internal topics. An agent with only one of the roles produce and fetch is refused, because an
+// attacker who controls it could choose configs that affect others. Such an agent can only create topics with the defaults
+// (CallCreateTopic).
 func (ac *accessConfig) allowNewTopic(pr *principal, what Call) Decision {
 	if pr.admin || what.Topic == "" {
 		return allowAdmin(pr, kafka.TopicAuthorizationFailed)
@@ -96,9 +96,9 @@ func (ac *accessConfig) allowNewTopic(pr *principal, what Call) Decision {
 	return ac.allowCreate(pr, what)
 }
 
-// allowDeleteRecords allows admins to delete records, and agents that can read, write and create the topic: Kafka Streams
-// deletes what it has read from its repartition topics. An agent with only one of the roles may not, because an attacker who
-// controls it could delete records that it can't write or read.
+// allowDeleteRecords decides who may delete records: admins, and agents that may read, write and create the topic. Kafka Streams needs this
+// for its repartition topics. An agent with only one of the roles produce and fetch is refused, because an attacker who controls it could
+// delete records that it can't write or read.
 func (ac *accessConfig) allowDeleteRecords(pr *principal, what Call) Decision {
 	if d := ac.allowDescribe(pr, what); pr.admin || !d.Allowed {
 		return d
@@ -109,8 +109,7 @@ func (ac *accessConfig) allowDeleteRecords(pr *principal, what Call) Decision {
 	return ac.allowCreate(pr, what)
 }
 
-// allowOffset decides about committed offsets. The caller must own the consumer group, and may need a grant
-// to fetch the topic.
+// allowOffset decides about committed offsets. The caller must own the consumer group, and needs a grant to fetch each topic named.
 func (ac *accessConfig) allowOffset(pr *principal, what Call) Decision {
 	if what.Topic != "" {
 		if pr.admin {
@@ -121,7 +120,7 @@ func (ac *accessConfig) allowOffset(pr *principal, what Call) Decision {
 	return ac.allowGroup(pr, what)
 }
 
-// allowGroup decides about a consumer group. Without a group it decides whether the caller may use any.
+// allowGroup decides whether the caller may use a consumer group. If the call names none, it decides about consumer groups in general.
 func (ac *accessConfig) allowGroup(pr *principal, what Call) Decision {
 	switch {
 	case pr.admin:
@@ -147,9 +146,9 @@ func (ac *accessConfig) allowProducer(pr *principal, what Call) Decision {
 	return deny(kafka.ClusterAuthorizationFailed, "it needs the produce role, or a grant of its group to produce")
 }
 
-// allowOffsetsInTransaction decides about offsets of a consumer group that a transaction commits, for one topic or for any. The
-// caller owns the consumer group, or has a grant for its offsets. For a topic of another share or account, it needs such a grant
-// or one to fetch.
+// allowOffsetsInTransaction decides whether a transaction may commit offsets of a consumer group. The caller must own the consumer group,
+// or have a grant for its offsets. If the call names a topic, that grant must cover the topic. An owner of the consumer group may have a
+// grant to fetch the topic instead.
 func (ac *accessConfig) allowOffsetsInTransaction(pr *principal, what Call) Decision {
 	switch {
 	case pr.admin:
@@ -189,7 +188,7 @@ func (ac *accessConfig) hasProduceGrant(pr *principal) bool {
 	})
 }
 
-// anyShare reports whether f returns true for a share for which the group has grants and that its binding allows.
+// anyShare reports whether f returns true for any share in which the caller's group has grants. It skips shares that the binding excludes.
 func (ac *accessConfig) anyShare(pr *principal, f func(share string) bool) bool {
 	of := ac.grantsOf[pr.group]
 	if of == nil {
@@ -203,8 +202,7 @@ func (ac *accessConfig) anyShare(pr *principal, f func(share string) bool) bool 
 	return false
 }
 
-// allowTransactional decides about a transactional id. Without an id it decides whether the caller may use
-// any.
+// allowTransactional decides whether the caller may use a transactional id. If id is empty, it decides about transactions in general.
 func (ac *accessConfig) allowTransactional(pr *principal, id string) Decision {
 	switch {
 	case !ac.hasRole(pr, RoleProduce):

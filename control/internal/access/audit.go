@@ -10,18 +10,18 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// auditLog holds the latest audit events. The leader copies changes and logins to an archive.
+// auditLog holds the latest audit events. The leader copies changes of access, changes of topics and logins to an archive.
 type auditLog struct {
 	events   btree.Map[uint64, *controlpb.AuditEvent] // by number, oldest first
-	last     uint64                                   // the last number given
-	archived uint64                                   // the archive in the bucket has all changes and logins up to this number
+	last     uint64                                   // the number of the latest event
+	archived uint64                                   // the archive in the bucket has all events that it keeps, up to this number
 	queues   auditQueues
 }
 
 // Kinds of audit events that Apply records. The leader counts other events, such as denied calls and bytes
 // moved, and sends them with AuditCommand.
 const (
-	AuditChange = "change" // of the access config
+	AuditChange = "change" // the access config has changed
 	AuditJoin   = "join"   // a join token was used
 	AuditLogin  = "login"  // a session was opened
 )
@@ -29,13 +29,13 @@ const (
 // maxAuditText is the maximum length of each text of an event, in bytes.
 const maxAuditText = 1024
 
-// Record adds an event to the audit log, at the current time and under the current limit.
+// Record adds an event to the audit log, at the current state time. It may drop old events to stay within Limits.MaxAuditEvents.
 func (s *State) Record(e *controlpb.AuditEvent) {
 	s.audit.add(e, s.clock.StateTime, s.rules(), s.limits.MaxAuditEvents)
 	s.noteGroup(e)
 }
 
-// add appends an event. It may drop old ones.
+// add appends an event. It may drop old events.
 func (al *auditLog) add(e *controlpb.AuditEvent, stateTime int64, rules uint32, maxAuditEvents int) {
 	al.last++
 	e.Number = al.last
@@ -76,12 +76,13 @@ func auditTexts(e *controlpb.AuditEvent) []*string {
 
 // auditQueues holds the numbers of the events, oldest first. It is derived from auditLog.events.
 //
-// Agents and owners control the number of logins, changes of topics, denials and usage sums. So access changes have their own space, and so
-// do logins and changes of topics until they are archived. When any other space is full, the group with the most events loses its oldest.
+// Agents and owners can cause any number of logins, changes of topics, denials and usage sums. So changes of access have their own queue
+// and limit. Logins and changes of topics also have their own queues, until they are archived. When a queue other than that for changes of
+// access is full, the group with the most events in it loses its oldest event.
 type auditQueues struct {
 	changes                []uint64
 	logins, topics, others groupQueues
-	rules                  uint32 // logins are apart from 8 on, and topics from 10 on
+	rules                  uint32 // version of the log's rules: logins have their own queue from 8 on, and topics from 10 on
 }
 
 // groupQueues holds numbers of events by group.
@@ -99,15 +100,15 @@ func newAuditQueues() auditQueues {
 	}
 }
 
-// isChange reports whether an event is a change of access. A join token makes a binding, and can be used only once. That
-// binding has at most one event for a copied certificate, and the attacker must not be able to push it out of the log.
+// isChange reports whether events of a kind count as changes of access. The use of a join token counts: it makes a binding, and happens
+// only once. A copied certificate counts: a binding has at most one such event, and an attacker must not be able to push it out of the log.
 func isChange(kind string) bool { return kind == AuditChange || kind == AuditJoin || kind == AuditCopy }
 
 func (q *auditQueues) push(e *controlpb.AuditEvent) {
 	changeOfTopic := e.GetKind() == AuditChange && e.GetTopic() != "" // such as a change of a table
 	switch kind := e.GetKind(); {
 	case q.rules >= base.TopicAuditRules && (kind == AuditTopic || changeOfTopic):
-		// A person has no group, and the cluster itself no binding. No group has a space in its name.
+		// A person has no group, so use the binding. The cluster itself has no binding, so use the share. No group name contains a space.
 		if e.GetBinding() != "" {
 			q.topics.push(cmp.Or(e.GetGroup(), "binding "+e.GetBinding()), e)
 		} else {
@@ -141,7 +142,7 @@ func (q *groupQueues) remove(group string, number uint64) {
 	q.count--
 }
 
-// separate gives events the spaces that they have under new rules.
+// separate sorts all events into the queues that they belong to under a new version of the log's rules.
 func (al *auditLog) separate(rules uint32) {
 	al.queues = newAuditQueues()
 	al.queues.rules = rules
@@ -152,7 +153,7 @@ func (al *auditLog) separate(rules uint32) {
 	al.noteArchived(al.archived)
 }
 
-// noteArchived drops the logins and changes of topics that the archive has. Changes of access stay, because they are few and other
+// noteArchived drops the logins and changes of topics that the archive now holds. Changes of access stay, because they are few and other
 // decisions read them.
 func (al *auditLog) noteArchived(number uint64) {
 	al.archived = max(al.archived, min(number, al.last))
@@ -165,7 +166,7 @@ func (al *auditLog) noteArchived(number uint64) {
 	}
 }
 
-// AddAudit records events that the leader has counted, and how far it has archived.
+// AddAudit records events that the leader has counted, and the number of the last event that the leader has archived.
 func (s *State) AddAudit(c *controlpb.AuditCommand) {
 	for _, e := range c.GetEvents() {
 		s.Record(proto.CloneOf(e))

@@ -12,7 +12,7 @@ import (
 // MaxAuditAnswer is the maximum number of events in one answer.
 const MaxAuditAnswer = 1000
 
-// Audit finds events in memory, oldest first. more is true if events may follow the last one.
+// Audit returns the events in memory that match a request, oldest first. more is true if further events may follow the last one returned.
 func (s *Reader) Audit(q *controlpb.AuditRequest) (found []*controlpb.AuditEvent, more bool) {
 	bound := MaxAuditAnswer
 	if n := int(q.GetLimit()); n > 0 && n < bound {
@@ -32,7 +32,8 @@ func (s *Reader) Audit(q *controlpb.AuditRequest) (found []*controlpb.AuditEvent
 	return found, more
 }
 
-// AuditEvents returns up to n events in memory with numbers between after and before, oldest first. With newest it takes the last n.
+// AuditEvents returns up to n events in memory, oldest first. Their numbers are above after and below before. If newest is true, it takes
+// the last n such events, and otherwise the first n.
 func (s *Reader) AuditEvents(after, before uint64, newest bool, n int) (events []*controlpb.AuditEvent) {
 	take := func(number uint64, e *controlpb.AuditEvent) bool {
 		if number <= after || number >= before {
@@ -53,7 +54,7 @@ func (s *Reader) AuditEvents(after, before uint64, newest bool, n int) (events [
 // LastAuditEvent returns the number of the last event, even if only the archive has that event.
 func (s *Reader) LastAuditEvent() uint64 { return s.audit.last }
 
-// AuditMatches reports whether an event meets the conditions of a request, other than those for its number.
+// AuditMatches reports whether an event meets the conditions of a request. It ignores conditions on the event's number.
 func AuditMatches(q *controlpb.AuditRequest, e *controlpb.AuditEvent) bool {
 	fits := func(wanted, value string) bool { return wanted == "" || wanted == value }
 	namesFit := fits(q.GetGroup(), e.GetGroup()) && fits(q.GetShare(), e.GetShare()) && fits(q.GetTopic(), e.GetTopic())
@@ -74,7 +75,7 @@ func eventMentions(e *controlpb.AuditEvent, lower string) bool {
 // IsArchived reports whether events of a kind go to the archive.
 func IsArchived(kind string) bool { return isChange(kind) || kind == AuditLogin || kind == AuditTopic }
 
-// Unarchived returns how many changes and logins the archive lacks, and the oldest n of them. There is no archive before rules 8.
+// Unarchived returns how many events wait to be archived, and the oldest n of them. The archive needs version 8 of the log's rules.
 func (s *Reader) Unarchived(n int) (count int, oldest []*controlpb.AuditEvent) {
 	if s.rules() < base.ArchiveRules {
 		return 0, nil

@@ -14,21 +14,21 @@ import (
 // AuditTopic is the kind of the events that say who has created, changed or deleted a topic, or has removed records.
 const AuditTopic = "topic"
 
-// Author returns a caller as the author of a command. user is the Kafka user behind an agent, if that is known. The result is nil
-// while a control node with an earlier version would stop at an author.
+// Author returns a caller as the author of a command. user is the Kafka user behind an agent, if that is known. The result is nil while the
+// cluster may have a control node that is too old to apply a command with an author.
 func (s *Reader) Author(who Caller, user string) *controlpb.Author {
 	if s.rules() < base.TopicAuditRules {
 		return nil
 	}
 	by := &controlpb.Author{Identity: who.Name(), Binding: who.Binding, Group: who.Group, Agent: who.Agent}
 	if who.Session != 0 && user != "" {
-		// A client can't push the agent out of the text with a long name.
+		// Clip the user's name, so a client can't push the agent's name out of the text.
 		by.Identity = clipText(user, maxAuditText/2) + " at agent " + who.Agent
 	}
 	return by
 }
 
-// TopicEvent returns an event about a topic. Its group is the author's, so that group's members and the share's owners see it.
+// TopicEvent returns an audit event about a topic. It names the author's group, so that group's members and the share's owners see it.
 func TopicEvent(by *controlpb.Author, t *topic.Topic, detail string) *controlpb.AuditEvent {
 	return &controlpb.AuditEvent{
 		Kind: AuditTopic, Identity: by.GetIdentity(), Binding: by.GetBinding(), Group: by.GetGroup(), Agent: by.GetAgent(),
@@ -45,12 +45,13 @@ func (s *State) RecordTrim(e *controlpb.AuditEvent) {
 	s.Record(e)
 }
 
-// sumTrims makes a client's trim replace its last one of that topic in the same hour, unless the archive has that or its group has changed
-// the topic since. Kafka Streams trims its repartition topics twice a minute, which would bury all other events.
+// sumTrims merges a client's trim event with its previous trim event for the same topic in the same hour. It doesn't merge if the previous
+// event is archived, or if the client's group has changed the topic since. Kafka Streams trims its repartition topics twice a minute, which
+// would crowd out all other events.
 func (al *auditLog) sumTrims(e *controlpb.AuditEvent, now int64) {
 	const maxSearched, hour = 2000, 60 * base.Minute
 	q := &al.queues.topics
-	numbers := q.byGroup[e.GetGroup()] // none for a person
+	numbers := q.byGroup[e.GetGroup()] // empty for a person, who has no group
 	for _, number := range slices.Backward(numbers[max(len(numbers)-maxSearched, 0):]) {
 		last, _ := al.events.Get(number)
 		switch {

@@ -24,11 +24,11 @@ type Binding struct {
 
 // Covers reports whether the binding allows a share. The group's grants must allow it too.
 func (b *Binding) Covers(share string) bool {
-	_, listed := slices.BinarySearch(b.pb.GetShares(), share) // see normalBinding
+	_, listed := slices.BinarySearch(b.pb.GetShares(), share) // normalBinding has sorted the shares
 	return listed || len(b.pb.GetShares()) == 0
 }
 
-// Limits of the fields of a binding, in addition to Limits.
+// Limits of the fields of a binding. They apply in addition to the cluster's Limits.
 const (
 	maxPrefixes = 64
 	maxPrefix   = 256 // bytes
@@ -54,7 +54,7 @@ func (s *State) putBinding(in *controlpb.Binding, key []byte) base.Status {
 	if why := s.guardBinding(b); why.Code != 0 {
 		return why
 	}
-	if why := s.checkAccountOf(b); why.Code != 0 { // only rules 8 have accounts
+	if why := s.checkAccountOf(b); why.Code != 0 { // groups have accounts only from version 8 of the log's rules on
 		return why
 	}
 	have, known := s.config.bindings.Get(b.GetName())
@@ -79,7 +79,7 @@ func (s *State) putBinding(in *controlpb.Binding, key []byte) base.Status {
 	s.config.setBinding(&Binding{pb: b})
 	s.file.noteRoles(b)
 	lost := false
-	s.effects.EndSessionsBy("", always) // a cluster with a binding is no longer open
+	s.effects.EndSessionsBy("", always) // end the sessions without a binding, which only a cluster without bindings allows
 	s.effects.EndSessionsBy(b.GetName(), func(x Agent) bool {
 		gone := !known || x.Group != b.GetGroup() || !proto.Equal(have.pb.GetMatch(), b.GetMatch()) ||
 			slices.ContainsFunc(x.Roles, func(role string) bool { return !slices.Contains(b.GetRoles(), role) })
@@ -97,8 +97,8 @@ func (s *Reader) EachBinding(f func(*controlpb.Binding) bool) {
 	s.config.bindings.Scan(func(_ string, b *Binding) bool { return f(b.pb) })
 }
 
-// setBinding and deleteBinding maintain the index and the number of bindings made by operators. Certificates stay valid while a
-// binding keeps its match, so the record of their use is kept too.
+// setBinding and deleteBinding maintain the index and the number of bindings made by operators. If a replaced binding still matches the
+// same identity, its certificates stay valid. So setBinding then keeps the record of their use.
 func (ac *accessConfig) setBinding(b *Binding) {
 	if have, ok := ac.bindings.Get(b.pb.GetName()); ok && proto.Equal(have.pb.GetMatch(), b.pb.GetMatch()) {
 		b.use = have.use
@@ -122,7 +122,7 @@ func (ac *accessConfig) deleteBinding(name string) {
 	}
 }
 
-// normalBinding returns a copy with sorted lists without duplicates.
+// normalBinding returns a copy of a binding whose lists are sorted and have no duplicates.
 func normalBinding(in *controlpb.Binding) *controlpb.Binding {
 	m := in.GetMatch()
 	return &controlpb.Binding{
@@ -226,8 +226,7 @@ func (ac *accessConfig) holderOf(prefix, group string) string {
 	return about
 }
 
-// checkMatch checks that a match has the fields that its method authenticates. A * is allowed only at the
-// end of a value.
+// checkMatch checks that a binding's match has the fields that its authentication method proves. A * is allowed only at the end of a value.
 func checkMatch(about string, m *controlpb.Match, rules uint32) base.Status {
 	switch {
 	case m.GetMethod() == MethodSSO && rules >= base.PeopleRules:

@@ -8,14 +8,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// An agent that has joined with a token logs in with a certificate, and receives one of the next generation. So anyone with a
-// copy could keep logging in forever. But the copy and the agent can't both follow the same chain of certificates: a binding
-// remembers the latest one that was used, and refuses all others except later generations.
+// An agent that has joined with a token logs in with a certificate, and receives a certificate of the next generation. So anyone with a
+// copy could keep logging in forever. But the copy and the agent can't both follow the same chain of certificates: a binding remembers the
+// latest certificate that was used, and refuses all others except later generations.
 //
-// Only use counts, not issue. So an agent whose answer was lost can use its certificate again, and a restored state accepts
-// certificates that the lost state issued.
+// The binding records a certificate when it is used, not when it is issued. So an agent whose answer was lost can use its certificate
+// again, and a restored state accepts certificates that the lost state issued.
 
-// AuditCopy is the kind of the audit event for a copied certificate. A binding has one at most.
+// AuditCopy is the kind of the audit event for a copied certificate. A binding has at most one such event.
 const AuditCopy = "copy"
 
 // maxSerial is the maximum length of a certificate's serial number, in bytes.
@@ -24,9 +24,9 @@ const maxSerial = 20
 // certificateUse is what a binding remembers of its agent's certificates.
 type certificateUse struct {
 	generation uint64
-	serial     string // of the latest certificate that was used; empty: none yet
-	since      int64  // when it was first used
-	previous   string // serial of the one before
+	serial     string // serial number of the latest certificate that was used; empty: none yet
+	since      int64  // when the latest certificate was first used
+	previous   string // serial number of the certificate before the latest
 
 	copiedAt   int64 // when a replaced certificate was first used; 0: never
 	copiedFrom string
@@ -37,8 +37,8 @@ func (u *certificateUse) replaced(c *controlpb.CertificateCommand) bool {
 	return u.serial != "" && u.serial != string(c.GetSerial()) && c.GetGeneration() <= u.generation
 }
 
-// CheckCertificate returns why a certificate is refused, or an empty string. If news is true, the command would change the
-// state: propose it, and use its result instead.
+// CheckCertificate returns why a certificate is refused, or an empty string. If news is true, the command would change the state. The
+// caller must then propose the command, and use the command's result instead.
 func (s *Reader) CheckCertificate(c *controlpb.CertificateCommand) (refusal string, news bool) {
 	b, ok := s.config.bindings.Get(c.GetBinding())
 	switch {
@@ -70,7 +70,7 @@ func (s *State) NoteCertificate(c *controlpb.CertificateCommand) (why base.Statu
 	case refusal == "":
 		u.previous, u.serial, u.generation, u.since = u.serial, string(c.GetSerial()), c.GetGeneration(), s.clock.StateTime
 	case u.previous == string(c.GetSerial()) && s.clock.StateTime-c.GetLoginAgeMs() < u.since:
-		return why // the agent abandoned this login, and its later ones arrived first
+		return why // not a copy: the agent abandoned this login, and its later logins arrived first
 	default:
 		u.copiedAt, u.copiedFrom = max(s.clock.StateTime, 1), c.GetAddress()
 		s.Record(&controlpb.AuditEvent{

@@ -11,8 +11,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// ChangeAccess executes one change of shares, groups, grants, bindings or keys. On success the access version
-// rises, so streams repeat their access check. A success has a reason if a grant waits for its group.
+// ChangeAccess executes one change of shares, groups, grants, bindings or keys. On success the access version rises, so streams repeat
+// their access check. If the change makes an offer, the Reason of the successful status says that the group must accept it.
 func (s *State) ChangeAccess(c *controlpb.ChangeWallsCommand) base.Status {
 	group, share := s.file.restoredBy(c.GetChange())
 	group = cmp.Or(group, s.config.groupOf(c.GetChange(), s.rules()))
@@ -30,7 +30,7 @@ func (s *State) ChangeAccess(c *controlpb.ChangeWallsCommand) base.Status {
 }
 
 func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) base.Status {
-	if own := c.GetOwn(); len(own) > 0 { // the server has checked, but other changes may have come first
+	if own := c.GetOwn(); len(own) > 0 { // the server has checked the owner's change, but other changes may have been applied since
 		if reason := s.CheckOwner(own, c.GetChange()); reason != "" {
 			return base.Refuse(kafka.ClusterAuthorizationFailed, "%s", reason)
 		}
@@ -127,7 +127,7 @@ func (ac *accessConfig) groupOf(c *controlpb.WallChange, rules uint32) string {
 	return ""
 }
 
-// shareOf returns the share that a change is about, or an empty string. Its owners see the change in the audit. Call it before the change.
+// shareOf returns the share that a change is about, or "". The share's owners see the change in the audit. Call shareOf before the change.
 func (ac *accessConfig) shareOf(c *controlpb.WallChange, rules uint32) string {
 	if rules < base.PeopleRules {
 		return ""

@@ -16,13 +16,13 @@ type accessConfig struct {
 	groups      btree.Map[string, *controlpb.AgentGroup]
 	grants      btree.Map[string, *grant]
 	offers      btree.Map[string, *offer]
-	origins     btree.Map[string, groupOrigin] // by group
+	origins     btree.Map[string, groupOrigin] // by group name
 	bindings    btree.Map[string, *Binding]
-	joinTokens  btree.Map[string, *controlpb.JoinToken] // by hash
-	gossip      btree.Map[string, *gossipKeys]          // by group
+	joinTokens  btree.Map[string, *controlpb.JoinToken] // by the hash of the token
+	gossip      btree.Map[string, *gossipKeys]          // by group name
 
 	// Derived from the fields above.
-	grantsOf         map[string]*grantIndex // by group
+	grantsOf         map[string]*grantIndex // by group name
 	operatorBindings int                    // bindings made by operators
 	index            accessIndex
 
@@ -31,7 +31,7 @@ type accessConfig struct {
 	schedule *btree.BTreeG[base.Timer]
 }
 
-// open reports whether no operator has made a binding yet.
+// open reports whether the cluster is open, which means that no operator has made a binding yet.
 func (ac *accessConfig) open() bool { return ac.operatorBindings == 0 }
 
 // quota returns the quota of a group, or nil.
@@ -44,12 +44,12 @@ func (ac *accessConfig) quota(group string) *controlpb.Quota {
 // is an admin, and agents choose their own group and roles.
 func (s *Reader) Open() bool { return s.config.open() }
 
-// enforcement determines whether a group needs a grant for the default share while the cluster is open. For other shares it always does.
+// enforcement says from when on groups need a grant for the default share. For other shares they always need a grant.
 type enforcement uint8
 
 const (
-	withBindings   enforcement = iota // not until the first binding. Clusters created before rules 7 have this
-	withFirstGrant                    // not until the first grant
+	withBindings   enforcement = iota // from the first binding on. Clusters created before version 7 of the log's rules have this
+	withFirstGrant                    // from the first grant or binding on
 	enforced                          // always, even if all grants are removed
 )
 
@@ -59,7 +59,7 @@ func (s *Reader) Unenforced() (unenforced, untilFirstGrant bool) {
 	return unenforced, unenforced && s.config.enforcement == withFirstGrant
 }
 
-// GrantsIgnored reports whether there are grants, although every group may use the default share without one.
+// GrantsIgnored reports whether the cluster has grants while every group may still use the default share without a grant.
 func (s *Reader) GrantsIgnored() bool {
 	return s.config.needsNoGrant(topic.DefaultShare) && s.config.grants.Len() > 0
 }

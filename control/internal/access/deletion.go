@@ -8,15 +8,15 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// A later group or share with the same name must inherit nothing. So whatever is stored under the name goes with the group or share, or is
-// marked as history.
+// A later group or share with the same name must inherit nothing. So deleting a group or share also deletes everything that is stored under
+// its name, or marks it as history.
 
-// deleteAgentGroup deletes a group that has no bindings and no grants but unasked ones.
+// deleteAgentGroup deletes a group. It refuses if the group has a binding, or a grant that is not unasked.
 func (s *State) deleteAgentGroup(name string, key []byte) base.Status {
 	if why := s.guardGroupRemoval(name); why.Code != 0 {
 		return why
 	}
-	if s.rules() < base.ConsentRules || s.config.open() { // in an open cluster, a group goes on without its description
+	if s.rules() < base.ConsentRules || s.config.open() { // in a cluster without bindings, the group's agents keep working after the removal
 		return s.removeAgentGroup(name)
 	}
 	use := s.useOf(name)
@@ -39,7 +39,7 @@ func (s *State) deleteAgentGroup(name string, key []byte) base.Status {
 	return base.Status{}
 }
 
-// removeAgentGroup removes a group with its rules, users, account and members, so that a later group of the same name doesn't inherit them.
+// removeAgentGroup removes a group with its ACLs, users, account and members. A later group with the same name must not inherit them.
 func (s *State) removeAgentGroup(name string) base.Status {
 	if _, described := s.config.groups.Get(name); described && s.acls.enforced(name) {
 		return authorizerIsOn(name)
@@ -63,7 +63,7 @@ func (s *State) forgetGroup(name string) {
 
 // endGroup removes what is stored under the name of a group without agents, except its consumer groups.
 func (s *State) endGroup(name string) {
-	// Without an author, who may belong to another share.
+	// The audit event names no author, because the author may be the owner of another share.
 	tellOwner := func(g *controlpb.Grant) {
 		s.recordChange("", name, g.GetShare(), "remove grant %s, because its group is gone", g.GetName())
 	}
@@ -99,7 +99,7 @@ func (s *State) endGroup(name string) {
 	s.effects.AssignPool(name)
 }
 
-// mayBeUsed returns a function that reports whether any binding lets its agents use an id.
+// mayBeUsed returns a function that reports whether any binding lets its agents use a consumer group id or transactional id.
 func (ac *accessConfig) mayBeUsed() func(id string) bool {
 	anyID := base.AnyWith(&ac.bindings, "", func(b *Binding) bool { return hasName(b.pb.GetIdPrefixes(), AnyID) })
 	return func(id string) bool { return anyID || ac.index.idPrefixes.covers(id) }
@@ -137,8 +137,8 @@ func (s *State) endShare(name string) {
 	s.effects.ReleaseShare(name)
 }
 
-// closeRequests marks the requests whose group or share was deleted, and withdraws those that wait. It records no event, which a
-// later group with the name could see.
+// closeRequests marks the requests for grants whose group or share was deleted, and withdraws the undecided ones. It records no audit
+// event, because a later group with the same name could see the event.
 func (s *State) closeRequests(answer string, deleted func(*controlpb.GrantRequest) (group, share bool)) {
 	for _, r := range s.sharing.requests.Values() {
 		group, share := deleted(r)

@@ -10,6 +10,7 @@
 //	config, change     the access config, and the command that changes it
 //	shares, groups, grants*, offers, bindings, join_tokens, certificates, gossip_keys, topic_prefixes
 //	                   what the access config holds
+//	access_file*       the part of the access config that Terraform owns
 //	ids, deletion      why a later group or share inherits nothing from an earlier one with its name
 //	allow*, query      decisions, and their explanation
 //	rights*            what people see and change

@@ -14,11 +14,12 @@ import (
 // dropped. The leader takes each step when all agents have confirmed the one before.
 type gossipKeys struct {
 	epoch uint64   // rises with every change
-	keys  [][]byte // the first encrypts, all decrypt
-	least uint64   // peers refuse certificates of lower epochs
+	keys  [][]byte // the first key encrypts, and all keys decrypt
+	least uint64   // the lowest epoch of certificates that the group's agents accept from each other
 	step  rotation
 	began uint64 // the epoch in which the rotation began; 0: none
-	// unused: the keys are those of a deleted group, and no agent of a later one has logged in. They stay because epochs must go on rising.
+	// unused is true from the deletion of the group until an agent of a new group with its name logs in. The keys are kept meanwhile, because
+	// epochs must keep rising.
 	unused bool
 }
 
@@ -26,7 +27,7 @@ type gossipKeys struct {
 type rotation uint8
 
 const (
-	settled   rotation = iota // one key
+	settled   rotation = iota // no rotation is in progress, and the group has one key
 	spreading                 // the last key is new and not used yet
 	turning                   // the first key is new, the old ones still decrypt
 )
@@ -54,8 +55,8 @@ func (ac *accessConfig) markKeys(group string, unused bool) {
 	}
 }
 
-// beginRotation adds a new key. If a rotation is in progress, it continues with the new key, and the
-// previous new key still decrypts.
+// beginRotation adds a new gossip key. If a rotation is in progress, it continues with the new key. The key that the interrupted rotation
+// added still decrypts.
 func (ac *accessConfig) beginRotation(group string, key []byte) {
 	k, ok := ac.gossip.Get(group)
 	if !ok {
@@ -70,7 +71,7 @@ func (ac *accessConfig) beginRotation(group string, key []byte) {
 	})
 }
 
-// replaceKeys drops all keys of a group at once. It is for groups whose agents have all been logged out.
+// replaceKeys replaces all gossip keys of a group at once with one new key. It is for groups whose agents have all been logged out.
 func (ac *accessConfig) replaceKeys(group string, key []byte) {
 	k, ok := ac.gossip.Get(group)
 	if !ok {
@@ -103,7 +104,7 @@ func (k *gossipKeys) proto() *controlpb.GossipKeys {
 	return &controlpb.GossipKeys{Epoch: k.epoch, Keys: k.keys, LeastCertificate: k.least}
 }
 
-// GossipKeys returns the keys of a group; ok is false if it has none. New certificates carry their epoch.
+// GossipKeys returns the gossip keys of a group, or false if it has none. New certificates carry the epoch of these keys.
 func (s *Reader) GossipKeys(group string) (*controlpb.GossipKeys, bool) {
 	k, ok := s.config.gossip.Get(group)
 	if !ok {

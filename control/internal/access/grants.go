@@ -18,18 +18,18 @@ const AccessOffsets = "offsets"
 // replaces the grant.
 type grant struct {
 	pb *controlpb.Grant
-	// expired: the end time has passed and watches have been notified. Expired grants stay visible until an operator removes them.
+	// expired is true once the end time has passed and watches have been notified. Expired grants stay visible until an operator removes them.
 	expired bool
-	unasked bool // an owner has given it, and its group has not agreed
+	unasked bool // an owner has given the grant, and its group has not agreed
 	id      uint64
 }
 
-// lives reports whether the grant is valid at time now of the clock.
+// lives reports whether the grant is valid at the time now.
 func (g *grant) lives(now int64) bool {
 	return !g.expired && (g.pb.GetUntil() == 0 || now < g.pb.GetUntil())
 }
 
-// with returns the grant with other terms.
+// with returns a grant with the terms of pb, and with the id and the unasked flag of g.
 func (g *grant) with(pb *controlpb.Grant) *grant { return &grant{pb: pb, unasked: g.unasked, id: g.id} }
 
 func (s *State) putGrant(in *controlpb.Grant) base.Status {
@@ -47,14 +47,14 @@ func normalGrant(in *controlpb.Grant) *controlpb.Grant {
 	}
 }
 
-// storeGrant puts a checked grant. It replaces the offer with its name.
+// storeGrant stores a grant that has been checked. It removes any offer with the same name.
 func (s *State) storeGrant(in *controlpb.Grant, unasked bool) {
 	have, known := s.config.grants.Get(in.GetName())
 	if known {
 		s.schedule.Delete(grantTimer(have))
 	}
 	if known && s.rules() >= base.ConsentRules && !have.lives(s.clock.Now()) {
-		s.expireInvitation(in.GetName()) // the line has ended with the grant, and must not work again
+		s.expireInvitation(in.GetName()) // the invitation ended with its grant, and must not work again when the grant is renewed
 	}
 	g := &grant{pb: normalGrant(in), unasked: unasked, id: s.idOfGrant(in)}
 	s.config.dropOffer(g.name())
@@ -65,7 +65,7 @@ func (s *State) storeGrant(in *controlpb.Grant, unasked bool) {
 	}
 }
 
-// roomForGrant checks a grant and the limits, and numbers the name of its group. If it succeeds, so does putGrant.
+// roomForGrant checks a grant and the cluster's limits, and gives the group's name an id. If it succeeds, putGrant will succeed too.
 func (s *State) roomForGrant(in *controlpb.Grant) base.Status {
 	if why := s.checkRoomForGrant(in); why.Code != 0 {
 		return why
@@ -76,7 +76,7 @@ func (s *State) roomForGrant(in *controlpb.Grant) base.Status {
 	return base.Status{}
 }
 
-// checkRoomForGrant checks a grant and the limit of grants. It leaves the names alone, which are never freed.
+// checkRoomForGrant checks a grant and the limit of grants. It gives the group's name no id, because ids of names are never freed.
 func (s *State) checkRoomForGrant(in *controlpb.Grant) base.Status {
 	if why := s.config.checkGrant(in, s.clock.Now(), s.rules()); why.Code != 0 {
 		return why
@@ -166,7 +166,7 @@ func (s *State) removeGrant(name string) base.Status {
 	return base.Status{}
 }
 
-// dropGrant is the part of State.dropGrant that concerns the access config.
+// dropGrant removes a grant from the access config, with its timer and any offer with its name. State.dropGrant removes the rest.
 func (ac *accessConfig) dropGrant(g *grant) {
 	ac.schedule.Delete(grantTimer(g))
 	ac.unindexGrant(g)

@@ -10,8 +10,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// grantIndex finds grants of an agent group. Every call looks one up, and a single group may hold all grants of the cluster. It is
-// derived from accessConfig.grants.
+// grantIndex finds the grants of an agent group without a scan. Every call looks up a grant, and a single group may hold all grants of the
+// cluster. The index is derived from accessConfig.grants.
 type grantIndex struct {
 	all    btree.Map[string, *grant] // by name, expired ones included
 	shares map[string]*shareGrants
@@ -19,17 +19,17 @@ type grantIndex struct {
 
 // shareGrants are the grants of a group in a share.
 type shareGrants struct {
-	n        int                    // expired ones included
-	tables   int                    // those of n that are for tables
-	unasked  int                    // those of n that the group has not agreed to
-	accesses map[string]*grantLists // those that have not expired, by access
+	n        int                    // the number of grants, expired ones included
+	tables   int                    // how many of the grants are for tables
+	unasked  int                    // how many of the grants the group has not agreed to
+	accesses map[string]*grantLists // the grants that have not expired, by access
 }
 
 // grantLists are grants of a group in a share for one access. Each list is sorted by name.
 type grantLists struct {
 	all       btree.Map[string, *grant]
 	topics    patterns[[]*grant]
-	consumers patterns[*patterns[[]*grant]] // of AccessOffsets: the same by consumer group
+	consumers patterns[*patterns[[]*grant]] // only for AccessOffsets: the grants by consumer group, and then by topic
 }
 
 func (g *grant) name() string { return g.pb.GetName() }
@@ -127,13 +127,14 @@ func searchGrant(list []*grant, g *grant) (at int, found bool) {
 	return slices.BinarySearchFunc(list, g, func(a, b *grant) int { return strings.Compare(a.name(), b.name()) })
 }
 
-// find returns the first grant by name that is valid at a time, has an access (if empty, any that agents use) and covers a topic or,
-// without a name, any topic of the share. All nodes find the same one. With create, the grant must let its group create topics.
+// find returns the first grant by name that is valid now, gives the access and covers the topic. So all nodes find the same grant. An empty
+// access matches every access but AccessTable, and an empty topic matches any topic of the share. If create is true, the grant must also
+// let its group create topics.
 func (x *grantIndex) find(share, topic, access string, create bool, now int64) (first *grant) {
 	if x == nil || x.shares[share] == nil {
 		return nil
 	}
-	// usable reports whether a grant is the first one so far. The lists are sorted, so the caller can skip the rest of the list.
+	// usable reports whether a grant qualifies, and keeps the lowest name in first. Lists are sorted, so a search may stop at a usable grant.
 	usable := func(g *grant) bool {
 		lacksCreate := create && !g.pb.GetCreate()
 		if !g.lives(now) || lacksCreate {
@@ -163,7 +164,7 @@ func (x *grantIndex) find(share, topic, access string, create bool, now int64) (
 	return first
 }
 
-// until returns when the last grant with an access to a topic ends: 0 if there is none, or never.
+// until returns when the last grant for an access to a topic ends. It returns 0 without such a grant, and base.Never if a grant has no end.
 func (x *grantIndex) until(share, topic, access string) (until int64) {
 	if x == nil || x.shares[share] == nil || x.shares[share].accesses[access] == nil {
 		return 0
@@ -179,8 +180,8 @@ func (x *grantIndex) until(share, topic, access string) (until int64) {
 	return until
 }
 
-// commits reports whether a valid grant lets the group commit offsets of a consumer group for a topic or, without a name, for any topic
-// of the share.
+// commits reports whether a valid grant lets the group commit offsets of a consumer group for a topic. An empty topic matches any topic of
+// the share.
 func (x *grantIndex) commits(share, topic, consumer string, now int64) bool {
 	if x == nil || x.shares[share] == nil || x.shares[share].accesses[AccessOffsets] == nil {
 		return false
@@ -200,7 +201,7 @@ func (x *grantIndex) commits(share, topic, consumer string, now int64) bool {
 	return false
 }
 
-// patterns stores values by name and by prefix, and finds those that match a name without scanning the others.
+// patterns stores values under exact names and under prefixes. It finds the values that match a name without a scan.
 type patterns[V any] struct {
 	names, prefixes map[string]V
 	lengths         []int // how many prefixes there are of each length

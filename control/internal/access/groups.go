@@ -19,8 +19,8 @@ const (
 	maxNote  = 1024 // bytes
 )
 
-// putAgentGroup creates or replaces the description of an agent group. Groups work without one: it is
-// enough that a binding or grant names the group, or an agent of an open cluster.
+// putAgentGroup creates or replaces the description (the settings) of an agent group. A group also works without a description. It is
+// enough that a binding or grant names the group, or that an agent does so in a cluster without bindings.
 func (s *State) putAgentGroup(in *controlpb.AgentGroup) base.Status {
 	name := in.GetName()
 	if !base.ValidName(name) {
@@ -46,7 +46,8 @@ func (s *State) putAgentGroup(in *controlpb.AgentGroup) base.Status {
 	}
 	have, _ := s.config.groups.Get(name)
 	origin := s.config.originOf(name)
-	confined := origin.confined && slices.Equal(have.GetTopicPrefixes(), g.GetTopicPrefixes()) // prefixes that an operator chooses are reserved
+	// If an operator changes the topic prefixes that an invitation has set, the new prefixes are reserved for the group.
+	confined := origin.confined && slices.Equal(have.GetTopicPrefixes(), g.GetTopicPrefixes())
 	if why := s.config.checkTopicPrefixes(about, g); why.Code != 0 && !confined {
 		return why
 	}
@@ -106,7 +107,7 @@ func validQuota(q *controlpb.Quota) *controlpb.Quota {
 	}
 }
 
-// removeGroup removes the description of a group. No grant or binding may still name the group.
+// removeGroup removes the description of a group. It refuses while a binding, or a grant that is not unasked, names the group.
 func (ac *accessConfig) removeGroup(name string) base.Status {
 	if _, ok := ac.groups.Get(name); !ok {
 		return base.Refuse(kafka.ResourceNotFound, "there is no group %.80q", name)
@@ -140,7 +141,7 @@ func groupIsUsed(name string, by *mentions) base.Status {
 	return base.Refuse(kafka.NonEmptyGroup, "group %q is used by %s: remove them first, or revoke the group", name, by)
 }
 
-// mentions names the first few of many things and counts the rest.
+// mentions builds a list for a message: it names the first few items, and counts the rest.
 type mentions struct {
 	first []string
 	n     int
@@ -203,7 +204,7 @@ func (s *State) revokeGroup(name string, key []byte) base.Status {
 	return base.Status{}
 }
 
-// bindingsOf returns the bindings of a group. It refuses if no admin would be left without them.
+// bindingsOf returns the bindings of a group, for their removal. It refuses if no binding with admin would be left.
 func (ac *accessConfig) bindingsOf(group string) (of []*Binding, why base.Status) {
 	admins := 0
 	ac.bindings.Scan(func(_ string, b *Binding) bool {
@@ -221,7 +222,7 @@ func (ac *accessConfig) bindingsOf(group string) (of []*Binding, why base.Status
 	return of, base.Status{}
 }
 
-// revokeRole removes a role from the bindings of a group, and the grants for that role.
+// revokeRole removes a role from the bindings of a group. It also removes the group's grants for that role.
 func (s *State) revokeRole(group, role string, key []byte) base.Status {
 	forTables := role == AccessTable && s.rules() >= base.TableRules
 	if !isAgentRole(role, s.rules()) && !forTables {
@@ -283,7 +284,7 @@ func (s *State) revokeRole(group, role string, key []byte) base.Status {
 	return base.Status{}
 }
 
-// takeRole removes a role from a binding. A binding without roles is removed.
+// takeRole removes a role from a binding. If that was the binding's last role, it removes the binding.
 func (s *State) takeRole(b *Binding, role string) {
 	next := normalBinding(b.pb)
 	next.Roles = slices.DeleteFunc(next.Roles, func(r string) bool { return r == role })
@@ -297,7 +298,7 @@ func (s *State) takeRole(b *Binding, role string) {
 // Quota returns the quota of a group, or nil.
 func (s *Reader) Quota(group string) *controlpb.Quota { return s.config.quota(group) }
 
-// EmptyGroups returns the groups of agents that have grants but no agent logged in. Grants for tables and unasked ones need none.
+// EmptyGroups returns the groups that have grants but no agent logged in. It ignores unasked grants and grants for tables.
 func (s *Reader) EmptyGroups() (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(s.config.grantsOf)) {
 		if s.rest.CountAgents(name) == 0 && s.config.grantsOf[name].needsAgents() {
@@ -322,7 +323,7 @@ func BudgetFields(b *controlpb.Budgets) []**int64 {
 	return []**int64{&b.IndexEntries, &b.Segments, &b.Producers, &b.TransactionalIds, &b.ConsumerGroups, &b.Offsets, &b.Topics, &b.Agents, &b.Rows, &b.SchemaBytes}
 }
 
-// storedBudgets returns those of BudgetFields that a version of snapshots has.
+// storedBudgets returns the budget fields that a snapshot of the given version stores.
 func storedBudgets(b *controlpb.Budgets, version uint64) []**int64 {
 	return slices.DeleteFunc(BudgetFields(b), func(n **int64) bool { return n == &b.SchemaBytes && version < base.SchemaSnapshot })
 }

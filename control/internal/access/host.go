@@ -14,22 +14,22 @@ type Lookups interface {
 	// Topic and TopicWithID return a topic that is not deleted, or nil.
 	Topic(name string) *topic.Topic
 	TopicWithID(id topic.ID) *topic.Topic
-	// TopicForClients also finds base.OffsetsTopic, which the state doesn't store.
+	// TopicForClients finds a topic by name. It also finds __consumer_offsets (base.OffsetsTopic), which the state doesn't store.
 	TopicForClients(name string) (topic.Topic, bool)
-	// Topics yields the stored topics by name. The state may change between two of them.
+	// Topics yields the stored topics, sorted by name. The state may change during the iteration.
 	Topics() iter.Seq[*topic.Topic]
 	// HasDeletedTopics reports whether a share has deleted topics that can still be restored.
 	HasDeletedTopics(share string) bool
 	HasTable(id topic.ID) bool
-	// Mirror returns nil for other topics. MirrorsFrom describes the mirrors with records of a share, for its review.
+	// Mirror returns nil if the topic is not a mirror. MirrorsFrom describes the mirrors that have records of a share, for the share's review.
 	Mirror(topic string) *mirrorpb.Mirror
 	MirrorsFrom(share string, readers func(*topic.Topic) []string, visited func(int)) []*mirrorpb.Status
-	// FieldWords returns the words of the fields in a topic's schema, and whether people without a grant may search them.
+	// FieldWords returns the words by which a search finds the fields of a topic's schema, and whether people without a grant may search them.
 	FieldWords(id topic.ID) (words string, listed bool)
 
-	// IsOthersSession reports whether a session is known, and belongs to another agent than the one named. Every commit asks this.
+	// IsOthersSession reports whether a session exists and belongs to an agent other than the named agent. Every commit asks this.
 	IsOthersSession(session uint64, group, agent string) bool
-	// Agents yields the agents that are logged in. The state may change between two of them.
+	// Agents yields the agents that are logged in. The state may change during the iteration.
 	Agents() iter.Seq[Agent]
 	CountAgents(group string) int32
 	// DescribeAgents names some of the agents for which the function returns true. The result is empty if there are none.
@@ -39,33 +39,35 @@ type Lookups interface {
 	OwnerOf(consumerGroup string) string
 	// ReadsOwnShare reports whether a consumer group or share group reads a share that the person owns.
 	ReadsOwnShare(r Rights, consumerGroup string) bool
-	// UsesIDs reports whether a consumer group or transactional id begins with a prefix.
+	// UsesIDs reports whether any consumer group id or transactional id begins with a prefix.
 	UsesIDs(prefix string) bool
-	// OthersUseIDs reports whether anything that is not the group's has an id with a prefix. Without agents, nothing is the group's.
+	// OthersUseIDs reports whether another agent group has a consumer group, share group, group config or transactional id that begins with a
+	// prefix. If hadAgents is false, every such id counts as another group's.
 	OthersUseIDs(group, prefix string, hadAgents bool) bool
 
-	// IsGroup reports whether a group is described, has a grant or a binding, or uses something. GroupNames lists such groups.
+	// IsGroup reports whether a group has a description, a grant or a binding, or uses part of a budget. GroupNames lists such groups.
 	IsGroup(name string) bool
 	GroupNames() []string
-	// HasConsumerGroups reports whether consumer groups count against the budget of an agent group.
+	// HasConsumerGroups reports whether any consumer group counts against the budget of an agent group.
 	HasConsumerGroups(group string) bool
 }
 
 // Effects is what a change of access does to the rest of the state. Only commands cause effects. An effect may call the State again,
 // for example to record an event.
 type Effects interface {
-	// EndSessions ends the sessions of the agents for which end returns true, oldest first. EndSessionsBy asks only about one binding's.
+	// EndSessions ends the sessions of the agents for which end returns true, oldest first. EndSessionsBy does the same, but only for the
+	// sessions of one binding.
 	EndSessions(end func(Agent) bool)
 	EndSessionsBy(binding string, end func(Agent) bool)
 
-	// ReviewBudgets turns the default budgets on or off after grants, bindings or the rules have changed.
+	// ReviewBudgets turns the default budgets on or off after a change of grants, bindings or the version of the log's rules.
 	ReviewBudgets()
-	// AssignPool follows a change of the sponsor or the budgets of a group.
+	// AssignPool decides which budgets of a group count against a pool. Call it when the group's budgets or its inviting share have changed.
 	AssignPool(group string)
 	// BeginPools puts the invited groups of an upgraded cluster into pools.
 	BeginPools()
 
-	// CreateTopic creates the topic of an approved request.
+	// CreateTopic creates the topic that an approved request for a grant asks for.
 	CreateTopic(c *controlpb.CreateTopicCommand) base.Status
 
 	// ForgetGroup calls ForgetGroup of every base.Part, including the Parts of this package.
@@ -80,7 +82,7 @@ type Effects interface {
 	DropTopicsOf(share string)
 	// ReleaseShare frees the pool of a removed share, and marks its usage as history.
 	ReleaseShare(name string)
-	// DropTasksOf ends the tasks of a removed share, and forgets its dead objects. share is a name id.
+	// DropTasksOf ends the tasks of a removed share, and forgets its garbage. share is the id of the share's name in base.Names.
 	DropTasksOf(share uint16)
 }
 

@@ -8,10 +8,11 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// Names can be used again, so groups, shares and grants also have an id: the number of the audit event that created them. What refers to
-// one of them either has its id, or goes when it is deleted (see deletion.go). Those from before rules 10 may have the id 0.
+// Names can be used again, so groups, shares and grants also have an id: the number of the audit event that created them. Anything that
+// refers to such an object either holds the id, or is deleted with the object (see deletion.go). Objects from before version 10 of the
+// log's rules may have the id 0.
 
-// nextID returns the id for what the current command creates. The command must record an event.
+// nextID returns the id for an object that the current command creates. The command must then record an audit event.
 func (s *State) nextID() uint64 {
 	if s.rules() < base.ConsentRules {
 		return 0
@@ -19,10 +20,10 @@ func (s *State) nextID() uint64 {
 	return s.audit.last + 1
 }
 
-// noGrant is the id of no grant.
+// noGrant is an id that no grant has.
 const noGrant = math.MaxUint64
 
-// idOfGrant returns the id that a grant has when it is put. A grant for another group, share or access is a new one.
+// idOfGrant returns the id that a grant will have when it is put. A replacement keeps the id only if its group, share and access stay.
 func (s *State) idOfGrant(in *controlpb.Grant) uint64 {
 	if o, ok := s.config.offers.Get(in.GetName()); ok && sameUse(o.pb, in) {
 		return o.id
@@ -33,12 +34,12 @@ func (s *State) idOfGrant(in *controlpb.Grant) uint64 {
 	return s.nextID()
 }
 
-// groupOrigin says when and how a group came into the cluster. A group keeps it until the group is deleted.
+// groupOrigin says when and how a group came into the cluster. The state keeps this record until the group is deleted.
 type groupOrigin struct {
 	id uint64
 	// sponsor is the share whose owner has invited the group; see control/budgets_pools.go. Empty: an operator has made the group.
 	sponsor string
-	// confined: the group's topic prefix comes from an owner's invitation. It limits the group, but reserves no names.
+	// confined is true if an owner's invitation set the group's topic prefix. Such a prefix limits the group, but reserves no topic names.
 	confined bool
 }
 
@@ -47,7 +48,7 @@ func (ac *accessConfig) originOf(group string) groupOrigin {
 	return origin
 }
 
-// setOrigin keeps the index of topic prefixes right.
+// setOrigin stores the origin of a group. It updates the index of topic prefixes, because the origin decides whether they are reserved.
 func (ac *accessConfig) setOrigin(group string, origin groupOrigin) {
 	g, described := ac.groups.Get(group)
 	ac.deleteGroup(group)
@@ -56,13 +57,14 @@ func (ac *accessConfig) setOrigin(group string, origin groupOrigin) {
 	}
 }
 
-// isEstablished reports whether more than an owner's grant names a group.
+// isEstablished reports whether a group has a description, a binding, a member, an agent, or a grant that is not unasked.
 func (s *State) isEstablished(group string) bool {
 	_, described := s.config.groups.Get(group)
 	return described || s.config.index.groups[group] > 0 || s.config.index.members[group] > 0 || s.rest.CountAgents(group) > 0
 }
 
-// noteGroup gives a group its id with the first event about it. No single command creates a group: it is enough that something names it.
+// noteGroup gives an established group its id at the first audit event about it. No single command creates a group: a group exists as soon
+// as something names it.
 func (s *State) noteGroup(e *controlpb.AuditEvent) {
 	group := e.GetGroup()
 	if s.rules() < base.ConsentRules || group == "" {
@@ -73,8 +75,8 @@ func (s *State) noteGroup(e *controlpb.AuditEvent) {
 	}
 }
 
-// AuditSight returns a function that reports whether a person sees an event. Events from before the id of a group or share are about an
-// earlier one with the same name. The function may be used after the state has been released.
+// AuditSight returns a function that reports whether a person may see an audit event. An event whose number is below the id of its group or
+// share is about an earlier group or share with that name. The function may be used after the state has been released.
 func (s *Reader) AuditSight(r Rights) func(*controlpb.AuditEvent) bool {
 	groups, shares := map[string]uint64{}, map[string]uint64{}
 	for _, group := range r.Member {
@@ -96,10 +98,10 @@ func (s *Reader) AuditSight(r Rights) func(*controlpb.AuditEvent) bool {
 	}
 }
 
-// assignIDs migrates a state to rules 10. The audit's changes show which names have been used before.
+// assignIDs gives groups and shares their ids at the upgrade to version 10 of the log's rules. The audit shows reused names.
 func (s *State) assignIDs() {
-	groups, shares := map[string]*controlpb.AuditEvent{}, map[string]*controlpb.AuditEvent{} // the last deletion of each
-	invited := map[string]uint64{}                                                           // the event that founded a group
+	groups, shares := map[string]*controlpb.AuditEvent{}, map[string]*controlpb.AuditEvent{} // the last deletion of each name
+	invited := map[string]uint64{}                                                           // each group's founding invitation event
 	for _, e := range s.audit.events.Values() {
 		owner, _ := s.invitations.groups.Get(e.GetGroup())
 		switch detail := e.GetDetail(); {
@@ -132,13 +134,14 @@ func (s *State) assignIDs() {
 	s.sharing.closeReviews(func(r *controlpb.Review) bool { return r.GetAt() < shares[r.GetShare()].GetTime() })
 }
 
-// migrateInvitations ties invitations to their grants, and invited groups to their owners.
+// migrateInvitations runs at the upgrade to version 10 of the log's rules. It ties invitations to their grants, and invited groups to the
+// shares that invited them.
 func (s *State) migrateInvitations() {
 	for _, i := range s.invitations.byName.Values() {
 		record, _ := s.sharing.records.Get(i.name())
 		if s.grantOf(i) == nil {
 			s.invitations.set(&invitation{pb: i.pb, bound: i.bound, grantID: noGrant})
-		} else if i.pb.GetJoined() == 0 && record.GetOrigin() != "invitation "+i.name() { // the grant may be a later one with this name
+		} else if i.pb.GetJoined() == 0 && record.GetOrigin() != "invitation "+i.name() { // this may be a later grant with the same name
 			s.expireInvitation(i.name())
 		}
 		if owner, _ := s.invitations.groups.Get(i.group()); owner.founder == i.share() && !i.pb.GetByAdmin() {

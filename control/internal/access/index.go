@@ -2,18 +2,18 @@ package access
 
 import "github.com/isthmusdata/isthmus/control/internal/base"
 
-// accessIndex finds bindings, join tokens and grants without a full scan, so changes stay fast in large
-// clusters. It is derived from the state and not in snapshots.
+// accessIndex finds bindings, join tokens and grants without a full scan, so changes stay fast in large clusters. It is derived from the
+// state, and snapshots don't store it.
 type accessIndex struct {
-	admins        int                    // bindings with admin
+	admins        int                    // the number of bindings with admin
 	joined        map[string]string      // bindings made for join tokens, by the URI that they match
-	idPrefixes    prefixIndex            // of bindings and join tokens
-	topicPrefixes prefixIndex            // of groups, by topic.Unified
-	groups        base.Counts            // bindings, and grants that are not unasked, by group
-	members       base.Counts            // bindings of people, by group
-	offersIn      base.Counts            // by share
-	writers       base.Counts            // grants to produce that have not expired, by group
-	writersOf     map[string]base.Counts // the same by share
+	idPrefixes    prefixIndex            // the id prefixes of bindings and join tokens
+	topicPrefixes prefixIndex            // the topic prefixes that groups have reserved, in the form of topic.Unified
+	groups        base.Counts            // for each group, the number of its bindings and of its grants that are not unasked
+	members       base.Counts            // for each group, the number of bindings that make people its members
+	offersIn      base.Counts            // for each share, the number of its offers
+	writers       base.Counts            // for each group, the number of its grants to produce that have not expired
+	writersOf     map[string]base.Counts // the counts of writers, separately for each share
 }
 
 func newAccessIndex() accessIndex {
@@ -50,7 +50,7 @@ func (x *accessIndex) countBinding(b *Binding, sign int) {
 	x.idPrefixes.add(b.pb.GetGroup(), b.pb.GetIdPrefixes(), sign)
 }
 
-// countGrant adds (sign 1) or subtracts (sign -1) a grant.
+// countGrant adds a grant to the counts (sign 1), or subtracts it (sign -1).
 func (x *accessIndex) countGrant(g *grant, sign int) {
 	group, share := g.pb.GetGroup(), g.pb.GetShare()
 	if !g.unasked {

@@ -23,32 +23,32 @@ const InvitationLife = 7 * 24 * time.Hour
 
 // Limits of invitations.
 const (
-	maxInvitations = 1000 // of one share
-	// maxInvitedNames is how many names of groups the owners of one share may ever bring into the cluster. A name stays when its group goes.
+	maxInvitations = 1000 // per share
+	// maxInvitedNames is how many group names the owners of one share may ever bring into the cluster. Deleting a group doesn't free its name.
 	maxInvitedNames      = 1000
-	maxGroupMembers      = 32 // bindings of one group's members, beyond which invitations add none
-	fewestOwnersBindings = 3  // that the invitations of a share may make, however low the cluster's limit is
-	maxInvitedPeople     = 8  // members that one invitation binds
+	maxGroupMembers      = 32 // invitations add no member to a group that has this many bindings of members
+	fewestOwnersBindings = 3  // the invitations of a share may make this many bindings, however low the cluster's limit is
+	maxInvitedPeople     = 8  // how many members one invitation may bind
 )
 
-// invitationTable holds the invitations of other accounts, whose groups are whose, and the issuers that prove who they are.
+// invitationTable holds the invitations of other accounts, the cloud account of each group, and the token issuers that prove identities.
 type invitationTable struct {
 	byName  btree.Map[string, *invitation]
 	groups  btree.Map[string, groupAccount]
 	issuers btree.Map[string, *controlpb.AgentIssuer] // by URL
-	named   btree.Map[string, int]                    // by share; see maxInvitedNames
+	named   btree.Map[string, int]                    // for each share, how many group names its owners have brought in
 
-	byHash map[string]string // names; derived
+	byHash map[string]string // the name of each invitation, by the hash of its secret; derived from byName
 }
 
 func newInvitationTable() invitationTable { return invitationTable{byHash: map[string]string{}} }
 
-// invitation is immutable; a change replaces it.
+// invitation lets another cloud account join a group and use a grant. It is immutable; a change replaces it.
 type invitation struct {
 	pb *controlpb.Invitation
-	// bound has the bindings that it has made. It makes none of them twice, so its secret can't undo an operator's decision.
+	// bound names the bindings that the invitation has made. It makes no binding twice, so its secret can't undo an operator's decision.
 	bound   []string
-	grantID uint64 // a later grant with the same name has another one
+	grantID uint64 // the id of the invitation's grant; a later grant with the same name has another id
 }
 
 func (i *invitation) name() string  { return i.pb.GetGrant().GetName() }
@@ -75,7 +75,7 @@ func (t *invitationTable) withHash(hash []byte) (*invitation, bool) {
 	return t.byName.Get(name)
 }
 
-// ForgetGroup removes the account of a group. endGroup removes its invitations, because that also concerns their issuers.
+// ForgetGroup removes the account of a group. State.endGroup removes the group's invitations, because it must also remove their issuers.
 func (t *invitationTable) ForgetGroup(name string) { t.groups.Delete(name) }
 
 // ChangeInvitations executes a command about invitations, the accounts of groups, bucket roles or issuers.
@@ -115,7 +115,7 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 	r := c.GetRequest()
 	if have, ok := s.invitations.withHash(r.GetHash()); ok {
 		if have.name() == r.GetGrant().GetName() && have.share() == r.GetGrant().GetShare() {
-			return base.Status{} // the answer was lost
+			return base.Status{} // the request is a retry after a lost answer
 		}
 		return base.Refuse(kafka.InvalidRequest, "another invitation has this secret")
 	}
@@ -136,7 +136,7 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 	}
 	i.grantID = s.idOfGrant(i.pb.GetGrant())
 	if s.rules() >= base.ConsentRules && !by.GetAdmin() {
-		why, named = s.putOwnersGrant(i.pb.GetGrant(), by.GetIdentity()), true // accept counts the name
+		why, named = s.putOwnersGrant(i.pb.GetGrant(), by.GetIdentity()), true // State.accept counts the group's name later
 	} else {
 		why = s.putGrant(i.pb.GetGrant())
 	}
@@ -144,12 +144,13 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 		why = s.setShareRole(i.share(), r.GetBucketRole())
 	}
 	if why.Code != 0 {
-		return why // a limit of the cluster refuses the grant; planInvitation has checked the role
+		return why // a limit of the cluster has refused the grant; planInvitation has already checked the bucket role
 	}
 	if !named && !by.GetAdmin() {
 		s.invitations.countName(i.share())
 	}
-	if s.rules() < base.ConsentRules || by.GetAdmin() || p.owner.founder == i.share() { // another's group stays as it is until it joins
+	// If this share's invitation didn't create the group, an owner's invitation leaves the group unchanged until the account joins.
+	if s.rules() < base.ConsentRules || by.GetAdmin() || p.owner.founder == i.share() {
 		s.describeInvitedGroup(p, by.GetAdmin())
 		s.invitations.groups.Set(i.group(), p.owner)
 	}
@@ -166,7 +167,7 @@ func (t *invitationTable) countName(share string) {
 	t.named.Set(share, n+1)
 }
 
-// describeInvitedGroup stores the description of an invited group. What an owner brings into the cluster counts against that owner's share.
+// describeInvitedGroup stores the description of an invited group. A group that an owner creates counts against the pool of that share.
 func (s *State) describeInvitedGroup(p invitationPlan, admin bool) {
 	group := p.invitation.group()
 	if origin := s.config.originOf(group); s.rules() >= base.ConsentRules && !admin && p.description != nil {
@@ -187,12 +188,12 @@ func (s *State) describeInvitedGroup(p invitationPlan, admin bool) {
 type invitationPlan struct {
 	invitation  *invitation
 	owner       groupAccount
-	description *controlpb.AgentGroup // nil: the group keeps the one that it has
+	description *controlpb.AgentGroup // nil: the group keeps its current description
 	replaces    bool
-	founds      bool // nothing has named the group
+	founds      bool // the invitation creates the group, because nothing names it yet
 }
 
-// planInvitation checks a request, and changes nothing.
+// planInvitation checks a request to invite an account, and returns what the invitation would change. It changes nothing itself.
 func (s *Reader) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.InviteAccountRequest) (p invitationPlan, why base.Status) {
 	in, now := r.GetGrant(), s.clock.Now()
 	if why := cmp.Or(s.checkInvitedGrant(in), s.guardInvitation(in), checkAccount(r.GetAccount())); why.Code != 0 {
@@ -214,7 +215,7 @@ func (s *Reader) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.I
 	if p.owner, why = s.ownerFor(use, r.GetAccount(), by.GetAdmin()); why.Code != 0 {
 		return p, why
 	}
-	// An identity that joins the group gets all that the group has. The owner of a share may hand out only that share.
+	// An identity that joins the group gets all of the group's access. But the owner of a share may give access only to that share.
 	onlyOfThisShare := p.owner.founder == share && use.keepsTo(share)
 	binds := by.GetAdmin() || use.isFree() || onlyOfThisShare
 	if p.founds = use.isFree(); p.founds {
@@ -244,7 +245,7 @@ func (s *Reader) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.I
 	return p, base.Status{}
 }
 
-// checkAsOwner refuses what the owner of a share couldn't do without an invitation either.
+// checkAsOwner refuses a change that the owner of the share couldn't make directly. An invitation gives an owner no additional rights.
 func (s *Reader) checkAsOwner(admin bool, share string, c *controlpb.WallChange) base.Status {
 	if admin {
 		return base.Status{}
@@ -255,7 +256,7 @@ func (s *Reader) checkAsOwner(admin bool, share string, c *controlpb.WallChange)
 	return base.Status{}
 }
 
-// checkInvitedGrant checks the grant of an invitation. It may replace only a grant of the same group, share and access.
+// checkInvitedGrant checks the grant of an invitation. That grant may replace only a grant of the same group, share and access.
 func (s *Reader) checkInvitedGrant(in *controlpb.Grant) base.Status {
 	if s.config.open() {
 		return base.Refuse(kafka.PolicyViolation, "this cluster has no bindings, so it can't tell accounts apart: first create one with admin (isthmus binding create --help)")
@@ -279,7 +280,7 @@ func (s *Reader) checkInvitedGrant(in *controlpb.Grant) base.Status {
 	return base.Status{}
 }
 
-// checkInvitedAgents checks that the group's agents will be able to use the grant, and that their ids are nobody else's.
+// checkInvitedAgents checks that the group's agents will be able to use the grant, and that no other group uses their id prefix.
 func (s *Reader) checkInvitedAgents(use groupUse, owner groupAccount, in *controlpb.Grant, binds bool) base.Status {
 	group := use.name
 	if in.GetAccess() == AccessTable {
@@ -305,9 +306,9 @@ func (s *Reader) checkInvitedAgents(use groupUse, owner groupAccount, in *contro
 	return base.Status{}
 }
 
-// checkFreeIDs checks that the ids that begin with a group's name are free. Agents with the prefix AnyID may use them without holding the
-// prefix. If the group has had agents, those that exist are its own. The answer names no other group, because partners must not see each
-// other.
+// checkFreeIDs checks that no other group has consumer group ids or transactional ids that begin with this group's name and a dash. Agents
+// with the prefix AnyID may use such ids without holding the prefix. If the group has had agents, existing ids that no other group is known
+// to own count as its own. The refusal names no other group, because partners must not see each other.
 func (s *Reader) checkFreeIDs(group string, hadAgents bool) base.Status {
 	prefix := group + "-"
 	_, _, held := s.config.index.idPrefixes.overlap(group, prefix)
@@ -322,7 +323,7 @@ func (s *Reader) checkFreeIDs(group string, hadAgents bool) base.Status {
 	return base.Status{}
 }
 
-// checkRoomToInvite checks the limits.
+// checkRoomToInvite checks the limits of a share's invitations and of new group names.
 func (s *Reader) checkRoomToInvite(in *controlpb.Grant, admin bool) base.Status {
 	n := 0
 	s.invitations.byName.Scan(func(name string, i *invitation) bool {
@@ -337,7 +338,7 @@ func (s *Reader) checkRoomToInvite(in *controlpb.Grant, admin bool) base.Status 
 	return s.checkRoomForName(in, admin)
 }
 
-// checkRoomForName checks that the group of an invitation has a name id, or may get one. Names are never freed.
+// checkRoomForName checks that the name of an invited group has an id in base.Names, or may get one. These ids are never freed.
 func (s *Reader) checkRoomForName(in *controlpb.Grant, admin bool) base.Status {
 	named, _ := s.invitations.named.Get(in.GetShare())
 	full := named >= maxInvitedNames
@@ -350,8 +351,8 @@ func (s *Reader) checkRoomForName(in *controlpb.Grant, admin bool) base.Status {
 	return base.Status{}
 }
 
-// describeInvited returns the group's new description, or nil. A group that may create topics gets a topic prefix, because it could
-// otherwise take names that others need.
+// describeInvited returns the new description of an invited group, or nil to keep the current one. A group that may create topics gets a
+// topic prefix, because it could otherwise take topic names that other groups need.
 func (s *Reader) describeInvited(use groupUse, in *controlpb.Grant, binds, admin bool) (*controlpb.AgentGroup, base.Status) {
 	have, described := s.config.groups.Get(use.name)
 	if !in.GetCreate() || len(have.GetTopicPrefixes()) > 0 {
@@ -383,8 +384,8 @@ func (s *Reader) describeInvited(use groupUse, in *controlpb.Grant, binds, admin
 	return g, base.Status{}
 }
 
-// grantOf returns the grant of an invitation as it is now, or nil if it is gone or has become one for something else. It may be an offer,
-// without what its owner has added since the invitation.
+// grantOf returns the current grant of an invitation. It returns nil if the grant is gone, or is now for another group, share or access. If
+// the grant is still an offer, the result omits any access that the owner has added since the invitation.
 func (s *Reader) grantOf(i *invitation) *grant {
 	g, ok := s.config.grants.Get(i.name())
 	if o, offered := s.config.offers.Get(i.name()); offered {
@@ -401,8 +402,8 @@ func (s *Reader) grantOf(i *invitation) *grant {
 	return g
 }
 
-// expireInvitation ends the secret of the invitation with a name, if there is one. Once its own grant is gone, it has ended, and the name
-// may be another owner's.
+// expireInvitation makes the secret of the named invitation expire now. It skips an invitation whose own grant is gone: that invitation has
+// already ended, and another owner's grant may now have the name.
 func (s *State) expireInvitation(name string) {
 	if i, ok := s.invitations.byName.Get(name); ok && s.grantOf(i) != nil && i.pb.GetExpires() > s.clock.Now() {
 		i = i.clone()
@@ -420,7 +421,8 @@ func (s *Reader) isForgettable(i *invitation) bool {
 	return i.pb.GetExpires() <= s.clock.Now() && s.grantOf(i) == nil
 }
 
-// forgetEndedInvitations follows a new invitation. Each costs several scans, so it forgets only one more than was added.
+// forgetEndedInvitations removes ended invitations of a share after a new one was added. Each removal costs several scans, so from version
+// 10 of the log's rules on it removes at most two.
 func (s *State) forgetEndedInvitations(share string) {
 	forgotten := 0
 	for _, i := range s.invitations.byName.Values() {
@@ -446,7 +448,8 @@ func (s *State) removeInvitation(identity, name string) base.Status {
 	return base.Status{}
 }
 
-// dropInvitation removes an invitation, and what it has created for an account that never joined. So a wrong account id leaves nothing behind.
+// dropInvitation removes an invitation. If the account never joined, it also removes what the invitation has created. So an invitation with
+// a wrong account id leaves nothing behind.
 func (s *State) dropInvitation(i *invitation) {
 	s.invitations.delete(i.name())
 	owner, _ := s.invitations.groups.Get(i.group())
@@ -455,7 +458,7 @@ func (s *State) dropInvitation(i *invitation) {
 	case !unjoined:
 	case s.rules() < base.ConsentRules && use.grants == 0:
 		s.dropBucketRoles(i.share(), i.group())
-		s.removeAgentGroup(i.group()) // it refuses if an operator has turned the group's authorizer on, and then the group stays
+		s.removeAgentGroup(i.group()) // the group stays if an operator has turned its authorizer on
 	case s.rules() >= base.ConsentRules && len(use.shares) == 0 && !s.acls.enforced(i.group()) && !s.isInvited(i.group()):
 		s.endGroup(i.group())
 	}

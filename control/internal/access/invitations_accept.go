@@ -17,12 +17,12 @@ import (
 // acceptance is what accepting an invitation would change.
 type acceptance struct {
 	of       *invitation
-	bindings []*controlpb.Binding // new ones
-	agents   string               // the name of the new one for agents; empty: none
-	agrees   bool                 // the invitation's grant has waited for the group
+	bindings []*controlpb.Binding // the bindings to create
+	agents   string               // the name of the new binding for agents; empty: none
+	agrees   bool                 // the grant is an offer or unasked, and the group now agrees to it
 }
 
-// usableInvitation returns the invitation with a hash, if its secret still works.
+// usableInvitation finds an invitation by the hash of its secret. It refuses if the secret no longer works.
 func (s *Reader) usableInvitation(hash []byte) (*invitation, base.Status) {
 	i, ok := s.invitations.withHash(hash)
 	if !ok {
@@ -37,8 +37,8 @@ func (s *Reader) usableInvitation(hash []byte) (*invitation, base.Status) {
 	return i, base.Status{}
 }
 
-// planAcceptance checks who accepts an invitation, and changes nothing. The group may have changed since the invitation was made, so it checks
-// again what the invitation has checked.
+// planAcceptance checks the identity that accepts an invitation, and changes nothing. The group may have changed since the invitation was
+// made, so planAcceptance repeats the invitation's checks.
 func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why base.Status) {
 	if a.of, why = s.usableInvitation(c.GetHash()); why.Code != 0 {
 		return a, why
@@ -57,7 +57,8 @@ func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why b
 	if why.Code != 0 {
 		return a, why
 	}
-	// Until somebody has joined, the group's grants are for whoever accepts. Later ones are for those who have.
+	// Until somebody has joined, the group's grants are meant for the first identity that accepts. Later grants are meant only for the
+	// identities that have joined.
 	access := i.pb.GetGrant().GetAccess()
 	unjoined := !use.hasJoined(access) && !(use.members > 0 && s.config.grantsOf[i.group()].forTables())
 	firstToJoin := unjoined && owner.agents == ""
@@ -99,7 +100,7 @@ func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why b
 	return a, s.checkNewBindings(a)
 }
 
-// planAgents returns the binding for the agents of a group that has none.
+// planAgents returns the binding to create for the agents of an invited group, which has no such binding yet.
 func (s *Reader) planAgents(i *invitation, owner groupAccount, proven *controlpb.Match, binds bool) (*controlpb.Binding, base.Status) {
 	if !binds || i.pb.GetJoined() != 0 {
 		return nil, base.Refuse(kafka.PolicyViolation, "the binding for the agents of group %q was deleted: ask for a new invitation", i.group())
@@ -142,7 +143,7 @@ func (s *Reader) checkNewBindings(a acceptance) base.Status {
 	return base.Status{}
 }
 
-// checkOwnersRoom checks that the groups which the owners of a share have invited stay within their part of the names and bindings.
+// checkOwnersRoom limits the groups that the owners of one share have invited to a part of the cluster's bindings and group names.
 func (s *Reader) checkOwnersRoom(a acceptance) base.Status {
 	i := a.of
 	if s.rules() < base.ConsentRules || i.pb.GetByAdmin() || len(a.bindings) == 0 {
@@ -151,7 +152,7 @@ func (s *Reader) checkOwnersRoom(a acceptance) base.Status {
 	n := len(a.bindings)
 	for group, origin := range base.Each(&s.config.origins, "") {
 		if origin.sponsor == i.share() {
-			n += s.config.index.members[group] + 1 // and one for its agents
+			n += s.config.index.members[group] + 1 // plus one binding for the group's agents
 		}
 	}
 	if n > max(s.limits.MaxBindings/OwnersPart, fewestOwnersBindings) {
@@ -160,7 +161,7 @@ func (s *Reader) checkOwnersRoom(a acceptance) base.Status {
 	return s.checkRoomForName(i.pb.GetGrant(), false)
 }
 
-// accept binds the identity that has proven the invited account, and its agents.
+// accept creates bindings for an identity that has proven to be of the invited account, and for that account's agents.
 func (s *State) accept(identity string, c *controlpb.AcceptCommand) base.Status {
 	a, why := s.planAcceptance(c)
 	if why.Code != 0 || !a.changes() {
@@ -232,8 +233,8 @@ func (s *Reader) isMember(proven *controlpb.Match, group string) (is bool) {
 	return is
 }
 
-// matchCovers reports whether a binding's match includes one identity. As at a login, the path of a role or user doesn't count, because
-// STS doesn't report it. A pattern keeps its path, or it would match more than was meant.
+// matchCovers reports whether a binding's match includes a given identity. As at a login, it ignores the path in the ARN of a role or user,
+// because AWS STS doesn't report the path. An ARN that ends with * keeps its path, or it would match more than was meant.
 func (s *Reader) matchCovers(m, one *controlpb.Match) bool {
 	arn := m.GetArn()
 	if kind, _, named := strings.Cut(arn, "/"); named && s.rules() >= base.PathRules && !strings.HasSuffix(arn, "*") {
@@ -250,8 +251,8 @@ func (s *Reader) matchCovers(m, one *controlpb.Match) bool {
 	return sameSource && like(arn, one.GetArn()) && like(m.GetSubject(), one.GetSubject()) && idFits
 }
 
-// plannedAgents returns the identity that an invited account creates for its agents. Its name is fixed, so only somebody who may create
-// identities in the account can get the group's data. It is nil for Azure, whose tokens have no names.
+// plannedAgents returns the identity that an invited account creates for its agents. The identity's name is fixed, so only somebody who may
+// create identities in the account can get the group's data. The result is nil for Azure, whose tokens have no names.
 func plannedAgents(a *controlpb.CloudAccount, group string) *controlpb.Match {
 	const prefix, longestRole, longestServiceAccount = "isthmus-agent-", 64, 30
 	hash := sha256.Sum256([]byte(group))
@@ -263,7 +264,7 @@ func plannedAgents(a *controlpb.CloudAccount, group string) *controlpb.Match {
 		}
 		return &controlpb.Match{Method: MethodSigV4, Arn: "arn:" + cmp.Or(a.GetPartition(), "aws") + ":iam::" + a.GetId() + ":role/" + name}
 	case CloudGoogle:
-		if !googleProject.MatchString(name) { // service accounts are named like projects
+		if !googleProject.MatchString(name) { // Google has the same rules for names of service accounts and of projects
 			name = strings.NewReplacer(".", "-", "_", "-").Replace(strings.ToLower(name))
 			name = name[:min(len(name), longestServiceAccount-len(unique))] + unique
 		}
@@ -272,7 +273,7 @@ func plannedAgents(a *controlpb.CloudAccount, group string) *controlpb.Match {
 	return nil
 }
 
-// fitName returns a valid name that ends with suffix.
+// fitName appends suffix to name, and shortens name if the result would be too long.
 func fitName(name, suffix string) string {
 	return name[:min(len(name), segment.MaxName-len(suffix))] + suffix
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
-// Clouds of an account.
+// The clouds that an account can be in.
 const (
 	CloudAWS    = "aws"
 	CloudGoogle = "gcp"
@@ -24,11 +24,11 @@ const (
 
 const maxAccountName = 128 // bytes
 
-// groupAccount says whose a group is, and what invitations have made of it.
+// groupAccount records the cloud account that a group belongs to, and what invitations have created for the group.
 type groupAccount struct {
 	account *controlpb.CloudAccount
-	founder string // the share whose invitation has created the group; empty: an operator did
-	agents  string // the binding that an invitation has made for its agents; empty: none
+	founder string // the share whose invitation has created the group; empty: an operator created it
+	agents  string // the binding that an invitation has made for the group's agents; empty: none
 }
 
 var googleProject = lazyregexp.New(`^[a-z][a-z0-9-]{4,28}[a-z0-9]$`)
@@ -82,17 +82,19 @@ func accountOfMatch(m *controlpb.Match) *controlpb.CloudAccount {
 	return nil
 }
 
-// googleAccounts follows the project in the address of a service account.
+// googleAccounts is the suffix after the project id in the email address of a Google service account.
 const googleAccounts = ".iam.gserviceaccount.com"
 
-// groupUse is what names a group.
+// groupUse sums up the bindings, grants and other objects that refer to a group.
 type groupUse struct {
 	name    string
 	agents  []*Binding
-	members int             // bindings of people
-	grants  int             // expired ones included
-	shares  map[string]bool // in which it has agreed to a grant; before rules 10, in which it has a grant or a role
-	other   bool            // it has a description, a join token, logins, rules for its clients, or what an owner has given it
+	members int // the number of bindings that make people members
+	grants  int // the number of grants and offers, expired ones included
+	// shares has each share in which the group has agreed to a grant. Before version 10 of the log's rules, any grant or bucket role counts.
+	shares map[string]bool
+	// other is true if the group has a description, grant, offer, bucket role, join token, login or ClientRules, or is in the access file.
+	other bool
 }
 
 func (s *Reader) useOf(group string) groupUse {
@@ -138,22 +140,22 @@ func (s *Reader) useOf(group string) groupUse {
 	return use
 }
 
-// isFree reports whether nothing names the group.
+// isFree reports whether nothing in the state refers to the group.
 func (u groupUse) isFree() bool { return len(u.agents)+u.members+len(u.shares) == 0 && !u.other }
 
-// keepsTo reports whether the group uses no other share.
+// keepsTo reports whether the group uses no share other than the given share.
 func (u groupUse) keepsTo(share string) bool {
 	onlyThisShare := len(u.shares) == 1 && u.shares[share]
 	return len(u.shares) == 0 || onlyThisShare
 }
 
-// ownerFor returns the record of a group for which an account is invited. It refuses a group of another account, whose grants the invited
-// one would inherit. The refusal doesn't name that account, because partners must not see each other.
+// ownerFor returns the groupAccount that a group will have when an account is invited to it. It refuses a group of another account, because
+// the invited account would inherit the group's grants. The refusal doesn't name the other account: partners must not see each other.
 func (s *Reader) ownerFor(use groupUse, invited *controlpb.CloudAccount, admin bool) (groupAccount, base.Status) {
 	owner, named := s.invitations.groups.Get(use.name)
 	if use.isFree() {
-		// Before rules 10, members see the audit and the requests of their group by its name. Since then, deleting a group frees its name,
-		// once nothing counts against its budgets any more.
+		// Before version 10 of the log's rules, members see audit events and requests by the group's name, so a new group would see the old ones.
+		// From version 10 on, deleting a group frees its name, once nothing counts against its budgets any more.
 		_, hadAgents := s.config.gossip.Get(use.name)
 		_, exists := s.config.origins.Get(use.name)
 		if !admin {
@@ -187,13 +189,13 @@ func (s *Reader) ownerFor(use groupUse, invited *controlpb.CloudAccount, admin b
 	}
 	name := cmp.Or(invited.GetName(), owner.account.GetName())
 	if !admin && owner.account.GetName() != "" {
-		name = owner.account.GetName() // others know the account by it
+		name = owner.account.GetName() // only an admin may rename an account, because other people know it by this name
 	}
 	owner.account = &controlpb.CloudAccount{Cloud: invited.GetCloud(), Id: invited.GetId(), Partition: invited.GetPartition(), Name: name}
 	return owner, base.Status{}
 }
 
-// putGroupAccount says whose a group is. Without an id, it changes only the account's name.
+// putGroupAccount records the cloud account that a group belongs to. Without an account id, it changes only the account's name.
 func (s *State) putGroupAccount(identity string, in *controlpb.GroupAccount) base.Status {
 	group := in.GetGroup()
 	use := s.useOf(group)
@@ -221,7 +223,7 @@ func (s *State) putGroupAccount(identity string, in *controlpb.GroupAccount) bas
 	if _, room := s.names.Intern(group, s.limits.MaxNames); !room {
 		return s.names.TooMany(s.limits.MaxNames)
 	}
-	if _, described := s.config.groups.Get(group); !described { // the record goes with the description
+	if _, described := s.config.groups.Get(group); !described { // the account is deleted with the description, so the group needs one
 		s.config.setGroup(&controlpb.AgentGroup{Name: group})
 	}
 	if !sameAccount(owner.account, a) {
@@ -233,7 +235,8 @@ func (s *State) putGroupAccount(identity string, in *controlpb.GroupAccount) bas
 	return base.Status{}
 }
 
-// GroupAccounts returns the accounts of groups: as an invitation or an operator has named them, or else as all their bindings show.
+// GroupAccounts returns the cloud account of each group. That is the account that an invitation or an operator has named, or else the
+// account that all bindings of the group match.
 func (s *Reader) GroupAccounts() map[string]*controlpb.CloudAccount {
 	all := map[string]*controlpb.CloudAccount{}
 	s.config.bindings.Scan(func(_ string, b *Binding) bool {
@@ -260,7 +263,7 @@ func (s *Reader) HasGrantIn(group string, shares []string) bool {
 	return of != nil && slices.ContainsFunc(shares, func(share string) bool { return of.shares[share] != nil })
 }
 
-// checkAccountOf refuses a binding that would put an account into another account's group. The two would share their grants.
+// checkAccountOf refuses a binding that would put an account into another account's group. The two accounts would share their grants.
 func (s *State) checkAccountOf(b *controlpb.Binding) base.Status {
 	owner, named := s.invitations.groups.Get(b.GetGroup())
 	if of := accountOfMatch(b.GetMatch()); named && of != nil && !sameAccount(of, owner.account) {

@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// putBucketRole names the role of a share for a group that has a grant there.
+// putBucketRole sets the cloud role with which a group uses the bucket of a share. The group must have a grant or an offer in the share.
 func (s *State) putBucketRole(by *controlpb.InvitationsCommand, c *controlpb.ShareRoleChange) base.Status {
 	share, role := c.GetShare(), c.GetRole()
 	if why := cmp.Or(s.checkGranted(share, role.GetGroup(), role.GetRole()), s.checkBucketRole(share, role, by.GetAdmin())); why.Code != 0 {
@@ -42,7 +42,7 @@ func (s *Reader) checkGranted(share, group, access string) base.Status {
 	return base.Status{}
 }
 
-// checkBucketRole refuses a role that another group uses. Neither of them could be shut out of the bucket alone.
+// checkBucketRole refuses a bucket role that another group uses. Otherwise nobody could shut only one of the two groups out of the bucket.
 func (s *Reader) checkBucketRole(name string, role *controlpb.ShareRole, admin bool) base.Status {
 	next, why := s.withShareRole(name, role)
 	if why.Code == 0 {
@@ -81,8 +81,8 @@ func (s *Reader) bucketRoleOf(name, group, access string) *controlpb.ShareRole {
 	return nil
 }
 
-// BucketRoleFacts returns where a share is stored and who the agents of a group are, or why the group has no business there. The caller adds
-// what the state doesn't know.
+// BucketRoleFacts returns where a share is stored and which identities a group's agents have. It refuses if the group has no grant or offer
+// for that access in the share. The caller adds the facts that the state doesn't know.
 func (s *Reader) BucketRoleFacts(share, group, access string) (_ *controlpb.BucketRoleFacts, refusal string) {
 	if why := s.checkGranted(share, group, access); why.Code != 0 {
 		return nil, why.Reason
@@ -109,7 +109,7 @@ func (s *Reader) bucketRoleFacts(name, group, access string, owner groupAccount)
 	return f
 }
 
-// agentIdentities returns the identities of a group's agents. Those of an invited AWS account are known before it joins.
+// agentIdentities returns the identities of a group's agents. For an invited AWS account that hasn't joined, it returns the planned role.
 func (s *Reader) agentIdentities(group string, owner groupAccount) (all []*controlpb.Match) {
 	s.config.bindings.Scan(func(_ string, b *Binding) bool {
 		if b.pb.GetGroup() == group {
@@ -123,7 +123,7 @@ func (s *Reader) agentIdentities(group string, owner groupAccount) (all []*contr
 	return all
 }
 
-// HasInvitedAgents reports whether the agents of a group have come, or can only come, by an invitation.
+// HasInvitedAgents reports whether an invitation has made the binding for a group's agents, or the group has no such binding yet.
 func (s *Reader) HasInvitedAgents(group string) bool {
 	owner, _ := s.invitations.groups.Get(group)
 	return owner.agents != "" || len(s.useOf(group).agents) == 0

@@ -9,14 +9,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// Limits of the issuers that operators add. Those of invitations are bounded by the invitations.
+// Limits of the token issuers that operators add. The limit of invitations bounds the issuers that invitations add.
 const (
 	maxAgentIssuers = 10_000
 	maxAudiences    = 8
 )
 
-// issuerOf returns the issuer that proves an account, or "" for AWS, whose STS does. The control plane fetches an issuer's keys, so an
-// invitation never names a URL: it follows from the account, and its host is Google's or Microsoft's.
+// issuerOf returns the URL of the token issuer that proves identities of an account. It returns "" for AWS, where STS proves them. The
+// control plane fetches keys from this URL, so an invitation can't choose it: it follows from the account, and is Google's or Microsoft's.
 func issuerOf(a *controlpb.CloudAccount) string {
 	switch a.GetCloud() {
 	case CloudGoogle:
@@ -27,7 +27,7 @@ func issuerOf(a *controlpb.CloudAccount) string {
 	return ""
 }
 
-// acceptIssuerOf adds the issuer of an invited account.
+// acceptIssuerOf adds the token issuer of an invited account to the issuers that the cluster trusts.
 func (t *invitationTable) acceptIssuerOf(a *controlpb.CloudAccount, audience string) {
 	url := issuerOf(a)
 	if url == "" {
@@ -64,7 +64,7 @@ func (s *State) dropUnusedIssuer(a *controlpb.CloudAccount) {
 	}
 }
 
-// putAgentIssuer adds or replaces an issuer. The leader has checked that it can verify its tokens.
+// putAgentIssuer adds or replaces a token issuer. The leader has already checked that it can verify the issuer's tokens.
 func (s *State) putAgentIssuer(identity string, in *controlpb.AgentIssuer) base.Status {
 	_, known := s.invitations.issuers.Get(in.GetUrl())
 	tooLong := func(s string) bool { return len(s) > base.MaxIdentity }

@@ -21,8 +21,8 @@ const (
 	stageEnded     = "ended"
 )
 
-// PreviewInvitation describes what an invitation would create, or why it would be refused. issues says whether the control plane issues
-// tokens for buckets.
+// PreviewInvitation describes what an invitation would create, or why it would be refused. The argument issues is true if the control plane
+// issues tokens for buckets.
 func (s *Reader) PreviewInvitation(c *controlpb.InvitationsCommand, issues bool) *controlpb.InviteAccountResponse {
 	p, why := s.planInvitation(c, c.GetInvite().GetRequest())
 	if why.Code != 0 {
@@ -44,7 +44,7 @@ func (s *Reader) PreviewInvitation(c *controlpb.InvitationsCommand, issues bool)
 	return answer
 }
 
-// Invitation returns an invitation without its hash, or nil.
+// Invitation returns the status of the named invitation, without the hash of its secret. It returns nil if there is no such invitation.
 func (s *Reader) Invitation(name string, issues bool) *controlpb.InvitationStatus {
 	i, ok := s.invitations.byName.Get(name)
 	if !ok {
@@ -53,7 +53,7 @@ func (s *Reader) Invitation(name string, issues bool) *controlpb.InvitationStatu
 	return s.statusOf(i, issues)
 }
 
-// Invitations yields the grants of all invitations as they were offered, from a name on. They are immutable.
+// Invitations yields the grant of each invitation as it was offered, sorted by name and starting at from. The grants are immutable.
 func (s *Reader) Invitations(from string) iter.Seq[*controlpb.Grant] {
 	return func(yield func(*controlpb.Grant) bool) {
 		for _, i := range base.Each(&s.invitations.byName, from) {
@@ -74,7 +74,7 @@ func (s *Reader) statusOf(i *invitation, issues bool) *controlpb.InvitationStatu
 	}
 	sh, _ := s.config.shares.Get(i.share())
 	stored, _ := s.config.grants.Get(i.name())
-	offered := g != stored // a wider invitation must be joined again
+	offered := g != stored // the invitation offers more than the stored grant, so the account must join again
 	kind, joined := BucketKind(sh.PB.GetBucket()), i.pb.GetJoined() != 0 && !offered
 	usesRoles := kind == "s3"
 	if kind == "gs" || kind == "azblob" {
@@ -87,7 +87,7 @@ func (s *Reader) statusOf(i *invitation, issues bool) *controlpb.InvitationStatu
 		st.Stage = stageEnded
 	case !joined && i.pb.GetExpires() <= s.clock.Now():
 		st.Stage = stageExpired
-	case needsRole && (joined || i.pb.GetAccount().GetCloud() == CloudAWS): // only there the agents' identity is known in advance
+	case needsRole && (joined || i.pb.GetAccount().GetCloud() == CloudAWS): // only at AWS is the agents' identity known in advance
 		st.Stage = stageNeedsRole
 	case !joined:
 		st.Stage = stageInvited
@@ -107,8 +107,8 @@ func BucketKind(url string) string {
 	return strings.ToLower(scheme)
 }
 
-// ReadInvitation returns what the holder of an invitation's secret may know without a proof, or why the secret doesn't work. That doesn't
-// include the bucket.
+// ReadInvitation returns what the holder of an invitation's secret may learn before proving an identity, or why the secret doesn't work.
+// The answer doesn't name the bucket.
 func (s *Reader) ReadInvitation(hash []byte) (_ *controlpb.ReadInvitationResponse, refusal string) {
 	i, why := s.usableInvitation(hash)
 	if why.Code != 0 {
@@ -143,5 +143,5 @@ func (s *Reader) AgentSettings(group string) (roles, idPrefixes []string) {
 	return base.Sorted(roles), base.Sorted(idPrefixes)
 }
 
-// InvitationWith returns the name of the invitation with a hash, or "".
+// InvitationWith returns the name of the invitation whose secret has the given hash, or "".
 func (s *Reader) InvitationWith(hash []byte) string { return s.invitations.byHash[string(hash)] }

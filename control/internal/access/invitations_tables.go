@@ -8,20 +8,21 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// An invitation to read tables binds members, but no agents.
+// An invitation to read tables creates bindings for members of the group, but no binding for agents.
 
 func tablesNeedUpgrade() base.Status {
 	return base.Refuse(kafka.UnsupportedVersion, "access to tables %s", base.NeedsUpgrade)
 }
 
-// hasJoined reports whether an account has come into the group.
+// hasJoined reports whether an account has joined the group: the group has a binding for agents or, for access to tables, a member.
 func (u groupUse) hasJoined(access string) bool {
 	asMember := access == AccessTable && u.members > 0
 	return len(u.agents) > 0 || asMember
 }
 
-// checkTableReader checks an identity that accepts an invitation to read tables, and that no agents of the group have. Outside AWS, the
-// role at the bucket trusts that identity. So a group has one, and at Google it is one that only the project's administrators can create.
+// checkTableReader checks an identity that accepts an invitation to read tables, and that is not the identity of the group's agents.
+// Outside AWS, the bucket role trusts this identity. So a group may have only one such identity. At Google it must be the service account
+// with a fixed name, which only the project's administrators can create.
 func (s *Reader) checkTableReader(i *invitation, use groupUse, proven *controlpb.Match) base.Status {
 	account := i.pb.GetAccount()
 	switch planned := plannedAgents(account, i.group()); {
@@ -34,7 +35,7 @@ func (s *Reader) checkTableReader(i *invitation, use groupUse, proven *controlpb
 	return base.Status{}
 }
 
-// joinedIdentities returns the members and agents of a group that are identities of its account at Google or Azure.
+// joinedIdentities returns the identities of a group's members and agents that belong to its Google or Azure account.
 func (s *Reader) joinedIdentities(group string, account *controlpb.CloudAccount) (all []*controlpb.Match) {
 	if account == nil || account.GetCloud() == CloudAWS {
 		return nil
@@ -50,7 +51,7 @@ func (s *Reader) joinedIdentities(group string, account *controlpb.CloudAccount)
 	return all
 }
 
-// addTableFacts adds what a table role needs: the tables that it may read, and whom it trusts.
+// addTableFacts adds the facts that a bucket role for tables needs: the tables that the role may read, and the identities that it trusts.
 func (s *Reader) addTableFacts(f *controlpb.BucketRoleFacts, owner groupAccount) {
 	f.Grants = s.tableGrants(f.GetGroup(), f.GetShare().GetName(), s.clock.Now())
 	f.Account, f.Agents = owner.account, s.joinedIdentities(f.GetGroup(), owner.account)
@@ -61,7 +62,7 @@ func (s *Reader) addTableFacts(f *controlpb.BucketRoleFacts, owner groupAccount)
 	}
 }
 
-// withGrant returns the grants with one added, or replaced by name.
+// withGrant adds g to grants, and removes any other grant with its name.
 func withGrant(grants []*controlpb.Grant, g *controlpb.Grant) []*controlpb.Grant {
 	return append(slices.DeleteFunc(grants, func(have *controlpb.Grant) bool { return have.GetName() == g.GetName() }), g)
 }
