@@ -16,7 +16,10 @@ import (
 
 // isAgentRole reports whether agents can have a role under some rules.
 func isAgentRole(role string, rules uint32) bool {
-	return role == RoleProduce || role == RoleFetch || role == RoleJobs || (role == RoleMirror && rules >= base.MirrorRules)
+	if role == RoleMirror {
+		return rules >= base.MirrorRules
+	}
+	return role == RoleProduce || role == RoleFetch || role == RoleJobs
 }
 
 // unknownRole refuses a role. Its text under earlier rules is the result of logged commands.
@@ -33,7 +36,9 @@ func (s *Reader) mirrorAccess(pr *principal, what Call) string {
 	case !s.config.hasRole(pr, RoleMirror):
 	case what.Kind == CallPlan, what.Kind == CallWatch:
 		return RoleFetch
-	case what.Kind == CallCommit && (what.Topic == "" || s.rest.Mirror(what.Topic).GetSettings().GetGroup() == pr.group):
+	case what.Kind == CallCommit && what.Topic == "":
+		return RoleProduce
+	case what.Kind == CallCommit && s.rest.Mirror(what.Topic).GetSettings().GetGroup() == pr.group:
 		return RoleProduce
 	case what.Kind == CallBucketToken && base.ValidName(what.Share) && (what.Role == RoleFetch || what.Role == RoleProduce):
 		return what.Role

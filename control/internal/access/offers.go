@@ -37,12 +37,16 @@ func sameUse(a, b *controlpb.Grant) bool {
 func coversTopics(wide, g *controlpb.Grant) bool {
 	pattern, open := (&grant{pb: wide}).topicPattern()
 	other, otherOpen := (&grant{pb: g}).topicPattern()
-	return (open && strings.HasPrefix(other, pattern)) || (!otherOpen && pattern == other)
+	if open {
+		return strings.HasPrefix(other, pattern)
+	}
+	return !otherOpen && pattern == other
 }
 
 // isWithin reports whether a grant allows nothing that another one doesn't. Their ends may differ.
 func isWithin(g, wide *controlpb.Grant) bool {
-	return sameUse(g, wide) && coversTopics(wide, g) && (wide.GetCreate() || !g.GetCreate())
+	addsCreate := g.GetCreate() && !wide.GetCreate()
+	return sameUse(g, wide) && coversTopics(wide, g) && !addsCreate
 }
 
 // commonPart returns what both grants allow, with the end of next, or nil.
@@ -76,7 +80,8 @@ func (s *State) putOwnersGrant(in *controlpb.Grant, by string) base.Status {
 	}
 	have, known := s.config.grants.Get(in.GetName())
 	agreed := known && !have.unasked && sameUse(have.pb, in)
-	if !needsAcceptance(in) || (agreed && have.lives(s.clock.Now()) && isWithin(in, have.pb)) {
+	withinAgreed := agreed && have.lives(s.clock.Now()) && isWithin(in, have.pb)
+	if !needsAcceptance(in) || withinAgreed {
 		s.storeGrant(in, !agreed)
 		s.noteApprovalOf(have, in, by)
 		return base.Status{}
@@ -211,9 +216,11 @@ func (s *State) acceptGrant(read *controlpb.Grant, by string) base.Status {
 
 // awaitsConsent reports whether a name is that of an offer or of an unasked grant.
 func (s *State) awaitsConsent(name string) bool {
-	_, offered := s.config.offers.Get(name)
+	if _, offered := s.config.offers.Get(name); offered {
+		return true
+	}
 	g, granted := s.config.grants.Get(name)
-	return offered || (granted && g.unasked)
+	return granted && g.unasked
 }
 
 // agreeTo notes that a group agrees to the offer or grant with a name. It must not have ended.

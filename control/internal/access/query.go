@@ -111,7 +111,15 @@ func (s *Reader) accessGroups(t topic.Topic, visited func(int)) accessGroups {
 // isFor reports whether the grant is for a topic or, without a name, for any topic of its share. The grant may have expired.
 func (g *grant) isFor(t topic.Topic) bool {
 	pattern, prefix := g.topicPattern()
-	return g.pb.GetShare() == t.Share && (t.Name == "" || t.Name == pattern || (prefix && strings.HasPrefix(t.Name, pattern)))
+	coversName := t.Name == "" || topicPatternMatches(pattern, prefix, t.Name)
+	return g.pb.GetShare() == t.Share && coversName
+}
+
+func topicPatternMatches(pattern string, prefix bool, name string) bool {
+	if prefix {
+		return strings.HasPrefix(name, pattern)
+	}
+	return name == pattern
 }
 
 // lastUses looks up in the audit log when records of a topic were last written and read. Such events have the name of a role as their kind.

@@ -105,12 +105,14 @@ const maxRights = 256
 // checkRights checks the rights for people in a binding.
 func (ac *accessConfig) checkRights(about string, b *controlpb.Binding, rules uint32) base.Status {
 	sso := b.GetMatch().GetMethod() == MethodSSO
+	catalogNeedsUpgrade := b.GetCatalog() && rules < base.TableRules
+	moreThanCatalog := sso || b.GetGroup() != "" || b.GetAdmin() || b.GetView() || len(b.GetOwn())+len(b.GetMember()) > 0
 	switch {
 	case !sso && !ForPeople(b):
 		return base.Status{}
-	case rules < base.PeopleRules || (rules < base.TableRules && b.GetCatalog()):
+	case rules < base.PeopleRules || catalogNeedsUpgrade:
 		return base.Refuse(kafka.UnsupportedVersion, "%s %s", about, base.NeedsUpgrade)
-	case b.GetCatalog() && (sso || b.GetGroup() != "" || b.GetAdmin() || b.GetView() || len(b.GetOwn())+len(b.GetMember()) > 0):
+	case b.GetCatalog() && moreThanCatalog:
 		return base.Refuse(kafka.InvalidRequest, "%s: the catalog faces the internet, so its binding has no group, no claim and no other right", about)
 	case b.GetGroup() != "":
 		return base.Refuse(kafka.InvalidRequest, "%s: a binding for people can't have a group of agents: give the agents a binding of their own", about)

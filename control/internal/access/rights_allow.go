@@ -11,7 +11,8 @@ import (
 
 // limited reports whether the caller is a person without admin.
 func (pr *principal) limited() bool {
-	return !pr.admin && (pr.view || len(pr.own)+len(pr.member) > 0)
+	hasOtherRight := pr.view || len(pr.own)+len(pr.member) > 0
+	return !pr.admin && hasOtherRight
 }
 
 // allowLimited is Allow for a person without admin. Whatever it doesn't list is denied, so a new kind of call begins closed.
@@ -24,7 +25,8 @@ func (s *Reader) allowLimited(r Rights, what Call) Decision {
 	case CallMeter:
 		return needs(r.SeesShare(what.Share), kafka.ClusterAuthorizationFailed, "admin or view, or own for the share")
 	case CallDecide:
-		return needs((what.Share == "" && len(r.Own) > 0) || r.Decides(what.Share), kafka.ClusterAuthorizationFailed, "admin, or own for the share")
+		ownerNamesNoShare := what.Share == "" && len(r.Own) > 0
+		return needs(ownerNamesNoShare || r.Decides(what.Share), kafka.ClusterAuthorizationFailed, "admin, or own for the share")
 	case CallTopics:
 		return s.allowSeeing(r, what, kafka.UnknownTopicOrPartition)
 	case CallListOffsets:
@@ -93,7 +95,8 @@ func (s *Reader) allowLimitedTunnel(r Rights, what Call) Decision {
 
 // allowSeeing checks whether a topic exists for a person. The reason names neither the topic's share nor its users.
 func (s *Reader) allowSeeing(r Rights, what Call, code int16) Decision {
-	may := (what.Topic == "" && what.Share == "") || what.Topic == base.OffsetsTopic || s.SeesTopic(r, what.Share, what.Topic)
+	namesNothing := what.Topic == "" && what.Share == ""
+	may := namesNothing || what.Topic == base.OffsetsTopic || s.SeesTopic(r, what.Share, what.Topic)
 	return needs(may, code, "admin or view, own for the share, or member of a group with a grant")
 }
 

@@ -43,5 +43,8 @@ func isIssuer(s string) bool {
 		return false
 	}
 	ip, _ := netip.ParseAddr(u.Hostname()) // a name gives the zero address, which is not loopback
-	return u.Scheme == "https" || (u.Scheme == "http" && (ip.IsLoopback() || u.Hostname() == "localhost"))
+	if u.Scheme == "http" {
+		return ip.IsLoopback() || u.Hostname() == "localhost"
+	}
+	return u.Scheme == "https"
 }

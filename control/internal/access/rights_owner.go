@@ -39,6 +39,7 @@ func notOwned(share string) string {
 func (s *Reader) checkOwnersGrant(r Rights, in *controlpb.Grant) string {
 	have := s.config.grantNamed(in.GetName())
 	known := have != nil
+	onlyEndChanges := known && sameButEnd(have, in)
 	_, named := s.names.IDs[in.GetGroup()]
 	switch {
 	case !r.Decides(in.GetShare()):
@@ -49,7 +50,7 @@ func (s *Reader) checkOwnersGrant(r Rights, in *controlpb.Grant) string {
 		return "the cluster has used half of its names for groups: it needs a binding with admin to name a new one"
 	case s.config.createsElsewhere(r, in, s.clock.Now()):
 		return drawsTopics(in)
-	case in.GetAccess() == AccessOffsets && (!known || !sameButEnd(have, in)): // consumer groups belong to no share
+	case in.GetAccess() == AccessOffsets && !onlyEndChanges: // consumer groups belong to no share
 		return "it needs a binding with admin to grant the offsets of a consumer group"
 	}
 	if known && have.GetShare() == in.GetShare() {
@@ -93,7 +94,7 @@ func (ac *accessConfig) createsElsewhere(r Rights, in *controlpb.Grant, now int6
 	mine, open := (&grant{pb: in}).topicPattern()
 	of.all.Scan(func(_ string, g *grant) bool {
 		theirs, prefix := g.topicPattern()
-		overlap := mine == theirs || (prefix && strings.HasPrefix(mine, theirs)) || (open && strings.HasPrefix(theirs, mine))
+		overlap := topicPatternMatches(theirs, prefix, mine) || topicPatternMatches(mine, open, theirs)
 		found = overlap && g.pb.GetCreate() && g.lives(now) && !r.Decides(g.pb.GetShare())
 		return !found
 	})
@@ -172,7 +173,8 @@ func (b *OwnerBudget) Take(s *Reader, who Caller, share string, topics, partitio
 		b.shares[share] = size
 	}
 	maxTopics, maxPartitions := max(s.limits.MaxTopics/OwnersPart, 1), max(s.limits.MaxPartitions/OwnersPart, 1)
-	if (topics > 0 && size.topics+topics > maxTopics) || size.partitions+partitions > maxPartitions {
+	tooManyTopics := topics > 0 && size.topics+topics > maxTopics
+	if tooManyTopics || size.partitions+partitions > maxPartitions {
 		return kafka.PolicyViolation, fmt.Sprintf("share %q has %d topics with %d partitions, and an owner can add them up to %d and %d: delete some, or ask an operator",
 			share, size.topics, size.partitions, maxTopics, maxPartitions)
 	}

@@ -117,7 +117,13 @@ func (s *Reader) AccessFor(r Rights, q *controlpb.AccessRequest, visited func(en
 		return &controlpb.AccessResponse{UnknownTopic: true}
 	}
 	answer.Access = base.Those(answer.GetAccess(), func(a *controlpb.GroupAccess) bool {
-		return r.SeesGroup(a.GetGroup()) || (r.SeesShare(share) && (q.GetGroup() != "" || s.config.hasGrantIn(a.GetGroup(), share)))
+		switch {
+		case r.SeesGroup(a.GetGroup()):
+			return true
+		case !r.SeesShare(share):
+			return false
+		}
+		return q.GetGroup() != "" || s.config.hasGrantIn(a.GetGroup(), share)
 	})
 	for _, a := range answer.GetAccess() {
 		if r.SeesGroup(a.GetGroup()) {

@@ -54,7 +54,11 @@ func (c *schemaCaller) Follows(t *topic.Topic) bool {
 		has := func(access string) bool {
 			return c.s.config.grantsOf[group].find(t.Share, t.Name, access, false, c.s.clock.Now()) != nil
 		}
-		return c.s.config.needsNoGrant(t.Share) || ((has(RoleFetch) || has(AccessTable)) && !c.s.IsUnasked(group, t.Share))
+		if c.s.config.needsNoGrant(t.Share) {
+			return true
+		}
+		mayRead := has(RoleFetch) || has(AccessTable)
+		return mayRead && !c.s.IsUnasked(group, t.Share)
 	}
 	if c.who.Group != "" {
 		return reads(c.who.Group)
@@ -65,7 +69,8 @@ func (c *schemaCaller) Follows(t *topic.Topic) bool {
 func (c *schemaCaller) Finds(t *topic.Topic) bool { return c.rights.Any() && c.s.isListed(t) }
 
 func (c *schemaCaller) SeesUse(group string, t *topic.Topic) bool {
-	return c.rights.SeesUse(group, t.Share) || (group != "" && group == c.who.Group)
+	agentOfGroup := group != "" && group == c.who.Group
+	return c.rights.SeesUse(group, t.Share) || agentOfGroup
 }
 
 func (c *schemaCaller) May(a registry.Action, t *topic.Topic) error {
@@ -115,7 +120,7 @@ func (c *schemaCaller) allowAgent(a registry.Action, t *topic.Topic) Decision {
 
 // fieldWords returns the words of a topic's fields, if the viewer may search them.
 func (s *Reader) fieldWords(v *Viewer, t *topic.Topic) string {
-	if words, listed := s.rest.FieldWords(t.ID); words != "" && (listed || s.SeesTopic(v.Rights, t.Share, t.Name)) {
+	if words, listed := s.rest.FieldWords(t.ID); words == "" || listed || s.SeesTopic(v.Rights, t.Share, t.Name) {
 		return words
 	}
 	return ""

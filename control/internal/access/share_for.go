@@ -29,7 +29,10 @@ func (s *Reader) ShareFor(who Caller, name string) (share string, d Decision) {
 	var best *grant
 	for in := range of.shares {
 		g := of.mostSpecific(in, name, s.clock.Now())
-		if g == nil || (best != nil && !g.precedes(best)) {
+		if g == nil {
+			continue
+		}
+		if best != nil && !g.precedes(best) {
 			continue
 		}
 		if allowed := s.Allow(who, Call{Kind: CallCreateTopic, Share: in, Topic: name}); allowed.Allowed {

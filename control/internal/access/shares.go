@@ -112,6 +112,7 @@ func (s *State) putShare(in *controlpb.Share) base.Status {
 }
 
 func checkShare(about string, in *controlpb.Share, rules uint32) base.Status {
+	keyIsARN := strings.HasPrefix(in.GetKmsKey(), "arn:") && len(in.GetKmsKey()) <= base.MaxIdentity
 	switch {
 	case !strings.Contains(in.GetBucket(), "://"):
 		return base.Refuse(kafka.InvalidRequest, "%s: bucket %.200q is not a URL like s3://BUCKET/PREFIX?region=REGION", about, in.GetBucket())
@@ -119,7 +120,7 @@ func checkShare(about string, in *controlpb.Share, rules uint32) base.Status {
 		return base.Refuse(kafka.InvalidRequest, "%s: its bucket's URL has %d bytes, at most %d", about, len(in.GetBucket()), base.MaxAddress)
 	case len(in.GetRegion()) > maxRegion || strings.Trim(in.GetRegion(), "abcdefghijklmnopqrstuvwxyz0123456789-") != "":
 		return base.Refuse(kafka.InvalidRequest, "%s: %.80q is not a region", about, in.GetRegion())
-	case in.GetKmsKey() != "" && (!strings.HasPrefix(in.GetKmsKey(), "arn:") || len(in.GetKmsKey()) > base.MaxIdentity):
+	case in.GetKmsKey() != "" && !keyIsARN:
 		return base.Refuse(kafka.InvalidRequest, "%s: key %.200q is not an ARN", about, in.GetKmsKey())
 	case in.GetAccount() != "" && !digits(in.GetAccount(), 12):
 		return base.Refuse(kafka.InvalidRequest, "%s: account %.80q does not have 12 digits", about, in.GetAccount())
@@ -130,7 +131,7 @@ func checkShare(about string, in *controlpb.Share, rules uint32) base.Status {
 		switch {
 		case !base.ValidName(r.GetGroup()):
 			return base.InvalidName("group", r.GetGroup())
-		case r.GetRole() != RoleProduce && r.GetRole() != RoleFetch && r.GetRole() != RoleJobs && (r.GetRole() != AccessTable || rules < base.TableRules):
+		case !isShareRoleName(r.GetRole(), rules):
 			return base.Refuse(kafka.InvalidRequest, "%s: role %.32q of group %q is neither produce nor fetch nor jobs nor table", about, r.GetRole(), r.GetGroup())
 		case rules < base.CloudRoleRules && isCloudIdentity(r.GetRoleArn()):
 			return base.Refuse(kafka.UnsupportedVersion, "%s: Google and Azure roles need the new version on all control nodes: upgrade them first", about)
@@ -143,16 +144,28 @@ func checkShare(about string, in *controlpb.Share, rules uint32) base.Status {
 	return base.Status{}
 }
 
+func isShareRoleName(role string, rules uint32) bool {
+	if role == AccessTable {
+		return rules >= base.TableRules
+	}
+	return role == RoleProduce || role == RoleFetch || role == RoleJobs
+}
+
 var clientID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 
 // isCloudIdentity reports whether name looks like a Google service account or an Azure application.
 func isCloudIdentity(name string) bool {
-	return (strings.HasSuffix(name, ".gserviceaccount.com") && strings.Contains(name, "@")) || clientID.MatchString(name)
+	ofGoogle := strings.HasSuffix(name, ".gserviceaccount.com") && strings.Contains(name, "@")
+	return ofGoogle || clientID.MatchString(name)
 }
 
 // isRole reports whether name looks like an AWS role, or like an identity of Google or Azure.
 func isRole(name string) bool {
-	return len(name) <= base.MaxIdentity && (isCloudIdentity(name) || (strings.HasPrefix(name, "arn:") && strings.Contains(name, ":role/")))
+	if len(name) > base.MaxIdentity {
+		return false
+	}
+	ofAWS := strings.HasPrefix(name, "arn:") && strings.Contains(name, ":role/")
+	return ofAWS || isCloudIdentity(name)
 }
 
 // removeShare removes a share. No topic, grant or binding may refer to it.
@@ -180,7 +193,8 @@ func (s *State) removeShare(name string) base.Status {
 		return true
 	})
 	s.config.bindings.Scan(func(_ string, b *Binding) bool {
-		if (len(b.pb.GetShares()) > 0 && b.Covers(name)) || hasName(b.pb.GetOwn(), name) {
+		listsShare := len(b.pb.GetShares()) > 0 && b.Covers(name)
+		if listsShare || hasName(b.pb.GetOwn(), name) {
 			used.add("binding", b.pb.GetName())
 		}
 		return true

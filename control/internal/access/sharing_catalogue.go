@@ -47,7 +47,8 @@ func changeListing(table *btree.Map[string, *controlpb.Listing], key string, c *
 	if have, ok := table.Get(key); ok {
 		l = proto.CloneOf(have)
 	}
-	if c.Listed != nil && (l.Listed == nil || l.GetListed() != c.GetListed()) {
+	listedDiffers := l.Listed == nil || l.GetListed() != c.GetListed()
+	if c.Listed != nil && listedDiffers {
 		l.Listed, changes = new(c.GetListed()), append(changes, fmt.Sprintf("listed %t", c.GetListed()))
 	}
 	for _, f := range []struct {
@@ -129,8 +130,10 @@ type catalogueSearch struct {
 
 // wants reports whether the query selects an entry by everything but its words.
 func (q *catalogueSearch) wants(kind, share, name string) bool {
-	return (q.GetKind() == "" || q.GetKind() == kind) && (q.GetShare() == "" || q.GetShare() == share) && (q.GetName() == "" || q.GetName() == name)
+	return queryFieldMatches(q.GetKind(), kind) && queryFieldMatches(q.GetShare(), share) && queryFieldMatches(q.GetName(), name)
 }
+
+func queryFieldMatches(field, value string) bool { return field == "" || field == value }
 
 // found counts an entry if it has the words, and reports whether it belongs on the page.
 func (q *catalogueSearch) found(kind string, texts ...string) bool {
@@ -142,7 +145,8 @@ func (q *catalogueSearch) found(kind string, texts ...string) bool {
 		}
 	}
 	q.page.Total++
-	if kind < q.afterKind || (kind == q.afterKind && name <= q.afterName) {
+	earlierOfSameKind := kind == q.afterKind && name <= q.afterName
+	if kind < q.afterKind || earlierOfSameKind {
 		return false
 	}
 	if q.more = len(q.page.GetEntries()) == pageSize(q.GetLimit()); !q.more {
@@ -212,7 +216,8 @@ func (s *Reader) addAccessOf(group string, e *controlpb.CatalogueEntry, now int6
 	}
 	for _, r := range s.waitingOf(group) {
 		a := r.GetAsk()
-		if a.GetShare() == e.GetShare() && (a.GetTopic() == "" || a.GetTopic() == name || (a.GetPrefix() && strings.HasPrefix(name, a.GetTopic()))) {
+		coversName := a.GetTopic() == "" || topicPatternMatches(a.GetTopic(), a.GetPrefix(), name)
+		if a.GetShare() == e.GetShare() && coversName {
 			e.Request = r.GetNumber()
 		}
 	}

@@ -124,7 +124,9 @@ func (s *Reader) renewalOf(g *controlpb.Grant) uint64 {
 func (s *Reader) Reminders(v *Viewer, visited func(entries int)) *controlpb.RemindersResponse {
 	answer := &controlpb.RemindersResponse{}
 	for _, e := range s.GrantEnds(v.Now, visited) {
-		if g := e.GetGrant(); v.SeesShare(g.GetShare()) || (!e.GetUnasked() && v.sees(g.GetGroup(), g.GetShare())) {
+		g := e.GetGrant()
+		seesAgreedGrant := !e.GetUnasked() && v.sees(g.GetGroup(), g.GetShare())
+		if v.SeesShare(g.GetShare()) || seesAgreedGrant {
 			if answer.TotalEnds++; len(answer.GetEnds()) < MaxEnds {
 				e.Renewal = s.renewalOf(g)
 				answer.Ends = append(answer.Ends, e)

@@ -138,7 +138,8 @@ func (s *Reader) grantsUsedBy(group, role, share, name string) iter.Seq[*grant] 
 
 // noteUse keeps the time of an event about records with the grants that allowed it. Such events have a role as their kind.
 func (s *State) noteUse(e *controlpb.AuditEvent) {
-	if s.rules() < base.SharingRules || e.GetTopic() == "" || (e.GetKind() != RoleProduce && e.GetKind() != RoleFetch && e.GetKind() != AccessTable) {
+	aboutRecords := e.GetKind() == RoleProduce || e.GetKind() == RoleFetch || e.GetKind() == AccessTable
+	if s.rules() < base.SharingRules || e.GetTopic() == "" || !aboutRecords {
 		return
 	}
 	for g := range s.grantsUsedBy(e.GetGroup(), e.GetKind(), e.GetShare(), e.GetTopic()) {
@@ -182,7 +183,7 @@ func (s *Reader) proofOf(group, share, role string) *controlpb.Proof {
 
 func (s *State) putProof(in *controlpb.Proof, by string) base.Status {
 	group, share, role := in.GetGroup(), in.GetShare(), in.GetRole()
-	if role != RoleProduce && role != RoleFetch && role != RoleJobs && (role != AccessTable || s.rules() < base.TableRules) {
+	if !isShareRoleName(role, s.rules()) {
 		return base.Refuse(kafka.InvalidRequest, "role %.32q is neither produce nor fetch nor jobs nor table", role)
 	}
 	if s.config.grantsOf[group].find(share, "", role, false, s.clock.Now()) == nil {

@@ -42,7 +42,8 @@ func (s *State) askForAccess(in *controlpb.Ask, by string) (uint64, base.Status)
 	}
 	waiting := s.waitingOf(a.GetGroup())
 	same := slices.IndexFunc(waiting, func(r *controlpb.GrantRequest) bool {
-		return sameScope(askedGrant(r.GetAsk()), askedGrant(a)) && (a.GetAccess() != AccessOffsets || r.GetAsk().GetRenews() == a.GetRenews())
+		otherOffsetsGrant := a.GetAccess() == AccessOffsets && r.GetAsk().GetRenews() != a.GetRenews()
+		return sameScope(askedGrant(r.GetAsk()), askedGrant(a)) && !otherOffsetsGrant
 	})
 	if same >= 0 && proto.Equal(waiting[same].GetAsk(), a) {
 		return waiting[same].GetNumber(), base.Status{}
@@ -107,6 +108,7 @@ func (s *State) checkAsk(in *controlpb.Ask) (*controlpb.Ask, base.Status) {
 
 // checkAsked checks the access that a group asks for. The answer doesn't depend on which shares and topics exist.
 func (s *State) checkAsked(a *controlpb.Ask) base.Status {
+	namesTopics := a.GetTopic() != "" || a.GetPrefix()
 	switch n := int(a.GetPartitions()); {
 	case !base.ValidName(a.GetGroup()):
 		return base.InvalidName("group", a.GetGroup())
@@ -116,7 +118,7 @@ func (s *State) checkAsked(a *controlpb.Ask) base.Status {
 		return tablesNeedUpgrade()
 	case a.GetAccess() != RoleFetch && a.GetAccess() != RoleProduce && a.GetAccess() != AccessTable:
 		return base.Refuse(kafka.InvalidRequest, "access %.32q is neither fetch nor produce nor table", a.GetAccess())
-	case (a.GetTopic() != "" || a.GetPrefix()) && topic.CheckName(a.GetTopic()) != nil, a.GetTopic() == base.OffsetsTopic:
+	case namesTopics && topic.CheckName(a.GetTopic()) != nil, a.GetTopic() == base.OffsetsTopic:
 		return base.Refuse(kafka.InvalidRequest, "%.80q is not a valid topic name", a.GetTopic())
 	case n != 0 && !namesTopicToWrite(a):
 		return base.Refuse(kafka.InvalidRequest, "partitions are for a request to produce to one topic, which the approval creates")
@@ -128,6 +130,10 @@ func (s *State) checkAsked(a *controlpb.Ask) base.Status {
 
 func namesTopicToWrite(a *controlpb.Ask) bool {
 	return a.GetAccess() == RoleProduce && a.GetTopic() != "" && !a.GetPrefix()
+}
+
+func asksToRead(a *controlpb.Ask) bool {
+	return a.GetAccess() == RoleFetch || a.GetAccess() == AccessTable
 }
 
 func askedGrant(a *controlpb.Ask) *controlpb.Grant {
@@ -340,7 +346,8 @@ func (s *State) freeGrantName(g *controlpb.Grant, request uint64) string {
 // createsTopic reports whether the approval of a request has to create its topic.
 func (s *Reader) createsTopic(a *controlpb.Ask) bool {
 	t := s.rest.Topic(a.GetTopic())
-	return namesTopicToWrite(a) && a.GetRenews() == "" && (t == nil || t.Share != a.GetShare())
+	existsInShare := t != nil && t.Share == a.GetShare()
+	return namesTopicToWrite(a) && a.GetRenews() == "" && !existsInShare
 }
 
 // createAskedTopic creates the topic to which a group has asked to write. It counts against the group's budgets.

@@ -24,12 +24,14 @@ const MissingRole = "the role at the bucket is not confirmed: the owner creates 
 func (s *Reader) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visited func(entries int)) *controlpb.ListRequestsResponse {
 	var found []*controlpb.GrantRequest
 	for number, r := range base.Each(&s.sharing.requests, q.GetNumber()) {
-		if (q.GetNumber() != 0 && number != q.GetNumber()) || (q.GetBefore() != 0 && number >= q.GetBefore()) {
+		otherNumber := q.GetNumber() != 0 && number != q.GetNumber()
+		tooNew := q.GetBefore() != 0 && number >= q.GetBefore()
+		if otherNumber || tooNew {
 			break
 		}
 		a := r.GetAsk()
-		if v.seesRequest(r) && (q.GetGroup() == "" || q.GetGroup() == a.GetGroup()) &&
-			(q.GetShare() == "" || q.GetShare() == a.GetShare()) && (!q.GetWaiting() || r.GetState() == RequestAsked) {
+		stateMatches := !q.GetWaiting() || r.GetState() == RequestAsked
+		if v.seesRequest(r) && queryFieldMatches(q.GetGroup(), a.GetGroup()) && queryFieldMatches(q.GetShare(), a.GetShare()) && stateMatches {
 			found = append(found, r)
 		}
 		visited(1)
@@ -43,8 +45,9 @@ func (s *Reader) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visit
 	sizes, bindings := s.topicsByShare(visited), s.bindingsByGroup(visited)
 	for _, r := range found[:min(size, len(found))] {
 		a := r.GetAsk()
-		p := &controlpb.RequestProgress{Request: r, Stage: r.GetState(), MayDecide: v.Admin || (v.Decides(a.GetShare()) && !r.GetShareDeleted())}
-		if !r.GetShareDeleted() && (a.GetAccess() == RoleFetch || a.GetAccess() == AccessTable || s.seesListing(v, a.GetShare())) {
+		ownsShare := v.Decides(a.GetShare()) && !r.GetShareDeleted()
+		p := &controlpb.RequestProgress{Request: r, Stage: r.GetState(), MayDecide: v.Admin || ownsShare}
+		if !r.GetShareDeleted() && (asksToRead(a) || s.seesListing(v, a.GetShare())) {
 			p.ShareTopics = sizes[a.GetShare()]
 		}
 		past := r.GetGroupDeleted() || r.GetShareDeleted() // its names may mean others now
@@ -102,13 +105,15 @@ func (s *Reader) usersOf(g *controlpb.Grant, bindings []*Binding) (users []*Bind
 func (s *Reader) stageOf(v *Viewer, r *controlpb.GrantRequest, bindings []*Binding) (stage, missing string) {
 	a := r.GetAsk()
 	g, ok := s.config.grants.Get(r.GetGrant())
-	if !ok || !g.lives(s.clock.At(v.Now)) || !sameScope(g.pb, askedGrant(a)) || (r.GetUntil() != 0 && r.GetUntil() <= s.clock.At(v.Now)) {
+	approvalEnded := r.GetUntil() != 0 && r.GetUntil() <= s.clock.At(v.Now)
+	if !ok || !g.lives(s.clock.At(v.Now)) || !sameScope(g.pb, askedGrant(a)) || approvalEnded {
 		return StageEnded, ""
 	}
 	used, proof := s.lastUse(g.name()), s.proofOf(a.GetGroup(), a.GetShare(), a.GetAccess())
 	if v.InUse[g.name()] {
 		used = s.clock.At(v.Now)
 	}
+	checkedSinceApproval := proof != nil && proof.GetAt() >= r.GetDecidedAt()
 	switch {
 	case a.GetAccess() != AccessTable && !s.config.open() && len(s.usersOf(g.pb, bindings)) == 0:
 		return RequestApproved, fmt.Sprintf("no binding lets agents of group %s %s in share %s: an admin adds that with isthmus binding create or alter", a.GetGroup(), a.GetAccess(), a.GetShare())
@@ -118,7 +123,7 @@ func (s *Reader) stageOf(v *Viewer, r *controlpb.GrantRequest, bindings []*Bindi
 		return StageWriting, ""
 	case used >= r.GetDecidedAt():
 		return StageReading, ""
-	case a.GetAccess() == AccessTable && !r.GetBucketReady() && (proof == nil || proof.GetAt() < r.GetDecidedAt()):
+	case a.GetAccess() == AccessTable && !r.GetBucketReady() && !checkedSinceApproval:
 		// The role has the topics and the end of each grant, so earlier checks and uses say nothing about this one.
 	case used != 0 || proof != nil || r.GetBucketReady():
 		return StageBucketReady, ""

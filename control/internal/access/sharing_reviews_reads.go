@@ -23,7 +23,7 @@ const (
 
 // Reviews returns reviews of the shares that the viewer sees. It calls visited as paced.Read describes.
 func (s *Reader) Reviews(v *Viewer, q *controlpb.ReviewsRequest, visited func(entries int)) *controlpb.ReviewsResponse {
-	wanted := func(share string) bool { return v.SeesShare(share) && (q.GetShare() == "" || q.GetShare() == share) }
+	wanted := func(share string) bool { return v.SeesShare(share) && queryFieldMatches(q.GetShare(), share) }
 	answer := &controlpb.ReviewsResponse{}
 	switch {
 	case q.GetNumber() != 0:
@@ -54,7 +54,8 @@ func (s *Reader) finishedReviews(after string, wanted func(*controlpb.Review) bo
 	answer := &controlpb.ReviewsResponse{}
 	before, err := strconv.ParseUint(after, 10, 64)
 	for number, r := range base.Each(&s.sharing.reviews, 0) {
-		if visited(1); wanted(r) && (err != nil || number < before) { // the first page has no number
+		inRange := err != nil || number < before // the first page has no number
+		if visited(1); wanted(r) && inRange {
 			answer.Reviews = append(answer.Reviews, &controlpb.Review{
 				Number: number, Share: r.GetShare(), Listing: r.GetListing(), Bucket: r.GetBucket(), Topics: r.GetTopics(),
 				At: r.GetAt(), By: r.GetBy(), Previous: r.GetPrevious(), Due: r.GetDue(), ShareDeleted: r.GetShareDeleted(),

@@ -22,17 +22,21 @@ type Viewer struct {
 
 // sees reports whether the viewer sees what concerns one group and one share.
 func (v *Viewer) sees(group, share string) bool {
-	return v.SeesUse(group, share) || (v.Agents != "" && v.Agents == group)
+	agentOfGroup := v.Agents != "" && v.Agents == group
+	return v.SeesUse(group, share) || agentOfGroup
 }
 
 // seesRequest reports whether the viewer sees a request. Those of a deleted group or share are not for a later one with its name.
 func (v *Viewer) seesRequest(r *controlpb.GrantRequest) bool {
-	return v.SeesAll() || (!r.GetGroupDeleted() && v.SeesGroup(r.GetAsk().GetGroup())) || (!r.GetShareDeleted() && v.SeesShare(r.GetAsk().GetShare()))
+	seesGroup := !r.GetGroupDeleted() && v.SeesGroup(r.GetAsk().GetGroup())
+	seesShare := !r.GetShareDeleted() && v.SeesShare(r.GetAsk().GetShare())
+	return v.SeesAll() || seesGroup || seesShare
 }
 
 // seesReview is seesRequest for a finished review.
 func (v *Viewer) seesReview(r *controlpb.Review) bool {
-	return v.SeesAll() || (!r.GetShareDeleted() && v.SeesShare(r.GetShare()))
+	seesShare := !r.GetShareDeleted() && v.SeesShare(r.GetShare())
+	return v.SeesAll() || seesShare
 }
 
 // AllowSharing decides whether a caller may make a change. Code ClusterAuthorizationFailed means that it lacks the right in Reason.
@@ -105,7 +109,7 @@ func (s *Reader) allowAsk(v *Viewer, a *controlpb.Ask) Decision {
 		}
 		return needsMember(v, g.pb.GetGroup())
 	}
-	if d := needsMember(v, a.GetGroup()); !d.Allowed || (a.GetAccess() != RoleFetch && a.GetAccess() != AccessTable) {
+	if d := needsMember(v, a.GetGroup()); !d.Allowed || !asksToRead(a) {
 		return d // a group that wants to write may propose a share and a topic that don't exist yet
 	}
 	if a.GetTopic() != "" && !a.GetPrefix() {
@@ -175,7 +179,7 @@ func (s *Reader) seesListing(v *Viewer, share string) bool {
 		return true
 	}
 	for _, group := range v.Member {
-		if of := s.config.grantsOf[group]; (of != nil && of.shares[share] != nil) || s.config.needsNoGrant(share) {
+		if s.config.hasGrantIn(group, share) || s.config.needsNoGrant(share) {
 			return true
 		}
 	}

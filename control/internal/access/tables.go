@@ -148,7 +148,11 @@ func (s *Reader) TableRoleWarnings() (warnings []string) {
 // question is about this group and the topic has a table.
 func (s *Reader) tableAccess(group string, g *accessGroup, t topic.Topic, used map[use]int64, asked bool) *controlpb.GroupAccess {
 	a := s.config.groupAccess(group, AccessTable, g, t.Share, s.clock.Now())
-	if t.Name == "" || (len(a.GetGrants()) == 0 && (!asked || !s.rest.HasTable(t.ID))) {
+	switch {
+	case t.Name == "":
+		return nil
+	case len(a.GetGrants()) > 0:
+	case !asked || !s.rest.HasTable(t.ID):
 		return nil
 	}
 	a.Allowed = s.TableGrant(group, t.Share, t.Name, s.clock.Now()) != nil

@@ -84,7 +84,8 @@ func (s *State) changeUser(c *controlpb.UserChange, by string) (groups []string,
 	if why.Code != 0 {
 		return nil, "", why
 	}
-	if old != nil && (c.GetDelete() || (c.GetByAgent() && len(u.GetCredentials()) == 0)) {
+	agentLeftNoPassword := c.GetByAgent() && len(u.GetCredentials()) == 0
+	if old != nil && (c.GetDelete() || agentLeftNoPassword) {
 		s.users.dropUser(old)
 		s.users.recheck(old.GetGroups())
 		return old.GetGroups(), "delete user " + old.GetName(), base.Status{}
