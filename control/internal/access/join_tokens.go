@@ -61,11 +61,11 @@ func (s *Reader) JoinToken(hash []byte) (*controlpb.JoinToken, bool) {
 	return t, ok && t.GetUntil() > s.clock.Now()
 }
 
-// ConsumeToken lets an agent join with a join token, which can be used only once. The agent gets a binding
-// for its new certificate. The binding from an earlier token of the same agent ends, and its certificates with it.
+// ConsumeToken lets an agent join with a join token, which can be used only once. The agent gets a binding for its new certificate. If the
+// agent has a binding from an earlier token, that binding and its certificates end.
 //
-// A binding from a join token does not end the open state of a cluster. It cannot have admin, so nobody would be left to change
-// the configuration.
+// A cluster is open until an operator creates a binding, and a join token's binding doesn't count. Such a binding can't have the right
+// admin, so nobody would be left to change the configuration.
 func (s *State) ConsumeToken(c *controlpb.ConsumeTokenCommand) (*controlpb.Binding, base.Status) {
 	t, ok := s.config.joinTokens.Get(string(c.GetHash()))
 	if !ok || t.GetUntil() <= s.clock.Now() {
@@ -123,7 +123,7 @@ func tokenTimer(t *controlpb.JoinToken) base.Timer {
 	return base.Timer{At: t.GetUntil(), Kind: base.TimerToken, Name: string(t.GetHash())}
 }
 
-// ExpireToken removes a join token whose time is over. It returns the steps of work done.
+// ExpireToken removes a join token that has expired. It returns how many steps of work it has done.
 func (s *State) ExpireToken(d base.Timer) int {
 	s.schedule.Delete(d)
 	s.config.deleteToken(d.Name)

@@ -13,19 +13,19 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
-// labelTable remembers which files have created which objects, so that isthmus apply --prune removes nothing else. A label gives no
-// access, and no command reads it.
+// labelTable remembers which files have created which objects, so that isthmus apply --prune removes nothing else. A label gives no access,
+// and no decision of the state depends on it.
 type labelTable struct {
 	byKey   btree.Map[string, *controlpb.Label] // by labelKey; the values are immutable
-	bytesIn base.Counts                         // by share; derived
+	bytesIn base.Counts                         // total size of each share's labels; derived from byKey
 }
 
-// Limits of labels. They are part of the log's rules.
+// Limits of labels. Changing a limit needs a new version of the log's rules.
 const (
 	maxLabelBytes         = 1 << 10
 	maxLabelBytesOfShare  = 16 << 20
 	maxLabelBytesOfAdmins = 64 << 20
-	labelOverhead         = 64 // counted for each label, so that the bytes limit their number too
+	labelOverhead         = 64 // bytes added for each label, so that the limits on size also limit the number of labels
 )
 
 func labelKey(share, object string) string { return share + "/" + object }
@@ -37,7 +37,7 @@ func labelBytes(l *controlpb.Label) int {
 	return labelOverhead + len(l.GetObject()) + len(l.GetInstance()) + len(l.GetFile())
 }
 
-// SetLabels sets and removes labels of one share, all or none.
+// SetLabels sets and removes labels of one share. It makes all of these changes or none.
 func (s *State) SetLabels(c *controlpb.Labels) base.Status {
 	share, most := c.GetShare(), maxLabelBytesOfShare
 	switch {
@@ -73,7 +73,7 @@ func (t *labelTable) set(share string, l *controlpb.Label) {
 	}
 }
 
-// of yields the labels of a share. The table may change between two of them.
+// of yields the labels of a share. The table may change during the iteration.
 func (t *labelTable) of(share string) iter.Seq[*controlpb.Label] {
 	return func(yield func(*controlpb.Label) bool) {
 		prefix := labelKey(share, "")
@@ -85,14 +85,14 @@ func (t *labelTable) of(share string) iter.Seq[*controlpb.Label] {
 	}
 }
 
-// forgetShare keeps the owners of a later share with this name from reading the labels.
+// forgetShare deletes the labels of a share, so that the owners of a later share with the same name can't read them.
 func (t *labelTable) forgetShare(share string) {
 	for l := range t.of(share) {
 		t.set(share, &controlpb.Label{Object: l.GetObject()})
 	}
 }
 
-// ForgetGroup keeps everything. Members see no labels, and a label has the id of its group, which no later group gets.
+// ForgetGroup keeps a deleted group's labels. Members of groups see no labels, and a label has its group's id, which is never reused.
 func (*labelTable) ForgetGroup(string) {}
 
 // Since, Snapshot and Read implement base.Part.

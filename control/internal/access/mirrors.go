@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// isAgentRole reports whether agents can have a role under some rules.
+// isAgentRole reports whether agents can have a role under the given version of the log's rules.
 func isAgentRole(role string, rules uint32) bool {
 	if role == RoleMirror {
 		return rules >= base.MirrorRules
@@ -22,7 +22,7 @@ func isAgentRole(role string, rules uint32) bool {
 	return role == RoleProduce || role == RoleFetch || role == RoleJobs
 }
 
-// unknownRole refuses a role. Its text under earlier rules is the result of logged commands.
+// unknownRole returns the refusal of an unknown role. Older log rules keep the older message, so that replaying a log gives equal results.
 func unknownRole(about, role string, rules uint32) base.Status {
 	if rules < base.MirrorRules {
 		return base.Refuse(kafka.InvalidRequest, "%s: role %.32q is neither produce nor fetch nor jobs", about, role)
@@ -30,7 +30,8 @@ func unknownRole(about, role string, rules uint32) base.Status {
 	return base.Refuse(kafka.InvalidRequest, "%s: role %.32q is neither produce nor fetch nor jobs nor mirror", about, role)
 }
 
-// mirrorAccess returns the access by whose grants the role mirror may make a call, or "". It writes only to its own group's mirrors.
+// mirrorAccess returns the kind of grant (fetch or produce) that an agent with the role mirror needs for a call. It returns "" if that role
+// doesn't allow the call. The role may write only to the mirrors of the agent's own group.
 func (s *Reader) mirrorAccess(pr *principal, what Call) string {
 	switch {
 	case !s.config.hasRole(pr, RoleMirror):
@@ -46,7 +47,7 @@ func (s *Reader) mirrorAccess(pr *principal, what Call) string {
 	return ""
 }
 
-// usingGrants returns the roles that use the grants for an access.
+// usingGrants returns the agent roles that can use a grant with the given access.
 func usingGrants(access string) []string {
 	if access == RoleProduce || access == RoleFetch {
 		return []string{access, RoleMirror}
@@ -54,7 +55,7 @@ func usingGrants(access string) []string {
 	return []string{access}
 }
 
-// Copier is Writer for the role mirror.
+// Copier reports whether a caller may commit records to mirrors: it has the role mirror, and its binding and group still allow that role.
 func (s *State) Copier(who *Caller) bool {
 	pr, d := s.resolveCaller(who)
 	return d.Allowed && s.rules() >= base.MirrorRules && s.config.hasRole(&pr, RoleMirror)
@@ -65,8 +66,8 @@ func (s *State) MayFetch(group string, t *topic.Topic) bool {
 	return s.clock.Now() < s.config.grantsOf[group].until(t.Share, t.Name, RoleFetch)
 }
 
-// Readers returns a function that lists the groups that can read a topic's records: by its table, or by a grant to fetch any topic of its
-// share. It names the first most of them, and counts the others. It scans the groups once for each share.
+// Readers returns a function that lists the groups that can read a topic's records, through its table or by a grant to fetch any topic of
+// its share. The list has up to most names, and then the number of the remaining groups. The function scans all groups once per share.
 func (s *Reader) Readers(most int, visited func(int)) func(*topic.Topic) []string {
 	type reader struct {
 		group   string
@@ -103,7 +104,7 @@ func (s *Reader) Readers(most int, visited func(int)) func(*topic.Topic) []strin
 	}
 }
 
-// mirrorLines is how many lines the mirrors of a review count as. A filter can be as long as many lines.
+// mirrorLines returns how many lines a review's mirrors add to the size of the review. A mirror with a long filter counts as several.
 func mirrorLines(r *controlpb.Review) (lines int) {
 	const lineBytes = 256
 	for _, x := range r.GetMirrors() {
@@ -124,7 +125,7 @@ func (s *State) RunsMirrors(group, share string) bool {
 	})
 }
 
-// forMirror returns a copy of a request that asks for the mirror of an approval, instead of its source.
+// forMirror is for an approval that grants a mirror instead of the requested topic. It returns a copy of the request that names the mirror.
 func (s *Reader) forMirror(r *controlpb.GrantRequest, c *controlpb.Approve) (*controlpb.GrantRequest, base.Status) {
 	r = proto.CloneOf(r)
 	a, m := r.GetAsk(), s.rest.Mirror(c.GetMirror())

@@ -11,16 +11,17 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// What an owner does changes nothing for a group that has not agreed, except that its clients may read more. A group agrees when it asks,
-// joins or accepts.
+// A share's owner can't affect a group that has not agreed, except that the group's clients may read more. A group agrees to a grant when
+// it requests the grant, joins by an invitation, or accepts the grant.
 //
-// So an owner's grant to write is an offer until then. Offers are kept apart from the grants, where no access check can find them. An
-// owner's grant to read works at once, but is unasked: it causes no warnings for the group, and stands in the way of nothing.
+// Until then, an owner's grant to write is an offer. Offers are stored apart from the grants, so no access check finds them. An owner's
+// grant to read works at once, but is unasked: it causes no warnings for the group, and blocks no other change.
 
-// offer is a grant that waits for its group. A grant with the same name has the part that the group has agreed to. Offers are immutable.
+// offer is a grant that waits for its group to accept it. If the group has agreed to a part of it, that part is stored as a grant with the
+// same name. Offers are immutable.
 type offer struct {
 	pb *controlpb.Grant
-	id uint64 // that its grant will have
+	id uint64 // the id that the grant gets when the group accepts the offer
 	by string
 }
 
@@ -33,7 +34,7 @@ func sameUse(a, b *controlpb.Grant) bool {
 	return a.GetGroup() == b.GetGroup() && a.GetShare() == b.GetShare() && a.GetAccess() == b.GetAccess()
 }
 
-// coversTopics reports whether a grant is for all topics of another one.
+// coversTopics reports whether the grant wide covers all topics that the grant g covers.
 func coversTopics(wide, g *controlpb.Grant) bool {
 	pattern, open := (&grant{pb: wide}).topicPattern()
 	other, otherOpen := (&grant{pb: g}).topicPattern()
@@ -43,13 +44,13 @@ func coversTopics(wide, g *controlpb.Grant) bool {
 	return !otherOpen && pattern == other
 }
 
-// isWithin reports whether a grant allows nothing that another one doesn't. Their ends may differ.
+// isWithin reports whether the grant wide allows everything that the grant g allows. It ignores their end times.
 func isWithin(g, wide *controlpb.Grant) bool {
 	addsCreate := g.GetCreate() && !wide.GetCreate()
 	return sameUse(g, wide) && coversTopics(wide, g) && !addsCreate
 }
 
-// commonPart returns what both grants allow, with the end of next, or nil.
+// commonPart returns a grant for the access that both grants allow, with the end time of next. It returns nil if they don't overlap.
 func commonPart(have, next *controlpb.Grant) *controlpb.Grant {
 	part := proto.CloneOf(next)
 	part.Create = have.GetCreate() && next.GetCreate()
@@ -65,7 +66,8 @@ func commonPart(have, next *controlpb.Grant) *controlpb.Grant {
 	return part
 }
 
-// MemberFor returns the field member of a person's ChangeWallsCommand. Nodes with older rules don't know that field.
+// MemberFor returns the groups to put into the field Member of a person's ChangeWallsCommand. It returns nil for admins, and under older
+// log rules, because a node may not know that field yet.
 func (s *Reader) MemberFor(r Rights) []string {
 	if r.Admin || s.rules() < base.ConsentRules {
 		return nil
@@ -73,7 +75,8 @@ func (s *Reader) MemberFor(r Rights) []string {
 	return r.Member
 }
 
-// putOwnersGrant puts the grant of an owner who doesn't act for its group. Whatever it takes away is gone at once.
+// putOwnersGrant stores a grant from a share's owner who is no member of the grant's group. New access to write becomes an offer. Access
+// that the change takes away ends at once.
 func (s *State) putOwnersGrant(in *controlpb.Grant, by string) base.Status {
 	if why := s.checkRoomForGrant(in); why.Code != 0 {
 		return why
@@ -116,7 +119,7 @@ func (ac *accessConfig) dropOffer(name string) bool {
 	return ok
 }
 
-// offersTo returns the offers to a group, by name.
+// offersTo returns the offers to a group, sorted by name.
 func (ac *accessConfig) offersTo(group string) (to []*offer) {
 	for _, o := range base.Each(&ac.offers, "") {
 		if o.pb.GetGroup() == group {
@@ -126,7 +129,7 @@ func (ac *accessConfig) offersTo(group string) (to []*offer) {
 	return to
 }
 
-// dropOffersTo removes the offers to a group for an access or, if that is empty, for any. It returns their number.
+// dropOffersTo removes a group's offers with the given access, or all its offers if access is empty. It returns how many it has removed.
 func (ac *accessConfig) dropOffersTo(group, access string) (n int) {
 	for _, o := range ac.offersTo(group) {
 		if access == "" || o.pb.GetAccess() == access {
@@ -137,7 +140,7 @@ func (ac *accessConfig) dropOffersTo(group, access string) (n int) {
 	return n
 }
 
-// grantNamed returns the offer with a name, or else the grant, or nil.
+// grantNamed returns the offer with the given name, or else the grant with that name, or nil.
 func (ac *accessConfig) grantNamed(name string) *controlpb.Grant {
 	if o, ok := ac.offers.Get(name); ok {
 		return o.pb
@@ -148,7 +151,7 @@ func (ac *accessConfig) grantNamed(name string) *controlpb.Grant {
 	return nil
 }
 
-// waitsFor says that a grant is only an offer, or returns "".
+// waitsFor returns a sentence that says which group has yet to accept the named grant. It returns "" if the grant is no offer.
 func (ac *accessConfig) waitsFor(name string) string {
 	o, ok := ac.offers.Get(name)
 	if !ok {
@@ -177,7 +180,7 @@ func noGrantToAccept(name string) base.Status {
 	return base.Refuse(kafka.ResourceNotFound, "there is no grant %.80q that you may see: isthmus grant list shows them", name)
 }
 
-// allowAcceptance lets the members of a group accept its grants.
+// allowAcceptance decides whether a person may accept a grant. Admins and the members of the grant's group may.
 func (s *Reader) allowAcceptance(v *Viewer, read *controlpb.Grant) Decision {
 	g := s.config.grantNamed(read.GetName())
 	switch {
@@ -195,7 +198,7 @@ func changedSinceRead(g *controlpb.Grant) base.Status {
 	return base.Refuse(kafka.PolicyViolation, "grant %q has changed, or is wider than what you accept: read it with isthmus grant describe", g.GetName())
 }
 
-// acceptGrant puts an offer into effect, or makes an unasked grant an ordinary one. read is what the person has seen.
+// acceptGrant puts an offer into effect, or makes an unasked grant an ordinary grant. read is the grant as the person has seen it.
 func (s *State) acceptGrant(read *controlpb.Grant, by string) base.Status {
 	g := s.config.grantNamed(read.GetName())
 	switch {
@@ -214,7 +217,7 @@ func (s *State) acceptGrant(read *controlpb.Grant, by string) base.Status {
 	return base.Status{}
 }
 
-// awaitsConsent reports whether a name is that of an offer or of an unasked grant.
+// awaitsConsent reports whether the named grant is an offer or is unasked.
 func (s *State) awaitsConsent(name string) bool {
 	if _, offered := s.config.offers.Get(name); offered {
 		return true
@@ -223,7 +226,7 @@ func (s *State) awaitsConsent(name string) bool {
 	return granted && g.unasked
 }
 
-// agreeTo notes that a group agrees to the offer or grant with a name. It must not have ended.
+// agreeTo records that a group agrees to the named offer or grant. That offer or grant must not have ended.
 func (s *State) agreeTo(name string) {
 	o, offered := s.config.offers.Get(name)
 	if s.storeGrant(s.config.grantNamed(name), false); offered {
@@ -231,7 +234,7 @@ func (s *State) agreeTo(name string) {
 	}
 }
 
-// agreeToPart is agreeTo for a part of an offer. The rest goes on waiting.
+// agreeToPart records that a group agrees to a part of an offer. The rest of the offer still waits for acceptance.
 func (s *State) agreeToPart(part *controlpb.Grant) {
 	o, offered := s.config.offers.Get(part.GetName())
 	if !offered || isWithin(o.pb, part) {

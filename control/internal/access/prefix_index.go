@@ -8,7 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// prefixIndex finds the agent groups that hold prefixes of names. It counts how often each group holds each prefix, and ignores AnyID.
+// prefixIndex finds the groups that have reserved a prefix of names. It counts each group's reservations, and ignores the wildcard AnyID.
 type prefixIndex struct {
 	held btree.Map[string, base.Counts]
 }
@@ -30,7 +30,7 @@ func (x *prefixIndex) add(group string, prefixes []string, sign int) {
 	}
 }
 
-// covers reports whether a name starts with one of the prefixes.
+// covers reports whether a name starts with any prefix in the index.
 func (x *prefixIndex) covers(name string) bool {
 	for n := len(name); n > 0 && x.held.Len() > 0; n-- {
 		if _, ok := x.held.Get(name[:n]); ok {
@@ -40,11 +40,11 @@ func (x *prefixIndex) covers(name string) bool {
 	return false
 }
 
-// overlap finds a prefix of another group that is a prefix of this one, or the reverse.
+// overlap finds another group's prefix that begins with the given prefix, or with which the given prefix begins.
 func (x *prefixIndex) overlap(group, prefix string) (theirs, holder string, found bool) {
 	other := func(key string, holders base.Counts) {
 		for g := range holders {
-			if g != group && (!found || g < holder) { // the first by name, because all nodes must give the same answer
+			if g != group && (!found || g < holder) { // choose the first group by name, because all nodes must give the same answer
 				theirs, holder, found = key, g, true
 			}
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Access reports who can use a topic. It decides nothing itself: it asks Allow for the decision on the agents of each binding,
-// and adds an explanation.
+// This file explains who can use a topic. It decides nothing itself: it asks Allow about the agents of each binding, and adds an
+// explanation to each decision.
 
 // roleCalls lists the call by which an agent uses a topic in each role.
 var roleCalls = []struct {
@@ -24,8 +24,8 @@ var roleCalls = []struct {
 // accessGroup collects what the state knows about a group.
 type accessGroup struct {
 	bindings []string
-	grants   []*grant       // that cover the topic
-	agents   map[string]int // by role
+	grants   []*grant       // the group's grants that cover the topic
+	agents   map[string]int // number of agents with each role
 }
 
 type accessGroups map[string]*accessGroup
@@ -37,7 +37,7 @@ func (all accessGroups) of(name string) *accessGroup {
 	return all[name]
 }
 
-// use is a role in which agents of a group and binding have used a topic.
+// use identifies who has used a topic: the agents of one group and binding, in one role.
 type use struct{ group, binding, role string }
 
 // Access reports who can use a topic. It calls visited as paced.Read describes.
@@ -108,7 +108,7 @@ func (s *Reader) accessGroups(t topic.Topic, visited func(int)) accessGroups {
 	return groups
 }
 
-// isFor reports whether the grant is for a topic or, without a name, for any topic of its share. The grant may have expired.
+// isFor reports whether the grant, valid or expired, covers topic t. If t has no name, any grant in t's share counts.
 func (g *grant) isFor(t topic.Topic) bool {
 	pattern, prefix := g.topicPattern()
 	coversName := t.Name == "" || topicPatternMatches(pattern, prefix, t.Name)
@@ -122,7 +122,7 @@ func topicPatternMatches(pattern string, prefix bool, name string) bool {
 	return name == pattern
 }
 
-// lastUses looks up in the audit log when records of a topic were last written and read. Such events have the name of a role as their kind.
+// lastUses finds in the audit log when a topic's records were last written and read. The kind of such an event is a role, such as fetch.
 func (al *auditLog) lastUses(t topic.Topic, visited func(int)) map[use]int64 {
 	used := map[use]int64{}
 	if t.Name == "" {
@@ -137,7 +137,7 @@ func (al *auditLog) lastUses(t topic.Topic, visited func(int)) map[use]int64 {
 	return used
 }
 
-// groupAccess describes a role of a group, without the decisions.
+// groupAccess lists the bindings, grants and bucket identity that a group has for one role. It doesn't decide whether access is allowed.
 func (ac *accessConfig) groupAccess(name, role string, g *accessGroup, share string, now int64) *controlpb.GroupAccess {
 	a := &controlpb.GroupAccess{Group: name, Role: role, Agents: int32(g.agents[role])}
 	if ac.open() || len(g.bindings) == 0 {
@@ -161,15 +161,15 @@ func (ac *accessConfig) groupAccess(name, role string, g *accessGroup, share str
 	return a
 }
 
-// askAllow adds the decision about one identity.
+// askAllow asks Allow whether the agents of one binding may make a call, and adds the decision to a and id.
 func (s *Reader) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity, what Call, asEnforced bool) {
 	if asEnforced && s.config.enforcement != enforced {
-		then := *s // Allow only reads, so the copy may share everything else
+		then := *s // a shallow copy is enough, because Allow only reads
 		then.config.enforcement = enforced
 		s = &then
 	}
 	who := Caller{Binding: id.GetBinding(), Group: a.GetGroup(), Roles: usingGrants(a.GetRole()), Open: id.GetBinding() == "" && s.config.open()}
-	if what.Kind == CallJobs { // tasks are about the objects of a share
+	if what.Kind == CallJobs { // a worker's tasks concern the objects of a share, not a topic
 		what.Topic = ""
 	}
 	d := s.Allow(who, what)
@@ -181,7 +181,8 @@ func (s *Reader) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity
 	a.Allowed, a.ReachesShare = a.GetAllowed() || d.Allowed, a.GetReachesShare() || s.Allow(who, what).Allowed
 }
 
-// whyNoRole explains to an operator why a caller lacks its single role, if it does. Allow reveals less, because agents read its reasons.
+// whyNoRole tells an operator why a caller may not use its first role. The results are empty if the role is not the problem. Allow's own
+// reasons reveal less, because agents read them.
 func (s *Reader) whyNoRole(who Caller) (lacks, reason string) {
 	pr, d := s.resolveCaller(&who)
 	role := who.Roles[0]

@@ -8,10 +8,10 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// These reads are for package control. They are methods of State, because those of Reader are public.
+// These reads are for package control only. They are methods of State, because Reader's methods become control's public API.
 
-// Writer returns the binding of a caller, and whether the caller may commit: it must have the produce role, and its binding and group
-// must still allow that role. The binding is nil if the cluster is open.
+// Writer returns the binding of a caller, and whether the caller may commit: it must have the produce role, and its binding and group must
+// still allow that role. The binding is nil if the caller needed none, because the cluster has no bindings yet.
 func (s *State) Writer(who *Caller) (*Binding, bool) {
 	pr, d := s.resolveCaller(who)
 	return pr.binding, d.Allowed && s.config.hasRole(&pr, RoleProduce)
@@ -20,17 +20,17 @@ func (s *State) Writer(who *Caller) (*Binding, bool) {
 // NeedsNoGrant reports whether every group may use a share without a grant.
 func (s *State) NeedsNoGrant(share string) bool { return s.config.needsNoGrant(share) }
 
-// ProduceUntil returns when the last grant of a group to produce to a topic ends: 0 if there is none, or base.Never.
+// ProduceUntil returns when a group's last grant to produce to a topic ends. It is 0 without a grant, and base.Never if a grant has no end.
 func (s *State) ProduceUntil(group, share, name string) int64 {
 	return s.config.grantsOf[group].until(share, name, RoleProduce)
 }
 
-// HasGrantForAgents reports whether a group has a grant in a share that agents use, valid or ended.
+// HasGrantForAgents reports whether a group has a grant in a share, valid or ended. Grants for tables don't count.
 func (s *State) HasGrantForAgents(group, share string) bool {
 	return s.config.grantsOf[group].forAgents(share)
 }
 
-// WritesWithOthers reports whether a group and another one may produce to the same share.
+// WritesWithOthers reports whether a group may produce to a share to which another group may produce too.
 func (s *State) WritesWithOthers(group string) bool {
 	if s.config.grantsOf[group] == nil {
 		return false
@@ -46,7 +46,7 @@ func (s *State) WritesWithOthers(group string) bool {
 // Share returns a share, if it exists.
 func (s *State) Share(name string) (Share, bool) { return s.config.shares.Get(name) }
 
-// Shares yields all shares by name. The state may change between two of them.
+// Shares yields all shares, sorted by name. The state may change during the iteration.
 func (s *State) Shares() iter.Seq2[string, Share] { return base.Each(&s.config.shares, "") }
 
 // EachShareForJobs calls f for the shares in which a caller may do the tasks of a worker, sorted by name.
@@ -68,7 +68,7 @@ func (s *State) Group(name string) *controlpb.AgentGroup {
 	return g
 }
 
-// KnowsGroup reports whether a group is described, has a binding, or has agreed to a grant.
+// KnowsGroup reports whether a group has a description or a binding, or has agreed to a grant.
 func (s *State) KnowsGroup(name string) bool {
 	_, described := s.config.groups.Get(name)
 	return described || s.config.index.groups[name] > 0
@@ -84,17 +84,17 @@ func (s *State) CountGroups() (all, writers int) {
 	return len(s.config.index.groups), len(s.config.index.writers)
 }
 
-// GroupsWithID returns the groups that have an id, sorted. Only these can have a sponsor.
+// GroupsWithID returns the sorted names of the groups that have an id. Every group that a share's owner has invited is among them.
 func (s *State) GroupsWithID() []string { return s.config.origins.Keys() }
 
 // Sponsor returns the share whose owner has invited a group, or "".
 func (s *Reader) Sponsor(group string) string { return s.config.originOf(group).sponsor }
 
-// OffsetsKeptFor returns, by share, until when no offset of a group's consumer groups expires. It is nil for most groups.
+// OffsetsKeptFor returns, for each share, the time until which a group's committed offsets don't expire. It is nil for most groups.
 func (s *State) OffsetsKeptFor(group string) map[string]int64 { return s.offsetsKeptFor(group) }
 
-// SeesAllOf reports whether a person sees all about a consumer group.
+// SeesAllOf reports whether a person may see all details of a consumer group.
 func (s *State) SeesAllOf(r Rights, consumerGroup string) bool { return s.seesAllOf(r, consumerGroup) }
 
-// AllowTopicName decides whether a person may give a topic a name.
+// AllowTopicName decides whether a person may use a name for a topic. A group's topic prefix can reserve the name.
 func (s *State) AllowTopicName(r Rights, name string) Decision { return s.allowTopicName(r, name) }

@@ -10,13 +10,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// Rights are what a person, or a tool that acts for one, may see and change. They are the sum of all bindings that the person matches.
-// An agent has none, unless its binding has admin.
+// Rights say what a person, or a tool that acts for a person, may see and change. They are the sum of all bindings that the person matches.
+// An agent has no rights, unless its binding has the right admin.
 type Rights struct {
-	Name   string   // of the person, as the audit records it
-	Admin  bool     // may do everything
-	View   bool     // sees everything but secrets, and changes nothing
-	Own    []string // shares about which the person decides; sorted
+	Name   string   // the person's name, as the audit records it
+	Admin  bool     // the person may do everything
+	View   bool     // the person may see everything but secrets; this right allows no change
+	Own    []string // the shares that the person owns; sorted
 	Member []string // groups to which the person belongs; sorted
 }
 
@@ -35,7 +35,7 @@ func (pr *principal) rights() Rights {
 	return Rights{Admin: pr.admin, View: pr.view, Own: pr.own, Member: pr.member}
 }
 
-// Name returns the caller as the audit records it.
+// Name returns the caller's name as the audit records it.
 func (c Caller) Name() string {
 	if c.Identity == "" && c.Open {
 		return "anybody on this machine"
@@ -55,13 +55,13 @@ func (r Rights) Decides(share string) bool { return r.Admin || hasName(r.Own, sh
 // ActsFor reports whether the person may act in the name of a group, for example ask for access.
 func (r Rights) ActsFor(group string) bool { return r.Admin || hasName(r.Member, group) }
 
-// SeesShare reports whether the person sees all about a share, including who uses it.
+// SeesShare reports whether the person may see all details of a share, including who uses the share.
 func (r Rights) SeesShare(share string) bool { return r.View || r.Decides(share) }
 
-// SeesGroup reports whether the person sees all about a group, including its agents and all its grants.
+// SeesGroup reports whether the person may see all details of a group, including its agents and all its grants.
 func (r Rights) SeesGroup(group string) bool { return r.View || r.ActsFor(group) }
 
-// SeesUse reports whether the person sees what concerns one group and one share: a grant, a request, an event of the audit.
+// SeesUse reports whether the person may see the grants, requests and audit events that concern both the given group and share.
 func (r Rights) SeesUse(group, share string) bool { return r.SeesGroup(group) || r.SeesShare(share) }
 
 func hasName(sorted []string, name string) bool {
@@ -74,13 +74,13 @@ func ForPeople(b *controlpb.Binding) bool {
 	return b.GetView() || b.GetCatalog() || len(b.GetOwn())+len(b.GetMember()) > 0
 }
 
-// addRights gives a person the rights of a binding, other than admin.
+// addRights gives a person all rights of a binding except admin.
 func (pr *principal) addRights(b *controlpb.Binding) {
 	pr.view, pr.catalog = pr.view || b.GetView(), pr.catalog || b.GetCatalog()
 	pr.own, pr.member = union(pr.own, b.GetOwn()), union(pr.member, b.GetMember())
 }
 
-// union merges sorted lists. The result may share memory with one of them.
+// union merges two sorted lists. The result may share memory with either list.
 func union(a, b []string) []string {
 	switch {
 	case len(b) == 0:
@@ -99,10 +99,10 @@ func allowPerson(pr *principal) Decision {
 	return deny(kafka.ClusterAuthorizationFailed, "it needs a binding with admin, view, own or member")
 }
 
-// maxRights is how many shares and groups one binding may name in own and member together.
+// maxRights is how many owned shares and group memberships one binding may list in total.
 const maxRights = 256
 
-// checkRights checks the rights for people in a binding.
+// checkRights validates the rights that a binding gives to people.
 func (ac *accessConfig) checkRights(about string, b *controlpb.Binding, rules uint32) base.Status {
 	sso := b.GetMatch().GetMethod() == MethodSSO
 	catalogNeedsUpgrade := b.GetCatalog() && rules < base.TableRules
@@ -132,7 +132,7 @@ func (ac *accessConfig) checkRights(about string, b *controlpb.Binding, rules ui
 	return base.Status{}
 }
 
-// describeRights describes the rights for people in a binding for the audit. Its text is part of the replicated state and must not change.
+// describeRights describes a binding's rights for people in an audit event. The text is part of the replicated state and must not change.
 func describeRights(b *controlpb.Binding) (text string) {
 	if b.GetCatalog() {
 		return ", with catalog"

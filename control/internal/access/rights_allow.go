@@ -9,13 +9,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// limited reports whether the caller is a person without admin.
+// limited reports whether the caller is a person who has some rights, but not the right admin.
 func (pr *principal) limited() bool {
 	hasOtherRight := pr.view || len(pr.own)+len(pr.member) > 0
 	return !pr.admin && hasOtherRight
 }
 
-// allowLimited is Allow for a person without admin. Whatever it doesn't list is denied, so a new kind of call begins closed.
+// allowLimited decides about a call of a person who is no admin. It denies every kind of call that it doesn't list, including new kinds.
 func (s *Reader) allowLimited(r Rights, what Call) Decision {
 	switch what.Kind {
 	case CallPerson, CallAudit, CallStatus:
@@ -31,7 +31,7 @@ func (s *Reader) allowLimited(r Rights, what Call) Decision {
 		return s.allowSeeing(r, what, kafka.UnknownTopicOrPartition)
 	case CallListOffsets:
 		return s.allowSeeing(r, what, kafka.TopicAuthorizationFailed)
-	case CallPlan: // for the lag of a consumer group. People get no access to the bucket
+	case CallPlan: // people need plans to compute a consumer group's lag. They get no access to the bucket
 		may := what.Topic == "" || r.SeesShare(what.Share) || s.grantedToMember(r, what.Share, what.Topic, RoleFetch)
 		return needs(may, kafka.TopicAuthorizationFailed, "admin or view, own for the share, or member of a group that may fetch the topic")
 	case CallTunnel:
@@ -49,7 +49,7 @@ func needs(has bool, code int16, rights string) Decision {
 	return deny(code, "it needs a binding with "+rights)
 }
 
-// allowLimitedTunnel decides about a Kafka request of a person without admin.
+// allowLimitedTunnel decides about a Kafka request of a person who is no admin.
 func (s *Reader) allowLimitedTunnel(r Rights, what Call) Decision {
 	switch what.Key {
 	case kafka.KeyDescribeConfigs, kafka.KeyDescribeLogDirs:
@@ -93,14 +93,14 @@ func (s *Reader) allowLimitedTunnel(r Rights, what Call) Decision {
 	return needs(false, kafka.ClusterAuthorizationFailed, "admin")
 }
 
-// allowSeeing checks whether a topic exists for a person. The reason names neither the topic's share nor its users.
+// allowSeeing decides whether a person may see a topic. A refusal reveals neither the topic's share nor who uses the topic.
 func (s *Reader) allowSeeing(r Rights, what Call, code int16) Decision {
 	namesNothing := what.Topic == "" && what.Share == ""
 	may := namesNothing || what.Topic == base.OffsetsTopic || s.SeesTopic(r, what.Share, what.Topic)
 	return needs(may, code, "admin or view, own for the share, or member of a group with a grant")
 }
 
-// SeesTopic reports whether a topic exists for a person: the person sees its share, or is a member of a group with a valid grant for it.
+// SeesTopic reports whether a person may see a topic: the person sees its share, or is a member of a group with a valid grant for it.
 func (s *Reader) SeesTopic(r Rights, share, name string) bool {
 	return r.SeesShare(share) || s.grantedToMember(r, share, name, "") || s.grantedToMember(r, share, name, AccessTable)
 }
@@ -111,8 +111,8 @@ func (s *Reader) grantedToMember(r Rights, share, name, access string) bool {
 	})
 }
 
-// allowTopicName decides whether a person may give a topic a name. An owner who took a name under another group's topic prefix could draw
-// that group's records into the owned share. The answer names no group.
+// allowTopicName decides whether a person may use a name for a topic. Only a group's members may use its topic prefixes. Otherwise an owner
+// could take such a name, and the group's records would go to the owner's share. A refusal names no group.
 func (s *Reader) allowTopicName(r Rights, name string) Decision {
 	prefixes, unified := &s.config.index.topicPrefixes, topic.Unified(name)
 	if !prefixes.covers(unified) || prefixes.heldBy(r.Member, unified) {
@@ -121,7 +121,7 @@ func (s *Reader) allowTopicName(r Rights, name string) Decision {
 	return deny(kafka.TopicAuthorizationFailed, fmt.Sprintf("the name %.250q begins with a topic prefix of a group: it needs a binding with admin, or member of that group too", name))
 }
 
-// heldBy reports whether a name starts with a prefix of one of the groups.
+// heldBy reports whether a name starts with a prefix that one of the given groups has reserved.
 func (x *prefixIndex) heldBy(groups []string, name string) bool {
 	for n := min(len(name), maxPrefix); n > 0 && len(groups) > 0; n-- {
 		if holders, ok := x.held.Get(name[:n]); ok && slices.ContainsFunc(groups, func(g string) bool { return holders[g] > 0 }) {
@@ -131,8 +131,8 @@ func (x *prefixIndex) heldBy(groups []string, name string) bool {
 	return false
 }
 
-// seesAllOf reports whether a person sees all about a consumer group. It belongs to the agent group that first used it, or else to the one
-// that has its prefix.
+// seesAllOf reports whether a person may see all details of a consumer group. The person must see the agent group that first used the
+// consumer group. If no agent group has used it, the agent group that has reserved a prefix of its name counts.
 func (s *Reader) seesAllOf(r Rights, consumerGroup string) bool {
 	if owner := s.rest.OwnerOf(consumerGroup); owner != "" {
 		return r.SeesGroup(owner)
@@ -140,15 +140,15 @@ func (s *Reader) seesAllOf(r Rights, consumerGroup string) bool {
 	return r.SeesAll() || s.config.index.idPrefixes.heldBy(r.Member, consumerGroup)
 }
 
-// HidesMembers reports whether a caller that may describe a consumer group must not see its members. The owner of a share sees who reads
-// it, but members have addresses in another account, and name the topics of other shares.
+// HidesMembers reports whether a caller that may describe a consumer group must not see its members. A share's owner may see which consumer
+// groups read the share. But their members reveal addresses in another account, and topics of other shares.
 func (s *Reader) HidesMembers(who Caller, consumerGroup string) bool {
 	r := s.Rights(who)
 	return r.Any() && !s.seesAllOf(r, consumerGroup)
 }
 
-// HidesOffsets reports whether a caller that may describe a consumer group and a topic must not see the group's offsets in the topic's share.
-// A person who owns one share and reads another sees a partner's offsets only in the first.
+// HidesOffsets reports whether a caller that may describe a consumer group and a topic must not see the consumer group's offsets in the
+// topic's share. A person who owns share A and reads share B sees a partner's offsets only in A.
 func (s *Reader) HidesOffsets(who Caller, consumerGroup, share string) bool {
 	r := s.Rights(who)
 	return r.Any() && !r.SeesShare(share) && !s.seesAllOf(r, consumerGroup)

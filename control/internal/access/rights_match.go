@@ -10,11 +10,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// maxClaimName is the longest name of a claim in bytes. Some providers use URLs as names.
+// maxClaimName is the maximum length of the name of a token's claim, in bytes. Some identity providers use URLs as such names.
 const maxClaimName = 256
 
-// checkSignOn checks a match of MethodSSO. Its subject is the value of the claim. The only pattern is *@DOMAIN for email addresses,
-// because a prefix of an address or of a group's name is something that strangers can often choose.
+// checkSignOn validates a binding's match for single sign-on. The match's subject is the value that the token's claim must have. The only
+// wildcard is *@DOMAIN for email addresses, because strangers can often choose how an address or a directory group's name begins.
 func checkSignOn(about string, m *controlpb.Match) base.Status {
 	value := m.GetSubject()
 	switch {
@@ -36,13 +36,13 @@ func checkSignOn(about string, m *controlpb.Match) base.Status {
 	return base.Status{}
 }
 
-// isIssuer reports whether s can be the URL of a provider. One on loopback needs no TLS.
+// isIssuer reports whether s can be the URL of an identity provider. The URL must use https, unless its host is on loopback.
 func isIssuer(s string) bool {
 	u, err := url.Parse(s)
 	if err != nil || u.Host == "" || strings.Contains(s, "*") {
 		return false
 	}
-	ip, _ := netip.ParseAddr(u.Hostname()) // a name gives the zero address, which is not loopback
+	ip, _ := netip.ParseAddr(u.Hostname()) // a host name gives the zero address, which is not loopback
 	if u.Scheme == "http" {
 		return ip.IsLoopback() || u.Hostname() == "localhost"
 	}

@@ -12,10 +12,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// OwnersPart: an owner can fill one share up to this fraction of the cluster's limits of grants, topics and partitions.
+// OwnersPart limits owners: an owner can fill one share up to 1/OwnersPart of the cluster's limits of grants, topics and partitions.
 const OwnersPart = 10
 
-// CheckOwner returns why the owner of some shares may not make a change, or "". The answer names nothing that the owner can't see.
+// CheckOwner returns why a person who owns the given shares may not make a change, or "". The reason reveals nothing hidden from them.
 func (s *Reader) CheckOwner(own []string, c *controlpb.WallChange) (reason string) {
 	r := Rights{Own: own}
 	switch ch := c.GetChange().(type) {
@@ -46,11 +46,11 @@ func (s *Reader) checkOwnersGrant(r Rights, in *controlpb.Grant) string {
 		return notOwned(in.GetShare())
 	case known && !r.Decides(have.GetShare()):
 		return fmt.Sprintf("the name %q is taken: give the grant another one", in.GetName())
-	case s.rules() < base.ConsentRules && !named && len(s.names.ByID) >= s.limits.MaxNames/2: // names are never freed
+	case s.rules() < base.ConsentRules && !named && len(s.names.ByID) >= s.limits.MaxNames/2: // used names are never freed
 		return "the cluster has used half of its names for groups: it needs a binding with admin to name a new one"
 	case s.config.createsElsewhere(r, in, s.clock.Now()):
 		return drawsTopics(in)
-	case in.GetAccess() == AccessOffsets && !onlyEndChanges: // consumer groups belong to no share
+	case in.GetAccess() == AccessOffsets && !onlyEndChanges: // a consumer group belongs to no share, so no owner decides about it
 		return "it needs a binding with admin to grant the offsets of a consumer group"
 	}
 	if known && have.GetShare() == in.GetShare() {
@@ -72,8 +72,8 @@ func drawsTopics(g *controlpb.Grant) string {
 	return fmt.Sprintf("group %q may create topics with such names in another share, and this grant could draw them here: leave out create, or ask an operator", g.GetGroup())
 }
 
-// CheckReach returns why a grant or a bucket role in a person's share would reach another share, or "". It is for changes that have limits of
-// their own, such as invitations. Both may be nil.
+// CheckReach returns why a new grant or bucket role in a person's share would affect a share that the person doesn't own, or "". It is for
+// changes that check their own limits, such as invitations. g and role may be nil.
 func (s *Reader) CheckReach(r Rights, share string, g *controlpb.Grant, role *controlpb.ShareRole) (reason string) {
 	if r.Admin {
 		return ""
@@ -85,7 +85,7 @@ func (s *Reader) CheckReach(r Rights, share string, g *controlpb.Grant, role *co
 	return s.config.checkOwnersRoles(r, sh.PB, []*controlpb.ShareRole{role})
 }
 
-// createsElsewhere reports whether a grant lets its group create a name that the group may also create in a share that the person doesn't own.
+// createsElsewhere reports whether a grant lets its group create a topic that the group may also create in another person's share.
 func (ac *accessConfig) createsElsewhere(r Rights, in *controlpb.Grant, now int64) (found bool) {
 	of := ac.grantsOf[in.GetGroup()]
 	if of == nil || !in.GetCreate() {
@@ -113,11 +113,11 @@ func (ac *accessConfig) checkOwnersShare(r Rights, in *controlpb.Share) string {
 	return ac.checkOwnersRoles(r, was, in.GetRoles())
 }
 
-// checkOwnersRoles refuses new bucket roles that another share uses. Policies are written from the roles of shares, so the group would get
-// into that share too.
+// checkOwnersRoles refuses a new bucket role if a share that the person doesn't own uses the same role. IAM policies are generated from the
+// roles of all shares, so the role's new group would get access to that other share too.
 func (ac *accessConfig) checkOwnersRoles(r Rights, was *controlpb.Share, roles []*controlpb.ShareRole) (reason string) {
 	if len(roles) > maxShareRoles {
-		return "" // putShare refuses it
+		return "" // putShare refuses a share with this many roles
 	}
 	added := map[string]bool{}
 	for _, role := range roles {
@@ -139,7 +139,7 @@ func (ac *accessConfig) checkOwnersRoles(r Rights, was *controlpb.Share, roles [
 	return reason
 }
 
-// roleKey is the same for all spellings of a bucket role. IAM knows a role by its account and name, in any letter case and with any path.
+// roleKey maps all spellings of a bucket role to one key. IAM identifies a role by its account and name, and ignores case and path.
 func roleKey(role string) string {
 	if account, name, ok := strings.Cut(role, ":role/"); ok {
 		role = account + "/" + name[strings.LastIndexByte(name, '/')+1:]
@@ -182,7 +182,7 @@ func (b *OwnerBudget) Take(s *Reader, who Caller, share string, topics, partitio
 	return 0, ""
 }
 
-// dropMembers ends the membership of all people in a group. A binding without other rights is removed.
+// dropMembers removes a group from the memberships of all people's bindings. It deletes a binding that has no rights left.
 func (s *State) dropMembers(group string) {
 	for _, b := range s.config.membersOf(group) {
 		next := normalBinding(b.pb)

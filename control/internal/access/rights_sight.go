@@ -13,8 +13,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// The functions of this file cut answers down to what a person sees who has neither admin nor view. Partners don't see each other: a
-// member learns nothing about other groups, and an owner learns only what other groups do in the owned shares.
+// This file filters answers for a person who has neither the right admin nor view. Partners don't see each other: a group's member learns
+// nothing about other groups, and an owner learns only what other groups do in the owner's shares.
 
 // UsesOwnShare reports whether a group has a grant, valid or ended, in a share that the person owns.
 func (s *Reader) UsesOwnShare(r Rights, group string) bool {
@@ -26,7 +26,7 @@ func (ac *accessConfig) hasGrantIn(group, share string) bool {
 	return of != nil && of.shares[share] != nil
 }
 
-// AccessConfigFor is DescribeAccessConfig for a person who doesn't see all. It calls visited as paced.Read describes.
+// AccessConfigFor returns the part of the access config that an owner or member may see. It calls visited as paced.Read describes.
 func (s *Reader) AccessConfigFor(r Rights, visited func(int)) *controlpb.WallsResponse {
 	out := &controlpb.WallsResponse{}
 	for name, sh := range base.Each(&s.config.shares, "") {
@@ -66,8 +66,8 @@ func (s *Reader) AccessConfigFor(r Rights, visited func(int)) *controlpb.WallsRe
 	return out
 }
 
-// bindingFor returns what a person sees of a binding, or nil. An owner sees by which identities agents can use the share. Of a binding for
-// people, everybody sees only the shares and groups that they have in common.
+// bindingFor returns the part of a binding that a person may see, or nil. An owner sees which identities let agents use the owner's share.
+// In another person's binding, a person sees only the shares and groups that both people have in common.
 func (ac *accessConfig) bindingFor(r Rights, b *Binding) *controlpb.Binding {
 	pb, group := b.pb, b.pb.GetGroup()
 	seen := &controlpb.Binding{Name: pb.GetName(), Match: pb.GetMatch()}
@@ -85,10 +85,10 @@ func (ac *accessConfig) bindingFor(r Rights, b *Binding) *controlpb.Binding {
 	return nil
 }
 
-// AuditEvent returns what a person sees of an event, or nil.
+// AuditEvent returns the part of an audit event that a person may see, or nil.
 //
-// A change of a user, certificate rule or issuer lists all its groups. The list is cut here and not when it is recorded, because the archive
-// has such events of earlier versions too.
+// The event for a change of a user, certificate rule or issuer lists all groups of that user, rule or issuer. AuditEvent removes the hidden
+// groups on reading, not on recording, because the audit's archive also has such events from earlier versions.
 func (r Rights) AuditEvent(e *controlpb.AuditEvent) *controlpb.AuditEvent {
 	if !r.SeesUse(e.GetGroup(), e.GetShare()) {
 		return nil
@@ -103,10 +103,11 @@ func (r Rights) AuditEvent(e *controlpb.AuditEvent) *controlpb.AuditEvent {
 	return e
 }
 
-// loginGroups splits such an event's text around the groups. A long text may have lost the end of the list.
+// loginGroups splits the audit text about a user, certificate rule or issuer into the text before its list of groups, the list, and the
+// rest. A long text may have been cut off within the list.
 var loginGroups = regexp.MustCompile(`(?s)^((?:create|alter) (?:user |` + ruleKind + `|` + issuerKind + `).*? of groups \[)([^\]]*)(.*)$`)
 
-// AccessFor is Access for a person.
+// AccessFor reports who can use a topic, like Access, but leaves out the groups and bindings that the person may not see.
 func (s *Reader) AccessFor(r Rights, q *controlpb.AccessRequest, visited func(entries int)) *controlpb.AccessResponse {
 	answer := s.Access(q, visited)
 	share := answer.GetShare()

@@ -10,8 +10,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// SchemaCaller returns a caller's permissions for schemas, which follow those for topics (I6). group says whose own subjects a person
-// means. It is ignored unless the person sees that group.
+// SchemaCaller returns a caller's permissions for schemas, which derive from its permissions for topics (I6). A person passes group to work
+// with that group's own subjects. The argument is ignored unless the person may see that group.
 func (s *State) SchemaCaller(who Caller, group string) registry.Caller {
 	c := &schemaCaller{s: &s.Reader, who: who, rights: s.Rights(who), group: who.Group}
 	if who.Group == "" && base.ValidName(group) && c.rights.SeesGroup(group) {
@@ -48,7 +48,7 @@ func (c *schemaCaller) Until(t *topic.Topic) (until int64) {
 
 func (c *schemaCaller) Unasked(t *topic.Topic) bool { return c.s.IsUnasked(c.group, t.Share) }
 
-// Follows ignores unasked grants, or any owner could raise alerts in any account.
+// Follows reports whether a topic's breaks concern the caller. Unasked grants don't count, or any owner could raise alerts in any account.
 func (c *schemaCaller) Follows(t *topic.Topic) bool {
 	reads := func(group string) bool {
 		has := func(access string) bool {
@@ -91,7 +91,8 @@ func (c *schemaCaller) May(a registry.Action, t *topic.Topic) error {
 	return schema.Errorf(schema.Forbidden, "this change of schemas is not allowed: %s", d.Reason)
 }
 
-// allowAgent treats a change of schemas like writing or deleting records. For a group's own subjects, any share counts.
+// allowAgent lets an agent change a topic's schemas if it may write records, and delete schemas if it may delete records. For the group's
+// own subjects (t is nil), that permission in any share is enough.
 func (c *schemaCaller) allowAgent(a registry.Action, t *topic.Topic) Decision {
 	call, needed := Call{Kind: CallCommit}, "the produce role, and a grant to produce"
 	if a == registry.Delete {
@@ -118,7 +119,7 @@ func (c *schemaCaller) allowAgent(a registry.Action, t *topic.Topic) Decision {
 	return deny(kafka.TopicAuthorizationFailed, "it needs "+needed)
 }
 
-// fieldWords returns the words of a topic's fields, if the viewer may search them.
+// fieldWords returns the names and docs of the fields in a topic's schema, or "" if the viewer may not search them.
 func (s *Reader) fieldWords(v *Viewer, t *topic.Topic) string {
 	if words, listed := s.rest.FieldWords(t.ID); words == "" || listed || s.SeesTopic(v.Rights, t.Share, t.Name) {
 		return words

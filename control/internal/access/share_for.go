@@ -10,9 +10,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// ShareFor returns the share in which a topic is created when a caller asks for it. The most specific grant
-// for the name decides: first a grant for the topic itself, then the one with the longest prefix, then one
-// for a whole share. Admins use the default share, and so does everybody in an open cluster.
+// ShareFor chooses the share for a topic that a caller wants to create. The most specific grant for the name decides: first a grant for the
+// topic itself, then the grant with the longest prefix, then a grant for a whole share. Admins use the default share, and so does everybody
+// while the cluster has no bindings.
 func (s *Reader) ShareFor(who Caller, name string) (share string, d Decision) {
 	pr, d := s.resolveCaller(&who)
 	if !d.Allowed {
@@ -42,7 +42,7 @@ func (s *Reader) ShareFor(who Caller, name string) (share string, d Decision) {
 	return share, d
 }
 
-// precedes reports whether a topic that both grants let a group create belongs in the share of g.
+// precedes reports whether g wins over other as the grant that decides the share of a new topic. Both grants must allow creating it.
 func (g *grant) precedes(other *grant) bool {
 	byDefault := func(g *grant) int {
 		if g.pb.GetShare() == topic.DefaultShare {
@@ -53,7 +53,7 @@ func (g *grant) precedes(other *grant) bool {
 	return cmp.Or(cmp.Compare(specific(other), specific(g)), cmp.Compare(byDefault(g), byDefault(other)), strings.Compare(g.name(), other.name())) < 0
 }
 
-// mostSpecific returns the most specific valid grant in a share that lets the group create a topic, with ties broken by name.
+// mostSpecific returns the most specific valid grant in a share that lets the group create a topic. The grants' names break ties.
 func (x *grantIndex) mostSpecific(share, topic string, now int64) (best *grant) {
 	l := x.shares[share].accesses[RoleProduce]
 	if l == nil {
@@ -68,7 +68,7 @@ func (x *grantIndex) mostSpecific(share, topic string, now int64) (best *grant) 
 	return best
 }
 
-// specific returns how specific a grant is: the length of its prefix, or more if it names a single topic.
+// specific ranks a grant by the length of its topic prefix. A grant for a single topic ranks above every prefix.
 func specific(g *grant) int {
 	if g.pb.GetTopic() != "" && !g.pb.GetPrefix() {
 		return math.MaxInt

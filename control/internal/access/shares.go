@@ -16,16 +16,16 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Share is a named set of topics with its own bucket. pb is immutable; a change replaces it.
+// Share is a named set of topics with its own bucket. PB is immutable; a change replaces it.
 type Share struct {
 	NameID uint16
-	id     uint64 // see ids.go
+	id     uint64 // differs from the id of every other share that has had this name; see ids.go
 	PB     *controlpb.Share
-	Marked bool  // its prefix has the marker of this cluster
+	Marked bool  // the share's bucket prefix has this cluster's claim
 	Swept  int64 // state time of the last sweep; see newShare
 }
 
-// ID tells the share from earlier and later ones with its name.
+// ID distinguishes the share from earlier and later shares with the same name.
 func (sh Share) ID() uint64 { return sh.id }
 
 // Limits of the fields of a share.
@@ -59,8 +59,8 @@ func (s *State) CreateShare(c *controlpb.Share) int16 {
 	return 0
 }
 
-// newShare returns a share whose first sweep can wait, because it is still empty. Shares from before
-// sweeps existed are swept at once.
+// newShare returns a share that counts as just swept, because it is still empty. Under log rules from before sweeps existed, the share
+// counts as never swept, so its first sweep is due at once.
 func (s *State) newShare(nameID uint16) Share {
 	if s.rules() < base.JobRules {
 		return Share{NameID: nameID}
@@ -222,7 +222,7 @@ func (ac *accessConfig) noShare(about, name string) base.Status {
 	return base.Refuse(kafka.ResourceNotFound, "%s: there is no share %.80q (there are: %s)", about, name, &some)
 }
 
-// SharesFor returns the shares that an agent's group may use now, with the IAM roles of that group only.
+// SharesFor returns the shares that an agent's group may use now. Each share lists only that group's IAM roles.
 func (s *State) SharesFor(who Caller) []*controlpb.Share {
 	var out []*controlpb.Share
 	pr, d := s.resolveCaller(&who)
@@ -255,7 +255,7 @@ func (ac *accessConfig) grantedShares(pr *principal) (names []string) {
 			}
 		}
 	}
-	if granted(topic.DefaultShare) { // which needs no grant in an open cluster
+	if granted(topic.DefaultShare) { // the default share may need no grant while the cluster has no bindings
 		names = append(names, topic.DefaultShare)
 	}
 	slices.Sort(names)
@@ -270,7 +270,7 @@ func (s *Reader) EachShare(f func(name, bucket string) bool) {
 	s.config.shares.Scan(func(name string, sh Share) bool { return f(name, sh.PB.GetBucket()) })
 }
 
-// BucketOf returns the bucket of a share, and those of all other shares.
+// BucketOf returns the bucket of the named share, and the buckets of all other shares.
 func (s *Reader) BucketOf(name string) (bucket string, others []string) {
 	s.config.shares.Scan(func(other string, sh Share) bool {
 		if other == name {
@@ -283,8 +283,9 @@ func (s *Reader) BucketOf(name string) (bucket string, others []string) {
 	return bucket, others
 }
 
-// MoveShare changes the bucket of a share whose objects were copied there. Terraform's entry follows, or the guards would refuse every
-// change of the share. The key and the account stay: without them, agents would write with less protection.
+// MoveShare points a share to a bucket into which its objects were copied. It also updates the share's entry in Terraform's access file,
+// because a mismatch would block every later change of the share. The KMS key and the account stay: without them, agents would write with
+// less protection.
 func (s *State) MoveShare(name, bucket string) bool {
 	sh, ok := s.config.shares.Get(name)
 	if !ok {
@@ -306,7 +307,7 @@ func (s *State) MoveShare(name, bucket string) bool {
 	return true
 }
 
-// NoteTask stores what a task has found out about an existing share.
+// NoteTask stores the results of a worker's task in an existing share: whether its prefix has the claim, and when it was last swept.
 func (s *State) NoteTask(name string, marked bool, swept int64) {
 	sh, _ := s.config.shares.Get(name)
 	sh.Marked, sh.Swept = marked, swept

@@ -13,27 +13,27 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// sharingTable holds the catalogue, requests and reviews. They are beside shares, topics and grants, not in them, so a tool that
-// replaces one of those without knowing about sharing loses nothing. All messages are immutable; a change replaces them.
+// sharingTable holds the catalogue, requests and reviews. They are stored apart from shares, topics and grants, so a tool that knows
+// nothing of sharing can replace a share, topic or grant without losing them. All messages are immutable; a change replaces them.
 type sharingTable struct {
-	shareListings btree.Map[string, *controlpb.Listing] // by name
-	topicListings btree.Map[string, *controlpb.Listing] // by id, until the topic is purged
+	shareListings btree.Map[string, *controlpb.Listing] // by share name
+	topicListings btree.Map[string, *controlpb.Listing] // by topic id; kept until the topic is purged
 
 	requests    btree.Map[uint64, *controlpb.GrantRequest]
 	lastRequest uint64
 
-	records btree.Map[string, *controlpb.GrantRecord] // by grant
-	proofs  btree.Map[string, *controlpb.Proof]       // by proofKey
-	// keptOffsets says until when the consumer groups of an agent group keep their offsets in a share, by base.UseKey.
+	records btree.Map[string, *controlpb.GrantRecord] // each grant's approval, last use and review decision, by grant name
+	proofs  btree.Map[string, *controlpb.Proof]       // the last reports of isthmus doctor, by proofKey
+	// keptOffsets has the time until which a group's committed offsets in a share don't expire. Its key is base.UseKey(group, share).
 	keptOffsets btree.Map[string, int64]
 
-	reviews    btree.Map[uint64, *controlpb.Review] // finished ones
+	reviews    btree.Map[uint64, *controlpb.Review] // finished reviews, by number
 	lastReview uint64
-	reviewDue  btree.Map[string, int64] // by share
+	reviewDue  btree.Map[string, int64] // when each share's next review is due
 
-	// Derived.
-	requestsOf map[string][]uint64       // by group, oldest first
-	reviewsOf  map[string][]uint64       // by share, oldest first
+	// The following indexes are derived, and are not stored in snapshots.
+	requestsOf map[string][]uint64       // each group's request numbers, oldest first
+	reviewsOf  map[string][]uint64       // each share's review numbers, oldest first
 	ends       btree.Map[string, *grant] // grants that have an end and have not expired, by endKey
 }
 
@@ -41,18 +41,18 @@ func newSharingTable() sharingTable {
 	return sharingTable{requestsOf: map[string][]uint64{}, reviewsOf: map[string][]uint64{}}
 }
 
-// DefaultAccessDays is how long the access lasts that an invitation or a request gives, unless somebody chooses another end.
+// DefaultAccessDays is how long a grant from an invitation or a request lasts, unless somebody chooses another end.
 const DefaultAccessDays = 90
 
 const oneDay = int64(24 * time.Hour / time.Millisecond)
 
 // Limits of texts, in bytes.
 const (
-	maxShortText = 256  // owners and contacts
-	maxLongText  = 1024 // descriptions, reasons, answers, notes, and what doctor found
+	maxShortText = 256  // for the owner and the contact in a listing or request
+	maxLongText  = 1024 // for descriptions, reasons, answers, notes, and the findings of isthmus doctor
 )
 
-// ChangeSharing executes a change that AllowSharing has allowed. number is that of a new request or of a finished review.
+// ChangeSharing executes a change that AllowSharing has allowed. If the change makes a request or finishes a review, it returns its number.
 func (s *State) ChangeSharing(c *controlpb.SharingCommand) (number uint64, why base.Status) {
 	by := c.GetIdentity()
 	why = base.Refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
@@ -94,7 +94,7 @@ func (s *State) recordSharing(e *controlpb.AuditEvent) {
 	s.Record(e)
 }
 
-// clipText shortens a text to at most n bytes, between two characters.
+// clipText shortens a text to at most n bytes, without splitting a character.
 func clipText(text string, n int) string {
 	if len(text) <= n {
 		return text
@@ -105,7 +105,7 @@ func clipText(text string, n int) string {
 	return text[:n]
 }
 
-// limitedText is a text that a person has typed, and the most bytes it may have.
+// limitedText is a text that a person has typed, with its maximum length in bytes.
 type limitedText struct {
 	what, text string
 	most       int
@@ -120,7 +120,7 @@ func checkTexts(texts ...limitedText) base.Status {
 	return base.Status{}
 }
 
-// withReason appends what a person has written, if anything, to the text of an audit event.
+// withReason appends a person's reason, if there is any, to the text of an audit event.
 func withReason(text, reason string) string {
 	if reason == "" {
 		return text
@@ -128,7 +128,7 @@ func withReason(text, reason string) string {
 	return text + ": " + reason
 }
 
-// forgetShare removes what sharing knows about a share that is removed. Its finished reviews and decided requests stay readable.
+// forgetShare deletes a removed share's listing and review date, and refuses its waiting requests. Past reviews and requests stay.
 func (s *State) forgetShare(name string) {
 	s.sharing.shareListings.Delete(name)
 	s.sharing.reviewDue.Delete(name)
@@ -142,5 +142,5 @@ func (s *State) forgetShare(name string) {
 // ForgetTopic removes the listing of a topic that is purged.
 func (s *State) ForgetTopic(id topic.ID) { s.sharing.topicListings.Delete(string(id[:])) }
 
-// ForgetGroup keeps everything, because requests are history. From ConsentRules on, endGroup marks them as those of a deleted group.
+// ForgetGroup keeps a deleted group's requests as history. From the log rules ConsentRules on, endGroup marks their group as deleted.
 func (*sharingTable) ForgetGroup(string) {}

@@ -41,7 +41,7 @@ func (s *State) setListing(c *controlpb.SetListing, by string) base.Status {
 	return base.Status{}
 }
 
-// changeListing applies a change to an entry of a table, and describes what is different afterwards.
+// changeListing applies a change to one listing in table, and describes each field that has changed.
 func changeListing(table *btree.Map[string, *controlpb.Listing], key string, c *controlpb.SetListing) (changes []string) {
 	l := &controlpb.Listing{}
 	if have, ok := table.Get(key); ok {
@@ -66,7 +66,7 @@ func changeListing(table *btree.Map[string, *controlpb.Listing], key string, c *
 	return changes
 }
 
-// listingOfShare returns nil for a share that nobody has described.
+// listingOfShare returns the listing of a share, or nil if nobody has described the share.
 func (s *Reader) listingOfShare(name string) *controlpb.Listing {
 	l, _ := s.sharing.shareListings.Get(name)
 	return l
@@ -79,7 +79,7 @@ func (s *Reader) isListed(t *topic.Topic) bool {
 	return s.listingOfShare(t.Share).GetListed()
 }
 
-// topicListing is the listing of a topic, with what it inherits from its share.
+// topicListing is the listing of a topic. A missing owner or contact comes from the listing of the topic's share.
 type topicListing struct{ owner, description, contact string }
 
 func (s *Reader) listingOfTopic(t *topic.Topic) topicListing {
@@ -88,13 +88,13 @@ func (s *Reader) listingOfTopic(t *topic.Topic) topicListing {
 	return topicListing{cmp.Or(own.GetOwner(), share.GetOwner()), own.GetDescription(), cmp.Or(own.GetContact(), share.GetContact())}
 }
 
-// Kinds of entries in the catalogue. They sort in the order of a page.
+// Kinds of entries in the catalogue. Results list shares before topics, which is also the alphabetical order of these values.
 const (
 	kindShare = "share"
 	kindTopic = "topic"
 )
 
-// Limits of a query.
+// Limits of a search in the catalogue.
 const (
 	defaultPage  = 50
 	maxPage      = 1000
@@ -119,7 +119,7 @@ func CheckFind(q *controlpb.FindRequest) error {
 	return nil
 }
 
-// catalogueSearch collects one page.
+// catalogueSearch collects one page of results for a search in the catalogue.
 type catalogueSearch struct {
 	*controlpb.FindRequest
 	words                []string // in lower case
@@ -128,14 +128,14 @@ type catalogueSearch struct {
 	more                 bool
 }
 
-// wants reports whether the query selects an entry by everything but its words.
+// wants reports whether an entry has the kind, share and name that the query asks for. It doesn't check the search words.
 func (q *catalogueSearch) wants(kind, share, name string) bool {
 	return queryFieldMatches(q.GetKind(), kind) && queryFieldMatches(q.GetShare(), share) && queryFieldMatches(q.GetName(), name)
 }
 
 func queryFieldMatches(field, value string) bool { return field == "" || field == value }
 
-// found counts an entry if it has the words, and reports whether it belongs on the page.
+// found counts an entry if its texts contain all search words, and reports whether the entry belongs on the current page.
 func (q *catalogueSearch) found(kind string, texts ...string) bool {
 	name := texts[0]
 	if len(q.words) > 0 {
@@ -199,9 +199,9 @@ func (s *Reader) Find(v *Viewer, ask *controlpb.FindRequest, visited func(entrie
 	return q.page
 }
 
-// addAccessOf adds to an entry what a group may do with it, and what the group has asked for.
+// addAccessOf adds to a catalogue entry whether a group may read or write its topic or share, and the group's waiting request for it.
 func (s *Reader) addAccessOf(group string, e *controlpb.CatalogueEntry, now int64) {
-	name := cmp.Or(e.GetTopic(), "*") // only a grant for the whole share covers a name that no topic can have
+	name := cmp.Or(e.GetTopic(), "*") // no topic can be called "*", so only a grant for the whole share covers that name
 	may := func(access string) bool {
 		return s.config.needsNoGrant(e.GetShare()) || s.config.grantsOf[group].find(e.GetShare(), name, access, false, now) != nil
 	}
@@ -233,7 +233,7 @@ func (s *Reader) topicsByShare(visited func(int)) map[string]int32 {
 	return sizes
 }
 
-// setShareRole sets the identity with which agents of a group use the bucket of a share in one role.
+// setShareRole sets the cloud identity that a group uses for a share's bucket in one role, such as fetch.
 func (s *State) setShareRole(share string, role *controlpb.ShareRole) base.Status {
 	next, why := s.withShareRole(share, role)
 	if why.Code != 0 {
@@ -242,7 +242,7 @@ func (s *State) setShareRole(share string, role *controlpb.ShareRole) base.Statu
 	return s.putShare(next)
 }
 
-// withShareRole returns a copy of a share with one role added or replaced, if that is valid.
+// withShareRole returns a copy of a share with one bucket role added or replaced. The status says whether the copy is valid.
 func (s *Reader) withShareRole(share string, role *controlpb.ShareRole) (*controlpb.Share, base.Status) {
 	sh, ok := s.config.shares.Get(share)
 	if !ok {

@@ -13,29 +13,29 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// NoticeDays lists how many days before the end of a grant both sides are told, nearest first.
+// NoticeDays lists how many days before a grant's end the share's owner and the group get a notice, smallest number first.
 func NoticeDays() [3]int32 { return [3]int32{1, 3, firstNoticeDays} }
 
 const (
 	firstNoticeDays = 14
 	// keptOffsetsDays is how long a group's consumer groups keep their offsets after its grant has ended.
 	keptOffsetsDays = 30
-	// MaxEnds is the most ends of grants in one answer.
+	// MaxEnds is the maximum number of ending grants that one answer lists.
 	MaxEnds = 200
 )
 
-// endKey sorts grants by group, then by their end.
+// endKey returns a key that sorts grants by group, then by end time.
 func endKey(g *grant) string {
 	return g.pb.GetGroup() + "/" + string(binary.BigEndian.AppendUint64(nil, uint64(g.pb.GetUntil()))) + g.name()
 }
 
-// grantEnded follows a grant that expires or is removed.
+// grantEnded removes an expired or deleted grant from the index of end times, and protects its group's committed offsets.
 func (s *State) grantEnded(g *grant) {
 	s.sharing.ends.Delete(endKey(g))
 	s.keepOffsetsAfter(g)
 }
 
-// keepOffsetsAfter protects the offsets of readers who lose their access, so they can continue if it is renewed.
+// keepOffsetsAfter keeps a group's committed offsets from expiring after its grant ends, so that consumers can resume after a renewal.
 func (s *State) keepOffsetsAfter(g *grant) {
 	if s.rules() < base.SharingRules || g.expired || !concernsOffsets(g) {
 		return
@@ -54,7 +54,7 @@ func concernsOffsets(g *grant) bool {
 	return g.pb.GetAccess() == RoleFetch || g.pb.GetAccess() == AccessOffsets
 }
 
-// offsetsKeptFor returns, by share, until when no offset of a group's consumer groups expires. It is nil for most groups.
+// offsetsKeptFor returns, for each share, the time until which a group's committed offsets don't expire. It is nil for most groups.
 func (s *State) offsetsKeptFor(group string) (kept map[string]int64) {
 	s.sharing.keptOffsets.Ascend(base.UseKey(group, ""), func(key string, until int64) bool {
 		share, ok := strings.CutPrefix(key, base.UseKey(group, ""))
@@ -69,20 +69,20 @@ func (s *State) offsetsKeptFor(group string) (kept map[string]int64) {
 	return kept
 }
 
-// KeepOffsetsOfDue protects offsets for the grants of a group that have ended but whose timers have not run yet. After an outage, the
-// timer of the offsets may come first.
+// KeepOffsetsOfDue protects a group's committed offsets for grants that have ended, but whose timers have not fired yet. After an outage,
+// the timer that expires the offsets may fire before the grant's timer.
 func (s *State) KeepOffsetsOfDue(group string) {
 	s.eachEndOf(group, s.clock.Now(), func(g *grant) bool { s.keepOffsetsAfter(g); return true })
 }
 
-// eachEndOf calls f for the grants of a group that end at or before a time and have not expired, soonest first, until f returns false.
+// eachEndOf calls f for a group's grants that end by the given time and aren't marked expired yet, soonest first, until f returns false.
 func (s *Reader) eachEndOf(group string, before int64, f func(*grant) bool) {
 	s.sharing.ends.Ascend(group+"/", func(_ string, g *grant) bool {
 		return g.pb.GetGroup() == group && g.pb.GetUntil() <= before && f(g)
 	})
 }
 
-// GrantEndsOf returns up to most grants of a group that end within 14 days of the leader's time, soonest first.
+// GrantEndsOf returns a group's grants that end within 14 days of the leader's time, soonest first. The parameter most limits their number.
 func (s *Reader) GrantEndsOf(group string, now int64, most int) (ends []*controlpb.GrantEnd) {
 	now = s.clock.At(now)
 	s.eachEndOf(group, now+firstNoticeDays*oneDay, func(g *grant) bool {
@@ -120,7 +120,7 @@ func (s *Reader) renewalOf(g *controlpb.Grant) uint64 {
 	return 0
 }
 
-// Reminders lists what needs the viewer's attention. It calls visited as paced.Read describes.
+// Reminders lists the ending grants, waiting requests and due reviews that concern the viewer. It calls visited as paced.Read describes.
 func (s *Reader) Reminders(v *Viewer, visited func(entries int)) *controlpb.RemindersResponse {
 	answer := &controlpb.RemindersResponse{}
 	for _, e := range s.GrantEnds(v.Now, visited) {
@@ -163,16 +163,16 @@ func (s *Reader) isGranted(share string, now int64) bool {
 	return false
 }
 
-// Notice tells both sides that a grant ends.
+// Notice tells a share's owner and a grant's group that the grant will end soon.
 type Notice struct {
 	*controlpb.GrantEnd
 	Owner, OwnerContact, GroupContact string
 }
 
-// Notices returns the notices that are due at the leader's time and that the webhook has not accepted, soonest end first. Of those that a
-// grant has missed, only the last is due. It calls visited as paced.Read describes.
+// Notices returns the notices that are due at the leader's time and that the webhook has not accepted, soonest end first. If a grant has
+// missed several notices, only the latest is due. It calls visited as paced.Read describes.
 func (s *Reader) Notices(now int64, visited func(entries int)) (due []Notice) {
-	if s.rules() < base.SharingRules { // the state could not record that they were sent
+	if s.rules() < base.SharingRules { // older log rules can't record that a notice was sent
 		return nil
 	}
 	for _, e := range s.GrantEnds(now, visited) {

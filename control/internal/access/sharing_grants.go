@@ -15,7 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// changeRecord changes what the state knows about a grant. The first record in a share sets the date of the share's first review.
+// changeRecord changes a grant's GrantRecord, which has its approval and last use. A share's first GrantRecord schedules its first review.
 func (s *State) changeRecord(g *grant, change func(*controlpb.GrantRecord)) {
 	if s.rules() < base.SharingRules {
 		return
@@ -33,7 +33,7 @@ func (s *State) changeRecord(g *grant, change func(*controlpb.GrantRecord)) {
 
 func quarterAfter(at int64) int64 { return time.UnixMilli(at).UTC().AddDate(0, 3, 0).UnixMilli() }
 
-// grantPut follows a grant that was put. have is the one that it replaces, or nil.
+// grantPut updates the end times and the GrantRecord after grant g was stored. have is the grant that g replaces, or nil.
 func (s *State) grantPut(have, g *grant) {
 	s.file.noteEnd(g.name(), g.pb.GetUntil())
 	if have != nil {
@@ -49,7 +49,7 @@ func (s *State) grantPut(have, g *grant) {
 		s.keepOffsetsAfter(have)
 	}
 	if !sameUse(have.pb, g.pb) {
-		s.forgetGrant(have) // only the name is the same
+		s.forgetGrant(have) // g is a different grant that only reuses the name
 		return
 	}
 	s.changeRecord(g, func(r *controlpb.GrantRecord) {
@@ -59,7 +59,7 @@ func (s *State) grantPut(have, g *grant) {
 	})
 }
 
-// putGrantBy puts the grant of an operator or an owner.
+// putGrantBy stores a grant that an operator or a share's owner has given.
 func (s *State) putGrantBy(c *controlpb.ChangeWallsCommand, in *controlpb.Grant) base.Status {
 	if s.rules() >= base.ConsentRules && len(c.GetOwn()) > 0 && !hasName(c.GetMember(), in.GetGroup()) {
 		return s.putOwnersGrant(in, c.GetIdentity())
@@ -72,7 +72,7 @@ func (s *State) putGrantBy(c *controlpb.ChangeWallsCommand, in *controlpb.Grant)
 	return why
 }
 
-// noteApprovalOf notes that whoever puts a grant approves it, unless it is the same as the one before or only ends earlier. have may be nil.
+// noteApprovalOf records the author of a grant as its approver, unless the grant equals have or only ends earlier. have may be nil.
 func (s *State) noteApprovalOf(have *grant, in *controlpb.Grant, by string) {
 	if have == nil || !sameButEnd(have.pb, in) || endOf(in) > endOf(have.pb) {
 		s.noteApproval(in.GetName(), by, "", "")
@@ -83,7 +83,7 @@ func sameButEnd(a, b *controlpb.Grant) bool {
 	return sameScope(a, b) && a.GetCreate() == b.GetCreate() && a.GetConsumerGroup() == b.GetConsumerGroup()
 }
 
-// noteApproval records who has approved a grant, and by what. Without a contact, the grant keeps the one it has.
+// noteApproval records who has approved a grant, and its origin, such as "request 41". An empty contact keeps the grant's old contact.
 func (s *State) noteApproval(name, by, origin, contact string) {
 	if g, ok := s.config.grants.Get(name); ok {
 		s.changeRecord(g, func(r *controlpb.GrantRecord) {
@@ -92,9 +92,9 @@ func (s *State) noteApproval(name, by, origin, contact string) {
 	}
 }
 
-// dropGrant removes a grant and what the state knows about it.
+// dropGrant removes a grant, and the data that the state keeps about that grant.
 func (s *State) dropGrant(g *grant) {
-	if g.lives(s.clock.Now()) { // deleting one that has ended takes nothing away
+	if g.lives(s.clock.Now()) { // deleting a grant that has already ended takes no access away
 		s.file.noteEnd(g.name(), deleted)
 	}
 	s.grantEnded(g)
@@ -102,7 +102,8 @@ func (s *State) dropGrant(g *grant) {
 	s.forgetGrant(g)
 }
 
-// forgetGrant removes the record of a grant that is gone, and the proofs that no other grant needs.
+// forgetGrant deletes a removed grant's GrantRecord. If the group has no other grant in the share, it also deletes the
+// group's reports of isthmus doctor for that share.
 func (s *State) forgetGrant(g *grant) {
 	s.sharing.records.Delete(g.name())
 	if of := s.config.grantsOf[g.pb.GetGroup()]; of == nil || of.shares[g.pb.GetShare()] == nil {
@@ -113,13 +114,13 @@ func (s *State) forgetGrant(g *grant) {
 	}
 }
 
-// Use is a role in which agents of a group have used a topic.
+// Use says that agents of a group have used a topic in a role.
 type Use struct {
 	Group, Role string
 	Topic       topic.ID
 }
 
-// grantsUsedBy yields every grant that allows a use. If grants overlap, none of them looks unused.
+// grantsUsedBy yields all grants that let a group use a topic in a role. If grants overlap, all count as used, so that none looks unused.
 func (s *Reader) grantsUsedBy(group, role, share, name string) iter.Seq[*grant] {
 	return func(yield func(*grant) bool) {
 		of := s.config.grantsOf[group]
@@ -136,7 +137,7 @@ func (s *Reader) grantsUsedBy(group, role, share, name string) iter.Seq[*grant] 
 	}
 }
 
-// noteUse keeps the time of an event about records with the grants that allowed it. Such events have a role as their kind.
+// noteUse updates the last use of the grants that allowed the reads or writes in an audit event. Such an event's kind is a role.
 func (s *State) noteUse(e *controlpb.AuditEvent) {
 	aboutRecords := e.GetKind() == RoleProduce || e.GetKind() == RoleFetch || e.GetKind() == AccessTable
 	if s.rules() < base.SharingRules || e.GetTopic() == "" || !aboutRecords {
@@ -155,8 +156,8 @@ func (s *Reader) lastUse(grant string) int64 {
 	return r.GetLastUsed()
 }
 
-// GrantsInUse returns the names of the grants that allow uses which the leader has counted but not yet written to the audit. It
-// calls visited as paced.Read describes.
+// GrantsInUse returns the names of the grants that allow the given uses. The leader has counted these uses, but has not yet written them to
+// the audit. GrantsInUse calls visited as paced.Read describes.
 func (s *Reader) GrantsInUse(uses []Use, visited func(entries int)) map[string]bool {
 	names := map[string]bool{}
 	for _, u := range uses {
@@ -170,12 +171,12 @@ func (s *Reader) GrantsInUse(uses []Use, visited func(entries int)) map[string]b
 	return names
 }
 
-// AuditProof is the kind of the audit event for what doctor has reported. It is no change: agents decide how many there are.
+// AuditProof is the kind of audit event for a report of isthmus doctor. It is not AuditChange, because agents can send any number of them.
 const AuditProof = "proof"
 
 func proofKey(group, share, role string) string { return base.UseKey(group, share) + "/" + role }
 
-// proofOf returns what doctor has last reported, or nil.
+// proofOf returns the last report of isthmus doctor about a group's role in a share, or nil.
 func (s *Reader) proofOf(group, share, role string) *controlpb.Proof {
 	p, _ := s.sharing.proofs.Get(proofKey(group, share, role))
 	return p

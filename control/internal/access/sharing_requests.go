@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// States of a request.
+// States of a request for access.
 const (
 	RequestAsked     = "asked"
 	RequestApproved  = "approved"
@@ -22,10 +22,10 @@ const (
 	RequestWithdrawn = "withdrawn"
 )
 
-// Budgets of each group for requests.
+// Limits on the requests for access that one group can have.
 const (
 	maxWaitingRequests = 20
-	maxRequestsADay    = 50 // bounds what a group adds to the audit's changes
+	maxRequestsADay    = 50 // limits how many events of the kind AuditChange a group can cause
 	maxKeptRequests    = 200
 )
 
@@ -33,8 +33,8 @@ func noRequest(number uint64) base.Status {
 	return base.Refuse(kafka.ResourceNotFound, "there is no request %d that you may see: isthmus request list shows them", number)
 }
 
-// askForAccess stores a request and returns its number. A request never changes while it waits, so an owner approves what they have
-// read. One that asks for the same access on other terms replaces it under a new number.
+// askForAccess stores a request and returns its number. A waiting request never changes, so an owner approves exactly what they have read.
+// A request for the same access on other terms replaces the waiting request, and gets a new number.
 func (s *State) askForAccess(in *controlpb.Ask, by string) (uint64, base.Status) {
 	a, why := s.checkAsk(in)
 	if why.Code != 0 {
@@ -71,7 +71,7 @@ func (s *State) askForAccess(in *controlpb.Ask, by string) (uint64, base.Status)
 	return number, base.Status{}
 }
 
-// checkAsk returns a request as it is stored. Asking for what a grant gives or gave is asking to renew that grant.
+// checkAsk validates a request, and returns the form to store. A request for the access of an existing or ended grant becomes a renewal.
 func (s *State) checkAsk(in *controlpb.Ask) (*controlpb.Ask, base.Status) {
 	a := proto.CloneOf(in)
 	a.Reason, a.Contact = strings.TrimSpace(a.GetReason()), strings.TrimSpace(a.GetContact())
@@ -146,10 +146,11 @@ func sameScope(a, b *controlpb.Grant) bool {
 		a.GetPrefix() == b.GetPrefix()
 }
 
-// grantLike returns the grant with the same scope that lasts longest, or nil. It may have ended.
+// grantLike returns the longest-lasting grant with the group, share, access and topics of want, or nil. That grant may have ended.
 func (s *Reader) grantLike(want *controlpb.Grant) (found *grant) {
 	of := s.config.grantsOf[want.GetGroup()]
-	if of == nil || of.shares[want.GetShare()] == nil || want.GetAccess() == AccessOffsets { // those differ by their consumer group
+	// Grants for offsets also differ by consumer group.
+	if of == nil || of.shares[want.GetShare()] == nil || want.GetAccess() == AccessOffsets {
 		return nil
 	}
 	of.all.Scan(func(_ string, g *grant) bool {
@@ -161,7 +162,7 @@ func (s *Reader) grantLike(want *controlpb.Grant) (found *grant) {
 	return found
 }
 
-// endOf returns when a grant ends, or never.
+// endOf returns when a grant ends, or base.Never if it has no end.
 func endOf(g *controlpb.Grant) int64 { return cmp.Or(g.GetUntil(), base.Never) }
 
 func (t *sharingTable) addRequest(r *controlpb.GrantRequest) {
@@ -170,7 +171,7 @@ func (t *sharingTable) addRequest(r *controlpb.GrantRequest) {
 	t.requestsOf[group] = append(t.requestsOf[group], r.GetNumber())
 }
 
-// trimRequests forgets the oldest decided request of a group that has too many.
+// trimRequests deletes a group's oldest decided request if the group has more than maxKeptRequests requests.
 func (t *sharingTable) trimRequests(group string) {
 	if len(t.requestsOf[group]) <= maxKeptRequests {
 		return
@@ -217,7 +218,7 @@ func decidedAlready(r *controlpb.GrantRequest) base.Status {
 	return base.Refuse(kafka.PolicyViolation, "%s", withReason(fmt.Sprintf("request %d was %s at %s", r.GetNumber(), r.GetState(), base.FormatTime(r.GetDecidedAt())), r.GetAnswer()))
 }
 
-// setDecision replaces a request by a copy with a decision.
+// setDecision stores a copy of a request with the decision added, and records the decision in the audit.
 func (s *State) setDecision(r *controlpb.GrantRequest, state, answer, by string) {
 	r = proto.CloneOf(r)
 	r.State, r.Answer, r.DecidedBy, r.DecidedAt = state, answer, by, s.clock.StateTime
@@ -229,7 +230,7 @@ func (s *State) setDecision(r *controlpb.GrantRequest, state, answer, by string)
 	s.recordSharing(&controlpb.AuditEvent{Identity: by, Group: r.GetAsk().GetGroup(), Share: r.GetAsk().GetShare(), Grant: r.GetGrant(), Detail: withReason(text, answer)})
 }
 
-// approveRequest gives the grant and the topic of a request: both or neither.
+// approveRequest creates the requested grant, and the requested topic if that is missing. If either fails, it creates neither.
 func (s *State) approveRequest(c *controlpb.Approve, topicID []byte, by string) base.Status {
 	r, ok := s.sharing.requests.Get(c.GetNumber())
 	a := r.GetAsk()
@@ -297,7 +298,7 @@ func (s *State) grantRequest(r *controlpb.GrantRequest, until int64, topicID []b
 	return g, base.Status{}
 }
 
-// giveAskedRole lets the agents of an invited group use the access of a request. Otherwise an admin would have to change their binding.
+// giveAskedRole adds the role that a request needs to the binding of an invited group's agents. Otherwise an admin would have to add it.
 func (s *State) giveAskedRole(a *controlpb.Ask, by string) {
 	owner, _ := s.invitations.groups.Get(a.GetGroup())
 	before, ok := s.config.bindings.Get(owner.agents)
@@ -310,8 +311,8 @@ func (s *State) giveAskedRole(a *controlpb.Ask, by string) {
 	}
 }
 
-// grantFor returns the grant that the approval of a request would put at a time. A new one has no name yet.
-// An approval never shortens a grant.
+// grantFor returns the grant that approving a request at time now would store. A new grant has no name yet. An approval never shortens an
+// existing grant.
 func (s *Reader) grantFor(r *controlpb.GrantRequest, until, now int64) *controlpb.Grant {
 	a := r.GetAsk()
 	g := askedGrant(a)
@@ -343,14 +344,14 @@ func (s *State) freeGrantName(g *controlpb.Grant, request uint64) string {
 	}
 }
 
-// createsTopic reports whether the approval of a request has to create its topic.
+// createsTopic reports whether approving a request has to create the requested topic.
 func (s *Reader) createsTopic(a *controlpb.Ask) bool {
 	t := s.rest.Topic(a.GetTopic())
 	existsInShare := t != nil && t.Share == a.GetShare()
 	return namesTopicToWrite(a) && a.GetRenews() == "" && !existsInShare
 }
 
-// createAskedTopic creates the topic to which a group has asked to write. It counts against the group's budgets.
+// createAskedTopic creates the topic to which a group has asked to write. The topic counts against the group's budgets.
 func (s *State) createAskedTopic(a *controlpb.Ask, id []byte, by string) base.Status {
 	if !s.createsTopic(a) {
 		return base.Status{}

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// Stages of an approved request, after RequestApproved.
+// Stages that a request for access goes through after its approval.
 const (
 	StageBucketReady = "bucket ready"
 	StageReading     = "reading"
@@ -17,7 +17,7 @@ const (
 	StageEnded       = "ended"
 )
 
-// MissingRole is what an approved request lacks until somebody has created, checked or used its role at the bucket.
+// MissingRole is the hint that an approved request shows until somebody has created, checked or used the group's role at the bucket.
 const MissingRole = "the role at the bucket is not confirmed: the owner creates it with isthmus share role, and the group checks it with isthmus doctor --report"
 
 // ListRequests lists the requests that the viewer may see, newest first. It calls visited as paced.Read describes.
@@ -50,7 +50,7 @@ func (s *Reader) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visit
 		if !r.GetShareDeleted() && (asksToRead(a) || s.seesListing(v, a.GetShare())) {
 			p.ShareTopics = sizes[a.GetShare()]
 		}
-		past := r.GetGroupDeleted() || r.GetShareDeleted() // its names may mean others now
+		past := r.GetGroupDeleted() || r.GetShareDeleted() // the request's names may now mean another group or share
 		switch {
 		case past && r.GetState() == RequestApproved:
 			p.Stage, p.Ends = StageEnded, r.GetUntil()
@@ -72,7 +72,7 @@ func (s *Reader) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visit
 	return answer
 }
 
-// bindingsByGroup returns the bindings of agents.
+// bindingsByGroup returns the bindings for agents, by group. It leaves out the bindings for people.
 func (s *Reader) bindingsByGroup(visited func(int)) map[string][]*Binding {
 	of := map[string][]*Binding{}
 	for _, b := range base.Each(&s.config.bindings, "") {
@@ -84,7 +84,7 @@ func (s *Reader) bindingsByGroup(visited func(int)) map[string][]*Binding {
 	return of
 }
 
-// usersOf returns those bindings of a grant's group whose agents can use the grant.
+// usersOf returns the bindings whose agents can use a grant. It chooses among the given bindings of the grant's group.
 func (s *Reader) usersOf(g *controlpb.Grant, bindings []*Binding) (users []*Binding) {
 	roles := usingGrants(g.GetAccess())
 	if g.GetAccess() == AccessOffsets {
@@ -101,7 +101,7 @@ func (s *Reader) usersOf(g *controlpb.Grant, bindings []*Binding) (users []*Bind
 	return users
 }
 
-// stageOf says how far an approved request has come, and what it needs next.
+// stageOf returns the stage that an approved request has reached, and a hint at what is still missing.
 func (s *Reader) stageOf(v *Viewer, r *controlpb.GrantRequest, bindings []*Binding) (stage, missing string) {
 	a := r.GetAsk()
 	g, ok := s.config.grants.Get(r.GetGrant())
@@ -124,14 +124,14 @@ func (s *Reader) stageOf(v *Viewer, r *controlpb.GrantRequest, bindings []*Bindi
 	case used >= r.GetDecidedAt():
 		return StageReading, ""
 	case a.GetAccess() == AccessTable && !r.GetBucketReady() && !checkedSinceApproval:
-		// The role has the topics and the end of each grant, so earlier checks and uses say nothing about this one.
+		// A table role's policy lists each grant's topics and end. So checks and uses from before the approval don't show that this grant works.
 	case used != 0 || proof != nil || r.GetBucketReady():
 		return StageBucketReady, ""
 	}
 	return RequestApproved, MissingRole
 }
 
-// addRequestDetails adds what an owner needs to decide.
+// addRequestDetails adds the facts that an owner needs to decide on a request: the bucket, the group's bindings, and other writers.
 func (s *Reader) addRequestDetails(p *controlpb.RequestProgress, bindings []*Binding) {
 	a := p.GetRequest().GetAsk()
 	if sh, ok := s.config.shares.Get(a.GetShare()); ok {

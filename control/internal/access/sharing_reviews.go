@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// What an owner can decide about a grant in a review.
+// The decisions that a share's owner can make about a grant in a review.
 const (
 	ReviewKeep    = "keep"
 	ReviewShorten = "shorten"
@@ -19,14 +19,14 @@ const (
 )
 
 const (
-	// MaxDecisions is the most decisions in one change.
+	// MaxDecisions is the maximum number of review decisions in one command.
 	MaxDecisions = 1000
-	// A share keeps its last maxKeptReviews reviews, and fewer if they have more than maxKeptLines lines together. The last always stays.
+	// A share keeps its last maxKeptReviews reviews, or fewer if they exceed maxKeptLines lines in total. The newest review always stays.
 	maxKeptReviews = 8
 	maxKeptLines   = 20_000
 )
 
-// decideReview applies all decisions or none. If it finishes the review, it returns its number.
+// decideReview applies all of a command's review decisions, or none. If the command finishes the review, it returns the review's number.
 func (s *State) decideReview(c *controlpb.Decide, by string) (uint64, base.Status) {
 	if why := s.checkDecisions(c); why.Code != 0 {
 		return 0, why
@@ -96,7 +96,7 @@ func checkDecision(d *controlpb.ReviewDecision, g *grant, now int64) base.Status
 	return checkTexts(limitedText{"note", d.GetNote(), maxLongText})
 }
 
-// applyDecision applies a checked decision. A grant that it ends stays as an expired one, so its group can ask to renew it.
+// applyDecision applies a checked review decision. A grant that the decision ends is kept as expired, so its group can ask to renew it.
 func (s *State) applyDecision(in *controlpb.ReviewDecision, by string) {
 	g, _ := s.config.grants.Get(in.GetGrant())
 	d := &controlpb.ReviewDecision{
@@ -105,7 +105,7 @@ func (s *State) applyDecision(in *controlpb.ReviewDecision, by string) {
 	if d.GetAction() != ReviewKeep {
 		have := g
 		g = have.with(proto.CloneOf(have.pb))
-		s.config.dropOffer(g.name()) // its acceptance would undo the decision
+		s.config.dropOffer(g.name()) // accepting an offer with this name would undo the decision
 		if g.pb.Until = d.GetUntil(); d.GetAction() == ReviewEnd {
 			g.pb.Until = max(s.clock.Now(), 1) // 0 would mean no end
 		}
@@ -121,11 +121,11 @@ func (s *State) applyDecision(in *controlpb.ReviewDecision, by string) {
 	s.changeRecord(g, func(r *controlpb.GrantRecord) { r.Decision = d })
 	s.recordSharing(&controlpb.AuditEvent{
 		Identity: by, Group: g.pb.GetGroup(), Share: g.pb.GetShare(), Grant: g.name(),
-		Detail: fmt.Sprintf("review: %s grant %s", d.GetAction(), DescribeGrant(g.pb)), // without the note: the group sees this event
+		Detail: fmt.Sprintf("review: %s grant %s", d.GetAction(), DescribeGrant(g.pb)), // omits the note, because the group sees this event
 	})
 }
 
-// finishReview stores the review of a share as it is now, and starts the next one.
+// finishReview stores a share's review in its current state, and schedules the next review.
 func (s *State) finishReview(share, by string) uint64 {
 	t := &s.sharing
 	review := s.newReviewer(&Viewer{}, func(name string) bool { return name == share }, func(int) {}).review(share)

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// reviewPageLines is the number of lines after which an answer takes no further review.
+	// reviewPageLines ends a page of reviews: once the page has this many lines, no further review is added.
 	reviewPageLines = 5000
-	// maxLineIdentities is the most identities in a line, and the most readers of a mirror. Each join token makes an identity.
+	// maxLineIdentities limits a review's identities per grant, and its readers per mirror. Each join token adds an identity.
 	maxLineIdentities = 20
 )
 
@@ -49,12 +49,12 @@ func (s *Reader) Reviews(v *Viewer, q *controlpb.ReviewsRequest, visited func(en
 	return answer
 }
 
-// finishedReviews lists reviews without their lines and changes, newest first.
+// finishedReviews lists summaries of finished reviews, newest first. A summary has no details about grants.
 func (s *Reader) finishedReviews(after string, wanted func(*controlpb.Review) bool, visited func(int)) *controlpb.ReviewsResponse {
 	answer := &controlpb.ReviewsResponse{}
 	before, err := strconv.ParseUint(after, 10, 64)
 	for number, r := range base.Each(&s.sharing.reviews, 0) {
-		inRange := err != nil || number < before // the first page has no number
+		inRange := err != nil || number < before // err is set for the first page, where after is empty
 		if visited(1); wanted(r) && inRange {
 			answer.Reviews = append(answer.Reviews, &controlpb.Review{
 				Number: number, Share: r.GetShare(), Listing: r.GetListing(), Bucket: r.GetBucket(), Topics: r.GetTopics(),
@@ -69,7 +69,7 @@ func (s *Reader) finishedReviews(after string, wanted func(*controlpb.Review) bo
 	return answer
 }
 
-// reviewer writes reviews. It scans the state once for all shares.
+// reviewer builds the reviews of shares. It scans the state once, however many shares it reviews.
 type reviewer struct {
 	s        *Reader
 	v        *Viewer
@@ -92,7 +92,7 @@ func (s *Reader) newReviewer(v *Viewer, wanted func(share string) bool, visited 
 	return x
 }
 
-// review returns the review in progress of a share.
+// review returns a share's current, unfinished review.
 func (x *reviewer) review(share string) *controlpb.Review {
 	s := x.s
 	sh, _ := s.config.shares.Get(share)
@@ -152,7 +152,7 @@ func (x *reviewer) line(g *grant, sh *controlpb.Share, now int64) *controlpb.Rev
 	return line
 }
 
-// reviewChanges compares the lines of two reviews. Its texts are part of the replicated state and must not change.
+// reviewChanges lists how grants have changed between two reviews. Its texts are part of the replicated state and must not change.
 func reviewChanges(before, now []*controlpb.ReviewLine) (changes []*controlpb.ReviewChange) {
 	add := func(g *controlpb.Grant, kind, detail string) {
 		changes = append(changes, &controlpb.ReviewChange{Grant: g.GetName(), Group: g.GetGroup(), Kind: kind, Detail: detail})

@@ -9,38 +9,39 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Viewer is the caller of a read of the catalogue, requests, reminders or reviews.
+// Viewer is a caller that reads the catalogue, requests, reminders or reviews.
 type Viewer struct {
 	Rights
 	Caller Caller
-	Agents string // the caller is an agent of this group; empty: a person
-	// Now is the leader's time. The state's own stands still while nothing happens.
+	Agents string // the caller's group if the caller is an agent; empty for a person
+	// Now is the leader's time. State time can be older, because it only advances with commands.
 	Now int64
 	// InUse names the grants whose latest use has not reached the state yet. See GrantsInUse.
 	InUse map[string]bool
 }
 
-// sees reports whether the viewer sees what concerns one group and one share.
+// sees reports whether the viewer may see the grants and requests that concern both the given group and share.
 func (v *Viewer) sees(group, share string) bool {
 	agentOfGroup := v.Agents != "" && v.Agents == group
 	return v.SeesUse(group, share) || agentOfGroup
 }
 
-// seesRequest reports whether the viewer sees a request. Those of a deleted group or share are not for a later one with its name.
+// seesRequest reports whether the viewer may see a request. Reusing a deleted group's or share's name doesn't reveal its old requests.
 func (v *Viewer) seesRequest(r *controlpb.GrantRequest) bool {
 	seesGroup := !r.GetGroupDeleted() && v.SeesGroup(r.GetAsk().GetGroup())
 	seesShare := !r.GetShareDeleted() && v.SeesShare(r.GetAsk().GetShare())
 	return v.SeesAll() || seesGroup || seesShare
 }
 
-// seesReview is seesRequest for a finished review.
+// seesReview reports whether the viewer may see a finished review. Reusing a deleted share's name doesn't reveal its old reviews.
 func (v *Viewer) seesReview(r *controlpb.Review) bool {
 	seesShare := !r.GetShareDeleted() && v.SeesShare(r.GetShare())
 	return v.SeesAll() || seesShare
 }
 
-// AllowSharing decides whether a caller may make a change. Code ClusterAuthorizationFailed means that it lacks the right in Reason.
-// What the caller may not see gets the same answer as what doesn't exist. A change of a topic's listing gets the topic's share.
+// AllowSharing decides whether a caller may make a change of sharing. With the code ClusterAuthorizationFailed, Reason names the right that
+// the caller lacks. A hidden object gets the same refusal as a missing object. If the change is to a topic's listing, AllowSharing writes
+// the topic's share into the change.
 func (s *Reader) AllowSharing(v *Viewer, c *controlpb.ChangeSharingRequest) Decision {
 	if s.rules() < base.SharingRules {
 		return denyWith(sharingNeedsUpgrade())
@@ -93,7 +94,7 @@ func (s *Reader) allowListing(v *Viewer, c *controlpb.SetListing) Decision {
 	if t == nil || !s.seesTopic(v, t) {
 		return denyWith(noTopicToSee(c.GetTopic()))
 	}
-	c.Share = t.Share // the name may mean a topic of another share by the time the change is applied
+	c.Share = t.Share // pins the share, because another share may have a topic with this name when the change is applied
 	return needsOwner(v, t.Share)
 }
 
@@ -132,7 +133,7 @@ func noGrantToRenew(name string) base.Status {
 	return base.Refuse(kafka.ResourceNotFound, "there is no grant %.80q that you may see, or it waits to be accepted: isthmus grant list shows them, and isthmus request create asks for a new one", name)
 }
 
-// allowOnRequest allows a decision on a request: by the group that made it, or else by the share's owner.
+// allowOnRequest decides whether the viewer may close a request: as a member of its group if byGroup is set, or else as the share's owner.
 func (s *Reader) allowOnRequest(v *Viewer, number uint64, byGroup bool) Decision {
 	r, ok := s.sharing.requests.Get(number)
 	a := r.GetAsk()
@@ -145,13 +146,14 @@ func (s *Reader) allowOnRequest(v *Viewer, number uint64, byGroup bool) Decision
 	return needsOwner(v, a.GetShare())
 }
 
-// allowApproval holds an owner to the same limits as for grants and topics that they create directly.
+// allowApproval decides whether the viewer may approve a request. An owner's usual limits on grants and topics apply.
 func (s *Reader) allowApproval(v *Viewer, c *controlpb.Approve) Decision {
 	d := s.allowOnRequest(v, c.GetNumber(), false)
 	r, _ := s.sharing.requests.Get(c.GetNumber())
 	if d.Allowed && r.GetState() == RequestAsked && c.GetMirror() != "" {
 		var why base.Status
-		if r, why = s.forMirror(r, c); why.Code != 0 { // also keeps it from nodes that would ignore the mirror
+		// This check also keeps the approval out of the log while older nodes would ignore its mirror.
+		if r, why = s.forMirror(r, c); why.Code != 0 {
 			return denyWith(why)
 		}
 		d = needsOwner(v, c.GetMirrorShare())

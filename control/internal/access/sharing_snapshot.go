@@ -7,7 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// sharingSnapshot stores messages as protobuf, as the log does. None of them has a map, so each has one encoding.
+// sharingSnapshot stores messages as protobuf, as the log does. No message has a map field, so each has only one encoding.
 type sharingSnapshot struct {
 	shareListings, topicListings *btree.Map[string, *controlpb.Listing]
 	requests                     *btree.Map[uint64, *controlpb.GrantRequest]

@@ -22,10 +22,10 @@ type ConfigSnapshot struct {
 	joinTokens  *btree.Map[string, *controlpb.JoinToken]
 	gossip      *btree.Map[string, *gossipKeys]
 	audit       *btree.Map[uint64, *controlpb.AuditEvent]
-	hidden      bool // write no secrets
+	hidden      bool // makes Write write zeros in place of the gossip keys
 }
 
-// SnapshotConfig copies the access config and the audit log. The other data is in Parts.
+// SnapshotConfig copies the access config and the audit log for a snapshot. State.Parts provides this package's other data.
 func (s *State) SnapshotConfig() ConfigSnapshot {
 	return ConfigSnapshot{
 		version: s.config.version, enforcement: s.config.enforcement, nextEvent: s.audit.last, groups: s.config.groups.Copy(), grants: s.config.grants.Copy(), bindings: s.config.bindings.Copy(),
@@ -60,10 +60,10 @@ func readShare(d *base.Decoder) *controlpb.Share {
 	return sh
 }
 
-// Archived returns the number up to which the audit is archived. A snapshot has it among its first values, so Write leaves it out.
+// Archived returns the number of the last archived audit event. Package control writes it at the start of a snapshot, so Write omits it.
 func (sn *ConfigSnapshot) Archived() uint64 { return sn.archived }
 
-// ReadArchived reads the number that Archived returned.
+// ReadArchived reads the number of the last archived audit event from a snapshot.
 func (s *State) ReadArchived(d *base.Decoder) { s.audit.archived = d.Uint() }
 
 func (sn *ConfigSnapshot) writeShares(e *base.Encoder) {
@@ -98,7 +98,7 @@ func (s *State) readShares(d *base.Decoder) {
 	}
 }
 
-// Write writes the copy.
+// Write encodes the copied access config and audit log.
 func (sn *ConfigSnapshot) Write(e *base.Encoder) {
 	sn.writeShares(e)
 	e.Uint(sn.version)
@@ -247,7 +247,8 @@ func readAgentGroup(d *base.Decoder) *controlpb.AgentGroup {
 	return g
 }
 
-// ReadConfig reads what ConfigSnapshot.Write wrote, after the rules and the names have been read. Snapshots of version 1 have only shares.
+// ReadConfig reads the output of ConfigSnapshot.Write. The version of the log's rules and the table of names must have been read before.
+// Snapshots of version 1 have only shares.
 func (s *State) ReadConfig(d *base.Decoder) {
 	s.audit.queues.rules = s.rules()
 	s.readShares(d)

@@ -17,7 +17,7 @@ func (sn *ConfigSnapshot) Secrets() (secrets []byte) {
 	return secrets
 }
 
-// SetSecrets completes a state that was just read from a snapshot without secrets. secrets are those of the same snapshot.
+// SetSecrets restores the gossip keys after a snapshot without secrets was read. secrets must come from Secrets of the same snapshot.
 func (s *State) SetSecrets(secrets []byte) error {
 	size := 0
 	s.config.gossip.Scan(func(_ string, k *gossipKeys) bool {

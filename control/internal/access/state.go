@@ -9,8 +9,8 @@ import (
 
 // Reader holds the data of access control, and answers questions about it. It changes nothing.
 //
-// control.State embeds it, so each exported method is part of the public API of package control. What only package control needs is a
-// method of State.
+// control.State embeds Reader, so each exported method is part of the public API of package control. A method that only package control
+// needs belongs on State.
 type Reader struct {
 	config      accessConfig    // config.go
 	audit       auditLog        // audit.go
@@ -22,7 +22,7 @@ type Reader struct {
 	labels      labelTable      // labels.go
 	file        accessFile      // access_file.go
 
-	// Shared with the rest of the state.
+	// The following fields are shared with the rest of the control plane's state.
 	limits        *base.Limits
 	rulesInEffect *uint32
 	clock         *base.Clock
@@ -39,7 +39,7 @@ type State struct {
 	effects Effects
 }
 
-// Host is the rest of the state. A State keeps these pointers for its whole life.
+// Host connects this package to the rest of the control plane's state. A State keeps these pointers for its whole life.
 type Host struct {
 	Limits   *base.Limits
 	Rules    *uint32
@@ -64,10 +64,10 @@ func New(h Host) *State {
 	}}
 }
 
-// Parts are the parts of the state that this package holds. Package control puts them in order.
+// Parts are this package's tables that have their own section in a snapshot. Package control decides the order of the sections.
 type Parts struct{ Users, ACLs, Sharing, Invitations, TableLogins, Labels, File base.Part }
 
-// Parts returns the parts of this state.
+// Parts returns the tables of this state that have their own section in a snapshot.
 func (s *State) Parts() Parts {
 	return Parts{&s.users, &s.acls, &s.sharing, &s.invitations, &s.tableLogins, &s.labels, &s.file}
 }
@@ -86,13 +86,13 @@ func (s *State) ScheduleAll() {
 	})
 }
 
-// RulesRaised migrates the state from earlier rules to those in effect.
+// RulesRaised migrates the state after the version of the log's rules has risen from before to the current version.
 func (s *State) RulesRaised(before uint32) {
 	if before < base.BudgetRules && s.rules() >= base.BudgetRules {
-		if s.config.shares.Len() == 0 { // the first leader creates the default share
+		if s.config.shares.Len() == 0 { // a new cluster: its first leader has yet to create the default share
 			s.config.enforcement = withFirstGrant
 		}
-		s.accessChanged() // the default budgets may take effect
+		s.accessChanged() // the new rules may turn the default budgets on
 	}
 	if before < s.rules() && s.rules() >= base.ArchiveRules {
 		s.audit.separate(s.rules())
@@ -102,8 +102,8 @@ func (s *State) RulesRaised(before uint32) {
 	}
 }
 
-// BeginIncarnation skips the numbers that a lost incarnation may have used: audit events up to lastEvent, and lostChanges versions and
-// epochs. All groups get new gossip keys from newKey.
+// BeginIncarnation skips, after a restore, the numbers that the lost commands may have used. Audit events continue after lastEvent. The
+// access version and the epochs of gossip keys rise by lostChanges. All groups get new gossip keys from newKey.
 func (s *State) BeginIncarnation(lastEvent, lostChanges uint64, newKey func() []byte) {
 	s.audit.last = max(s.audit.last, lastEvent)
 	s.config.version += lostChanges

@@ -14,12 +14,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/table"
 )
 
-// tableLogins holds the logins with which query engines use the catalog. A login gives nothing by itself: the grants of its group do.
+// tableLogins holds the logins with which query engines use the catalog. A login has only the access that its group's grants give.
 type tableLogins struct {
 	byID btree.Map[string, *controlpb.TableLogin] // the values are immutable
 }
 
-// Limits of table logins. They are part of the log's rules.
+// Limits of table logins. Changing a limit needs a new version of the log's rules.
 const (
 	maxTableLogins        = 10_000
 	maxTableLoginsOfGroup = 50
@@ -52,7 +52,7 @@ func (s *Reader) TableLogin(id string) *controlpb.TableLogin {
 	return l
 }
 
-// TableLogins returns the logins of a group or, without a name, of all. Callers must not change them.
+// TableLogins returns the table logins of a group, or of all groups if group is empty. Callers must not change them.
 func (s *Reader) TableLogins(group string) []*controlpb.TableLogin {
 	if group == "" {
 		return s.tableLogins.byID.Values()
@@ -100,10 +100,10 @@ func (s *State) ChangeTableLogin(c *controlpb.TableLoginCommand) base.Status {
 	return base.Status{}
 }
 
-// TableLoginIdentity is the prefix with which the audit names a login. It is stored, so it must not change.
+// TableLoginIdentity is the prefix of a table login's name in audit events. Events are stored, so it must not change.
 const TableLoginIdentity = "table login "
 
-// noteUse keeps the time of an event about a loaded table with the login that loaded it. Only rules 9 have such events.
+// noteUse updates a login's last use from an audit event that says it loaded a table. Such events exist from version 9 of the log's rules.
 func (tl *tableLogins) noteUse(e *controlpb.AuditEvent, stateTime int64) {
 	if e.GetKind() != AccessTable {
 		return

@@ -10,12 +10,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// AccessTable lets a group's query engines read the tables of topics from the bucket. It gives the group's agents nothing. It is also the
-// name of the role with which a share gives such a group its identity at the bucket.
+// AccessTable is the access that lets a group's query engines read the tables of topics from the bucket. It gives the group's agents
+// nothing. It is also the name of the share's bucket role that holds the cloud identity of those engines.
 const AccessTable = "table"
 
-// TableGrant returns the grant that lets a group read the table of a topic for longest, at a time of the clock, or nil. Tables need a
-// grant even in an open cluster. Callers must not change it.
+// TableGrant returns the longest-lasting grant that lets a group read a topic's table at time now, or nil. Tables need a grant even while
+// the cluster has no bindings. Callers must not change the grant.
 func (s *Reader) TableGrant(group, share, name string, now int64) (longest *controlpb.Grant) {
 	l := s.config.grantsOf[group].lists(share, AccessTable)
 	if l == nil {
@@ -31,7 +31,7 @@ func (s *Reader) TableGrant(group, share, name string, now int64) (longest *cont
 	return longest
 }
 
-// TableRole returns a share, and the role with which a group reads its tables. Either is nil if there is none. Callers must not change them.
+// TableRole returns a share, and the bucket role with which a group reads its tables. Each may be nil. Callers must not change them.
 func (s *Reader) TableRole(group, share string) (*controlpb.Share, *controlpb.ShareRole) {
 	sh, _ := s.config.shares.Get(share)
 	for _, r := range sh.PB.GetRoles() {
@@ -42,7 +42,7 @@ func (s *Reader) TableRole(group, share string) (*controlpb.Share, *controlpb.Sh
 	return sh.PB, nil
 }
 
-// lists returns the grants for an access in a share that have not expired, or nil.
+// lists returns the group's unexpired grants with the given access in a share, or nil.
 func (x *grantIndex) lists(share, access string) *grantLists {
 	if x == nil || x.shares[share] == nil {
 		return nil
@@ -50,7 +50,7 @@ func (x *grantIndex) lists(share, access string) *grantLists {
 	return x.shares[share].accesses[access]
 }
 
-// findAny is find for every access, including that to tables. It is for what people see.
+// findAny returns a valid grant for a topic with any access, including access to tables, or nil. It decides what people may see.
 func (x *grantIndex) findAny(share, name string, now int64) *grant {
 	if g := x.find(share, name, "", false, now); g != nil {
 		return g
@@ -58,12 +58,12 @@ func (x *grantIndex) findAny(share, name string, now int64) *grant {
 	return x.find(share, name, AccessTable, false, now)
 }
 
-// forAgents reports whether a group has a grant in a share that agents use, valid or ended.
+// forAgents reports whether the group has a grant in a share, valid or ended. Grants for tables don't count.
 func (x *grantIndex) forAgents(share string) bool {
 	return x != nil && x.shares[share] != nil && x.shares[share].n > x.shares[share].tables
 }
 
-// needsAgents reports whether a group has agreed to a grant that agents use, valid or ended.
+// needsAgents reports whether the group has agreed to any grant, valid or ended. Grants for tables need no agents and don't count.
 func (x *grantIndex) needsAgents() bool {
 	for _, g := range base.Each(&x.all, "") {
 		if !g.unasked && g.pb.GetAccess() != AccessTable {
@@ -85,7 +85,7 @@ func (x *grantIndex) forTables() bool {
 	return false
 }
 
-// namesTables reports whether a change has the access to tables, which rules before 9 refuse.
+// namesTables reports whether a change names the access or role "table". The log's rules before version 9 refuse such a change.
 func namesTables(c *controlpb.WallChange) bool {
 	for _, r := range c.GetPutShare().GetRoles() {
 		if r.GetRole() == AccessTable {
@@ -95,7 +95,7 @@ func namesTables(c *controlpb.WallChange) bool {
 	return c.GetPutGrant().GetAccess() == AccessTable || c.GetRevokeRole().GetRole() == AccessTable
 }
 
-// tableGrants returns the valid grants of a group for the tables of a share, by name.
+// tableGrants returns the valid grants of a group for the tables of a share, sorted by name.
 func (s *Reader) tableGrants(group, share string, now int64) (valid []*controlpb.Grant) {
 	if l := s.config.grantsOf[group].lists(share, AccessTable); l != nil {
 		for _, g := range base.Each(&l.all, "") {
@@ -112,7 +112,7 @@ func (s *Reader) SeesTable(r Rights, share, name string) bool {
 	return r.SeesShare(share) || s.grantedToMember(r, share, name, AccessTable)
 }
 
-// isAWSTableRole reports whether a role is one whose access workers can end.
+// isAWSTableRole reports whether a bucket role is a table role at AWS. Workers can end the access of such roles only.
 func isAWSTableRole(r *controlpb.ShareRole) bool {
 	return r.GetRole() == AccessTable && strings.HasPrefix(r.GetRoleArn(), "arn:")
 }
@@ -127,7 +127,7 @@ func (s *Reader) SharesWithTableRoles() (names []string) {
 	return names
 }
 
-// TableRoleWarnings names the table roles at Google and Azure whose groups have no valid grant for tables. No worker can close them.
+// TableRoleWarnings names the table roles at Google and Azure whose groups have no valid grant for tables. Workers can't revoke such roles.
 func (s *Reader) TableRoleWarnings() (warnings []string) {
 	const most = 5
 	for name, sh := range base.Each(&s.config.shares, "") {
@@ -144,8 +144,8 @@ func (s *Reader) TableRoleWarnings() (warnings []string) {
 	return warnings
 }
 
-// tableAccess describes whether a group may read the table of a topic. It is nil if no grant of the group has covered that, unless the
-// question is about this group and the topic has a table.
+// tableAccess describes whether a group may read a topic's table. It returns nil if the group has no grant, valid or ended, for the table.
+// The exception is a query that names this group (asked), if the topic has a table.
 func (s *Reader) tableAccess(group string, g *accessGroup, t topic.Topic, used map[use]int64, asked bool) *controlpb.GroupAccess {
 	a := s.config.groupAccess(group, AccessTable, g, t.Share, s.clock.Now())
 	switch {
@@ -156,7 +156,7 @@ func (s *Reader) tableAccess(group string, g *accessGroup, t topic.Topic, used m
 		return nil
 	}
 	a.Allowed = s.TableGrant(group, t.Share, t.Name, s.clock.Now()) != nil
-	id := &controlpb.AccessIdentity{Allowed: a.GetAllowed()} // engines have no binding
+	id := &controlpb.AccessIdentity{Allowed: a.GetAllowed()} // query engines have no binding
 	if !a.GetAllowed() {
 		id.Reason = fmt.Sprintf("group %q has no grant to read the table of topic %q (an operator can create it: isthmus grant create --group %[1]s --access table --share %[3]s --topic %[2]s)",
 			group, t.Name, t.Share)
@@ -170,7 +170,7 @@ func (s *Reader) tableAccess(group string, g *accessGroup, t topic.Topic, used m
 	return a
 }
 
-// TableRolesIn returns the table roles of a share at AWS, with their valid grants at a time of the clock.
+// TableRolesIn returns a share's table roles at AWS, each with its group's grants that are valid at time now.
 func (s *State) TableRolesIn(name string, sh Share, now int64) *controlpb.ShareTableRoles {
 	of := &controlpb.ShareTableRoles{Share: name}
 	for _, r := range sh.PB.GetRoles() {

@@ -11,12 +11,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Topic names are unique in the cluster. So a group that may create any name can take one that another group needs, and learns
-// from a refusal that a name is taken. Topic prefixes divide the names: a group with prefixes creates only names that start
-// with one of them, and no other group creates such a name. Names that differ only in . and _ collide, so prefixes are compared
-// without that difference. The prefix that an owner's invitation gives a group only limits that group.
+// Topic names are unique in the cluster. So a group that may create any name can take a name that another group needs, and learns from a
+// refusal that a name is taken. Topic prefixes divide the names: a group with prefixes creates only names that start with one of them, and
+// no other group creates such a name. Names that differ only in . and _ collide, so prefixes are compared without that difference. A prefix
+// from an owner's invitation limits the invited group, but doesn't keep other groups from using it.
 
-// checkTopicPrefixes checks the topic prefixes of a group. Those of different groups must not overlap.
+// checkTopicPrefixes checks the topic prefixes of a group. The prefixes of different groups must not overlap.
 func (ac *accessConfig) checkTopicPrefixes(about string, g *controlpb.AgentGroup) base.Status {
 	if n := len(g.GetTopicPrefixes()); n > maxPrefixes {
 		return base.Refuse(kafka.InvalidRequest, "%s: %d topic prefixes, at most %d", about, n, maxPrefixes)
@@ -35,7 +35,7 @@ func (ac *accessConfig) checkTopicPrefixes(about string, g *controlpb.AgentGroup
 	return base.Status{}
 }
 
-// reservedBy returns the prefixes that no other group may use, unified.
+// reservedBy returns the group's topic prefixes that no other group may use, in a form in which . and _ are equal.
 func (ac *accessConfig) reservedBy(g *controlpb.AgentGroup) []string {
 	if ac.originOf(g.GetName()).confined {
 		return nil
@@ -47,8 +47,8 @@ func (ac *accessConfig) reservedBy(g *controlpb.AgentGroup) []string {
 	return prefixes
 }
 
-// allowName decides whether a group may give a topic a name. The answer doesn't depend on which topics exist, and names no other
-// group.
+// allowName decides whether the topic prefixes let a group use a name for a topic. The answer doesn't depend on which topics exist, and
+// names no other group.
 func (ac *accessConfig) allowName(group, name string) Decision {
 	g, _ := ac.groups.Get(group)
 	if own := g.GetTopicPrefixes(); len(own) > 0 {
@@ -65,5 +65,5 @@ func (ac *accessConfig) allowName(group, name string) Decision {
 	return allow()
 }
 
-// AllowName decides whether a group may give a topic a name, whatever its grants are.
+// AllowName decides whether the topic prefixes let a group use a name for a topic. It doesn't check the group's grants.
 func (s *State) AllowName(group, name string) Decision { return s.config.allowName(group, name) }

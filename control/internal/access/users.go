@@ -9,29 +9,29 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// userTable holds who may log in as a Kafka client. Its messages never change: a change replaces them.
+// userTable holds the users, certificate rules and token issuers for logins of Kafka clients. Its messages are immutable.
 //
-// A name means something only within a group. Two groups may each have a user alice, so neither learns of the other's.
+// A user's name is unique only within a group. Two groups may each have a user alice, so neither group learns of the other's users.
 type userTable struct {
 	users    btree.Map[string, *controlpb.User] // by userKey
 	sources  btree.Map[string, *LoginSource]    // by kind and name
-	versions btree.Map[string, uint32]          // by group; see LoginVersion
+	versions btree.Map[string, uint32]          // a counter for each group; see LoginVersion
 
-	groups map[string]*groupLogins // derived
+	groups map[string]*groupLogins // each group's users and sources; derived from the fields above
 }
 
-// groupLogins holds what counts in one group.
+// groupLogins holds the users, certificate rules and token issuers that are valid in one group.
 type groupLogins struct {
 	users   map[string]*controlpb.User
-	sources []*LoginSource // sorted by key; replaced, never changed
+	sources []*LoginSource // sorted by key; a change replaces the slice and never modifies it
 }
 
 func newUserTable() userTable { return userTable{groups: map[string]*groupLogins{}} }
 
-// userKey is unique, because users with the same name have no group in common.
+// userKey returns a user's name and first group. The key is unique, because users with the same name have no group in common.
 func userKey(u *controlpb.User) string { return u.GetName() + "\x00" + u.GetGroups()[0] }
 
-// in returns a group's entries for reading.
+// in returns a group's users, certificate rules and issuers. The caller must not change them.
 func (t *userTable) in(group string) groupLogins {
 	if g := t.groups[group]; g != nil {
 		return *g
@@ -39,7 +39,7 @@ func (t *userTable) in(group string) groupLogins {
 	return groupLogins{}
 }
 
-// edit changes the entries of groups.
+// edit calls change on the logins of each given group, and drops a group that has no logins left.
 func (t *userTable) edit(groups []string, change func(*groupLogins)) {
 	for _, group := range groups {
 		g := t.groups[group]
@@ -63,7 +63,7 @@ func (t *userTable) dropUser(u *controlpb.User) {
 	t.edit(u.GetGroups(), func(g *groupLogins) { delete(g.users, u.GetName()) })
 }
 
-// recheck makes the agents of groups renew their tickets.
+// recheck raises the LoginVersion of the given groups, which makes their agents renew their tickets.
 func (t *userTable) recheck(groups []string) {
 	for _, group := range groups {
 		v, _ := t.versions.Get(group)
@@ -77,10 +77,10 @@ func (s *Reader) LoginVersion(group string) uint64 {
 	return uint64(s.limits.Meta.Incarnation)<<32 | uint64(v)
 }
 
-// UserIn returns the user with a password that has a name in a group, or nil. The caller must not change it.
+// UserIn returns a group's password user with the given name, or nil. The caller must not change the user.
 func (s *Reader) UserIn(group, name string) *controlpb.User { return s.users.in(group).users[name] }
 
-// UserNames returns the sorted names of a group's users with a password.
+// UserNames returns the sorted names of a group's users that log in with a password.
 func (s *Reader) UserNames(group string) []string {
 	return slices.Sorted(maps.Keys(s.users.in(group).users))
 }
@@ -92,7 +92,7 @@ func (s *Reader) UserCounts(group, name string) bool {
 	})
 }
 
-// DescribeUsers lists the users, rules and issuers that count in a group, or all. The caller must not change them.
+// DescribeUsers lists a group's users, certificate rules and issuers, or every group's if group is empty. The caller must not change them.
 func (s *Reader) DescribeUsers(group string) *controlpb.UsersResponse {
 	out := &controlpb.UsersResponse{Cluster: s.limits.Meta.Cluster}
 	sources := s.LoginSources(group)

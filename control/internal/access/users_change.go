@@ -16,18 +16,18 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 )
 
-// Limits of the table of users. They are part of the log's rules.
+// Limits of the table of users. Changing a limit needs a new version of the log's rules.
 const (
-	maxUsers        = 100_000 // agents may fill half of it, so that operators can always add users
+	maxUsers        = 100_000 // agents may add users only up to half of this limit, so that operators can always add more
 	maxGroupUsers   = 10_000
-	maxSources      = 2_000 // certificate rules and issuers
+	maxSources      = 2_000 // certificate rules and issuers in the cluster
 	maxGroupSources = 32
-	maxLoginGroups  = 64       // of one user, rule or issuer
-	maxSourceBytes  = 32 << 10 // of one rule or issuer
+	maxLoginGroups  = 64       // groups of one user, certificate rule or issuer
+	maxSourceBytes  = 32 << 10 // size of one certificate rule or issuer
 	maxCiphertext   = 256
 )
 
-// CheckUsersChange returns an error while a control node with an earlier version would stop at a change of users.
+// CheckUsersChange refuses changes of users until all control nodes are upgraded, because an older node would stop at such a command.
 func (s *Reader) CheckUsersChange() error {
 	if s.rules() < base.ClientLoginRules {
 		return errors.New("a user, certificate rule or issuer " + base.NeedsUpgrade)
@@ -35,9 +35,9 @@ func (s *Reader) CheckUsersChange() error {
 	return nil
 }
 
-// ChangeUsers executes one change of who may log in.
+// ChangeUsers executes one change of a user, a certificate rule or a token issuer.
 func (s *State) ChangeUsers(c *controlpb.UsersCommand) base.Status {
-	var groups []string // that it concerns, before or after
+	var groups []string // the groups of the user, rule or issuer, before or after the change
 	var detail string
 	why := base.Refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
 	switch change := c.GetChange().GetChange().(type) {
@@ -59,7 +59,7 @@ func (s *State) ChangeUsers(c *controlpb.UsersCommand) base.Status {
 	if why.Code != 0 {
 		return why
 	}
-	for _, group := range base.Sorted(groups) { // a group's members see only its own events
+	for _, group := range base.Sorted(groups) { // one event per group, because members see only their group's events
 		s.Record(&controlpb.AuditEvent{Kind: AuditChange, Identity: c.GetBy(), Group: group, Detail: detail})
 	}
 	return base.Status{}
@@ -101,13 +101,14 @@ func (s *State) changeUser(c *controlpb.UserChange, by string) (groups []string,
 	s.users.addUser(u)
 	groups = base.Sorted(slices.Concat(old.GetGroups(), u.GetGroups()))
 	s.users.recheck(slices.DeleteFunc(slices.Clone(groups), func(group string) bool {
-		return old == nil && len(s.LoginSources(group)) == 0 // otherwise a new user may take its name from a certificate
+		return old == nil && len(s.LoginSources(group)) == 0 // a new user ends no login, unless a certificate or token had its name
 	}))
 	return groups, fmt.Sprintf("%s user %s of groups %v%s", verb, u.GetName(), u.GetGroups(), changes), base.Status{}
 }
 
-// withoutOldPassword extends a change that replaces a credential: it removes the other one, which would keep the old password working.
-// A change that adds a mechanism removes nothing. So Kafka's tools, which set one mechanism at a time, can still set both.
+// withoutOldPassword extends a change that replaces the credential of one SCRAM mechanism, so that it also removes the other mechanism's
+// credential. That credential would keep the old password working. A change that adds a mechanism removes nothing. So Kafka's tools, which
+// set one mechanism at a time, can still set both.
 func withoutOldPassword(c *controlpb.UserChange, old *controlpb.User) *controlpb.UserChange {
 	var others []int32
 	for _, x := range old.GetCredentials() {
@@ -124,8 +125,8 @@ func withoutOldPassword(c *controlpb.UserChange, old *controlpb.User) *controlpb
 	return c
 }
 
-// UserToChange returns the user that a change is about, or nil if the change creates it. A code other than 0 refuses the change: the
-// user or a credential to remove is missing, or not the caller's. The caller must not change the user.
+// UserToChange returns the user that a change is about, or nil if the change creates the user. The caller must not modify the result. A
+// code other than 0 refuses the change: the user or a credential to remove is missing, or the change's author may not change this user.
 func (s *Reader) UserToChange(c *controlpb.UserChange) (u *controlpb.User, code int16, reason string) {
 	u, why := s.users.find(c)
 	if why.Code == 0 {
@@ -169,7 +170,7 @@ func (t *userTable) find(c *controlpb.UserChange) (*controlpb.User, base.Status)
 	return nil, base.Refuse(kafka.InvalidRequest, "%d users are called %q, in %s: choose one with --group", all.n, name, &all)
 }
 
-// changeCredentials removes and sets credentials, and describes that for the audit.
+// changeCredentials removes and sets a user's credentials, and describes these changes for the audit.
 func changeCredentials(u *controlpb.User, c *controlpb.UserChange, now int64) (changes string, why base.Status) {
 	remove := func(mechanism int32) {
 		u.Credentials = slices.DeleteFunc(u.GetCredentials(), func(x *controlpb.ScramCredential) bool { return x.GetMechanism() == mechanism })
@@ -201,7 +202,7 @@ func changeCredentials(u *controlpb.User, c *controlpb.UserChange, now int64) (c
 	return changes, base.Status{}
 }
 
-// checkUser checks a user that is new, or replaces old.
+// checkUser validates the user u. old is the user that u replaces, or nil if u is new.
 func (s *State) checkUser(u, old *controlpb.User, byAgent bool) base.Status {
 	if err := CheckUserName(u.GetName()); err != nil {
 		return base.Refuse(kafka.InvalidRequest, "%v", err)
@@ -230,7 +231,7 @@ func (s *State) checkUser(u, old *controlpb.User, byAgent bool) base.Status {
 	return s.checkLoginGroups(about, u.GetGroups())
 }
 
-// checkLoginGroups is the last check of a change, because it uses up names.
+// checkLoginGroups validates a login's groups, and adds them to the limited table of names. So it must be the last check of a change.
 func (s *State) checkLoginGroups(about string, groups []string) base.Status {
 	if len(groups) == 0 || len(groups) > maxLoginGroups {
 		return base.Refuse(kafka.InvalidRequest, "%s must count in 1 to %d groups", about, maxLoginGroups)
@@ -248,7 +249,8 @@ func (s *State) checkLoginGroups(about string, groups []string) base.Status {
 	return base.Status{}
 }
 
-// putSource checks only what is cheap and the same in every version. The leader has checked patterns, certificates and URLs.
+// putSource stores a certificate rule or token issuer. It runs only checks that are cheap and the same in every version. The leader has
+// already checked patterns, certificates and URLs.
 func (s *State) putSource(x *LoginSource, name string, size int, replace bool) (groups []string, detail string, why base.Status) {
 	old, exists := s.users.sources.Get(x.Key)
 	switch {
@@ -280,8 +282,8 @@ func (s *State) putSource(x *LoginSource, name string, size int, replace bool) (
 	return groups, verb + " " + x.describe(), base.Status{}
 }
 
-// checkNeighbours compares a source with the others of its groups. Two with the same prefix could give the same name to different
-// people, unless they are rules for the same authorities.
+// checkNeighbours compares a certificate rule or issuer with the other rules and issuers of its groups. It refuses two with the same
+// prefix, because they could give different people the same name. Two rules for the same certificate authorities are allowed.
 func (t *userTable) checkNeighbours(x *LoginSource) base.Status {
 	for _, group := range x.groups {
 		others := slices.DeleteFunc(slices.Clone(t.in(group).sources), func(other *LoginSource) bool { return other.Key == x.Key })
@@ -307,7 +309,7 @@ func (t *userTable) deleteSource(key string) (groups []string, detail string, wh
 	return x.groups, "delete " + key, base.Status{}
 }
 
-// describe is for the audit. Its text is part of the replicated state and must not change.
+// describe describes a certificate rule or issuer for the audit. The text is part of the replicated state and must not change.
 func (x *LoginSource) describe() string {
 	text := fmt.Sprintf("%s of groups %v", x.Key, x.groups)
 	if x.shared {
@@ -323,8 +325,8 @@ func (x *LoginSource) describe() string {
 	return text
 }
 
-// ForgetGroup takes a removed group out of all entries, and deletes those that have no other. A later group with its name may belong to
-// somebody else.
+// ForgetGroup removes a deleted group from all users, certificate rules and issuers, and deletes any that have no group left. A later group
+// with the same name may belong to somebody else.
 func (t *userTable) ForgetGroup(group string) {
 	g := t.in(group)
 	if len(g.users)+len(g.sources) == 0 {

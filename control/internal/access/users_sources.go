@@ -11,16 +11,16 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// LoginSource is a certificate rule or a token issuer: it gives names to users that the state doesn't list. It never changes.
+// LoginSource is a certificate rule or a token issuer. It gives user names to clients that the state doesn't list. It is immutable.
 type LoginSource struct {
-	Rule   *controlpb.CertificateRule // one of the two
+	Rule   *controlpb.CertificateRule // exactly one of Rule and Issuer is set
 	Issuer *controlpb.TokenIssuer
 
-	// Key is its kind and name, such as "issuer aws".
+	// Key is the source's kind and name, such as "issuer aws".
 	Key string
-	// Prefix is what all of its names begin with.
+	// Prefix begins every user name that the source gives.
 	Prefix string
-	// Stamp is a hash of all but its groups. When it changes, logins are checked again.
+	// Stamp is a hash of the settings that authenticate a client and form its user name. When it changes, logins are checked again.
 	Stamp [8]byte
 
 	groups []string
@@ -59,7 +59,7 @@ func stamp(texts ...string) [8]byte {
 	return [8]byte(sum[:8])
 }
 
-// InCase applies the letter case of a certificate rule.
+// InCase converts a user name to the letter case that a certificate rule asks for.
 func InCase(letterCase, name string) string {
 	switch letterCase {
 	case "lower":
@@ -85,13 +85,13 @@ func (t *userTable) dropSource(x *LoginSource) {
 	})
 }
 
-// LoginSources returns the rules and then the issuers of a group, by name. The caller may keep the slice, and must not change it.
+// LoginSources returns a group's certificate rules and then its issuers, sorted by name. The caller may keep the slice, but not change it.
 func (s *Reader) LoginSources(group string) []*LoginSource { return s.users.in(group).sources }
 
-// CheckLoginName returns an error if a source may not give a name in a group.
+// CheckLoginName returns an error if a certificate rule or issuer may not give a client this user name in a group.
 //
-// ACLs know only names. So each name has one owner: the user with a password, or else the source with the longest prefix of it. Only a
-// source with shared names may give those of others.
+// ACLs know only names, so each name has one owner: the password user with that name, or else the rule or issuer with the longest matching
+// prefix. Only a rule or issuer with --shared-names may give a name that has another owner.
 func (s *Reader) CheckLoginName(group string, x *LoginSource, name string) error {
 	if err := CheckUserName(name); err != nil {
 		return err
@@ -112,7 +112,7 @@ func (s *Reader) CheckLoginName(group string, x *LoginSource, name string) error
 	return nil
 }
 
-// reserves returns the source with the longest prefix of a name, or nil. Empty prefixes and sources with shared names reserve nothing.
+// reserves returns the rule or issuer with the longest prefix of a user name, or nil. Empty prefixes and --shared-names reserve nothing.
 func (g groupLogins) reserves(name string) (owner *LoginSource) {
 	longest := 0
 	for _, x := range g.sources {

@@ -10,21 +10,21 @@ import (
 )
 
 const (
-	// MaxBreaks is how many breaks a topic remembers. The audit has the older ones.
+	// MaxBreaks is how many breaks a topic remembers. Older breaks remain only in the audit.
 	MaxBreaks = 10
-	// RecentDays is how long a break is announced.
+	// RecentDays is for how many days a break is shown as recent.
 	RecentDays = 14
 )
 
-// Unread is a schema that records or a copy have given a topic, and that the leader has yet to parse.
+// Unread is a schema that the leader has yet to parse. A topic got it through its records, or by a copy from an outside registry.
 type Unread struct {
 	Topic  *topic.Topic
 	Key    bool
 	Text   *Text
-	Before []*Text // the topic's earlier schemas. There are none if only the words of its fields are needed
+	Before []*Text // the topic's earlier schemas, to compare with Text; empty if the leader only needs Text's field names and docs
 }
 
-// firstUnread returns the place of the entry to parse next, or -1.
+// firstUnread returns the index of the topic's schema that the leader must parse next, or -1.
 func (r *Registry) firstUnread(x *controlpb.TopicSchemas) int {
 	latest := r.latest(x)
 	return slices.IndexFunc(x.GetSchemas(), func(e *controlpb.TopicSchema) bool {
@@ -32,7 +32,7 @@ func (r *Registry) firstUnread(x *controlpb.TopicSchemas) int {
 	})
 }
 
-// Unread returns one schema to parse for each share that has any, so that no share waits for all of another's.
+// Unread returns at most one unparsed schema per share, so that a share with many such schemas can't delay the other shares.
 func (r *Registry) Unread(visited func(entries int)) (all []Unread) {
 	shares := map[string]bool{}
 	for _, id := range base.Each(&r.unread, "") {
@@ -57,18 +57,18 @@ func (c change) noteCompared(b *controlpb.SchemaBreak, words *controlpb.FieldWor
 	}
 	var payer string
 	if edit(x.Schemas, waits, func(e *controlpb.TopicSchema) { e.Compared, payer = true, e.GetPayer() }) {
-		if _, ofShare := PayingShare(payer); !ofShare { // the event takes that group's room in the audit
+		if _, ofShare := PayingShare(payer); !ofShare { // the audit event counts against the paying group's space in the audit
 			c.by = &controlpb.Author{Group: payer}
 		}
 		c.announce(x, b, b.GetId(), b.GetKey())
 	}
-	if words == nil || words.GetId() == c.r.latest(x) { // without words, the schema is read again
+	if words == nil || words.GetId() == c.r.latest(x) { // nil words make the leader parse the schema again
 		x.Words = words
 	}
 	c.r.setTopic(x)
 }
 
-// announce adds a break to a topic and to the audit, if it has any changes.
+// announce adds a break to a topic and to the audit. It ignores a break that lists no changes.
 func (c change) announce(x *controlpb.TopicSchemas, b *controlpb.SchemaBreak, id int32, key bool) {
 	if len(b.GetChanges()) == 0 {
 		return
@@ -109,7 +109,7 @@ type Break struct {
 	Topic *topic.Topic
 }
 
-// Breaks returns the recent breaks that concern the caller. Those of a topic are adjacent, oldest first.
+// Breaks returns the recent breaks that concern the caller, grouped by topic. Each topic's oldest break comes first.
 func (v View) Breaks(now int64) (all []Break) {
 	for _, t := range v.broken(now) {
 		for _, b := range recent(v.r.Of(t.ID).GetBreaks(), now) {

@@ -9,20 +9,21 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// The texts that commands record in the audit are part of the replicated state, and must not change.
+// The messages that commands record in the audit are part of the replicated state, and must not change.
 
-// change is a command that is being checked.
+// change is the context in which one command is checked and executed.
 type change struct {
 	View
 	by    *controlpb.Author
-	topic *topic.Topic // nil: it concerns a subject of the group
+	topic *topic.Topic // nil if the command concerns one of the group's own subjects
 	payer string
-	// sessionless commands are applied as an admin's, who sees topics that their author doesn't.
+	// sessionless is set if the command comes from no agent's session. Such a command is applied with an admin's permissions, so it
+	// can find topics that its author can't see.
 	sessionless bool
 }
 
-// Prepare checks a command and changes nothing. It returns the function that executes the command, or nil if that would have no effect.
-// The leader calls Prepare too, so that refused commands stay out of the log.
+// Prepare checks a command and changes nothing. It returns a function that executes the command, or nil if the command has no effect. The
+// leader also calls Prepare before it logs a command, so that refused commands stay out of the log.
 func (v View) Prepare(c *controlpb.SchemasCommand, by *controlpb.Author) (execute func(), err error) {
 	x := change{View: v, by: by, topic: v.topicWithID(c.GetTopicId()), payer: v.who.Group(), sessionless: c.GetSession() == 0}
 	ofSubject := c.GetChange() != nil || (c.GetAdd() != nil && c.GetAdd().GetCopy() == nil)

@@ -10,22 +10,22 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// A filtered mirror has only the schemas that its records can name. What this file reads from a filter decides about the replicated state
-// (I4). So it uses no parser, and must not change.
+// A filtered mirror has only the schemas that its records can name. The way this file interprets a filter affects the replicated state
+// (I4). So this file doesn't use the parser of filters, and its behaviour must not change.
 
-// The formats of filters.
+// The formats in which a filter can read values: plain JSON, or with a schema id from a registry.
 const plainFormat, registryFormat = "json", "registry"
 
 // whole reports whether the records that pass a filter are unchanged. The filter may be nil.
 func whole(f *mirrorpb.Filter) bool { return len(f.GetKeep())+len(f.GetHash()) == 0 }
 
-// ShowsKey reports whether keys pass a filter as they are. The leader refuses other spellings.
+// ShowsKey reports whether record keys pass a filter unchanged. It only looks for "@key", because the leader refuses other spellings.
 func ShowsKey(f *mirrorpb.Filter) bool {
 	return whole(f) || slices.ContainsFunc(f.GetKeep(), func(part string) bool { return strings.EqualFold(part, "@key") })
 }
 
-// passes reports whether records can name a schema after a filter. t is nil if it has yet to be copied. A filter that selects fields
-// waits for the schema of a value, so nothing has passed with that one.
+// passes reports whether records can still name the schema t after passing a filter. t is nil if the schema has yet to be copied from its
+// registry. A filter that selects fields waits for a value's schema, so no value with an uncopied schema has passed it.
 func passes(f *mirrorpb.Filter, key bool, t *Text) bool {
 	if key {
 		return ShowsKey(f)
@@ -33,7 +33,7 @@ func passes(f *mirrorpb.Filter, key bool, t *Text) bool {
 	return whole(f) || (f.GetFormat() == registryFormat && t != nil && t.Stored.GetSchema().GetType() != schema.JSON)
 }
 
-// Selecting returns the filters that have dropped or hashed fields of a topic's records: its own, that of its source, and so on.
+// Selecting returns the filters that have dropped or hashed fields of a topic's records, along the whole chain of mirrors and sources.
 func (r *Registry) Selecting(t *topic.Topic) (all []*mirrorpb.Filter) {
 	for t != nil {
 		var f *mirrorpb.Filter
@@ -60,8 +60,8 @@ func (r *Registry) plainJSON(t *topic.Topic) bool {
 	return false
 }
 
-// Refilter follows a new filter of a mirror or of its source. The leader then lists the words of its fields again. If the mirror was
-// emptied, it loses the schemas that later records can't name.
+// Refilter is called when a mirror or its source gets a new filter. It makes the leader list the mirror's searchable field names again. If
+// the mirror was emptied, Refilter also removes the schemas that later records can't name.
 func (r *Registry) Refilter(id topic.ID, emptied bool) {
 	if r.Of(id) == nil {
 		return
@@ -80,7 +80,7 @@ func (r *Registry) narrow(id topic.ID, x *controlpb.TopicSchemas) {
 	}
 	x.Schemas = slices.DeleteFunc(x.Schemas, func(e *controlpb.TopicSchema) bool { return goes(e.GetKey(), e.GetId(), e.GetOutsideId()) })
 	x.Breaks = slices.DeleteFunc(x.Breaks, func(b *controlpb.SchemaBreak) bool { return len(r.side(x.GetSchemas(), b.GetKey())) == 0 })
-	x.Wanted = nil // no record is left to name them
+	x.Wanted = nil // the mirror is empty, so no record names the wanted ids
 	for _, key := range []bool{false, true} {
 		if s, ok := r.subjects.Get(topicHolder(id) + schema.SubjectOf("", key)); ok {
 			s = editSubject(s, s.GetName(), "")
@@ -90,7 +90,7 @@ func (r *Registry) narrow(id topic.ID, x *controlpb.TopicSchemas) {
 	}
 }
 
-// has reports whether a topic has a schema.
+// has reports whether a topic has the given schema for its keys (if key is set) or its values.
 func (r *Registry) has(id topic.ID, key bool, builtIn, outside int32) bool {
 	return r.entries[keyOf(id, &controlpb.TopicSchema{Id: builtIn, OutsideId: outside, Key: key})] != nil
 }

@@ -8,45 +8,45 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Host is the rest of the state.
+// Host connects the registry to the rest of the control plane's state.
 type Host interface {
 	// Topic and TopicWithID return a topic that is not deleted, or nil.
 	Topic(name string) *topic.Topic
 	TopicWithID(id topic.ID) *topic.Topic
-	// ShareOf also knows deleted topics. It is empty for purged ones.
+	// ShareOf returns the share of a topic, even of a deleted topic. It returns "" for a purged topic.
 	ShareOf(id topic.ID) string
 	// Mirrored reports whether a topic is a mirror, and whether its source is in this cluster.
 	Mirrored(id topic.ID) (mirror, inherits bool)
-	// Filter returns the filter of a mirror, and its source if that is in this cluster. Both may be nil.
+	// Filter returns a mirror's filter, and the mirror's source topic if that is in this cluster. Each result may be nil.
 	Filter(id topic.ID) (_ *mirrorpb.Filter, source *topic.Topic)
-	// OutsideName returns the name by which an outside registry knows a topic. For a mirror of Kafka, that is its source's.
+	// OutsideName returns the name by which an outside registry knows a topic. A mirror of a Kafka cluster has its source's name there.
 	OutsideName(t *topic.Topic) string
 	Time() int64
 
-	// Room returns a refusal unless a payer's budget has room for more bytes.
+	// Room returns a refusal unless the budget of payer, a group or share, has room for this many more bytes.
 	Room(payer string, bytes int64) error
 	Charge(payer string, bytes int64)
-	// Record adds an event to the audit. t is nil for a subject of the group.
+	// Record adds an event to the audit. t is nil if the event is about one of the group's own subjects.
 	Record(by *controlpb.Author, t *topic.Topic, group, detail string)
 	// Changed tells agents that a topic's contract or registry has changed.
 	Changed(t *topic.Topic)
 }
 
-// Action is what a caller may need a permission for, beyond seeing.
+// Action is a kind of change for which a caller needs a permission. Seeing the topic is not enough.
 type Action uint8
 
-// The actions.
+// The actions that need a permission.
 const (
-	Write  Action = iota // register, and set a level
-	Delete               // delete, and set a mode
+	Write  Action = iota // register a schema, or set a compatibility level
+	Delete               // delete versions, or set the read-only mode
 	Decide               // break a contract, and change a topic's settings
 )
 
-// Caller decides what somebody may do with the state as it is now.
+// Caller answers which schemas one agent or person may see and change in the current state.
 type Caller interface {
-	// Group names whose own subjects the caller sees. It is empty for none.
+	// Group returns the group whose own subjects the caller sees, or "" if there is no such group.
 	Group() string
-	// Sees reports whether a topic exists for the caller, and Until when that ends, or 0.
+	// Sees reports whether the caller may see a topic. Until returns when that permission ends, or 0 if it has no end.
 	Sees(t *topic.Topic) bool
 	Until(t *topic.Topic) int64
 	// Unasked reports whether the caller sees a topic only by a grant that its group has not agreed to.
@@ -57,12 +57,12 @@ type Caller interface {
 	Finds(t *topic.Topic) bool
 	// SeesUse reports whether the caller may know what a group does with a topic.
 	SeesUse(group string, t *topic.Topic) bool
-	// May returns a refusal, or nil. t is nil for the group's own subjects.
+	// May returns a refusal if the caller may not take an action on a topic's schemas. t is nil for the group's own subjects.
 	May(a Action, t *topic.Topic) error
 }
 
-// sharePayer begins a payer that is a share. No group has a / in its name.
+// sharePayer is the prefix that marks a budget's owner as a share, not a group. No group has a / in its name.
 const sharePayer = "share/"
 
-// PayingShare returns the share that a payer stands for, if it is no group.
+// PayingShare returns the share whose budget payer names. ok is false if payer names a group.
 func PayingShare(payer string) (share string, ok bool) { return strings.CutPrefix(payer, sharePayer) }

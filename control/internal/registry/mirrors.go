@@ -11,17 +11,18 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// UseRegistry gives a new topic an outside registry, which no other group may have.
+// UseRegistry gives a new topic an outside registry. The caller must have checked that no other group has a registry with this name.
 func (r *Registry) UseRegistry(t *topic.Topic, name, group string) {
 	r.setTopic(&controlpb.TopicSchemas{TopicId: slices.Clone(t.ID[:]), Registry: name, RegistryGroup: group})
 }
 
-// Inherit gives a mirror the schemas, subjects and outside registry of its source, and reports whether they fit. It gets all schemas that
-// pass its filter, because its records aren't examined. A mirror that no longer follows gets only those that it has wanted.
+// Inherit gives a mirror the schemas, subjects and outside registry of its source, and reports whether they fit the limits and budget. The
+// mirror gets all schemas that pass its filter, because nobody examines which schemas its records name. A mirror that no longer follows its
+// source gets only the schemas that it already wants.
 func (r *Registry) Inherit(t *topic.Topic, source topic.ID, payer string, follows bool) bool {
 	from, old := r.Of(source), r.Of(t.ID)
 	if from.GetRegistry() != old.GetRegistry() && slices.ContainsFunc(old.GetSchemas(), func(e *controlpb.TopicSchema) bool { return e.GetOutsideId() != 0 }) {
-		return false // I18
+		return false // the mirror's outside ids must keep their meaning (I18)
 	}
 	f, _ := r.host.Filter(t.ID)
 	concerns := func(outside int32, key bool, text *Text) bool {
@@ -52,7 +53,7 @@ func (r *Registry) Inherit(t *topic.Topic, source topic.ID, payer string, follow
 	x := r.editTopic(t.ID)
 	x.Registry, x.RegistryGroup, x.Wanted = from.GetRegistry(), from.GetRegistryGroup(), wanted
 	for _, e := range lacking {
-		history := len(old.GetSchemas()) == 0 // that no reader of the mirror has lived through
+		history := len(old.GetSchemas()) == 0 // a new mirror has no readers that these schemas could break
 		addEntry(x, &controlpb.TopicSchema{Id: e.GetId(), OutsideId: e.GetOutsideId(), Key: e.GetKey(), Used: true, Compared: history, Payer: payer})
 	}
 	for _, s := range subjects {
@@ -64,7 +65,7 @@ func (r *Registry) Inherit(t *topic.Topic, source topic.ID, payer string, follow
 	return true
 }
 
-// inheritedSubject returns a mirror's subject with the versions of its source, and what that adds to the cost. It is nil without a change.
+// inheritedSubject returns a mirror's subject with its source's versions, and the added cost. It returns nil if nothing changes.
 func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer string) (_ *controlpb.Subject, cost int64) {
 	name := schema.SubjectOf("", key)
 	from, _ := r.subjects.Get(topicHolder(source) + name)
@@ -73,7 +74,7 @@ func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer str
 	versions := from.GetVersions()
 	if !passes(f, key, nil) {
 		versions = base.Those(versions, func(v *controlpb.SubjectVersion) bool {
-			return passes(f, key, r.texts[v.GetId()]) || r.has(mirror, key, v.GetId(), v.GetOutsideId()) // from an earlier filter
+			return passes(f, key, r.texts[v.GetId()]) || r.has(mirror, key, v.GetId(), v.GetOutsideId()) // or an earlier filter passed the schema
 		})
 	}
 	if slices.EqualFunc(versions, old.GetVersions(), func(a, b *controlpb.SubjectVersion) bool {
@@ -82,7 +83,7 @@ func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer str
 		return nil, 0
 	}
 	s := &controlpb.Subject{Name: name, Payer: payer}
-	for _, v := range versions { // without references, which name the subjects of another account
+	for _, v := range versions { // copied without their references, which name subjects of another account
 		v = &controlpb.SubjectVersion{Version: v.GetVersion(), Id: v.GetId(), OutsideId: v.GetOutsideId(), Deleted: v.GetDeleted(), Payer: payer}
 		s.Versions, cost = append(s.Versions, v), cost+versionCost(v, r.texts[v.GetId()])
 	}
@@ -92,13 +93,13 @@ func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer str
 	return s, max(cost, 0)
 }
 
-// inherits reports whether a topic gets its schemas from another, and from nobody else.
+// inherits reports whether a topic is a mirror that gets all its schemas from its source in this cluster.
 func (r *Registry) inherits(id topic.ID) bool {
 	_, inherits := r.host.Mirrored(id)
 	return inherits
 }
 
-// checkMirror refuses the changes that only a mirror's source can have.
+// checkMirror refuses changes to a mirror's schemas that must be made at the mirror's source instead.
 func (c change) checkMirror(command *controlpb.SchemasCommand) error {
 	if c.topic == nil {
 		return nil

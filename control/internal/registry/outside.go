@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// topicsOf yields the topics of an outside registry, deleted ones too. Without a name, it yields those of all registries.
+// topicsOf yields the topics of an outside registry, including deleted topics. An empty name stands for all outside registries.
 func (r *Registry) topicsOf(registry string) iter.Seq[topic.ID] {
 	if registry != "" {
 		registry += "/"
@@ -25,7 +25,7 @@ func (r *Registry) topicsOf(registry string) iter.Seq[topic.ID] {
 	}
 }
 
-// GroupOf returns the group whose agents copy from a registry. That is empty if the group was deleted.
+// GroupOf returns the group whose agents copy schemas from an outside registry. The name is empty if that group was deleted.
 func (r *Registry) GroupOf(registry string) (group string, exists bool) {
 	for id := range r.topicsOf(registry) {
 		return r.Of(id).GetRegistryGroup(), true
@@ -33,7 +33,8 @@ func (r *Registry) GroupOf(registry string) (group string, exists bool) {
 	return "", false
 }
 
-// findOutside finds an outside id in one topic, or in all that the caller sees. It puts the details of a refusal into the answer.
+// findOutside finds the schema with an outside registry's id. It searches one topic if the parameter only is set, or else all
+// topics that the caller sees. It puts the details of a refusal into answer.
 func (v View) findOutside(q *controlpb.FindSchemaRequest, only *topic.Topic, answer *controlpb.FindSchemaResponse) (t *Text, holders []string, err error) {
 	var waiting []string
 	elsewhere := map[string]string{}
@@ -69,7 +70,7 @@ func (v View) findOutside(q *controlpb.FindSchemaRequest, only *topic.Topic, ans
 	return nil, nil, schema.NotFound()
 }
 
-// outside returns the text that an outside id has in a topic, or whether it may still come.
+// outside returns the schema that an outside registry's id means in a topic. If it is nil, wanted says whether a copy may still come.
 func (r *Registry) outside(t topic.ID, id int32) (_ *Text, wanted bool) {
 	for _, key := range []bool{false, true} {
 		if e := r.entries[entryKey{t, id, key}]; e != nil {
@@ -80,7 +81,8 @@ func (r *Registry) outside(t topic.ID, id int32) (_ *Text, wanted bool) {
 	return nil, x.GetImporting() || slices.ContainsFunc(x.GetWanted(), func(w *controlpb.WantedSchema) bool { return w.GetId() == id && !w.GetMissing() })
 }
 
-// ToCopy describes the topics for which the caller is to copy from a registry, or all for which it may.
+// ToCopy describes the topics that wait for the caller to copy schemas from an outside registry. With all, it also describes the other
+// topics for which the caller may copy.
 func (v View) ToCopy(registry string, all bool) (topics []*controlpb.TopicSchemas) {
 	if group, _ := v.r.GroupOf(registry); group != v.who.Group() {
 		return nil
@@ -98,7 +100,7 @@ func (v View) ToCopy(registry string, all bool) (topics []*controlpb.TopicSchema
 	return topics
 }
 
-// Copied calls f for each topic with an outside registry whose copying the caller may know about.
+// Copied calls f for each topic that copies from an outside registry, if the caller may know which group does the copying.
 func (v View) Copied(f func(*topic.Topic, *controlpb.TopicSchemas)) {
 	for id := range v.r.topicsOf("") {
 		if t, x := v.topicWithID(id[:]), v.r.Of(id); t != nil && x != nil && !v.r.inherits(id) && v.who.SeesUse(x.GetRegistryGroup(), t) {
@@ -115,7 +117,7 @@ func (v View) mayCopy(t *topic.Topic, registry string) error {
 	return v.who.May(Write, t)
 }
 
-// copySchema gives a topic a schema of its registry.
+// copySchema gives a topic a schema that an agent has copied from the topic's outside registry.
 func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 	q := add.GetCopy()
 	if err := c.mayCopy(c.topic, q.GetRegistry()); err != nil {
@@ -130,7 +132,7 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 		return nil, err
 	}
 	if have, known := c.r.aliases[aliasKey{q.GetRegistry(), outside}]; known {
-		if !slices.Equal(c.r.texts[have.id].Stored.GetNormal(), draft.Stored.GetNormal()) { // I18
+		if !slices.Equal(c.r.texts[have.id].Stored.GetNormal(), draft.Stored.GetNormal()) { // an id never gets another text (I18)
 			return nil, schema.Errorf(schema.Conflict, "id %d of the registry %s was copied with another schema", outside, q.GetRegistry())
 		}
 		draft = c.r.texts[have.id]
@@ -140,7 +142,8 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 	if lacks && x.GetContract() && !wanted && !x.GetImporting() {
 		return nil, schema.Errorf(schema.Forbidden, "topic %s has a contract, so it takes new schemas only from isthmus schema import", c.topic.Name)
 	}
-	if f, _ := c.r.host.Filter(c.topic.ID); lacks && !wanted && !passes(f, key, draft) { // an import offers all schemas of the source
+	// An import also offers schemas that the mirror's filter doesn't pass.
+	if f, _ := c.r.host.Filter(c.topic.ID); lacks && !wanted && !passes(f, key, draft) {
 		return nil, nil
 	}
 	var version *controlpb.SubjectVersion
@@ -159,7 +162,8 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 			version.Id = id
 			c.addVersion(p, version)
 		}
-		history := !slices.ContainsFunc(x.GetSchemas(), (*controlpb.TopicSchema).GetUsed) && !wanted // that no reader has lived through
+		// No record has a schema yet, so no reader can break.
+		history := !slices.ContainsFunc(x.GetSchemas(), (*controlpb.TopicSchema).GetUsed) && !wanted
 		addEntry(x, &controlpb.TopicSchema{Id: id, OutsideId: outside, Key: key, Used: wanted, Compared: history, Payer: c.payer})
 		x.Wanted = slices.DeleteFunc(x.Wanted, wants(outside, key))
 		c.r.setTopic(x)
@@ -167,7 +171,7 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 	}, nil
 }
 
-// noteProgress notes that a wanted id is missing, or that an import is complete.
+// noteProgress records that the outside registry doesn't have a wanted id, or that an import is complete.
 func (c change) noteProgress(q *controlpb.CopySchemaRequest) (func(), error) {
 	if err := c.mayCopy(c.topic, q.GetRegistry()); err != nil {
 		return nil, err

@@ -14,10 +14,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
 
-// PageBytes is about the size of a page of subjects or topics.
+// PageBytes is the approximate size of a page in a list of subjects or topics.
 const PageBytes = 512 << 10
 
-// Find reads a schema. The answer may have details of a refusal.
+// Find returns the schema with an id or GUID. Even with an error, the answer may have details about the refusal.
 func (v View) Find(q *controlpb.FindSchemaRequest) (*controlpb.FindSchemaResponse, error) {
 	answer := &controlpb.FindSchemaResponse{}
 	t := v.r.texts[q.GetId()]
@@ -47,7 +47,7 @@ func (v View) Find(q *controlpb.FindSchemaRequest) (*controlpb.FindSchemaRespons
 	return answer, nil
 }
 
-// eachUse calls f for the subjects that have a text or that refer to it, with those versions, until f returns false.
+// eachUse calls f for each subject with versions that have the schema t or, with refers, that refer to t. It stops when f returns false.
 func (v View) eachUse(t *Text, holders []string, refers bool, f func(place, []*controlpb.SubjectVersion) bool) {
 	for _, holder := range holders {
 		names := v.r.uses[use{t.ID(), holder, refers}].Names()
@@ -76,7 +76,7 @@ func (v View) uses(t *Text, holders []string, refers bool) (all []*controlpb.Sub
 	return all
 }
 
-// describe returns a subject without what only the state may know.
+// describe returns a subject with the given versions for an answer. It leaves out internal fields, such as whose budget pays.
 func (v View) describe(p place, versions ...*controlpb.SubjectVersion) *controlpb.Subject {
 	s := &controlpb.Subject{Name: p.name, Level: p.subject.GetLevel(), ReadOnly: p.subject.GetReadOnly() || v.r.copied(p), Registry: v.r.part(p).GetRegistry()}
 	if p.holder != "" {
@@ -88,7 +88,8 @@ func (v View) describe(p place, versions ...*controlpb.SubjectVersion) *controlp
 	return s
 }
 
-// bundle returns a text whose references name subjects that the caller sees. Registered references stay if they mean the same to it.
+// bundle returns a schema with its imports, and rewrites the references to name subjects that the caller sees. A reference stays as it was
+// registered if it means the same schema to the caller.
 func (v View) bundle(t *Text, registered []*schemapb.Reference) *schemapb.Bundle {
 	named := map[int32]*schemapb.Reference{}
 	for _, ref := range registered {
@@ -115,8 +116,8 @@ func (p place) reference(x *controlpb.SubjectVersion) *schemapb.Reference {
 	return &schemapb.Reference{Subject: p.name, Version: x.GetVersion(), Topic: p.topicName()}
 }
 
-// reference names a text by one of the group's own subjects, or else by its id. Clients read the subject in a second request, and another
-// account could give its subject a different text in between.
+// reference names a schema by one of the group's own subjects, or else by its id. It avoids other subjects: clients read the subject in a
+// second request, and another account could give its subject a different schema in between.
 func (v View) reference(t *Text) (found *schemapb.Reference) {
 	v.eachUse(t, []string{groupHolder(v.who.Group())}, false, func(p place, versions []*controlpb.SubjectVersion) bool {
 		if last := versions[len(versions)-1]; !last.GetDeleted() {
@@ -127,7 +128,7 @@ func (v View) reference(t *Text) (found *schemapb.Reference) {
 	return cmp.Or(found, &schemapb.Reference{Subject: schema.IDSubject(t.ID()), Version: 1})
 }
 
-// Subjects reads one subject, or a page of them.
+// Subjects returns one subject, or a page of subjects.
 func (v View) Subjects(q *controlpb.ListSubjectsRequest) (*controlpb.ListSubjectsResponse, error) {
 	defaults := v.own("")
 	answer := &controlpb.ListSubjectsResponse{DefaultLevel: string(v.level(defaults)), DefaultReadOnly: defaults.subject.GetReadOnly()}
@@ -176,7 +177,7 @@ func (v View) subject(q *controlpb.ListSubjectsRequest, answer *controlpb.ListSu
 	}
 	x, err := p.version(q.GetVersion(), q.GetDeleted())
 	if err != nil {
-		answer.Subjects = []*controlpb.Subject{v.describe(p)} // for the agent's ACLs
+		answer.Subjects = []*controlpb.Subject{v.describe(p)} // the agent needs the subject to check ACLs, even after an error
 		return err
 	}
 	answer.Subjects = []*controlpb.Subject{v.describe(p, x)}

@@ -13,14 +13,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Described is a topic's part as a caller sees it.
+// Described has a topic's schemas and schema settings, as one caller may see them.
 type Described struct {
 	*controlpb.TopicSchemas
-	LatestText *Text              // nil: it has no schema for values
-	Filters    []*mirrorpb.Filter // that say which of its fields pass
+	LatestText *Text              // the latest schema for values; nil if the topic has none
+	Filters    []*mirrorpb.Filter // the filters that have dropped or hashed fields of the topic's records
 }
 
-// Topics describes one topic, or a page of them. now is the leader's time.
+// Topics describes the schemas of one topic, or of a page of topics. now is the leader's time.
 func (v View) Topics(q *controlpb.ListTopicSchemasRequest, now int64) (page []Described, more bool, err error) {
 	shown := func(t *topic.Topic) bool {
 		return t != nil && (v.who.Sees(t) || (q.GetFields() && v.r.Of(t.ID).GetListFields() && v.who.Finds(t)))
@@ -52,7 +52,7 @@ func (v View) Topics(q *controlpb.ListTopicSchemasRequest, now int64) (page []De
 		if q.GetRecentBreaks() {
 			x.Breaks, x.Wanted = recent(x.GetBreaks(), now), nil
 		}
-		if !q.GetFields() && v.r.plainJSON(t) { // a type without fields says that the values name no schema
+		if !q.GetFields() && v.r.plainJSON(t) { // the type JSON without any fields tells the caller that values have no schema id
 			x.Type = schema.JSON
 		}
 		page, size = append(page, Described{x, v.r.texts[v.r.latest(v.r.Of(t.ID))], v.r.Selecting(t)}), size+proto.Size(x)
@@ -77,7 +77,7 @@ func (v View) describeTopic(t *topic.Topic, schemas bool) *controlpb.TopicSchema
 	return x
 }
 
-// latest returns the id of the schema that describes a topic's values best, or 0.
+// latest returns the id of a topic's newest schema for values, or 0. It prefers the versions of the topic's subject to other schemas.
 func (r *Registry) latest(x *controlpb.TopicSchemas) int32 {
 	if len(x.GetSchemas()) == 0 {
 		return 0

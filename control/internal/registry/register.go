@@ -12,16 +12,16 @@ import (
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
 
-// Submission is what the leader needs to judge a schema. It may be read without the state's lock.
+// Submission has the data that the leader needs to judge a submitted schema. It may be read without the state's lock.
 type Submission struct {
 	TopicID  []byte
 	Key      bool
 	Level    schema.Level
 	Contract bool
-	Versions []Version // rising
-	Only     *Version  // that a check names
-	Had      []*Text   // the topic's schemas for the same part of a record, oldest first
-	// Named has the versions that the schema's references name, in their order. Text is nil for a reference to an import.
+	Versions []Version // the subject's versions, oldest first
+	Only     *Version  // the one version to compare with, if a compatibility check names one
+	Had      []*Text   // the topic's schemas for keys if Key is set, or else for values; oldest first
+	// Named has the version that each reference of the schema names. Its Text is nil if the request itself includes the referenced schema.
 	Named []Version
 	// Denied says why the caller can't add a version.
 	Denied error
@@ -39,7 +39,7 @@ func (r *Registry) versionOf(x *controlpb.SubjectVersion) Version {
 	return Version{x.GetVersion(), x.GetDeleted(), r.texts[x.GetId()]}
 }
 
-// Submission collects what a request is judged by.
+// Submission collects the data that the leader needs to judge a submitted schema.
 func (v View) Submission(q *controlpb.SubmitSchemaRequest) (*Submission, error) {
 	if err := checkSubject(q.GetSubject()); err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func (v View) named(references []*schemapb.Reference) ([]Version, error) {
 	return named, nil
 }
 
-// side returns the texts of the entries for keys, or for values.
+// side returns the schemas for record keys among a topic's entries if key is set, or else the schemas for values.
 func (r *Registry) side(entries []*controlpb.TopicSchema, key bool) (texts []*Text) {
 	for _, e := range entries {
 		if e.GetKey() == key {
@@ -100,7 +100,7 @@ func (r *Registry) side(entries []*controlpb.TopicSchema, key bool) (texts []*Te
 	return texts
 }
 
-// basis is a hash of all that a verdict depends on. Logs have it, so its input must not change.
+// basis hashes all state on which the leader's check of a new schema depends. Logged commands have this hash, so its input must not change.
 func (v View) basis(p place) []byte {
 	b := fmt.Appendf(nil, "%s %t", v.level(p), v.r.part(p).GetContract())
 	for _, x := range p.subject.GetVersions() {
@@ -113,7 +113,7 @@ func (v View) basis(p place) []byte {
 	return sum[:]
 }
 
-// Submitted answers a request with the last version that has a schema. It returns a refusal to ask again if there is none any more.
+// Submitted fills the answer with the subject's last version that has the given GUID. If that version is gone, the error says to retry.
 func (v View) Submitted(q *controlpb.SubmitSchemaRequest, guid schema.GUID, answer *controlpb.SubmitSchemaResponse) error {
 	p := v.readable(q.GetSubject())
 	if _, err := v.expected(q.GetSubject(), q.Topic); err != nil {
@@ -133,7 +133,7 @@ func (v View) Submitted(q *controlpb.SubmitSchemaRequest, guid schema.GUID, answ
 	return errChanged
 }
 
-// register adds a version to a subject, and gives its topic the schema.
+// register adds a version to a subject. If the subject belongs to a topic, it also adds the schema to that topic.
 func (c change) register(add *controlpb.AddSchema, words *controlpb.FieldWords) (func(), error) {
 	if err := checkSubject(add.GetSubject()); err != nil {
 		return nil, err
@@ -175,7 +175,7 @@ func (c change) register(add *controlpb.AddSchema, words *controlpb.FieldWords) 
 			x.Schemas = append(x.Schemas, &controlpb.TopicSchema{Id: version.GetId(), Key: p.key, Compared: true, Payer: c.payer})
 			c.announce(x, add.GetBreak(), version.GetId(), p.key)
 		}
-		if !p.key && len(c.r.Selecting(p.topic)) == 0 { // or else the leader lists the words of the fields that pass
+		if !p.key && len(c.r.Selecting(p.topic)) == 0 { // behind a filter, the leader later lists only the fields that pass
 			x.Words = &controlpb.FieldWords{Id: version.GetId(), Text: words.GetText()}
 		}
 		c.r.setTopic(x)
@@ -186,7 +186,7 @@ func errVersions(p place) error {
 	return schema.Errorf(schema.NotPermitted, "subject %q has no room for a version, the limit is %d: delete some permanently", p.name, schema.MaxOfTopic)
 }
 
-// fits checks limits and budget for a text with a new version, a new entry, or both.
+// fits checks that limits and budget have room for the schema t as a new version of a subject, as a new schema of a topic, or as both.
 func (c change) fits(p place, t *Text, version *controlpb.SubjectVersion, entry bool) error {
 	cost := c.r.unpaid(t, c.payer, map[*Text]bool{})
 	if version != nil {
@@ -204,7 +204,7 @@ func (c change) fits(p place, t *Text, version *controlpb.SubjectVersion, entry 
 	return c.r.room(c.payer, cost)
 }
 
-// newCost is the cost of the subject if it doesn't exist yet.
+// newCost returns the bytes that creating the subject would charge to a budget, or 0 if the subject exists.
 func (p place) newCost() int64 {
 	if p.subject != nil {
 		return 0

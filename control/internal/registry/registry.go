@@ -14,23 +14,23 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Registry implements base.Part.
+// Registry holds all schemas and subjects, and each topic's schema settings. It implements base.Part.
 type Registry struct {
 	host Host
 
 	stored   btree.Map[int32, *controlpb.StoredSchema]
-	subjects btree.Map[string, *controlpb.Subject]      // by holder and name. A group's defaults have the empty name
-	topics   btree.Map[string, *controlpb.TopicSchemas] // by id
+	subjects btree.Map[string, *controlpb.Subject]      // by topic or group, then name. The empty name has a group's defaults
+	topics   btree.Map[string, *controlpb.TopicSchemas] // by topic id
 
-	// Derived.
+	// The following fields are derived, and are not stored in snapshots.
 	texts      map[int32]*Text
 	byGUID     map[schema.GUID]*Text
 	holders    counts[int32]
 	payers     counts[int32]
-	uses       counts[use] // names of subjects
+	uses       counts[use] // the names of the subjects that have, or refer to, each schema
 	entries    map[entryKey]*controlpb.TopicSchema
 	aliases    map[aliasKey]alias
-	ofRegistry btree.Map[string, topic.ID] // by the registry's name, / and the id
+	ofRegistry btree.Map[string, topic.ID] // topics with an outside registry; the key is REGISTRY/TOPIC-ID
 	broken     btree.Map[string, topic.ID] // topics with breaks
 	unread     btree.Map[string, topic.ID] // topics with a schema that the leader has yet to parse
 	bytes      int64
@@ -44,20 +44,20 @@ func New(host Host) Registry {
 	}
 }
 
-// Size returns the number of texts, and the bytes that all payers are charged.
+// Size returns the number of stored schemas, and the total bytes charged to all budgets.
 func (r *Registry) Size() (texts int, bytes int64) { return r.stored.Len(), r.bytes }
 
-// InUse reports whether there are any schemas, or settings for them.
+// InUse reports whether any schema is stored, or any topic has schema settings.
 func (r *Registry) InUse() bool { return r.stored.Len()+r.topics.Len() > 0 }
 
-// use stands for the versions of a holder that have a schema, or that refer to it.
+// use is the key for finding a topic's or group's subjects that have the schema id or, with refers, that refer to that schema.
 type use struct {
 	id     int32
 	holder string
 	refers bool
 }
 
-// entryKey finds a topic's schema by the id that records have.
+// entryKey identifies a topic's schema by the id that its records carry: the outside id if there is one, or else the built-in id.
 type entryKey struct {
 	topic topic.ID
 	id    int32
@@ -74,10 +74,10 @@ type alias struct {
 	entries int
 }
 
-// counts counts names for each key.
+// counts has, for each key, how often each name was added.
 type counts[K comparable] map[K]base.Counts
 
-// add reports whether the name has appeared or disappeared. sign is 1 or -1.
+// add changes a name's count by sign, which is 1 or -1. It reports whether the name has appeared or disappeared for this key.
 func (c counts[K]) add(key K, name string, sign int) bool {
 	if c[key] == nil {
 		c[key] = base.Counts{}
@@ -90,7 +90,7 @@ func (c counts[K]) add(key K, name string, sign int) bool {
 	return n == max(sign, 0)
 }
 
-// A topic's subjects are stored as -key and -value, so they follow a topic that is restored under another name.
+// topicHolder is the key prefix of a topic's subjects. They are stored as -key and -value, so they survive a restore under a new name.
 func topicHolder(id topic.ID) string  { return "t" + string(id[:]) }
 func groupHolder(group string) string { return "g" + group + "/" }
 
@@ -102,12 +102,12 @@ func heldTopic(holder string) (id topic.ID, ok bool) {
 
 func holderOf(key string, s *controlpb.Subject) string { return strings.TrimSuffix(key, s.GetName()) }
 
-// overhead is about the memory that an object takes in the indexes.
+// overhead is the approximate number of bytes that one object takes in the indexes.
 const overhead = 256
 
 func subjectCost(s *controlpb.Subject) int64 { return overhead + 2*int64(len(s.GetName())) }
 
-// linkCost is the cost of an entry or a version, without its texts.
+// linkCost returns the bytes charged for adding a schema to a topic or subject. The schema and its imports are charged separately.
 func linkCost(t *Text) int64 { return overhead * int64(1+t.reach) }
 
 func versionCost(v *controlpb.SubjectVersion, t *Text) int64 {
@@ -136,8 +136,8 @@ func (r *Registry) room(payer string, bytes int64) error {
 	return nil
 }
 
-// replace calls link with 1 for what only after has, and then with -1 for what only before has. In that order, no text that both have
-// loses its last holder.
+// replace skips the items with which both lists begin and end. It calls link with 1 for the other items of after, and then with -1 for the
+// other items of before. Adding first keeps a schema that both lists have from being deleted as unused.
 func replace[T comparable](before, after []T, link func(x T, sign int)) {
 	for len(before) > 0 && len(after) > 0 && before[0] == after[0] {
 		before, after = before[1:], after[1:]
@@ -153,7 +153,7 @@ func replace[T comparable](before, after []T, link func(x T, sign int)) {
 	}
 }
 
-// setSubject stores a subject, or removes one that has nothing.
+// setSubject stores a subject, or removes it if it has no versions and no settings.
 func (r *Registry) setSubject(holder string, s *controlpb.Subject) {
 	name := s.GetName()
 	old, had := r.subjects.Delete(holder + name)
@@ -176,18 +176,18 @@ func (r *Registry) setSubject(holder string, s *controlpb.Subject) {
 	})
 }
 
-// editSubject returns a copy whose fields and list may be changed.
+// editSubject returns a copy of a subject. The caller may change the copy's fields and its list of versions.
 func editSubject(s *controlpb.Subject, name, payer string) *controlpb.Subject {
 	return &controlpb.Subject{Name: name, Versions: slices.Clone(s.GetVersions()), Level: s.GetLevel(), ReadOnly: s.GetReadOnly(), Payer: cmp.Or(s.GetPayer(), payer)}
 }
 
-// Of returns what is stored about a topic, or nil.
+// Of returns a topic's stored schemas and schema settings, or nil.
 func (r *Registry) Of(id topic.ID) *controlpb.TopicSchemas {
 	x, _ := r.topics.Get(string(id[:]))
 	return x
 }
 
-// editTopic returns a copy whose fields and lists may be changed.
+// editTopic returns a copy of a topic's schemas and schema settings. The caller may change the copy's fields and lists.
 func (r *Registry) editTopic(id topic.ID) *controlpb.TopicSchemas {
 	x := r.Of(id)
 	return &controlpb.TopicSchemas{
@@ -197,7 +197,7 @@ func (r *Registry) editTopic(id topic.ID) *controlpb.TopicSchemas {
 	}
 }
 
-// setTopic stores a topic's part, or removes one that has nothing. Call it after the topic's subjects have changed, too.
+// setTopic stores a topic's schemas and settings, or removes them if all are empty. Also call it after the topic's subjects have changed.
 func (r *Registry) setTopic(x *controlpb.TopicSchemas) {
 	id, key := topic.ID(x.GetTopicId()), string(x.GetTopicId())
 	old, _ := r.topics.Delete(key)
@@ -208,7 +208,7 @@ func (r *Registry) setTopic(x *controlpb.TopicSchemas) {
 		r.linkEntry(id, cmp.Or(old.GetRegistry(), x.GetRegistry()), e, sign)
 	})
 	replace(old.GetSchemas(), x.GetSchemas(), func(e *controlpb.TopicSchema, sign int) {
-		if sign > 0 { // only now, because a changed entry has the key of the one that it replaces
+		if sign > 0 { // a second pass, because removing an old entry above also deletes the key of its replacement
 			r.entries[keyOf(id, e)] = e
 		}
 	})
@@ -240,7 +240,7 @@ func (r *Registry) linkEntry(id topic.ID, registry string, e *controlpb.TopicSch
 	r.hold(t, topicHolder(id), sign)
 }
 
-// edit replaces the messages of a list that match by changed copies, and reports whether there were any.
+// edit replaces each matching message of a list by a changed copy, and reports whether any message matched.
 func edit[M proto.Message](list []M, matches func(M) bool, change func(M)) (found bool) {
 	for i, m := range list {
 		if matches(m) {
@@ -251,7 +251,7 @@ func edit[M proto.Message](list []M, matches func(M) bool, change func(M)) (foun
 	return found
 }
 
-// ForgetTopic removes what a purged topic has.
+// ForgetTopic removes the subjects, schemas and schema settings of a purged topic.
 func (r *Registry) ForgetTopic(id topic.ID) {
 	for _, key := range []bool{true, false} {
 		r.setSubject(topicHolder(id), &controlpb.Subject{Name: schema.SubjectOf("", key)})
@@ -259,7 +259,7 @@ func (r *Registry) ForgetTopic(id topic.ID) {
 	r.setTopic(&controlpb.TopicSchemas{TopicId: id[:]})
 }
 
-// ForgetGroup removes a group's subjects. Topics keep its schemas, at the cost of their shares.
+// ForgetGroup removes a deleted group's subjects. Topics keep the schemas that the group paid for, and their shares pay from then on.
 func (r *Registry) ForgetGroup(group string) {
 	for key, s := range base.Each(&r.subjects, "") {
 		holder := holderOf(key, s)

@@ -9,17 +9,17 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// maxNoted bounds the ids and GUIDs in all lists of a commit.
+// maxNoted limits the total number of schema ids and GUIDs that one commit may list.
 const maxNoted = 16384
 
-// maxUnaffordable is how often a commit may exceed the budget. After that, its new schemas are refused without adding up their cost.
+// maxUnaffordable is how often one commit's new schemas may fail the budget check. Further new schemas are refused without that check.
 const maxUnaffordable = 8
 
 // Notes are the schemas that the rows of one commit name.
 type Notes struct {
-	ofRow [][2]*schemapb.Noted // for values, and for keys
+	ofRow [][2]*schemapb.Noted // each row's lists of schema ids: first for values, then for keys
 
-	// Many rows share a list, and many lists an id. Each is examined once.
+	// These maps cache results, because many rows share a list of schema ids, and many lists share an id.
 	given  map[givenKey]bool
 	seen   map[*Text]bool
 	hidden map[string]bool
@@ -32,7 +32,7 @@ type givenKey struct {
 	list  *schemapb.Noted
 }
 
-// ParseNotes checks the lists of a commit. The result is nil if there are none.
+// ParseNotes validates the lists of schema ids in a commit. The result is nil if the commit has no lists.
 func ParseNotes(lists []*schemapb.Noted, rows int) (_ *Notes, ok bool) {
 	if len(lists) == 0 {
 		return nil, true
@@ -58,8 +58,8 @@ func ParseNotes(lists []*schemapb.Noted, rows int) (_ *Notes, ok bool) {
 	return n, true
 }
 
-// Give gives a topic the schemas that a row names, or makes the topic want them (I19). The caller may write the topic. If the result is
-// false, they don't fit, and the row must not be placed.
+// Give gives a topic the schemas that a row names, or makes the topic want them (I19). The caller must be allowed to write the topic. Give
+// returns false if the schemas exceed a limit or budget. The row must then not be placed.
 func (v View) Give(n *Notes, row int, t *topic.Topic) bool {
 	v.hidden = n.hidden
 	for _, l := range n.ofRow[row] {
@@ -78,8 +78,8 @@ func (v View) Give(n *Notes, row int, t *topic.Topic) bool {
 	return true
 }
 
-// news sorts the ids of a list that a topic's records have not named before. It ignores built-in ids that the caller doesn't see, so a
-// guess reveals nothing.
+// news classifies the ids in l that the topic's records have not named before: unused schemas of the topic, outside ids, and schemas that
+// the topic lacks. It ignores built-in ids that the caller doesn't see, so guessing an id reveals nothing.
 func (v View) news(n *Notes, l *schemapb.Noted, t topic.ID) (unused, outside []int32, lacking []*Text) {
 	note := func(id int32) {
 		switch e, text := v.r.entries[entryKey{t, id, l.GetKey()}], v.r.texts[id]; {
@@ -148,7 +148,8 @@ func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic) bool {
 	return true
 }
 
-// addEntry adds an entry, unless the topic has it. The first schema, and a second id for the same text, can break nobody.
+// addEntry adds a schema to a topic that lacks it. The topic's first schema can't be a break, and neither can a second id for a
+// schema that it has. So addEntry marks both as already compared.
 func addEntry(x *controlpb.TopicSchemas, e *controlpb.TopicSchema) {
 	at, first := len(x.GetSchemas()), true
 	for i, other := range x.GetSchemas() {
@@ -168,7 +169,8 @@ func addEntry(x *controlpb.TopicSchemas, e *controlpb.TopicSchema) {
 	x.Schemas = slices.Insert(x.Schemas, at, e)
 }
 
-// adopt moves the group's subject to the topic of its name, if that fits beside some more entries and their cost.
+// adopt moves a group's own subject, such as T-value, to the topic T. It does nothing unless the subject fits the limits and budget in
+// addition to the given number of new entries and their cost.
 func (v View) adopt(x *controlpb.TopicSchemas, to place, entries int, cost int64) {
 	from := v.own(to.name)
 	if from.subject == nil || !v.r.adopts(to) {
@@ -193,8 +195,8 @@ func wants(id int32, key bool) func(*controlpb.WantedSchema) bool {
 	return func(w *controlpb.WantedSchema) bool { return w.GetId() == id && w.GetKey() == key }
 }
 
-// want adds wanted ids. Keys and values each have their room, because keys that are numbers look like ids. Ids that the registry doesn't
-// have make room first, then the oldest.
+// want adds outside ids to the ids that a topic wants. Keys and values have separate limits, because numeric keys can look like schema ids.
+// Over the limit, want first drops the ids that the outside registry doesn't have, and then the oldest ids.
 func want(x *controlpb.TopicSchemas, ids []int32, key bool) {
 	for _, id := range ids {
 		if !slices.ContainsFunc(x.GetWanted(), wants(id, key)) {

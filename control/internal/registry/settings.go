@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
-// alterTopic changes a topic's settings.
+// alterTopic changes a topic's schema settings, such as its contract and its outside registry.
 func (c change) alterTopic(q *controlpb.AlterTopicSchemasRequest) (func(), error) {
 	if err := c.who.May(Decide, c.topic); err != nil {
 		return nil, err
@@ -58,7 +58,8 @@ func (c change) alterTopic(q *controlpb.AlterTopicSchemasRequest) (func(), error
 
 func (c change) setRegistry(x *controlpb.TopicSchemas, q *controlpb.AlterTopicSchemasRequest) error {
 	name, group := q.GetRegistry(), q.GetRegistryGroup()
-	if name != x.GetRegistry() && slices.ContainsFunc(x.GetSchemas(), func(e *controlpb.TopicSchema) bool { return e.GetOutsideId() != 0 }) { // I18
+	// Outside ids must keep their meaning (I18).
+	if name != x.GetRegistry() && slices.ContainsFunc(x.GetSchemas(), func(e *controlpb.TopicSchema) bool { return e.GetOutsideId() != 0 }) {
 		return schema.Errorf(schema.Conflict, "topic %s has ids of the registry %s, which must keep their meaning: to do without that registry, run isthmus schema import %[2]s --promote",
 			c.topic.Name, x.GetRegistry())
 	}

@@ -60,7 +60,7 @@ func lacksText[T interface{ GetId() int32 }](r *Registry, list []T) bool {
 	return slices.ContainsFunc(list, func(x T) bool { return r.texts[x.GetId()] == nil })
 }
 
-// load indexes a stored text after its imports. It returns nil if that is impossible.
+// load indexes a stored schema, after the schemas that it imports. It returns nil if one of these schemas is missing or damaged.
 func (r *Registry) load(id int32, depth int) *Text {
 	if t := r.texts[id]; t != nil {
 		return t

@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
 
-// SubjectCommand returns the command for a request, and the versions that it would delete now.
+// SubjectCommand returns the command for a request to change a subject, and the versions that the command would delete now.
 func (v View) SubjectCommand(q *controlpb.ChangeSubjectRequest) (_ *controlpb.SchemasCommand, deleted []int32, err error) {
 	if err := checkSubject(q.GetSubject()); err != nil && q.GetSubject() != "" {
 		return nil, nil, err
@@ -40,8 +40,8 @@ func (v View) SubjectCommand(q *controlpb.ChangeSubjectRequest) (_ *controlpb.Sc
 	return c, deleted, nil
 }
 
-// unreferenced refuses to delete a version that another subject names. Texts refer to each other by id, so this only prevents mistakes.
-// Subjects that the caller can't change don't count, or any reader could block a deletion.
+// unreferenced refuses to delete a version that another subject refers to. Stored schemas refer to each other by id, so this check only
+// prevents mistakes. It ignores subjects that the caller can't change, because otherwise any reader could block a deletion.
 func (v View) unreferenced(p place, x *controlpb.SubjectVersion) (err error) {
 	names := func(ref *schemapb.Reference) bool {
 		return ref.GetSubject() == p.name && ref.GetVersion() == x.GetVersion()
@@ -59,7 +59,7 @@ func (v View) unreferenced(p place, x *controlpb.SubjectVersion) (err error) {
 	return err
 }
 
-// doomed returns the versions that a deletion concerns.
+// doomed returns the versions that a request would delete, or the reason to refuse the request.
 func (v View) doomed(p place, q *controlpb.ChangeSubjectRequest) ([]*controlpb.SubjectVersion, error) {
 	all, live := p.versions(true), p.versions(false)
 	if len(all) == 0 {
@@ -68,7 +68,7 @@ func (v View) doomed(p place, q *controlpb.ChangeSubjectRequest) ([]*controlpb.S
 	if err := cmp.Or(v.mayChange(p, Delete), v.writable(p)); err != nil {
 		return nil, err
 	}
-	if v.r.part(p).GetContract() && v.who.May(Decide, p.topic) != nil { // without its last schema, a contract accepts any
+	if v.r.part(p).GetContract() && v.who.May(Decide, p.topic) != nil { // a contract without schemas would accept any new schema
 		return nil, schema.Errorf(schema.Forbidden, "topic %s has a contract, so only its owner may delete schemas", p.topic.Name)
 	}
 	switch {

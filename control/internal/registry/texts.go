@@ -11,11 +11,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
 
-// Text is a schema and what it refers to. It is immutable, so it may be read without the state's lock.
+// Text is a stored schema, with the schemas that it refers to. It is immutable, so it may be read without the state's lock.
 type Text struct {
 	Stored  *controlpb.StoredSchema
-	imports []*Text // one for each reference
-	reach   int     // how many texts it refers to, directly or not
+	imports []*Text // the schema that each reference points to
+	reach   int     // how many schemas this schema refers to, directly or indirectly
 }
 
 func newText(s *controlpb.StoredSchema, imports []*Text) *Text {
@@ -24,13 +24,13 @@ func newText(s *controlpb.StoredSchema, imports []*Text) *Text {
 	return t
 }
 
-// ID returns the built-in id.
+// ID returns the id that this cluster has given the schema, as opposed to an id of an outside registry.
 func (t *Text) ID() int32 { return t.Stored.GetSchema().GetId() }
 
-// GUID returns the hash of the text and its references.
+// GUID returns the hash of the schema and its references.
 func (t *Text) GUID() schema.GUID { return schema.GUID(t.Stored.GetSchema().GetGuid()) }
 
-// All returns what a text refers to, each after its own imports, and then the text.
+// All returns all schemas that t refers to, directly or indirectly, and then t. Each schema comes after the schemas that it imports.
 func (t *Text) All() []*Text { return t.appendAll(nil) }
 
 func (t *Text) appendAll(all []*Text) []*Text {
@@ -43,7 +43,7 @@ func (t *Text) appendAll(all []*Text) []*Text {
 	return append(all, t)
 }
 
-// Bundle returns the text for a parser. Its references name no subjects.
+// Bundle returns the schema and its imports for a parser. The references have ids, but no subject names.
 func (t *Text) Bundle() *schemapb.Bundle {
 	b := &schemapb.Bundle{Schema: t.Stored.GetSchema()}
 	for _, other := range t.All()[:t.reach] {
@@ -52,7 +52,7 @@ func (t *Text) Bundle() *schemapb.Bundle {
 	return b
 }
 
-// cost doesn't depend on ids, so it is the same before and after the text is stored.
+// cost returns the bytes that a schema charges to a budget. It doesn't depend on ids, so storing the schema doesn't change it.
 func (t *Text) cost() int64 {
 	s := t.Stored.GetSchema()
 	n := 4*overhead + len(s.GetText()) + len(s.GetMetadata()) + len(s.GetRuleSet()) + len(t.Stored.GetRecord())
@@ -62,7 +62,7 @@ func (t *Text) cost() int64 {
 	return int64(n)
 }
 
-// unpaid returns what it would cost a payer to have a text. It leaves out the counted texts, and adds to them.
+// unpaid returns the bytes that t and its imports would add to payer's budget. It skips the schemas in counted, and adds the rest to it.
 func (r *Registry) unpaid(t *Text, payer string, counted map[*Text]bool) (bytes int64) {
 	if counted[t] || (r.texts[t.ID()] == t && r.payers[t.ID()][payer] > 0) {
 		return 0
@@ -97,7 +97,7 @@ func (r *Registry) hold(t *Text, holder string, sign int) {
 	}
 }
 
-// draft links the schemas of a command, and returns the last. Those that the state doesn't have yet get their ids from store.
+// draft links a command's schemas to their imports, and returns the last schema. New schemas have no ids until store is called.
 func (r *Registry) draft(list []*controlpb.StoredSchema) (*Text, error) {
 	if len(list) == 0 || len(list) > schema.MaxReferences+1 {
 		return nil, errMalformed
@@ -112,7 +112,7 @@ func (r *Registry) draft(list []*controlpb.StoredSchema) (*Text, error) {
 			texts = append(texts, t)
 			continue
 		}
-		if s.GetSchema().GetType() == "" { // it was deleted since the leader saw it
+		if s.GetSchema().GetType() == "" { // the command has only the GUID, and the schema was deleted after the leader saw it
 			return nil, errChanged
 		}
 		var imports []*Text
@@ -131,7 +131,7 @@ func (r *Registry) draft(list []*controlpb.StoredSchema) (*Text, error) {
 	return texts[len(texts)-1], nil
 }
 
-// store gives a draft and its imports their ids. The caller must give the result a holder.
+// store stores a schema from draft and its imports, and gives them ids. The caller must add the result to a topic or subject.
 func (r *Registry) store(draft *Text) *Text {
 	if t := r.byGUID[draft.GUID()]; t != nil {
 		return t
@@ -152,7 +152,7 @@ func (r *Registry) index(t *Text) *Text {
 	return t
 }
 
-// freeID returns the id that 30 bits of the GUID give, or the next one that is free.
+// freeID derives a schema id from 30 bits of the GUID. If that id is taken, it returns the next free id.
 func (r *Registry) freeID(guid schema.GUID) int32 {
 	for n := binary.BigEndian.Uint32(guid[:]) >> 2; ; n++ {
 		if id := int32(schema.FirstID | n%schema.FirstID); r.texts[id] == nil {

@@ -12,12 +12,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// View is the registry as one caller sees it. Its errors are refusals, which are the same for what is hidden as for what is missing.
+// View is the registry as one caller sees it. Its errors are refusals. A hidden topic or schema gets the same refusal as a missing one.
 type View struct {
 	r       *Registry
 	who     Caller
 	visited func(entries int)
-	hidden  map[string]bool // holders that one commit has found hidden; nil in reads, during which grants may change
+	hidden  map[string]bool // caches hidden topics and groups for one commit; nil in reads, during which grants may change
 }
 
 // For returns a caller's view. Its reads call visited as paced.Read describes.
@@ -50,7 +50,7 @@ func (v View) topicWithID(raw []byte) *topic.Topic {
 	return nil
 }
 
-// seesHolder also returns the holder's topic, if it is one.
+// seesHolder reports whether the caller sees the topic or group that holder names. If holder names a topic, it also returns the topic.
 func (v View) seesHolder(holder string) (*topic.Topic, bool) {
 	if id, ok := heldTopic(holder); ok {
 		t := v.topicWithID(id[:])
@@ -59,7 +59,7 @@ func (v View) seesHolder(holder string) (*topic.Topic, bool) {
 	return nil, holder == groupHolder(v.who.Group())
 }
 
-// sees reports whether the caller sees a text, which may be nil.
+// sees reports whether the caller may see the schema t. It returns false if t is nil.
 func (v View) sees(t *Text) bool {
 	if t == nil {
 		return false
@@ -81,7 +81,7 @@ func (v View) sees(t *Text) bool {
 	return false
 }
 
-// holders returns the holders of a text that the caller sees, the group first.
+// holders returns the topics and groups that have the schema t and that the caller sees. The caller's own group comes first.
 func (v View) holders(t *Text) (seen []string) {
 	if t == nil {
 		return nil
@@ -113,13 +113,13 @@ func (v View) sights(holders []string) (all []*controlpb.SchemaSight) {
 	return all
 }
 
-// place is where a subject is for a caller.
+// place says which stored subject a name means to one caller: a topic's subject, or one of the group's own subjects.
 type place struct {
-	name           string // as callers write it
+	name           string // the subject's name as callers write it
 	holder, stored string
-	topic          *topic.Topic // nil: it belongs to the group
+	topic          *topic.Topic // nil if the subject belongs to the group
 	key            bool
-	subject        *controlpb.Subject // nil: there is none yet
+	subject        *controlpb.Subject // nil if the subject doesn't exist yet
 }
 
 func (r *Registry) placeIn(t *topic.Topic, key bool) place {
@@ -134,8 +134,9 @@ func (v View) own(name string) place {
 	return p
 }
 
-// resolve finds a subject. Serializers register before their first record creates the topic, so a group may have T-value as its own.
-// That subject counts until T has one, and a stranger can't hide it by granting a topic T.
+// resolve finds the subject that a name means to the caller. Serializers register before their first record creates the topic T, so a group
+// may have its own subject T-value. The name means the group's subject until T has such a subject too. A stranger can't hide the group's
+// subject by giving the group an unasked grant for a topic T.
 func (v View) resolve(name string) place {
 	own := v.own(name)
 	topicName, key := schema.TopicOf(name)
@@ -150,12 +151,12 @@ func (v View) resolve(name string) place {
 	return p
 }
 
-// adopts reports whether a topic takes a group's subject of the same name, with the group's first record.
+// adopts reports whether a topic would take over a group's subject of the same name when the group writes its first record.
 func (r *Registry) adopts(p place) bool {
 	return p.subject == nil && !r.Of(p.topic.ID).GetContract() && !r.copied(p)
 }
 
-// placeOf finds a stored subject, unless it is hidden or another subject has its name.
+// placeOf finds a stored subject. ok is false if the caller can't see the subject, or if its name means another subject to the caller.
 func (v View) placeOf(holder, stored string) (p place, ok bool) {
 	t, ok := v.seesHolder(holder)
 	if !ok {
@@ -168,7 +169,7 @@ func (v View) placeOf(holder, stored string) (p place, ok bool) {
 	return p, p.holder == holder && p.subject != nil
 }
 
-// expected is resolve for a caller that says whose subject it means, so that no change hits another of the same name.
+// expected is like resolve, but fails if the subject's topic isn't topicName. So a change can't hit another subject with the same name.
 func (v View) expected(name string, topicName *string) (place, error) {
 	p := v.resolve(name)
 	if topicName != nil && *topicName != p.topicName() {
@@ -191,7 +192,7 @@ func (p place) topicID() []byte {
 	return p.topic.ID[:]
 }
 
-// part returns what is stored about the place's topic, or nil.
+// part returns the schemas and schema settings of the topic that a subject belongs to, or nil.
 func (r *Registry) part(p place) *controlpb.TopicSchemas {
 	x, _ := r.topics.Get(string(p.topicID()))
 	return x
@@ -230,7 +231,7 @@ func (p place) version(number int32, deleted bool) (*controlpb.SubjectVersion, e
 	return nil, schema.Errorf(schema.NoVersion, "Version %d not found.", number)
 }
 
-// readable is resolve for reads, which also finds the subject id:N.
+// readable is like resolve, but also finds the read-only subject id:N, which stands for the schema with id N.
 func (v View) readable(name string) place {
 	id, ok := schema.IDOf(name)
 	if !ok {
