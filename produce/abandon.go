@@ -98,10 +98,12 @@ func (w *Writer) expireOpen(s *share) {
 	lanes := make(map[lane]bool)
 	a := refused(kafka.NotEnoughReplicas, "not stored: the control plane or the bucket could not be reached in time")
 	w.dropOpen(s, a, func(b *Batch) bool {
-		late := w.now.At >= b.giveUp || (b.idempotent() && lanes[b.lane()])
-		if late && b.idempotent() {
+		if w.now.At < b.giveUp {
+			return b.idempotent() && lanes[b.lane()]
+		}
+		if b.idempotent() {
 			lanes[b.lane()] = true
 		}
-		return late
+		return true
 	})
 }

@@ -67,6 +67,8 @@ func (w *Writer) emitCommit(s *share, c *segment.Commit) {
 // awaitsReply reports whether any commit waits for its answer.
 func (w *Writer) awaitsReply() bool { return w.awaiting > 0 }
 
+func (w *Writer) takesReplies() bool { return w.phase == live || w.phase == resolving }
+
 // resend sends all unanswered commits of s again, in order.
 func (w *Writer) resend(s *share) {
 	s.resendAt = 0
@@ -95,7 +97,7 @@ func (w *Writer) mayAcknowledge(s *share) bool {
 func (w *Writer) Reply(now Now, r *segment.Reply) {
 	w.now = now
 	s := w.shares[r.Share]
-	if s == nil || r.Session != w.session.ID || (w.phase != live && w.phase != resolving) {
+	if s == nil || r.Session != w.session.ID || !w.takesReplies() {
 		return
 	}
 	w.lastReply, w.resends = now.At, 0

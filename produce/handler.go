@@ -142,7 +142,9 @@ func (h *Handler) accept(ctx context.Context, p *pending, client *aclgate.Client
 		if r == nil {
 			found, r = h.findTopic(ctx, p.req.Acks, t)
 		}
-		if byID && ((r == nil && found.ID != t.TopicID) || (r != nil && r.code == kafka.UnknownTopicOrPartition)) {
+		otherID := r == nil && found.ID != t.TopicID
+		unknown := r != nil && r.code == kafka.UnknownTopicOrPartition
+		if byID && (otherID || unknown) {
 			r = unknownID(t.TopicID) // the topic was deleted between the two lookups
 		}
 		for pi := range t.Partitions {
@@ -217,7 +219,8 @@ func (h *Handler) check(ctx context.Context, s *slot, t *topic.Topic, part *kmsg
 func (h *Handler) findTopic(ctx context.Context, acks int16, t *kmsg.ProduceRequestTopic) (topic.Topic, *refusal) {
 	found, r := h.lookup(ctx, acks, t.Topic)
 	grown := func(p kmsg.ProduceRequestTopicPartition) bool { return p.Partition >= found.Partitions }
-	if r == nil && !found.Internal && (found.Unwritable != "" || slices.ContainsFunc(t.Partitions, grown)) {
+	mayBeStale := func() bool { return found.Unwritable != "" || slices.ContainsFunc(t.Partitions, grown) }
+	if r == nil && !found.Internal && mayBeStale() {
 		h.topics.Forget(t.Topic)
 		found, r = h.lookup(ctx, acks, t.Topic)
 	}

@@ -29,7 +29,9 @@ func (h *Handler) checkCurrent(ctx context.Context, s *slot, t *topic.Topic, par
 	h.runner.deps.Changes.CatchUp(ctx, s.p.read)
 	current, failed := h.lookup(ctx, s.p.req.Acks, t.Name)
 	switch {
-	case failed != nil || current.Unwritable != "" || (current.ID == t.ID && current.Contract == t.Contract && maps.Equal(current.Overrides, t.Overrides)):
+	case failed != nil || current.Unwritable != "":
+		return bad
+	case current.ID == t.ID && current.Contract == t.Contract && maps.Equal(current.Overrides, t.Overrides):
 		return bad
 	case current.ID != t.ID && s.p.req.Version >= topicIDVersion:
 		return unknownID(t.ID)

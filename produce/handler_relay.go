@@ -59,7 +59,8 @@ func (h *Handler) lookupBriefly(ctx context.Context, name string) (topic.Topic, 
 func (h *Handler) checkRelayed(ctx context.Context, b *relayedBatch, in *relay.Batch) *refusal {
 	h.keepRecent(ctx)
 	t, bad := h.lookupBriefly(ctx, in.Topic)
-	if bad == nil && (t.ID != in.Partition.Topic || in.Partition.Index >= t.Partitions || t.Unwritable != "") {
+	mayBeStale := t.ID != in.Partition.Topic || in.Partition.Index >= t.Partitions || t.Unwritable != ""
+	if bad == nil && mayBeStale {
 		h.topics.Forget(in.Topic) // the other agent may know better
 		t, bad = h.lookupBriefly(ctx, in.Topic)
 	}
@@ -81,7 +82,8 @@ func (h *Handler) checkRelayed(ctx context.Context, b *relayedBatch, in *relay.B
 	if bad := checkProducer(bytes); bad != nil {
 		return bad
 	}
-	if bytes.IsControl() || (in.Transaction != 0 && bytes.ProducerID() < 0) {
+	anonymousTransaction := in.Transaction != 0 && bytes.ProducerID() < 0
+	if bytes.IsControl() || anonymousTransaction {
 		return refuse(kafka.InvalidRecord, "no client may send this batch")
 	}
 	b.batch = Batch{

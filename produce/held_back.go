@@ -73,7 +73,10 @@ func (m *measure) add(batches []*Batch, before, after int, l slowproducer.Librar
 
 // bufferOf returns how many records a library buffers by default, if it has had exactly so many in flight and never more. Otherwise it is 0.
 func bufferOf(l slowproducer.Library, most int) int {
-	if (l == slowproducer.Librdkafka && most == 100_000) || (l == slowproducer.FranzGo && (most == 10_000 || most == 50_000)) { // by version
+	switch {
+	case l == slowproducer.Librdkafka && most == 100_000:
+		return most
+	case l == slowproducer.FranzGo && (most == 10_000 || most == 50_000): // by version
 		return most
 	}
 	return 0
@@ -93,8 +96,9 @@ func (f *flow) judge(now time.Duration) *slowproducer.Producer {
 	turn := took * time.Duration(partitions) / time.Duration(m.requests)
 	gain := (time.Duration(m.saved/took.Seconds()*float64(time.Second)) - slowproducer.AdvisedLinger/2).Truncate(10 * time.Millisecond)
 	full := m.filled >= leastStalls && bufferOf(f.library, m.maxRecords) > 0
+	manyInFlight := f.library == slowproducer.Librdkafka && f.limit > window
 	switch {
-	case full && ((f.library == slowproducer.Librdkafka && f.limit > window) || m.bytes/m.filled <= window*largeRequest):
+	case full && (manyInFlight || m.bytes/m.filled <= window*largeRequest):
 		p.Cause, p.Possible = slowproducer.Buffer, 2*p.Bytes
 	case f.library == slowproducer.Librdkafka:
 		// With idempotence, it mostly has one request in flight for a partition, so a linger helps only if partitions share the five.

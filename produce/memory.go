@@ -34,7 +34,8 @@ func (m *memoryBudget) fits(claims []claim) bool {
 	for _, c := range claims {
 		total += c.bytes
 		held, known := m.shares[c.share]
-		several = several || (!known && len(m.shares) > 0)
+		joinsOthers := !known && len(m.shares) > 0
+		several = several || joinsOthers
 		if several && held > 0 && held+c.bytes > m.limit/4 {
 			return false
 		}

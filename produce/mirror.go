@@ -64,7 +64,8 @@ func newMirrorCall(share string, all []rows.Row) (*mirrorCall, []*Batch, error) 
 			m.bytes += len(b)
 			whole = whole && b.ProducerID() < 0 && b.NumRecords() > 0
 		}
-		if !whole || len(own) == 0 || (len(own) > 1 && m.bytes > segment.MaxExtent) {
+		tooLarge := len(own) > 1 && m.bytes > segment.MaxExtent
+		if !whole || len(own) == 0 || tooLarge {
 			return nil, nil, fmt.Errorf("mirror %s: %d batches of %d bytes don't make one row with a span", row.Partition, len(own), m.bytes)
 		}
 		m.first, m.last = &own[0], &own[len(own)-1]

@@ -34,11 +34,13 @@ func (f *flow) decidePace(now time.Duration, batches []*Batch) {
 	for _, b := range batches {
 		p.unfit = p.unfit || b.Share != p.share || b.Bytes.IsTransactional()
 	}
+	hasBacklog := s.open && s.bunched(f.cfg) && !s.caughtUp
+	bunchedAgain := s.bunched(f.cfg) && p.streak > 0
 	switch {
-	case p.unfit || f.limit != window || (s.open && s.bunched(f.cfg) && !s.caughtUp):
+	case p.unfit || f.limit != window || hasBacklog:
 		p.streak, p.until = 0, 0
 	case !s.open:
-	case now < p.until || (s.bunched(f.cfg) && p.streak > 0): // after one stall, the lag is known
+	case now < p.until || bunchedAgain: // after one stall, the lag is known
 		p.streak, p.until = 0, now+paceIntervals*f.cfg.FlushInterval
 	case s.bunched(f.cfg):
 		p.streak++

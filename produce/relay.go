@@ -42,7 +42,8 @@ type load struct {
 // relayable reports whether another agent may store b. A batch without a producer id stays here if its client waits for the answer.
 // If the link broke, the client would send it again and continue, and the target could commit the old copy behind newer records.
 func (b *Batch) relayable(cfg *Config) bool {
-	return (b.idempotent() || b.NoAcks) && len(b.Bytes) <= min(cfg.FlushBytes/4, relay.MaxBatch)
+	keepsOrder := b.idempotent() || b.NoAcks
+	return keepsOrder && len(b.Bytes) <= min(cfg.FlushBytes/4, relay.MaxBatch)
 }
 
 // add counts a batch. A load becomes light if half of the intervals have a batch, and segments are at most an eighth full. It stays
@@ -52,8 +53,8 @@ func (l *load) add(now time.Duration, b *Batch, cfg *Config) {
 	interval := int64(now / cfg.FlushInterval)
 	if window := interval / loadIntervals; window != l.window {
 		often, little := l.busy >= loadIntervals/2, l.bytes <= loadIntervals*cfg.FlushBytes/8
-		stays := l.light && l.busy > 1
-		*l = load{light: window == l.window+1 && !l.own && (stays || (often && little)), window: window}
+		becomes, stays := often && little, l.light && l.busy > 1
+		*l = load{light: window == l.window+1 && !l.own && (becomes || stays), window: window}
 	}
 	if l.busy == 0 || interval != l.interval {
 		l.busy++

@@ -35,8 +35,9 @@ func (w *Writer) maySeal(s *share) bool {
 // maySealThen reports whether s may seal a segment as soon as the store's rate allows an upload. Throttled uploads go first,
 // because the commits of all later segments are waiting for them.
 func (w *Writer) maySealThen(s *share) bool {
-	return w.phase == live && s.relayed == 0 && !w.relays(s) && s.uploading < w.cfg.MaxUploads && len(s.segs) < w.cfg.MaxSegments &&
-		(w.streamUp || w.now.At < w.streamDown+w.cfg.StreamGrace) && !(s.rate.Limited() && s.retrying(w.now.At))
+	hasRoom := s.uploading < w.cfg.MaxUploads && len(s.segs) < w.cfg.MaxSegments
+	mayCommitSoon := w.streamUp || w.now.At < w.streamDown+w.cfg.StreamGrace
+	return w.phase == live && s.relayed == 0 && !w.relays(s) && hasRoom && mayCommitSoon && !(s.rate.Limited() && s.retrying(w.now.At))
 }
 
 // limitedBytes is the size of segments while their store throttles. It is below the 16 MiB up to which readers read a whole
@@ -93,7 +94,9 @@ func (w *Writer) gather(s *share, tags *tagset.Rows) ([]*Batch, *segment.Builder
 	for _, one := range open {
 		size, span := one.needs()
 		spans += span
-		if n > 0 && size > 0 && (bytes >= most || bytes+size > most+w.cfg.FlushBytes || spans > maxSpanBytes || !b.Fits(one.Bytes) || tags.Full()) {
+		mayEndHere := n > 0 && size > 0
+		full := bytes >= most || bytes+size > most+w.cfg.FlushBytes || spans > maxSpanBytes
+		if mayEndHere && (full || !b.Fits(one.Bytes) || tags.Full()) {
 			break
 		}
 		if one.AppendTime {

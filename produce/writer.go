@@ -149,7 +149,7 @@ func (w *Writer) tickShare(s *share) {
 
 // resendAllAt returns when to send all unanswered commits again, because no reply has come.
 func (w *Writer) resendAllAt() (time.Duration, bool) {
-	if !w.streamUp || !w.awaitsReply() || (w.phase != live && w.phase != resolving) {
+	if !w.streamUp || !w.awaitsReply() || !w.takesReplies() {
 		return 0, false
 	}
 	return w.lastReply + w.cfg.ResendAfter<<min(w.resends, 3), true

@@ -148,7 +148,8 @@ func (r *Reader) pass(f *Filter) (_ *record.Content, err error) {
 
 // addKeyHeader lets readers decode a key that is kept.
 func (r *Reader) addKeyHeader(f *Filter) error {
-	if (f.rules.format != Registry && !f.rules.Whole()) || !f.rules.Shows(Part{Key: true}) {
+	mayHaveSchema := f.rules.format == Registry || f.rules.Whole()
+	if !mayHaveSchema || !f.rules.Shows(Part{Key: true}) {
 		return nil
 	}
 	return r.addSchemaHeader(schema.KeyHeader)

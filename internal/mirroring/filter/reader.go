@@ -175,7 +175,11 @@ func (r *Reader) schemaHeader(name string) ([]byte, error) {
 	if err != nil || h.Text == nil {
 		return nil, err
 	}
-	if _, rest, ok := schema.CutTag(h.Text); !ok || (len(rest) > 0 && !schema.AreIndexes(rest)) {
+	_, rest, ok := schema.CutTag(h.Text)
+	if !ok {
+		return nil, errBadHeader
+	}
+	if len(rest) > 0 && !schema.AreIndexes(rest) {
 		return nil, errBadHeader
 	}
 	return h.Text, nil
