@@ -1,5 +1,5 @@
 // Package mirror is the role that copies topics to their mirrors, from Kafka or from another share. It only reads a source, and keeps
-// no state: the control plane has each partition's position, and places only rows that continue it (I16).
+// no state. The control plane has each partition's position, the next offset to copy, and places only rows that begin there (I16).
 // docs/architecture/mirror-agents.md explains how it works.
 //
 // Metrics:

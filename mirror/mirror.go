@@ -27,39 +27,40 @@ import (
 
 // Config has the role's limits, in bytes.
 type Config struct {
-	Memory      int64 // for records between source and bucket
-	FlushBytes  int   // of a share, which are stored without waiting for the freshness
-	MaxInflated int   // of a batch from Kafka or for a filter, decompressed
+	Memory      int64 // the memory for records on their way from a source to a bucket
+	FlushBytes  int   // when this many bytes of a share wait, they are stored at once
+	MaxInflated int   // the largest decompressed size of a batch that comes from Kafka or goes through a filter
 }
 
-// Deps is what the role gets from its agent. All but the maps are required.
+// Deps is what the role gets from its agent. All fields except the maps are required.
 type Deps struct {
 	ClusterID string
 	Sources   map[string]source.Source // by name
-	// SchemaDoubts say for each outside registry why its ids may not mean the schemas that were copied. Its mirrors wait meanwhile.
+	// SchemaDoubts has a function for each outside registry. It returns an error while the registry's ids may not mean the schemas that were
+	// copied. The mirrors that use the registry wait meanwhile.
 	SchemaDoubts map[string]func() error
-	// Schema returns a schema of a source's values for a filter. It returns nil only if an answer since a time says that there is none. It
-	// returns what it has at hand even after ctx has ended, and then goes on loading the others for a later call.
+	// Schema returns a schema of a source's values, for a filter. It returns nil only if a lookup after since has found no such schema. Even
+	// after ctx has ended, it returns a cached schema, and goes on loading a missing schema for a later call.
 	Schema func(ctx context.Context, from *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error)
-	// Poll fails with errors.ErrUnsupported if the control plane is too old for mirrors.
+	// Poll sends a report to the control plane. It fails with errors.ErrUnsupported if the control plane is too old for mirrors.
 	Poll func(context.Context, *mirrorpb.Report) (*mirrorpb.Work, error)
-	// Owns reports whether this agent copies a partition of a source. kafka is empty for this cluster.
+	// Owns reports whether this agent copies a partition of a source. kafka names the source's cluster, and is empty for this cluster.
 	Owns func(kafka string, p topic.Partition) bool
 	// Read fetches from this cluster.
 	Read func(context.Context, *kmsg.FetchRequest) (*kmsg.FetchResponse, error)
-	// Write stores and commits rows in the order of the calls. wait returns a code for each.
+	// Write stores and commits rows in the order of the calls. wait returns a Kafka error code for each row.
 	Write    func(ctx context.Context, share string, rows []rows.Row) (wait func(context.Context) ([]int16, error), err error)
 	Log      *slog.Logger
 	Registry prometheus.Registerer
 }
 
-// Runner is the role in one agent.
+// Runner runs the role mirror in one agent.
 type Runner struct {
 	deps     Deps
-	clusters map[string]*remote.Cluster // open while Run runs
+	clusters map[string]*remote.Cluster // the connections to Kafka sources, by name; open while Run runs
 	follower *follow.Follower
 	filters  *source.Filters
-	urgent   chan struct{} // the next report shouldn't wait
+	urgent   chan struct{} // has a token if the next report should be sent early
 }
 
 // New returns a Runner. It connects to nothing.
@@ -81,12 +82,12 @@ func New(config Config, deps Deps) (_ *Runner, err error) {
 
 const (
 	pollEvery = 500 * time.Millisecond
-	pollPause = 50 * time.Millisecond // before an urgent report
-	// olderPause is the time between polls at a control plane that doesn't know mirrors.
+	pollPause = 50 * time.Millisecond // the shortest time between two reports, even urgent ones
+	// olderPause is the time between polls if the control plane is too old for mirrors.
 	olderPause = 10 * time.Second
 )
 
-// Run copies until ctx ends. A fault of a source or mirror is reported to the control plane, and doesn't end it. Call it once.
+// Run copies records until ctx ends. It reports a fault of a source or mirror to the control plane, and goes on. Call it once.
 func (r *Runner) Run(ctx context.Context) error {
 	for name, file := range r.deps.Sources {
 		if file.Kafka == nil {
@@ -123,7 +124,7 @@ func (r *Runner) poll(ctx context.Context, asked *questions) error {
 	report := r.follower.Report()
 	report.Sources, report.Answers = slices.Sorted(maps.Keys(r.clusters)), asked.answers()
 	report.SecretFingerprint = r.filters.Secret().Fingerprint()
-	// A report has ages, so a late one would say what is no longer true.
+	// A report says how long ago things happened, so it would be wrong if it arrived late.
 	bounded, cancel := context.WithTimeout(ctx, mirroring.ReportLife/3)
 	defer cancel()
 	work, err := r.deps.Poll(bounded, report)

@@ -12,23 +12,23 @@ import (
 )
 
 const (
-	// answerTime leaves time for the polls that bring the question and take the answer.
+	// answerTime is how long the agent may work on a question. It leaves time for the polls that bring the question and take the answer.
 	answerTime = mirroring.AnswerTime - 2*time.Second
-	// maxQuestions is how many an agent works on at once.
+	// maxQuestions is how many questions about sources an agent works on at once.
 	maxQuestions = 64
 )
 
-// questions are those that people ask about sources. Each has a goroutine, so a silent source delays no poll.
+// questions holds the questions that people ask about sources. Each question has its own goroutine, so a silent source delays no poll.
 type questions struct {
 	clusters map[string]*remote.Cluster
 	hurry    func()
 	running  sync.WaitGroup
 
 	mu   sync.Mutex
-	open map[uint64]*mirrorpb.Answer // by number; nil: not answered yet
+	open map[uint64]*mirrorpb.Answer // the answers by the number of their question; nil: not answered yet
 }
 
-// answers returns those for the next report. That is at most one, because each may be large.
+// answers returns the answers for the next report. It returns at most one answer, because each may be large.
 func (q *questions) answers() (next []*mirrorpb.Answer) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -42,7 +42,7 @@ func (q *questions) answers() (next []*mirrorpb.Answer) {
 	return next
 }
 
-// update forgets the answers that the leader has, and starts on new questions.
+// update forgets the answers that the leader has received, and starts to answer new questions.
 func (q *questions) update(ctx context.Context, delivered []*mirrorpb.Answer, asked []*mirrorpb.Question) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

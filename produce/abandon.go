@@ -6,9 +6,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// abandon gives up a segment whose commit has not been sent. Only this agent could commit it, so it answers the batches
-// at once and the next commit names the segment. Later batches of the same lanes get the same answer and are left out.
-// The control plane would otherwise refuse them as a gap, or wait for a client that resends in another order.
+// abandon gives up a segment whose commit has not been sent. Only this agent could commit the segment, so its batches get an error at once,
+// and the next commit names it as abandoned. Later batches of the same producers and partitions get the same error and are left out. The
+// control plane would otherwise refuse them as a gap, or wait for a client that resends in another order.
 func (w *Writer) abandon(g *sealedSegment, why string) {
 	w.report(Report{Kind: SegmentAbandoned, Share: g.share.name, Segment: g.id, Bytes: g.size, Batches: g.left, Text: why})
 	w.setState(g, abandoned)
@@ -30,7 +30,7 @@ func (w *Writer) abandon(g *sealedSegment, why string) {
 	w.leaveOut(g.share, lanes, g.id.Sequence, a)
 }
 
-// leaveOut answers the batches of lanes that are in the open segment or in segments after the given sequence.
+// leaveOut answers the batches of the given lanes with a. It looks in the open segment, and in unsent segments after the given sequence.
 func (w *Writer) leaveOut(s *share, lanes map[lane]bool, after uint64, a Answer) {
 	if len(lanes) == 0 {
 		return
@@ -53,7 +53,7 @@ func (w *Writer) leaveOut(s *share, lanes map[lane]bool, after uint64, a Answer)
 	w.dropOpen(s, a, func(b *Batch) bool { return b.idempotent() && lanes[b.lane()] })
 }
 
-// abandonEmpty gives up a segment whose batches are all left out.
+// abandonEmpty gives up a segment whose batches have all been left out of its commit.
 func (w *Writer) abandonEmpty(g *sealedSegment) {
 	w.report(Report{Kind: SegmentAbandoned, Share: g.share.name, Segment: g.id, Bytes: g.size, Text: "all its batches are left out"})
 	w.setState(g, abandoned)
@@ -61,7 +61,7 @@ func (w *Writer) abandonEmpty(g *sealedSegment) {
 	w.release(g)
 }
 
-// dropOpen removes the open batches for which f is true, and answers them.
+// dropOpen removes the batches for which f is true from the open segment, and answers them with a.
 func (w *Writer) dropOpen(s *share, a Answer, f func(*Batch) bool) {
 	var gone []*Batch
 	rest := s.open.batches[:0:0]

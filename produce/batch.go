@@ -21,9 +21,9 @@ type Batch struct {
 	Bytes record.Batch
 	// AppendTime means that the topic uses the agent's time, which is written into Bytes when the segment is sealed.
 	AppendTime bool
-	// NoAcks means that the client has sent it with acks=0, and never sends it again.
+	// NoAcks means that the client has sent the batch with acks=0, and never sends it again.
 	NoAcks bool
-	// Punctual means that its client is paced, and relies on the times of the next segments.
+	// Punctual means that the agent asks the batch's client to pause between segments. The next segments must then not be sealed early.
 	Punctual bool
 	// Patience is how long the batch may wait until its commit is sent. 0 means Config.AnswerTimeout, which is
 	// also the maximum.
@@ -31,22 +31,22 @@ type Batch struct {
 	// Waited is how long the batch was in the agent before Append. It counts as part of Patience.
 	Waited time.Duration
 
-	// Transaction is the transaction of the batch's row; see segment.Row.
+	// Transaction is the transaction in which the batch may be placed; see segment.Row.
 	Transaction uint64
-	// Turn is the batch's position on its connection. The writer notes the outcome there.
+	// Turn is the batch's position among the batches of its connection. The writer records the batch's outcome in it.
 	Turn pipeline.Turn
-	// Tags name the schemas of its records.
+	// Tags identify the schemas that the batch's records use.
 	Tags tagset.Tags
 
-	mirrored *mirroredRow // nil: a client has sent it
+	mirrored *mirroredRow // the mirror's row that the batch belongs to; nil if a client has sent the batch
 	producer segment.Producer
 	arrived  time.Duration
 	giveUp   time.Duration  // when Patience runs out
 	stamp    int64          // Unix milliseconds written into Bytes, or NoTimestamp
-	in       *sealedSegment // nil until it is sealed
-	row      int            // once it is sealed; see segment.Builder.RowFor
-	relayed  bool           // another agent stores it
-	own      bool           // it can't be relayed
+	in       *sealedSegment // the segment that holds the batch; nil until the batch is sealed
+	row      int            // the number of the batch's row, once it is sealed; see segment.Builder.RowFor
+	relayed  bool           // another agent stores the batch
+	own      bool           // this agent must store the batch itself, and can't relay it
 	leftOut  bool           // answered with an error before its commit was sent, so the commit does not contain it
 }
 
@@ -56,7 +56,7 @@ const NoTimestamp int64 = -1
 // overhead is the memory that a batch needs besides its data, in bytes.
 const overhead = 512
 
-// lane identifies batches that must stay in order. If one is left out, all later ones are too.
+// lane identifies batches that must stay in order. If one batch is left out of a commit, all later batches of its lane are left out too.
 type lane struct {
 	producer  int64
 	epoch     int16
@@ -69,7 +69,7 @@ func (b *Batch) lane() lane {
 	return lane{producer: b.producer.ID, epoch: b.producer.Epoch, partition: b.Partition}
 }
 
-// receive sets the writer's own fields of b.
+// receive initializes the unexported fields of b when the batch reaches the writer.
 func (b *Batch) receive(now time.Duration, cfg *Config) {
 	b.arrived, b.stamp, b.leftOut = now, NoTimestamp, false
 	b.giveUp = max(b.receivedAt()+cfg.timeout(b.Patience), now+minWait)
@@ -83,7 +83,7 @@ func (b *Batch) receivedAt() time.Duration { return b.arrived - b.Waited }
 // minWait is the time that a batch still gets if its Patience has run out when it reaches the writer or a segment.
 const minWait = time.Second
 
-// timeout bounds a client's timeout. One shorter than a flush could never be met.
+// timeout clamps the timeout that a client has asked for. A timeout shorter than a flush could never be met.
 func (c *Config) timeout(asked time.Duration) time.Duration {
 	if asked <= 0 || asked > c.AnswerTimeout {
 		return c.AnswerTimeout
@@ -94,8 +94,8 @@ func (c *Config) timeout(asked time.Duration) time.Duration {
 // Answer is the response for one batch.
 type Answer struct {
 	Code       int16        // Kafka error code
-	Offset     topic.Offset // of the first record, or topic.NoOffset
-	LogStart   topic.Offset // of the partition, or topic.NoOffset
+	Offset     topic.Offset // the offset of the first record, or topic.NoOffset
+	LogStart   topic.Offset // the partition's log start offset, or topic.NoOffset
 	AppendTime int64        // Unix milliseconds, or NoTimestamp if the topic uses CreateTime
 	Text       string       // human-readable; empty on success
 	// Next is the time until the share's next segment is sealed. It is 0 if that is unknown, or the batch was refused.

@@ -7,9 +7,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// commit sends every commit of s that can be sent: those of stored segments, in order. Each names the one before it and
-// the abandoned segments in between. If no stored segment follows the abandoned ones, an empty commit names them at once, and
-// the control plane can delete their objects.
+// commit sends the commits of the stored segments of s, in order, as far as it can. Each commit names the previous commit and the abandoned
+// segments in between. If no stored segment follows the abandoned segments, an empty commit names them at once, and the control plane can
+// delete their objects.
 func (w *Writer) commit(s *share) {
 	for w.phase == live && w.streamUp {
 		run := s.unsent()
@@ -30,7 +30,7 @@ func (w *Writer) commit(s *share) {
 	}
 }
 
-// send sends the commit of g, which names the segments before it as abandoned.
+// send sends the commit of g. The commit also reports the segments in before as abandoned.
 func (w *Writer) send(s *share, before []*sealedSegment, g *sealedSegment) {
 	c := &segment.Commit{Session: g.id.Session, Share: s.name, Sequence: g.id.Sequence, After: s.lastSent}
 	for _, b := range before {
@@ -39,7 +39,7 @@ func (w *Writer) send(s *share, before []*sealedSegment, g *sealedSegment) {
 	}
 	if g.state == stored {
 		c.Nonce, c.Losers = g.winner, g.losers()
-		c.Manifest, g.placement, _ = g.manifest() // leaveOutOrphans has checked that it fits
+		c.Manifest, g.placement, _ = g.manifest() // leaveOutOrphans has checked that the manifest is within its limits
 		c.Schemas, c.Spans = g.schemas(len(c.Manifest.Rows)), g.spans()
 	}
 	w.setState(g, sent)
@@ -79,8 +79,8 @@ func (w *Writer) resend(s *share) {
 	}
 }
 
-// acknowledge tells the control plane that the last answers of an idle share have arrived. Otherwise the next commit does
-// that.
+// acknowledge tells the control plane that the answers to the last commits of an idle share have arrived. In a busy share, the next commit
+// carries this acknowledgement.
 func (w *Writer) acknowledge(s *share) {
 	if !w.mayAcknowledge(s) || w.now.At < s.idleSince+w.cfg.AckIdle {
 		return
@@ -92,8 +92,8 @@ func (w *Writer) mayAcknowledge(s *share) bool {
 	return w.phase == live && w.streamUp && len(s.segs) == 0 && s.ackable > s.ackSent
 }
 
-// Reply handles the control plane's answer to a commit. While the writer waits for the session to end, it ignores
-// answers and gets them again afterwards.
+// Reply handles the control plane's answer to a commit. While the writer waits for the session to end, it ignores answers. It sends the
+// unanswered commits again after the end, and gets their answers then.
 func (w *Writer) Reply(now Now, r *segment.Reply) {
 	w.now = now
 	s := w.shares[r.Share]
@@ -103,7 +103,7 @@ func (w *Writer) Reply(now Now, r *segment.Reply) {
 	w.lastReply, w.resends = now.At, 0
 	g := s.find(r.Sequence)
 	if g != nil && g.state != sent {
-		g = nil // answered already, or not sent yet
+		g = nil // the segment's commit is answered already, or not sent yet
 	}
 	w.handleReply(s, g, r)
 	w.settle()
@@ -128,7 +128,7 @@ func (w *Writer) handleReply(s *share, g *sealedSegment, r *segment.Reply) {
 		s.deniedUntil = w.now.At + w.cfg.UploadDeadline
 		w.ask(fmt.Sprintf("it may not write to share %s", s.name))
 	case r.Outcome == segment.Unauthorized:
-		// It may have been placed before the control plane withdrew the grant.
+		// The segment may have been placed before the control plane withdrew the grant.
 		w.disconnectClients(g, "the grant for its share was withdrawn")
 	}
 }
@@ -151,8 +151,8 @@ func (w *Writer) answered(g *sealedSegment, answers []segment.Answer) {
 	w.finish(g)
 }
 
-// disconnectClients disconnects the clients of g, because nobody can find out whether their batches were placed. An error
-// would claim that they were not.
+// disconnectClients disconnects the clients of g, because nobody can find out whether their batches were placed. An error code would tell
+// the clients that the batches were not placed.
 func (w *Writer) disconnectClients(g *sealedSegment, why string) {
 	if g.left > 0 {
 		w.report(Report{Kind: ClientsDisconnected, Share: g.share.name, Segment: g.id, Batches: g.left, Text: why})
@@ -165,8 +165,8 @@ func (w *Writer) disconnectClients(g *sealedSegment, why string) {
 	w.finish(g)
 }
 
-// notPlaced answers the batches of a commit that arrived after the end of its session. That is final only once the control
-// plane has confirmed the end.
+// notPlaced gives an error to the batches of a commit that arrived after the end of its session. This outcome is final only once the
+// control plane has confirmed that the session has ended.
 func (w *Writer) notPlaced(g *sealedSegment) {
 	a := refused(kafka.NotEnoughReplicas, "not stored: the agent's session had ended")
 	if g.refused {
@@ -180,7 +180,7 @@ func (w *Writer) notPlaced(g *sealedSegment) {
 	w.finish(g)
 }
 
-// finish completes a sent segment and the abandoned ones that its commit names.
+// finish marks a sent segment as done, together with the abandoned segments that its commit names.
 func (w *Writer) finish(g *sealedSegment) {
 	s := g.share
 	g.left = 0
@@ -211,8 +211,8 @@ func (w *Writer) finish(g *sealedSegment) {
 // maxOutOfOrder is how often the first unanswered commit may be rejected as out of order before the agent ends its session.
 const maxOutOfOrder = 5
 
-// repeatCommits acts on a commit that the control plane did not apply, because an earlier one is missing. It sends all
-// unanswered commits again when the answer is for the first of them. The other rejections are only a consequence.
+// repeatCommits handles a commit that the control plane has rejected because an earlier commit is missing. If g has the first unanswered
+// commit, it sends all unanswered commits again. It ignores rejections of later commits, which only follow from the first.
 func (w *Writer) repeatCommits(g *sealedSegment, r *segment.Reply) {
 	s := g.share
 	if g != s.firstSent() || s.resendAt != 0 {

@@ -10,23 +10,22 @@ import (
 
 // Config says when segments are sealed, how uploads are retried, and how much may wait in the agent.
 type Config struct {
-	// FlushInterval is the average time between two flushes of a share, unless segments are full sooner. It does not delay the first.
+	// FlushInterval is the average time between two segments of a share, unless they fill sooner. It doesn't delay the first segment.
 	FlushInterval time.Duration
 	// FlushBytes is the size, in bytes of batches, at which a segment is sealed at once.
 	FlushBytes int
-	// IdleWait is how long the first batch after an idle period waits for others.
+	// IdleWait is how long the first batch after an idle period waits for more batches to join its segment.
 	IdleWait time.Duration
 	// Relay lets agents of a zone that get few records write their segments together.
 	Relay bool
-	// Pace asks producers that use up their requests at once to pause until the next segment.
+	// Pace makes the agent ask a producer to pause until the next segment, if the producer reaches its limit of requests in a burst.
 	Pace bool
 
 	// UploadDeadline is how soon after sealing a segment must be stored. Otherwise it is abandoned.
 	UploadDeadline time.Duration
 	// AttemptTimeout bounds one PUT. After it, the result is unknown and the PUT is retried.
 	AttemptTimeout time.Duration
-	// RetryMin and RetryMax bound the wait between two tries of an upload or of a call to the control plane. It doubles each
-	// time.
+	// RetryMin and RetryMax bound the wait between two tries of an upload or of a call to the control plane. The wait doubles after each try.
 	RetryMin, RetryMax time.Duration
 	// HedgeBudget is the fraction of uploads that may be hedged: 0.1 is one in ten.
 	HedgeBudget float64
@@ -47,10 +46,10 @@ type Config struct {
 	StreamGrace time.Duration
 	// ResendAfter is how long the agent waits for any reply before it sends all unanswered commits again.
 	ResendAfter time.Duration
-	// ResolveTimeout is how long the agent asks for the answers of an ended session, which the control plane does not keep
-	// longer. Then it disconnects the clients that still wait.
+	// ResolveTimeout is how long the agent asks for the answers to the commits of an ended session. The control plane keeps these answers no
+	// longer. After the timeout, the agent disconnects the clients that still wait.
 	ResolveTimeout time.Duration
-	// AckIdle is how long a share must be idle before the agent acknowledges its last answers.
+	// AckIdle is how long a share must be idle before the agent tells the control plane that the last answers have arrived.
 	AckIdle time.Duration
 
 	// Validation sets how thoroughly batches are checked: one of Validations.
@@ -99,9 +98,9 @@ func Default() Config {
 	}
 }
 
-// maxLife bounds how long a batch may wait in an agent before its commit is sent. The control plane answers
-// OUT_OF_ORDER_SEQUENCE (45) after a gap of 45 s, and clients then believe that the batch before the gap is lost. By then,
-// its agent must have abandoned it, or the agent's session, with a lease of 12 s, must have ended.
+// maxLife bounds how long a batch may wait in an agent before its commit is sent. When a producer's batch has been missing for 45 s, the
+// control plane answers OUT_OF_ORDER_SEQUENCE (45), and the client believes that the batch is lost. By then, the batch's agent must have
+// abandoned it, or the agent's session, with a lease of 12 s, must have ended.
 const maxLife = 30 * time.Second
 
 // Validate reports all problems at once.

@@ -13,10 +13,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// schemaTimeout is how long a request waits for schemas, in all. Its connection isn't read meanwhile, so no batch passes it.
+// schemaTimeout is the total time that a request may wait for schemas. Its connection isn't read meanwhile, so no batch overtakes it.
 const schemaTimeout = 5 * time.Second
 
-// checkContract is walk for a topic with a contract.
+// checkContract checks the records of a batch as walk does, and also checks each value against the topic's contract.
 func (h *Handler) checkContract(ctx context.Context, p *pending, b record.Batch, t *topic.Topic, now int64) (tagset.Tags, *refusal) {
 	if h.runner.deps.Contracts == nil {
 		return tagset.Tags{}, refuse(kafka.PolicyViolation, "topic %s has a contract, which this agent can't check", t.Name)
@@ -26,7 +26,7 @@ func (h *Handler) checkContract(ctx context.Context, p *pending, b record.Batch,
 		broken := &refusal{code: kafka.InvalidRecord}
 		tags, bad := h.walk(b, t, now, func(i int32, value, header []byte) {
 			if len(broken.records) == maxRecordTexts {
-				return // a refusal costs more than a check
+				return // enough records are blamed, and refusing a value costs more than accepting one
 			}
 			if err := values.Check(value, header); err != nil {
 				broken.blame(i, printable.Line(fmt.Sprintf("%.1000s", err)))
@@ -58,14 +58,14 @@ func (p *pending) awaitSchemas(ctx context.Context, load func(context.Context, t
 	return err
 }
 
-// unchecked answers a batch whose schemas could not be read. Its client may send it again. With a producer id, the batches behind it are
-// held back until then. Without one, only the end of the connection keeps them from being stored first.
+// unchecked refuses a batch whose schemas could not be read. The client may send the batch again. If the batch has a producer id, later
+// batches are held back until then. If it has none, the connection must close, or later batches would be stored first.
 func (h *Handler) unchecked(p *pending, b record.Batch, t *topic.Topic, err error) *refusal {
 	if b.ProducerID() < 0 {
 		p.closing = true
 	}
 	if errors.Is(err, topic.ErrUnknown) {
-		h.topics.Forget(t.Name) // the next try finds out why
+		h.topics.Forget(t.Name) // the client's next try looks the topic up again, and finds out why it is unknown
 	}
 	return refuse(kafka.NotEnoughReplicas, "not stored, because its contract could not be checked: %v", err)
 }

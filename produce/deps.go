@@ -27,7 +27,7 @@ type Deps struct {
 	Metrics prometheus.Registerer
 	// Meter counts requests and bytes by share; nil counts nothing.
 	Meter *meter.Meter
-	// Transactions is asked about batches of older clients; nil: these can't produce in transactions.
+	// Transactions finds the open transactions of clients before Produce version 12. If it is nil, they can't produce in transactions.
 	Transactions Transactions
 	// Wall is the clock for timestamps of records; nil: time.Now.
 	Wall func() time.Time
@@ -35,30 +35,30 @@ type Deps struct {
 	Tracer *tracing.Tracer
 	// Group is the name of the agent's group, for error messages.
 	Group string
-	// ACLs decide what clients may write; nil: everything.
+	// ACLs decide what clients may write. If ACLs is nil, clients may write everything.
 	ACLs *aclgate.Gate
-	// Peers are needed to relay batches; nil: the agent uploads all itself.
+	// Peers is needed to relay batches. If it is nil, the agent uploads all batches itself.
 	Peers Peers
-	// Changes keeps the configs of topics current; nil: Topics does.
+	// Changes keeps the configs of topics current. If it is nil, Topics must keep them current itself.
 	Changes Changes
 	// Contracts has the schemas of topics with a contract; nil: such topics refuse all batches.
 	Contracts *contract.Cache
-	// HeldBack gets the producers that their own settings hold back. It may be nil.
+	// HeldBack collects the producers that are slowed down by their own settings. It may be nil.
 	HeldBack *HeldBack
 }
 
-// Changes brings changes of topics into Topics. Its methods block the goroutine that reads the connection, so no later batch passes
-// the one that waits. They return within a few seconds, also if the control plane is away.
+// Changes brings changes of topics into Topics. Its methods block the goroutine that reads the connection, so no later batch overtakes the
+// waiting batch. The methods return within a few seconds, even if the control plane is unreachable.
 type Changes interface {
 	// KeepRecent returns when all changes that are older than a second have arrived.
 	KeepRecent(ctx context.Context)
-	// CatchUp returns when all changes before a time have arrived.
+	// CatchUp returns when all changes that were made before the given time have arrived.
 	CatchUp(ctx context.Context, since time.Time)
 }
 
 // Peers finds and reaches the agent to which this one relays batches.
 type Peers interface {
-	// Target returns its address, or "" if there is none. Following targets from agent to agent must never lead in a circle.
+	// Target returns the address of the agent to relay to, or "" if there is none. A chain of targets must never form a circle.
 	Target() string
 	// Healthy reports whether this agent reaches the control plane and its buckets.
 	Healthy() bool
@@ -85,9 +85,9 @@ type Sequencer interface {
 	Login(ctx context.Context) (Session, error)
 }
 
-// Transactions finds the open transactions of producers. The answer comes from a read at the leader that started after
-// the call. For each producer it contains the number of its transaction in that epoch, or the Kafka code with which to
-// refuse the batch.
+// Transactions finds the open transactions of producers. The answer comes from a read at the leader that started after the call. For each
+// producer, the answer has the number of the transaction that is open in the producer's epoch, or the Kafka code with which to refuse the
+// batch.
 type Transactions interface {
 	OpenTransactions(ctx context.Context, producers []segment.Producer) (numbers []uint64, codes []int16, err error)
 }

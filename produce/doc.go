@@ -25,8 +25,8 @@
 // shows each rule as a script.
 //
 // One Writer serves all shares, because the end of a session affects them all. Sequences, uploads and limits are
-// separate for each share. The open segment is a list, so that expired batches can be removed from it. While all upload
-// slots are busy, it may grow beyond one segment.
+// separate for each share. The open segment is a list, so that expired batches can be removed from it. While a share has
+// its maximum of uploads running, the list may grow beyond the size of one segment.
 //
 // Batches are copied only to be relayed. Releasing their memory is an effect of its own, because a hedge may still be reading the
 // bytes after the answer was sent. For the same reason, PutNew must not read a body after it has returned.
@@ -38,8 +38,8 @@
 //	sent       describes a segment whose commit was sent
 //	abandoned  describes a segment whose commit will certainly never be sent
 //	attempt    the upload of a sealed segment under one nonce. A hedge is a second attempt
-//	relay      to pass a batch to another agent, the target, which stores it with its own
-//	stall      the time in which a client has all the requests in flight that it may
+//	relay      to pass a batch to another agent, the target, which stores it with its own batches
+//	stall      the time in which a client has reached its limit of requests in flight, and waits for an answer
 //	pace       to ask a client to pause until just before the next segment
 //	lane       a producer id, epoch and partition, whose batches must stay in order
 //
@@ -48,7 +48,7 @@
 //	isthmus_produce_requests_total{acks}                    Produce requests by acks: all, one, none
 //	isthmus_produce_batches_total{code}                     batches answered, by Kafka error code
 //	isthmus_produce_batch_bytes_total                       bytes of accepted batches
-//	isthmus_produce_dropped_schema_ids_total                ids that were not noted, because their batch had too many
+//	isthmus_produce_dropped_schema_ids_total                schema ids that were not recorded, because their batch had too many
 //	isthmus_produce_pending_bytes                           bytes of batches in memory
 //	isthmus_produce_blocked_seconds                         time requests waited for memory
 //	isthmus_produce_segments_total{result}                  stored, abandoned

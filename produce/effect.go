@@ -15,7 +15,7 @@ const (
 	Upload EffectKind = iota + 1
 	// CancelUpload: cancel the upload under Put's nonce. PutDone must still follow.
 	CancelUpload
-	// Send: send Commit on the stream of Session, after all earlier ones.
+	// Send: send Commit on the stream of Session, after all earlier commits.
 	Send
 	// Respond: send Answer to the client of Batch. Every batch gets one Respond or one Disconnect.
 	Respond
@@ -38,21 +38,21 @@ const (
 	// OpenLink: try once to connect to the agent that stores relayed batches, and call LinkUp if that works. Call LinkDown once, when
 	// the attempt fails or the link should not be used any more.
 	OpenLink
-	// Relay: send Batch over the link, after all earlier ones, and call Relayed once. Bytes may be read until then.
+	// Relay: send Batch to the target, after all earlier batches, and call Relayed once. The batch's bytes may be read until that call.
 	Relay
-	// CloseLink: no more batches will use the link.
+	// CloseLink: close the connection to the agent that stores relayed batches. No more batches will use it.
 	CloseLink
 )
 
-// Effect is one thing that the caller of the writer must do. It starts effects in order and waits for none of them.
+// Effect is one thing that the caller of the writer must do. The caller starts effects in order and waits for none of them.
 type Effect struct {
 	Kind    EffectKind
 	Session uint64
-	Put     *Put            // Upload, CancelUpload
-	Commit  *segment.Commit // Send; never changed afterwards
-	Batch   *Batch          // Respond, Disconnect, Release, Relay
-	Answer  Answer          // Respond
-	Report  *Report         // Tell
+	Put     *Put            // set for Upload and CancelUpload
+	Commit  *segment.Commit // set for Send; never changed afterwards
+	Batch   *Batch          // set for Respond, Disconnect, Release and Relay
+	Answer  Answer          // set for Respond
+	Report  *Report         // set for Tell
 }
 
 // Put is one attempt to store a sealed segment.
@@ -69,17 +69,17 @@ type PutResult uint8
 const (
 	// PutStored: the object is stored.
 	PutStored PutResult = iota + 1
-	// PutExists: an object was there already.
+	// PutExists: an object with this key exists already.
 	PutExists
-	// PutRetry: certainly not stored. The same nonce may be tried again.
+	// PutRetry: the object is certainly not stored. The same nonce may be tried again.
 	PutRetry
-	// PutThrottled: the same, because the store limits the rate of requests.
+	// PutThrottled: the object is not stored, because the store limits the rate of requests. The same nonce may be tried again.
 	PutThrottled
 	// PutDenied: no access, or no such bucket. An operator may fix that.
 	PutDenied
 	// PutInvalid: no further try can succeed.
 	PutInvalid
-	// PutUnknown: it may be stored, now or later.
+	// PutUnknown: the object may be stored, now or later.
 	PutUnknown
 )
 
@@ -113,7 +113,7 @@ const (
 	SegmentStored ReportKind = iota + 1
 	// SegmentAbandoned: a sealed segment will never be committed.
 	SegmentAbandoned
-	// SegmentAnswered: the control plane has decided a segment.
+	// SegmentAnswered: the control plane has answered a segment's commit.
 	SegmentAnswered
 	// HedgeStarted: an upload was slow, and a second one started.
 	HedgeStarted
@@ -121,7 +121,7 @@ const (
 	HedgeWon
 	// HedgeRefused: an upload was slow, but the hedge budget was used up.
 	HedgeRefused
-	// ForeignObject: an object was found under a key that nobody else could have known.
+	// ForeignObject: an upload found an object under a key that only this agent could have known.
 	ForeignObject
 	// ClientsDisconnected: it is no longer possible to find out whether a segment's batches were placed.
 	ClientsDisconnected
@@ -139,6 +139,6 @@ type Report struct {
 	Nonce   segment.Nonce
 	Bytes   int
 	Batches int
-	Took    time.Duration // SegmentAnswered: since the commit was first sent
+	Took    time.Duration // for SegmentAnswered: the time since the commit was first sent
 	Text    string
 }

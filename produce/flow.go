@@ -8,15 +8,15 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// MaxInFlight is how many Produce requests of a connection should be read before the first is answered. By default, librdkafka sends one
-// for each partition every 5 ms. Those that aren't read queue up in the socket, where their records can't join larger batches.
+// MaxInFlight is how many Produce requests of a connection should be read before the first is answered. By default, librdkafka sends a
+// request for each partition every 5 ms. Unread requests queue up in the socket, where their records can't join larger batches.
 const MaxInFlight = 4096
 
-// window is how many requests most clients keep in flight. Idempotence allows no more.
+// window is how many requests most clients keep in flight. An idempotent producer may not have more.
 const window = 5
 
-// flow follows the requests of a connection, to learn when its client waits because it may send no more. It takes time as an argument.
-// pace.go shortens such waits, and held_back.go reports those that remain.
+// flow tracks the requests of a connection, to learn when the client waits at its limit of requests in flight. Its methods take the time as
+// an argument. pace.go shortens such waits, and held_back.go reports the waits that remain.
 type flow struct {
 	cfg     *Config
 	library slowproducer.Library
@@ -24,39 +24,39 @@ type flow struct {
 	mu       sync.Mutex
 	inFlight int
 	limit    int // the most requests that were ever in flight
-	records  int // in flight
-	count    int // of requests
+	records  int // the records of the requests in flight
+	count    int // all requests so far
 	recent   [window]flowRequest
 	stall    stall
 	pace     pace
 	measure  measure
 }
 
-// flowRequest is a request that gets an answer.
+// flowRequest is the arrival time and size of a request that gets an answer.
 type flowRequest struct {
 	at             time.Duration
 	bytes, records int
 }
 
-// stall is the time from the request that reaches the client's limit to the next answer.
+// stall is a client's wait at its limit of requests in flight. It lasts from the request that reaches the limit to the next answer.
 type stall struct {
 	began, ended time.Duration
-	open, over   bool          // over: it has ended, and the client has sent nothing since
-	spread       time.Duration // between the requests that were in flight
-	// caughtUp means that the first of these requests had what had waited, and the last one had little.
+	open, over   bool          // open: the stall goes on. over: it has ended, and the client has sent nothing since
+	spread       time.Duration // the time from the first to the last of the requests that were in flight
+	// caughtUp means that the client has no backlog: the first request in flight took the waiting records, and the last one was small.
 	caughtUp bool
-	pause    time.Duration // that the answer asked for
+	pause    time.Duration // how long the answer that ended the stall asked the client to pause
 }
 
-// bunched reports whether the client has used up its requests much sooner than the advised linger would.
+// bunched reports whether the client has reached its limit of requests much sooner than it would with the advised linger.
 func (s *stall) bunched(cfg *Config) bool {
 	return s.spread <= min(cfg.FlushInterval, (window-1)*slowproducer.AdvisedLinger)/2
 }
 
-// flowKey is the key of a connection's flow.
+// flowKey is the key under which a wire.Conn stores its flow.
 type flowKey struct{}
 
-// flowOf returns the flow of a connection, or nil without one. Only the goroutine that reads the connection may call it.
+// flowOf returns the flow of a connection, or nil if conn is nil. Only the goroutine that reads the connection may call it.
 func (h *Handler) flowOf(conn *wire.Conn) *flow {
 	if conn == nil {
 		return nil
@@ -71,7 +71,7 @@ func (h *Handler) flowOf(conn *wire.Conn) *flow {
 	return f
 }
 
-// follow adds the accepted batches of a request to the flow of its connection.
+// follow records a request's accepted batches in the flow of its connection, and notes whether the client's settings slow it down.
 func (h *Handler) follow(r *wire.Request, p *pending, batches []*Batch) {
 	f := h.flowOf(r.Conn)
 	if f == nil || p.req.Acks == 0 {
@@ -88,7 +88,8 @@ func (h *Handler) follow(r *wire.Request, p *pending, batches []*Batch) {
 	}
 }
 
-// arrive adds a request, and returns the number of its records. If that ends a measurement, found is what held the client back, or nil.
+// arrive adds a request to the flow, and returns the number of its records. judged reports whether the request has ended a period of
+// measurement. If so, found says which setting slowed the client down in that period, or is nil.
 func (f *flow) arrive(now time.Duration, batches []*Batch) (records int, found *slowproducer.Producer, judged bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -120,10 +121,10 @@ func (f *flow) arrive(now time.Duration, batches []*Batch) (records int, found *
 	return r.records, found, judged
 }
 
-// largeRequest is the size, in bytes, above which a client gains little from other settings.
+// largeRequest is the size of a request, in bytes, above which a client gains little from changing its settings.
 const largeRequest = slowproducer.AdvisedRequest / 2
 
-// answer removes a request, and returns how long the client should send nothing. next is the time until the next segment, or 0.
+// answer removes an answered request, and returns how long the client should pause. next is the time until the next segment, or 0.
 func (f *flow) answer(now time.Duration, records int, next time.Duration) (pause time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -2,8 +2,8 @@ package produce
 
 import "time"
 
-// arrivals follows the bursts in which the batches of an open segment arrive. A few producers send at the pace of their linger, so
-// nothing arrives for much of a flush interval.
+// arrivals tracks the bursts in which the batches of an open segment arrive. If a share has only a few producers, each sends once per
+// linger, so nothing arrives for much of a flush interval.
 type arrivals struct {
 	bursts      int
 	first, last time.Duration // when the first and the last burst began
@@ -24,15 +24,16 @@ func (a *arrivals) add(at time.Duration) {
 	a.latest = at
 }
 
-// noneBefore reports whether the next burst is expected after a time.
+// noneBefore reports whether the next burst of batches is expected only after the given time.
 func (a *arrivals) noneBefore(at time.Duration) bool {
 	return a.bursts > 1 && a.last+(a.last-a.first)/time.Duration(a.bursts-1) > at
 }
 
-// flushAt returns when the open segment is due.
+// flushAt returns when the open segment is due to be sealed.
 //
 // Segments of a share are scheduled FlushInterval apart, so the first batch after an idle period waits only for IdleWait. If no more
-// batches are expected before its time, a segment goes up to half an interval early. The schedule stays, so this costs no upload.
+// batches are expected before the scheduled time, a segment is sealed up to half an interval early. The schedule doesn't move, so sealing
+// early adds no upload.
 func (s *share) flushAt(cfg *Config) time.Duration {
 	if s.open.full(cfg) {
 		return 0
@@ -44,7 +45,7 @@ func (s *share) flushAt(cfg *Config) time.Duration {
 	return at
 }
 
-// scheduled returns the time of the open segment in the schedule.
+// scheduled returns when the open segment is scheduled to be sealed.
 func (s *share) scheduled(cfg *Config) time.Duration {
 	at := s.open.batches[0].arrived + cfg.IdleWait
 	if s.flushed {
@@ -62,14 +63,14 @@ func (s *share) noteFlush(now time.Duration, cfg *Config) {
 	s.filling = s.open.full(cfg) || s.open.bytes >= cfg.FlushBytes*3/4
 }
 
-// notePace keeps the next segments to their times, if the client of b relies on that.
+// notePace keeps the next segments from being sealed early, if the client of b times its requests by their schedule.
 func (s *share) notePace(b *Batch, cfg *Config) {
 	if b.Punctual {
 		s.punctual = b.arrived + 3*cfg.FlushInterval
 	}
 }
 
-// withNext adds the time of the next segment to the answer for a stored batch, if the schedule decides it.
+// withNext adds the time until the next segment to the answer for a stored batch, if that segment will be sealed on schedule.
 func (w *Writer) withNext(s *share, a Answer) Answer {
 	if a.Code == 0 && !s.filling && !w.draining {
 		a.Next = max(s.lastFlush+w.cfg.FlushInterval-w.now.At, 0)

@@ -30,25 +30,25 @@ import (
 // acks=1 waits like acks=all, because there is no weaker promise. acks=0 has no response, and the handler
 // closes the connection if anything is wrong with the request.
 //
-// Any agent with the role serves any partition. Only an agent that is stopping names others as leaders.
+// Any agent with the role serves any partition. Only an agent that is stopping names other agents as a partition's leader.
 //
-// A transactional batch names the transaction in which it may be placed: that of its epoch, or before version 12 the one that
-// is open when the agent receives it (see transactions.go).
+// A transactional batch names the transaction in which it may be placed. From version 12 on, that is the transaction of the batch's
+// epoch. Before, it is the transaction that is open when the agent receives it (see transactions.go).
 //
 // Version 13 names topics by id (see topic_ids.go).
 //
-// A throttle time paces a client (see pace.go). When memory is short, the agent slows clients down by reading their requests later.
+// A throttle time asks a client to pause (see pace.go). When memory is short, the agent slows clients down by reading their requests later.
 type Handler struct {
 	cfg    Config
 	topics Topics
 	runner *Runner
 
 	checker    *record.Checker
-	collectors *sync.Pool // of *tagset.Collector. A pointer keeps Handler comparable
+	collectors *sync.Pool // holds *tagset.Collector values. It is a pointer to keep Handler comparable
 	lanes      pipeline.Budget
 	redirect   atomic.Pointer[redirect] // nil unless this agent is stopping
 
-	noLookupUntil atomic.Int64 // see lookupBriefly; since the runner's start
+	noLookupUntil atomic.Int64 // lookupBriefly doesn't wait for topics until this time, counted from the runner's start
 }
 
 // NewHandler returns a handler whose batches go to runner.
@@ -60,7 +60,7 @@ func NewHandler(topics Topics, runner *Runner) *Handler {
 	}
 }
 
-// API registers h.
+// API returns the wire.API that serves Produce requests with h.
 func API(h *Handler) wire.API { return wire.ProduceAPI(h) }
 
 var _ wire.Handler = (*Handler)(nil)
@@ -90,7 +90,7 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 	client := h.runner.deps.ACLs.Client(r)
 	batches := h.accept(ctx, p, &client, h.checkTransactionalID(ctx, r.Conn, &client, req))
 	p.dropRefused()
-	if p.closing { // see unchecked
+	if p.closing { // a batch without a producer id could not be checked against its contract; see unchecked
 		p.logRefusals()
 		p.abort()
 	}
@@ -109,7 +109,7 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 	h.follow(r, p, batches)
 	p.release = r.Hold()
 	p.waiting, p.holding = len(batches), len(batches)
-	// From submit on, the runner's goroutine may change p at any moment, so replyEarly inspects p first.
+	// Once the batches are submitted, the runner's goroutine may change p at any moment. So replyEarly must read p before that.
 	early := p.replyEarly()
 	if err := h.runner.submit(ctx, time.Duration(req.TimeoutMillis)*time.Millisecond, batches); err != nil {
 		p.fail(err)
@@ -120,8 +120,8 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 	}
 }
 
-// accept checks every partition and returns the valid batches. It fills in the answers of the others. transaction refuses
-// all, unless it is nil.
+// accept checks every partition of a request, and returns the valid batches. It fills in the answers of the refused partitions. If
+// transaction isn't nil, every partition gets that refusal.
 func (h *Handler) accept(ctx context.Context, p *pending, client *aclgate.Client, transaction *refusal) []*Batch {
 	batches := make([]*Batch, 0, len(p.slots))
 	now := h.runner.deps.Wall().UnixMilli()
@@ -135,7 +135,7 @@ func (h *Handler) accept(ctx context.Context, p *pending, client *aclgate.Client
 		}
 		if r == nil {
 			r = deniedBy(client.Check(acl.Write, acl.OnTopic(t.Topic)))
-			if r != nil && byID && !client.Sees(t.Topic) { // the refusal has the topic's name
+			if r != nil && byID && !client.Sees(t.Topic) { // the usual refusal would reveal the topic's name
 				r = refuse(r.code, "the ACLs don't allow writing to the topic with the id %s", topic.ID(t.TopicID))
 			}
 		}
@@ -214,8 +214,8 @@ func (h *Handler) check(ctx context.Context, s *slot, t *topic.Topic, part *kmsg
 	return nil
 }
 
-// findTopic finds a topic that clients may write to. If the cached one lacks a requested partition or a grant, it asks the control
-// plane: the topic may have grown, an operator may have granted it, and an answer may say "unknown" only after a confirmed read (I9).
+// findTopic finds a topic that clients may write to. If the cached topic lacks a requested partition or a grant, findTopic asks the control
+// plane. The topic may have grown or been granted since, and an answer may say "unknown" only after a confirmed read (I9).
 func (h *Handler) findTopic(ctx context.Context, acks int16, t *kmsg.ProduceRequestTopic) (topic.Topic, *refusal) {
 	found, r := h.lookup(ctx, acks, t.Topic)
 	grown := func(p kmsg.ProduceRequestTopicPartition) bool { return p.Partition >= found.Partitions }
@@ -239,7 +239,7 @@ func (h *Handler) lookup(ctx context.Context, acks int16, name string) (topic.To
 	return t, h.notFound(name, err)
 }
 
-// notFound explains the error of a lookup, if there is one.
+// notFound turns the error of a topic's lookup into a refusal. It returns nil if err is nil.
 func (h *Handler) notFound(name string, err error) *refusal {
 	var known interface{ KafkaCode() int16 }
 	switch {

@@ -17,10 +17,10 @@ func (h *Handler) keepRecent(ctx context.Context) {
 	}
 }
 
-// checkCurrent is check, but asks for changes before it refuses a batch because of its topic's config. Clients never send such a batch
-// again, and somebody may just have changed the config at another agent. t gets the new config.
+// checkCurrent calls check. Before it refuses a batch because of the topic's config, it fetches the latest config into t and checks again.
+// Clients never resend such a batch, and somebody may just have changed the config at another agent.
 //
-// If the control plane is away, the refusal stands. A client without idempotence would retry behind its next batch.
+// If the control plane is unreachable, the refusal stays final. A client without idempotence would otherwise retry out of order.
 func (h *Handler) checkCurrent(ctx context.Context, s *slot, t *topic.Topic, part *kmsg.ProduceRequestTopicPartition, now int64) *refusal {
 	bad := h.check(ctx, s, t, part, now)
 	if bad == nil || h.runner.deps.Changes == nil || !configCanCause(bad.code) {
@@ -40,7 +40,7 @@ func (h *Handler) checkCurrent(ctx context.Context, s *slot, t *topic.Topic, par
 	return h.check(ctx, s, t, part, now)
 }
 
-// configCanCause reports whether a refusal may come from max.message.bytes, the bounds or type of timestamps, cleanup.policy, or a contract.
+// configCanCause reports whether a refusal may be due to max.message.bytes, the bounds or type of timestamps, cleanup.policy or a contract.
 func configCanCause(code int16) bool {
 	return code == kafka.MessageTooLarge || code == kafka.InvalidTimestamp || code == kafka.InvalidRecord
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// relayedBatch is a batch from another agent, which has checked its client and its records, and which counts and traces it.
+// relayedBatch is a batch from another agent. That agent has checked the client and the records, and it counts and traces the batch.
 type relayedBatch struct {
 	batch  Batch
 	topic  string
@@ -19,7 +19,7 @@ type relayedBatch struct {
 
 // AcceptRelayed hands a batch of another agent to the writer. It implements relay.Accept.
 //
-// It hardly waits, because the batches behind this one would wait on the link, where no deadline counts.
+// It blocks only briefly, because later batches would wait in the connection between the agents, where no deadline applies.
 func (h *Handler) AcceptRelayed(ctx context.Context, in relay.Batch, reply func(relay.Answer)) {
 	b := &relayedBatch{topic: in.Topic, topics: h.topics, reply: reply}
 	bad := h.checkRelayed(ctx, b, &in)
@@ -35,12 +35,12 @@ func (h *Handler) AcceptRelayed(ctx context.Context, in relay.Batch, reply func(
 }
 
 const (
-	// lookupWait is how long a relayed batch waits for its topic. After a longer wait, none does for lookupPause.
+	// lookupWait is how long a relayed batch waits for its topic's lookup. After a timeout, no batch waits for the next lookupPause.
 	lookupWait  = time.Second
 	lookupPause = 5 * time.Second
 )
 
-// lookupBriefly finds a topic. Without the control plane, it mostly uses the cache at once.
+// lookupBriefly finds a topic within lookupWait. While the control plane is unreachable, most calls use the cache without waiting.
 func (h *Handler) lookupBriefly(ctx context.Context, name string) (topic.Topic, *refusal) {
 	wait := lookupWait
 	if time.Since(h.runner.start) < time.Duration(h.noLookupUntil.Load()) {
@@ -55,13 +55,13 @@ func (h *Handler) lookupBriefly(ctx context.Context, name string) (topic.Topic, 
 	return t, bad
 }
 
-// checkRelayed fills in the batch of b. It repeats the checks without which one batch could spoil a whole segment.
+// checkRelayed checks a relayed batch, and fills in b.batch. It repeats the checks that keep one batch from spoiling a whole segment.
 func (h *Handler) checkRelayed(ctx context.Context, b *relayedBatch, in *relay.Batch) *refusal {
 	h.keepRecent(ctx)
 	t, bad := h.lookupBriefly(ctx, in.Topic)
 	mayBeStale := t.ID != in.Partition.Topic || in.Partition.Index >= t.Partitions || t.Unwritable != ""
 	if bad == nil && mayBeStale {
-		h.topics.Forget(in.Topic) // the other agent may know better
+		h.topics.Forget(in.Topic) // the relaying agent may have newer metadata of the topic
 		t, bad = h.lookupBriefly(ctx, in.Topic)
 	}
 	switch {
@@ -102,5 +102,5 @@ func (b *relayedBatch) answered(a Answer) {
 
 func (b *relayedBatch) disconnected() { b.reply(relay.Answer{Unknown: true}) }
 
-// released does nothing, because the bytes come from no pool.
+// released does nothing, because the bytes of a relayed batch don't come from a pool.
 func (b *relayedBatch) released() {}

@@ -11,35 +11,36 @@ import (
 const (
 	// measureFor is how long one measurement of a connection lasts.
 	measureFor = 10 * time.Second
-	// leastStalls is how often a client must reach a limit in one measurement. An outage makes any client reach it once or twice.
+	// leastStalls is how often a client must reach a limit in one measurement to be reported. An outage makes any client reach its limit once
+	// or twice.
 	leastStalls = 8
-	// leastGain is the shortest wait that is worth a report.
+	// leastGain is the least waiting time that a longer linger must save before a producer is reported.
 	leastGain = 20 * time.Millisecond
 	// defaultBatch is the default size of a batch in Java and Python, in bytes.
 	defaultBatch = 16 << 10
 )
 
-// measure is what a connection has done in some seconds.
+// measure holds the statistics of a connection for one period of measureFor.
 type measure struct {
 	from                              time.Duration
 	requests, batches, bytes, records int
-	largest                           int       // bytes of a batch
-	compressed                        bool      // some batch was
-	partitions                        [4]uint64 // a set of hashes
-	longest                           int64     // milliseconds between the first and the last record of a batch
+	largest                           int       // the size of the largest batch, in bytes
+	compressed                        bool      // at least one batch was compressed
+	partitions                        [4]uint64 // the partitions that got batches, as a bit set of their hashes
+	longest                           int64     // the most milliseconds between the first and the last record of any batch
 
-	// These count only stalls after which the client had something to send at once.
+	// These fields count stalls: waits at the limit of requests in flight. A stall counts only if the client sent again right after it.
 	stalls  int
 	stalled time.Duration
-	backlog time.Duration // in stalls that left records waiting
-	idle    time.Duration // in stalls with small requests, and without a pause
-	saved   float64       // what a linger would save of the latter, as the sum of the records' waits in seconds, at one record a second
+	backlog time.Duration // the time in stalls that left records waiting in the client
+	idle    time.Duration // the time in stalls with small requests, if the answer asked for no pause
+	saved   float64       // the seconds of waiting that a linger would save in those stalls, summed over records that come once a second
 
-	maxRecords int // in flight, in all measurements
+	maxRecords int // the most records that were ever in flight, also in earlier measurements
 	filled     int // how often the records in flight came near the size of the library's buffer
 }
 
-// resumed counts a stall. lag is the time from its end, and that of its pause, to the next request.
+// resumed counts a stall when the client sends again. lag is the time from the end of the stall and of any pause to that request.
 func (m *measure) resumed(s *stall, lag time.Duration, cfg *Config) {
 	if lag > slowproducer.AdvisedLinger/2 { // the client had nothing to send, or a quota has stopped it
 		return
@@ -71,18 +72,19 @@ func (m *measure) add(batches []*Batch, before, after int, l slowproducer.Librar
 	}
 }
 
-// bufferOf returns how many records a library buffers by default, if it has had exactly so many in flight and never more. Otherwise it is 0.
+// bufferOf returns the library's default limit of buffered records, if the peak number of records in flight equals that limit. Otherwise it
+// returns 0.
 func bufferOf(l slowproducer.Library, most int) int {
 	switch {
 	case l == slowproducer.Librdkafka && most == 100_000:
 		return most
-	case l == slowproducer.FranzGo && (most == 10_000 || most == 50_000): // by version
+	case l == slowproducer.FranzGo && (most == 10_000 || most == 50_000): // the default depends on franz-go's version
 		return most
 	}
 	return 0
 }
 
-// judge returns what has held the client back during the measurement, or nil. In doubt it names nothing.
+// judge returns the setting that has slowed the client down during the measurement. It returns nil if there is none, or in doubt.
 func (f *flow) judge(now time.Duration) *slowproducer.Producer {
 	m := &f.measure
 	took, partitions := now-m.from, 0
@@ -101,14 +103,15 @@ func (f *flow) judge(now time.Duration) *slowproducer.Producer {
 	case full && (manyInFlight || m.bytes/m.filled <= window*largeRequest):
 		p.Cause, p.Possible = slowproducer.Buffer, 2*p.Bytes
 	case f.library == slowproducer.Librdkafka:
-		// With idempotence, it mostly has one request in flight for a partition, so a linger helps only if partitions share the five.
-		// With a linger that fits, no batch stays open for much longer than a turn.
+		// With idempotence, librdkafka mostly has one request in flight for each partition. So a linger helps only if more than five partitions
+		// share the five requests. With a good linger, no batch stays open much longer than the time between two requests for its partition.
 		if f.limit != window || partitions <= window || !mostly(m.stalled) || m.longest < turn.Milliseconds()*7/2 {
 			return nil
 		}
 		p.Cause, p.Wait = slowproducer.Partitions, turn
-	case mostly(m.backlog) && m.fullBatches(f.limit) && f.library != slowproducer.FranzGo && f.library != slowproducer.Sarama: // their defaults are large
-		// Large batches seldom fill a request exactly.
+	// franz-go and Sarama have large batches by default.
+	case mostly(m.backlog) && m.fullBatches(f.limit) && f.library != slowproducer.FranzGo && f.library != slowproducer.Sarama:
+		// The estimate assumes requests that are three quarters full, because large batches seldom fill a request exactly.
 		p.Cause, p.Possible = slowproducer.Batches, int64(float64(m.requests)*slowproducer.AdvisedRequest*3/4/took.Seconds())
 	case mostly(m.idle) && f.limit == window && gain >= leastGain:
 		p.Cause, p.Wait = slowproducer.Linger, gain
@@ -118,8 +121,9 @@ func (f *flow) judge(now time.Duration) *slowproducer.Producer {
 	return &p
 }
 
-// fullBatches reports whether a small batch size has limited the batches. A program that waits for each of its sends also has batches of
-// one size. So below the usual limit of requests, only the default size counts. The same holds with compression, which hides the size.
+// fullBatches reports whether a small batch size has limited the client's batches. A program that waits for each send also has batches of
+// equal size. So if the client stays below the usual limit of requests, only batches of the default size count as full. The same holds for
+// compressed batches, because compression hides the configured size.
 func (m *measure) fullBatches(limit int) bool {
 	mean := m.bytes / m.batches
 	switch {
@@ -133,7 +137,7 @@ func (m *measure) fullBatches(limit int) bool {
 	return mean >= defaultBatch*3/4 && mean >= m.largest*3/4
 }
 
-// HeldBack has the producers that their own settings hold back. The zero value is ready for use.
+// HeldBack collects the producers that are slowed down by their own settings. The zero value is ready for use.
 type HeldBack struct {
 	mu    sync.Mutex
 	found map[*flow]finding // at most one for each open connection
@@ -144,7 +148,7 @@ type finding struct {
 	at time.Time
 }
 
-// note replaces what is known about a connection. A nil HeldBack notes nothing.
+// note replaces the finding for a connection, or deletes it if p is nil. It does nothing on a nil HeldBack.
 func (h *HeldBack) note(f *flow, p *slowproducer.Producer) {
 	if h == nil {
 		return
@@ -161,7 +165,7 @@ func (h *HeldBack) note(f *flow, p *slowproducer.Producer) {
 	h.found[f] = finding{*p, time.Now()}
 }
 
-// Producers returns the busiest ones. A producer stays for at most two measurements after it has fallen silent.
+// Producers returns the busiest of the slowed producers. A producer that stops sending stays listed for at most two measurements.
 func (h *HeldBack) Producers() []slowproducer.Producer {
 	var all []slowproducer.Producer
 	h.mu.Lock()

@@ -1,13 +1,13 @@
 package produce
 
-// memoryBudget counts the memory of accepted batches. All shares use it. A share whose store is slow would fill it and block the
-// clients of all others, so as soon as there are batches of several shares, each may use at most a quarter.
+// memoryBudget counts the memory of accepted batches. All shares use the same budget. A share whose store is slow could fill it and block
+// the clients of all other shares. So once several shares have had batches, each share may use at most a quarter.
 //
 // Callers must hold a lock.
 type memoryBudget struct {
 	limit  int64
 	held   int64
-	shares map[string]int64 // for every share that has had batches
+	shares map[string]int64 // the bytes that each share holds. A share stays in the map once it has had a batch
 }
 
 // claim is the memory that a set of batches needs in one share.

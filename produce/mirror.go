@@ -14,30 +14,30 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// This file takes the rows of mirrors to their commit. A span is true only of its whole row. So the batches of a row arrive together,
-// have the same deadline, go into one segment, and share their row with no other batch.
+// This file stores and commits the rows of mirrors. A span describes a whole row, so a row must never be divided. The batches of a row
+// therefore arrive together, have the same deadline, go into one segment, and share their row with no other batch.
 
-// mirroredRow is the recipient of all batches of a row.
+// mirroredRow is one row of a mirror. It receives the answers for all batches of that row.
 type mirroredRow struct {
 	span        *mirrorpb.Span
 	first, last *Batch
 	bytes       int
 	call        *mirrorCall
-	index       int // in the call
+	index       int // the row's position among the rows of its call
 }
 
 // mirrorCall collects the answers for one call of Mirror.
 type mirrorCall struct {
 	codes   []int16
-	waiting int // batches
+	waiting int // the batches that have no answer yet
 	done    chan struct{}
 }
 
-// Mirror stores and commits the rows of a rows.Builder, in the order of the calls. They are sealed at once, and never relayed. It blocks
-// while memory is full, for at most AnswerTimeout. After an error, none of the rows is placed. The caller must not change them afterwards.
+// Mirror stores and commits the rows of a rows.Builder, in the order of the calls. The rows are sealed at once, and never relayed. Mirror
+// blocks while memory is full, for at most AnswerTimeout. After an error, no row is placed. The caller must not change the rows afterwards.
 //
 // wait returns a code for each row: 0 if it is placed, or the control plane's refusal, or KAFKA_STORAGE_ERROR if the bucket or the control
-// plane could not be reached, or REQUEST_TIMED_OUT if the outcome is unknown. It fails only if its context ends.
+// plane could not be reached, or REQUEST_TIMED_OUT if the outcome is unknown. wait fails only if its context ends.
 func (r *Runner) Mirror(ctx context.Context, share string, all []rows.Row) (wait func(context.Context) ([]int16, error), err error) {
 	call, batches, err := newMirrorCall(share, all)
 	if err != nil {
@@ -93,16 +93,16 @@ func (m *mirroredRow) answered(a Answer) {
 
 func (m *mirroredRow) disconnected()     { m.answered(Answer{Code: kafka.RequestTimedOut}) }
 func (m *mirroredRow) released()         {}
-func (m *mirroredRow) topicName() string { return "" } // only relaying needs it
+func (m *mirroredRow) topicName() string { return "" } // only relayed batches need their topic's name
 
 const (
-	// maxSpanBytes is the room for spans in a commit, beside the largest manifest and the most tags.
+	// maxSpanBytes is the room that a commit has left for spans, even with the largest manifest and the most schema tags.
 	maxSpanBytes = 128 << 10
-	// spanFrame is at least what a span takes there beyond its size: its row's number, and its own tag and length.
+	// spanFrame is an upper bound for the extra bytes of a span in a commit: its row's number, and its Protobuf tag and length.
 	spanFrame = 16
 )
 
-// needs returns the room that a segment and its commit must have for b. The first batch of a mirrored row asks for all of the row.
+// needs returns the room that b needs in a segment and in its commit. The first batch of a mirror's row claims room for the whole row.
 func (b *Batch) needs() (bytes, spanBytes int) {
 	switch m := b.mirrored; {
 	case m == nil:
@@ -113,7 +113,7 @@ func (b *Batch) needs() (bytes, spanBytes int) {
 	return 0, 0
 }
 
-// spans returns the spans for a manifest with the placement of g.
+// spans returns the spans of g's mirrored rows, each with the number of its row in the commit's manifest.
 func (g *sealedSegment) spans() (spans []*mirrorpb.Span) {
 	for i, b := range g.batches {
 		if m := b.mirrored; m != nil && m.first == b && !b.leftOut {

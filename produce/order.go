@@ -10,13 +10,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// This file keeps a batch from passing an earlier one that the agent has dropped, whatever the reason was. Package pipeline knows which
-// batches depend on each other.
+// This file keeps a batch from being placed after the agent has dropped an earlier batch of the same run, for whatever reason. Package
+// pipeline knows which batches depend on each other.
 
-// pipelineKey is the key of a connection's pipeline.Conn.
+// pipelineKey is the key under which a wire.Conn stores its pipeline.Conn.
 type pipelineKey struct{}
 
-// pipelineOf returns the pipeline of a connection. Only the goroutine that reads the connection may call it.
+// pipelineOf returns the pipeline.Conn that tracks the order of a connection's batches. Only the goroutine that reads the connection may
+// call it.
 func (h *Handler) pipelineOf(conn *wire.Conn) *pipeline.Conn {
 	if conn == nil {
 		return pipeline.NewConn(new(pipeline.Budget))
@@ -30,8 +31,8 @@ func (h *Handler) pipelineOf(conn *wire.Conn) *pipeline.Conn {
 	return c
 }
 
-// takeTurns gives each batch of the request its turn. It reads headers that nothing has checked yet, because the batches that a check
-// refuses count most.
+// takeTurns records the position of each batch of the request on its connection. It reads headers that nothing has checked yet, because a
+// batch that a check refuses must hold back the batches behind it.
 func (p *pending) takeTurns(c *pipeline.Conn) {
 	i := 0
 	for ti := range p.req.Topics {
@@ -42,7 +43,7 @@ func (p *pending) takeTurns(c *pipeline.Conn) {
 			case b.ProducerID() >= 0:
 				lane := pipeline.LaneOf(b.ProducerID(), t.Topic, t.TopicID, t.Partitions[pi].Partition)
 				p.slots[i].batch.Turn = c.Arrive(lane, b.ProducerEpoch(), b.FirstSequence())
-			case p.req.Acks != 0: // with acks=0, a client may close its connection at once
+			case p.req.Acks != 0: // only batches with acks are tied to their connection: with acks=0, a client may close it at once
 				p.slots[i].batch.Turn = c.ArrivePlain()
 			}
 			i++
@@ -50,7 +51,7 @@ func (p *pending) takeTurns(c *pipeline.Conn) {
 	}
 }
 
-// dropRefused drops the batches that were refused before they reached the writer.
+// dropRefused marks the batches that were refused before they reached the writer as dropped, which holds back the batches behind them.
 func (p *pending) dropRefused() {
 	for i := range p.slots {
 		if s := &p.slots[i]; s.answer.Code != 0 {
@@ -59,7 +60,7 @@ func (p *pending) dropRefused() {
 	}
 }
 
-// drop notes that the control plane may never see the batch.
+// drop notes that the control plane may never see the batch. Later batches of its run are then held back.
 func (b *Batch) drop() {
 	b.Turn.Drop()
 	b.Turn.Answer(false)
@@ -68,11 +69,11 @@ func (b *Batch) drop() {
 // succeeded reports whether a code tells the client that its batch is stored.
 func succeeded(code int16) bool { return code == 0 || code == kafka.DuplicateSequenceNumber }
 
-// tooEarly reports whether a final refusal must wait until the batch is its client's lowest. If librdkafka gives up a later one, it keeps
-// that gap in its next epoch, and the control plane then waits 45 s for the missing batch.
+// tooEarly reports whether a final refusal must wait until all earlier batches of the run are stored. If librdkafka gives up a batch before
+// then, it keeps the gap in sequence numbers in its next epoch. The control plane then waits 45 s for the missing batch.
 func (b *Batch) tooEarly(producer int64) bool { return producer >= 0 && !b.Turn.Lowest }
 
-// order is what the control plane is told about the batches before b.
+// order tells the control plane whether b is its client's lowest outstanding batch, or is behind earlier batches.
 func (b *Batch) order() segment.Order {
 	if b.Turn.Lowest {
 		return segment.Lowest
@@ -80,8 +81,8 @@ func (b *Batch) order() segment.Order {
 	return segment.Behind
 }
 
-// holdBack refuses the open batches that would pass a dropped one. It runs before batches are sealed or relayed. From then on, abandon
-// or the target does the same.
+// holdBack refuses the batches of the open segment that follow a dropped batch of their run. It runs before batches are sealed or relayed.
+// Afterwards abandon refuses such batches if they are sealed, and the target does if they are relayed.
 func (w *Writer) holdBack(s *share) {
 	heldBack := func(b *Batch) bool { return b.Turn.HeldBack() }
 	if slices.ContainsFunc(s.open.batches, heldBack) {
@@ -90,7 +91,8 @@ func (w *Writer) holdBack(s *share) {
 	}
 }
 
-// leaveOutOrphans keeps the orphans of a stored segment out of its commit, which is due.
+// leaveOutOrphans runs just before a stored segment is committed. It leaves out orphans: batches without a producer id whose connection has
+// closed. Their clients send them again, so these copies could be placed behind newer records.
 func (w *Writer) leaveOutOrphans(g *sealedSegment) {
 	before := g.left
 	for _, b := range g.batches {
@@ -111,8 +113,8 @@ func (w *Writer) leaveOutOrphans(g *sealedSegment) {
 	}
 }
 
-// leaveOutRows refuses the batches that share a row with an orphan, because the holes would make too many rows. Other rows stay, so a
-// client can't spoil a whole segment by leaving.
+// leaveOutRows refuses all batches of the rows from which a batch was left out, because the holes would divide them into too many rows. The
+// other rows stay, so a client can't spoil a whole segment by disconnecting.
 func (w *Writer) leaveOutRows(g *sealedSegment) {
 	divided := map[int]bool{}
 	for i, b := range g.batches {

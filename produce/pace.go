@@ -6,25 +6,26 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 )
 
-// A client without linger uses up its five requests right after its answers. Its later records wait in the client until the next
-// answers, and then for another segment. So answers ask it to pause until shortly before the next segment is sealed. Its records reach
-// that segment, and no upload is added. The pause is throttle_time_ms. It is only a hint, because the agent keeps reading.
+// A client without linger sends all five of its requests right after it gets its answers. Its later records wait in the client until the
+// next answers, and then wait again for another segment. So the agent paces the client: answers ask it to pause until shortly before the
+// next segment is sealed. The client's records then reach that segment, and no upload is added. The pause is sent as throttle_time_ms. It
+// is only a hint, because the agent keeps reading.
 
-// pace is the state of a connection's pauses.
+// pace is the state that decides whether answers ask a connection's client to pause, and for how long.
 type pace struct {
-	share  string        // of the first batch
-	unfit  bool          // a pause could delay a transaction, or a batch for a share with another schedule
-	streak int           // stalls in a row that a pause would have shortened
-	until  time.Duration // answers ask for pauses until then
-	lag    time.Duration // how late the client's next request comes: its round trip, and more if it is busy
+	share  string        // the share of the connection's first batch
+	unfit  bool          // never ask for a pause: it could delay a transaction, or a batch for a share with another schedule
+	streak int           // how often in a row the client has waited at its limit of requests, when a pause would have helped
+	until  time.Duration // answers ask for pauses until this time
+	lag    time.Duration // how late the client's next request comes: its round trip time, and more if the client is busy
 }
 
-// paceIntervals is for how many flush intervals a client is paced after it has last reached its limit.
+// paceIntervals is for how many flush intervals a client is asked to pause after it has last reached its limit of requests in flight.
 const paceIntervals = 50
 
-// decidePace decides whether the client is paced, and tells the writer through the batches.
+// decidePace decides whether answers ask the client to pause. It tells the writer by setting Punctual in the batches.
 //
-// Only Java's client is known to fill its batches during a pause. librdkafka ignores it, and franz-go holds back requests that it has
+// Only Java's client is known to fill its batches during a pause. librdkafka ignores pauses, and franz-go holds back requests that it has
 // built already. A client with a backlog gains nothing, and would lose throughput if it missed a segment.
 func (f *flow) decidePace(now time.Duration, batches []*Batch) {
 	if !f.cfg.Pace || f.library != slowproducer.Java {
@@ -40,7 +41,7 @@ func (f *flow) decidePace(now time.Duration, batches []*Batch) {
 	case p.unfit || f.limit != window || hasBacklog:
 		p.streak, p.until = 0, 0
 	case !s.open:
-	case now < p.until || bunchedAgain: // after one stall, the lag is known
+	case now < p.until || bunchedAgain: // pauses begin at the second stall, because the first one measures the client's lag
 		p.streak, p.until = 0, now+paceIntervals*f.cfg.FlushInterval
 	case s.bunched(f.cfg):
 		p.streak++
@@ -52,15 +53,15 @@ func (f *flow) decidePace(now time.Duration, batches []*Batch) {
 	}
 }
 
-// resumed notes how long after a stall and its pause the next request came. A long lag counts at once, and fades slowly.
+// resumed records how late the client's next request came after an answer and its pause. A long lag counts at once, and fades slowly.
 func (p *pace) resumed(lag time.Duration, cfg *Config) {
 	p.lag = min(max(lag, p.lag*3/4), cfg.FlushInterval)
 }
 
-// paceLead is how long before a segment's time a pause ends: enough for five requests at Java's default linger of 5 ms.
+// paceLead is how long before the next segment is sealed a pause ends: enough for five requests at Java's default linger of 5 ms.
 const paceLead = 25 * time.Millisecond
 
-// pause returns the pause for an answer. next is the time until the next segment, or 0.
+// pause returns how long an answer asks the client to pause. next is the time until the next segment is sealed, or 0 if that is unknown.
 func (p *pace) pause(now, next time.Duration, cfg *Config) time.Duration {
 	if now >= p.until {
 		return 0

@@ -17,16 +17,16 @@ type Leader struct {
 	Host   string
 	Port   int32
 	Zone   string // may be empty
-	Epoch  int32  // of the partition
+	Epoch  int32  // the partition's leader epoch
 }
 
 const (
-	// redirectEvery and redirectFor are how often a client is told to use another agent, and for how long. In between,
-	// it is served. franz-go asks for metadata at most every 5 s, and would wait for that if it got nothing but errors.
+	// A stopping agent sends clients to another agent for redirectFor in every redirectEvery, and serves them for the rest of the time.
+	// franz-go asks for metadata at most every 5 s, and would wait that long if it got nothing but errors.
 	redirectEvery, redirectFor = time.Second, 250 * time.Millisecond
 )
 
-// redirect is how a handler sends clients elsewhere.
+// redirect is the state of a handler that sends clients to other agents.
 type redirect struct {
 	next  func(listener string, p topic.Partition) (Leader, bool)
 	began time.Time
@@ -39,15 +39,15 @@ func (h *Handler) Redirect(next func(topic.Partition) (Leader, bool)) (quiet fun
 	return h.RedirectAt(func(_ string, p topic.Partition) (Leader, bool) { return next(p) })
 }
 
-// RedirectAt is Redirect for an agent with several listeners. next gets the name of the client's.
+// RedirectAt is Redirect for an agent with several listeners. next gets the name of the listener that the client uses.
 func (h *Handler) RedirectAt(next func(listener string, p topic.Partition) (Leader, bool)) (quiet func() time.Duration) {
 	r := &redirect{next: next, began: time.Now()}
 	h.redirect.Store(r)
 	return func() time.Duration { return time.Since(r.began) - time.Duration(r.asked.Load()) }
 }
 
-// redirected answers a partition with NOT_LEADER_OR_FOLLOWER (6) if another agent leads it. Requests without acknowledgement are
-// served, because they have no answer.
+// redirected answers a partition with NOT_LEADER_OR_FOLLOWER (6) if this agent is stopping and sends the client to another agent. Requests
+// with acks=0 are always served, because they have no answer.
 func (h *Handler) redirected(s *slot, p topic.Partition, acks int16) bool {
 	r := h.redirect.Load()
 	if r == nil || acks == 0 {
@@ -67,7 +67,7 @@ func (h *Handler) redirected(s *slot, p topic.Partition, acks int16) bool {
 	return true
 }
 
-// hint adds the other agent to the response, for clients that know the fields of KIP-951.
+// hint adds the partition's new leader to the response, for clients that know the fields of KIP-951.
 func (s *slot) hint(out *kmsg.ProduceResponseTopicPartition, res *kmsg.ProduceResponse) {
 	if s.leader == nil {
 		return

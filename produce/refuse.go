@@ -13,18 +13,18 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
-// Refusal answers Produce at an agent without the role produce, in the versions of Handler.
+// Refusal answers Produce at an agent without the role produce. It supports the same versions as Handler.
 //
-// Every partition gets POLICY_VIOLATION (44). It is the only code that no client library retries and that leaves the
-// producer usable. Java clients show its text, which names the group and its roles. It never contains the address of another
-// group, because clients must not learn about other accounts.
+// Every partition gets POLICY_VIOLATION (44). That is the only code that no client library retries and that leaves the producer usable.
+// Java clients show the error's text, which names the group and its roles. The text never contains the address of another group, because
+// clients must not learn about other accounts.
 type Refusal struct {
 	Group string
 	Roles []string
 	Log   *slog.Logger // may be nil
 }
 
-// API registers the refusal, in the same versions as the function API.
+// API returns the wire.API that refuses Produce requests. It has the same versions as the API of a Handler.
 func (f Refusal) API() wire.API {
 	if f.Log == nil {
 		f.Log = slog.New(slog.DiscardHandler)

@@ -6,11 +6,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/relay"
 )
 
-// An upload costs the same whatever its size. So an agent that would write many small segments relays its batches to another agent of
-// its zone, which stores them with its own. This file decides when. runner_relay.go sends the batches, and handler_relay.go accepts them.
+// An upload costs the same whatever its size. So an agent that would write many small segments relays its batches to another agent of its
+// zone, the target. This file decides when to relay. runner_relay.go sends the batches, and handler_relay.go accepts them.
 //
-// The batches of a share keep their order, because it never has relayed and sealed batches without an answer at the same time. While it
-// changes from one way to the other, new batches wait in its open segment.
+// The batches of a share keep their order, because a share never has unanswered relayed batches and unanswered sealed batches at the same
+// time. While a share switches between relaying and uploading, new batches wait in its open segment.
 
 // link is the state of the connection to the agent that stores relayed batches.
 type link uint8
@@ -24,19 +24,19 @@ const (
 const (
 	// loadIntervals is how many flush intervals one measurement of a share's load lasts.
 	loadIntervals = 10
-	// linkPause is the time between the end of a link, or a failed attempt, and the next attempt.
+	// linkPause is how long the agent waits before it connects to a target again, after a connection has ended or failed to open.
 	linkPause = 10 * time.Second
 )
 
-// load measures what a share gets, to find out whether relaying is worth it.
+// load measures the batches that a share gets, to find out whether relaying them is worth it.
 type load struct {
-	light bool // the share gets little, but often
+	light bool // the share gets few bytes, but gets them often, so relaying is worth it
 
-	window   int64 // the number of the measurement
+	window   int64 // the number of the current measurement
 	interval int64 // the number of the last flush interval with a batch
-	busy     int   // flush intervals of the measurement with a batch
+	busy     int   // how many flush intervals of the current measurement had a batch
 	bytes    int
-	own      bool // the measurement has a batch that can't be relayed
+	own      bool // the current measurement has seen a batch that can't be relayed
 }
 
 // relayable reports whether another agent may store b. A batch without a producer id stays here if its client waits for the answer.
@@ -46,9 +46,9 @@ func (b *Batch) relayable(cfg *Config) bool {
 	return keepsOrder && len(b.Bytes) <= min(cfg.FlushBytes/4, relay.MaxBatch)
 }
 
-// add counts a batch. A load becomes light if half of the intervals have a batch, and segments are at most an eighth full. It stays
-// light until hardly any have one, or segments would be a quarter full. Rare batches aren't relayed, because they cost few uploads,
-// and wait less in an idle agent. If one batch needs an upload, the others can share it.
+// add counts a batch. A load becomes light if half of the flush intervals have a batch, and segments are at most an eighth full. It stays
+// light until hardly any interval has a batch, or segments would be a quarter full. Rare batches aren't relayed, because they cost few
+// uploads, and wait less in an idle agent. If one batch can't be relayed, no batch is, because the others can share its upload.
 func (l *load) add(now time.Duration, b *Batch, cfg *Config) {
 	interval := int64(now / cfg.FlushInterval)
 	if window := interval / loadIntervals; window != l.window {
@@ -71,7 +71,7 @@ func (w *Writer) relays(s *share) bool {
 	return s.load.light && s.open.own == 0 && w.link == linkUp && w.phase == live && w.streamUp
 }
 
-// relay relays the open batches of s, if that is their way and their turn.
+// relay passes the batches of the open segment of s to the target, if s relays and all its sealed segments are answered.
 func (w *Writer) relay(s *share) {
 	if !w.relays(s) || len(s.segs) > 0 || len(s.open.batches) == 0 {
 		return
@@ -87,7 +87,8 @@ func (w *Writer) relay(s *share) {
 	s.open.replace(nil)
 }
 
-// openLink asks for a link, if s could use one. All batches of the last link must have their answers, or they could be overtaken.
+// openLink asks for a connection to a target, if s could relay. All batches of the previous connection must have their answers first, or
+// new batches could overtake them.
 func (w *Writer) openLink(s *share) {
 	if w.cfg.Relay && s.load.light && w.link == linkClosed && w.relayed == 0 && w.now.At >= w.linkAt && !w.draining {
 		w.link = linkOpening
@@ -103,7 +104,7 @@ func (w *Writer) LinkUp(now Now) {
 	}
 }
 
-// LinkDown notes that no link was opened, or that no more batches should use it.
+// LinkDown notes that the connection to the target could not be opened, or that no more batches should use it.
 func (w *Writer) LinkDown(now Now) {
 	w.now, w.link, w.linkAt = now, linkClosed, now.At+linkPause
 	w.emit(Effect{Kind: CloseLink})

@@ -24,22 +24,22 @@ type pending struct {
 	reply func(wire.Reply)
 	slots []slot // one for each partition, in the order of the request
 
-	listener string // of the client
+	listener string // the name of the listener that the client uses
 	clientID string
 	read     time.Time     // when the request was read
-	waited   time.Duration // for the schemas of contracts
+	waited   time.Duration // how long the request has waited for the schemas of contracts
 
 	waiting int    // batches that are not answered
 	holding int    // batches whose bytes may still be read
 	release func() // frees the memory of the request
 	closing bool   // close the connection, because a batch may or may not be stored
-	replied bool   // acks=0: it was answered when its batches were accepted
+	replied bool   // the request has acks=0, and was completed as soon as its batches were accepted
 	abort   func() // closes the connection, the only way to report an error to an acks=0 client once replied is set
 
-	flow    *flow // nil: the request isn't counted there
-	records int   // of its accepted batches
+	flow    *flow // tracks the requests of the connection; nil if it doesn't count this request
+	records int   // the number of records in the accepted batches
 
-	refused func(about string, code int16, reason string) // logs an error code of the response; nil: something else logs it
+	refused func(about string, code int16, reason string) // logs an error code of the response; nil if the caller logs refusals itself
 }
 
 // slot is one partition of a request: its batch, and its answer.
@@ -50,7 +50,7 @@ type slot struct {
 	batch  Batch
 	answer Answer
 	faults []kmsg.ProduceResponseTopicPartitionErrorRecord
-	leader *Leader // nil: the answer names none
+	leader *Leader // the agent that the answer sends the client to, or nil
 	traced []tracing.Record
 }
 
@@ -122,8 +122,8 @@ func (s *slot) released() {
 	}
 }
 
-// replyEarly returns a function that completes an acks=0 request, to be called as soon as its batches are accepted. It
-// returns nil for other requests, and if any partition was refused. Then the connection closes when the rest is done.
+// replyEarly returns a function that completes an acks=0 request. Call that function as soon as the batches are accepted. replyEarly
+// returns nil for other requests, and if a partition was refused. After a refusal, the connection closes once the other batches are done.
 func (p *pending) replyEarly() func() {
 	if p.req.Acks != 0 || p.anyRefused() {
 		return nil
@@ -189,7 +189,8 @@ func (p *pending) finish() {
 	}
 }
 
-// leaveFlow returns how long the client should pause. After any refusal it shouldn't, because it has to retry.
+// leaveFlow ends the request's time in flight, and returns how long the client should pause. After a refusal the client shouldn't pause,
+// because it has to retry.
 func (p *pending) leaveFlow() time.Duration {
 	if p.flow == nil {
 		return 0

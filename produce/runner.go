@@ -25,9 +25,9 @@ type Runner struct {
 	wake    chan struct{} // has a token when there is input
 
 	mu      sync.Mutex
-	batches []*Batch             // to append, in the order of submit
-	events  []func(*Writer, Now) // other inputs, in order
-	pending memoryBudget         // of batches submitted and not released
+	batches []*Batch             // batches for Writer.Append, in the order in which they were submitted
+	events  []func(*Writer, Now) // the writer's other inputs, in order
+	pending memoryBudget         // the memory of batches that are submitted and not released yet
 	freed   chan struct{}        // closed when memory becomes free; nil while nobody waits
 	stopped bool
 
@@ -36,8 +36,8 @@ type Runner struct {
 	ctx      context.Context
 	uploads  map[segment.Nonce]context.CancelFunc
 	streams  map[uint64]*stream
-	link     *openLink // nil unless batches can be relayed
-	released []claim   // still counted in pending
+	link     *openLink // the connection to the target; nil unless batches can be relayed
+	released []claim   // the memory of released batches, until it is subtracted from pending
 	draining []chan struct{}
 
 	tasks sync.WaitGroup
@@ -158,8 +158,8 @@ var (
 	errFull    = errors.New("the agent's memory is full of batches that cannot be stored")
 )
 
-// submit passes batches to the writer, in the order of the calls. Without free memory it waits, at most for timeout. The
-// socket is not read meanwhile.
+// submit passes batches to the writer, in the order of the calls. If memory is full, it waits for at most timeout. The client's socket is
+// not read meanwhile.
 func (r *Runner) submit(ctx context.Context, timeout time.Duration, batches []*Batch) error {
 	var few [2]claim
 	claims := few[:0]
@@ -172,7 +172,7 @@ func (r *Runner) submit(ctx context.Context, timeout time.Duration, batches []*B
 		if err := r.await(ctx, timeout, claims); err != nil {
 			return err
 		}
-		waited := time.Since(began) // the same for all, so that a mirrored row expires as a whole
+		waited := time.Since(began) // all batches get the same value, so that a mirror's row expires as a whole
 		for _, b := range batches {
 			b.Waited += waited
 		}
@@ -181,7 +181,7 @@ func (r *Runner) submit(ctx context.Context, timeout time.Duration, batches []*B
 	return r.enqueue(claims, batches...)
 }
 
-// submitAtOnce is submit without the wait.
+// submitAtOnce is like submit, but fails at once if memory is full.
 func (r *Runner) submitAtOnce(b *Batch) error {
 	claims := addClaim(nil, b)
 	r.mu.Lock()
@@ -204,7 +204,7 @@ func (r *Runner) enqueue(claims []claim, batches ...*Batch) error {
 	return nil
 }
 
-// await waits until claims fit. The caller holds mu. await returns with mu unlocked if and only if it returns an error.
+// await waits until the memory has room for claims. The caller holds mu. await unlocks mu if and only if it returns an error.
 func (r *Runner) await(ctx context.Context, timeout time.Duration, claims []claim) error {
 	began := time.Now()
 	defer func() { r.m.blocked.Observe(time.Since(began).Seconds()) }()
@@ -281,7 +281,7 @@ func (r *Runner) stop(cancel context.CancelFunc) {
 	r.w.Abort(r.now())
 	r.carryOut(r.w.Effects(nil))
 	r.tasks.Wait()
-	r.take(&in) // the results of the last uploads, so that their bytes are freed
+	r.take(&in) // take the results of the last uploads, so that the bytes of their batches are freed
 	in.feed(r.w, r.now())
 	r.carryOut(r.w.Effects(nil))
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// recipient is the Ref of a batch: a partition of a client's request, or a batch that another agent has relayed.
+// recipient gets a batch's answer, and is its Ref. It is a partition of a client's request, a relayed batch, or a row of a mirror.
 type recipient interface {
 	topicName() string
 	answered(Answer)
@@ -106,7 +106,7 @@ func (r *Runner) askEnd(session uint64) {
 		}
 		if errors.Is(err, topic.ErrDenied) {
 			r.denied(err)
-			return // the writer now logs in
+			return // the writer gives up the session, and logs in again
 		}
 		r.rateLog.Warn("end", "cannot end the session, retrying", "session", session, "error", err)
 		pause(r.ctx, r.backoff(try))

@@ -14,18 +14,18 @@ import (
 const (
 	// dialTimeout bounds the attempt to reach an agent of the same zone.
 	dialTimeout = 2 * time.Second
-	// linkIdle is how long a link stays open without batches.
+	// linkIdle is how long the connection to a target stays open without batches.
 	linkIdle = time.Minute
 )
 
-// openLink is a link, with what decides whether it stays in use.
+// openLink is an open connection to the target, with the state that decides whether it stays in use.
 type openLink struct {
 	*relay.Link
-	used atomic.Int64 // since the runner's start
+	used atomic.Int64 // when the link was last used, counted from the runner's start
 	end  func()       // tells the writer to stop using the link, once
 }
 
-// runLink opens a link to the target, if there is one, and serves it until it closes.
+// runLink connects to the target, if there is one, and serves the connection until it closes.
 func (r *Runner) runLink() {
 	down := sync.OnceFunc(func() { r.post(func(w *Writer, now Now) { w.LinkDown(now) }) })
 	target := ""
@@ -71,7 +71,7 @@ func (r *Runner) dial(target string) (*openLink, error) {
 	return &openLink{Link: l}, nil
 }
 
-// relay sends a batch, and passes its answer to the writer.
+// relay sends a batch to the target, and passes the target's answer to the writer.
 func (r *Runner) relay(b *Batch) {
 	answered := func(a *Answer) { r.post(func(w *Writer, now Now) { w.Relayed(now, b, a) }) }
 	l := r.link
@@ -91,7 +91,7 @@ func (r *Runner) relay(b *Batch) {
 		}
 		r.m.relayed.WithLabelValues("answered").Inc()
 		if a.Code == kafka.TopicAuthorizationFailed {
-			// Clients don't retry that, and it may concern only the target. This agent finds out with the next try.
+			// Clients don't retry this code, and perhaps only the target lacks access. The client's retry shows whether this agent lacks it too.
 			a.Code = kafka.NotEnoughReplicas
 		}
 		answered(&Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: a.AppendTime, Text: a.Text, Next: a.Next})
@@ -101,7 +101,7 @@ func (r *Runner) relay(b *Batch) {
 	}
 }
 
-// closeLink lets the link finish, if there is one.
+// closeLink ends the connection to the target, if there is one, once its batches are answered.
 func (r *Runner) closeLink() {
 	if r.link != nil {
 		r.link.Finish()

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// stream keeps a commit stream of one session open. It drops what was queued before it opened, because the writer sends all
+// stream keeps a commit stream of one session open. Whenever it opens the stream, it drops the queued commits, because the writer sends all
 // unanswered commits again after StreamUp.
 type stream struct {
 	r       *Runner
@@ -18,7 +18,7 @@ type stream struct {
 	cancel  context.CancelFunc
 
 	mu    sync.Mutex
-	queue []*segment.Commit // the writer bounds it: one for each unanswered segment, and an acknowledgement
+	queue []*segment.Commit // commits to send. The writer has one for each unanswered segment, and one acknowledgement
 	wake  chan struct{}
 }
 
@@ -56,7 +56,7 @@ func (s *stream) run() {
 		if s.ctx.Err() != nil {
 			return
 		}
-		if errors.Is(err, topic.ErrDenied) { // without access to its session, the writer must leave it
+		if errors.Is(err, topic.ErrDenied) { // the agent has lost access to the session, so the writer must leave the session
 			s.r.post(func(w *Writer, now Now) { w.SessionDenied(now, s.session) })
 		}
 		s.r.rateLog.Warn("stream", "commit stream to the control plane broke, opening another", "session", s.session, "error", err)
@@ -88,7 +88,7 @@ func (s *stream) open() (answered bool, err error) {
 	return s.serve(cs, closeStream)
 }
 
-// serve sends and receives until either fails.
+// serve sends commits and receives replies until sending or receiving fails.
 func (s *stream) serve(cs CommitStream, closeStream func()) (answered bool, err error) {
 	done := make(chan error, 1)
 	go func() { // ends when the stream breaks, or closeStream is called
@@ -116,7 +116,7 @@ func (s *stream) serve(cs CommitStream, closeStream func()) (answered bool, err 
 			if err := cs.Send(c); err != nil {
 				closeStream()
 				if recvErr := <-done; recvErr != nil {
-					err = recvErr // carries the reason; the error from Send may only say that the stream has ended
+					err = recvErr // recvErr has the reason; the error from Send may only say that the stream has ended
 				}
 				return answered, err
 			}

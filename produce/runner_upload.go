@@ -25,7 +25,7 @@ func (r *Runner) upload(p *Put) {
 		result := classify(err)
 		r.m.putSeconds.Observe(time.Since(began).Seconds())
 		r.m.puts.WithLabelValues(result.String()).Inc()
-		denied := result == PutDenied && errors.Is(err, objstore.ErrDenied) // the owner of the store logs that
+		denied := result == PutDenied && errors.Is(err, objstore.ErrDenied) // the agent, which provides the store, logs denied access itself
 		if err != nil && !errors.Is(ctx.Err(), context.Canceled) && !denied {
 			r.logFailure(result, err)
 		}

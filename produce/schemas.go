@@ -8,9 +8,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// This file takes the schemas that records name to the commit that places them (I19).
+// This file finds the schemas that records use, and adds them to the commit that places the records (I19).
 
-// walk checks the records of a batch, and returns their tags. value may be nil; see record.Visitor.
+// walk checks the records of a batch, and returns the tags that identify their schemas. value may be nil; see record.Visitor.
 func (h *Handler) walk(b record.Batch, t *topic.Topic, now int64, value func(int32, []byte, []byte)) (tagset.Tags, *refusal) {
 	c := h.collectors.Get().(*tagset.Collector)
 	defer h.collectors.Put(c)
@@ -26,7 +26,7 @@ func (h *Handler) walk(b record.Batch, t *topic.Topic, now int64, value func(int
 	return tags, nil
 }
 
-// addNoted adds a batch to a segment, in a row that has room for its tags.
+// addNoted adds a batch to a segment, and records its schema tags for its row. It begins a new row if the current row has no room for them.
 func addNoted(to *segment.Builder, rows *tagset.Rows, b *Batch) {
 	if b.row = to.RowFor(b.Partition, b.Bytes); !rows.Add(b.row, b.Tags) {
 		to.EndRow(b.Partition)
@@ -36,8 +36,8 @@ func addNoted(to *segment.Builder, rows *tagset.Rows, b *Batch) {
 	to.AddIn(b.Transaction, b.Partition, b.Bytes)
 }
 
-// schemas returns the lists for a manifest with the placement of g. If a hole divides a row, each part keeps the whole list. Lists of their
-// own might not fit into the commit.
+// schemas returns the lists of the schemas that the rows of g's commit use. If a hole divides a row, each part keeps the row's whole list,
+// because a separate list for each part might not fit into the commit.
 func (g *sealedSegment) schemas(rows int) []*schemapb.Noted {
 	numbers := make([]int, rows)
 	for i, b := range g.batches {

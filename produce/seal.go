@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// flush seals segments as long as one is due and may be sealed, or relays the open batches of s.
+// flush seals segments of s as long as a segment is due and may be sealed. If s relays, flush relays its waiting batches instead.
 func (w *Writer) flush(s *share) {
 	for w.maySeal(s) && w.due(s) {
 		if w.holdBack(s); w.due(s) {
@@ -26,8 +26,8 @@ func (w *Writer) due(s *share) bool {
 	return w.draining || w.now.At >= s.flushAt(&w.cfg)
 }
 
-// maySeal reports whether s may seal a segment now. That needs a session. A segment that cannot be committed soon stays
-// open: if its batches time out there, they have cost no upload.
+// maySeal reports whether s may seal a segment now. Sealing needs a session. A segment that cannot be committed soon stays open: if its
+// batches time out in the open segment, they have cost no upload.
 func (w *Writer) maySeal(s *share) bool {
 	return w.now.At >= s.rate.At() && w.maySealThen(s)
 }
@@ -40,11 +40,11 @@ func (w *Writer) maySealThen(s *share) bool {
 	return w.phase == live && s.relayed == 0 && !w.relays(s) && hasRoom && mayCommitSoon && !(s.rate.Limited() && s.retrying(w.now.At))
 }
 
-// limitedBytes is the size of segments while their store throttles. It is below the 16 MiB up to which readers read a whole
-// object with one GET.
+// limitedBytes is the size of segments while their store throttles. It is below 16 MiB, because readers read an object of up to that size
+// with one GET.
 const limitedBytes = 12 << 20
 
-// seal gives the oldest open batches a sequence and starts their upload.
+// seal makes a segment of the oldest batches in the open segment, gives it a sequence, and starts its upload.
 func (w *Writer) seal(s *share) {
 	s.noteFlush(w.now.At, &w.cfg)
 	var tags tagset.Rows
@@ -73,8 +73,8 @@ func (w *Writer) seal(s *share) {
 	w.startUpload(g, false)
 }
 
-// giveUpAt returns the deadline for sending the commit of batches. It includes the time before they were sealed. The control
-// plane relies on this limit when it declares a gap final.
+// giveUpAt returns the deadline for sending the commit of batches. The time counts from when the agent received the oldest batch, not from
+// sealing. The control plane relies on this limit when it decides that a producer's missing batch will never arrive.
 func (w *Writer) giveUpAt(batches []*Batch) time.Duration {
 	first := w.now.At
 	for _, b := range batches {
@@ -83,7 +83,7 @@ func (w *Writer) giveUpAt(batches []*Batch) time.Duration {
 	return max(first+w.cfg.AnswerTimeout, w.now.At+minWait)
 }
 
-// gather takes the batches of one segment from the front of the open one.
+// gather removes the oldest batches from the open segment, as many as fit into one sealed segment, and adds them to a builder.
 func (w *Writer) gather(s *share, tags *tagset.Rows) ([]*Batch, *segment.Builder) {
 	b := segment.NewBuilder(w.session.Cluster, s.name)
 	open := s.open.batches

@@ -12,8 +12,8 @@ import (
 //
 //	uploading → stored → sent → done        without errors
 //	uploading, stored → abandoned           before its commit is sent, never after
-//	abandoned → named → done                a later commit names it, and is answered
-//	abandoned → sent → done                 it is the last one named by an empty commit
+//	abandoned → named → done                a later commit names the segment as abandoned, and is answered
+//	abandoned → sent → done                 the segment is the last of those that an empty commit names
 //	any → done                              the control plane has confirmed the end of its session
 type segState uint8
 
@@ -26,7 +26,7 @@ const (
 	done
 )
 
-// sealedSegment is one sequence of a share.
+// sealedSegment is a segment that has its sequence, with the state of its upload and its commit.
 type sealedSegment struct {
 	id       segment.ID
 	share    *share
@@ -35,32 +35,32 @@ type sealedSegment struct {
 	sealed   *segment.Sealed
 	tags     tagset.Rows
 	size     int // bytes
-	left     int // batches that are not left out and not answered
+	left     int // the batches that are still part of the segment, and have no answer yet
 	sealedAt time.Duration
-	storedAt time.Duration // 0: not yet
-	giveUp   time.Duration // when its commit must have been sent
+	storedAt time.Duration // when the upload succeeded; 0 until then
+	giveUp   time.Duration // the deadline for sending the segment's commit
 
 	attempts []*attempt // in the order in which they were made
 	hedged   bool       // a hedge was started, or the budget did not allow it
-	running  int        // uploads without a PutDone yet
+	running  int        // uploads that have started and have no result yet
 	winner   segment.Nonce
 
-	commit    *segment.Commit  // once sent
+	commit    *segment.Commit  // nil until the commit is sent
 	placement []segment.RowRef // once sent: the position of each batch in commit.Manifest
 	firstSent time.Duration
 	refused   bool // the control plane has answered Unauthorized
 	released  bool
 }
 
-// object returns the object that an attempt stores.
+// object returns the object that stores g under the nonce n.
 func (g *sealedSegment) object(group string, n segment.Nonce) segment.Object {
 	return segment.Object{Share: g.share.name, Group: group, ID: g.id, Nonce: n}
 }
 
-// unsent reports whether g may still be abandoned.
+// unsent reports whether g is uploading or stored. Its commit has not been sent then, so g may still be abandoned.
 func (g *sealedSegment) unsent() bool { return g.state == uploading || g.state == stored }
 
-// losers returns the other nonces under which an object may exist.
+// losers returns the nonces of g's uploads, except for the upload that won. Objects may exist under these nonces too.
 func (g *sealedSegment) losers() []segment.Nonce {
 	var out []segment.Nonce
 	for _, a := range g.attempts {
@@ -80,14 +80,14 @@ func (g *sealedSegment) manifest() (m segment.Manifest, placement []segment.RowR
 	return g.sealed.Without(func(i int) bool { return g.batches[i].leftOut })
 }
 
-// answer builds the answer for the i-th batch from the one for its row.
+// answer builds the answer for the i-th batch of g from the control plane's answer for the batch's row.
 func (g *sealedSegment) answer(i int, a segment.Answer) Answer {
 	b := g.batches[i]
 	switch a.Verdict {
 	case segment.Placed:
 		return Answer{Offset: a.Offset + topic.Offset(g.placement[i].Records), LogStart: a.LogStart, AppendTime: b.stamp}
 	case segment.Duplicate:
-		// The first copy has another timestamp, which is unknown here.
+		// The copy of the batch that was placed first has another timestamp, which is unknown here.
 		return Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: NoTimestamp, Text: text(a.Code)}
 	default:
 		return Answer{Code: a.Code, Offset: topic.NoOffset, LogStart: a.LogStart, AppendTime: NoTimestamp, Text: text(a.Code)}

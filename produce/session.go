@@ -10,8 +10,8 @@ import (
 //	loggingIn → live → asking → resolving → loggingIn …
 //	                         → loggingIn, if the control plane refuses the agent
 //
-// To leave a session, the writer asks the control plane to end it. "Not placed" is final only after the answer. Until then
-// the writer answers no sent segment, because its commit may still reach a leader that does not know of the end.
+// To leave a session, the writer asks the control plane to end it. "Not placed" is final only once the control plane has confirmed the
+// end. Until then the writer answers no batch whose commit was sent. The commit may still reach a leader that does not know of the end.
 type phase uint8
 
 const (
@@ -25,7 +25,7 @@ const (
 type Session struct {
 	ID          uint64
 	Incarnation uint32
-	Cluster     string // its name, the first part of every key
+	Cluster     string // the cluster's name, which is the first part of every object's key
 	Group       string
 }
 
@@ -40,7 +40,7 @@ func (w *Writer) login() {
 	w.emit(Effect{Kind: Login, Session: w.session.ID})
 }
 
-// SessionStarted accepts a new session. One that is not newer than the last has already ended.
+// SessionStarted accepts a new session. If the session is not newer than the last one, it has ended already, and the writer logs in again.
 func (w *Writer) SessionStarted(now Now, s Session) {
 	w.now = now
 	if w.phase != loggingIn {
@@ -60,7 +60,7 @@ func (w *Writer) SessionStarted(now Now, s Session) {
 	}
 }
 
-// SessionEnded records that a heartbeat reported the session as ended. That is no proof, so the writer asks.
+// SessionEnded handles a heartbeat that reports the session as ended. That is no proof, so the writer asks the control plane to end it.
 func (w *Writer) SessionEnded(now Now, session uint64) {
 	w.now = now
 	if session == w.session.ID && w.phase == live {
@@ -158,12 +158,12 @@ func (w *Writer) Denied(now Now, why string) {
 
 func everyBatch(*Batch) bool { return true }
 
-// denial is the answer while the control plane refuses the agent.
+// denial returns the answer that batches get while the control plane refuses the agent.
 func (w *Writer) denial() Answer {
 	return refused(kafka.TopicAuthorizationFailed, "the control plane does not admit this agent: "+w.denied)
 }
 
-// resolve gives up on answers after ResolveTimeout, when the control plane has deleted them.
+// resolve disconnects the clients that still wait ResolveTimeout after their session's end. The control plane has deleted their answers.
 func (w *Writer) resolve() {
 	if w.phase != resolving || w.now.At < w.resolveBy {
 		return
@@ -177,7 +177,7 @@ func (w *Writer) resolve() {
 	}
 }
 
-// StreamUp notes that commits of the session can be sent. The writer first repeats those without an answer.
+// StreamUp notes that commits of the session can be sent. The writer first repeats the commits that have no answer.
 func (w *Writer) StreamUp(now Now, session uint64) {
 	w.now = now
 	if session != w.session.ID || w.phase == loggingIn {
@@ -203,7 +203,7 @@ func (w *Writer) StreamDown(now Now, session uint64) {
 	}
 }
 
-// settle leaves an ended session when all its commits are answered, and ends a drain when all batches are.
+// settle logs in again once all commits of an ended session are answered. It also ends a drain once all batches are answered.
 func (w *Writer) settle() {
 	if w.phase == resolving && !w.awaitsReply() {
 		w.emit(Effect{Kind: CloseStream, Session: w.session.ID})

@@ -9,16 +9,16 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// share holds the open segment of one share, and those that were sealed in the current session and are not answered yet. Each
-// session and share has its own sequences, so a slow bucket does not delay others.
+// share holds the open segment of one share, and the segments that were sealed in the current session and are not answered yet. Each
+// session and share has its own sequences, so a slow bucket does not delay other shares.
 type share struct {
 	name string
 	open openSegment
 
-	lastFlush time.Duration // when the last segment was sealed, or its time in the schedule if it went early
+	lastFlush time.Duration // when the last segment was sealed, or its scheduled time if it was sealed early
 	flushed   bool          // lastFlush is set
 	filling   bool          // the last segment was nearly full, so the next may be sealed at any time
-	punctual  time.Duration // segments until then don't go early, because a paced client sends just before their time
+	punctual  time.Duration // no segment is sealed early until this time, because a pausing client relies on the schedule
 
 	load    load
 	relayed int // batches that were relayed and have no answer
@@ -31,21 +31,21 @@ type share struct {
 	lastSent uint64
 	// acked is the sequence up to which everything is answered. It moves when segs[0] is done.
 	acked uint64
-	// ackable is what commits tell the control plane about acked. It does not advance after the writer asks for the end of the
-	// session, because the control plane has not answered the segments that the end left unplaced.
+	// ackable is the value of acked that commits report to the control plane. It stops advancing when the writer asks for the end of the
+	// session. Otherwise it would cover segments that the end left unplaced, which the control plane has not answered.
 	ackable uint64
 	// ackSent is the highest Acked sent on this stream. idleSince is when acked last moved.
 	ackSent   uint64
 	idleSince time.Duration
 
-	rate        throttle.Rate // of uploads, including retries; kept between sessions
-	uploading   int           // segments in that state
-	outOfOrder  int           // OutOfOrder answers since the last good one
+	rate        throttle.Rate // the allowed rate of uploads, including retries; kept between sessions
+	uploading   int           // the number of segments in the state uploading
+	outOfOrder  int           // how many commits were rejected as out of order since a commit was last accepted
 	resendAt    time.Duration // when to send all unanswered commits again; 0: never
-	deniedUntil time.Duration // until then batches are refused, because the control plane has answered Unauthorized
+	deniedUntil time.Duration // batches are refused until this time, because the control plane has answered Unauthorized
 }
 
-// reset forgets everything of a session. The open segment stays, because it belongs to none.
+// reset forgets the share's state of the last session. The open segment stays, because it belongs to no session.
 func (s *share) reset() {
 	s.segs, s.next, s.lastSent, s.acked, s.ackable, s.ackSent = nil, 1, 0, 0, 0, 0
 	s.uploading, s.outOfOrder, s.resendAt = 0, 0, 0
@@ -59,7 +59,7 @@ func (s *share) find(seq uint64) *sealedSegment {
 	return s.segs[seq-s.acked-1]
 }
 
-// unsent returns the segments that no sent commit names.
+// unsent returns the segments that no sent commit places or names as abandoned.
 func (s *share) unsent() []*sealedSegment {
 	if s.lastSent < s.acked {
 		return nil // the session has ended, and unsent segments count as done
@@ -88,13 +88,13 @@ func (s *share) firstSent() *sealedSegment {
 type openSegment struct {
 	batches []*Batch
 	bytes   int
-	rows    int // an upper bound; the builder counts them exactly
+	rows    int // an upper bound for the rows of the manifest; the builder counts them exactly
 	own     int // batches that can't be relayed
 	plain   map[topic.Partition]int
 
-	mirrored bool // it has rows of a mirror, which has done the waiting itself
+	mirrored bool // the segment has rows of a mirror. The mirror has collected them already, so they don't wait again
 	arrivals arrivals
-	// giveUp is the earliest giveUp of the batches, or 0 without batches.
+	// giveUp is when the first of the batches times out, or 0 without batches.
 	giveUp time.Duration
 }
 
@@ -125,7 +125,7 @@ func (o *openSegment) count(b *Batch) {
 	}
 }
 
-// replace keeps only rest, a subset of the batches in their order.
+// replace makes rest the batches of the open segment. rest must be a subset of the current batches, in the same order.
 func (o *openSegment) replace(rest []*Batch) {
 	o.batches, o.bytes, o.rows, o.own, o.giveUp, o.arrivals = rest, 0, 0, 0, 0, arrivals{}
 	o.mirrored = false

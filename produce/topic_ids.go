@@ -12,12 +12,12 @@ import (
 // the same name.
 const topicIDVersion = 13
 
-// TopicsByID is what a Topics also needs to serve version 13. Without it, every id is unknown.
+// TopicsByID finds topics by id. A Topics must also implement it to serve Produce version 13. Otherwise every id is unknown.
 type TopicsByID interface {
 	LookupID(ctx context.Context, id topic.ID) (topic.Topic, error)
 }
 
-// nameOf returns the name of a topic, or else its id as text and why clients cannot write to it.
+// nameOf returns the name of the topic with the given id. If the lookup fails, it returns the id as text, and a refusal.
 func (h *Handler) nameOf(ctx context.Context, id topic.ID) (string, *refusal) {
 	topics, ok := h.topics.(TopicsByID)
 	if !ok {

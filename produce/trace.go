@@ -8,13 +8,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/obs/tracing"
 )
 
-// trace adds the way of a batch to the traces of its records, when it gets its answer. fault is empty if it was stored.
+// trace adds the steps of an answered batch through the agent to the traces of its records. fault is empty if the batch was stored.
 func (r *Runner) trace(s *slot, offset int64, fault string) {
 	if s.traced == nil {
 		return
 	}
 	now := r.deps.Tracer.Now()
-	at := func(d time.Duration) time.Time { return now.Add(d - now.Sub(r.start)) } // not from r.start, because the wall clock may have been set since
+	// at counts back from now, not forward from r.start, because the wall clock may have been set since the start.
+	at := func(d time.Duration) time.Time { return now.Add(d - now.Sub(r.start)) }
 	b := &s.batch
 	w := tracing.Work{
 		Operation: "produce", Topic: s.topic, Partition: b.Partition.Index, ClientID: s.p.clientID, Error: fault, Start: at(b.receivedAt()), End: now,

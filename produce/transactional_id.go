@@ -14,18 +14,18 @@ import (
 
 // ProducerChecker is a Transactions that knows which transactional id a producer belongs to. ACLs need it.
 type ProducerChecker interface {
-	// CheckProducer returns 0 if the producer is the current one of the id, and otherwise a Kafka code.
+	// CheckProducer returns 0 if producer is the current producer id of the transactional id, and otherwise a Kafka error code.
 	CheckProducer(ctx context.Context, transactionalID string, producer int64) (code int16, err error)
 }
 
-// checkedProducer is the last producer that a connection has shown to belong to a transactional id. Its zero value is the key.
+// checkedProducer caches a connection's last verified pair of transactional id and producer id. Its zero value is the key in wire.Conn.
 type checkedProducer struct {
 	id       string
 	producer int64
 }
 
-// checkTransactionalID refuses a request with a transactional batch, unless the ACLs let the client use the transactional id. Batches
-// name only their producer, so that must belong to the id. Otherwise a client could write into the transaction of another.
+// checkTransactionalID refuses a request with a transactional batch, unless the ACLs let the client use the transactional id. Batches name
+// only their producer id, which must belong to that transactional id. Otherwise a client could write into another client's transaction.
 func (h *Handler) checkTransactionalID(ctx context.Context, conn *wire.Conn, client *aclgate.Client, req *kmsg.ProduceRequest) *refusal {
 	var id string
 	if req.TransactionID != nil {
@@ -53,7 +53,8 @@ func (h *Handler) checkTransactionalID(ctx context.Context, conn *wire.Conn, cli
 	return h.checkProducer(ctx, conn, *checked)
 }
 
-// checkProducer asks the control plane once for each connection, because a producer id never moves to another transactional id.
+// checkProducer checks that a producer id belongs to a transactional id. It asks the control plane only once for each connection, because a
+// producer id never moves to another transactional id.
 func (h *Handler) checkProducer(ctx context.Context, conn *wire.Conn, p checkedProducer) *refusal {
 	if conn != nil && conn.Value(checkedProducer{}) == p {
 		return nil

@@ -15,8 +15,8 @@ const (
 	epochVersion = 12
 )
 
-// inVersion returns the code for clients of the given version. If the transaction isn't open, or lacks the partition,
-// newer ones learn that they can abort it and continue.
+// inVersion translates an error code for clients of the given Produce version. If the transaction isn't open, or lacks the partition, newer
+// clients get TRANSACTION_ABORTABLE, which tells them that they can abort the transaction and continue.
 func inVersion(code, version int16) int16 {
 	if code == kafka.InvalidTxnState && version >= abortableVersion {
 		return kafka.TransactionAbortable
@@ -24,10 +24,11 @@ func inVersion(code, version int16) int16 {
 	return code
 }
 
-// inTransactions records the transaction in which each batch may be placed, and refuses those that have none. It returns the others.
+// inTransactions records the transaction in which each transactional batch may be placed. It refuses such a batch if no transaction is open
+// for it, and returns the batches that it has not refused.
 //
-// Older clients use an epoch for many transactions. A batch that is placed late must not get into the next one, so the agent asks
-// for the number of the transaction before it accepts the batch.
+// Older clients use one epoch for many transactions. A batch that is placed late must not get into the next transaction, so the agent asks
+// for the number of the open transaction before it accepts the batch.
 func (h *Handler) inTransactions(ctx context.Context, version int16, batches []*Batch) []*Batch {
 	var asked []*Batch
 	for _, b := range batches {

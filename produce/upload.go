@@ -14,9 +14,9 @@ type attempt struct {
 	hedge bool
 	began time.Duration
 	tries int
-	// unknown: a try may have stored the object, so an object found there means success.
+	// unknown means that an earlier try may have stored the object. If a later try finds an object under the key, the upload succeeded.
 	unknown bool
-	// retryAt is when to try again. It is 0 while a try runs and after the last one.
+	// retryAt is when to try again. It is 0 while a try runs and after the last try.
 	retryAt time.Duration
 	running bool
 	over    bool
@@ -34,7 +34,7 @@ func (w *Writer) newAttempt(g *sealedSegment, hedge bool) *attempt {
 	return a
 }
 
-// try uploads the segment once under the nonce of a.
+// try starts one upload of the attempt's segment, under the attempt's nonce.
 func (w *Writer) try(a *attempt) {
 	a.tries++
 	a.retryAt, a.running = 0, true
@@ -61,7 +61,7 @@ func (w *Writer) PutDone(now Now, nonce segment.Nonce, result PutResult) {
 	switch result {
 	case PutThrottled:
 		a.seg.share.rate.Refused(now.At)
-	case PutRetry, PutUnknown: // the request may not have reached the store
+	case PutRetry, PutUnknown: // the request may not have reached the store, so it says nothing about the store's rate limit
 	default:
 		a.seg.share.rate.Passed(now.At)
 	}
@@ -80,10 +80,10 @@ func (w *Writer) uploadEnded(a *attempt, result PutResult) {
 		w.stored(a)
 	case PutExists:
 		if a.unknown {
-			w.stored(a) // an earlier try stored it
+			w.stored(a) // an earlier try has stored the object
 			return
 		}
-		// Only this agent knows the key, and it has stored nothing there.
+		// The object is foreign: only this agent should know the key, and it has stored nothing under it.
 		w.report(Report{Kind: ForeignObject, Share: g.share.name, Segment: g.id, Nonce: a.nonce})
 		a.over = true
 		if len(g.attempts) >= maxNonces {
@@ -99,7 +99,7 @@ func (w *Writer) uploadEnded(a *attempt, result PutResult) {
 	case PutDenied:
 		a.retryAt = w.now.At + w.cfg.RetryMax
 	case PutThrottled:
-		a.retryAt = w.now.At + w.cfg.RetryMin // or later, when the share's rate allows it
+		a.retryAt = w.now.At + w.cfg.RetryMin // the retry comes later if the share's rate of uploads requires that
 	default:
 		a.retryAt = w.now.At + w.backoff(a.tries)
 	}
@@ -121,11 +121,11 @@ func (w *Writer) backoff(tries int) time.Duration {
 	return min(d, w.cfg.RetryMax)
 }
 
-// stored records that a has stored its segment, which can now be committed.
+// stored records that the attempt a has stored its segment, which can now be committed.
 func (w *Writer) stored(a *attempt) {
 	g := a.seg
 	if first := g.attempts[0]; first.tries == 1 {
-		// If a hedge won, the first upload took at least this long. Without these times, the threshold would fall until
+		// If a hedge won, the first upload would have taken at least this long. Without these samples, the threshold for hedging would fall until
 		// every upload counts as slow.
 		w.hedges.Took(int64(g.size), w.now.At-first.began)
 	}
@@ -173,8 +173,8 @@ func (w *Writer) tickUpload(g *sealedSegment) {
 	}
 }
 
-// largeUpload is the size above which an upload is hedged later. Most of its time is transfer, which a hedge must repeat, so an early
-// one nearly always loses. Segments of the default size never count as large.
+// largeUpload is the size above which an upload is hedged later. Such an upload spends most of its time on the transfer, which a hedge must
+// repeat, so an early hedge nearly always loses. Segments of the default size never count as large.
 const largeUpload = 4 << 20
 
 // hedgeAt returns when g's upload counts as slow. An upload that is waiting for a retry is failing rather than slow, and a second nonce

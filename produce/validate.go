@@ -54,8 +54,8 @@ func checkRecords(frame []byte) (record.Batch, *refusal) {
 	return b, nil
 }
 
-// malformed returns the code for an invalid batch, as Apache Kafka does. CORRUPT_MESSAGE is retriable, because bytes
-// that were corrupted in transit may arrive correctly the next time. Other errors are permanent.
+// malformed returns the refusal for an invalid batch, with the same code as Apache Kafka. CORRUPT_MESSAGE is retriable, because bytes that
+// were corrupted in transit may arrive correctly the next time. Other errors are permanent.
 func malformed(err error) *refusal {
 	switch {
 	case errors.Is(err, record.ErrMagic), errors.Is(err, record.ErrCount), errors.Is(err, record.ErrTruncated), errors.Is(err, record.ErrRecords):
@@ -73,12 +73,12 @@ func malformed(err error) *refusal {
 	}
 }
 
-// checkHeader checks the fields of the header that clients set. version is the request's.
+// checkHeader checks the fields of a batch's header that clients set. version is the version of the Produce request.
 func checkHeader(b record.Batch, t *topic.Topic, version int16) *refusal {
 	switch {
 	case b.IsControl():
 		return refuse(kafka.InvalidRecord, "only the cluster may write control batches")
-	case b.Mirrored(): // a recovery from the bucket would leave it out, and give later records other offsets
+	case b.Mirrored(): // a recovery from the bucket would skip such a batch, and give later records other offsets
 		return refuse(kafka.InvalidRecord, "leader epoch %d is reserved for the batches of mirrors", b.Epoch())
 	case b.IsTransactional() && b.ProducerID() < 0:
 		return refuse(kafka.InvalidRecord, "a transactional batch without a producer id")
@@ -168,7 +168,8 @@ func checkFormat(c *record.Checker, b record.Batch, t *topic.Topic, v record.Vis
 	return times, nil
 }
 
-// blameTimes names the records whose timestamps are outside the topic's bounds. It returns nil if only NoTimestamp is.
+// blameTimes refuses a batch, and names the records whose timestamps are outside the topic's bounds. It returns nil if all of these records
+// have NoTimestamp.
 func blameTimes(c *record.Checker, b record.Batch, t *topic.Topic, now int64) *refusal {
 	r := &refusal{code: kafka.InvalidTimestamp}
 	bad := 0
@@ -225,8 +226,8 @@ func (s side) text(ts int64, c *topic.Config) string {
 }
 
 const (
-	maxRecordErrors = 10_000 // records named in an answer
-	maxRecordTexts  = 16     // records with a text of their own; clients show the partition's text for the others
+	maxRecordErrors = 10_000 // the most invalid records that an answer names
+	maxRecordTexts  = 16     // the most records with an error text of their own; clients show the partition's text for the rest
 )
 
 // blame adds an invalid record to the refusal (KIP-467). why may be empty.

@@ -9,9 +9,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// Now is the current time by both clocks.
+// Now is the current time by the monotonic clock and by the wall clock.
 type Now struct {
-	At   time.Duration // since the agent started, by the monotonic clock
+	At   time.Duration // the time since the agent started, by the monotonic clock
 	Unix int64         // milliseconds, by the wall clock; only for timestamps of records
 }
 
@@ -34,34 +34,34 @@ type Writer struct {
 	out   []Effect
 
 	phase       phase
-	session     Session       // the live one, or the last one
+	session     Session       // the live session, or else the last session
 	streamUp    bool          // commits can be sent
 	streamDown  time.Duration // when the stream broke
 	lastReply   time.Duration // when the last reply came, or when the writer began to wait for one
-	resends     int           // since the last reply
-	resolveBy   time.Duration // when resolving gives up on the answers
+	resends     int           // how often the unanswered commits were sent again since the last reply
+	resolveBy   time.Duration // when the writer stops waiting for the answers to an ended session's commits
 	denied      string        // why the control plane refuses the agent
-	deniedUntil time.Duration // until then new batches are refused for that reason
+	deniedUntil time.Duration // until this time, new batches are refused with the reason in denied
 
 	shares   map[string]*share
-	order    []*share // in the order of their first batches, because the order of a map is random
+	order    []*share // the shares in the order of their first batches, because the order of a map is random
 	uploads  map[segment.Nonce]*attempt
 	awaiting int // commits without a reply
 
 	link    link
-	linkAt  time.Duration // no link is opened before
+	linkAt  time.Duration // the earliest time for the next connection to a target
 	relayed int           // batches of all shares that were relayed and have no answer
 
 	hedges     *hedge.Hedger
-	unanswered int // batches
+	unanswered int // the number of batches without an answer
 	draining   bool
 	drained    bool
 }
 
-// hedgeSizes divide uploads into classes of similar duration, in bytes.
+// hedgeSizes are sizes in bytes that divide uploads into classes. The uploads of one class take a similar time.
 var hedgeSizes = [...]int64{64 << 10, 512 << 10, 2 << 20, 8 << 20}
 
-// NewWriter returns a Writer. It calls nonce for every attempt, and each result must differ from all others after its first two bytes.
+// NewWriter returns a Writer. It calls nonce for each upload attempt. Nonces must be unique even without their first two bytes.
 func NewWriter(cfg Config, nonce func() segment.Nonce) *Writer {
 	return &Writer{
 		cfg: cfg, nonce: nonce,
@@ -90,7 +90,7 @@ func (w *Writer) Append(now Now, batches ...*Batch) {
 		s.load.add(now.At, b, &w.cfg)
 		s.notePace(b, &w.cfg)
 		s.open.add(b)
-		if b.mirrored == nil && s.open.full(&w.cfg) { // the rest of a mirrored row may follow
+		if b.mirrored == nil && s.open.full(&w.cfg) { // a mirror's row isn't sealed here, because more of its batches may follow
 			w.flush(s)
 		}
 	}
@@ -197,14 +197,14 @@ func (w *Writer) wakeShare(s *share) time.Duration {
 // Drain makes the writer seal all batches without waiting, from now on. The effect Drained follows when all are answered.
 func (w *Writer) Drain(now Now) {
 	w.now = now
-	w.draining, w.drained = true, false // each call gets its own Drained
+	w.draining, w.drained = true, false // each call of Drain causes its own Drained effect
 	for _, s := range w.order {
 		w.flush(s)
 	}
 	w.settle()
 }
 
-// Abort disconnects every waiting client, because the process is exiting. Relayed must still follow for relayed batches.
+// Abort disconnects every waiting client, because the process is exiting. The caller must still call Relayed for each relayed batch.
 func (w *Writer) Abort(now Now) {
 	w.now = now
 	for _, s := range w.order {
@@ -248,19 +248,19 @@ func (w *Writer) refuse(batches []*Batch, a Answer) {
 	}
 }
 
-// respond answers a batch for which the control plane has not given this agent an answer.
+// respond answers a batch whose outcome this agent or the target has decided. After an error, later batches of its run are held back.
 func (w *Writer) respond(b *Batch, a Answer) {
 	if !succeeded(a.Code) {
 		b.Turn.Drop()
 	}
 	if b.mirrored != nil && a.Code == kafka.NotEnoughReplicas {
-		a.Code = kafka.KafkaStorageError // to a mirror, the other code means that its share has no room
+		a.Code = kafka.KafkaStorageError // a mirror takes NOT_ENOUGH_REPLICAS to mean that its share has no room
 	}
 	w.passOn(b, a)
 }
 
-// passOn gives a batch its answer. If the control plane has refused a batch, later ones aren't held back. They are not their client's
-// lowest, so they can't be placed over the gap.
+// passOn gives a batch its answer, and holds back no later batch. If the control plane has refused the batch, later batches of its run are
+// marked as being behind another batch, so the control plane can't place them over the gap.
 func (w *Writer) passOn(b *Batch, a Answer) {
 	b.Turn.Answer(succeeded(a.Code))
 	w.unanswered--
@@ -277,7 +277,7 @@ func (w *Writer) emit(e Effect) { w.out = append(w.out, e) }
 
 func (w *Writer) report(r Report) { w.emit(Effect{Kind: Tell, Report: &r}) }
 
-// setState changes a segment's state, and counts the share's uploads.
+// setState changes a segment's state. If the segment was uploading, it lowers the share's count of uploads.
 func (w *Writer) setState(g *sealedSegment, to segState) {
 	if g.state == uploading {
 		g.share.uploading--

@@ -15,34 +15,34 @@ import (
 	"github.com/isthmusdata/isthmus/mirror/internal/remote"
 )
 
-// mirror is an assignment of the group. It has no cursors if other agents copy all of it.
+// mirror is a mirror that is assigned to the agent's group. It has no cursors if other agents copy all its partitions.
 type mirror struct {
 	*mirrorpb.Assignment
 	id, sourceID topic.ID
 	source       *mirrorpb.Source
 	created      time.Time
 	freshness    time.Duration
-	stored       topic.Config   // of its topic. Kafka may have others by now
-	filter       *filter.Filter // nil: everything passes
-	forbidden    error          // why this agent must not copy it
+	stored       topic.Config   // the configs of the mirror's topic. The source's configs at Kafka may have changed since
+	filter       *filter.Filter // nil if the mirror copies all records unchanged
+	forbidden    error          // why this agent must not copy the mirror, or nil
 
 	cursors map[int32]*cursor
 	outbox  *outbox
 	served  uint64
-	stop    string // why it can't be right any more
-	logged  string // the last fault in the log
+	stop    string // why the mirror must stop permanently, or "" while it may go on
+	logged  string // the last fault that was logged
 
-	// Of a source at Kafka.
+	// These fields are used only if the source is at Kafka.
 	watcher            *watcher
 	leaders            []remote.Partition
 	config             map[string]string
-	configAt           time.Time // when Kafka last had it
-	lookalike          bool      // see remote.Topic
-	recreated          int64     // see mirrorpb.Status
+	configAt           time.Time // when config was last read from Kafka
+	lookalike          bool      // the source's log may differ from Apache Kafka's; see remote.Topic
+	recreated          int64     // the number of offsets in a new topic that has the source's name
 	looking, surveying trouble
-	missing            time.Time // since when all brokers lack the topic
+	missing            time.Time // since when all brokers lack the source topic
 	schemaDoubt        error
-	waiting            time.Time // since when it has had one
+	waiting            time.Time // since when schemaDoubt has been set
 }
 
 func (m *mirror) follows() bool {
@@ -54,12 +54,13 @@ func idOf(b []byte) (id topic.ID) {
 	return id
 }
 
-// Apply takes the answer to the last report. What it starts runs until ctx ends.
+// Apply acts on the control plane's answer to the last report. The goroutines that it starts run until ctx ends.
 func (f *Follower) Apply(ctx context.Context, work *mirrorpb.Work) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.leaderAhead = time.Until(time.UnixMilli(work.GetTime()))
-	if f.incarnation != work.GetIncarnation() { // a restore may have taken back positions, and records of sources in this cluster
+	// A restore may have moved the positions of mirrors back, and may have removed records from sources in this cluster.
+	if f.incarnation != work.GetIncarnation() {
 		f.incarnation = work.GetIncarnation()
 		for _, m := range f.mirrors {
 			f.forget(m)
@@ -106,7 +107,7 @@ func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {
 		}
 		if from.GetKafka() != "" {
 			if m.watcher = f.watcherOf(ctx, from.GetKafka()); m.watcher == nil {
-				continue // other agents have its file
+				continue // this agent has no file for the source, but other agents do
 			}
 		}
 		m.Assignment, f.mirrors[id] = a, m
@@ -128,7 +129,7 @@ func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {
 	}
 }
 
-// sameRows reports whether rows that were built for one assignment suit the other.
+// sameRows reports whether rows that were built for assignment a are still valid for assignment b.
 func sameRows(a, b *mirrorpb.Assignment) bool {
 	return a.GetShareId() == b.GetShareId() && a.GetShare() == b.GetShare() && a.GetRegistry() == b.GetRegistry() &&
 		proto.Equal(a.GetMirror().GetSettings().GetFilter(), b.GetMirror().GetSettings().GetFilter()) &&
@@ -154,7 +155,8 @@ func (f *Follower) stop(m *mirror, reason string) {
 	f.deps.Hurry()
 }
 
-// divide gives this agent a cursor for each partition that gossip leaves to it, and an outbox for each of their shares.
+// divide creates a cursor for each partition that this agent must copy and an outbox for each share, and removes the cursors and outboxes
+// that are no longer needed.
 func (f *Follower) divide(ctx context.Context) {
 	used, cursors := map[*outbox]bool{}, 0
 	for _, m := range f.mirrors {
@@ -173,7 +175,7 @@ func (f *Follower) divide(ctx context.Context) {
 			}
 		}
 		if cursors += len(m.cursors); len(m.cursors) == 0 {
-			m.config, m.configAt, m.missing = nil, time.Time{}, time.Time{} // nobody keeps them up to date
+			m.config, m.configAt, m.missing = nil, time.Time{}, time.Time{} // the agent no longer watches the source, so these fields would go stale
 		} else if m.follows() {
 			m.outbox = f.outboxOf(ctx, m)
 			used[m.outbox] = true
@@ -188,7 +190,7 @@ func (f *Follower) divide(ctx context.Context) {
 	f.assigned.Set(float64(cursors))
 }
 
-// position gives cursors the positions that they have asked for.
+// position passes on the positions in the control plane's answer: the offsets at which cursors go on copying.
 func (f *Follower) position(work *mirrorpb.Work) {
 	got := map[*cursor]*mirrorpb.Position{}
 	for _, list := range work.GetPositions() {
@@ -200,7 +202,7 @@ func (f *Follower) position(work *mirrorpb.Work) {
 	}
 	for _, c := range f.asked {
 		switch at, p := got[c], c.pass; {
-		case at == nil: // the next report asks again
+		case at == nil: // the answer lacks the cursor's position, so the next report asks again
 		case p != nil && p.gap.GetNext() == at.GetNext() && p.gap.GetEpoch() == at.GetEpoch() && cmp.Or(at.GetChecksum(), p.gap.GetChecksum()) == p.gap.GetChecksum():
 			c.placed, p.gap = at.GetNext(), nil
 			c.mirror.outbox.schedule(c)

@@ -13,42 +13,42 @@ import (
 type cursor struct {
 	mirror *mirror
 	index  int32
-	pass   *pass // nil: it needs its position
-	flying int   // rows without an answer, also of dropped passes
-	placed int64 // the position, as far as the agent knows; -1: it doesn't
+	pass   *pass // nil while the cursor waits for its position from the control plane
+	flying int   // rows that were sent and have no answer, including rows of dropped passes
+	placed int64 // the offset up to which the mirror has been placed, as far as the agent knows; -1: unknown
 
 	reading, writing trouble
-	doubted          int64 // the position at which the last pass found a reason to stop; -1: none
+	doubted          int64 // the position at which the last pass found a reason to stop the mirror; -1: none
 	served, reported uint64
-	lastGap          time.Time // gaps are reported at intervals, because each is a command in the log
+	lastGap          time.Time // when a gap was last reported. Gaps are reported at intervals, because each is a command in the log
 
-	start    int64     // the log start at Kafka
-	ends     marks     // the source's high watermarks
-	stables  marks     // and its last stable offsets
-	backlog  int64     // the first of ends. The agent hasn't seen the records before it arrive
-	stamp    time.Time // of the first batch that was read last
-	complete time.Time // see mirrorpb.Position.CompleteAt
-	seen     time.Time // the last of ends was read at this time or later
-	starved  time.Time // since when Kafka sends no records although it has more; zero: it does
+	start    int64     // the source's log start offset at Kafka
+	ends     marks     // the source's high watermarks over time
+	stables  marks     // the source's last stable offsets over time
+	backlog  int64     // the first high watermark that the agent saw. It doesn't know when the records before it arrived
+	stamp    time.Time // the timestamp of the first batch in the last answer that brought new records
+	complete time.Time // the mirror has all tombstones that it needs from before this time
+	seen     time.Time // the newest high watermark in ends was read at this time or later
+	starved  time.Time // since when Kafka has sent no records although it has more; zero while it sends them
 }
 
-// pass is what a cursor has read from one position on.
+// pass is the state of reading one partition, from a position that the control plane has given. After a failure, a new pass begins.
 type pass struct {
 	builder *rows.Builder
-	adding  bool  // a lane uses the builder, without the lock
-	from    int64 // the position
-	next    int64 // the builder's, as is epoch
+	adding  bool  // a goroutine is adding batches to the builder, without the Follower's lock
+	from    int64 // the offset at which the pass began
+	next    int64 // the next offset to read. next and epoch are copies of the builder's values
 	epoch   int32
 	lane    lane
-	failed  bool           // a row was refused, and not just as stale
-	bytes   [lanes]int64   // in the builder, by the lane that has read them
-	gap     *mirrorpb.Span // is being reported. Later rows wait for it
-	current time.Time      // when the source last had nothing beyond next
+	failed  bool           // a row has failed for another reason than an outdated position
+	bytes   [lanes]int64   // the bytes in the builder, for each lane that has read them
+	gap     *mirrorpb.Span // a gap that is being reported to the control plane. Later rows wait until it is placed
+	current time.Time      // when the source last had no records beyond next
 
-	checked   int32     // the epoch of a leader whose log continues this pass, or unchecked
-	compare   bool      // the next fetch begins with the last batch, to see whether Kafka still has it
-	heard     time.Time // when the leader last answered for it
-	whole     bool      // see mirrorpb.Position
+	checked   int32     // the epoch of a leader whose log is known to match what the pass has read, or unchecked
+	compare   bool      // the next fetch reads the last batch again, to see whether Kafka still has it
+	heard     time.Time // when the partition's leader last answered a fetch of this pass
+	whole     bool      // Kafka must have every offset from here on: a missing offset may have been a tombstone
 	suspicion *suspicion
 	awaited   awaitedSchema
 }
@@ -59,7 +59,7 @@ func (c *cursor) source() topic.Partition {
 	return topic.Partition{Topic: c.mirror.sourceID, Index: c.index}
 }
 
-// begin starts a pass. now is the leader's time.
+// begin starts to read a cursor's partition anew, at the given position. now is the leader's time, in Unix milliseconds.
 func (f *Follower) begin(c *cursor, at *mirrorpb.Position, now int64) {
 	f.drop(c)
 	m := c.mirror
@@ -78,7 +78,7 @@ func (f *Follower) begin(c *cursor, at *mirrorpb.Position, now int64) {
 	}
 }
 
-// drop ends a cursor's pass, and forgets the rows that are not on their way yet.
+// drop ends a cursor's pass, and discards the rows that it has read and not sent yet. The cursor then needs its position again.
 func (f *Follower) drop(c *cursor) {
 	if c.pass != nil {
 		f.release(c.mirror.outbox, c.mirror.outbox.remove(c))
@@ -86,8 +86,8 @@ func (f *Follower) drop(c *cursor) {
 	}
 }
 
-// doubt stops a mirror if a second pass from the same position finds a reason to. The first may have been out of date: another agent
-// has got further, or the records in question were never placed.
+// doubt handles a reason to stop a mirror. The first time, the cursor only starts again. The mirror stops if a reason comes up again from
+// the same position. The first reason may be false: another agent may have copied further, or the records in question were never placed.
 func (f *Follower) doubt(c *cursor, reason string) {
 	if c.doubted == c.pass.from {
 		f.stop(c.mirror, reason)
@@ -98,10 +98,10 @@ func (f *Follower) doubt(c *cursor, reason string) {
 	f.deps.Hurry()
 }
 
-// saw notes where the source ended when a request was answered.
+// saw records the source's last stable offset and high watermark from an answer, with the times of the request and of the answer.
 func (c *cursor) saw(stable, end int64, asked, answered time.Time) {
 	if n := len(c.ends); n > 0 && end < c.ends[n-1].end && asked.After(c.ends[n-1].last) {
-		c.ends, c.stables = nil, nil // the source has lost records, so the mirror is not behind by those
+		c.ends, c.stables = nil, nil // the source has lost records, which must not count as the mirror's lag
 	}
 	if len(c.ends) == 0 {
 		c.backlog = end
@@ -110,15 +110,16 @@ func (c *cursor) saw(stable, end int64, asked, answered time.Time) {
 	c.ends.add(end, answered)
 	c.stables.add(stable, asked)
 	if c.placed >= stable {
-		c.writing = trouble{} // nothing is left to write
+		c.writing = trouble{} // the mirror has caught up, so earlier failures to write no longer matter
 	}
 }
 
-// lag returns how long the oldest record that isn't placed has waited. Producers choose timestamps, so they count only for the backlog.
+// lag returns how long the oldest record that isn't placed has waited. Producers choose timestamps, so lag uses them only for records that
+// the source had before the agent first looked.
 func (c *cursor) lag(now time.Time) time.Duration {
 	done := c.placed
 	if p := c.pass; p != nil && c.mirror.filter != nil && c.flying == 0 && !c.mirror.outbox.waiting[c] {
-		done = p.next // nothing has passed since
+		done = p.next // no record between placed and next has passed the filter
 	}
 	since, behind := c.ends.beyond(done)
 	if !behind {
@@ -137,7 +138,7 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// trouble is failures in a row.
+// trouble counts consecutive failures. It has the last error, and the time for the next try.
 type trouble struct {
 	err   error
 	count int
@@ -147,7 +148,7 @@ type trouble struct {
 const (
 	lastingFailures = 3
 	firstPause      = 100 * time.Millisecond
-	// maxPause is for what costs little to try again, and maxCostlyPause for what takes an upload or a large read.
+	// maxPause caps the pause before a cheap retry. maxCostlyPause caps it before a retry that takes an upload or a large read.
 	maxPause       = 2 * time.Second
 	maxCostlyPause = 10 * time.Second
 )
@@ -157,7 +158,7 @@ func (t *trouble) fail(err error, most time.Duration) {
 	t.count++
 }
 
-// lasting returns the error unless it may be a passing one, as each change of a leader causes.
+// lasting returns the last error after several failures in a row, and otherwise nil. Every change of a leader causes a few failures.
 func (t *trouble) lasting() error {
 	if t.count < lastingFailures {
 		return nil

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// quietGap is the pause between gaps while nothing passes a filter. Readers don't wait for those.
+	// quietGap is the time between two reports of a gap while no record passes a filter. Consumers don't wait for such gaps.
 	quietGap = 10 * time.Second
-	// schemaWait is how long the schemas for one answer may hold up the other mirrors of a lane.
+	// schemaWait is how long a filter may wait for schemas for one fetch response. Other mirrors in the same fetch wait meanwhile.
 	schemaWait = 250 * time.Millisecond
 )
 
@@ -42,13 +42,14 @@ func (f *Follower) filterOf(m *mirror, compacted bool) (*filter.Filter, error) {
 	return filter.New(rules, own.Secret().Key(m.GetShare(), m.GetShareId()), compacted)
 }
 
-// awaitedSchema remembers when a pass first met a tag. If each try wanted an answer since its own fetch, a slow "there is none" would never count.
+// awaitedSchema is a schema that a filter waits for, and when the wait began. "No such schema" counts only if the answer is newer than that
+// time. If each fetch set a new time, a slow answer would never count.
 type awaitedSchema struct {
 	tag   schema.Tag
 	since time.Time
 }
 
-// sift examines the answer for a partition once for all of its readers with a filter. It holds no lock meanwhile.
+// sift applies the filters of all readers to a partition's fetched records, in one scan. It holds no lock during the scan.
 func (f *Follower) sift(ctx context.Context, p *plan, readers []reader, got *kmsg.FetchResponseTopicPartition) {
 	var sieves []*rows.Sieve
 	var awaited awaitedSchema

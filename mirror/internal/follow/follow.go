@@ -1,9 +1,9 @@
-// Package follow keeps mirrors up with their sources.
+// Package follow keeps mirrors up to date with their sources.
 //
-// A cursor is one partition of one mirror. A pass is what a cursor has read since it got its position from the control plane. In any
-// doubt the pass is dropped, and the next begins at the position. A route is where partitions are read: a broker of Kafka, or a share of
-// this cluster. It has two lanes, the tail for cursors that have caught up, and the history for the others. An outbox collects the rows
-// for one share.
+// A cursor is one partition of one mirror. Its position is the next offset to copy. A pass is what a cursor has read since it got its
+// position from the control plane. In any doubt the pass is dropped, and the next pass begins at the position. A route is where partitions
+// are read: a broker of Kafka, or a share of this cluster. A route has two lanes, each with one fetch in flight: the tail for cursors that
+// have caught up, and the history for all other cursors. An outbox collects the rows for one share.
 package follow
 
 import (
@@ -27,14 +27,14 @@ import (
 	"github.com/isthmusdata/isthmus/mirror/internal/remote"
 )
 
-// Config is mirror.Config.
+// Config has the same fields as mirror.Config, which explains them.
 type Config struct {
 	Memory      int64
 	FlushBytes  int
 	MaxInflated int
 }
 
-// Deps has parts of mirror.Deps, which explains them.
+// Deps is what a Follower needs. Most fields come from mirror.Deps, which explains them.
 type Deps struct {
 	Kafka    func(name string) (Kafka, bool)
 	Owns     func(kafka string, p topic.Partition) bool
@@ -49,7 +49,7 @@ type Deps struct {
 	Filters      *source.Filters
 }
 
-// Kafka is a remote.Cluster.
+// Kafka is what a Follower needs from a Kafka cluster. remote.Cluster implements it.
 type Kafka interface {
 	Look(ctx context.Context, names []string) (*remote.View, error)
 	LookEverywhere(ctx context.Context, v *remote.View, names []string) ([]*remote.View, error)
@@ -69,17 +69,17 @@ type Follower struct {
 	read, copied, refused prometheus.Counter
 	buffered, assigned    prometheus.Gauge
 
-	mu          sync.Mutex // guards the fields below, and what they lead to. It is not held while records are examined
+	mu          sync.Mutex // guards the fields below, and all state that they point to. It is not held while records are examined
 	digest      []byte
 	incarnation uint32
-	leaderAhead time.Duration // the leader's clock is at least so far ahead of the agent's
+	leaderAhead time.Duration // the leader's clock is ahead of the agent's clock by at least this much
 	mirrors     map[topic.ID]*mirror
 	watchers    map[string]*watcher // by the name of the source
 	routes      map[routeKey]*route
 	outboxes    map[uint64]*outbox // by the id of the share
-	held        [lanes]int64       // bytes of all outboxes
-	asked       []*cursor          // whose positions the last report wants
-	turn        uint64             // rises with everything that takes turns
+	held        [lanes]int64       // the bytes that all outboxes hold, for each lane
+	asked       []*cursor          // the cursors whose positions the last report asked for
+	turn        uint64             // a counter that stamps cursors and mirrors when they are read or reported, so they take turns
 }
 
 // New returns a Follower without mirrors.
@@ -101,10 +101,10 @@ func New(config Config, deps Deps) (*Follower, error) {
 	return f, err
 }
 
-// Wait waits for what Apply has started. Its context must have ended.
+// Wait waits for the goroutines that Apply has started. The context of Apply must have ended.
 func (f *Follower) Wait() { f.running.Wait() }
 
-// Sleep waits for a time, for wake, or for the end of ctx.
+// Sleep returns after d, when wake receives a value, or when ctx ends.
 func Sleep(ctx context.Context, d time.Duration, wake <-chan struct{}) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// marks remembers when a partition of a source had which end. They rise.
+// marks records how the end offset of a source's partition has grown over time. The marks are sorted by rising offset.
 type marks []mark
 
-// mark says that the end was beyond the previous mark's at first, and at most end at last.
+// mark is one end offset of a partition. At the time first, the partition had grown beyond the previous mark. At the time last, it had not
+// grown beyond end.
 type mark struct {
 	end         int64
 	first, last time.Time
@@ -23,7 +24,7 @@ func (m *marks) add(end int64, at time.Time) {
 		return
 	}
 	if len(all) == maxMarks {
-		// Joining the closest two overstates the lag a little, and never says that a mirror was complete when it wasn't.
+		// Merge the two marks that are closest in time. That overstates the lag a little, but never makes a mirror look complete too early.
 		closest := 0
 		for i := range maxMarks - 1 {
 			if all[i+1].last.Sub(all[i].first) < all[closest+1].last.Sub(all[closest].first) {
@@ -36,7 +37,7 @@ func (m *marks) add(end int64, at time.Time) {
 	*m = append(all, mark{end, at, at})
 }
 
-// beyond returns since when the source has had more than next.
+// beyond returns since when the source's end offset has been above next. has is false if it isn't above next.
 func (m marks) beyond(next int64) (since time.Time, has bool) {
 	for _, x := range m {
 		if x.end > next {
@@ -46,7 +47,7 @@ func (m marks) beyond(next int64) (since time.Time, has bool) {
 	return since, false
 }
 
-// reach returns when the source last had no more than next, or the zero time. It forgets the marks before that.
+// reach returns the last time at which the source's end offset was at most next, or the zero time. It forgets all older marks.
 func (m *marks) reach(next int64) time.Time {
 	for i, x := range slices.Backward(*m) {
 		if x.end <= next {

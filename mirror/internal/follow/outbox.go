@@ -14,21 +14,21 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
 )
 
-// gather is how long the first record after a pause waits, so that those from other brokers get into its object.
+// gather is how long the first record after an idle period waits, so that records from other brokers get into the same object.
 const gather = 50 * time.Millisecond
 
-// outbox collects the rows of all mirrors in a share for one object.
+// outbox collects the rows of all mirrors in a share, until they are stored together in one object.
 type outbox struct {
 	share string
 	wake  bell
 	close context.CancelFunc
-	// building is read-locked while a lane adds to a builder, and locked to take rows. It comes before the Follower's lock.
+	// building is read-locked while batches are added to a builder, and locked to take rows. Lock it before the Follower's mu.
 	building sync.RWMutex
 
-	waiting   map[*cursor]bool // whose builders have rows
-	bytes     int64            // of those rows
-	held      [lanes]int64     // with the rows that have no answer yet
-	due, last time.Time        // of the next and the previous object. due is zero if nothing waits
+	waiting   map[*cursor]bool // the cursors whose builders have rows to send
+	bytes     int64            // the size of the rows that wait to be sent
+	held      [lanes]int64     // for each lane, the bytes of rows that wait to be sent or have no answer yet
+	due, last time.Time        // when the next object is due, and when the last was sent. due is zero if no row waits
 }
 
 func (f *Follower) outboxOf(ctx context.Context, m *mirror) *outbox {
@@ -50,14 +50,15 @@ func (f *Follower) outboxOf(ctx context.Context, m *mirror) *outbox {
 	return o
 }
 
-// room returns how many more bytes a lane may read for a share. A quarter of the memory is for responses, and each kind of lane has half of
-// the rest. Of that, half is divided among the shares, and half goes to whoever comes first. So a share that is stuck starves no other.
+// room returns how many more bytes a lane may read for a share. A quarter of the memory is for responses. The tail and the history each get
+// half of the rest. Half of that part is divided equally among the shares, and any share may use the other half. So a share that is stuck
+// can't starve other shares.
 func (f *Follower) room(o *outbox, l lane) int64 {
 	half := f.config.Memory * 3 / 16
 	return max(half/int64(max(len(f.outboxes), 1))-o.held[l], half-f.held[l], 0)
 }
 
-// hold counts bytes against a share's room. They may be negative.
+// hold counts bytes against the memory that a share may use. A negative number frees memory.
 func (f *Follower) hold(o *outbox, l lane, bytes int64) {
 	o.held[l] += bytes
 	f.held[l] += bytes
@@ -70,7 +71,7 @@ func (f *Follower) release(o *outbox, bytes [lanes]int64) {
 	}
 }
 
-// collect notes that a cursor's builder has grown.
+// collect counts the bytes that were added to a cursor's rows, and schedules the sending of these rows.
 func (f *Follower) collect(c *cursor, l lane, bytes int64) {
 	o := c.mirror.outbox
 	f.hold(o, l, bytes)
@@ -83,7 +84,7 @@ func (f *Follower) collect(c *cursor, l lane, bytes int64) {
 	}
 }
 
-// schedule sees to it that a cursor's rows are sent within its mirror's freshness.
+// schedule makes the outbox due early enough to send a cursor's rows within the mirror's freshness, its allowed delay.
 func (o *outbox) schedule(c *cursor) {
 	if due := later(o.last.Add(c.mirror.freshness), time.Now().Add(gather)); o.waiting[c] && (o.due.IsZero() || due.Before(o.due)) {
 		o.due = due
@@ -91,7 +92,7 @@ func (o *outbox) schedule(c *cursor) {
 	}
 }
 
-// remove takes a cursor off the waiting ones, and returns the bytes of its rows. They are still held.
+// remove takes a cursor off the outbox's waiting list, and returns the bytes of its rows. These bytes still count as used memory.
 func (o *outbox) remove(c *cursor) (bytes [lanes]int64) {
 	bytes, c.pass.bytes = c.pass.bytes, bytes
 	o.bytes -= bytes[tail] + bytes[history]
@@ -108,14 +109,14 @@ func (f *Follower) untilDue(o *outbox) time.Duration {
 	return time.Until(o.due)
 }
 
-// shipment is the rows of one call of Write.
+// shipment holds the rows that one call of Deps.Write stores and commits.
 type shipment struct {
 	rows    []rows.Row
-	readers []reader // of each row
+	readers []reader // for each row, the cursor and pass that have read it
 	bytes   [lanes]int64
 }
 
-// send hands the waiting rows to the produce path. It doesn't wait for the answer, so uploads overlap as far as the share has room.
+// send hands the waiting rows to the produce path. It doesn't wait for the answer, so uploads overlap while the share has memory left.
 func (f *Follower) send(ctx context.Context, o *outbox) {
 	s := f.take(o)
 	if len(s.rows) == 0 {
@@ -153,7 +154,7 @@ func (f *Follower) take(o *outbox) (s shipment) {
 	return s
 }
 
-// settle takes the answers for a shipment.
+// settle handles the answers for the rows of a shipment. A cursor whose row has failed starts again from its position.
 func (f *Follower) settle(o *outbox, s shipment, codes []int16, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -171,7 +172,7 @@ func (f *Follower) settle(o *outbox, s shipment, codes []int16, err error) {
 			continue
 		}
 		switch {
-		case r.pass.failed: // one pause for all rows of a pass
+		case r.pass.failed: // an earlier row of this pass has failed, and has set the pause before the retry already
 		case err != nil:
 			r.pass.failed = true
 			c.writing.fail(fmt.Errorf("store records in share %s: %w", o.share, err), maxPause)
@@ -180,7 +181,7 @@ func (f *Follower) settle(o *outbox, s shipment, codes []int16, err error) {
 			c.writing.fail(refusal(codes[i], o.share), maxCostlyPause)
 		}
 		f.refused.Inc()
-		f.drop(c) // no new pass begins while rows fly
+		f.drop(c) // the cursor starts again only when all its sent rows are answered
 		f.deps.Hurry()
 	}
 	f.wakeLanes()

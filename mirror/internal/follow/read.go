@@ -18,7 +18,7 @@ import (
 
 var errLeftOut = errors.New("the source's answer lacks a partition that was asked for")
 
-// fetch carries out a plan, and reports whether the source has more at once.
+// fetch sends a planned request, and delivers the response to the cursors. It reports whether the source has more records ready.
 func (f *Follower) fetch(ctx context.Context, r *route, p *plan) (more bool) {
 	bounded, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
@@ -54,14 +54,14 @@ func (f *Follower) fetch(ctx context.Context, r *route, p *plan) (more bool) {
 			r.fail(readers, cmp.Or(err, errLeftOut))
 			continue
 		}
-		for _, one := range readers { // over a quota, Kafka answers with no partition at all
+		for _, one := range readers { // when the agent exceeds a quota, Kafka answers with no partition at all
 			one.pass.heard = p.answered
 		}
 	}
 	return more
 }
 
-// fail makes cursors pause. The broker may have restarted with less than it had, so they check its log again.
+// fail makes cursors pause after a failed request. The broker may have restarted and lost records, so the cursors check its log again.
 func (r *route) fail(readers []reader, err error) {
 	for _, one := range readers {
 		if one.valid() {
@@ -74,7 +74,7 @@ func (r *route) fail(readers []reader, err error) {
 	}
 }
 
-// refusedRead takes the error code of a partition.
+// refusedRead handles the error code that a fetch response has for a partition.
 func (f *Follower) refusedRead(r *route, readers []reader, code int16) {
 	if len(readers) == 0 {
 		return
@@ -88,7 +88,7 @@ func (f *Follower) refusedRead(r *route, readers []reader, code int16) {
 		case code != kafka.OffsetOutOfRange || one.from != first.from || !one.valid():
 		case r.watcher != nil:
 			r.watcher.suspect(one, false)
-		default: // the trim has moved the position too
+		default: // the source is in this cluster, and the removal of its old records has also moved the mirror's position
 			f.drop(one.cursor)
 			f.deps.Hurry()
 		}
@@ -107,8 +107,8 @@ func (r *route) refusal(code int16, name string) error {
 	return fmt.Errorf("a fetch of topic %s fails with %s", name, kerr.TypedErrorForCode(code).Message)
 }
 
-// deliver gives a cursor as much of a partition's answer as its share has room for. It reports whether the cursor has advanced and is
-// still behind.
+// deliver gives a cursor as many of a partition's fetched batches as its share has memory for. It reports whether the cursor has advanced
+// and is still behind its source.
 func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponseTopicPartition) (more bool) {
 	c, m, ps := one.cursor, one.cursor.mirror, one.pass
 	one.outbox.building.RLock()
@@ -133,7 +133,7 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 		got.RecordBatches = data
 		r.move(ps, history)
 	}
-	if ps.current.IsZero() { // a partition without records needs no tombstone
+	if ps.current.IsZero() { // a mirror's partition that has no records yet can't have missed a tombstone
 		ps.current = p.asked
 	}
 	removed, err := f.add(one, p.lane, &got)
@@ -147,7 +147,8 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 		r.move(ps, history)
 		return false
 	}
-	if one.from == one.next || ps.next > one.next || ps.next >= got.LastStableOffset { // otherwise it has only read its last batch again
+	// Reset the count of failures, unless the cursor has only read its last batch again.
+	if one.from == one.next || ps.next > one.next || ps.next >= got.LastStableOffset {
 		c.reading = trouble{}
 	}
 	if ps.next > one.next {
@@ -159,14 +160,15 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 		r.move(ps, tail)
 		return false
 	}
-	// A large batch comes only at the start of a response, where busy partitions of the tail may always be.
+	// A source sends a large batch only at the start of a response. In the tail, busy partitions may always take that place.
 	if ps.next == one.next && one.from == lowest(p.readers[c.source()]).from {
 		r.move(ps, history)
 	}
 	return ps.next > one.next
 }
 
-// noteEmpty remembers since when Kafka sends nothing that it has. Only the first partition of a request is sure of room in the answer.
+// noteEmpty records since when Kafka has sent no records for a partition that has more. An empty answer counts only for the first partition
+// of a request, because the response may have had no room for the others.
 func (c *cursor) noteEmpty(p *plan, one reader, got *kmsg.FetchResponseTopicPartition) {
 	switch {
 	case len(got.RecordBatches) > 0 || one.next >= got.LastStableOffset:
@@ -176,7 +178,7 @@ func (c *cursor) noteEmpty(p *plan, one reader, got *kmsg.FetchResponseTopicPart
 	}
 }
 
-// add passes an answer to a cursor's builder. It releases the lock meanwhile, so the pass may have ended when it returns.
+// add passes fetched batches to a cursor's builder. It releases the lock meanwhile, so the cursor may have been reset when add returns.
 func (f *Follower) add(one reader, l lane, got *kmsg.FetchResponseTopicPartition) (removed bool, err error) {
 	ps, reserved := one.pass, int64(len(got.RecordBatches))
 	if reserved == 0 {
@@ -200,7 +202,7 @@ func (f *Follower) add(one reader, l lane, got *kmsg.FetchResponseTopicPartition
 	return removed, err
 }
 
-// fit returns the batches that begin while there is room. Those before next take none.
+// fit cuts data after the batch that uses up room, which is in bytes. Batches that end before the offset next use no room.
 func fit(data []byte, next, room int64) []byte {
 	if int64(len(data)) <= room {
 		return data
@@ -209,7 +211,7 @@ func fit(data []byte, next, room int64) []byte {
 	for room > 0 {
 		batch, after, err := record.Split(rest)
 		if err != nil {
-			return data // the builder stops there too, and says why
+			return data // the builder stops at the same invalid batch, and reports the error
 		}
 		if rest = after; batch.BaseOffset()+int64(batch.LastOffsetDelta()) >= next {
 			room -= int64(len(batch))

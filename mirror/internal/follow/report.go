@@ -45,7 +45,8 @@ func (f *Follower) Report() *mirrorpb.Report {
 
 func (f *Follower) progress(m *mirror) *mirrorpb.Progress {
 	p := &mirrorpb.Progress{TopicId: m.id[:], Stop: m.stop, Recreated: m.recreated}
-	if m.cursors[0] != nil && m.follows() { // one agent says it, or two that look at different times would change it back and forth
+	// Only the agent with partition 0 reports these values. Two agents that look at different times would change them back and forth.
+	if m.cursors[0] != nil && m.follows() {
 		p.SourcePartitions, p.SourceConfig = int32(len(m.leaders)), m.config
 	}
 	if err := m.fault(); err != nil {
@@ -62,10 +63,10 @@ func (f *Follower) progress(m *mirror) *mirrorpb.Progress {
 	return p
 }
 
-// schemaTimeout is how long a mirror waits for its registry without a fault, since each agent compares schemas when it starts.
+// schemaTimeout is how long a mirror waits for its registry before it reports a fault. Each agent compares schemas when it starts.
 const schemaTimeout = 5 * time.Second
 
-// fault returns the trouble that is closest to the cause.
+// fault returns the mirror's current error, or nil. Of several errors, it picks the one that is closest to the root cause.
 func (m *mirror) fault() error {
 	if m.forbidden != nil {
 		return m.forbidden
@@ -94,7 +95,7 @@ func (c *cursor) starvation() error {
 		"and Kafka's tiered storage", c.index, mirroring.Name(c.mirror.source), c.placed)
 }
 
-// gapPause returns the time between two gaps. An owner may be waiting to see misfits.
+// gapPause returns the time between two reports of a gap. Misfits shorten it, because the mirror's owner may be waiting to see them.
 func (c *cursor) gapPause() time.Duration {
 	if c.mirror.filter == nil || c.pass.builder.HasMisfits() {
 		return c.mirror.freshness
@@ -118,7 +119,7 @@ func (c *cursor) progress(now time.Time, leaderAhead time.Duration) *mirrorpb.Pa
 	}
 	c.ends.reach(c.placed)
 	if n := len(c.ends); n > 0 && (c.placed >= 0 || !m.follows()) {
-		// A source that has gone silent may have more by now, so the mirror isn't said to have caught up.
+		// A source that has stopped answering may have more records by now. So an old end offset must not make the mirror look caught up.
 		if last := c.ends[n-1]; (m.follows() && last.end > c.placed) || now.Sub(last.last) < mirroring.ReportLife {
 			out.SourceEnd, out.SourceStable = &last.end, new(c.stables[len(c.stables)-1].end)
 			out.SeenAt = c.seen.Add(leaderAhead).UnixMilli()
@@ -127,7 +128,7 @@ func (c *cursor) progress(now time.Time, leaderAhead time.Duration) *mirrorpb.Pa
 			out.LagMs = c.lag(now).Milliseconds()
 		}
 	}
-	// Without compaction, this report says that no later offset may be missing. Only Apache Kafka promises that.
+	// Once a mirror without compaction is reported as complete, its source must have every later offset. Only Apache Kafka promises that.
 	reports := m.watcher != nil && (m.stored.Cleanup.Keyed() || (!m.lookalike && !m.configAt.IsZero()))
 	if at := c.stables.reach(c.placed); reports && !at.IsZero() {
 		c.complete, out.CompleteMsAgo = later(c.complete, at), new(now.Sub(at).Milliseconds())

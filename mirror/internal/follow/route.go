@@ -25,20 +25,21 @@ const (
 )
 
 const (
-	// longPoll is how long a source may keep a fetch of the tail. A cursor that has just caught up waits as long for the next one.
+	// longPoll is how long a fetch of the tail may wait for new records. A cursor that joins the tail may wait as long for the next fetch.
 	longPoll     = 500 * time.Millisecond
 	fetchTimeout = 30 * time.Second
-	// tieredWait is how long Kafka may take for old records. Up to 3.7, it gives tiered storage only the time that the fetch waits.
+	// tieredWait is how long Kafka may take for old records. Up to Kafka 3.7, a read from tiered storage must end within the fetch's wait.
 	tieredWait = 10 * time.Second
-	// maxPace is the longest pause between small fetches. It saves both sides most of their work, since records wait for their object anyway.
+	// maxPace is the longest pause between small fetches. The pause saves the agent and the source most of their work. It adds little delay,
+	// because records wait for their object anyway.
 	maxPace = 100 * time.Millisecond
 
-	// Bytes of a response.
+	// The bounds for the size of a fetch response that the agent asks for, in bytes.
 	minFetch = 64 << 10
 	maxFetch = 8 << 20
 )
 
-// routeKey names a broker of a source, or else a share of this cluster.
+// routeKey says where partitions are read: at a broker of a Kafka cluster, or else in a share of this cluster.
 type routeKey struct {
 	watcher *watcher
 	broker  int32
@@ -52,7 +53,7 @@ type route struct {
 	close   context.CancelFunc
 }
 
-// reroute sorts the cursors into routes, and starts and ends the lanes of these.
+// reroute groups the cursors by the broker or share that they read from. It starts the goroutines of new routes, and ends unused routes.
 func (f *Follower) reroute(ctx context.Context) {
 	for _, r := range f.routes {
 		r.cursors = nil
@@ -80,7 +81,7 @@ func (f *Follower) reroute(ctx context.Context) {
 	f.wakeLanes()
 }
 
-// leader returns where a cursor reads, or -1, and the epoch that fences its requests.
+// leader returns the broker that a cursor reads from, or -1 if there is none, and the leader epoch that fences the cursor's requests.
 func (f *Follower) leader(c *cursor) (broker, epoch int32) {
 	switch m := c.mirror; {
 	case m.watcher == nil:
@@ -127,37 +128,37 @@ func (f *Follower) runLane(ctx context.Context, r *route, l lane) {
 	}
 }
 
-// reader is a cursor as it was when a request was made for it.
+// reader is a snapshot of a cursor, taken when a request is planned for it.
 type reader struct {
 	cursor      *cursor
 	pass        *pass
 	outbox      *outbox
-	from, next  int64 // from is where its fetch must begin
+	from, next  int64 // from is where the fetch must begin, and next is the first offset that the cursor hasn't read
 	epoch       int32
 	leaderEpoch int32
-	sieve       *rows.Sieve // what the mirror's filter has made of the answer
+	sieve       *rows.Sieve // the result of the mirror's filter for the fetched records
 }
 
-// valid reports whether the answer still concerns the cursor.
+// valid reports whether the cursor is unchanged since the request was planned, so that the response still applies to the cursor.
 func (r reader) valid() bool {
 	return r.cursor.pass == r.pass && r.pass.next == r.next && !r.pass.adding
 }
 
-// plan is the next request of a lane.
+// plan is the next request that a route sends for its tail or its history.
 type plan struct {
 	lane      lane
-	unchecked map[topic.Partition][]reader // if there are any, they come first
+	unchecked map[topic.Partition][]reader // cursors whose leader epochs must be checked. If there are any, the check replaces the fetch
 	readers   map[topic.Partition][]reader
 	order     []topic.Partition
 	bytes     int64
 	pace      time.Duration
 	asked     time.Time
 	answered  time.Time
-	waited    time.Duration // for schemas
+	waited    time.Duration // how long filters have waited for schemas for this response
 }
 
-// plan chooses whom to read for. A request has one offset for a partition. In the tail that is the lowest, and serves all its cursors. In
-// the history they take turns, unless they are at the same offset.
+// plan chooses the cursors for a lane's next request. A request can have only one offset for each partition. The tail asks for the lowest
+// offset of the partition's cursors, which serves them all. In the history, cursors take turns unless they are at the same offset.
 func (f *Follower) plan(r *route, l lane) *plan {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -191,7 +192,8 @@ func (f *Follower) plan(r *route, l lane) *plan {
 	return p
 }
 
-// ready returns the cursors that a lane can read for. A source fills its response from the front, so those that have waited longest come first.
+// ready returns the cursors that a lane can fetch for now. A source fills its response in the order of the request, so the cursors that
+// have waited longest come first.
 func (f *Follower) ready(r *route, l lane, now time.Time) (ready []*cursor) {
 	for _, c := range r.cursors {
 		switch p := c.pass; {
@@ -199,13 +201,13 @@ func (f *Follower) ready(r *route, l lane, now time.Time) (ready []*cursor) {
 		case f.room(c.mirror.outbox, l) > 0:
 			ready = append(ready, c)
 		default:
-			r.move(p, history) // or it would pull the tail back when it has room again
+			r.move(p, history) // the cursor falls behind without memory, and would later make the tail read old records
 		}
 	}
 	slices.SortFunc(ready, func(a, b *cursor) int {
 		return cmp.Or(cmp.Compare(a.mirror.served, b.mirror.served), cmp.Compare(a.served, b.served))
 	})
-	// An answer that is too large doesn't say which partition is to blame, so each of them is tried alone.
+	// A response that is too large doesn't say which partition is to blame, so each partition of that request is fetched alone.
 	if i := slices.IndexFunc(ready, func(c *cursor) bool { return errors.Is(c.reading.err, remote.ErrTooLarge) }); i >= 0 {
 		f.turn++
 		ready[i].served, ready[i].mirror.served = f.turn, f.turn
@@ -231,7 +233,7 @@ func (p *plan) request(kafka bool) *kmsg.FetchRequest {
 	if p.lane == tail {
 		req.MaxWaitMillis = int32(longPoll.Milliseconds())
 	} else if kafka {
-		req.MinBytes, req.MaxWaitMillis = 0, int32(tieredWait.Milliseconds()) // so it waits for nothing else
+		req.MinBytes, req.MaxWaitMillis = 0, int32(tieredWait.Milliseconds()) // with MinBytes 0, Kafka waits only for tiered storage
 	}
 	places := map[topic.ID]int{}
 	for _, at := range p.order {

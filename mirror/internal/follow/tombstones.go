@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// configLife is how long a survey tells Kafka's configs. One survey may wait for a broker that has died.
+// configLife is how long configs that were read from Kafka count as current. The next read may have to wait for a broker that has died.
 const configLife = 10 * time.Second
 
 func (m *mirror) awaitsConfig() error {
@@ -17,11 +17,11 @@ func (m *mirror) awaitsConfig() error {
 		mirroring.Name(m.source))
 }
 
-// maySkip decides about a pass that has met offsets without records at Kafka. If it returns false, the pass has ended.
+// maySkip reports whether a cursor may skip offsets that have no records at Kafka. If it may not, maySkip ends the cursor's pass.
 func (f *Follower) maySkip(c *cursor) bool {
 	m := c.mirror
 	present, err := topic.ParseConfig(m.config)
-	if err != nil || time.Since(m.configAt) > configLife { // compaction may have been turned on
+	if err != nil || time.Since(m.configAt) > configLife { // the configs are unknown or old, and compaction may have been turned on since
 		c.reading.fail(m.awaitsConfig(), maxPause)
 		f.drop(c)
 		m.watcher.survey.ring()

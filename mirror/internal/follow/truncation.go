@@ -14,11 +14,12 @@ import (
 	"github.com/isthmusdata/isthmus/mirror/internal/remote"
 )
 
-// suspicion says that a leader's log doesn't continue a pass. Retention looks the same as a truncation, so the pass waits for a survey.
+// suspicion notes that a leader's log doesn't match what a cursor has read. Retention looks the same as a truncation, so the cursor waits
+// until the agent has read the partition's start and end offsets again.
 type suspicion struct {
 	since       time.Time
 	leaderEpoch int32
-	diverged    bool // by its epochs or its last batch. Otherwise the offset was out of range
+	diverged    bool // the log's epochs or the last batch differ. If false, the fetch offset was out of range
 }
 
 func (w *watcher) suspect(one reader, diverged bool) {
@@ -26,10 +27,12 @@ func (w *watcher) suspect(one reader, diverged bool) {
 	w.survey.ring()
 }
 
-// restartTime is less than a broker needs to stop, to get an older disk, and to start. An agent that didn't ask meanwhile sees no failure.
+// restartTime is less than a broker needs to stop, get an older disk, and start. An agent that sends no request for that long could miss
+// such a restart, so it checks the broker's log again.
 const restartTime = 10 * time.Second
 
-// fetchOffset returns where to read at Kafka. After any break, that is in the batch that was read last.
+// fetchOffset returns the offset to fetch from Kafka. After any interruption, the fetch begins with the batch that was read last, to check
+// that Kafka still has that batch.
 func (c *cursor) fetchOffset(leaderEpoch int32, now time.Time) int64 {
 	p := c.pass
 	if now.Sub(p.heard) > restartTime {
@@ -41,14 +44,14 @@ func (c *cursor) fetchOffset(leaderEpoch int32, now time.Time) int64 {
 	return p.next
 }
 
-// continues reports whether an answer has the batch that the cursor has read last, or doesn't need it.
+// continues reports whether fetched data may be used. If the fetch has read the cursor's last batch again, that batch must be unchanged.
 func (r *route) continues(one reader, data []byte) bool {
 	m, reached, differs := one.cursor.mirror, true, false
 	if one.from < one.next && len(data) > 0 {
 		reached, differs = one.pass.builder.Compare(data)
 	}
 	switch {
-	case differs && m.configAt.IsZero(): // the source may be a lookalike
+	case differs && m.configAt.IsZero(): // without the configs, it is unknown whether this source may rewrite batches
 		one.cursor.reading.fail(m.awaitsConfig(), maxPause)
 	case differs && !m.lookalike:
 		r.watcher.suspect(one, true)
@@ -60,8 +63,8 @@ func (r *route) continues(one reader, data []byte) bool {
 	return false
 }
 
-// checkEpochs asks a leader whether it has the records that cursors have read last. Their fetches name the leader's epoch, so the answer
-// holds for as long as they succeed.
+// checkEpochs asks a partition leader whether it has the records that cursors have read last. Later fetches name the leader's epoch, so the
+// answer stays valid for as long as these fetches succeed.
 func (f *Follower) checkEpochs(ctx context.Context, r *route, all map[topic.Partition][]reader) {
 	req := kmsg.NewPtrOffsetForLeaderEpochRequest()
 	req.ReplicaID = -1
@@ -69,7 +72,7 @@ func (f *Follower) checkEpochs(ctx context.Context, r *route, all map[topic.Part
 	for at, readers := range all {
 		name := readers[0].cursor.mirror.source.GetTopic()
 		if ids[name] = cmp.Or(ids[name], at.Topic); ids[name] != at.Topic {
-			delete(all, at) // a deleted topic and its successor need a request each
+			delete(all, at) // a deleted topic and a new topic with the same name need separate requests
 			continue
 		}
 		parts[name] = append(parts[name], kmsg.OffsetForLeaderEpochRequestTopicPartition{
@@ -109,7 +112,8 @@ func (r *route) compare(readers []reader, got kmsg.OffsetForLeaderEpochResponseT
 		case got.EndOffset < 0 || one.outdated():
 			r.fail([]reader{one}, fmt.Errorf("the leader of partition %d of %s doesn't know leader epoch %d, which the mirror has: it is out of date, or was restored",
 				one.cursor.index, mirroring.Name(m.source), one.epoch))
-		// A leader that never had the epoch names an earlier one. So does a new replica, if compaction has left no batch of it.
+		// A leader that never had the cursor's epoch answers with an earlier epoch. That means a diverged log only without compaction: a new
+		// replica answers the same if compaction has left no batch of the epoch.
 		case got.EndOffset < one.next || (got.LeaderEpoch < one.epoch && !m.stored.Cleanup.Keyed()):
 			r.watcher.suspect(one, true)
 		default:
@@ -118,21 +122,21 @@ func (r *route) compare(readers []reader, got kmsg.OffsetForLeaderEpochResponseT
 	}
 }
 
-// outdated reports whether the cursor has records of a later leader than the one that was asked.
+// outdated reports whether the broker that was asked has an older leader epoch than the records that the cursor has read.
 func (r reader) outdated() bool { return r.leaderEpoch >= 0 && r.leaderEpoch < r.epoch }
 
-// judge ends a suspicion, with offsets that were asked for after it arose.
+// judge decides whether a suspected truncation is real. now has the partition's offsets, which were read after the suspicion arose.
 func (f *Follower) judge(c *cursor, now remote.Partition) {
 	p, s := c.pass, c.pass.suspicion
 	switch p.suspicion = nil; {
-	case now.Epoch != s.leaderEpoch: // the new leader is asked
-	case now.Start > p.next: // the next report moves the position
+	case now.Epoch != s.leaderEpoch: // the leader has changed, so the cursor checks the new leader's log
+	case now.Start > p.next: // retention has passed the cursor. The next report moves its position to the log start
 		f.drop(c)
 		f.deps.Hurry()
-	case now.Start == p.next: // all that could differ is erased
+	case now.Start == p.next: // retention has removed all records that could differ
 		p.checked = now.Epoch
 	case s.diverged || now.End < p.next:
-		if p.next > p.from { // only a pass that has read nothing knows that the lost records were placed
+		if p.next > p.from { // only a pass that has read nothing proves that the lost records are in the mirror
 			c.doubted = -1
 		}
 		f.doubt(c, fmt.Sprintf("partition %d of %s was truncated or restored before offset %d, so the mirror has records that its source has lost",

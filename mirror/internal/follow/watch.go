@@ -13,19 +13,19 @@ import (
 
 const (
 	watchEvery = 3 * time.Second
-	watchPause = 250 * time.Millisecond // between two rounds, however urgent
+	watchPause = 250 * time.Millisecond // the shortest time between two rounds of requests, even urgent ones
 	// deletedAfter is how long all brokers must lack a topic before its mirror stops.
 	deletedAfter = 10 * time.Second
 )
 
-// watcher follows what happens to topics at one Kafka cluster. Looks find leaders. Surveys ask each of them, and may have to wait for one
-// that has died, so they have a goroutine of their own.
+// watcher tracks the source topics at one Kafka cluster. A look asks for the partitions' leaders. A survey also asks each leader for
+// offsets, and may have to wait for a broker that has died. So looks and surveys run in separate goroutines.
 type watcher struct {
 	Kafka
 	look, survey bell
 }
 
-// watcherOf returns nil if the agent has no such source.
+// watcherOf returns the watcher of the named Kafka cluster, and starts it on first use. It returns nil if the agent has no such source.
 func (f *Follower) watcherOf(ctx context.Context, name string) *watcher {
 	if cluster, ok := f.deps.Kafka(name); ok && f.watchers[name] == nil {
 		w := &watcher{cluster, newBell(), newBell()}
@@ -49,7 +49,7 @@ func (f *Follower) watch(ctx context.Context, w *watcher, wake bell, round func(
 		if failures++; len(mirrors) == 0 || !round(ctx, w, mirrors) {
 			failures = 0
 		}
-		// After a first failure, find out soon whether it lasts.
+		// After the first failures, the next round follows at once, to find out soon whether the failure lasts.
 		if Sleep(ctx, watchPause, nil); failures == 0 || failures >= lastingFailures {
 			Sleep(ctx, watchEvery-watchPause, wake)
 		}
@@ -63,14 +63,14 @@ func namesOf(mirrors []*mirror) (names []string) {
 	return names
 }
 
-// find returns a mirror's source in the result of a look.
+// find returns a mirror's source topic from a broker's metadata. It fails if the cluster or the topic has another id than expected.
 func (m *mirror) find(v *remote.View, err error) (*remote.Topic, error) {
 	if err != nil {
 		return nil, err
 	}
 	t := v.Topics[m.source.GetTopic()]
 	switch {
-	case v.ClusterID != m.source.GetClusterId(): // only a fault, because a wrong file at one agent must not end mirrors for good
+	case v.ClusterID != m.source.GetClusterId(): // this doesn't stop the mirror: a wrong file at one agent must not end it permanently
 		return nil, fmt.Errorf("source %s is another cluster than when the mirror was created, %.64q instead of %.64q: correct brokers in the source's file, or create the mirror again",
 			m.source.GetKafka(), v.ClusterID, m.source.GetClusterId())
 	case t.Err == nil && t.ID != m.sourceID:
@@ -85,11 +85,11 @@ func (f *Follower) look(ctx context.Context, w *watcher, mirrors []*mirror) (fai
 	defer f.mu.Unlock()
 	for _, m := range mirrors {
 		if t, err := m.find(v, lookErr); lookErr == nil && !m.follows() && m.lackedBy(v) {
-			m.looking, m.leaders = trouble{}, nil // people delete the source of a promoted mirror
+			m.looking, m.leaders = trouble{}, nil // it is normal that people delete the source of a promoted mirror
 		} else if err != nil {
-			m.looking.fail(err, 0) // the known leaders may still answer
+			m.looking.fail(err, 0) // m.leaders stays, because the known leaders may still answer
 			if lookErr == nil && v.Topics[m.source.GetTopic()].Err == nil {
-				m.leaders = nil // the name means another topic now. An old broker would mix up the two in one fetch
+				m.leaders = nil // the name now belongs to another topic. An old broker, which fetches by name, would mix up the two topics
 			}
 			failed = true
 		} else {
@@ -133,7 +133,7 @@ func (f *Follower) survey(ctx context.Context, w *watcher, mirrors []*mirror) (f
 	return failed
 }
 
-// learn takes what a survey has found out about a mirror's source, and returns why that isn't everything.
+// learn records the configs and offsets that were read from a mirror's source. It returns an error if some of them could not be read.
 func (f *Follower) learn(m *mirror, t *remote.Topic, asked time.Time) error {
 	err := t.ConfigErr
 	if m.config = t.Config; err == nil {
@@ -162,7 +162,7 @@ func (m *mirror) lackedBy(v *remote.View) bool {
 	return v.ClusterID == m.source.GetClusterId() && v.Topics[m.source.GetTopic()].Lacks(m.sourceID)
 }
 
-// successorIn counts the offsets of a new topic with the source's name. A forgotten producer can create that.
+// successorIn counts the offsets of a new topic with the deleted source's name. A producer that nobody has stopped can create that topic.
 func (m *mirror) successorIn(v *remote.View) (offsets int64) {
 	if t := v.Topics[m.source.GetTopic()]; m.lackedBy(v) {
 		for _, p := range t.Partitions {
@@ -180,7 +180,7 @@ func (f *Follower) confirmDeletions(ctx context.Context, w *watcher, v *remote.V
 	for _, m := range mirrors {
 		switch {
 		case err != nil || slices.ContainsFunc(all, func(v *remote.View) bool { return !m.lackedBy(v) }):
-			m.missing = time.Time{} // the mirror has a fault meanwhile
+			m.missing = time.Time{} // not all brokers confirm the deletion. The mirror reports a fault meanwhile
 		case m.missing.IsZero():
 			m.missing = time.Now()
 		case time.Since(m.missing) < deletedAfter:

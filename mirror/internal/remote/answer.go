@@ -17,10 +17,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/source"
 )
 
-// maxAnswer bounds an encoded answer, in bytes. The control plane takes 24 MiB for a whole report.
+// maxAnswer bounds an encoded answer to a question, in bytes. The control plane accepts 24 MiB for an agent's whole report.
 const maxAnswer = 16 << 20
 
-// Answer answers a person's question.
+// Answer answers a person's question about the source's topics, and perhaps about a consumer group.
 func (c *Cluster) Answer(ctx context.Context, q *mirrorpb.Question) (*mirrorpb.Answer, error) {
 	names, err := c.expand(ctx, q.GetTopics())
 	if err != nil {
@@ -51,7 +51,8 @@ func (c *Cluster) Answer(ctx context.Context, q *mirrorpb.Question) (*mirrorpb.A
 			return nil, err
 		}
 	}
-	// An answer stays in the agent's reports until one arrives. If that can't happen, none of its mirrors gets a position again.
+	// The agent repeats an answer in its reports until a report reaches the control plane. If the answer can't be sent, no report arrives, and
+	// none of the agent's mirrors gets a position again.
 	switch encoded, err := proto.Marshal(a); {
 	case err != nil:
 		return nil, fmt.Errorf("source %s has a cluster id or a topic's name that is not UTF-8: %w", c.name, err)
@@ -61,7 +62,7 @@ func (c *Cluster) Answer(ctx context.Context, q *mirrorpb.Question) (*mirrorpb.A
 	return a, nil
 }
 
-// expand replaces patterns by the topics that fit them and may leave, and sorts the names.
+// expand replaces patterns by the names of the matching topics that the source's file allows to be mirrored, and sorts the names.
 func (c *Cluster) expand(ctx context.Context, asked []string) ([]string, error) {
 	names := slices.DeleteFunc(slices.Clone(asked), func(name string) bool { return strings.Contains(name, "*") })
 	if len(names) < len(asked) {
@@ -79,7 +80,7 @@ func (c *Cluster) expand(ctx context.Context, asked []string) ([]string, error) 
 	return slices.Compact(names), nil
 }
 
-// tryReading fetches at the end of each first partition, because a login that may describe a topic need not be allowed to read it.
+// tryReading fetches at the end of partition 0 of each topic, because a login that may describe a topic may not be allowed to read it.
 func (c *Cluster) tryReading(ctx context.Context, v *View, leader int32, partitions led) {
 	req, names := kmsg.NewPtrFetchRequest(), map[[16]byte]string{}
 	req.MaxBytes = 1
@@ -119,7 +120,8 @@ func describe(name string, t *Topic) *mirrorpb.SourceTopic {
 	return out
 }
 
-// addGroup counts the members before and after it reads the positions, because one that leaves or joins meanwhile may move them.
+// addGroup adds a consumer group's committed offsets and its number of members to an answer. It counts the members before and after it
+// reads the offsets, because a member that leaves or joins meanwhile may commit new offsets.
 func (c *Cluster) addGroup(ctx context.Context, a *mirrorpb.Answer, group string) error {
 	before, err := c.members(ctx, group)
 	if err != nil {
@@ -158,7 +160,7 @@ func (c *Cluster) addPositions(ctx context.Context, a *mirrorpb.Answer, group st
 	return c.Refusal(code, "Describe", "consumer group "+group)
 }
 
-// members counts the members of a consumer group. Each protocol has a request of its own, which doesn't find the groups of the others.
+// members counts the members of a consumer group. Each group protocol has its own request, which finds only groups of that protocol.
 func (c *Cluster) members(ctx context.Context, group string) (int, error) {
 	classic, err := ask[*kmsg.DescribeGroupsResponse](ctx, c, c.client, &kmsg.DescribeGroupsRequest{Groups: []string{group}})
 	if err != nil || len(classic.Groups) != 1 {

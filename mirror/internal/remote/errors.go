@@ -20,10 +20,10 @@ import (
 
 const tooOld = "is too old: mirrors need the topic ids of Kafka 2.8 or later, which Event Hubs and Redpanda before 25.2 lack"
 
-// ErrTooLarge fails a whole fetch, though one partition is its cause.
+// ErrTooLarge means that a response exceeds maxResponse. It fails a whole fetch, even if only one partition is the cause.
 var ErrTooLarge = fmt.Errorf("has sent more than %d MiB at once: a batch is too large, or the port is not Kafka's", maxResponse>>20)
 
-// explain rewords the error of a request. Only the agent's log gets the original, which has addresses and a broker's own words.
+// explain rewords the error of a request for people. Only the agent's log gets the original, which has addresses and text from the broker.
 func (c *Cluster) explain(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return err
@@ -33,7 +33,7 @@ func (c *Cluster) explain(err error) error {
 	}
 	cause, detail := c.cause(err), err.Error()
 	if errors.Is(err, kerr.SaslAuthenticationFailed) {
-		detail = kerr.SaslAuthenticationFailed.Message // a broker may quote what it was sent
+		detail = kerr.SaslAuthenticationFailed.Message // the broker's own text may quote the credentials
 	}
 	c.log.Warn(cause, "a request to a source has failed", "source", c.name, "error", detail)
 	if cause == ErrTooLarge.Error() {
@@ -77,7 +77,7 @@ func (c *Cluster) cause(err error) string {
 		return "has closed the connection: if that goes on, check tls, mechanism, user and password in the source's file"
 	case is[net.Error](err):
 		return "can't be reached: a broker doesn't answer. Check the network between it and the agent"
-	case errors.Is(err, kerr.GroupAuthorizationFailed): // already the search for its coordinator fails
+	case errors.Is(err, kerr.GroupAuthorizationFailed): // the request to find the group's coordinator is denied already
 		return "denies access to the consumer group: allow the agent's login the operation Describe on it"
 	case errors.As(err, &coded):
 		return "answers " + coded.Message
@@ -85,7 +85,7 @@ func (c *Cluster) cause(err error) string {
 	return "can't be read: the agent's log has the cause"
 }
 
-// mskRefusal goes by the broker's words, because MSK has one error code for every failed login.
+// mskRefusal explains a failed login at MSK. It matches the broker's text, because MSK has one error code for every failed login.
 func mskRefusal(says func(string) bool) string {
 	switch {
 	case says("Too many connects"):
@@ -100,7 +100,7 @@ func mskRefusal(says func(string) bool) string {
 	return "refuses the login for an unknown reason: if that goes on, check the agent's AWS credentials and clock, and the broker's log"
 }
 
-// Refusal explains an error code for an operation, as Kafka's ACLs name it, on a thing such as "topic orders". It is nil for code 0.
+// Refusal explains an error code, or returns nil for 0. operation is named as in Kafka's ACLs, and thing is for example "topic orders".
 func (c *Cluster) Refusal(code int16, operation, thing string) error {
 	switch code {
 	case kafka.None:

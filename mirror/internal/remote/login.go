@@ -17,13 +17,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/source"
 )
 
-// dialTimeout leaves time to try another broker within timeout.
+// dialTimeout is shorter than a request's timeout, which leaves time to try another broker.
 const dialTimeout = 3 * time.Second
 
-// mskGap is the time between two connections to one broker. With IAM, MSK's smallest brokers take 4 a second from all clients together.
+// mskGap is the time between two connections to a broker. With IAM, MSK's smallest brokers accept 4 a second from all clients together.
 const mskGap = 500 * time.Millisecond
 
-// refusals remembers why a connection to MSK has last failed. While all fail, a request can time out as it waits for a gap.
+// refusals remembers why the last connection to MSK failed. While all connections fail, a request can time out as it waits for its turn to
+// connect, and the timeout would hide the cause.
 type refusals struct{ last atomic.Pointer[refusal] }
 
 type refusal struct {
@@ -31,18 +32,18 @@ type refusal struct {
 	at  time.Time
 }
 
-// OnBrokerConnect implements kgo.HookBrokerConnect. err includes the login.
+// OnBrokerConnect implements kgo.HookBrokerConnect. err is also set if the login has failed.
 func (r *refusals) OnBrokerConnect(_ kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error) {
 	if err != nil && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
 		r.last.Store(&refusal{err, time.Now()})
 	}
 }
 
-// loginError says why the agent has nothing to log in with.
+// loginError says why the agent could not load its credentials or certificates.
 type loginError struct{ error }
 
 func dialer(k *source.Kafka) func(ctx context.Context, network, address string) (net.Conn, error) {
-	var turns sync.Map // for each address, a channel that is full during a gap
+	var turns sync.Map // for each address, a channel that is full for mskGap after each new connection
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if k.Mechanism == source.MSKIAM {
 			stored, _ := turns.LoadOrStore(address, make(chan struct{}, 1))
@@ -66,8 +67,8 @@ func dialer(k *source.Kafka) func(ctx context.Context, network, address string) 
 	}
 }
 
-// mechanisms returns at most one, because Kafka closes the connection of a client that names one it lacks.
-// Each login reads the password again.
+// mechanisms returns at most one SASL mechanism, because Kafka closes the connection if a client names a mechanism that Kafka lacks. Each
+// login reads the password again.
 func mechanisms(k *source.Kafka) []sasl.Mechanism {
 	user := func(context.Context) (scram.Auth, error) {
 		password, err := k.Secret()

@@ -21,12 +21,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/awsconfig"
 )
 
-// mskIAM logs in with a presigned request, as JSON. franz-go's own mechanism can't be told the region, which private names lack.
+// mskIAM logs in at MSK with a presigned AWS request, sent as JSON. franz-go's own mechanism has no option for the region, which a private
+// host name doesn't contain.
 type mskIAM struct {
 	region string
 
 	mu       sync.Mutex
-	provider aws.CredentialsProvider // renews what expires
+	provider aws.CredentialsProvider // renews credentials before they expire
 }
 
 func (*mskIAM) Name() string { return "AWS_MSK_IAM" }
@@ -45,7 +46,7 @@ func (m *mskIAM) credentials(ctx context.Context) (aws.Credentials, error) {
 	}
 	own, err := m.provider.Retrieve(ctx)
 	if !own.CanExpire {
-		m.provider = nil // keys in a file may be rotated
+		m.provider = nil // load the credentials again next time, because keys in a file may be rotated
 	}
 	return own, err
 }

@@ -1,5 +1,5 @@
-// Package remote reads a Kafka cluster outside. It sends no request that changes anything there, and none about a topic that may not
-// leave. Its errors are for people: they name the cause, and neither a secret nor an address, which stay with the agent.
+// Package remote reads an external Kafka cluster. It sends no request that changes the cluster, and none about a topic that the source's
+// file excludes. Its errors are for people: they name the cause, but no secret and no address. Those stay with the agent.
 package remote
 
 import (
@@ -19,31 +19,31 @@ import (
 )
 
 const (
-	// timeout bounds all requests but Fetch, so that one silent broker delays the news about the others only briefly.
+	// timeout bounds all requests but Fetch, so that one silent broker delays the results from the other brokers only briefly.
 	timeout = 4 * time.Second
 	// maxResponse bounds what a broker can make the agent allocate.
 	maxResponse = rows.MaxBatch + 1<<20
 
-	metadataWithIDs = 10 // Kafka 2.8
-	fetchWithIDs    = 13 // Kafka 3.1
+	metadataWithIDs = 10 // the first version of Metadata with topic ids, from Kafka 2.8
+	fetchWithIDs    = 13 // the first version of Fetch with topic ids, from Kafka 3.1
 )
 
-// Cluster is the connections to one cluster. They are opened on first use.
+// Cluster holds the connections to one Kafka cluster. They are opened on first use.
 type Cluster struct {
 	name  string
 	file  source.Source
 	ownID string
 	log   *wire.RateLog
-	wait  time.Duration // timeout, except in tests
-	// A broker answers a connection's requests in order, so old records have connections of their own. So have people's questions, because a
-	// quota holds up the connections that have read much.
+	wait  time.Duration // the limit for a request: the constant timeout, except in tests
+	// A broker answers a connection's requests in order, so fetches of old records use separate connections: history. Test fetches for
+	// people's questions use probe, because a quota delays the connections that have read much.
 	client, history, probe *kgo.Client
 	refusals               refusals
 }
 
-// Open returns the cluster of a file with the section kafka. ownID is the id of the agent's own cluster.
+// Open returns the Cluster that the section kafka of a source's file describes. ownID is the id of the agent's own cluster.
 func Open(name string, file source.Source, ownID string, log *slog.Logger) (_ *Cluster, err error) {
-	// Without this, very old brokers would create every topic that Metadata names.
+	// Without a minimum version of Metadata, very old brokers would create every topic that the request names.
 	var oldest kversion.Versions
 	oldest.SetMaxKeyVersion(kmsg.Metadata.Int16(), metadataWithIDs)
 	options := []kgo.Opt{
@@ -84,7 +84,7 @@ func ask[R kmsg.Response](ctx context.Context, c *Cluster, to kmsg.Requestor, re
 	return resp.(R), nil
 }
 
-// Fetch sends a request that has both names and ids of its topics. The response has their ids.
+// Fetch sends a fetch request to a broker. The request must have both the names and the ids of its topics. The response has the ids.
 func (c *Cluster) Fetch(ctx context.Context, broker int32, history bool, req *kmsg.FetchRequest) (*kmsg.FetchResponse, error) {
 	if history {
 		return c.fetch(ctx, c.history, broker, req)
@@ -102,7 +102,7 @@ func (c *Cluster) fetch(ctx context.Context, client *kgo.Client, broker int32, r
 	if resp.ErrorCode != 0 || resp.Version >= fetchWithIDs {
 		return resp, c.Refusal(resp.ErrorCode, "fetch", "records")
 	}
-	// The broker went by names, and one of them may mean another topic by now.
+	// This old broker has found the topics by name, and a name may belong to another topic by now. So ask for the current ids.
 	var names []string
 	for _, t := range req.Topics {
 		names = append(names, t.Topic)
@@ -119,7 +119,7 @@ func (c *Cluster) fetch(ctx context.Context, client *kgo.Client, broker int32, r
 	return resp, nil
 }
 
-// EndsOfEpochs asks a leader where epochs of its partitions end.
+// EndsOfEpochs asks a broker at which offsets the given leader epochs of its partitions end.
 func (c *Cluster) EndsOfEpochs(ctx context.Context, broker int32, req *kmsg.OffsetForLeaderEpochRequest) (*kmsg.OffsetForLeaderEpochResponse, error) {
 	return ask[*kmsg.OffsetForLeaderEpochResponse](ctx, c, c.client.Broker(int(broker)), req)
 }

@@ -16,12 +16,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Survey is Look with offsets and configs.
+// Survey returns topics and their leaders as Look does, and adds their offsets and configs.
 func (c *Cluster) Survey(ctx context.Context, names []string) (*View, error) {
 	return c.survey(ctx, names, append(mirroring.Configs(), timestampDifference, topic.ShareConfig))
 }
 
-// survey asks for some configs, or for all if that is nil.
+// survey is Survey for the named configs, or for all configs if configs is nil.
 func (c *Cluster) survey(ctx context.Context, names, configs []string) (*View, error) {
 	v, err := c.Look(ctx, names)
 	if err != nil {
@@ -33,7 +33,8 @@ func (c *Cluster) survey(ctx context.Context, names, configs []string) (*View, e
 	}
 	c.readConfigs(ctx, v, configs)
 	asking.Wait()
-	// These requests go by name. The log start or retention of a new topic of that name must not erase a mirror.
+	// Offsets and configs were asked for by name, so check the topic ids again. If the name now belongs to a new topic, that topic's log start
+	// or retention must not erase a mirror.
 	after, err := c.Look(ctx, names)
 	if err != nil {
 		return nil, err
@@ -59,7 +60,7 @@ func (v *View) usable() iter.Seq2[string, *Topic] {
 // led has the partitions that one broker leads, by topic and index.
 type led map[string]map[int32]*Partition
 
-// byLeader sorts partitions by their leaders. Those without one get an error.
+// byLeader groups partitions by their leaders. It sets Err in the partitions that have no leader.
 func (c *Cluster) byLeader(v *View) map[int32]led {
 	all := map[int32]led{}
 	for name, t := range v.usable() {
@@ -81,7 +82,7 @@ func (c *Cluster) byLeader(v *View) map[int32]led {
 	return all
 }
 
-// readOffsets asks in an order that keeps start <= stable <= end.
+// readOffsets reads the log start, last stable offset and end of partitions. It asks in this order, which keeps start <= stable <= end.
 func (c *Cluster) readOffsets(ctx context.Context, leader int32, partitions led) {
 	const earliest, latest = -2, -1
 	var found [3]map[*Partition]int64
@@ -166,16 +167,17 @@ func (c *Cluster) readConfigs(ctx context.Context, v *View, configs []string) {
 				values[config.Name] = *config.Value
 			}
 		}
-		// Mirrors of isthmus have gaps. Redpanda hides the offset that begins a transaction, and its compaction compresses batches anew.
+		// A topic of isthmus may be a mirror, with gaps. Redpanda hides the offset that begins a transaction, and its compaction recompresses
+		// batches.
 		t.Config, t.Lookalike = accepted(values), values[topic.ShareConfig] != "" || strings.HasPrefix(v.ClusterID, "redpanda.")
 		t.uncopied = uncopied(r.Configs, t.Config)
 	}
 }
 
-// maxUncopied is more than Kafka has configs.
+// maxUncopied bounds the list of configs that a mirror doesn't copy. Kafka has fewer topic configs than this.
 const maxUncopied = 64
 
-// uncopied lists the configs that are set for a topic, or that a mirror would copy, and that differ in the mirror.
+// uncopied lists the configs whose values differ in a mirror. It looks only at configs that are set for the topic, or that mirrors copy.
 func uncopied(all []kmsg.DescribeConfigsResponseResourceConfig, copied map[string]string) (differ []string) {
 	for _, c := range all {
 		_, has := copied[c.Name]
@@ -194,13 +196,14 @@ func uncopied(all []kmsg.DescribeConfigsResponseResourceConfig, copied map[strin
 	return differ
 }
 
-// Until version 4, Kafka has one limit for timestamps before and after its clock. It holds wherever a newer config has no limit.
+// Before Kafka 4, one config limits timestamps both before and after the broker's clock. It applies where a newer config sets no limit.
 const (
 	timestampDifference = "message.timestamp.difference.max.ms"
 	unlimited           = "9223372036854775807"
 )
 
-// accepted returns the configs that a mirror can have. In doubt it keeps records, because the source's log start erases them anyway.
+// accepted returns those of the source's configs that a mirror can have. In doubt it chooses unlimited retention, because the mirror
+// follows the source's log start and so deletes old records anyway.
 func accepted(values map[string]string) map[string]string {
 	config := map[string]string{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}
 	knownPolicy := values["cleanup.policy"] != "" && topic.CheckConfig("cleanup.policy", values["cleanup.policy"]) == nil
@@ -213,7 +216,7 @@ func accepted(values map[string]string) map[string]string {
 			config[name] = value
 		}
 	}
-	if _, err := topic.ParseConfig(config); err != nil { // the two lags contradict each other
+	if _, err := topic.ParseConfig(config); err != nil { // min.compaction.lag.ms and max.compaction.lag.ms contradict each other
 		delete(config, "max.compaction.lag.ms")
 	}
 	return config

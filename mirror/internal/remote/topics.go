@@ -11,34 +11,34 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// View is what one broker knows. It may be out of date.
+// View is the metadata that one broker has about some topics. It may be out of date.
 type View struct {
 	ClusterID string
-	Topics    map[string]*Topic // all that were asked for
+	Topics    map[string]*Topic // has an entry for every topic that was asked for
 	brokers   []int32
 }
 
 // Topic is a topic at Kafka.
 type Topic struct {
-	Err        error // why it can't be mirrored now
+	Err        error // why the topic can't be mirrored now, or nil
 	ID         topic.ID
 	Partitions []Partition
-	Absent     bool // Err says that there is none of that name
+	Absent     bool // Err says that Kafka has no topic of that name
 
-	// Set by Survey.
+	// Only Survey sets these fields.
 	Config    map[string]string
 	ConfigErr error
-	Lookalike bool     // its log is not Apache Kafka's: offsets may be missing without compaction, and whole batches may be rewritten
-	uncopied  []string // see mirrorpb.SourceTopic
+	Lookalike bool     // the source isn't Apache Kafka: offsets may be missing without compaction, and whole batches may be rewritten
+	uncopied  []string // NAME=VALUE of the configs that a mirror doesn't copy
 }
 
 // Partition is a partition at Kafka.
 type Partition struct {
 	Leader, Epoch int32 // Leader is negative if there is none
 
-	// Set by Survey.
+	// Only Survey sets these fields.
 	Start, Stable, End int64
-	Err                error // why they are unknown
+	Err                error // why the offsets are unknown, or nil
 }
 
 // Lacks reports whether the broker says that the topic is deleted, or has another id. Kafka says neither to a login without permission.
@@ -104,7 +104,7 @@ func (c *Cluster) topicOf(t kmsg.MetadataResponseTopic) *Topic {
 	return &Topic{ID: t.TopicID, Partitions: partitions}
 }
 
-// LookEverywhere asks each broker of a view. It fails unless all answer, as members of the same cluster.
+// LookEverywhere asks every broker of v for the topics. It fails unless all brokers answer, as members of the same cluster.
 func (c *Cluster) LookEverywhere(ctx context.Context, v *View, names []string) (all []*View, _ error) {
 	for _, broker := range v.brokers {
 		own, err := c.look(ctx, c.client.Broker(int(broker)), names)
