@@ -16,20 +16,20 @@ import (
 // meterTable sums the usage that agents report, by group and share: per minute for an hour, per hour for two
 // days, and per day for a month.
 //
-// The sums are in the state because they must survive the leader. Agents report totals that only rise. Once
-// a minute a command carries those totals, and the state adds the difference to the session's last report.
-// So a repeated report counts once, even if it came by way of a new leader.
+// The sums are in the state because they must survive a change of leader. Agents report totals that only rise. Once a minute a command
+// carries those totals, and the state adds what they have gained since the session's last report. So a repeated report counts once, even if
+// it came by way of a new leader.
 //
-// A row has the number of active minutes first, and then the counts.
+// Each row of the table is a list: first the number of minutes with any usage, and then the usage counters.
 type meterTable struct {
-	rows     btree.Map[string, []int64] // by meterKey; the lists are immutable
+	rows     btree.Map[string, []int64] // usage rows, keyed by meterKey. The slices are immutable
 	reported btree.Map[string, []int64] // totals that each session reported for each share, by reportedKey
-	since    int64                      // start of the first session that reported usage; 0: none
+	since    int64                      // when the first session that reported usage began; 0: no session has reported
 
-	rowsIn, totalsIn base.Counts // by share; derived
+	rowsIn, totalsIn base.Counts // how many usage rows and reported totals each share has; derived
 }
 
-// setRow, deleteRow and setReported maintain rowsIn and totalsIn.
+// setRow, deleteRow and setReported change the meter, and keep its counts of rows and of reported totals per share up to date.
 func (mt *meterTable) setRow(key string, counts []int64) {
 	if _, replaced := mt.rows.Set(key, counts); !replaced {
 		mt.rowsIn.Add(shareOfRow(key), 1)
@@ -53,7 +53,7 @@ func shareOfRow(key string) string {
 	return share
 }
 
-// meterSpan is one resolution of the meter, and how long its rows are kept.
+// meterSpan is one resolution of the usage meter (minute, hour or day), and how long rows of that resolution are kept.
 type meterSpan struct {
 	tag        byte
 	unit, kept int64 // milliseconds
@@ -65,14 +65,13 @@ var meterSpans = [...]meterSpan{
 	{'d', 24 * time.Hour.Milliseconds(), 32 * 24 * time.Hour.Milliseconds()},
 }
 
-// MaxMetered is the maximum number of shares in one report.
+// MaxMetered is the maximum number of shares in one usage report.
 const MaxMetered = 256
 
-// MaxMeterCounts is the maximum number of counts of a share. Later versions may send more; the state drops
-// them.
+// MaxMeterCounts is the maximum number of usage counters for a share. Newer agents may send more counters, which the state drops.
 const MaxMeterCounts = 64
 
-// meterKey sorts rows by span and time. Names contain no NUL.
+// meterKey returns the key of a usage row. Keys sort by resolution, then by time. NUL separates group and share, whose names have no NUL.
 func meterKey(tag byte, at int64, group, share string) string {
 	key := binary.BigEndian.AppendUint64([]byte{tag}, uint64(at))
 	return string(key) + group + "\x00" + share
@@ -82,7 +81,7 @@ func reportedKey(session uint64, share string) string {
 	return string(binary.BigEndian.AppendUint64(nil, session)) + share
 }
 
-// addMeter adds the usage since each session's last report.
+// addMeter adds to the meter what each session has used since its last report.
 func (s *State) addMeter(c *controlpb.MeterCommand) {
 	for _, m := range c.GetMetered() {
 		x, ok := s.sessions.byID.Get(m.GetSession())
@@ -108,7 +107,7 @@ func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 	}
 	key := reportedKey(x.id, name)
 	before, known := s.meter.reported.Get(key)
-	// An owner can invite many groups, so these get only a part of the table in each share.
+	// An owner can invite many groups. So the invited groups of a share may fill only a part of the meter's table.
 	invited := s.access.Sponsor(s.names.ByID[x.group]) != ""
 	crowded := func(in base.Counts) bool { return invited && in[name] >= s.limits.MaxMeterRows/poolsPart }
 	if !known && (crowded(s.meter.totalsIn) || s.meter.reported.Len() >= s.limits.MaxMeterRows || !s.MayReport(s.names.ByID[x.group], name)) {
@@ -136,13 +135,13 @@ func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 		}
 		sum, there := s.meter.rows.Get(row)
 		if i == 0 && !there {
-			more[0] = 1 // an active minute, which the rows of the hour and the day count too
+			more[0] = 1 // counts one active minute, in the rows of the hour and the day too
 		}
 		s.meter.setRow(row, sumCounts(sum, more))
 	}
 }
 
-// Metered reports whether the state already has the totals of a report.
+// Metered reports whether the state already has the totals of an agent's usage report.
 func (s *State) Metered(session uint64, report *controlpb.ShareMeter) bool {
 	has, known := s.meter.reported.Get(reportedKey(session, report.GetShare()))
 	if !known {
@@ -156,13 +155,13 @@ func (s *State) Metered(session uint64, report *controlpb.ShareMeter) bool {
 	return true
 }
 
-// MayReport reports whether a group has a grant in a share, even an expired one. Otherwise a group could
-// add usage to the shares of others.
+// MayReport reports whether a group may report usage of a share. That needs a grant in the share, even an expired one. Without this check,
+// a group could add usage to other people's shares.
 func (s *State) MayReport(group, share string) bool {
 	return (s.Open() && s.HasShare(share)) || (share != "" && s.access.HasGrantForAgents(group, share))
 }
 
-// sumCounts returns a new list, because a snapshot may use the old ones.
+// sumCounts adds two lists of counters. It returns a new list, because a snapshot may still use the old lists.
 func sumCounts(a, b []int64) []int64 {
 	out := make([]int64, max(len(a), len(b)))
 	copy(out, a)
@@ -176,7 +175,7 @@ func sumCounts(a, b []int64) []int64 {
 	return out
 }
 
-// dropExpired removes the expired rows of a span.
+// dropExpired removes the expired usage rows of one resolution.
 func (mt *meterTable) dropExpired(span meterSpan, now int64) {
 	old := meterKey(span.tag, max(0, now-span.kept), "", "")
 	for {
@@ -192,7 +191,7 @@ func (mt *meterTable) dropExpired(span meterSpan, now int64) {
 	}
 }
 
-// forgetReported removes the totals that a session reported.
+// forgetReported removes the usage totals that a session has reported.
 func (mt *meterTable) forgetReported(session uint64) {
 	prefix := reportedKey(session, "")
 	var keys []string
@@ -209,12 +208,12 @@ func (mt *meterTable) forgetReported(session uint64) {
 	}
 }
 
-// Meter returns the usage within a span of time before now, and how much is stored.
+// Meter returns the usage in the last span milliseconds before now, and how much each share stores.
 func (s *State) Meter(now, span int64) *controlpb.MeterResponse {
 	return s.MeterInParts(now, span, func(int) {})
 }
 
-// MeterInParts is Meter while the state changes. It calls visited with the number of entries that it has visited since the last call.
+// MeterInParts is like Meter, but reports its progress to visited, which may pause it to let commands run (see paced.Read).
 func (s *State) MeterInParts(now, span int64, visited func(int)) *controlpb.MeterResponse {
 	now = max(now, s.clock.Now())
 	series := meterSpans[0]
@@ -295,13 +294,13 @@ func (mt *meterTable) read(d *base.Decoder) {
 	}
 }
 
-// Other versions read these counts, so their order must not change.
+// This line fails to compile if there are too many usage counters. Other versions read the counters, so their order must not change.
 var _ [MaxMeterCounts - int(meter.Size)]struct{}
 
-// deletedName is the name under which the meter keeps the usage of a deleted group or share. Nothing else can have it.
+// deletedName is the name under which the meter keeps the usage of a deleted group or share. No real group or share can have that name.
 func deletedName(name string) string { return name + " (deleted)" }
 
-// rename moves the rows of a deleted group or share to its deletedName. The other argument is empty.
+// rename moves the usage rows of a deleted group or share to its deletedName. Either group or share must be empty.
 func (mt *meterTable) rename(group, share string) {
 	for _, key := range mt.rows.Keys() {
 		g, sh, _ := strings.Cut(key[9:], "\x00")

@@ -16,7 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// mirrorLevel is the first feature level at which agents read gaps in segments that have no offsets.
+// mirrorLevel is the first feature level at which agents can read a mirror's gaps in segments that are not compacted.
 const mirrorLevel = 5
 
 // The states of a mirror.
@@ -26,19 +26,19 @@ const (
 	promoted  = mirrorpb.State_STATE_PROMOTED
 )
 
-// mirrorTable says which topics are mirrors, and how far they have come. Its messages and slices are immutable.
+// mirrorTable says which topics are mirrors, and how far they have copied their sources. Its messages and slices are immutable.
 type mirrorTable struct {
-	byID      btree.Map[string, *mirrorpb.Mirror]   // also of deleted topics, which have stopped
-	positions btree.Map[string, *mirrorpb.Position] // by partitionKey
+	byID      btree.Map[string, *mirrorpb.Mirror]   // by topic id. It includes the stopped mirrors of deleted topics
+	positions btree.Map[string, *mirrorpb.Position] // how far each partition is copied, keyed by partitionKey
 
-	// Derived, and sorted by id. Deleted topics are left out.
-	ofSource topicLists // by the id of a topic in this cluster
-	ofGroup  topicLists // unless they have stopped
+	// These lists of mirrors are derived, and sorted by topic id. They leave out deleted topics.
+	ofSource topicLists // the mirrors of each source in this cluster, by the source's topic id
+	ofGroup  topicLists // the mirrors of each group, except stopped mirrors
 }
 
 type topicLists map[string][]topic.ID
 
-// set adds an id to a list, or removes it.
+// set adds a topic id to the list of a key if in is true, and otherwise removes the id.
 func (l topicLists) set(key string, id topic.ID, in bool) {
 	switch at, has := slices.BinarySearchFunc(l[key], id, func(a, b topic.ID) int { return bytes.Compare(a[:], b[:]) }); {
 	case has == in:
@@ -60,7 +60,7 @@ func (mt *mirrorTable) of(id topic.ID) *mirrorpb.Mirror {
 	return m
 }
 
-// readOnly returns the mirror with an id unless it was promoted, or nil.
+// readOnly returns the mirror that has a topic id. It returns nil if the topic is no mirror, or was promoted.
 func (mt *mirrorTable) readOnly(id topic.ID) *mirrorpb.Mirror {
 	if m := mt.of(id); m.GetState() != promoted {
 		return m
@@ -75,14 +75,14 @@ func (mt *mirrorTable) position(id topic.ID, index int32) *mirrorpb.Position {
 	return &mirrorpb.Position{Index: index, Epoch: mirroring.NoEpoch}
 }
 
-// move changes a copy of a position, and stores it.
+// move updates a mirror's position in a partition. It calls change on a copy of the position, and stores the copy.
 func (mt *mirrorTable) move(id topic.ID, index int32, change func(*mirrorpb.Position)) {
 	p := proto.CloneOf(mt.position(id, index))
 	change(p)
 	mt.positions.Set(partitionKey(topic.Partition{Topic: id, Index: index}), p)
 }
 
-// sourceOf returns the source of a mirror if that is a topic of this cluster, or nil.
+// sourceOf returns the source of a mirror, or nil unless the source is a topic of this cluster.
 func (s *State) sourceOf(m *mirrorpb.Mirror) *topicEntry {
 	if m == nil || fromKafka(m) {
 		return nil
@@ -91,7 +91,7 @@ func (s *State) sourceOf(m *mirrorpb.Mirror) *topicEntry {
 	return t
 }
 
-// mirrorsOf yields the mirrors of a topic, with their own topics. The state may change between two of them.
+// mirrorsOf yields each mirror of a source, together with the mirror's own topic. The state may change between two mirrors.
 func (s *State) mirrorsOf(source topic.ID) iter.Seq2[*mirrorpb.Mirror, *topicEntry] {
 	return s.eachMirror(s.mirrors.ofSource[string(source[:])])
 }
@@ -106,18 +106,18 @@ func (s *State) eachMirror(ids []topic.ID) iter.Seq2[*mirrorpb.Mirror, *topicEnt
 	}
 }
 
-// putMirror stores a mirror. Call it again when its topic has been deleted or restored.
+// putMirror stores a mirror. Call it again after the mirror's topic has been deleted or restored.
 func (s *State) putMirror(m *mirrorpb.Mirror) {
 	if old, replaced := s.mirrors.byID.Set(string(m.GetTopicId()), m); replaced {
 		s.listMirror(old, false)
 	}
 	if t := s.topics.byID[idOfMirror(m)]; t != nil {
 		s.listMirror(m, true)
-		s.putTopic(t) // its retention depends on the mirror
+		s.putTopic(t) // reschedules the topic's retention, which depends on the mirror
 	}
 }
 
-// scheduleMirrors computes again when retention removes the records of mirrors.
+// scheduleMirrors recomputes, for every mirror, when retention will next remove records.
 func (s *State) scheduleMirrors() {
 	for _, m := range base.Each(&s.mirrors.byID, "") {
 		if t := s.topics.byID[idOfMirror(m)]; t != nil {
@@ -131,7 +131,7 @@ func (s *State) listMirror(m *mirrorpb.Mirror, in bool) {
 	s.mirrors.ofGroup.set(m.GetSettings().GetGroup(), idOfMirror(m), in && m.GetState() != stopped)
 }
 
-// stopMirror ends a mirror that follows. Its records stay.
+// stopMirror makes a mirror stop copying its source. The mirror keeps its records.
 func (s *State) stopMirror(m *mirrorpb.Mirror, reason string) {
 	if m = proto.CloneOf(m); m.GetState() == following {
 		m.State, m.Reason, m.Ended = stopped, reason, s.clock.StateTime
@@ -139,7 +139,7 @@ func (s *State) stopMirror(m *mirrorpb.Mirror, reason string) {
 	s.putMirror(m)
 }
 
-// forgetMirror leaves an ordinary topic, if there still is a topic.
+// forgetMirror removes a mirror and its positions from the state. If the mirror's topic still exists, it stays as an ordinary topic.
 func (s *State) forgetMirror(id topic.ID) {
 	m, had := s.mirrors.byID.Delete(string(id[:]))
 	if !had {
@@ -155,7 +155,7 @@ func (s *State) forgetMirror(id topic.ID) {
 	}
 }
 
-// watchTimer ends the watch on the source of a promoted mirror.
+// watchTimer returns the timer after which agents stop checking a promoted mirror's source for late records.
 func watchTimer(m *mirrorpb.Mirror) base.Timer {
 	return base.Timer{At: m.GetEnded() + mirroring.Watch.Milliseconds(), Kind: base.TimerMirror, Name: string(m.GetTopicId())}
 }
@@ -168,7 +168,7 @@ func (s *State) scheduleWatches() {
 	}
 }
 
-// recordMirror adds an event to the audit. The owners of the source get one too.
+// recordMirror adds an audit event about a mirror. If the source is in this cluster, it adds a second event for the source's owners.
 func (s *State) recordMirror(by *controlpb.Author, m *mirrorpb.Mirror, format string, args ...any) {
 	s.recordTopic(by, s.topicWithID(m.GetTopicId()), format, args...)
 	if source := s.sourceOf(m); source != nil {
@@ -209,7 +209,7 @@ func (p mirrorsPart) Read(d *base.Decoder) {
 	s.scheduleMirrors()
 }
 
-// ForgetGroup leaves the group's mirrors without a group. They wait until an owner names another.
+// ForgetGroup leaves a deleted group's mirrors without a group. They copy nothing until an owner names another group.
 func (p mirrorsPart) ForgetGroup(name string) {
 	for _, m := range base.Each(&p.s.mirrors.byID, "") {
 		if m.GetSettings().GetGroup() == name {

@@ -11,7 +11,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Assignments returns the mirrors that an agent may copy or is to watch. It calls visited as paced.Read describes.
+// Assignments returns the mirrors that an agent may copy, and the promoted mirrors whose sources it must check for late records. It reports
+// its progress to visited, which may pause it to let commands run (see paced.Read).
 func (s *State) Assignments(session uint64, visited func(int)) (all []*mirrorpb.Assignment) {
 	x, ok := s.sessions.byID.Get(session)
 	if !ok {
@@ -33,7 +34,7 @@ func (s *State) attends(x *session, m *mirrorpb.Mirror, t *topicEntry) bool {
 	return !x.ended && m.GetState() != stopped && s.copies(x, m, t)
 }
 
-// assigned finds a mirror among the assignments of an agent. Otherwise all results are nil.
+// assigned returns an agent's session, a mirror and the mirror's topic. All results are nil unless the mirror is assigned to the agent.
 func (s *State) assigned(session uint64, id []byte) (*session, *mirrorpb.Mirror, *topicEntry) {
 	x, known := s.sessions.byID.Get(session)
 	if t, _ := s.topics.lookup(id); known && t != nil && s.attends(x, s.mirrors.of(t.topic.ID), t) {
@@ -42,7 +43,7 @@ func (s *State) assigned(session uint64, id []byte) (*session, *mirrorpb.Mirror,
 	return nil, nil, nil
 }
 
-// MirrorPositions returns the positions that an agent asks for, or nil if the mirror is not among its assignments.
+// MirrorPositions returns how far a mirror has got in the partitions that an agent asks for, or nil unless it is assigned to the agent.
 func (s *State) MirrorPositions(session uint64, p *mirrorpb.Progress) *mirrorpb.Positions {
 	_, m, t := s.assigned(session, p.GetTopicId())
 	if m == nil {
@@ -57,8 +58,8 @@ func (s *State) MirrorPositions(session uint64, p *mirrorpb.Progress) *mirrorpb.
 	return answer
 }
 
-// MirrorNews returns the part of an agent's progress that would change the state, or nil. So an idle mirror writes nothing to the log.
-// fault says what the mirror can't take over from its source.
+// MirrorNews returns the part of an agent's report on a mirror that would change the state, or nil. So an idle mirror writes nothing to the
+// log. fault says why the mirror can't get the new partitions or configs of its source.
 func (s *State) MirrorNews(session uint64, p *mirrorpb.Progress, now int64) (news *mirrorpb.Progress, fault string) {
 	_, m, t := s.assigned(session, p.GetTopicId())
 	if m == nil {
@@ -135,29 +136,31 @@ func (s *State) partitionNews(m *mirrorpb.Mirror, t *topicEntry, p *mirrorpb.Par
 	return news
 }
 
-// completeIsDue reports whether complete_at can move by a tenth of the time that tombstones stay, and at least by a second.
+// completeIsDue reports whether to record that the mirror of a compacted topic has caught up again. That is due once the recorded time
+// (complete_at) would advance by a tenth of delete.retention.ms, and by at least a second.
 func completeIsDue(c *topic.Config, at *mirrorpb.Position, p *mirrorpb.PartitionProgress, now int64) bool {
 	ago := p.GetCompleteMsAgo()
 	return c.Cleanup.Keyed() && p.CompleteMsAgo != nil && at.GetCompleteAt() != 0 && ago >= 0 && ago <= now &&
 		now-ago-at.GetCompleteAt() >= max(c.DeleteRetentionMs/10, 1000)
 }
 
-// wholeChanges reports whether a partition has caught up for the first time since Kafka's cleanup has changed. Without compaction, no
-// later offset may then be missing. With it, time decides again.
+// wholeChanges reports whether to flip Position.Whole, which says that the source at Kafka must have a record at every later offset. The
+// flag flips when the partition first catches up after the source's cleanup configs have changed. It is set if compaction is off. It is
+// cleared if compaction is on: a missing offset then stops the mirror only after a lag of more than delete.retention.ms.
 func (s *State) wholeChanges(m *mirrorpb.Mirror, t *topicEntry, at *mirrorpb.Position, p *mirrorpb.PartitionProgress, now int64) bool {
 	ago := p.GetCompleteMsAgo()
 	return s.rules >= base.SourceHistoryRules && at.GetWhole() == t.topic.Config.Cleanup.Keyed() &&
 		p.CompleteMsAgo != nil && at.GetCompleteAt() != 0 && ago >= 0 && ago <= now-m.GetCleanupChanged()
 }
 
-// noteProgress applies an agent's report.
+// noteProgress applies an agent's report on how far it has copied its mirrors.
 func (s *State) noteProgress(c *controlpb.MirrorsCommand, r *Result) {
 	for _, reported := range c.GetProgress() {
-		news, _ := s.MirrorNews(c.GetSession(), reported, s.clock.StateTime) // the leader shows the fault
+		news, _ := s.MirrorNews(c.GetSession(), reported, s.clock.StateTime) // the fault isn't stored: the leader shows it
 		x, m, t := s.assigned(c.GetSession(), news.GetTopicId())
 		switch {
 		case m == nil:
-		case news.GetStop() != "": // the rest of the report may be about another topic
+		case news.GetStop() != "": // the source may be another topic now, so the rest of the report is ignored
 			s.failMirror(m, t, news.GetStop())
 		default:
 			s.noteNews(x, m, t, news, r)

@@ -20,14 +20,14 @@ import (
 
 // The texts that this file records in the audit are part of the replicated state and must not change.
 
-// mirrorChange is a person's change that is being checked.
+// mirrorChange checks a change of a mirror that a person has requested.
 type mirrorChange struct {
 	s      *State
 	rights Rights
 	by     *controlpb.Author
 }
 
-// CheckMirrorChange returns why a person's change would be refused, so that it can stay out of the log.
+// CheckMirrorChange returns why a person's change of a mirror would be refused. So the leader can keep a refused change out of the log.
 func (s *State) CheckMirrorChange(c *controlpb.MirrorsCommand) (code int16, reason string) {
 	_, why := s.prepareMirrorChange(c, nil)
 	return why.Code, why.Reason
@@ -44,8 +44,9 @@ func (s *State) changeMirrors(c *controlpb.MirrorsCommand, by *controlpb.Author,
 	}
 }
 
-// checkFirstFilter refuses a first filter that would leave records in a compacted mirror for good. The leader does so in better words,
-// but compaction may have been turned on since. That stops a mirror that has had a filter, so later filters need no such check.
+// checkFirstFilter refuses the first filter of a compacted mirror if compaction would never replace the unfiltered records. A filter that
+// comes with a trim is allowed. The leader checks this too, with a better message, but the source may have turned compaction on since.
+// Later filters need no such check, because turning compaction on stops a mirror that has had a filter.
 func (s *State) checkFirstFilter(q *controlpb.AlterMirror) base.Status {
 	t, ok := s.topics.byName.Get(q.GetTopic())
 	if !ok || q.GetTrim() || !t.topic.Config.Cleanup.Keyed() || s.mirrors.of(t.topic.ID).GetSettings().GetFilter() != nil {
@@ -57,7 +58,7 @@ func (s *State) checkFirstFilter(q *controlpb.AlterMirror) base.Status {
 	return base.Status{}
 }
 
-// prepareMirrorChange changes nothing. The function that it returns may be called only without a refusal.
+// prepareMirrorChange checks a change of a mirror, and returns a function that applies it. Call that only if the change isn't refused.
 func (s *State) prepareMirrorChange(c *controlpb.MirrorsCommand, by *controlpb.Author) (func(*Result), base.Status) {
 	if s.rules < base.MirrorRules {
 		return nil, base.Refuse(kafka.UnsupportedVersion, "a mirror %s", base.NeedsUpgrade)
@@ -82,7 +83,8 @@ func needsRight(format string, args ...any) base.Status {
 	return base.Refuse(kafka.TopicAuthorizationFailed, "it needs a binding with admin, or %s", fmt.Sprintf(format, args...))
 }
 
-// find returns a mirror that has records of one of the person's shares. The refusal is the same for other mirrors as for none.
+// find returns a mirror by name, if the person owns its share or a share that its records come from. Any other mirror gets the same refusal
+// as a mirror that doesn't exist.
 func (c mirrorChange) find(name string) (*mirrorpb.Mirror, *topicEntry, base.Status) {
 	if t, ok := c.s.topics.byName.Get(name); ok {
 		if m := c.s.mirrors.of(t.topic.ID); m != nil && slices.ContainsFunc(c.s.sharesOf(t), c.rights.Decides) {
@@ -92,7 +94,7 @@ func (c mirrorChange) find(name string) (*mirrorpb.Mirror, *topicEntry, base.Sta
 	return nil, nil, base.Refuse(kafka.UnknownTopicOrPartition, "there is no mirror %.250q that you may change: isthmus mirror list", name)
 }
 
-// sharesOf returns the share of a topic, then that of its source, and so on.
+// sharesOf returns the share of a topic. For a mirror, it adds the share of the source, then of the source's source, and so on.
 func (s *State) sharesOf(t *topicEntry) (shares []string) {
 	for ; t != nil && len(shares) <= mirroring.MaxChain; t = s.sourceOf(s.mirrors.of(t.topic.ID)) {
 		shares = append(shares, t.topic.Share)
@@ -100,7 +102,8 @@ func (s *State) sharesOf(t *topicEntry) (shares []string) {
 	return shares
 }
 
-// mayDirect checks that the person decides about both ends of a mirror.
+// mayDirect checks that the person owns a mirror's share and its source's share. If the source is at Kafka, the person must instead own the
+// mirror's share and be a member of the group that copies it.
 func (c mirrorChange) mayDirect(share string, source *mirrorpb.Source, group string) base.Status {
 	switch {
 	case !c.rights.Decides(share):
@@ -116,7 +119,7 @@ func (c mirrorChange) mayDirect(share string, source *mirrorpb.Source, group str
 // newMirror is a mirror that is to be created.
 type newMirror struct {
 	mirror *mirrorpb.Mirror
-	source *topicEntry // nil: at Kafka
+	source *topicEntry // nil if the source is at Kafka
 	config map[string]string
 	starts []*controlpb.LogStart
 }
@@ -228,10 +231,10 @@ func (c mirrorChange) checkTarget(q *controlpb.CreateMirror) base.Status {
 	return base.Refuse(kafka.UnsupportedVersion, "some agents are too old to read mirrors: ask an operator to upgrade them")
 }
 
-// maxFilterBytes bounds an encoded filter, and maxGroupFilterBytes those of a group, whose agents get them all in one answer.
+// maxFilterBytes limits one encoded filter. maxGroupFilterBytes limits all filters of a group, because its agents get them in one answer.
 const maxFilterBytes, maxGroupFilterBytes = 16 << 10, 2 << 20
 
-// filtersFit reports whether a group can take a filter in the place of the one that a mirror has now, if any.
+// filtersFit reports whether a group's filters stay within maxGroupFilterBytes if the filter in x replaces a mirror's current filter.
 func (s *State) filtersFit(x *mirrorpb.Settings, mirror topic.ID) bool {
 	size := proto.Size(x.GetFilter())
 	for m := range s.eachMirror(s.mirrors.ofGroup[x.GetGroup()]) {
@@ -242,7 +245,7 @@ func (s *State) filtersFit(x *mirrorpb.Settings, mirror topic.ID) bool {
 	return size <= maxGroupFilterBytes
 }
 
-// checkSettings checks the settings of a mirror. was is nil for a new one.
+// checkSettings checks the new settings x of a mirror. was holds the previous settings, and is nil for a new mirror.
 func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, source *topicEntry) base.Status {
 	switch s, group := c.s, x.GetGroup(); {
 	case !base.ValidName(group):
@@ -258,7 +261,8 @@ func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, s
 	case group == was.GetGroup():
 	case s.lackingGrant(group, t, source) != "":
 		return base.Refuse(kafka.PolicyViolation, "%s", s.lackingGrant(group, t, source))
-	case !c.rights.ActsFor(group) && !s.access.RunsMirrors(group, t.Share): // its budgets would pay for what it has not agreed to
+	// The group's budgets pay for the mirror, so the group must have agreed to copy mirrors.
+	case !c.rights.ActsFor(group) && !s.access.RunsMirrors(group, t.Share):
 		return base.Refuse(kafka.PolicyViolation, "no binding gives group %s the role mirror in share %s: ask an operator", group, t.Share)
 	case len(s.mirrors.ofGroup[group]) >= mirroring.MaxOfGroup:
 		return base.Refuse(kafka.PolicyViolation, "group %s copies %d mirrors, which is the limit: use another group", group, mirroring.MaxOfGroup)
@@ -282,7 +286,7 @@ func (c mirrorChange) begin(n *newMirror, t *topicEntry, registry bool) {
 	if registry {
 		s.schemas.UseRegistry(&t.topic, m.GetSource().GetKafka(), m.GetSettings().GetGroup())
 	}
-	s.inheritSchemas(m, t) // if they don't fit, the first row is refused
+	s.inheritSchemas(m, t) // if the source's schemas don't fit, the mirror's first row is refused
 	s.recordMirror(c.by, m, "create mirror %s of %s in share %s: %s", t.topic.Name, mirroring.Name(m.GetSource()), t.topic.Share, describeSettings(m.GetSettings()))
 }
 
@@ -319,7 +323,7 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 		why = s.roomForTopic(next.GetGroup(), len(t.slots))
 	}
 	return func(r *Result) {
-		if moves { // or the new group's agents could add partitions at the cost of the old one
+		if moves { // otherwise the new group's agents could add partitions that count against the old group's budget
 			t = s.handOver(t, next.GetGroup())
 		}
 		m = proto.CloneOf(m)
@@ -336,12 +340,14 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 		if refilters || (q.GetTrim() && everFiltered(m)) {
 			s.filterChanged(m, t, q.GetTrim())
 		}
-		source := cmp.Or(s.sourceOf(m), t) // agents bring a longer retention back from Kafka
+		// A source at Kafka has no configs here, so the mirror's own are used. A longer retention returns when an agent next reports Kafka's
+		// configs.
+		source := cmp.Or(s.sourceOf(m), t)
 		s.followShape(m, t, source.topic.Partitions, source.topic.Overrides, r)
 	}, why
 }
 
-// empty deletes all records of a mirror, even of a compacted one.
+// empty deletes all records of a mirror, even if the mirror is compacted.
 func (c mirrorChange) empty(m *mirrorpb.Mirror, t *topicEntry, r *Result) {
 	ends, sourceStarts := c.s.logStarts(t), make([]int64, len(t.slots))
 	var removed int64
@@ -351,7 +357,8 @@ func (c mirrorChange) empty(m *mirrorpb.Mirror, t *topicEntry, r *Result) {
 		ends[i].Offset, sourceStarts[i] = p.end, c.s.mirrors.position(t.topic.ID, int32(i)).GetSourceStart()
 	}
 	c.s.followStarts(m, t, ends, byTrim, r)
-	for i, start := range sourceStarts { // the source still has these records
+	// followStarts has also raised the recorded log starts of the source. Put them back, because the source still has the records.
+	for i, start := range sourceStarts {
 		c.s.mirrors.move(t.topic.ID, int32(i), func(at *mirrorpb.Position) { at.SourceStart = start })
 	}
 	e := access.TopicEvent(c.by, &t.topic, describeTrim(t.topic.Name, ends))
@@ -359,7 +366,7 @@ func (c mirrorChange) empty(m *mirrorpb.Mirror, t *topicEntry, r *Result) {
 	c.s.access.Record(e)
 }
 
-// delete deletes a mirror with its records. Of a promoted mirror, it only ends the watch.
+// delete deletes a mirror with its records. A promoted mirror keeps its topic, and agents only stop checking its source for late records.
 func (c mirrorChange) delete(name string) (func(*Result), base.Status) {
 	m, t, why := c.find(name)
 	if m.GetState() == promoted {

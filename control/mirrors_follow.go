@@ -24,13 +24,13 @@ type removal uint8
 
 const (
 	byRetention removal = iota
-	atKafka             // by retention or a trim, which look the same from outside. So the bytes are erased, and tables keep their rows
+	atKafka             // retention or a trim at Kafka, which look the same from outside. So the bytes are erased, but tables keep their rows
 	byTrim
 )
 
-// startsRaised makes the mirrors of a topic follow its log starts.
+// startsRaised passes the raised log starts of a topic on to its mirrors.
 func (s *State) startsRaised(source topic.ID, starts []*controlpb.LogStart, why removal, r *Result) {
-	// A request may name a partition many times, and each mirror would multiply that work.
+	// Keep only the highest log start of each partition. A request may name a partition many times, and each mirror would repeat that work.
 	starts = slices.SortedFunc(slices.Values(starts), func(a, b *controlpb.LogStart) int {
 		return cmp.Or(cmp.Compare(a.GetIndex(), b.GetIndex()), cmp.Compare(b.GetOffset(), a.GetOffset()))
 	})
@@ -79,18 +79,18 @@ func (s *State) followStart(m *mirrorpb.Mirror, p *partition, start int64) {
 		}
 		at.Missed, at.MissedAt = at.GetMissed()+start-at.GetNext(), s.clock.StateTime
 		at.Next, at.Epoch, at.Checksum, at.CompleteAt, at.Whole = start, mirroring.NoEpoch, 0, 0, false
-		for p.logStart = start; p.entries > 0; { // now, because entries can't have holes between them (I1)
+		for p.logStart = start; p.entries > 0; { // drops the entries at once, because the index must be dense (I1)
 			s.dropFirst(p)
 		}
 		p.end = start
 	})
 }
 
-// maxGaps bounds the search for the start of a gap. Workers merge adjacent gaps.
+// maxGaps limits how many index entries are searched for the start of a gap. Workers merge the entries of adjacent gaps.
 const maxGaps = 64
 
-// beforeGap returns the start of the gap that an offset is in or follows, or else the offset. A reader there has missed nothing, and must
-// not be out of range.
+// beforeGap returns the start of the gap that contains an offset or ends at it. Without such a gap it returns the offset. The log start
+// stops there, because a reader that waits in the gap has missed no record, and must not get OFFSET_OUT_OF_RANGE.
 func (s *State) beforeGap(p *partition, offset int64) int64 {
 	for i := 0; i < maxGaps && offset > p.logStart; i++ {
 		e := p.entry(&s.index.blocks, p.find(&s.index.blocks, offset-1))
@@ -102,7 +102,8 @@ func (s *State) beforeGap(p *partition, offset int64) int64 {
 	return offset
 }
 
-// keepsGap reports whether a merge with records must not begin with an entry. The log start could enter the gap afterwards.
+// keepsGap reports whether an index entry is a mirror's gap. A merge that includes records must not begin with such an entry, because the
+// log start could then enter the gap, and a reader that waits there would be out of range.
 func (s *State) keepsGap(at topic.Partition, e *extent) bool {
 	return e.records == 0 && s.mirrors.readOnly(at.Topic) != nil
 }
@@ -119,7 +120,7 @@ func (s *State) logStarts(t *topicEntry) (starts []*controlpb.LogStart) {
 func mirrorConfig(source map[string]string, settings *mirrorpb.Settings) map[string]string {
 	own := settings.GetRetentionMs()
 	if c, err := topic.ParseConfig(source); err != nil || own == 0 || (c.RetentionMs >= 0 && c.RetentionMs <= own) {
-		return source // whoever stores them refuses invalid configs
+		return source // the code that stores configs refuses invalid ones
 	}
 	config := map[string]string{}
 	maps.Copy(config, source)
@@ -127,7 +128,7 @@ func mirrorConfig(source map[string]string, settings *mirrorpb.Settings) map[str
 	return config
 }
 
-// sourceChanged gives the mirrors of a topic its partitions and configs.
+// sourceChanged copies the partition count and configs of a topic to its mirrors.
 func (s *State) sourceChanged(id topic.ID, r *Result) {
 	for m, t := range s.mirrorsOf(id) {
 		if source := s.sourceOf(m); m.GetState() == following {
@@ -136,8 +137,8 @@ func (s *State) sourceChanged(id topic.ID, r *Result) {
 	}
 }
 
-// followShape gives a mirror the partitions and configs of its source, as far as they fit. Status reports what doesn't, and the agents'
-// reports make the state try again. So a mirror never keeps its source from changing.
+// followShape gives a mirror the partition count and configs of its source, as far as the limits allow. The mirror's status shows what is
+// missing, and each report of an agent makes the state try again. So a mirror never keeps its source from changing.
 func (s *State) followShape(m *mirrorpb.Mirror, t *topicEntry, partitions int32, config map[string]string, r *Result) {
 	if everFiltered(m) && !t.topic.Config.Cleanup.Keyed() {
 		if c, why := s.parseConfig(config); why.Code == 0 && c.Cleanup.Keyed() {
@@ -161,7 +162,8 @@ func (s *State) followShape(m *mirrorpb.Mirror, t *topicEntry, partitions int32,
 	}
 }
 
-// cleanupChanged remembers what Kafka may have done under its earlier configs, which t still has. Agents know only the present ones.
+// cleanupChanged records that a source at Kafka has changed its cleanup configs, and marks the partitions that may have missed a tombstone
+// under the earlier configs. t still has the earlier configs. Agents know only the present configs.
 func (s *State) cleanupChanged(m *mirrorpb.Mirror, t *topicEntry) {
 	was, now := &t.topic.Config, &s.topics.byID[t.topic.ID].topic.Config
 	if !fromKafka(m) || s.rules < base.SourceHistoryRules || (was.Cleanup == now.Cleanup && was.DeleteRetentionMs == now.DeleteRetentionMs) {
@@ -178,7 +180,7 @@ func (s *State) cleanupChanged(m *mirrorpb.Mirror, t *topicEntry) {
 	}
 }
 
-// authorOf makes the events of a mirror count against its group's space in the audit.
+// authorOf returns the author of a mirror's own audit events. These events count against the audit space of the mirror's group.
 func authorOf(m *mirrorpb.Mirror) *controlpb.Author {
 	return &controlpb.Author{Identity: "the mirror", Group: m.GetSettings().GetGroup()}
 }
@@ -199,46 +201,48 @@ func (s *State) inheritSchemas(m *mirrorpb.Mirror, t *topicEntry) bool {
 	return source == nil || payer == "" || s.schemas.Inherit(&t.topic, source.topic.ID, payer, m.GetState() == following)
 }
 
-// schemasChanged passes a topic's schemas on. Copies from an outside registry arrive after their records.
+// schemasChanged passes a topic's new schemas on to its mirrors. Schemas from an outside registry arrive later than their records.
 func (s *State) schemasChanged(id topic.ID) {
 	for m, t := range s.mirrorsOf(id) {
-		if s.inheritSchemas(m, t) { // otherwise its next row is refused, which its agent reports
+		if s.inheritSchemas(m, t) { // if the schemas don't fit, the mirror's next row is refused, and its agent reports that
 			s.schemasChanged(t.topic.ID)
 		}
 	}
 }
 
-// filterChanged makes the schemas of a mirror fit its filter, and those of its own mirrors.
+// filterChanged updates the schemas of a mirror after its filter has changed, and then the schemas of the mirrors of that mirror.
 func (s *State) filterChanged(m *mirrorpb.Mirror, t *topicEntry, emptied bool) {
 	s.schemas.Refilter(t.topic.ID, emptied)
-	s.inheritSchemas(m, t) // if they don't fit, the next row is refused
+	s.inheritSchemas(m, t) // if the source's schemas don't fit, the mirror's next row is refused
 	for next, t := range s.mirrorsOf(t.topic.ID) {
 		s.filterChanged(next, t, emptied)
 	}
 }
 
-// tombstonesRemoved stops the mirrors that may have a key whose tombstone a log compaction has removed from their source.
+// tombstonesRemoved runs after a log compaction of a source. It stops each mirror that may have missed a removed tombstone.
 func (s *State) tombstonesRemoved(source *topicEntry, p *partition, done *controlpb.CompactedPartition) {
 	before := done.GetRemoved()
-	if done.GetEnd() == 0 && s.clock.StateTime-p.keys.since >= source.topic.Config.DeleteRetentionMs { // it doesn't say how far it came
+	// A log compaction that couldn't read all records doesn't say how far it got. So assume that it has removed all due tombstones.
+	if done.GetEnd() == 0 && s.clock.StateTime-p.keys.since >= source.topic.Config.DeleteRetentionMs {
 		before = p.keys.tombstones
 	}
 	for m, t := range s.mirrorsOf(p.topic) {
-		// A mirror that began after the older records were gone needs no tombstones for them.
+		// A mirror that was created after the deleted keys' records were gone never had those records, and needs no tombstones for them.
 		if m.GetState() == following && s.mirrors.position(t.topic.ID, p.index).GetNext() < before && m.GetCreated() <= p.keys.since+s.limits.DeletionDelay.Milliseconds() {
 			s.failMirror(m, t, fmt.Sprintf("partition %d was behind for longer than delete.retention.ms, so it may have keys that its source has deleted", p.index))
 		}
 	}
 }
 
-// failMirror stops a mirror that can't be right any more.
+// failMirror stops a mirror that can no longer match its source, and records the reason in the audit.
 func (s *State) failMirror(m *mirrorpb.Mirror, t *topicEntry, reason string) {
 	s.stopMirror(m, reason)
 	s.recordMirror(authorOf(m), m, "stop mirror %s: %s", t.topic.Name, reason)
 	s.dropCopiedRetention(m)
 }
 
-// dropCopiedRetention leaves a mirror that has stopped with only its own retention. From then on, its configs apply, and can be altered.
+// dropCopiedRetention removes the retention configs that a stopped mirror has copied from its source, and keeps the mirror's own retention.
+// From then on, the mirror's topic configs apply, and can be altered.
 func (s *State) dropCopiedRetention(m *mirrorpb.Mirror) {
 	if s.rules < base.SourceHistoryRules {
 		return
@@ -246,11 +250,11 @@ func (s *State) dropCopiedRetention(m *mirrorpb.Mirror) {
 	config := map[string]string{}
 	maps.Copy(config, s.topicWithID(m.GetTopicId()).Overrides)
 	config["retention.ms"], config["retention.bytes"] = "-1", "-1"
-	// This can't fail: the topic exists, and has the other configs already.
+	// Altering the configs can't fail: the topic exists, and already has all configs except the new retention.
 	s.alterTopicConfig(&controlpb.AlterTopicConfigCommand{Id: m.GetTopicId(), Config: mirrorConfig(config, m.GetSettings())})
 }
 
-// mirrorTrimmed remembers that a person has deleted records of a mirror, so a promotion doesn't miss them.
+// mirrorTrimmed remembers that a person has deleted records of a mirror. So a promotion isn't refused for lacking those records.
 func (s *State) mirrorTrimmed(id topic.ID, starts []*controlpb.LogStart) {
 	if !promotable(s.mirrors.of(id)) || s.rules < base.SourceHistoryRules {
 		return
@@ -260,7 +264,7 @@ func (s *State) mirrorTrimmed(id topic.ID, starts []*controlpb.LogStart) {
 	}
 }
 
-// recordsLost counts the records of a mirror whose objects are gone.
+// recordsLost adds records whose objects are gone to a mirror's count of missed offsets. It ignores topics that aren't mirrors.
 func (s *State) recordsLost(p *partition, records int64) {
 	if records > 0 && s.mirrors.readOnly(p.topic) != nil {
 		s.mirrors.move(p.topic, p.index, func(at *mirrorpb.Position) { at.Missed, at.MissedAt = at.GetMissed()+records, s.clock.StateTime })
@@ -272,7 +276,7 @@ func (s *State) checkMirrored(c *controlpb.Command) base.Status {
 	if n := len(s.mirrors.ofSource[string(c.GetDeleteTopic().GetId())]); n > 0 {
 		return base.Refuse(kafka.PolicyViolation, "the topic has mirrors, which would keep its records: delete them first (isthmus mirror list)")
 	}
-	grown, _ := topicID(c.GetCreatePartitions().GetId()) // even if it has stopped: each of its partitions must exist at the source
+	grown, _ := topicID(c.GetCreatePartitions().GetId()) // a stopped mirror can't grow either: each partition must exist at the source
 	altered, _ := topicID(c.GetAlterTopicConfig().GetId())
 	if s.mirrors.readOnly(grown) != nil || s.mirrors.of(altered).GetState() == following {
 		return base.Refuse(kafka.PolicyViolation, "a mirror has the partitions and configs of its source: change them there, or shorten its retention with isthmus mirror alter")
@@ -280,7 +284,8 @@ func (s *State) checkMirrored(c *controlpb.Command) base.Status {
 	return base.Status{}
 }
 
-// mirrorDeleted stops a mirror whose topic was deleted. Otherwise the owner of its share could resume what the source's owner has ended.
+// mirrorDeleted stops a mirror whose topic was deleted. Otherwise the owner of the mirror's share could restore the topic, and so resume a
+// mirror that the source's owner has ended.
 func (s *State) mirrorDeleted(id topic.ID, by *controlpb.Author) {
 	m := s.mirrors.readOnly(id)
 	if m == nil {
@@ -293,7 +298,7 @@ func (s *State) mirrorDeleted(id topic.ID, by *controlpb.Author) {
 	}
 }
 
-// mirrorRestored removes what the source of a restored mirror has removed since the mirror was deleted.
+// mirrorRestored runs when a deleted mirror is restored. It removes the records that the source has removed in the meantime.
 func (s *State) mirrorRestored(id topic.ID, deleted int64, r *Result) {
 	m := s.mirrors.of(id)
 	if m == nil {
@@ -308,7 +313,7 @@ func (s *State) mirrorRestored(id topic.ID, deleted int64, r *Result) {
 		return
 	}
 	m = proto.CloneOf(m)
-	m.Source.Topic = source.topic.Name // it may have been restored under another name
+	m.Source.Topic = source.topic.Name // the source may have been restored under another name
 	s.putMirror(m)
 	why := byRetention
 	if last, _ := s.erasure.trims.Get(deletedKey(source.topic.ID)); last.at >= deleted {

@@ -17,8 +17,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Consumers and producers move over from Kafka. Both changes carry what an agent has just seen there, and the state compares that with
-// the mirrors. Code 19 means that the same change may succeed in a moment.
+// This file has the two changes that move clients over from Kafka: importing consumers' positions, and promoting mirrors. Both carry what
+// an agent has just seen at Kafka, which the state compares with the mirrors. NOT_ENOUGH_REPLICAS means that a retry may soon succeed.
 
 // seenMirror is a mirror of Kafka, and what an agent has seen of its source.
 type seenMirror struct {
@@ -55,7 +55,7 @@ func (c mirrorChange) findSeen(names []string, seen *mirrorpb.Answer) (all []see
 	return all, base.Status{}
 }
 
-// behind refuses a change until a mirror has caught up, or for good if it never will.
+// behind refuses a change because a mirror is behind its source. The refusal can be retried, unless the mirror no longer copies.
 func behind(m *mirrorpb.Mirror, format string, args ...any) base.Status {
 	if m.GetState() != following {
 		return base.Refuse(kafka.PolicyViolation, "%s, and the mirror no longer follows", fmt.Sprintf(format, args...))
@@ -65,13 +65,14 @@ func behind(m *mirrorpb.Mirror, format string, args ...any) base.Status {
 
 func (c mirrorChange) promote(q *controlpb.PromoteMirrors) (func(*Result), base.Status) {
 	all, why := c.findSeen(q.GetTopics(), q.GetSeen())
-	all = slices.DeleteFunc(all, func(x seenMirror) bool { return x.mirror.GetState() == promoted }) // so the change can be repeated
+	// Mirrors that are already promoted are skipped, so the request can be repeated.
+	all = slices.DeleteFunc(all, func(x seenMirror) bool { return x.mirror.GetState() == promoted })
 	for _, x := range all {
 		why = cmp.Or(why, c.s.checkPromotion(x))
 	}
 	return func(r *Result) {
 		for _, x := range all {
-			if len(x.config) > 0 && c.s.rules >= base.SourceHistoryRules { // an older retention must not begin to apply
+			if len(x.config) > 0 && c.s.rules >= base.SourceHistoryRules { // takes Kafka's present configs, so no outdated retention begins to apply
 				c.s.followShape(x.mirror, x.topic, x.topic.topic.Partitions, x.config, r)
 			}
 			m := proto.CloneOf(c.s.mirrors.of(x.topic.topic.ID))
@@ -101,7 +102,7 @@ func (s *State) checkPromotion(x seenMirror) base.Status {
 			return behind(m, "partition %d of mirror %s is at offset %d, and its source at %d", i, name, next, p.GetStable())
 		}
 	}
-	// Afterwards, schemas are looked up under the topic's own name, as its producers register them.
+	// After the promotion, schemas are looked up under the topic's own name. So a mirror with another name must get its schemas first.
 	for _, w := range s.schemas.Of(idOfMirror(m)).GetWanted() {
 		if !w.GetMissing() && name != m.GetSource().GetTopic() {
 			return behind(m, "mirror %s has yet to get schema %d from the registry of its source: isthmus schema show %[1]s", name, w.GetId())
@@ -135,7 +136,7 @@ func (c mirrorChange) importPositions(q *controlpb.ImportPositions) (func(*Resul
 		why = base.OverLimit(kafka.PolicyViolation, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.groups.offsets)
 	}
 	return func(r *Result) {
-		// After the checks above, only the consumer group itself can be refused, and then with all offsets.
+		// After the checks above, a refusal can only concern the whole consumer group. So the first offset's code applies to all offsets.
 		s.commitOffsets(&controlpb.CommitOffsetsCommand{Offsets: offsets}, r)
 		if r.Code = r.Codes[0]; r.Code != 0 {
 			return
@@ -146,7 +147,8 @@ func (c mirrorChange) importPositions(q *controlpb.ImportPositions) (func(*Resul
 	}, why
 }
 
-// positionsIn returns the offsets to commit. They have no leader epoch: with Kafka's, Java's consumer would read nothing.
+// positionsIn returns the offsets that a consumer group has committed at a mirror's source, to be committed here. They get no leader epoch:
+// with Kafka's leader epoch, Java's consumer would read nothing.
 func (s *State) positionsIn(x seenMirror, group string) (offsets []*controlpb.GroupOffset, _ base.Status) {
 	id, name := x.topic.topic.ID, x.topic.topic.Name
 	for i, p := range x.source {
@@ -159,7 +161,7 @@ func (s *State) positionsIn(x seenMirror, group string) (offsets []*controlpb.Gr
 			continue
 		case p.GetPosition() > p.GetEnd():
 			return nil, base.Refuse(kafka.OffsetOutOfRange, "the position %d in partition %d of %s is beyond its end: reset it at Kafka", p.GetPosition(), i, name)
-		case x.mirror.GetState() == stopped: // after a truncation, the same offset means another record
+		case x.mirror.GetState() == stopped: // the source may have been truncated, so the same offset may mean another record
 			return nil, base.Refuse(kafka.PolicyViolation, "mirror %s has stopped, so the consumer group would miss records: isthmus mirror describe %[1]s", name)
 		case max(p.GetPosition(), p.GetStart()) < here.logStart:
 			return nil, base.Refuse(kafka.PolicyViolation, "partition %d of mirror %s starts at offset %d, and the consumer group is at %d: let it catch up at Kafka first",
@@ -171,7 +173,7 @@ func (s *State) positionsIn(x seenMirror, group string) (offsets []*controlpb.Gr
 		}
 		offsets = append(offsets, &controlpb.GroupOffset{
 			Group: group, TopicId: id[:], Partition: int32(i), LeaderEpoch: mirroring.NoEpoch, Metadata: p.GetMetadata(),
-			Offset: min(p.GetPosition(), here.end), // a filtered mirror ends before next
+			Offset: min(p.GetPosition(), here.end), // a filtered mirror ends at its last record, which may be before the position
 		})
 	}
 	return offsets, base.Status{}

@@ -14,7 +14,7 @@ import (
 // MirrorOf returns the mirror with the id of a topic, or nil. Callers must not change it.
 func (s *State) MirrorOf(id topic.ID) *mirrorpb.Mirror { return s.mirrors.of(id) }
 
-// ReadOnly says why no client will be able to write to a topic, or returns "".
+// ReadOnly returns why clients can't write to a mirror. It returns "" for an ordinary topic, and for a mirror that may be promoted.
 func (s *State) ReadOnly(t *topic.Topic) string {
 	if m := s.mirrors.readOnly(t.ID); m != nil && !promotable(m) {
 		return fmt.Sprintf("topic %s is a mirror, which can only be read: produce to its source", t.Name)
@@ -22,10 +22,11 @@ func (s *State) ReadOnly(t *topic.Topic) string {
 	return ""
 }
 
-// AwaitsPromotion reports whether a topic is a mirror that clients may be able to write to soon.
+// AwaitsPromotion reports whether a topic is a mirror that may be promoted, so that clients may soon be able to write to it.
 func (s *State) AwaitsPromotion(id topic.ID) bool { return promotable(s.mirrors.of(id)) }
 
-// MirrorNames returns the sorted names of the mirrors that a person sees. It calls visited as paced.Read describes.
+// MirrorNames returns the sorted names of the mirrors that a person may see. It reports its progress to visited, which may pause it to let
+// commands run (see paced.Read).
 func (s *State) MirrorNames(r Rights, visited func(int)) (names []string) {
 	for _, m := range base.Each(&s.mirrors.byID, "") {
 		if t := s.topics.byID[idOfMirror(m)]; t != nil && s.sightOf(r, m, t) != seesNothing {
@@ -61,8 +62,8 @@ func (s *State) sightOf(r Rights, m *mirrorpb.Mirror, t *topicEntry) mirrorSight
 	return seesAsReader
 }
 
-// MirrorStatus returns what the state knows about a mirror and its partitions, or nil unless the person sees the mirror. If Limited is
-// set, the caller must remove what readers don't see.
+// MirrorStatus returns what the state knows about a mirror and its partitions, or nil unless the person may see the mirror. If the result
+// has Limited set, the person is only a reader of the mirror, and the caller must remove the details that readers may not see.
 func (s *State) MirrorStatus(r Rights, name string, now int64) *mirrorpb.Status {
 	t, ok := s.topics.byName.Get(name)
 	if !ok {
@@ -92,7 +93,7 @@ func (s *State) MirrorStatus(r Rights, name string, now int64) *mirrorpb.Status 
 	return x
 }
 
-// MirrorReaders returns the groups that can read a mirror, if it has records of a share that the person sees.
+// MirrorReaders returns the groups that can read a mirror. The person must see the mirror's share, or a share that its records come from.
 func (s *State) MirrorReaders(r Rights, name string, visited func(int)) []string {
 	if t, ok := s.topics.byName.Get(name); ok && slices.ContainsFunc(s.sharesOf(t), r.SeesShare) {
 		return s.access.Readers(math.MaxInt, visited)(&t.topic)

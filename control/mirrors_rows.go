@@ -16,9 +16,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// A mirror has no lease. Any agent of its group may copy any partition, and a row counts only if it continues that partition (I16).
+// No agent leases a mirror. Any agent of its group may copy any partition. A row is placed only if it starts where copying left off (I16).
 
-// spansByRow checks the spans of a commit. The result is nil if there are none.
+// spansByRow validates the spans of a commit, and returns them indexed by row. The result is nil if the commit has no spans.
 func spansByRow(spans []*mirrorpb.Span, rows []segment.Row) (of []*mirrorpb.Span, ok bool) {
 	if len(spans) == 0 {
 		return nil, true
@@ -45,18 +45,18 @@ func validSpan(sp *mirrorpb.Span) bool {
 	return sp.GetFrom() >= 0 && sp.GetFrom() < sp.GetNext() && sp.GetNext() <= maxMirrorOffset && misfits >= 0 && misfits <= sp.GetNext()-sp.GetFrom()
 }
 
-// checkSpan returns 0 if a span continues a partition of a mirror, or else the code of its refusal.
+// checkSpan returns 0 if a span starts where a mirror's partition has left off, or else the error code that refuses the span.
 func (s *State) checkSpan(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span) int16 {
 	if m.GetState() != following {
 		return kafka.TopicAuthorizationFailed
 	}
 	switch at, source := s.mirrors.position(idOfMirror(m), index), s.sourceOf(m); {
 	case sp.GetFrom() != at.GetNext():
-	case sp.GetFromEpoch() != at.GetEpoch(): // two agents have read on both sides of a truncation
-	case at.GetChecksum() != 0 && sp.GetFromChecksum() != 0 && sp.GetFromChecksum() != at.GetChecksum(): // or of Kafka's restore
-	case sp.GetCompacted() && at.GetWhole(): // the agent finds that in the position, and stops the mirror
+	case sp.GetFromEpoch() != at.GetEpoch(): // the source was truncated between the reads of two agents
+	case at.GetChecksum() != 0 && sp.GetFromChecksum() != 0 && sp.GetFromChecksum() != at.GetChecksum(): // Kafka was restored between reads
+	case sp.GetCompacted() && at.GetWhole(): // a tombstone may be missing. The agent sees Position.Whole, and stops the mirror
 	case sp.GetVersion() != m.GetVersion():
-	case sp.GetIncarnation() != s.limits.Meta.Incarnation: // a restore may have taken back the records, their commit or the filter
+	case sp.GetIncarnation() != s.limits.Meta.Incarnation: // a restore may have undone the records, their commit or the filter
 	case source != nil && sp.GetNext() > s.index.partitions.At(source.slots[index]).stable():
 	default:
 		return 0
@@ -73,7 +73,7 @@ func (s *State) copies(x *session, m *mirrorpb.Mirror, t *topicEntry) bool {
 		(source == nil || s.Allow(who, Call{Kind: CallPlan, Share: source.topic.Share, Topic: source.topic.Name}).Allowed)
 }
 
-// lackingGrant says why a group can't copy a mirror, or returns "". source is nil for Kafka.
+// lackingGrant says why a group can't copy a mirror, or returns "". source is nil if the mirror's source is at Kafka.
 func (s *State) lackingGrant(group string, t *topic.Topic, source *topicEntry) string {
 	switch {
 	case group == "":
@@ -84,13 +84,13 @@ func (s *State) lackingGrant(group string, t *topic.Topic, source *topicEntry) s
 		return ""
 	case !s.access.MayFetch(group, &source.topic):
 		return topic.MissingGrant(group, RoleFetch, source.topic.Share, source.topic.Name)
-	case s.IsUnasked(group, source.topic.Share): // or any owner could put another account's agents to work
+	case s.IsUnasked(group, source.topic.Share): // without this check, any owner could make another account's agents copy a mirror
 		return fmt.Sprintf("group %q has not accepted its grant to fetch in share %q (isthmus grant accept)", group, source.topic.Share)
 	}
 	return ""
 }
 
-// promotable reports whether clients may be able to write to a mirror soon.
+// promotable reports whether a mirror may be promoted: it still copies a topic at Kafka, and has never had a filter.
 func promotable(m *mirrorpb.Mirror) bool {
 	return m.GetState() == following && fromKafka(m) && !everFiltered(m)
 }
@@ -99,15 +99,15 @@ func everFiltered(m *mirrorpb.Mirror) bool {
 	return m.GetVersion() > 1 || m.GetSettings().GetFilter() != nil
 }
 
-// mirrorRows is what a placement knows about mirrors.
+// mirrorRows holds the data about mirrors that is needed while the rows of one commit are placed.
 type mirrorRows struct {
-	spans   []*mirrorpb.Span // by row; nil: there are none
-	only    bool             // the agent lacks the role produce
-	mirror  *mirrorpb.Mirror // of the last topic, or nil
-	refusal int16            // of that topic's rows with a span
+	spans   []*mirrorpb.Span // indexed by row; nil if the commit has no spans
+	only    bool             // the agent lacks the role produce, so only rows with a span are placed
+	mirror  *mirrorpb.Mirror // the mirror of the topic whose rows are being placed, or nil
+	refusal int16            // the error code for all rows of that topic that have a span; 0: none
 }
 
-// startMirror makes the checks that are the same for all rows of a topic.
+// startMirror makes the checks of a mirror that are the same for all rows of its topic.
 func (pl *placement) startMirror(t *topicEntry) {
 	s, rows := pl.state, &pl.mirrored
 	switch rows.mirror, rows.refusal = s.mirrors.of(t.topic.ID), 0; {
@@ -119,7 +119,8 @@ func (pl *placement) startMirror(t *topicEntry) {
 	}
 }
 
-// answerMirrored decides about a row that has a span, or that would need one. decided is false for an ordinary row.
+// answerMirrored places or refuses a row that has a span. It refuses a row without a span if the topic is a mirror, or if the agent may
+// only copy mirrors. decided is false for an ordinary row.
 func (pl *placement) answerMirrored(i int, r *segment.Row) (a segment.Answer, decided bool) {
 	rows, code := &pl.mirrored, kafka.TopicAuthorizationFailed
 	switch {
@@ -132,7 +133,7 @@ func (pl *placement) answerMirrored(i int, r *segment.Row) (a segment.Answer, de
 	case rows.only:
 	case rows.mirror == nil || rows.mirror.GetState() == promoted:
 		return a, false
-	case promotable(rows.mirror): // the client tries again
+	case promotable(rows.mirror): // the client retries, and succeeds after the promotion
 		code = kafka.NotEnoughReplicas
 	}
 	return segment.Answer{Verdict: segment.Refused, Code: code, Offset: topic.NoOffset, LogStart: topic.Offset(pl.log.logStart)}, true
@@ -160,8 +161,8 @@ func (pl *placement) placeSpan(i int, r *segment.Row, sp *mirrorpb.Span) (code i
 	return 0
 }
 
-// copiesDeleted reports whether a row may have what a trim was to erase: it is from an earlier filter, or its span begins before the log
-// start of its mirror or its source.
+// copiesDeleted reports whether a mirror's row may hold records that a trim was meant to erase. That is so if the row passed an earlier
+// filter, or if it begins before the log start of the mirror or of the source.
 func (pl *placement) copiesDeleted(i int, at topic.Partition) bool {
 	s, spans := pl.state, pl.mirrored.spans
 	if spans == nil || spans[i] == nil {
@@ -172,7 +173,7 @@ func (pl *placement) copiesDeleted(i int, at topic.Partition) bool {
 		spans[i].GetBase() < max(p.logStart, s.mirrors.position(at.Topic, at.Index).GetSourceStart()))
 }
 
-// placeGap applies a span without a row. A refusal needs no answer, because the agent reads the position afterwards.
+// placeGap applies a span that has no records. The agent isn't told of a refusal, because it reads the partition's position afterwards.
 func (s *State) placeGap(x *session, m *mirrorpb.Mirror, t *topicEntry, index int32, sp *mirrorpb.Span, r *Result) {
 	pl := placement{state: s, group: x.group, placed: true, started: true, topic: t, partitionSlot: t.slots[index], log: s.index.partitions.Mut(t.slots[index])}
 	pl.useBudgets()
@@ -196,10 +197,10 @@ func endAfter(m *mirrorpb.Mirror, sp *mirrorpb.Span, afterRecords int64) int64 {
 	return sp.GetNext()
 }
 
-// gapOffsets is how many offsets one entry of a gap covers. Readers get it as a batch, whose last offset delta has 31 bits.
+// gapOffsets limits the offsets in one index entry of a gap. Readers get the entry as a batch, whose last offset delta has 31 bits.
 const gapOffsets = math.MaxInt32
 
-// roomForGaps returns 0 if the index has room for some entries, and for gaps of two lengths.
+// roomForGaps returns 0 if the index has room for a number of entries, and for the gaps before and after them, or else an error code.
 func (pl *placement) roomForGaps(entries, before, after int64) (code int16) {
 	if before+after > mirroring.MaxGap {
 		return kafka.PolicyViolation
@@ -210,7 +211,7 @@ func (pl *placement) roomForGaps(entries, before, after int64) (code int16) {
 	return 0
 }
 
-// addGap appends entries without records, until the partition ends at an offset.
+// addGap appends index entries without records, until the partition reaches the offset end.
 func (pl *placement) addGap(end int64) {
 	for s, p := pl.state, pl.log; p.end < end; {
 		e := extent{
@@ -222,12 +223,12 @@ func (pl *placement) addGap(end int64) {
 	}
 }
 
-// gapPayer returns the group against whose budget a mirror's gap counts. Like a marker, a gap has no other use for its position.
+// gapPayer returns the group whose budget pays for a gap's index entry. A gap has no bytes, so the entry's byte position stores the group.
 func (e *extent) gapPayer() (group uint16, ok bool) {
 	return uint16(e.position>>markerBits - 1), e.segment == cow.None && e.position != 0 && e.position&markerBit == 0
 }
 
-// advance moves a position to the end of a span.
+// advance records that a mirror's partition is copied up to the end of a span.
 func (s *State) advance(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span, records bool) {
 	s.mirrors.move(idOfMirror(m), index, func(at *mirrorpb.Position) {
 		at.Next, at.Epoch = sp.GetNext(), sp.GetEpoch()
@@ -245,7 +246,7 @@ func (s *State) advance(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span, reco
 	})
 }
 
-// shortReason copies the start of an agent's text, so that the rest can be freed.
+// shortReason cuts a text from an agent to the maximum length. It returns a copy, so that the long text can be freed.
 func shortReason(text string) string {
 	return strings.Clone(access.WholeCharacters(text[:min(len(text), mirroring.MaxText)]))
 }

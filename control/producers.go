@@ -7,19 +7,19 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
-// producerTable holds what the state remembers of idempotent producers. commit_sequence.go decides on their batches.
+// producerTable holds what the state remembers of idempotent producers. commit_sequence.go accepts or refuses their batches.
 type producerTable struct {
-	list cow.List[producer, *producer] // least recently used first
-	ids  cow.List[idEntry, *idEntry]   // least recently used first
+	list cow.List[producer, *producer] // one entry per producer id and partition, least recently used first
+	ids  cow.List[idEntry, *idEntry]   // one entry per producer id, least recently used first
 
-	// Derived from the lists.
-	slots       map[producerKey]uint32    // in list
-	byPartition producerLists             // slots in list
-	idSlots     map[int64]uint32          // in ids
-	idsByGroup  idLists                   // slots in ids, by the group that owns the id
+	// These fields are derived from the two lists above. A slot is the position of an entry in one of those lists.
+	slots       map[producerKey]uint32    // each producer's slot in list
+	byPartition producerLists             // the slots in list of each partition's producers
+	idSlots     map[int64]uint32          // each producer id's slot in ids
+	idsByGroup  idLists                   // the slots in ids of each group's producer ids
 	foreignIDs  map[foreignProducer]int64 // internal ids of producers whose ids another cluster issued
 
-	// Shared with the other parts of the state.
+	// This field is shared with the other parts of the state.
 	budgets *budgets
 }
 
@@ -42,49 +42,48 @@ type producerKey struct {
 	partition uint64
 }
 
-// batch is one batch in the window of a producer.
+// batch is one of the last batches of a producer, which the state remembers to detect duplicates.
 type batch struct {
 	first  int32
 	last   int32
-	offset int64 // of a refused batch: when it arrived last, under rules 3
+	offset int64 // where the batch was placed. For a refused batch, from rules version 3 on: the state time of its last arrival
 }
 
-// producer is the state of a producer id in a partition. Until a batch is placed, it only remembers which
-// batches were refused.
+// producer is the state of a producer id in one partition. Until a batch is placed, it only remembers which batches were refused.
 type producer struct {
 	links       cow.Links
 	key         producerKey
-	idSlot      uint32 // of its id
-	prevSame    uint32 // prevSame and nextSame link the producers of one id; cow.None ends the list
+	idSlot      uint32 // the slot of the producer's id in producerTable.ids
+	prevSame    uint32 // prevSame and nextSame link the producers with the same id; cow.None ends the list
 	nextSame    uint32
 	at          int64 // state time of the last batch, placed or refused
-	gap         bool  // a batch was refused for a gap, and none has been placed since
-	gapEpoch    int16 // a later epoch starts a new gap
-	gapFirst    int32 // with lost: the lowest batch that was refused
-	gapSince    int64 // state time of the first refusal
+	gap         bool  // a batch was refused because an earlier batch is missing, and no batch has been placed since
+	gapEpoch    int16 // the producer epoch of that refused batch. A later epoch starts a new gap
+	gapFirst    int32 // if lost is set: the first sequence number of the lowest refused batch
+	gapSince    int64 // state time of the first refusal for the current gap
 	placed      bool  // a batch was placed: epoch, firstPlaced and last are valid
 	epoch       int16
-	transaction uint64           // to which the last batches belong; 0: none
-	n           uint8            // batches in the window; 0 once they have expired
-	lost        bool             // batches after the last one may never arrive; see resume
-	firstPlaced int32            // the first sequence placed in this epoch; lower ones were never placed here
-	last        int32            // the last sequence placed
-	window      [windowLen]batch // the last batches placed or, if none was, refused
+	transaction uint64           // the number of the transaction that the last batches belong to; 0: none
+	n           uint8            // how many batches window holds; 0 once they have expired
+	lost        bool             // the batches after the last placed batch may never arrive; see resume
+	firstPlaced int32            // the first sequence number placed in this epoch. Lower ones were never placed here
+	last        int32            // the last sequence number placed
+	window      [windowLen]batch // the last placed batches. Until a batch is placed: the last refused batches
 }
 
 // Chain implements cow.List.
 func (p *producer) Chain() *cow.Links { return &p.links }
 
-// idEntry is the state of a producer id in all partitions. While the id is active in one partition, the
-// state keeps its epoch and last sequence in all of them.
+// idEntry is the state of a producer id across all partitions. While the id is active in any partition, the state keeps its epoch and last
+// sequence number in every partition.
 type idEntry struct {
 	links  cow.Links
 	id     int64
 	alias  int64  // the id that the client uses; differs from id if another cluster issued it (see internalID)
 	at     int64  // state time of the last batch in any partition
-	first  uint32 // slot of one of its producers, the head of the nextSame list
-	n      int32  // producers
-	placed int32  // producers with a placed batch
+	first  uint32 // the slot of the first producer with this id. producer.nextSame links the rest
+	n      int32  // in how many partitions the state remembers this id
+	placed int32  // how many of those partitions have placed a batch of this id
 	epoch  int16  // the highest epoch of a placed batch
 }
 
@@ -104,8 +103,8 @@ func (s *State) admit(key producerKey, group uint16, alias int64) *producer {
 	return s.addProducer(key, alias)
 }
 
-// hasRoom reports whether the state can remember another producer. With evict it makes room by
-// evicting the least recently used producer, if that has been idle for ProducerIdle.
+// hasRoom reports whether the state can remember another producer. At the limit, that needs the least recently used producer to have been
+// idle for ProducerIdle. If evict is set, hasRoom then forgets that producer.
 func (pt *producerTable) hasRoom(evict bool, now int64, limits *Limits) bool {
 	if pt.list.Len() < limits.MaxProducers {
 		return true
@@ -120,20 +119,20 @@ func (pt *producerTable) hasRoom(evict bool, now int64, limits *Limits) bool {
 	return true
 }
 
-// roomForID reports whether a group may have another producer id. With evict it makes room by forgetting
-// the group's least recently used id, if that has been idle for ProducerIdle.
+// roomForID reports whether a group's quota allows another producer id. At the quota, that needs the group's least recently used id to have
+// been idle for ProducerIdle. If evict is set, roomForID then forgets that id.
 func (s *State) roomForID(group uint16, evict bool) bool {
 	bound := s.Quota(s.names.ByID[group]).GetProducerIds()
 	list := s.producers.idsByGroup.byGroup[group]
 	return bound == 0 || list == nil || list.n < bound || s.producers.forgetIdleID(list, evict, s.clock.Now(), s.limits.ProducerIdle)
 }
 
-// roomInBudget is roomForID for another producer in a partition.
+// roomInBudget reports whether a group's budget allows another producer in a partition. If evict is set, it may forget an idle id for that.
 func (s *State) roomInBudget(group uint16, evict bool) bool {
 	return s.hasRoom(s.names.ByID[group], producersBudget, 1) || s.producers.forgetIdleID(s.producers.idsByGroup.byGroup[group], evict, s.clock.Now(), s.limits.ProducerIdle)
 }
 
-// forgetIdleID reports whether the first id of a list has been idle for ProducerIdle. With evict it forgets that id.
+// forgetIdleID reports whether a list's least recently used producer id has been idle for ProducerIdle. With evict set, it forgets that id.
 func (pt *producerTable) forgetIdleID(list *idList, evict bool, now int64, producerIdle time.Duration) bool {
 	if list == nil || !base.Passed(now, pt.ids.At(list.first).at, producerIdle) {
 		return false
@@ -144,8 +143,7 @@ func (pt *producerTable) forgetIdleID(list *idList, evict bool, now int64, produ
 	return true
 }
 
-// addProducer adds a producer in a partition, and its id if that is new. alias is the id that the client
-// uses.
+// addProducer adds a producer to a partition, and adds its id if the id is new. alias is the id that the client uses.
 func (s *State) addProducer(key producerKey, alias int64) *producer {
 	i, ok := s.producers.idSlots[key.id]
 	if !ok {
@@ -153,7 +151,7 @@ func (s *State) addProducer(key producerKey, alias int64) *producer {
 		s.producers.idSlots[key.id] = i
 		s.producers.idsByGroup.push(i, key.id)
 		if !s.issuer.issued(key.id) {
-			s.issuer.next++ // even if the client has guessed this very id
+			s.issuer.next++ // the new internal id uses up the next number, even if the client happened to send that same id
 		}
 		if alias != key.id {
 			s.producers.foreignIDs[foreignProducerOf(key.id, alias)] = key.id
@@ -201,7 +199,7 @@ func (pt *producerTable) evict(slot uint32) {
 	}
 }
 
-// nextExpiry returns when the least recently used id expires, or never.
+// nextExpiry returns when the least recently used producer id expires, or base.Never if there is no id.
 func (pt *producerTable) nextExpiry(producerExpiration time.Duration) int64 {
 	first := pt.ids.First()
 	if first == cow.None {
@@ -210,7 +208,7 @@ func (pt *producerTable) nextExpiry(producerExpiration time.Duration) int64 {
 	return pt.ids.At(first).at + producerExpiration.Milliseconds()
 }
 
-// forgetID forgets an id in all partitions and returns the number of partitions.
+// forgetID forgets a producer id in all partitions, and returns the number of those partitions.
 func (pt *producerTable) forgetID(i uint32) (done int) {
 	id := *pt.ids.At(i)
 	for slot := id.first; slot != cow.None; done++ {

@@ -13,32 +13,31 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
-// idIssuer numbers producer ids.
+// idIssuer issues the numbers from which producer ids are made.
 type idIssuer struct {
 	next          int64 // the next number to issue
-	rangeStart    int64 // numbers from here to next are issued
-	oldRangeEnd   int64 // so are those from firstProducer to here, issued under rules 0 and 1
+	rangeStart    int64 // the numbers from rangeStart up to next have been issued
+	oldRangeEnd   int64 // the numbers from firstProducer up to oldRangeEnd were issued under rules versions 0 and 1
 	firstRestored int64 // lower numbers were issued before the last restore
 	marks         []issueMark
 
-	// Shared with the other parts of the state.
+	// This field is shared with the other parts of the state.
 	names *base.Names
 }
 
-// A producer id contains its owner: the name id of the group is in the bits above the number. So the state needs no record of
-// ids that were issued and never used, and no id has two owners.
+// A producer id contains the group that owns it: the group's name id is in the bits above the serial number. So the state needs no record
+// of ids that were issued and never used, and no id has two owners.
 //
 //	bits 57-62  0
 //	bits 40-56  1 + the name id of the group; 0: no owner, as in a cluster without bindings
 //	bits  0-39  the number, which only rises
 //
-// If this cluster replaces another at the same address, producers also send ids that the other one issued.
-// Those must not equal ids of this cluster. So numbers start at a random point, which is derived from the
-// cluster id, above all ids that Apache Kafka issues.
+// If this cluster replaces another cluster at the same address, producers also send ids that the old cluster issued. Those must not equal
+// ids of this cluster. So numbers start at a random point, which is derived from the cluster id, above all ids that Apache Kafka issues.
 const (
 	ownerShift = 40
 	maxNumber  = int64(1) << ownerShift
-	lowestID   = int64(1) << 32 // the lowest number with which a cluster starts
+	lowestID   = int64(1) << 32 // no cluster's range of numbers starts below this
 )
 
 // noID means that no producer id is available.
@@ -56,8 +55,8 @@ func ownerOf(id int64) (group uint16, owned bool) {
 	return 0, false
 }
 
-// chooseRange moves the next number to the range of this cluster, which leaves at least half of
-// all numbers. Ids that were issued before stay valid.
+// chooseRange makes the numbers of producer ids continue at a point that is derived from the cluster id. At least half of all numbers lie
+// above that point. Ids that were issued before stay valid.
 func (is *idIssuer) chooseRange(meta Meta) {
 	m := meta
 	sum := sha256.Sum256(fmt.Appendf(nil, "producer ids of %s/%d", m.ClusterID, m.Incarnation))
@@ -67,8 +66,8 @@ func (is *idIssuer) chooseRange(meta Meta) {
 	is.rangeStart = is.next
 }
 
-// issued reports whether this cluster has issued an id. Only the number is checked: an id with an issued
-// number and another group belongs to that group.
+// issued reports whether this cluster has issued a producer id. It checks the id's number, but not which group got that number. An id that
+// combines an issued number with another group simply belongs to that other group.
 func (is *idIssuer) issued(id int64) bool {
 	group, owned := ownerOf(id)
 	number := numberOf(id)
@@ -76,24 +75,24 @@ func (is *idIssuer) issued(id int64) bool {
 	return known && ((!owned && id == number) || (owned && int(group) < len(is.names.ByID)))
 }
 
-// issuedBeforeRestore reports whether a producer id may be that of a process that a restore has lost.
+// issuedBeforeRestore reports whether a producer id was issued before the last restore, which may have lost the state of its client.
 func (is *idIssuer) issuedBeforeRestore(id int64) bool {
 	return is.issued(id) && numberOf(id) < is.firstRestored
 }
 
-// ownedByOther reports whether an id was issued to another group.
+// ownedByOther reports whether a producer id was issued to a group other than the given one.
 func (is *idIssuer) ownedByOther(id int64, group uint16, rules uint32) bool {
 	return namesOtherGroup(id, group) && (rules < base.ProducerRangeRules || is.issued(id))
 }
 
-// namesOtherGroup reports whether an id contains another group.
+// namesOtherGroup reports whether the owner bits of a producer id name a group other than the given one.
 func namesOtherGroup(id int64, group uint16) bool {
 	owner, owned := ownerOf(id)
 	return owned && owner != group
 }
 
-// foreignProducer identifies a producer whose id another cluster issued. Two groups may send the same id.
-// They are two producers, and neither group can write as the other's.
+// foreignProducer identifies a producer whose id another cluster issued. If two groups send the same id, they count as two producers, so
+// neither group can write as the other group's producer.
 type foreignProducer struct {
 	group uint16
 	id    int64
@@ -101,15 +100,15 @@ type foreignProducer struct {
 
 func newForeignProducer(group uint16, id int64) foreignProducer { return foreignProducer{group, id} }
 
-// foreignProducerOf returns the producer that has an internal id.
+// foreignProducerOf builds a foreignProducer from a producer's internal id, which contains its group, and the id that its client uses.
 func foreignProducerOf(id, alias int64) foreignProducer {
 	group, _ := ownerOf(id)
 	return newForeignProducer(group, alias)
 }
 
-// internalID returns the id under which the state knows a producer. A producer with an id of another
-// cluster, or one without an owner, gets an internal id of its group, which counts against the group's quota and is never sent to a
-// client. For its first batch that is the next number, or noID if no number is left.
+// internalID returns the id under which the state knows a producer. If the client's id is from another cluster, or has no owner, the
+// producer gets an internal id that its group owns. That id counts against the group's quota, and is never sent to a client. For the
+// producer's first batch, the result has the next free number, or is noID if no number is left.
 func (s *State) internalID(id int64, group uint16) int64 {
 	if s.issuer.issued(id) && !s.ownerless(id, group) {
 		return id
@@ -123,8 +122,8 @@ func (s *State) internalID(id int64, group uint16) int64 {
 	return ownedID(s.issuer.next, group)
 }
 
-// ownerless reports whether an id without an owner needs an internal id of the group that sends it. Anyone can make up such an id
-// from a number that was issued, so it must not be a way around the group's quota and budget.
+// ownerless reports whether a producer id has no owner and must be mapped to an internal id of the group that sends it. Anyone can make up
+// such an id from an issued number, and would otherwise get around the group's quota and budget.
 func (s *State) ownerless(id int64, group uint16) bool {
 	if _, owned := ownerOf(id); owned || s.rules < base.BudgetRules {
 		return false
@@ -138,24 +137,22 @@ func (s *State) ownerless(id int64, group uint16) bool {
 	return hasInternal || (!used && (s.Quota(name).GetProducerIds() > 0 || s.budgetOf(name, producersBudget) != unlimited))
 }
 
-// firstProducer is the first producer id that is issued under rules 0 and 1.
+// firstProducer is the first producer id that is issued under versions 0 and 1 of the log's rules.
 const firstProducer = 1
 
-// maxEpoch is the last epoch of a producer id; after it the producer gets a new id. As in Kafka, one epoch
-// above it is reserved for fencing.
+// maxEpoch is the last epoch of a producer id. After it, the producer gets a new id. As in Kafka, one higher epoch is reserved for fencing.
 const maxEpoch = math.MaxInt16 - 1
 
 // initProducer issues a producer id, or the next epoch of an existing one.
 //
-// A client that recovers sends its id and epoch and gets the next epoch. The answer may get lost, so
-// repeating the request gives the same epoch. If a batch with a later epoch has been placed, another client
-// uses the id, and the request gets code 47. An id that was never issued, or is at its last epoch, is
-// replaced by a new one. The id of another agent group is refused.
+// A client that recovers sends its id and epoch, and gets the next epoch. The answer may get lost, so repeating the request gives the same
+// epoch. If a batch with a later epoch has been placed, another client uses the id, and the request gets INVALID_PRODUCER_EPOCH. An id that
+// was never issued, or is at its last epoch, is replaced by a new id. The id of another agent group is refused.
 func (s *State) initProducer(c *controlpb.InitProducerCommand, r *Result) {
 	id, epoch := c.GetProducerId(), c.GetEpoch()
 	r.ProducerID, r.ProducerEpoch = segment.NoProducer, -1
 	var group uint16
-	named := c.GetGroup() != "" // commands of old logs name no group
+	named := c.GetGroup() != "" // commands that older versions wrote to the log name no group
 	if named {
 		var room bool
 		if group, room = s.names.Intern(c.GetGroup(), s.limits.MaxNames); !room {
@@ -197,7 +194,7 @@ func (s *State) issueProducer(name string, r *Result) int64 {
 	return s.issue(&group, r)
 }
 
-// issue returns a new producer id, which belongs to a group if there is one. If it returns NoProducer, r has the reason.
+// issue returns a new producer id, which belongs to group unless group is nil. If it returns NoProducer, r has the reason.
 func (s *State) issue(group *uint16, r *Result) int64 {
 	switch {
 	case group != nil && !s.roomForID(*group, false):
@@ -223,14 +220,13 @@ func (s *State) issue(group *uint16, r *Result) int64 {
 	return id
 }
 
-// issueMark records that all numbers below next were issued by a given time. There is one mark for each minute
-// in which ids were issued.
+// issueMark records that all producer id numbers below next were issued by a given time. Each minute in which ids were issued has one mark.
 type issueMark struct {
 	at   int64
 	next int64
 }
 
-// recordIssue remembers by when ids were issued, to the minute. Only rules 0 and 1 need this.
+// recordIssue remembers when producer ids were issued, to the minute. Only versions 0 and 1 of the log's rules need this.
 func (s *State) recordIssue() {
 	if s.rules >= base.ProducerRangeRules {
 		return

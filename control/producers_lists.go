@@ -5,8 +5,8 @@ import "github.com/isthmusdata/isthmus/control/internal/cow"
 // producerLists links the producers of each partition, newest first, so that listing them needs no scan of all producers. It is
 // derived from producerTable.list. It takes 8 bytes per producer, and one map entry per partition with producers.
 type producerLists struct {
-	first      map[uint64]uint32 // slots in producerTable.list, by the number of the partition
-	next, prev []uint32          // by slot; cow.None ends a list
+	first      map[uint64]uint32 // the slot in producerTable.list of each partition's first producer, by partition number
+	next, prev []uint32          // each producer's neighbours, indexed by its slot; cow.None ends a list
 }
 
 func newProducerLists() producerLists { return producerLists{first: map[uint64]uint32{}} }
@@ -40,7 +40,7 @@ func (l *producerLists) remove(slot uint32, partition uint64) {
 	}
 }
 
-// slots returns the producers of a partition.
+// slots returns the positions in producerTable.list of a partition's producers.
 func (l *producerLists) slots(partition uint64) (all []uint32) {
 	slot, some := l.first[partition]
 	for ; some && slot != cow.None; slot = l.next[slot] {
@@ -49,14 +49,13 @@ func (l *producerLists) slots(partition uint64) (all []uint32) {
 	return all
 }
 
-// idList is the list of one group's producer ids, least recently used first. It has the order of
-// producerTable.ids, so it is not in snapshots.
+// idList lists one group's producer ids, least recently used first. It can be rebuilt from producerTable.ids, so snapshots leave it out.
 type idList struct {
 	first, last uint32
 	n           int64
 }
 
-// idLists holds the lists of all groups. next and prev are indexed by slots in producerTable.ids.
+// idLists holds every group's linked list of producer ids. next and prev are indexed by an id's position in producerTable.ids.
 type idLists struct {
 	byGroup map[uint16]*idList
 	next    []uint32
@@ -65,7 +64,7 @@ type idLists struct {
 
 func newIDLists() idLists { return idLists{byGroup: map[uint16]*idList{}} }
 
-// push appends an id to the list of its group.
+// push appends a producer id to the list of the group that owns it.
 func (r *idLists) push(slot uint32, id int64) {
 	group, owned := ownerOf(id)
 	if !owned {
@@ -111,7 +110,7 @@ func (r *idLists) remove(slot uint32, id int64) {
 	}
 }
 
-// touch moves an id to the end of its group's list.
+// touch moves a producer id to the end of its group's list, as the most recently used.
 func (r *idLists) touch(slot uint32, id int64) {
 	group, owned := ownerOf(id)
 	if !owned || r.next[slot] == cow.None {

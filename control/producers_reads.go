@@ -6,10 +6,10 @@ import "github.com/isthmusdata/isthmus/internal/topic"
 type ActiveProducer struct {
 	ID    int64
 	Epoch int16
-	Last  int32 // sequence
+	Last  int32 // the last sequence number placed
 	At    int64 // state time of the last batch
 	Open  topic.Offset
-	// Ended: the partition has the end of its latest transaction.
+	// Ended means that the producer's latest transaction in this partition has ended.
 	Ended bool
 }
 
@@ -22,10 +22,10 @@ func (s *State) ActiveProducers(at topic.Partition) (all []ActiveProducer) {
 	return all
 }
 
-// ProducerList reads the producers of a partition, part by part, while the state changes.
+// ProducerList reads the producers of a partition in several calls. The state may change between the calls.
 type ProducerList struct {
 	partition uint64
-	slots     []uint32 // that are left
+	slots     []uint32 // the slots of the producers that are still to be read
 }
 
 // ProducersOf lists the producers of a partition.
@@ -37,11 +37,11 @@ func (s *State) ProducersOf(at topic.Partition) ProducerList {
 	return ProducerList{partition: p.number, slots: s.producers.byPartition.slots(p.number)}
 }
 
-// Next calls f for the producers of the next part. done means that there are no more.
+// Next calls f for the next listPart producers. done means that no producers are left.
 func (l *ProducerList) Next(s *State, f func(ActiveProducer)) (done bool) {
 	n := min(len(l.slots), listPart)
 	for _, slot := range l.slots[:n] {
-		// The state may have forgotten the producer since, and reused its slot.
+		// Since the list was made, the state may have forgotten the producer and reused its slot.
 		if x := s.producers.list.At(slot); x.key.partition == l.partition && x.placed {
 			f(s.exportProducer(x))
 		}
@@ -64,5 +64,5 @@ func (s *State) exportProducer(x *producer) ActiveProducer {
 	return a
 }
 
-// listPart is how many entries of a list are read while the state is locked once. Callers look up more for each of them.
+// listPart is how many list entries are read while the state is locked once. It is small, because callers look up more data for each entry.
 const listPart = 1000

@@ -19,16 +19,16 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
-// resourceConfigs holds Kafka's configs of resources other than topics. As in Kafka, the configs of a group are independent of the
-// group: they can be set before it exists, and they stay after it is deleted.
+// resourceConfigs holds Kafka's configs of resources other than topics. As in Kafka, the configs of a consumer group or share group can be
+// set before that group exists, and they stay after it is deleted.
 type resourceConfigs struct {
-	groups btree.Map[string, *controlpb.ResourceConfig] // by name; the values are immutable
-	owned  btree.Map[string, *controlpb.ResourceConfig] // brokers and subscriptions, by ownedKey; likewise
+	groups btree.Map[string, *controlpb.ResourceConfig] // configs of consumer groups and share groups, by name. The values are immutable
+	owned  btree.Map[string, *controlpb.ResourceConfig] // configs of brokers and metrics subscriptions, by ownedKey. Also immutable
 
-	// Derived from these.
-	effective     map[string]groupconfig.Config              // by name
-	groupsOf      base.Counts                                // by agent group
-	subscriptions map[string]*controlpb.MetricsSubscriptions // by agent group; immutable
+	// These fields are derived from the two maps above.
+	effective     map[string]groupconfig.Config              // parsed configs, by consumer group or share group
+	groupsOf      base.Counts                                // for how many consumer or share groups each agent group has set configs
+	subscriptions map[string]*controlpb.MetricsSubscriptions // subscriptions to client metrics, by agent group. The values are immutable
 }
 
 // The types of resources in a controlpb.ResourceConfig.
@@ -38,11 +38,11 @@ const (
 	GroupResource         = 32
 )
 
-// The budgets of each agent group. Operators have one together.
+// These limits on configs apply to each agent group. All operators together count as one agent group.
 const (
 	maxConfiguredGroups = 5000
 	maxSubscriptions    = 20
-	maxResourceBytes    = 4 << 10 // name and configs of one resource
+	maxResourceBytes    = 4 << 10 // limits the name and configs of one resource together
 )
 
 func newResourceConfigs() resourceConfigs {
@@ -63,8 +63,8 @@ func (s *State) GroupConfig(name string) groupconfig.Config {
 	return groupconfig.Default()
 }
 
-// ResourceConfig returns the configs that are set for a resource. agentGroup doesn't matter for a group. Callers must not
-// change the result.
+// ResourceConfig returns the configs that are set for a resource. It ignores agentGroup if the resource is a consumer group or share group.
+// Callers must not change the result.
 func (s *State) ResourceConfig(kind int32, agentGroup, name string) map[string]string {
 	return s.configs.stored(kind, agentGroup, name).GetValues()
 }
@@ -78,15 +78,15 @@ func (rc *resourceConfigs) stored(kind int32, agentGroup, name string) (c *contr
 	return c
 }
 
-// ConfiguredGroups yields the groups for which configs are set, by name.
+// ConfiguredGroups yields the consumer groups and share groups for which configs are set, sorted by name.
 func (s *State) ConfiguredGroups() iter.Seq2[string, *controlpb.ResourceConfig] {
 	return base.Each(&s.configs.groups, "")
 }
 
 var noSubscriptions = &controlpb.MetricsSubscriptions{}
 
-// MetricsSubscriptions returns the subscriptions to client metrics of an agent group. They are never nil. Callers may use them after
-// they have released the state, and must not change them.
+// MetricsSubscriptions returns an agent group's subscriptions to client metrics. The result is never nil. Callers may use it after they
+// have unlocked the state, and must not change it.
 func (s *State) MetricsSubscriptions(agentGroup string) *controlpb.MetricsSubscriptions {
 	if all := s.configs.subscriptions[agentGroup]; all != nil {
 		return all
@@ -94,7 +94,7 @@ func (s *State) MetricsSubscriptions(agentGroup string) *controlpb.MetricsSubscr
 	return noSubscriptions
 }
 
-// CheckResourceConfig returns Kafka's error code and a reason if the state would refuse a command.
+// CheckResourceConfig returns Kafka's error code and a reason if the state would refuse to set a resource's configs.
 func (s *State) CheckResourceConfig(c *controlpb.ResourceConfig) Result {
 	var r Result
 	r.setStatus(s.checkResourceConfig(c))
@@ -151,7 +151,7 @@ func validResourceConfig(c *controlpb.ResourceConfig) base.Status {
 	return base.Status{}
 }
 
-// setResourceConfig replaces the configs of a resource. Those of a group go on counting for the agent group that set the first.
+// setResourceConfig replaces the configs of a resource. They keep counting against the agent group that first configured the resource.
 func (s *State) setResourceConfig(c *controlpb.ResourceConfig) base.Status {
 	if why := s.checkResourceConfig(c); why.Code != 0 {
 		return why
@@ -167,7 +167,7 @@ func (s *State) setResourceConfig(c *controlpb.ResourceConfig) base.Status {
 	return base.Status{}
 }
 
-// dropGroup deletes the configs that an agent group has set, except those of consumer groups that others may use.
+// dropGroup deletes the configs that an agent group has set. It keeps the configs of consumer groups that other agent groups may use.
 func (rc *resourceConfigs) dropGroup(agentGroup string, used func(id string) bool) {
 	for _, c := range slices.Concat(rc.groups.Values(), rc.owned.Values()) {
 		if c.GetAgentGroup() == agentGroup && (c.GetType() != GroupResource || !used(c.GetName())) {
@@ -176,10 +176,10 @@ func (rc *resourceConfigs) dropGroup(agentGroup string, used func(id string) boo
 	}
 }
 
-// ForgetGroup keeps everything. From ConsentRules on, dropGroup runs first, and decides which configs other groups may still use.
+// ForgetGroup does nothing. From rules version 10 on, dropGroup has already deleted the group's configs that no other group may use.
 func (*resourceConfigs) ForgetGroup(string) {}
 
-// keepBrokers deletes the configs of agents that have lost their node ids. So a group's budget of agents limits the configs too.
+// keepBrokers deletes the broker configs of agents that no longer have a node id. So a group's budget of agents limits these configs too.
 func (rc *resourceConfigs) keepBrokers(agentGroup string, brokers map[int32]Broker) {
 	for _, c := range rc.ownedBy(BrokerResource, agentGroup) {
 		id, err := strconv.ParseInt(c.GetName(), 10, 32)
@@ -201,7 +201,7 @@ func (rc *resourceConfigs) ownedBy(kind int32, agentGroup string) (all []*contro
 	return all
 }
 
-// put stores a valid config.
+// put stores the configs of a resource. They must be valid.
 func (rc *resourceConfigs) put(c *controlpb.ResourceConfig) {
 	if c.GetType() != GroupResource {
 		rc.putOwned(c)

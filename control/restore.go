@@ -19,22 +19,22 @@ import (
 // A restore starts a new incarnation with a state that may lack the last commands. Agents and clients have seen the
 // answers to these commands, so the new incarnation must not issue the same numbers again.
 
-// How many numbers a new incarnation skips, because the lost commands may have used them.
+// These constants say how many numbers of each kind a new incarnation skips, because the lost commands may have used those numbers.
 const (
 	lostSessions  = 1 << 20
-	lostProducers = 1 << 30 // a thousand a second since a backup that is 12 days old
+	lostProducers = 1 << 30 // enough for a thousand new producer ids a second, if the backup is 12 days old
 	lostTasks     = 1 << 20
 	lostNodes     = 10_000
-	lostChanges   = 1 << 20 // of keys and of the access config
+	lostChanges   = 1 << 20 // versions of keys and of the access config
 
 	lostTransactions = 1 << 32
 
-	// Audit events are in the archive and in exports, whichever backup is restored. So each incarnation has its own range.
+	// Audit events survive in the archive and in exports, whichever backup is restored. So each incarnation numbers them in its own range.
 	auditRange = 1_000_000_000_000
 )
 
-// BeginIncarnation makes a restored state the first one of an incarnation. All sessions and tasks end, transactions are
-// aborted, and all groups get new gossip keys from newKey.
+// BeginIncarnation starts a new incarnation from a restored state. It ends all sessions and tasks, aborts all transactions, and gives all
+// groups new gossip keys from newKey.
 func (s *State) BeginIncarnation(incarnation uint32, newKey func() []byte) {
 	s.endLeases(func(*lease) bool { return true })
 	var live []uint64
@@ -61,28 +61,29 @@ func (s *State) BeginIncarnation(incarnation uint32, newKey func() []byte) {
 	s.resetProcesses()
 }
 
-// MoveShare changes the bucket of a share whose objects were copied there.
+// MoveShare points a share to another bucket, to which its objects have been copied.
 func (s *State) MoveShare(name, bucket string) bool {
 	was, _ := s.access.Share(name)
 	for _, t := range s.tables.byNumber.Values() {
 		if t.GetShare() == name && was.PB.GetBucket() != bucket {
 			t = proto.CloneOf(t)
-			t.Maintained = 0 // maintenance rewrites the metadata, whose paths lead engines to the old bucket
+			t.Maintained = 0 // makes table maintenance due. It rewrites the metadata, whose paths still point to the old bucket
 			s.tables.put(t)
 		}
 	}
 	return s.access.MoveShare(name, bucket)
 }
 
-// Hole describes the records of a partition whose objects are gone.
+// Hole describes the records that a partition has lost because their objects are gone.
 type Hole struct {
 	Topic     string `json:"topic"`
-	Deleted   bool   `json:"deleted"` // the topic can still be restored
+	Deleted   bool   `json:"deleted"` // the topic is deleted, but can still be restored
 	Partition int    `json:"partition"`
-	First     int64  `json:"first"` // offsets; there may be intact records between them
+	First     int64  `json:"first"` // First and Last are the first and last lost offsets. Records between them may be intact
 	Last      int64  `json:"last"`
 	Records   int64  `json:"records"`
-	// MaySplit means that a transaction was committed after First. The index doesn't say where the transaction began.
+	// MaySplit means that a transaction was committed after the first lost offset, and may have lost some of its records. The index doesn't
+	// say where the transaction began.
 	MaySplit bool `json:"may_split_transaction"`
 }
 
@@ -107,15 +108,15 @@ func (s *State) Holes(gone func(segment.Object) bool) (holes []Hole) {
 	return holes
 }
 
-// Undone is a change that was made after a restored state.
+// Undone is a change that a restore undoes, because it was made after the restored state was saved.
 type Undone struct {
 	Kind   string    `json:"kind"` // access, filter or removal
 	Time   time.Time `json:"time"`
 	Change string    `json:"change"`
 }
 
-// Undoes returns what this state lacks of changes that took access, fields or records away, or may have. events are audit events by
-// number. Of equal changes, and of the settings of a mirror, only the last counts.
+// Undoes lists the changes that restoring this state undoes, if they may have removed access, fields or records. events are the audit
+// events, sorted by number. Of identical changes, and of all changes to one mirror's settings, it lists only the last.
 func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []Undone) {
 	topics, seen := map[string]topic.ID{}, map[string]bool{}
 	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool { topics[d.entry.topic.Name] = d.entry.topic.ID; return true })
@@ -148,11 +149,12 @@ func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []Undone) {
 		}
 	}
 	slices.Reverse(undone)
-	slices.SortStableFunc(undone, func(a, b Undone) int { return strings.Compare(a.Kind, b.Kind) }) // or trims would bury revocations
+	// Sort by kind, so that revoked access comes first and isn't lost among many trims.
+	slices.SortStableFunc(undone, func(a, b Undone) int { return strings.Compare(a.Kind, b.Kind) })
 	return undone
 }
 
-// Undecided reports whether commands after this state may have committed an object. Otherwise the object is committed,
+// Undecided reports whether a command that this restored state lacks may have committed an object. If not, the object is already committed,
 // or never will be.
 func (s *State) Undecided(o segment.Object) bool {
 	if o.ID.Incarnation != s.limits.Meta.Incarnation || o.ID.Sequence > firstTask {
@@ -169,9 +171,8 @@ func (s *State) Undecided(o segment.Object) bool {
 	return !x.ended && (!committed || o.ID.Sequence > x.commits[at].last)
 }
 
-// Adopt places batches of an object whose commit was lost, and returns how many it placed and how many it left out.
-// The client of a batch may have received an error and sent it again. So Adopt places only batches that directly follow
-// the last one that is known of their producer.
+// Adopt places the batches of an object whose commit was lost, and returns how many it placed and how many it left out. A client may have
+// got an error for a batch and sent it again. So Adopt places a batch only if it directly follows its producer's last known batch.
 func (s *State) Adopt(o segment.Object, m *segment.Manifest) (placed, left int) {
 	share, hasShare := s.access.Share(o.Share)
 	group, hasGroup := s.names.IDs[o.Group]
@@ -203,7 +204,7 @@ func (s *State) Adopt(o segment.Object, m *segment.Manifest) (placed, left int) 
 		}
 		end := pl.log.end + int64(pl.pending.records)
 		s.producers.accept(p, r.Producer, end)
-		p.lost = true // the next ones may be lost too
+		p.lost = true // the producer's next batches may have been lost too
 		pl.add(r, end)
 		placed++
 	}
@@ -211,7 +212,7 @@ func (s *State) Adopt(o segment.Object, m *segment.Manifest) (placed, left int) 
 	return placed, left
 }
 
-// continues returns the state of a batch's producer if the batch directly follows the last one that was placed.
+// continues returns the state of a batch's producer if the batch directly follows that producer's last placed batch, or else nil.
 func (s *State) continues(partition uint64, group uint16, b segment.Producer) *producer {
 	if b.ID == segment.NoProducer || s.issuer.ownedByOther(b.ID, group, s.rules) {
 		return nil
@@ -227,8 +228,8 @@ func (s *State) continues(partition uint64, group uint16, b segment.Producer) *p
 	return p
 }
 
-// DropObjects removes the records of objects that are gone. Their offsets stay, without a record. It returns the number
-// of records in each topic.
+// DropObjects removes the records of objects that are gone. Their offsets stay, without records. It returns how many records each topic
+// lost.
 func (s *State) DropObjects(gone func(segment.Object) bool) map[string]int64 {
 	slots := map[uint32]bool{}
 	for i := range s.index.segments.slab.Len() {
@@ -279,8 +280,8 @@ func (s *State) dropRecords(p *partition, slots map[uint32]bool) (records int64)
 	return records
 }
 
-// withoutRecords returns what remains of an entry without its records. Compaction may have stored markers of aborted transactions in
-// it, which readers still need.
+// withoutRecords returns the index entries that replace an entry whose records are lost. They are gaps, and the markers of aborted
+// transactions that compaction has merged into the entry. Readers still need those markers.
 func (p *partition) withoutRecords(e *extent) (left []extent) {
 	at := e.base
 	gap := func(end int64) {

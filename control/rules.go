@@ -1,12 +1,11 @@
 package control
 
-// Rules is the version of the rules by which State.Apply decides. Later programs replay a log, and
-// each command must give the result that it gave at first. So a change to what a command does takes
-// the next number, and the code checks State.rules. The command that opens a term carries the
-// leader's number, as it carries the limits.
+// Rules is the version of the rules by which State.Apply decides. Newer programs replay old logs, and each command must give the same
+// result as it did at first. So a change to what a command does takes the next version, and the code checks State.rules. The command that
+// opens a term carries the leader's version, along with its limits.
 //
 //	0  a log written by commit 668833f
-//	1  as 0; the number is in the log
+//	1  as 0, but the log records the version
 //	2  Topics are refused if their names differ from another's only in . and _.
 //	   Consumer groups may commit offsets under the empty group name, and offsets of __consumer_offsets.
 //	   A producer that the state does not know may start in the middle of its sequence.
@@ -17,22 +16,22 @@ package control
 //	4  There are transactions, and grants to commit offsets in them.
 //	   Bindings may match identities of Google and Azure.
 //	5  Shares may name service accounts of Google and applications of Azure as roles.
-//	   A process with transactions can name the one it replaces.
+//	   A transactional client can name the process that it replaces.
 //	6  Of the offsets of a consumer group, the one that was sent last counts, even if a transaction ends later.
 //	   A deleted consumer group or offset doesn't come back with a transaction or a restored topic.
 //	   A restored topic has the offsets of transactions that were committed meanwhile.
 //	   Offsets expire if no member of the consumer group reads their topic.
 //	   A compaction that finds damage quarantines one index entry, not the whole segment, and no compaction replaces it.
 //	   Records of aborted transactions that a log compaction has left out don't count as removed.
-//	   If a process continues with a transactional id that the state has forgotten, one that started later can replace it.
+//	   If a process continues with a transactional id that the state has forgotten, a later process can replace it.
 //	   A client that ends a transaction of a forgotten id learns whether it can continue.
 //	   An agent that restarts gets the node id that was at its address, if no session is active there.
 //	   In a transaction, a batch after a gap is placed when its client repeats it.
-//	   At the limit of transactional ids, a new one replaces one that has no open transaction.
-//	7  Agent groups have budgets and topic prefixes, and bindings a default for their number of agents.
-//	   In the audit, changes have their own space, and the group with the most other events loses the oldest.
+//	   At the limit of transactional ids, a new id replaces an id that has no open transaction.
+//	7  Agent groups have budgets and topic prefixes, and bindings have a default limit on their number of agents.
+//	   In the audit, changes have their own space, and the group with the most other events loses its oldest event first.
 //	   The audit names the group of a grant or binding that is removed.
-//	   A new cluster enforces grants from the first one on.
+//	   A new cluster enforces grants from the first grant on.
 //	   A producer id without an owner counts for the group that uses it.
 //	   Each join token gives a binding of its own, and a copied certificate is noticed.
 //	   Workers check that segments are stored, and an operator can skip the offsets of missing ones.
@@ -43,27 +42,28 @@ package control
 //	9  Topics may have tables.
 //	   Groups may have grants and bucket roles for tables.
 //	   Consumer groups, share groups, brokers and client metrics may have configs.
-//	   Query engines may have logins, and a binding the right to run their catalog.
+//	   Query engines may have logins, and a binding may have the right to run their catalog.
 //	   Consumer groups may use the consumer protocol.
 //	   There are share groups.
 //	10 Snapshots have version 16.
-//	   A batch is placed over a gap only if its agent vouches that the client has finished with all lower ones.
+//	   A batch is placed over a gap only if its agent vouches that the client has finished with all lower batches.
 //	   An agent that replaces a user's password for one kind of SCRAM removes the other kind.
-//	   The state notes which objects have bytes of removed records, and a compaction may leave out deleted ones.
+//	   The state notes which objects have bytes of removed records, and a compaction may leave out deleted records.
 //	   The audit records changes of topics and removed records, in a space of their own. A trim may have several partitions.
-//	   An owner's grant to write waits for its group. Groups, shares and grants have ids, and leave nothing to later ones with their names.
+//	   An owner's grant to write waits until its group accepts it.
+//	   Groups, shares and grants have ids, so a new one inherits nothing from a deleted one with the same name.
 //	   The groups that the owners of a share have invited share their budgets, and their topic prefixes reserve nothing.
 //	   A share that needs room for partitions purges its own deleted topics first. Their offsets and consumer groups go on counting.
-//	   A group that needs room for offsets gives up those in deleted topics of shares that it has not agreed to.
+//	   A group that needs room for offsets gives up its offsets in deleted topics of shares that it has not agreed to.
 //	   The first sweep of a share at S3 is due at once.
 //	   Invitations ignore the path in the ARN of a binding, as logins do.
 //	   Labels say which files have created which objects.
 //	   There is a schema registry. Commits name the schemas of their rows, and groups have a budget for schemas.
 //	   There are mirrors, and the role mirror.
 //	11 Snapshots have version 17.
-//	   An access file owns shares, groups, grants and bindings. What people take away from them stays away.
-//	12 The retention that a mirror has copied deletes nothing, and a mirror that stops loses it.
+//	   An access file owns shares, groups, grants and bindings. The file doesn't bring back access that people have removed.
+//	12 A mirror doesn't apply the retention configs that it has copied from its source, and loses them when it stops.
 //	   A mirror of Kafka notes the checksum of its last batch, and whether offsets may be missing at its source.
 //	   A promotion needs the records that Kafka still has, and takes Kafka's present configs.
-//	   Agents rely on the leader to judge each of the offset commits that they have joined.
+//	   Agents rely on the leader to accept or refuse each offset commit that they have combined into one request.
 const Rules = 12

@@ -16,10 +16,10 @@ import (
 // Control nodes and agents of different versions may run at the same time. Each announces what it understands:
 //
 //   - A control node announces its rules (see Rules) when it joins, after an upgrade, and with the first command of its
-//     term. The lowest number is in effect, and never goes back.
+//     term. The lowest version of all nodes is in effect, but the version in effect never decreases.
 //   - An agent announces its feature level when it logs in. The index contains a location of a new kind only when
-//     all active agents with the roles fetch and jobs can read it. From then on, older ones can't log in. Until then,
-//     they serve the topics that they understand: see TopicFor.
+//     all active agents with the roles fetch and jobs can read it. From then on, older agents can't log in. Until then,
+//     older agents serve the topics that they understand: see TopicFor.
 
 // versions records which versions of the rules and features the cluster can use.
 type versions struct {
@@ -27,7 +27,7 @@ type versions struct {
 	level     uint32                    // the feature level that agents need
 }
 
-// FeatureLevel is the highest level that agents of this version announce.
+// FeatureLevel is the highest feature level that agents of this version announce. Each level adds to what an agent understands:
 //
 //	0  locations in which each offset has a record, topics with cleanup.policy=delete, and buckets at S3 or in folders
 //	1  locations in compacted segments, and locations with fewer records than offsets or without any; all topics and buckets
@@ -37,13 +37,13 @@ type versions struct {
 //	5  mirrors: locations with fewer records than offsets, in segments that are not compacted
 const FeatureLevel = controlpb.FeatureLevel
 
-// compactedLevel is the level that compaction needs.
+// compactedLevel is the feature level that agents need to read compacted segments.
 const compactedLevel = 1
 
-// Rules returns the number of the rules in effect.
+// Rules returns the version of the log's rules that is in effect.
 func (s *State) Rules() uint32 { return s.rules }
 
-// useLevel allows locations of a level if all active agents can read them.
+// useLevel raises the cluster's feature level to level, if all active agents can read locations of that level. It reports whether they can.
 func (s *State) useLevel(level uint32) bool {
 	able := s.readable(level)
 	if able {
@@ -52,7 +52,7 @@ func (s *State) useLevel(level uint32) bool {
 	return able
 }
 
-// readable reports whether all active agents can read locations of a level.
+// readable reports whether all active agents that read locations have at least the given feature level.
 func (s *State) readable(level uint32) bool {
 	if s.versions.level >= level {
 		return true
@@ -66,12 +66,12 @@ func (s *State) readable(level uint32) bool {
 	return able
 }
 
-// describeOutdated names agents that can't read locations of a level.
+// describeOutdated names the agents that read locations, but are below the given feature level.
 func (st *sessionTable) describeOutdated(level uint32) string {
 	return st.describe(func(x *session) bool { return x.level < level && reads(x.roles) })
 }
 
-// describe names some of the active agents for which the function returns true. The result is empty if there are none.
+// describe names up to five active agents that match a predicate, and counts the rest. It returns "" if no agent matches.
 func (st *sessionTable) describe(which func(x *session) bool) string {
 	var names []string
 	more := 0
@@ -91,14 +91,14 @@ func (st *sessionTable) describe(which func(x *session) bool) string {
 	return strings.Join(names, ", ")
 }
 
-// topicLevel is the first level at which agents know all topic configs and all kinds of buckets.
+// topicLevel is the first feature level at which agents know all topic configs and all kinds of buckets.
 const topicLevel = 1
 
-// cleanupPolicy is the only topic config with values that agents below topicLevel don't know.
+// cleanupPolicy is the only topic config with values that agents of feature level 0 don't know.
 const cleanupPolicy = "cleanup.policy"
 
-// TopicFor returns a topic as an agent understands it. ok is false if the agent can't serve the topic, which then doesn't exist
-// for it. An answer with something that an agent doesn't know would fail as a whole, and the agent would have no topics at all.
+// TopicFor returns a topic in a form that an agent of a feature level understands. ok is false if the agent can't serve the topic, which is
+// then hidden from it. An agent rejects a whole answer that contains anything unknown, and would then have no topics at all.
 func (s *State) TopicFor(level uint32, roles []string, t topic.Topic) (_ topic.Topic, ok bool) {
 	if level >= topicLevel {
 		return t, true
@@ -112,7 +112,7 @@ func (s *State) TopicFor(level uint32, roles []string, t topic.Topic) (_ topic.T
 	return Plain(t), true
 }
 
-// Plain returns a topic without the config that agents and tools below topicLevel don't know.
+// Plain returns a compacted topic without its cleanup.policy, which agents and tools of feature level 0 don't know.
 func Plain(t topic.Topic) topic.Topic {
 	if t.Config.Cleanup.Keyed() {
 		t.Overrides = maps.Clone(t.Overrides)
@@ -121,7 +121,7 @@ func Plain(t topic.Topic) topic.Topic {
 	return t
 }
 
-// newBucket reports whether agents below topicLevel can't open a bucket.
+// newBucket reports whether a bucket is at Google or Azure, so that agents of feature level 0 can't open it.
 func newBucket(url string) bool {
 	return strings.HasPrefix(url, "gs://") || strings.HasPrefix(url, "azblob://")
 }
@@ -148,7 +148,7 @@ func reads(roles []string) bool {
 	return slices.Contains(roles, RoleFetch) || slices.Contains(roles, RoleJobs)
 }
 
-// announceRules records the rules that a control node understands, and returns the rules that all nodes understand.
+// announceRules records which version of the rules a control node understands, and returns the highest version that all nodes understand.
 func (v *versions) announceRules(node string, rules uint32) uint32 {
 	if node == "" {
 		return rules
@@ -161,7 +161,7 @@ func (v *versions) announceRules(node string, rules uint32) uint32 {
 	return rules
 }
 
-// announceNode records the rules that a follower understands.
+// announceNode records which version of the rules a follower understands, or forgets a control node that is gone.
 func (s *State) announceNode(c *controlpb.AnnounceNodeCommand) {
 	if c.GetGone() {
 		s.versions.nodeRules.Delete(c.GetNode())
@@ -170,12 +170,12 @@ func (s *State) announceNode(c *controlpb.AnnounceNodeCommand) {
 	s.raiseRules(s.versions.announceRules(c.GetNode(), c.GetRules()))
 }
 
-// NodeRules returns the rules that a control node has announced.
+// NodeRules returns the version of the rules that a control node has announced.
 func (s *State) NodeRules(node string) (rules uint32, known bool) {
 	return s.versions.nodeRules.Get(node)
 }
 
-// raiseRules puts rules into effect unless higher ones already apply.
+// raiseRules puts a version of the rules into effect, unless a higher version already applies.
 func (s *State) raiseRules(rules uint32) {
 	before := s.rules
 	s.rules = max(s.rules, rules)

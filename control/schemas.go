@@ -13,28 +13,28 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// schemaLevel is the first feature level at which agents note schemas and check contracts.
+// schemaLevel is the first feature level at which agents name the schemas of their records in commits, and check contracts.
 const schemaLevel = 4
 
-// Registry returns the schema registry, for reads that are made for no caller.
+// Registry returns the schema registry without access control, for reads that aren't made on behalf of a caller.
 func (s *State) Registry() *registry.Registry { return &s.schemas }
 
-// SchemasFor returns the schema registry as a caller sees it. group says whose own subjects a person means. Its reads call visited as
-// paced.Read describes.
+// SchemasFor returns the schema registry as a caller may see it. If the caller is a person, group selects the group whose own subjects are
+// meant. Reads report their progress to visited, which may pause them to let commands run (see paced.Read).
 func (s *State) SchemasFor(who Caller, group string, visited func(entries int)) registry.View {
 	return s.schemas.For(s.access.SchemaCaller(who, group), visited)
 }
 
 func unpaced(int) {}
 
-// schemaCallerOf returns an agent that has admin if its binding has, or if the cluster is open.
+// schemaCallerOf returns a session's agent as a caller that asks for admin. It gets admin if its binding has it, or if no bindings exist.
 func (s *State) schemaCallerOf(x *session) Caller {
 	who := s.callerOf(x)
 	who.Admin = true
 	return who
 }
 
-// changeSchemas applies a command of the registry. The leader has checked a person's rights, which the state can't.
+// changeSchemas applies a command to the schema registry. The state can't check a person's rights, so the leader has done that.
 func (s *State) changeSchemas(c *controlpb.SchemasCommand, by *controlpb.Author, r *Result) {
 	who := Caller{Admin: true}
 	x, known := s.sessions.byID.Get(c.GetSession())
@@ -60,7 +60,7 @@ func (s *State) changeSchemas(c *controlpb.SchemasCommand, by *controlpb.Author,
 	}
 }
 
-// schemasFit gives the topic the schemas of a row, and reports whether the row may be placed.
+// schemasFit adds the schemas that a row names to the row's topic, and reports whether the row may be placed.
 func (pl *placement) schemasFit(row int) bool {
 	if pl.session.level < schemaLevel && pl.state.schemas.Of(pl.topic.topic.ID).GetContract() {
 		return false
@@ -68,7 +68,7 @@ func (pl *placement) schemasFit(row int) bool {
 	return pl.notes == nil || pl.schemas.Give(pl.notes, row, &pl.topic.topic)
 }
 
-// WithSchemas returns a topic with its contract and registry, which the registry stores.
+// WithSchemas returns a topic with its contract and outside registry filled in. The cluster's schema registry stores both.
 func (s *State) WithSchemas(t topic.Topic) topic.Topic {
 	x := s.schemas.Of(t.ID)
 	t.Contract, t.Registry = x.GetContract(), x.GetRegistry()
@@ -80,7 +80,7 @@ func (s *State) MayProduce(group string, t *topic.Topic) bool {
 	return s.access.NeedsNoGrant(t.Share) || s.clock.Now() < s.access.ProduceUntil(group, t.Share, t.Name)
 }
 
-// WritersWithoutSchemas names agents that may write a topic, or any if t is nil, and are too old to note schemas and to check contracts.
+// WritersWithoutSchemas names the agents that may write to t (nil: any topic), but are too old to report schemas and check contracts.
 func (s *State) WritersWithoutSchemas(t *topic.Topic) string {
 	return s.sessions.describe(func(x *session) bool {
 		return x.level < schemaLevel && slices.Contains(x.roles, RoleProduce) && (t == nil || s.MayProduce(s.names.ByID[x.group], t))
@@ -116,7 +116,8 @@ func (h registryHost) Record(by *controlpb.Author, t *topic.Topic, group, detail
 	h.s.access.Record(e)
 }
 
-// Charge counts what people add against the share's pool, so that owners and their guests together have the budget of one group.
+// Charge counts the bytes of schemas against a budget. Schemas that people add count against the share's pool. So a share's owners and the
+// groups that they have invited together have the budget of one group.
 func (h registryHost) Charge(payer string, bytes int64) {
 	if share, ok := registry.PayingShare(payer); ok {
 		h.s.budgets.poolOf(share).add(schemaBudget, bytes)

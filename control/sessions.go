@@ -17,17 +17,17 @@ import (
 type sessionTable struct {
 	byID     btree.Map[uint64, *session]
 	next     uint64
-	first    uint64                  // sessions from here to next certainly belong to this cluster; 0: none
-	nodes    btree.Map[string, node] // by group and agent
+	first    uint64                  // the session ids from first up to next certainly belong to this cluster; 0: not chosen yet
+	nodes    btree.Map[string, node] // the node id of each agent, keyed by group and agent name
 	nextNode int32
 
-	// The sessions that have not ended; derived. Lists have the oldest first.
+	// These fields count and index the sessions that have not ended. They are derived, and their lists have the oldest session first.
 	live      int
 	active    btree.Map[uint64, struct{}]
 	byBinding map[string][]uint64
-	seeds     map[uint16][]uint64 // those with an address for gossip, by group
+	seeds     map[uint16][]uint64 // the sessions that have a gossip address, by group
 
-	// Shared with the other parts of the state.
+	// These fields are shared with the other parts of the state.
 	names    *base.Names
 	budgets  *budgets
 	schedule *btree.BTreeG[base.Timer]
@@ -40,7 +40,7 @@ func newSessionTable(names *base.Names, budgets *budgets, schedule *btree.BTreeG
 	}
 }
 
-// addActive indexes a session that has not ended. Its id must be above all others.
+// addActive indexes a session that has not ended. Its id must be higher than the ids of all indexed sessions.
 func (st *sessionTable) addActive(x *session) {
 	st.live++
 	st.active.Set(x.id, struct{}{})
@@ -57,20 +57,20 @@ func (st *sessionTable) removeActive(x *session) {
 	base.RemoveID(st.seeds, x.group, x.id)
 }
 
-// session is an agent's lease. After it ends, the state keeps it for a while because of its stored answers.
-// Numbers only rise, so the state can tell that a forgotten session once existed.
+// session is an agent's lease. After it ends, the state keeps it for a while, so that repeated commits still get their stored answers.
+// Session ids only rise, so the state can tell that a forgotten session once existed.
 type session struct {
 	gen     uint64
 	id      uint64
 	agent   string
-	group   uint16 // name id
+	group   uint16 // the id of the group's name in State.names
 	roles   []string
 	zone    string
 	kafka   string
 	gossip  string
 	peer    string
 	version string
-	// identity and binding authenticated the login. Both are empty if the cluster is open.
+	// identity and binding authenticated the login. Both are empty if the cluster is open, that is, has no bindings.
 	identity string
 	binding  string
 	node     int32
@@ -78,10 +78,10 @@ type session struct {
 	level    uint32 // the feature level that the agent announced
 	ended    bool
 	endedAt  int64
-	commits  []shareCommits // by share
+	commits  []shareCommits // the last committed sequence and the stored answers, for each share
 }
 
-// maxRoles is the most roles in a login.
+// maxRoles is the maximum number of roles in a login.
 const maxRoles = 8
 
 func validLogin(c *controlpb.LoginCommand) bool {
@@ -103,9 +103,9 @@ func validLogin(c *controlpb.LoginCommand) bool {
 	return true
 }
 
-// login opens a session. An agent has at most one active session, so a login ends the previous one. The
-// agent may need this, because the answer that opened that session may have been lost. It is safe
-// (I11): the old session keeps its stored answers, and nothing more is committed in it.
+// login opens a session. An agent has at most one active session, so a login ends the previous session. The agent may need this, because
+// the answer to its previous login may have been lost. Ending the old session is safe (I11): it keeps the stored answers to its commits,
+// and accepts no more commits.
 func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 	q := c.GetRequest()
 	if !validLogin(c) {
@@ -186,7 +186,7 @@ func (s *State) checkLogin(c *controlpb.LoginCommand) base.Status {
 	most, others := s.MaxAgents(b), int64(len(s.sessions.byBinding[c.GetBinding()]))
 	if n, _ := s.sessions.nodes.Get(nodeKey(q.GetGroup(), q.GetAgent())); n.session != 0 {
 		if x, _ := s.sessions.byID.Get(n.session); x.binding == c.GetBinding() {
-			others-- // the login ends that session
+			others-- // this login will end the agent's previous session, so that session doesn't count
 		}
 	}
 	if most == 0 || others < most {
@@ -288,7 +288,7 @@ func (st *sessionTable) mut(x *session, gen uint64) *session {
 	return &c
 }
 
-// storedRows returns the number of rows in all stored answers.
+// storedRows returns the number of rows in all answers that the session has stored for repeated commits.
 func (x *session) storedRows() (n int64) {
 	for i := range x.commits {
 		n += int64(x.commits[i].rows)

@@ -8,22 +8,21 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// node is the state's record of an agent: its node id does not change while the state knows the
-// agent. An agent gets a new name when it restarts, and then takes over the node id that was at its address.
+// node is the state's record of an agent's Kafka node id, which does not change while the state knows the agent. An agent gets a new name
+// when it restarts, and then takes over the node id of the stopped agent that had its address.
 type node struct {
 	id      int32
 	session uint64 // the active session; 0: none
 	endedAt int64  // when the last session ended, if none is active
-	kafka   string // the address for clients in that session; empty: not known
+	kafka   string // the agent's address for Kafka clients in its last session; empty: not known
 }
 
-// nodeKey identifies an agent. It contains the group, so no group can affect another's agents by using
-// their names.
-func nodeKey(group, agent string) string { return group + "/" + agent } // a group name has no /
+// nodeKey identifies an agent. It contains the group, so no group can affect another group's agents by using their names.
+func nodeKey(group, agent string) string { return group + "/" + agent } // a group's name contains no slash
 
-// formerNode finds a stopped agent of the same group with the same client address. Clients would mistake the same agent with
-// another node id for a new broker. While a session at the address is active, another agent may run there, so this one gets a
-// node id of its own: machines may be copies of each other, and containers may have the same address.
+// formerNode finds a stopped agent with the same group and client address, so that a restarted agent can keep its node id. With another
+// node id, clients would mistake it for a new broker. An agent whose session is still active doesn't count, because it may really be
+// another agent: machines may be copies of each other, and containers may have the same address.
 func (st *sessionTable) formerNode(q *controlpb.LoginRequest, rules uint32) (key string, found bool) {
 	if rules < base.RestartedAgentRules || q.GetKafkaAddress() == "" {
 		return "", false
@@ -42,8 +41,8 @@ func (st *sessionTable) formerNode(q *controlpb.LoginRequest, rules uint32) (key
 	return key, found
 }
 
-// roomForNode reports whether the state can remember another agent. If necessary it forgets the agent that has been gone for
-// longest, which only loses its node id. A group with twice as many node ids as its budget of agents loses one of its own.
+// roomForNode reports whether the state can remember another agent. If necessary it forgets the agent that has been gone longest, which
+// only loses its node id. If the group has twice as many node ids as its budget of agents, the forgotten agent is one of that group.
 func (s *State) roomForNode(group string) bool {
 	prefix := ""
 	switch {
@@ -70,7 +69,7 @@ func (s *State) roomForNode(group string) bool {
 	return found
 }
 
-// setNode and deleteNode count the nodes of each group.
+// setNode and deleteNode store and remove an agent's node id, and keep each group's count of node ids up to date.
 func (st *sessionTable) setNode(key string, n node) {
 	if _, replaced := st.nodes.Set(key, n); !replaced {
 		group, _, _ := strings.Cut(key, "/")
@@ -97,7 +96,7 @@ func (st *sessionTable) forgetNode(d base.Timer) int {
 
 // Broker describes an agent to Kafka's clients.
 type Broker struct {
-	Zone string // empty: none, or the agent has no session
+	Zone string // empty if the agent has no zone or no active session
 }
 
 // Brokers returns the agents of a group by node id, or all agents if group is empty. It includes agents

@@ -18,16 +18,16 @@ type Session struct {
 	Gossip  string
 	Peer    string
 	Version string
-	Level   uint32 // see FeatureLevel
+	Level   uint32 // the feature level that the agent announced; see FeatureLevel
 	NodeID  int32
 	Started int64 // state time
-	// Identity and Binding authenticated the login. Both are empty if the cluster is open.
+	// Identity and Binding authenticated the login. Both are empty if the cluster is open, that is, has no bindings.
 	Identity string
 	Binding  string
 	Ended    bool
 }
 
-// Caller returns the session's agent as a caller for Allow. It never has Admin, which only a token can grant.
+// Caller returns the session's agent as a caller for access control. The caller never has Admin, which only a token can grant.
 func (x *Session) Caller() Caller {
 	return Caller{
 		Session: x.ID, Agent: x.Agent, Identity: x.Identity, Binding: x.Binding, Group: x.Group, Roles: x.Roles, Open: x.Binding == "",
@@ -42,7 +42,7 @@ func (st *sessionTable) export(x *session) Session {
 	}
 }
 
-// Session finds a session that is active or still has stored answers.
+// Session finds a session that is active, or that has ended but still stores the answers to its commits.
 func (s *State) Session(id uint64) (Session, bool) {
 	x, ok := s.sessions.byID.Get(id)
 	if !ok {
@@ -51,8 +51,7 @@ func (s *State) Session(id uint64) (Session, bool) {
 	return s.sessions.export(x), true
 }
 
-// EachSession calls f for every session that is active or still has stored answers, oldest first, until f
-// returns false.
+// EachSession calls f for every session, oldest first, until f returns false. It includes ended sessions that the state still keeps.
 func (s *State) EachSession(f func(Session) bool) {
 	s.sessions.byID.Scan(func(_ uint64, x *session) bool { return f(s.sessions.export(x)) })
 }
@@ -68,7 +67,7 @@ func (s *State) ActiveSessions() iter.Seq[Session] {
 	}
 }
 
-// MaxSeeds is the maximum number of gossip addresses in an answer. An agent needs only one that works.
+// MaxSeeds is the maximum number of gossip addresses in an answer. An agent needs only one address that works.
 const MaxSeeds = 32
 
 // Seeds returns gossip addresses of a group's active agents, latest login first.

@@ -13,18 +13,19 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// shareGroupTable holds Kafka's share groups (KIP-932), with their members and queues. They have the same names, limits and budgets as
-// consumer groups. A queue, a member and each topic that a member subscribes to count as a committed offset.
+// shareGroupTable holds Kafka's share groups (KIP-932), with their members and queues. A queue is a share group's state in one partition.
+// Share groups use the same namespace, limits and budgets as consumer groups. Each queue, each member and each topic that a member
+// subscribes to counts as one committed offset.
 type shareGroupTable struct {
 	byName btree.Map[string, *shareGroup]
 
-	// Derived from byName.
-	offsets  int                         // what counts as committed offsets
-	inFlight base.Counts                 // records, by agent group
-	total    int                         // records in flight
-	byTopic  btree.Map[string, struct{}] // share groups with queues of a topic, as topic id and name
+	// These fields are derived from byName.
+	offsets  int                         // queues, members and subscribed topics, which all count as committed offsets
+	inFlight base.Counts                 // how many records are in flight, by agent group
+	total    int                         // how many records are in flight in all share groups
+	byTopic  btree.Map[string, struct{}] // the share groups that have queues in each topic. A key is a topic id and a share group's name
 
-	// Shared with the other parts of the state.
+	// These fields are shared with the other parts of the state.
 	budgets  *budgets
 	schedule *btree.BTreeG[base.Timer]
 }
@@ -32,27 +33,27 @@ type shareGroupTable struct {
 type shareGroup struct {
 	gen     uint64
 	name    string
-	owner   string // the agent group against whose budgets it counts; empty: an operator has made it
+	owner   string // the agent group whose budgets pay for the share group; empty: an operator has created it
 	epoch   int32  // rises whenever an assignment may change
 	members btree.Map[string, *ShareGroupMember]
-	queues  btree.Map[string, shareQueue] // by partitionKey
-	opened  btree.Map[string, int32]      // by topic id: its first partitions, which all have a queue
+	queues  btree.Map[string, shareQueue] // the share group's state in each partition, keyed by partitionKey
+	opened  btree.Map[string, int32]      // by topic id: a count n such that partitions 0 to n-1 all have a queue
 
-	// Derived from members and queues.
-	readers btree.Map[string, []int32] // by topic id: when its readers joined, ascending. The slices are immutable
+	// These fields are derived from members and queues.
+	readers btree.Map[string, []int32] // by topic id: the ascending join epochs of the members that read it. The slices are immutable
 	offsets int
 }
 
-// shareQueue is a queue that may not know its start yet.
+// shareQueue is a share group's state in one partition. Its start offset may not be known yet.
 type shareQueue struct {
 	queue.Queue
-	startTime int64 // while the start is noStart: the time at which it starts; 0: not chosen yet
+	startTime int64 // while the start offset is unknown: the timestamp at which the queue starts; 0: not chosen yet
 }
 
-// noStart is the start of a queue from which no member has fetched yet.
+// noStart is a share group's start offset in a partition from which no member has fetched yet.
 const noStart = -1
 
-// mut returns a share group for writing. If a snapshot may use it, it is replaced with a copy.
+// mut returns a share group for writing. If a snapshot may use the share group, mut replaces it with a copy.
 func (st *shareGroupTable) mut(g *shareGroup, gen uint64) *shareGroup {
 	if g.gen == gen {
 		return g
@@ -106,7 +107,7 @@ func (s *State) noShareGroup(name string) base.Status {
 	return base.Refuse(kafka.GroupIDNotFound, "Group %s not found.", name)
 }
 
-// openShareGroup returns a share group for writing, if there is room for it and for more offsets. It creates a missing one.
+// openShareGroup returns a share group for writing, and creates it if necessary. The limits must have room for it and for more offsets.
 func (s *State) openShareGroup(name, agentGroup string, more int) (*shareGroup, base.Status) {
 	g, exists := s.shareGroups.byName.Get(name)
 	owner := agentGroup
@@ -139,7 +140,7 @@ func (s *State) openShareGroup(name, agentGroup string, more int) (*shareGroup, 
 	return g, base.Status{}
 }
 
-// allGroups returns how many groups count against MaxGroups.
+// allGroups returns the number of consumer groups and share groups, which both count against MaxGroups.
 func (s *State) allGroups() int { return s.groups.byName.Len() + s.shareGroups.byName.Len() }
 
 func (st *shareGroupTable) add(name, owner string, gen uint64) *shareGroup {
@@ -149,7 +150,7 @@ func (st *shareGroupTable) add(name, owner string, gen uint64) *shareGroup {
 	return g
 }
 
-// adopt moves a share group that an operator has made to the budgets of the agent group that uses it.
+// adopt charges a share group that an operator has created to the budgets of the agent group that now uses it.
 func (st *shareGroupTable) adopt(g *shareGroup, owner string) {
 	from, to := st.budgets.of(g.owner), st.budgets.of(owner)
 	from.add(consumerGroupsBudget, -1)
@@ -180,7 +181,7 @@ func (st *shareGroupTable) remove(g *shareGroup) base.Status {
 	return base.Status{}
 }
 
-// clear removes the queues of a share group, and the group too if it has no members.
+// clear removes a share group's state in all partitions. If the share group has no members, clear removes the share group too.
 func (st *shareGroupTable) clear(g *shareGroup) {
 	for _, key := range slices.CompactFunc(g.queues.Keys(), func(a, b string) bool { return a[:idBytes] == b[:idBytes] }) {
 		st.dropTopic(g, partitionOfKey(key).Topic)
@@ -191,7 +192,7 @@ func (st *shareGroupTable) clear(g *shareGroup) {
 	}
 }
 
-// setQueue adds or replaces a queue.
+// setQueue adds or replaces a share group's state in one partition.
 func (st *shareGroupTable) setQueue(g *shareGroup, key string, q shareQueue) {
 	if old, replaced := g.queues.Set(key, q); replaced {
 		st.untrack(g, key, &old)
@@ -221,7 +222,7 @@ func lockTimer(at int64, g *shareGroup, key string) base.Timer {
 	return base.Timer{At: at, Kind: base.TimerLock, Name: key + g.name}
 }
 
-// scheduleLocks sets the timers of all queues.
+// scheduleLocks sets the timers at which the record locks of all share groups expire.
 func (st *shareGroupTable) scheduleLocks() {
 	st.byName.Scan(func(_ string, g *shareGroup) bool {
 		g.queues.Scan(func(key string, q shareQueue) bool {
@@ -234,7 +235,7 @@ func (st *shareGroupTable) scheduleLocks() {
 	})
 }
 
-// expireLocks releases the records of a queue whose lock has expired, and returns how many steps that took.
+// expireLocks releases a share group's records in one partition whose locks have expired. It returns its cost for the tick's work limit.
 func (s *State) expireLocks(t base.Timer) (work int) {
 	key, name := t.Name[:partitionBytes], t.Name[partitionBytes:]
 	g, _ := s.shareGroups.byName.Get(name)
@@ -266,7 +267,7 @@ func (st *shareGroupTable) dropTopic(g *shareGroup, id topic.ID) bool {
 	return len(keys) > 0
 }
 
-// dropQueuesOf removes the queues of a topic that is purged. Until then it may be restored, and its queues continue.
+// dropQueuesOf removes a purged topic's queues from all share groups. Until the purge, a deleted topic may be restored with its queues.
 func (s *State) dropQueuesOf(id topic.ID) {
 	var names []string
 	s.shareGroups.byTopic.Ascend(string(id[:]), func(key string, _ struct{}) bool {
@@ -282,7 +283,7 @@ func (s *State) dropQueuesOf(id topic.ID) {
 	}
 }
 
-// resetStarts starts queues of a share group without members anew. Result.Codes has a code for each.
+// resetStarts sets new start offsets for a share group, which must have no members. Result.Codes has an error code for each partition.
 func (s *State) resetStarts(name, agentGroup string, starts []*controlpb.ShareGroupStart, r *Result) {
 	g, exists := s.shareGroups.byName.Get(name)
 	if exists && g.members.Len() > 0 {
@@ -320,7 +321,7 @@ func (g *shareGroup) hasQueue(key string) bool {
 	return ok
 }
 
-// deleteStarts removes the queues of topics from a share group without members. Result.Codes has a code for each topic.
+// deleteStarts removes the queues of some topics from a share group, which must have no members. Result.Codes has a code for each topic.
 func (s *State) deleteStarts(g *shareGroup, ids [][]byte, r *Result) {
 	if g.members.Len() > 0 {
 		r.setStatus(errShareGroupHasMembers)

@@ -12,16 +12,17 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Locks are in the state, like acknowledgements. So a failover changes nothing for members, and any agent can serve any of them.
+// A call is an agent's request to acknowledge and acquire records for a member of a share group. Record locks and acknowledgements are in
+// the replicated state. So a failover changes nothing for members, and any agent can serve any member.
 
-// QueuePlan is what the leader does with a call. Most calls of idle members change nothing, and needn't go into the log.
+// QueuePlan says which part of a share group's call the leader must write to the log. Most calls of idle members need no log entry.
 type QueuePlan struct {
 	Call   *queuepb.Call
-	Answer *queuepb.Answer // final, except for the partitions in Logged
-	Logged []int           // the indexes of the partitions that go into the log
+	Answer *queuepb.Answer // the final answer, except for the partitions in Logged
+	Logged []int           // the indexes, within Call, of the partitions that go into the log
 }
 
-// PlanQueues tries a call, and changes nothing. The call must name no partition twice.
+// PlanQueues does a dry run of a call that acknowledges and acquires a share group's records. The call must name no partition twice.
 func (s *State) PlanQueues(c *queuepb.Call) QueuePlan {
 	g, ok := s.shareGroups.byName.Get(c.GetGroup())
 	if !ok {
@@ -31,7 +32,7 @@ func (s *State) PlanQueues(c *queuepb.Call) QueuePlan {
 	changes := make([]bool, len(c.GetPartitions()))
 	plan := QueuePlan{Call: c, Answer: s.callQueues(g, c, func(_ string, i int, _ shareQueue) { changes[i] = true })}
 	for i, a := range plan.Answer.GetPartitions() {
-		// State time stands still between commands, so a renewal may seem to change nothing.
+		// State time doesn't advance between commands, so renewing a lock may seem to change nothing. Log every valid acknowledgement anyway.
 		if changes[i] || (len(c.GetPartitions()[i].GetAcknowledgements()) > 0 && a.GetCode() == 0 && a.GetAcknowledgeCode() == 0) {
 			plan.Logged = append(plan.Logged, i)
 		}
@@ -39,7 +40,7 @@ func (s *State) PlanQueues(c *queuepb.Call) QueuePlan {
 	return plan
 }
 
-// Command returns the part of the call that goes into the log.
+// Command returns a command with the part of a share group's call that must go into the log.
 func (p QueuePlan) Command() *controlpb.Command {
 	c := p.Call
 	logged := &queuepb.Call{
@@ -47,7 +48,7 @@ func (p QueuePlan) Command() *controlpb.Command {
 		Exact: c.GetExact(), Close: c.GetClose(),
 	}
 	for i, a := range p.Answer.GetPartitions() {
-		// A copy of the call has acquired these, which the command can't see.
+		// An earlier attempt of this call has acquired records in a partition that the command leaves out. So the command must acquire no more.
 		if _, isLogged := slices.BinarySearch(p.Logged, i); !isLogged && len(a.GetAcquired()) > 0 {
 			logged.MaxRecords = 0
 		}
@@ -60,7 +61,7 @@ func (p QueuePlan) Command() *controlpb.Command {
 	}}}
 }
 
-// Complete returns the answer, given the result of Command.
+// Complete returns the full answer to a share group's call, given the result of applying the plan's Command.
 func (p QueuePlan) Complete(r Result) *queuepb.Answer {
 	if r.Code != 0 {
 		return &queuepb.Answer{Code: int32(r.Code), Reason: r.Reason}
@@ -76,7 +77,7 @@ func queueRules(c groupconfig.Config) queue.Rules {
 	return queue.Rules{DeliveryLimit: int16(c.DeliveryLimit), Window: int64(c.RecordLocks), Lock: c.RecordLock.Milliseconds()}
 }
 
-// queueCall is a call while it goes through its partitions.
+// queueCall holds the state of a share group's call while its partitions are processed.
 type queueCall struct {
 	*queuepb.Call
 	state  *State
@@ -85,10 +86,10 @@ type queueCall struct {
 	config groupconfig.Config
 	rules  queue.Rules
 
-	// What is left to acquire.
+	// These fields say how much more the call may acquire.
 	records, bytes int64
-	room           int64 // for records in flight
-	some           bool  // it has acquired a record
+	room           int64 // how many more records may be in flight
+	some           bool  // the call has acquired at least one record
 }
 
 // roomInFlight returns how many more records the share groups of an agent group may have in flight.
@@ -98,7 +99,7 @@ func (s *State) roomInFlight(group string) int64 {
 		s.roomInPool(group, offsetsBudget, st.inFlight, s.limits.MaxOffsets/poolsPart))
 }
 
-// callQueues answers a call, and passes each queue that it changes to store, with the index of its partition in the call.
+// callQueues answers a share group's call. It calls store for each queue that changes, with the index of that partition in the call.
 func (s *State) callQueues(g *shareGroup, c *queuepb.Call, store func(key string, i int, q shareQueue)) *queuepb.Answer {
 	config := s.GroupConfig(g.name)
 	x := queueCall{
@@ -133,7 +134,7 @@ func (s *State) callQueues(g *shareGroup, c *queuepb.Call, store func(key string
 	return all
 }
 
-// hasAnswered reports whether a copy of a call has acquired records. The call then gets those again, and no more in other partitions.
+// hasAnswered reports whether an earlier attempt of a call has acquired records. If so, the retry gets the same records, and no new ones.
 func (g *shareGroup) hasAnswered(c *queuepb.Call, by queue.Holder) bool {
 	return c.GetMaxRecords() > 0 && slices.ContainsFunc(c.GetPartitions(), func(p *queuepb.Partition) bool {
 		id, _ := topicID(p.GetTopicId())
@@ -142,7 +143,7 @@ func (g *shareGroup) hasAnswered(c *queuepb.Call, by queue.Holder) bool {
 	})
 }
 
-// serve does the call's work on one queue.
+// serve applies a call's acknowledgements to one partition of a share group, and acquires records there.
 func (x *queueCall) serve(q *shareQueue, p *partition, asked *queuepb.Partition, a *queuepb.PartitionAnswer) {
 	end := p.end
 	if x.config.ReadCommitted {
@@ -185,7 +186,8 @@ func (x *queueCall) serve(q *shareQueue, p *partition, asked *queuepb.Partition,
 	x.describe(q, p, end, a)
 }
 
-// chooseStart applies share.auto.offset.reset. The index knows only in which entry a time is, so the agent finds the record.
+// chooseStart sets a share group's start offset in a partition by share.auto.offset.reset. If that asks for a time, the index knows only
+// which entry has that time. So the agent finds the exact record, and reports its offset in a later call.
 func (x *queueCall) chooseStart(q *shareQueue, p *partition, asked *queuepb.Partition) {
 	switch reset := x.config.Reset; {
 	case q.startTime != 0 && asked.Start != nil:
@@ -231,8 +233,8 @@ func queueRanges(asked []*queuepb.Range) []queue.Range {
 	return ranges
 }
 
-// freshRoom returns how many fresh records a queue may give out. Without room it still delivers one at a time, so that a share
-// group that has stopped with records in flight doesn't stop the others.
+// freshRoom returns how many records a queue may deliver for the first time. At the limit of records in flight, it still delivers one
+// record at a time. So a share group that has stalled with records in flight doesn't block other share groups.
 func (x *queueCall) freshRoom(q *shareQueue) int64 {
 	if len(q.Spans) == 0 {
 		return max(x.room, 1)
@@ -240,7 +242,7 @@ func (x *queueCall) freshRoom(q *shareQueue) int64 {
 	return x.room
 }
 
-// acquire locks records before end, as far as the limits of the call allow.
+// acquire locks records below the offset end for a member, as far as the limits of the call allow.
 func (x *queueCall) acquire(q *shareQueue, p *partition, end int64) {
 	first, ok := q.Next(x.rules)
 	if !ok || first >= end || x.records <= 0 || (x.some && x.bytes <= 0) {
@@ -255,7 +257,7 @@ func (x *queueCall) acquire(q *shareQueue, p *partition, end int64) {
 		return
 	}
 	before, boundary := x.state.within(p, first, last, x.bytes)
-	// A batch never spans two entries. Ending with an entry saves the call that acquires the rest of a batch.
+	// Prefer to stop at the end of an index entry. No batch spans two entries, so that saves a second call to acquire the rest of a batch.
 	if !x.GetExact() && first == fresh && 2*(boundary-first) >= before-first {
 		before = boundary
 	}
@@ -263,7 +265,7 @@ func (x *queueCall) acquire(q *shareQueue, p *partition, end int64) {
 	x.room -= max(0, q.End()-fresh)
 }
 
-// describe adds to the answer what the call has acquired, and what is left.
+// describe adds the records that the call has acquired to a partition's answer, and says whether more records are available.
 func (x *queueCall) describe(q *shareQueue, p *partition, end int64, a *queuepb.PartitionAnswer) {
 	acquired := q.Acquired(x.by)
 	for _, span := range acquired {
@@ -279,8 +281,8 @@ func (x *queueCall) describe(q *shareQueue, p *partition, end int64, a *queuepb.
 	a.Full = next < end && (!ok || (next == q.End() && x.freshRoom(q) <= 0))
 }
 
-// within returns the offset up to which the records from first on have about the given bytes, but at most end. boundary is the last
-// offset up to there at which an entry ends, or first. The log must have the offsets.
+// within returns the offset, at most end, at which the records from first on add up to about the given bytes. boundary is the last end of
+// an index entry up to that offset, or first if no entry ends there. The partition must contain the offsets from first to end.
 func (s *State) within(p *partition, first, end, bytes int64) (before, boundary int64) {
 	boundary = first
 	for _, e := range p.from(&s.index.blocks, p.find(&s.index.blocks, first)) {
@@ -299,7 +301,7 @@ func (s *State) within(p *partition, first, end, bytes int64) (before, boundary 
 	return end, boundary
 }
 
-// bytesIn estimates the size of the records from first to before end. The log must have the offsets.
+// bytesIn estimates the size of the records from offset first up to, but excluding, end. The partition must contain these offsets.
 func (s *State) bytesIn(p *partition, first, end int64) (bytes int64) {
 	for _, e := range p.from(&s.index.blocks, p.find(&s.index.blocks, first)) {
 		if e.base >= end {

@@ -7,7 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// The lag of a share group counts the offsets that aren't done. Its age is that of the first of them.
+// A share group's lag is the number of offsets that it hasn't finished with. The age of the lag is the age of the first such offset.
 
 // AllGroups yields the names of the consumer groups and then of the share groups, and whether they have members.
 func (s *State) AllGroups() iter.Seq2[string, bool] {
@@ -25,7 +25,7 @@ func (s *State) AllGroups() iter.Seq2[string, bool] {
 	}
 }
 
-// nextShareGroups is Next for the share groups, which follow the consumer groups.
+// nextShareGroups does the work of GroupLags.Next for the share groups, which come after the consumer groups.
 func (l *GroupLags) nextShareGroups(s *State, f func(GroupLag)) (done bool) {
 	for work := 0; work < lagPart; work++ {
 		var g *shareGroup
@@ -63,7 +63,7 @@ func (s *State) addQueueLag(lag *lagSum, at topic.Partition, q *shareQueue) {
 	}
 }
 
-// shareGroupLags is TopicLags for a share group.
+// shareGroupLags yields a share group's lag in each of its topics, as TopicLags does for a consumer group.
 func (s *State) shareGroupLags(g *shareGroup, only topic.ID, visited func(int), yield func(GroupLag) bool) {
 	var sum lagSum
 	var current topic.ID
@@ -91,7 +91,7 @@ func (s *State) shareGroupLags(g *shareGroup, only topic.ID, visited func(int), 
 	flush()
 }
 
-// readsShareOf reports whether a share group has a queue in a share that the person owns. It visits one queue of each topic.
+// readsShareOf reports whether a share group reads a topic of a share that the person owns. It checks only one partition of each topic.
 func (s *State) readsShareOf(r Rights, g *shareGroup) bool {
 	it := g.queues.Iter()
 	for more := it.First(); more; {

@@ -12,25 +12,25 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// No member of a share group owns a partition, so an assignment only spreads the load. It isn't stored, but follows from the members.
+// No member of a share group owns a partition, so an assignment only spreads the load. It is computed from the members, not stored.
 
-// ShareGroupMember is a member of a share group. Only the leader knows whether it is alive.
+// ShareGroupMember is a member of a share group. Only the leader knows whether the member is alive.
 type ShareGroupMember struct {
 	ID, ClientID, ClientHost, Rack string
-	Joined                         int32      // the epoch of the share group when it joined
+	Joined                         int32      // the share group's epoch when the member joined
 	Subscription                   []string   // sorted
-	Topics                         []topic.ID // of the subscription, that it could read at its last heartbeat
+	Topics                         []topic.ID // the subscribed topics that the member was allowed to read at its last heartbeat
 }
 
 // The limits of a share group.
 const (
 	MaxShareGroupMembers = 1000
-	MaxShareGroupTopics  = 1000 // of one member
+	MaxShareGroupTopics  = 1000 // how many topics one member may subscribe to
 )
 
 func (m *ShareGroupMember) offsets() int { return 1 + len(m.Subscription) }
 
-// joinShareGroup adds a member or changes one, and gives all partitions of its topics a queue.
+// joinShareGroup adds or updates a member of a share group, and creates a queue for each partition of the member's topics.
 func (s *State) joinShareGroup(name, agentGroup string, c *controlpb.ShareGroupMember) base.Status {
 	m := &ShareGroupMember{ID: c.GetId(), ClientID: c.GetClientId(), ClientHost: c.GetClientHost(), Rack: c.GetRack(), Subscription: slices.Clone(c.GetSubscription())}
 	if n := max(len(m.Subscription), len(c.GetTopicIds())); n > MaxShareGroupTopics {
@@ -49,7 +49,7 @@ func (s *State) joinShareGroup(name, agentGroup string, c *controlpb.ShareGroupM
 	missing := s.missingQueues(g, m.Topics)
 	more := m.offsets() + len(missing)
 	switch {
-	case g.epoch >= math.MaxInt32-2*MaxShareGroupMembers: // the others can still leave
+	case g.epoch >= math.MaxInt32-2*MaxShareGroupMembers: // leaves enough epochs for all members to leave
 		return base.Refuse(kafka.GroupMaxSizeReached, "share group %q has used up its epochs: delete it", name)
 	case known:
 		more -= old.offsets()
@@ -77,7 +77,7 @@ func (s *State) joinShareGroup(name, agentGroup string, c *controlpb.ShareGroupM
 	return base.Status{}
 }
 
-// missingQueues returns the keys of the partitions of existing topics that have no queue.
+// missingQueues returns the keys of the partitions for which a share group has no queue yet. The topics must exist.
 func (s *State) missingQueues(g *shareGroup, ids []topic.ID) (keys []string) {
 	for _, id := range ids {
 		for i, _ := g.opened.Get(string(id[:])); i < s.topics.byID[id].topic.Partitions; i++ {
@@ -89,7 +89,7 @@ func (s *State) missingQueues(g *shareGroup, ids []topic.ID) (keys []string) {
 	return keys
 }
 
-// hasOpened reports whether all partitions of the topics can be assigned.
+// hasOpened reports whether the topics all exist, and a share group has a queue for each of their partitions, so that all can be assigned.
 func (s *State) hasOpened(g *shareGroup, ids []topic.ID) bool {
 	return !slices.ContainsFunc(ids, func(id topic.ID) bool {
 		opened, _ := g.opened.Get(string(id[:]))
@@ -121,7 +121,7 @@ func (st *shareGroupTable) removeMember(g *shareGroup, m *ShareGroupMember) {
 	}
 }
 
-// leave removes a member. Its records stay locked, because its last acknowledgements may still be on their way.
+// leave removes a member from a share group. The member's records stay locked, because its last acknowledgements may still be on their way.
 func (st *shareGroupTable) leave(g *shareGroup, id string) int16 {
 	m, ok := g.members.Get(id)
 	if !ok {
@@ -132,7 +132,7 @@ func (st *shareGroupTable) leave(g *shareGroup, id string) int16 {
 	return 0
 }
 
-// ShareGroupMember finds a member. current is false if its topics have partitions without a queue, or no longer exist.
+// ShareGroupMember finds a member of a share group. current is false if one of its topics is gone, or has a partition without a queue.
 func (s *State) ShareGroupMember(group, id string) (m *ShareGroupMember, current bool) {
 	g, ok := s.shareGroups.byName.Get(group)
 	if !ok {
@@ -142,14 +142,14 @@ func (s *State) ShareGroupMember(group, id string) (m *ShareGroupMember, current
 	return m, ok && s.hasOpened(g, m.Topics)
 }
 
-// AssignedTopic is a part of an assignment.
+// AssignedTopic lists the partitions of one topic that are assigned to a member of a share group.
 type AssignedTopic struct {
 	Topic      topic.Topic
 	Partitions []int32 // ascending
 }
 
-// ShareGroupAssignment returns the partitions of a member. As with Kafka's assignor "simple", all partitions of a topic have the same
-// number of members, and its members have the same number of partitions, give or take one.
+// ShareGroupAssignment returns the partitions of a member. As with Kafka's assignor "simple", each partition of a topic gets the same
+// number of members, and each member gets the same number of the topic's partitions, give or take one.
 func (s *State) ShareGroupAssignment(group string, m *ShareGroupMember) (all []AssignedTopic) {
 	g, ok := s.shareGroups.byName.Get(group)
 	if !ok {
@@ -166,7 +166,7 @@ func (s *State) ShareGroupAssignment(group string, m *ShareGroupMember) (all []A
 		members, partitions := len(readers), int(opened)
 		seats := (members + partitions - 1) / partitions * partitions
 		a := AssignedTopic{Topic: t.topic}
-		// The topic's id decides which members get one more, so that many topics don't favour the same ones.
+		// The topic's id decides which members get an extra partition, so that different topics favour different members.
 		for seat := (rank + int(topic.Hash(id[:])>>33)) % members; seat < seats; seat += members {
 			a.Partitions = append(a.Partitions, int32(seat%partitions))
 		}

@@ -19,7 +19,7 @@ func (s *State) CheckShareGroups() error {
 // ShareGroup describes a share group.
 type ShareGroup struct {
 	Name       string
-	AgentGroup string // against whose budgets it counts; may be empty
+	AgentGroup string // the agent group whose budgets pay for the share group; may be empty
 	Epoch      int32
 	Members    int
 }
@@ -37,7 +37,7 @@ func (s *State) ShareGroup(name string) (ShareGroup, bool) {
 	return g.export(), true
 }
 
-// IsShareGroup reports whether a share group has the name, which no consumer group can have then.
+// IsShareGroup reports whether a share group has the name. If so, no consumer group can have that name.
 func (s *State) IsShareGroup(name string) bool {
 	_, ok := s.shareGroups.byName.Get(name)
 	return ok
@@ -65,8 +65,8 @@ func (s *State) ShareGroupMembers(name string) []*ShareGroupMember {
 
 // QueueProgress says how far a share group has got in a partition.
 type QueueProgress struct {
-	Start topic.Offset // all records before it are done; -1: no member has fetched yet
-	Lag   int64        // offsets that aren't done; -1 as for Start
+	Start topic.Offset // the share group has finished with all records before this offset; -1: no member has fetched yet
+	Lag   int64        // how many offsets the share group hasn't finished with; -1: no member has fetched yet
 }
 
 // Queue returns the progress of a share group in a partition that exists.

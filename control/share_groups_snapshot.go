@@ -11,7 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// shareGroupsPart is the base.Part of share groups. It needs the whole state, because Read checks them against consumer groups and topics.
+// shareGroupsPart writes and reads share groups in snapshots. It needs the whole state, to check them against consumer groups and topics.
 type shareGroupsPart struct{ s *State }
 
 func (shareGroupsPart) Since() uint64 { return 12 }
@@ -23,7 +23,7 @@ func (p shareGroupsPart) Snapshot() func(*base.Encoder) {
 
 func (p shareGroupsPart) Read(d *base.Decoder) { p.s.readShareGroups(d) }
 
-// ForgetGroup keeps everything. From ConsentRules on, dropConsumersOf runs first, and decides which share groups others may still use.
+// ForgetGroup does nothing. From rules version 10 on, dropConsumersOf has already deleted the share groups that no other group may use.
 func (shareGroupsPart) ForgetGroup(string) {}
 
 func writeShareGroups(e *base.Encoder, byName *btree.Map[string, *shareGroup]) {

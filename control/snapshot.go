@@ -12,12 +12,12 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
-// snapshotVersion is the first value of a snapshot. Each change of the format takes a new number, and
-// ReadState must still read the old ones.
+// snapshotVersion is the first value in a snapshot. Each change of the format takes a new version, and ReadState must still read older
+// ones.
 const snapshotVersion = 17
 
-// version returns the format to write. While older rules are in effect, nodes of that version may have to read the snapshot. So what
-// a format adds is written only if Encoder.Version has it, and the state must not need it under the older rules.
+// version returns the snapshot format to write. While older rules are in effect, older control nodes may have to read the snapshot. So data
+// that a newer format adds is written only if Encoder.Version is high enough. The state must not need that data under the older rules.
 func (sn *Snapshot) version() uint64 {
 	switch rules := sn.scalars.rules; {
 	case rules < base.Snapshot13Rules:
@@ -137,7 +137,7 @@ func (s *State) Snapshot() *Snapshot {
 // Secrets returns the bytes that WithoutSecrets replaces with zeros.
 func (sn *Snapshot) Secrets() (secrets []byte) { return sn.access.Secrets() }
 
-// SetSecrets completes a state that was just read from a snapshot without secrets. secrets are those of the same snapshot.
+// SetSecrets puts the secrets back into a state that was just read from a snapshot without them. They must come from the same snapshot.
 func (s *State) SetSecrets(secrets []byte) error { return s.access.SetSecrets(secrets) }
 
 // Release lets the state reuse index blocks that were freed since the snapshot. It may be called more than
@@ -178,9 +178,8 @@ func (sn *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	return e.Close()
 }
 
-// ReadState reads a state that Snapshot.WriteTo wrote. The limits in the snapshot win, because they decided
-// earlier commands. The given limits supply values that the snapshot lacks. If their Meta is set, the
-// snapshot must have the same.
+// ReadState reads a state that Snapshot.WriteTo wrote. The limits in the snapshot take precedence, because they decided earlier commands.
+// The given limits supply values that the snapshot lacks. If limits.Meta is set, the snapshot's Meta must equal it.
 func ReadState(r io.Reader, limits Limits) (*State, error) {
 	d := base.NewDecoder(r)
 	if d.Version = d.Uint(); d.Err == nil && (d.Version < 1 || d.Version > snapshotVersion) {

@@ -15,12 +15,12 @@ import (
 
 // State holds all data on which the control plane bases its decisions. Each part is declared in the file named beside it.
 //
-// State has the exported methods, and the operations that span several parts. Parts don't know each other, with three exceptions: a
-// part may hold pointers to names, budgets and schedule, to look up names, to charge what it stores to a group, and to set timers.
+// State has the exported methods, and the operations that span several parts. Parts don't know each other, with three exceptions. A part
+// may point to names to look up names, to budgets to charge a group for what it stores, and to schedule to set timers.
 //
-// A snapshot needs cheap copies of the data. So the data is in arrays of package cow, in ordered maps that
-// copy on write, or behind pointers that carry the generation in which they were made. The plain maps are
-// indexes into that data. Reading a snapshot rebuilds them, and no decision depends on their order.
+// A snapshot needs cheap copies of the data. So the data is in arrays of package cow, in ordered maps that copy on write, or behind
+// pointers that carry the snapshot generation in which they were made. The plain maps are indexes into that data. Reading a snapshot
+// rebuilds them, and no decision depends on their order.
 //
 // The iterators of State, such as Topics and Groups, allow the state to change between two values. So a long list can be read
 // in parts, while commands are applied. Entries that are added or removed meanwhile may be missing.
@@ -37,21 +37,21 @@ type State struct {
 	clock    base.Clock                // internal/base/clock.go
 	schedule *btree.BTreeG[base.Timer] // apply_schedule.go
 
-	// Memory that commits use, and no data.
+	// Scratch memory for commits. It holds no replicated data.
 	rows       []segment.Row // commit.go
 	prefetched uint64        // commit_prefetch.go
 
-	// Who may do what, and what they did. access_lookups.go and access_effects.go connect it with the rest.
+	// Access control and the audit. access_lookups.go and access_effects.go connect them with the rest of the state.
 	access          *access.State
-	*readerOfAccess // the same data, for reads
+	*readerOfAccess // the same data as access, with only the methods that read
 
-	// Who is here, and what they use.
+	// The names of groups and shares, the agents' sessions, and the resources that they use.
 	names    *base.Names  // internal/base/names.go
 	budgets  *budgets     // budgets_usage.go
 	sessions sessionTable // sessions.go
 	meter    meterTable   // meter.go
 
-	// Where the records are.
+	// Topics, the index of their records, and the background work on those records.
 	topics  topicTable    // topics.go
 	deleted deletedTopics // topics_deleted.go
 	index   recordIndex   // index.go
@@ -61,7 +61,7 @@ type State struct {
 	tables  tableCatalog  // tables.go
 	mirrors mirrorTable   // mirrors.go
 
-	// What Kafka's clients keep here.
+	// The state that Kafka's clients keep in the cluster.
 	producers    producerTable     // producers.go
 	issuer       idIssuer          // producers_ids.go
 	transactions transactionTable  // transactions.go
@@ -115,7 +115,7 @@ func NewState(limits Limits) *State {
 	return s
 }
 
-// parts lists the newest kinds of state in the order of their sections in a snapshot. A new one goes at the end.
+// parts lists the kinds of state that implement base.Part, in the order of their sections in a snapshot. A new part goes at the end.
 func (s *State) parts() []base.Part {
 	a := s.access.Parts()
 	return []base.Part{a.Users, a.ACLs, a.Sharing, a.Invitations, &s.tables, a.TableLogins, &s.configs, shareGroupsPart{s}, a.Labels, &s.schemas, mirrorsPart{s}, a.File}
@@ -130,7 +130,7 @@ func (s *State) Limits() Limits { return s.limits }
 // Time returns the state time in Unix milliseconds.
 func (s *State) Time() int64 { return s.clock.StateTime }
 
-// Frozen reports whether the clock is frozen. It stays so until a person confirms the leader's clock.
+// Frozen reports whether the state's clock is frozen. It stays frozen until a person confirms that the leader's clock is right.
 func (s *State) Frozen() bool { return s.clock.Frozen }
 
 // Term returns the term of the last leader.

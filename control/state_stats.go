@@ -7,8 +7,8 @@ type Stats struct {
 	IndexEntries, LiveBytes                   int64
 	Producers, ProducerIDs                    int
 	Sessions, Groups, Offsets                 int
-	Tasks                                     int // leased by workers
-	Transactional, OpenTransactions           int // transactional ids, and those with an open transaction
+	Tasks                                     int // how many tasks workers have leased
+	Transactional, OpenTransactions           int // how many transactional ids there are, and how many have an open transaction
 }
 
 // Stats returns the sizes of the state. Deleted topics don't count, but their index entries and bytes do until they are freed.
@@ -22,8 +22,8 @@ func (s *State) Stats() Stats {
 	}
 }
 
-// NearlyFull describes the limits that are more than 90% used. It covers only those whose Kafka
-// error has no text.
+// NearlyFull describes the limits that are more than 90% used. It covers only the limits whose Kafka error carries no message to explain
+// it.
 func (s *State) NearlyFull() []string {
 	var near []string
 	for _, x := range []struct {

@@ -11,10 +11,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// nameTable gives a new table its namespace and its name in the catalog. They are stored, because a name that was computed from the other
-// tables would pass to another table when one is deleted, and queries would read that one.
+// nameTable gives a new table its namespace and its name in the catalog. Both are stored, not computed on each use. A computed name could
+// pass to another table when a table is deleted, and queries would then read the wrong table.
 //
-// The hidden table of a deleted topic keeps its name. A new topic with the same name gets it too: only one of them can exist at a time.
+// The hidden table of a deleted topic keeps its name. The table of a new topic with the same name gets that name too, because only one of
+// the two topics can exist at a time.
 func (tc *tableCatalog) nameTable(t *controlpb.Table) {
 	namespaces, names := map[string]bool{}, map[string]bool{}
 	for _, other := range base.Each(&tc.byNumber, 0) {
@@ -32,7 +33,7 @@ func (tc *tableCatalog) nameTable(t *controlpb.Table) {
 	t.Namespace, t.Name = cmp.Or(t.GetNamespace(), table.FreeName(t.GetShare(), namespaces)), table.FreeName(t.GetTopic(), names)
 }
 
-// GrantedTables answers the catalog about a group, at a time of the clock. To the group, a table without a grant doesn't exist.
+// GrantedTables tells the catalog which tables a group may read at the wall-clock time now. It hides the tables without a grant.
 func (s *State) GrantedTables(group string, r *controlpb.GrantedTablesRequest, now int64) (*controlpb.GrantedTablesResponse, error) {
 	answer := &controlpb.GrantedTablesResponse{Cluster: s.limits.Meta.Cluster}
 	namespaces := map[string]bool{}
@@ -66,7 +67,7 @@ func (s *State) GrantedTables(group string, r *controlpb.GrantedTablesRequest, n
 	return answer, nil
 }
 
-// shareForTables returns a share with no other role than the one with which a group reads its tables.
+// shareForTables describes a share to the catalog. Of the share's cloud roles, it includes only the role with which the group reads tables.
 func (s *State) shareForTables(group, name string) *controlpb.Share {
 	sh, role := s.TableRole(group, name)
 	seen := &controlpb.Share{Name: name, Bucket: sh.GetBucket(), Region: sh.GetRegion(), KmsKey: sh.GetKmsKey(), Account: sh.GetAccount()}

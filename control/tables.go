@@ -19,22 +19,22 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// tableCatalog holds the Iceberg tables of topics. A table is hidden while its topic is deleted, and dropped when that is purged. A dropped
-// table stays until a worker has deleted its files for the second time.
+// tableCatalog holds the Iceberg tables of topics. A table is hidden while its topic is deleted, and dropped when the topic is purged. A
+// dropped table stays in the state until a worker has deleted its files a second time, a day later, to catch files that arrived late.
 type tableCatalog struct {
 	byNumber btree.Map[uint64, *controlpb.Table] // the values are immutable
-	last     uint64                              // the last number given
+	last     uint64                              // the last number given to a table
 
-	// Derived from byNumber.
-	byTopic map[topic.ID]uint64 // those that are not dropped
+	// These fields are derived from byNumber.
+	byTopic map[topic.ID]uint64 // the number of each topic's table, except dropped tables
 	byShare base.Counts
 }
 
-// The limits of tables, including those that were dropped within the last day.
+// The limits on tables. Tables that were dropped within the last day still count.
 const (
 	MaxTables        = 2000
 	MaxTablesOfShare = 250
-	// maxTableRetention keeps the setting within a time.Duration.
+	// maxTableRetention keeps a table's retention within the range of a time.Duration.
 	maxTableRetention = 200 * 365 * 24 * 60 * base.Minute
 )
 
@@ -105,7 +105,8 @@ func (s *State) changeTable(c *controlpb.TablesCommand, by *controlpb.Author) ba
 			return why
 		}
 		have = proto.CloneOf(have)
-		have.Settings, have.Backlog = s.withLayout(change.GetAlter(), have.GetSettings().GetLayout()), true // so that new columns appear without a record
+		// Backlog makes the table due at once, so that new columns appear even if no new record arrives.
+		have.Settings, have.Backlog = s.withLayout(change.GetAlter(), have.GetSettings().GetLayout()), true
 		s.tables.put(have)
 		detail = "alter table %s: " + s.describeTableSettings(change.GetAlter())
 	case change.GetDelete():
@@ -120,7 +121,7 @@ func (s *State) changeTable(c *controlpb.TablesCommand, by *controlpb.Author) ba
 	return base.Status{}
 }
 
-// withLayout returns a copy of settings that has a layout if they name none.
+// withLayout returns a copy of a table's settings. If they name no layout, the copy gets the given layout.
 func (s *State) withLayout(x *controlpb.TableSettings, layout string) *controlpb.TableSettings {
 	if x = proto.CloneOf(x); s.rules >= base.LayoutRules {
 		x.Layout = cmp.Or(x.GetLayout(), layout)
@@ -128,7 +129,7 @@ func (s *State) withLayout(x *controlpb.TableSettings, layout string) *controlpb
 	return x
 }
 
-// describeTableSettings describes checked settings for the audit. Its text is part of the replicated state and must not change.
+// describeTableSettings describes valid settings for the audit. Its text is part of the replicated state and must not change.
 func (s *State) describeTableSettings(x *controlpb.TableSettings) string {
 	text := fmt.Sprintf("format %s, freshness %d ms, retention %d ms, %d chosen columns", x.GetFormat(), x.GetFreshnessMs(), x.GetRetentionMs(), len(x.GetColumns()))
 	if s.rules >= base.LayoutRules && x.GetLayout() != "" {
@@ -137,7 +138,7 @@ func (s *State) describeTableSettings(x *controlpb.TableSettings) string {
 	return text
 }
 
-// CheckTable returns why a topic, which need not exist yet, can't get a table with some settings, or why its table can't get them.
+// CheckTable returns why a topic can't get a table with the settings, or why its table can't change to them. The topic need not exist yet.
 func (s *State) CheckTable(t topic.Topic, settings *controlpb.TableSettings) (code int16, reason string) {
 	var why base.Status
 	switch {
@@ -172,7 +173,7 @@ func (s *State) checkNewTable(t topic.Topic, settings *controlpb.TableSettings) 
 	return s.checkNewSettings(settings)
 }
 
-// checkNewSettings checks the layout too, once all nodes know layouts. Until then a node may have stored any layout.
+// checkNewSettings checks a table's settings. It checks the layout only once all control nodes know layouts: older nodes accept any layout.
 func (s *State) checkNewSettings(x *controlpb.TableSettings) base.Status {
 	if s.rules >= base.LayoutRules && !slices.Contains([]string{"", table.Standard, table.Nested, table.Classic}, x.GetLayout()) {
 		return base.Refuse(kafka.InvalidConfig, "layout %.40q: use standard, nested or classic", x.GetLayout())
@@ -180,7 +181,7 @@ func (s *State) checkNewSettings(x *controlpb.TableSettings) base.Status {
 	return checkTableSettings(x)
 }
 
-// checkTableSettings allows a freshness from a second. The server applies its own minimum, which tests can lower.
+// checkTableSettings checks a table's settings. It allows a freshness as low as a second, for tests. The server applies its own minimum.
 func checkTableSettings(x *controlpb.TableSettings) base.Status {
 	switch format := x.GetFormat(); {
 	case format != table.Raw && format != table.JSON && format != table.Registry:
@@ -217,7 +218,7 @@ func checkColumns(columns []*controlpb.TableColumn) base.Status {
 	return base.Status{}
 }
 
-// addTable adds a table that starts at the first kept offsets.
+// addTable adds a table that starts at the log start of each partition.
 func (s *State) addTable(entry *topicEntry, settings *controlpb.TableSettings, uuid []byte) {
 	s.tables.last++
 	now := s.clock.StateTime
@@ -242,8 +243,8 @@ func (s *State) dropTable(id topic.ID) {
 	}
 }
 
-// tableRestored builds the table of a topic anew if the topic has come back under another name. Policies grant access by the name in
-// the files' keys.
+// tableRestored rebuilds the table of a topic that was restored under another name. This is needed because the keys of the table's files
+// contain the topic's name, and IAM policies grant access by that name.
 func (s *State) tableRestored(entry *topicEntry) {
 	t := s.tables.of(entry.topic.ID)
 	if t == nil || t.GetTopic() == entry.topic.Name {
@@ -258,8 +259,8 @@ func (s *State) tableRestored(entry *topicEntry) {
 	s.addTable(entry, t.GetSettings(), uuid[:16])
 }
 
-// recordsDeleted makes the table of a topic follow DeleteRecords, also where it keeps rows longer than the topic. It returns the starts
-// at which the table has more to delete than before.
+// recordsDeleted applies a DeleteRecords to a topic's table, even if the table keeps rows longer than the topic does. It returns the log
+// starts of the partitions in which the table must now delete more rows than before.
 func (s *State) recordsDeleted(id topic.ID, starts []*controlpb.LogStart) (raised []*controlpb.LogStart) {
 	t := s.tables.of(id)
 	if t == nil {
@@ -276,14 +277,14 @@ func (s *State) recordsDeleted(id topic.ID, starts []*controlpb.LogStart) (raise
 	return raised
 }
 
-// growTable adds the partitions that a topic has got since its table last changed.
+// growTable gives a table the partitions that its topic has gained since the table last changed.
 func growTable(t *controlpb.Table, partitions int) {
 	for len(t.GetPartitions()) < partitions {
 		t.Partitions = append(t.Partitions, &controlpb.TablePartition{})
 	}
 }
 
-// forgetShare forgets the tables of a share that is removed. Like its other objects, their files stay in the bucket.
+// forgetShare forgets the tables of a removed share. Their files stay in the bucket, like the share's other objects.
 func (tc *tableCatalog) forgetShare(share string) {
 	for _, t := range tc.byNumber.Values() {
 		if t.GetShare() == share {
@@ -292,7 +293,7 @@ func (tc *tableCatalog) forgetShare(share string) {
 	}
 }
 
-// ForgetGroup keeps everything, because tables belong to shares.
+// ForgetGroup does nothing, because tables belong to shares, not to groups.
 func (*tableCatalog) ForgetGroup(string) {}
 
 type tablesSnapshot struct {

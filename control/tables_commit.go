@@ -13,17 +13,18 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Each record is in its table exactly once, because one command changes the pointer and the next offsets together. It does so only if
-// both are still those from which the worker started. The lease would be enough today; the comparison doesn't depend on it.
+// Each record is in its table exactly once, because one command changes the table's pointer and its next offsets together. The command does
+// so only if both still have the values from which the worker started. The task's lease alone would ensure that today, but the comparison
+// doesn't depend on the lease.
 
-// maxTableFault is the longest text of a fault, in bytes.
+// maxTableFault is the maximum length of a table's error message, in bytes.
 const maxTableFault = 500
 
-// finishTables ends a task and applies its results. Result.Codes has one code for each.
+// finishTables ends a task that writes tables, and applies its results. Result.Codes has an error code for each table's result.
 func (s *State) finishTables(c *controlpb.FinishTablesRequest, r *Result) {
 	l, ok := s.tasks.leased(c.GetSession(), c.GetTask())
 	if !ok || l.kind != controlpb.TaskKind_TASK_KIND_TABLES {
-		r.LeaseOver = true // a sweep finds what the task has stored
+		r.LeaseOver = true // a sweep will find the files that the task has stored
 		return
 	}
 	s.tasks.end(l)
@@ -48,7 +49,7 @@ func (s *State) finishTables(c *controlpb.FinishTablesRequest, r *Result) {
 	}
 }
 
-// tried returns a copy of a table that notes the end of a task.
+// tried returns a copy of a table that records the end of a task, and the task's error message, if any.
 func (s *State) tried(t *controlpb.Table, fault string) *controlpb.Table {
 	t = proto.CloneOf(t)
 	if fault == "" {
@@ -94,7 +95,7 @@ func (s *State) commitTable(before *controlpb.Table, x *controlpb.TableResult, l
 	return 0
 }
 
-// startsFrom reports whether a result was made from the table as it is.
+// startsFrom reports whether a worker's result started from the table's current pointer and next offsets.
 func startsFrom(t *controlpb.Table, x *controlpb.TableResult) bool {
 	for i, next := range x.GetFromNext() {
 		if next != nextOffset(t, int32(i)) {
@@ -104,7 +105,7 @@ func startsFrom(t *controlpb.Table, x *controlpb.TableResult) bool {
 	return x.GetFromPointer() == t.GetCommit().GetPointer()
 }
 
-// validResult bounds what a worker can put into the state, and make other workers delete.
+// validResult checks a worker's result for a table. It limits what a worker can put into the state, and make other workers delete.
 func (s *State) validResult(entry *topicEntry, x *controlpb.TableResult) bool {
 	if len(x.GetPartitions()) > min(len(x.GetFromNext()), len(entry.slots)) || x.GetDeleted() < 0 {
 		return false
@@ -134,7 +135,7 @@ func (s *State) validColumns(columns []*controlpb.TableColumn) bool {
 	return len(columns) <= table.MaxColumns+table.MaxOwnColumns
 }
 
-// nextGarbage removes the first names from a table's queue of garbage, and appends others as far as there is room. It changes the queue.
+// nextGarbage removes the deleted files from the front of a table's garbage queue, and appends the new files that fit. It changes queue.
 func nextGarbage(queue []*controlpb.TableGarbage, deleted int, more []string, now int64) (left []*controlpb.TableGarbage) {
 	room := table.MaxGarbage
 	for _, g := range queue {

@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Tables returns the tables whose topics exist, by topic. Callers must not change them.
+// Tables returns the tables whose topics exist, sorted by topic name. Callers must not change them.
 func (s *State) Tables() []*controlpb.Table {
 	all := slices.DeleteFunc(s.tables.byNumber.Values(), func(t *controlpb.Table) bool {
 		return t.GetDropped() != 0 || s.topics.byID[topic.ID(t.GetTopicId())] == nil
@@ -24,8 +24,8 @@ func (s *State) Tables() []*controlpb.Table {
 // TableOf returns the table of a topic, or nil. Callers must not change it.
 func (s *State) TableOf(id topic.ID) *controlpb.Table { return s.tables.of(id) }
 
-// TableStatuses describes some of the tables that Tables has just returned, at a time of the clock. Only whole ones have their columns and
-// partitions.
+// TableStatuses describes tables at the wall-clock time now. The tables must come from a call of Tables that was just made. The
+// descriptions include columns and partitions only if whole is set.
 func (s *State) TableStatuses(tables []*controlpb.Table, whole bool, now int64) (all []*controlpb.TableStatus, err error) {
 	hasWorker := s.sharesWithWorkers()
 	for _, t := range tables {
@@ -46,7 +46,7 @@ func (s *State) TableStatuses(tables []*controlpb.Table, whole bool, now int64) 
 	return all, nil
 }
 
-// describeTable returns a table without what only workers need. It shares memory with the original, which never changes.
+// describeTable returns a table without the fields that only workers need. It shares memory with the original, which never changes.
 func describeTable(t *controlpb.Table, whole bool) *controlpb.Table {
 	out := &controlpb.Table{
 		Number: t.GetNumber(), Uuid: t.GetUuid(), TopicId: t.GetTopicId(), Topic: t.GetTopic(), Share: t.GetShare(), Namespace: t.GetNamespace(), Name: t.GetName(),
@@ -64,13 +64,13 @@ func describeTable(t *controlpb.Table, whole bool) *controlpb.Table {
 	return out
 }
 
-// tableLate is how long a table may fail, or be later than its freshness, before an operator is warned, in milliseconds.
+// tableLate is how long a table may keep failing, or lag by more than its freshness, before an operator is warned, in milliseconds.
 const tableLate = 10 * base.Minute
 
-// TableWarnings describes the tables that aren't written, or that have many misfits, at a time of the clock.
+// TableWarnings describes the tables that fail, are behind or have many misfits, at the wall-clock time now.
 func (s *State) TableWarnings(now int64) (warnings []string) {
 	const most = 5
-	var hasWorker map[string]bool // unknown until a table needs it
+	var hasWorker map[string]bool // the shares that have a worker; computed on first use
 	more := 0
 	for _, t := range s.Tables() {
 		var text string
@@ -101,7 +101,7 @@ func (s *State) TableWarnings(now int64) (warnings []string) {
 	return warnings
 }
 
-// tableOverdue reports whether a table lacks its first commit, or a record that was committed before a time.
+// tableOverdue reports whether a table has no Iceberg commit yet, or lacks a record that its topic got before the given time.
 func (s *State) tableOverdue(t *controlpb.Table, before int64) bool {
 	_, since := s.tableWaits(t, s.topics.byID[topic.ID(t.GetTopicId())], true)
 	return t.GetCommit() == nil || since < before

@@ -12,23 +12,25 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// One task serves all due tables of a share, because their records are in the same segments. Tables are due at multiples of their
-// freshness, so that those with the same one are due together.
+// One task writes all due tables of a share, because their records are in the same segments. A table is due at each multiple of its
+// freshness, so tables with the same freshness are due together.
 
 // Intervals, in milliseconds.
 const (
-	tableRetry     = base.Minute           // after a fault, unless the freshness is shorter
-	tableMaintain  = 60 * base.Minute      // or 60 times the freshness, if that is shorter
-	tableSweep     = 24 * 60 * base.Minute // between two listings of a table's files
-	purgeAgain     = 24 * 60 * base.Minute // after a table was dropped, because a frozen worker may store files after the first time
-	registryWait   = 60 * base.Minute      // or 60 times the freshness; then records that need the schema registry become misfits
-	compactionWait = 24 * 60 * base.Minute // log compaction waits this long for a table to get a record
+	tableRetry    = base.Minute           // between retries of a failed table, or the table's freshness if that is shorter
+	tableMaintain = 60 * base.Minute      // between two maintenance runs, or 60 times the freshness if that is shorter
+	tableSweep    = 24 * 60 * base.Minute // between two listings of a table's files
+	// purgeAgain is when a dropped table's files are deleted a second time. A frozen worker may store files after the first deletion.
+	purgeAgain = 24 * 60 * base.Minute
+	// registryWait is how long records may wait for the schema registry, or 60 times the freshness if shorter. Then they become misfits.
+	registryWait   = 60 * base.Minute
+	compactionWait = 24 * 60 * base.Minute // the longest that log compaction waits for a table to copy a record
 )
 
 const (
-	// tableAppends is after how many commits small files are merged.
+	// tableAppends is the number of a table's commits after which its small files are merged.
 	tableAppends = 8
-	// A task has about these many bytes and locations, which its tables share equally.
+	// One task reads about this many bytes and locations. Its tables share them equally.
 	tableTaskBytes     = 1 << 30
 	tableTaskLocations = 32 << 10
 )
@@ -60,7 +62,8 @@ func (s *State) tableDue(t *controlpb.Table, now int64) (due tableDue) {
 	return due
 }
 
-// tableWaits returns how many stable offsets a table lacks. With oldest, it also finds when the first of them was committed.
+// tableWaits returns how many offsets a table has yet to copy, up to the last stable offsets. If oldest is set, it also returns when the
+// oldest of those records was committed.
 func (s *State) tableWaits(t *controlpb.Table, entry *topicEntry, oldest bool) (offsets, since int64) {
 	since = base.Never
 	for i, slot := range entry.slots {
@@ -81,13 +84,13 @@ func nextOffset(t *controlpb.Table, partition int32) int64 {
 	return t.GetPartitions()[partition].GetNext()
 }
 
-// tableNeeds reports whether log compaction must leave an index entry alone, because the topic's table would lack its changes.
+// tableNeeds reports whether log compaction must leave an index entry alone, because the topic's table has not yet copied its records.
 func (s *State) tableNeeds(at topic.Partition, e *extent, now int64) bool {
 	t := s.tables.of(at.Topic)
 	return t != nil && e.end() > nextOffset(t, at.Index) && max(e.committed, t.GetCreated()) > now-compactionWait
 }
 
-// writingTables returns the shares whose tables a worker other than a session writes, by name id.
+// writingTables returns the name ids of the shares whose tables a worker is writing. It ignores the tasks of the given session.
 func (tk *taskTable) writingTables(except uint64) map[uint16]bool {
 	shares := map[uint16]bool{}
 	tk.leases.Scan(func(_ uint64, l *lease) bool {
@@ -105,13 +108,13 @@ func (s *State) NextTables(session uint64, now int64) (name string) {
 	return s.NextTablesFor(session, now, table.Version)
 }
 
-// writable reports whether a worker that knows a version of the files may write a table. An older worker can't make nested columns,
-// and can't read the manifests that a newer worker writes.
+// writable reports whether a worker may write a table, given the newest version of table files that the worker knows. An older worker can't
+// make nested columns, and can't read the Iceberg manifests that a newer worker writes.
 func writable(t *controlpb.Table, version int32) bool {
 	return version >= t.GetCommit().GetVersion() && (version > 1 || cmp.Or(t.GetSettings().GetLayout(), table.Classic) == table.Classic)
 }
 
-// NextTablesFor is NextTables for a worker that knows a version of the files.
+// NextTablesFor is like NextTables, for a worker that knows table files only up to the given version.
 func (s *State) NextTablesFor(session uint64, now int64, version int32) (name string) {
 	if s.tables.byNumber.Len() == 0 {
 		return ""
@@ -128,12 +131,12 @@ func (s *State) NextTablesFor(session uint64, now int64, version int32) (name st
 	return name
 }
 
-// TablesTask returns the work of a task that a session has just leased. It has no tables if the lease has ended.
+// TablesTask returns the work of a table task that a session has just leased. The result has no tables if the lease has ended.
 func (s *State) TablesTask(session, number uint64) (task table.Task, err error) {
 	return s.TablesTaskFor(session, number, table.Version)
 }
 
-// TablesTaskFor is TablesTask for a worker that knows a version of the files.
+// TablesTaskFor is like TablesTask, for a worker that knows table files only up to the given version.
 func (s *State) TablesTaskFor(session, number uint64, version int32) (task table.Task, err error) {
 	l, ok := s.tasks.leased(session, number)
 	if !ok {
@@ -157,7 +160,7 @@ func (s *State) TablesTaskFor(session, number uint64, version int32) (task table
 	return task, nil
 }
 
-// tableFiles returns the prefix of a table's keys, and its URL.
+// tableFiles returns the key prefix of a table's files, and the URL of that prefix.
 func (s *State) tableFiles(t *controlpb.Table) (prefix, location string, err error) {
 	sh, _ := s.access.Share(t.GetShare())
 	prefix = table.Prefix(s.limits.Meta.Cluster, t.GetShare(), t.GetTopic(), [16]byte(t.GetUuid()))
@@ -174,7 +177,7 @@ func (s *State) tableWork(t *controlpb.Table, now int64, tables int) (w table.Wo
 		WithoutRegistry: t.GetFault() != "" && now >= t.GetFailingSince()+min(registryWait, 60*t.GetSettings().GetFreshnessMs()),
 	}
 	if w.Settings.Layout = cmp.Or(w.Settings.Layout, table.Classic); s.rules < base.LayoutRules {
-		w.Settings.Layout = "" // so the worker adds no column that an older node refuses
+		w.Settings.Layout = "" // without a layout, the worker adds no column that an older control node would refuse
 	}
 	if w.Prefix, w.Location, err = s.tableFiles(t); err != nil || due.purge {
 		return w, err
@@ -184,7 +187,8 @@ func (s *State) tableWork(t *controlpb.Table, now int64, tables int) (w table.Wo
 			w.Delete = append(w.Delete, g.GetNames()...)
 		}
 	}
-	// So much garbage may be only a part, and the rest may have erased rows. A task deletes before it sweeps, so it finds further files.
+	// A sweep reports at most MaxSweptFiles files. With that much garbage there may be more files, which may hold erased rows, so sweep again.
+	// A task deletes before it sweeps, so this sweep finds further files.
 	w.Sweep = w.Sweep || (len(w.Delete) >= table.MaxSweptFiles && t.GetFault() == "")
 	partitions := len(s.topics.byID[w.TopicID].slots)
 	w.Partitions = append(w.Partitions, make([]table.Partition, partitions-len(w.Partitions))...)

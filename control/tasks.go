@@ -14,19 +14,19 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// Agents with the jobs role (workers) lease tasks. The lease is part of the state, and only a command ends it:
-// the result, the end of the worker's session, or a tick when the task takes too long. A result that comes later
-// changes nothing. Otherwise a worker that was frozen could report an object that was treated as garbage in the meantime.
+// Agents with the jobs role (workers) lease tasks. The lease is part of the state, and only a command ends it: the task's result, the end
+// of the worker's session, or a tick when the task takes too long. A result that arrives after the lease has ended changes nothing.
+// Otherwise a worker that was frozen could report an object that was treated as garbage in the meantime.
 //
-// Only the state decides what is deleted. A worker never deletes what it has stored itself, because its result
-// may have been applied and only the answer lost.
+// Only the state decides what is deleted. A worker never decides to delete an object that it has stored, because its result may have been
+// applied even though the answer was lost.
 
 // taskTable holds the tasks that workers have leased.
 type taskTable struct {
-	leases btree.Map[uint64, *lease] // by number
-	last   uint64                    // the last number given
+	leases btree.Map[uint64, *lease] // by task number
+	last   uint64                    // the last number given to a task
 
-	// Shared with the other parts of the state.
+	// This field is shared with the other parts of the state.
 	schedule *btree.BTreeG[base.Timer]
 }
 
@@ -34,10 +34,10 @@ type taskTable struct {
 const firstTask = segment.FirstTask
 
 const (
-	// maxDeletions is the maximum number of objects in a task.
+	// maxDeletions is the maximum number of objects that one task deletes.
 	maxDeletions = 1000
-	// leaseTime is the longest time that a task may take, in milliseconds. A log compaction may read a large partition several
-	// times.
+	// leaseTime is the longest that a task may take, in milliseconds. A log compaction gets logLeaseTime, because it may read a large
+	// partition several times.
 	leaseTime, logLeaseTime = 60 * base.Minute, 24 * 60 * base.Minute
 )
 
@@ -45,10 +45,10 @@ const (
 type lease struct {
 	number  uint64
 	kind    controlpb.TaskKind
-	share   uint16 // name id
+	share   uint16 // the id of the share's name in State.names
 	session uint64
 	since   int64
-	objects []uint64 // of a deletion: keys in the deletion queue
+	objects []uint64 // for a deletion task: the objects' keys in the deletion queue
 }
 
 // Task is a unit of work for a worker.
@@ -56,8 +56,8 @@ type Task struct {
 	Number  uint64
 	Kind    controlpb.TaskKind
 	Share   string
-	Objects []DeadObject // of a deletion
-	Claim   bool         // the share's prefix has no marker of the cluster yet
+	Objects []DeadObject // for a deletion task: the objects to delete
+	Claim   bool         // the worker must first store the owner marker, which says that the share's prefix belongs to this cluster
 }
 
 // TaskDue is a task that a worker can lease.
@@ -66,8 +66,8 @@ type TaskDue struct {
 	Share string
 }
 
-// NextTask returns a task for a session at a time, and false if there is none. It ignores the shares in skip.
-// The oldest garbage goes first.
+// NextTask returns the deletion or sweep that has been due longest, of those that a session may lease at the time now. ok is false if no
+// task is due. It ignores the shares in skip.
 func (s *State) NextTask(session uint64, now int64, skip []string) (due TaskDue, ok bool) {
 	oldest := int64(base.Never)
 	swept := s.tasks.sweeping()
@@ -105,7 +105,7 @@ func (s *State) eachShareFor(x *session, f func(name string, sh access.Share)) {
 	s.access.EachShareForJobs(worker.Caller(), f)
 }
 
-// nextDue returns when the oldest object of a share that no task has can be deleted.
+// nextDue returns when a share's oldest garbage object may be deleted. It ignores the objects that a task is already deleting.
 func (dq *deletionQueue) nextDue(share uint16, deletionDelay time.Duration) (at int64) {
 	at = base.Never
 	dq.each(share, func(_ uint64, o DeadObject) bool {
@@ -117,8 +117,8 @@ func (dq *deletionQueue) nextDue(share uint16, deletionDelay time.Duration) (at 
 	return at
 }
 
-// sweepDue returns when the next sweep of a share is due, unless one is running. At S3 the first one is due at once, because it writes the
-// marker, with which readers tell a denial from a missing object.
+// sweepDue returns when the next sweep of a share is due. It doesn't check whether a sweep is running. At S3 the first sweep is due at
+// once, because it writes the owner marker. Readers use that object as a canary, to tell denied access from a missing object.
 func (s *State) sweepDue(sh access.Share) int64 {
 	if s.rules >= base.FirstSweepRules && !sh.Marked && strings.HasPrefix(sh.PB.GetBucket(), "s3://") {
 		return sh.Swept
@@ -126,7 +126,7 @@ func (s *State) sweepDue(sh access.Share) int64 {
 	return sh.Swept + s.limits.SweepInterval.Milliseconds()
 }
 
-// sweeping returns the shares that are being swept, by name id.
+// sweeping returns the name ids of the shares that are being swept.
 func (tk *taskTable) sweeping() map[uint16]bool {
 	shares := map[uint16]bool{}
 	tk.leases.Scan(func(_ uint64, l *lease) bool {
@@ -138,7 +138,7 @@ func (tk *taskTable) sweeping() map[uint16]bool {
 	return shares
 }
 
-// leaseTask gives a worker a task, if it is still due. The answer has no task otherwise.
+// leaseTask leases a task to a worker if the task is still due. Otherwise the result has no task.
 func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
 	x, ok := s.sessions.byID.Get(c.GetSession())
 	if !ok || x.ended || s.rules < base.JobRules {
@@ -150,7 +150,7 @@ func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
 		r.setStatus(base.Status{Code: d.Code, Reason: d.Reason})
 		return
 	}
-	// The worker asks again, so it is not running an earlier task: the answer was lost, or it gave up.
+	// A worker that asks again is not running its earlier task of this kind: the answer was lost, or the worker gave up. So that lease ends.
 	s.endLeases(func(l *lease) bool {
 		return l.session == x.id && (l.kind == c.GetKind() || (compacts(l.kind) && compacts(c.GetKind())))
 	})
@@ -188,7 +188,7 @@ func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
 	r.Task = t
 }
 
-// compacts reports whether a worker does tasks of a kind one after another with all other compactions.
+// compacts reports whether a kind of task is a compaction or a log compaction. A worker runs only one such task at a time.
 func compacts(kind controlpb.TaskKind) bool {
 	return kind == controlpb.TaskKind_TASK_KIND_COMPACTION || kind == controlpb.TaskKind_TASK_KIND_LOG_COMPACTION
 }
@@ -201,7 +201,7 @@ func leaseTimer(l *lease) base.Timer {
 	return base.Timer{At: l.since + limit, Kind: base.TimerLease, Number: l.number}
 }
 
-// leased returns a task of a session while its lease lasts.
+// leased returns the lease of a task, if the session still holds it.
 func (tk *taskTable) leased(session, task uint64) (*lease, bool) {
 	l, ok := tk.leases.Get(task)
 	return l, ok && l.session == session
@@ -216,7 +216,7 @@ func (s *State) Leased(session, task uint64) (share string, ok bool) {
 	return s.names.ByID[l.share], true
 }
 
-// endLeases ends leases without a result. Objects to delete wait for another task.
+// endLeases ends the selected leases without a result. The objects that those tasks were to delete wait for another task.
 func (s *State) endLeases(which func(*lease) bool) {
 	var over []*lease
 	s.tasks.leases.Scan(func(_ uint64, l *lease) bool {
@@ -251,14 +251,14 @@ func (s *State) expireLease(d base.Timer) int {
 func (s *State) finishTask(c *controlpb.FinishTaskCommand, r *Result) {
 	l, ok := s.tasks.leased(c.GetSession(), c.GetTask())
 	if !ok {
-		r.LeaseOver = true // the sweep deletes what the task has stored
+		r.LeaseOver = true // a sweep will find the objects that the task has stored, and have them deleted
 		return
 	}
 	s.tasks.end(l)
 	name := s.names.ByID[l.share]
 	sh, exists := s.access.Share(name)
 	if !exists {
-		return // it was removed, and its garbage with it
+		return // the share was removed, together with its queue of garbage
 	}
 	sh.Marked = sh.Marked || c.GetClaimed()
 	switch l.kind {

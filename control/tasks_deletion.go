@@ -15,11 +15,11 @@ import (
 
 // deletionQueue holds the objects that wait for deletion.
 type deletionQueue struct {
-	objects btree.Map[uint64, DeadObject] // by garbageKey
-	last    uint64                        // the last number given
-	byShare []shareUsage                  // by the name id of the share; derived
+	objects btree.Map[uint64, DeadObject] // keyed by garbageKey: by share, then by age
+	last    uint64                        // the last number given to a queued object
+	byShare []shareUsage                  // the queued objects and bytes of each share, indexed by its name id; derived
 
-	// Shared with the other parts of the state.
+	// This field is shared with the other parts of the state.
 	budgets *budgets
 }
 
@@ -27,9 +27,9 @@ type deletionQueue struct {
 // has deleted it, so that a sweep can distinguish it from an object whose commit may still come.
 type DeadObject struct {
 	Object segment.Object
-	Size   uint32 // 0 for the loser of a hedged upload, which may not exist
+	Size   uint32 // 0 for the slower request of a hedged upload, whose object may not exist
 	Since  int64  // state time at which the last reference was removed
-	task   uint64 // the task that is deleting it; 0: none
+	task   uint64 // the task that is deleting the object; 0: none
 }
 
 // Garbage describes the deletion queue of a share.
@@ -40,11 +40,11 @@ type Garbage struct {
 	Oldest int64
 }
 
-// The queue is sorted by share, and then by age.
+// garbageKey returns an object's key in the deletion queue. Keys sort by share, and then by age.
 func garbageKey(share uint16, number uint64) uint64 { return uint64(share)<<48 | number }
 
-// queueDeletion queues an object for deletion. It is not queued if the queue is full or its group's budget is used up. The
-// sweep then finds it later: it looks for objects that are neither in the segment table nor in this queue.
+// queueDeletion queues an object for deletion, unless the queue is full or the budget of the object's group is used up. A later sweep then
+// finds the object, because a sweep looks for objects that are neither in the segment table nor in this queue.
 func (s *State) queueDeletion(o DeadObject) {
 	if s.garbage.objects.Len() >= s.limits.MaxDeadObjects || !s.hasRoom(o.Object.Group, garbageBudget, 1) {
 		return
@@ -55,7 +55,7 @@ func (s *State) queueDeletion(o DeadObject) {
 	s.garbage.count(share, &o, 1)
 }
 
-// count adds (sign 1) or subtracts (sign -1) an object of the queue.
+// count adds (sign 1) or subtracts (sign -1) a queued object in its share's totals and its group's budget.
 func (dq *deletionQueue) count(share uint16, o *DeadObject, sign int64) {
 	for int(share) >= len(dq.byShare) {
 		dq.byShare = append(dq.byShare, shareUsage{})
@@ -65,7 +65,7 @@ func (dq *deletionQueue) count(share uint16, o *DeadObject, sign int64) {
 	dq.budgets.of(o.Object.Group).add(garbageBudget, sign)
 }
 
-// each calls f for the queue of a share, oldest first, until f returns false.
+// each calls f for each queued object of a share, oldest first, until f returns false.
 func (dq *deletionQueue) each(share uint16, f func(key uint64, o DeadObject) bool) {
 	dq.objects.Ascend(garbageKey(share, 0), func(key uint64, o DeadObject) bool {
 		return key>>48 == uint64(share) && f(key, o)
@@ -86,18 +86,18 @@ func (s *State) Garbage(share string) (g Garbage) {
 	return g
 }
 
-// Limits of the backlog before an operator is warned, in milliseconds since its oldest object could be deleted.
+// An operator is warned once a share's oldest garbage has been due for deletion this long, in milliseconds.
 const (
-	garbageNoWorker = 10 * base.Minute // no agent may delete it
-	garbageLate     = 60 * base.Minute // agents may, but it stays
+	garbageNoWorker = 10 * base.Minute // if no active agent may delete the garbage
+	garbageLate     = 60 * base.Minute // if an active agent may delete the garbage, but hasn't
 )
 
-// GarbageWarnings describes shares whose garbage is not deleted, at a time of the clock.
+// GarbageWarnings describes the shares whose garbage is overdue for deletion at the wall-clock time now.
 func (s *State) GarbageWarnings(now int64) (warnings []string) {
 	if s.rules < base.JobRules || s.clock.Frozen {
 		return nil
 	}
-	var hasWorker map[string]bool // unknown until a share needs it
+	var hasWorker map[string]bool // the shares that have a worker; computed on first use
 	s.EachShare(func(name, _ string) bool {
 		g := s.Garbage(name)
 		if g.Objects == 0 || now-g.Oldest < garbageNoWorker {
@@ -121,7 +121,7 @@ func (s *State) GarbageWarnings(now int64) (warnings []string) {
 // sharesWithWorkers returns the shares whose objects an active agent may delete.
 func (s *State) sharesWithWorkers() map[string]bool {
 	hasWorker := map[string]bool{}
-	type account struct{ binding, group string } // its agents have the same shares
+	type account struct{ binding, group string } // workers with the same binding and group may work on the same shares
 	seen := map[account]bool{}
 	s.sessions.active.Scan(func(id uint64, _ struct{}) bool {
 		x, _ := s.sessions.byID.Get(id)
@@ -139,7 +139,7 @@ func (o *DeadObject) deletable(deletionDelay time.Duration) int64 {
 	return o.Since + deletionDelay.Milliseconds()
 }
 
-// take gives a task the oldest objects of a share that may be deleted at a time.
+// take assigns to a task the oldest objects of a share that may be deleted at the time now.
 func (dq *deletionQueue) take(share uint16, now int64, task uint64, deletionDelay time.Duration) (keys []uint64, objects []DeadObject) {
 	dq.each(share, func(key uint64, o DeadObject) bool {
 		if o.deletable(deletionDelay) > now || len(keys) == maxDeletions {
@@ -157,8 +157,8 @@ func (dq *deletionQueue) take(share uint16, now int64, task uint64, deletionDela
 	return keys, objects
 }
 
-// finish removes the objects of a task from the queue, except those that are left in the bucket. These go to the
-// end of the queue, so that an object that can't be deleted doesn't keep others waiting.
+// finish removes a deletion task's objects from the queue, except the objects that the worker has left in the bucket. Those go to the end
+// of the queue, so that an object that can't be deleted doesn't hold up the rest.
 func (dq *deletionQueue) finish(l *lease, left []uint32) {
 	stays := make([]bool, len(l.objects))
 	for _, i := range left {
@@ -182,7 +182,7 @@ func (dq *deletionQueue) finish(l *lease, left []uint32) {
 	}
 }
 
-// dropShare empties the queue of a share that is removed.
+// dropShare empties the deletion queue of a removed share.
 func (dq *deletionQueue) dropShare(share uint16) {
 	var keys []uint64
 	dq.each(share, func(key uint64, o DeadObject) bool {
@@ -195,7 +195,7 @@ func (dq *deletionQueue) dropShare(share uint16) {
 	}
 }
 
-// EachDeadObject calls f for every object that waits for deletion, until f returns false. They are grouped by share, oldest first.
+// EachDeadObject calls f for every object that waits for deletion, until f returns false. The objects come by share, oldest first.
 func (s *State) EachDeadObject(f func(DeadObject) bool) {
 	s.garbage.objects.Scan(func(_ uint64, o DeadObject) bool { return f(o) })
 }

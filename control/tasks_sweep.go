@@ -12,22 +12,22 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// A sweep lists the objects of a share and finds orphans: objects that nothing refers to, and never will. An abandoned upload
-// may arrive late, or the deletion queue was full. An object is an orphan if
+// A sweep lists the objects of a share and finds orphans: objects that nothing refers to, and never will. Orphans arise when an abandoned
+// upload arrives late, or when the deletion queue is full. An object is an orphan if
 //
-//   - its session is one of this cluster, in this incarnation,
+//   - its session belongs to this cluster, in this incarnation,
 //   - no future commit or task can name it (see decided), and
 //   - neither the segment table nor the deletion queue has exactly this object, nonce included.
 //
-// Once all of this is true, it stays true. So the leader can compare in parts, while the state changes, and the
-// command that queues the orphans need not compare again.
+// Once all of this is true, it stays true. So the leader can check the listed objects in several steps, while the state changes. The
+// command that queues the orphans need not search the segment table and the queue again.
 
 // sessionRange is the number of points at which the session numbers of a cluster may start.
 const sessionRange = uint64(1) << 40
 
-// chooseRange moves the next session number to the range of this cluster. Two clusters with the same name may use the same
-// prefix of a bucket by mistake, or one after another. Neither may mistake the other's objects for its own garbage. Objects
-// from before are not swept.
+// chooseRange makes session ids continue at a point that is derived from the cluster id. Two clusters with the same name may use the same
+// bucket prefix, by mistake or one after another. Neither cluster may mistake the other's objects for its own garbage. Sweeps ignore the
+// objects of sessions from before this call.
 func (st *sessionTable) chooseRange(meta Meta) {
 	m := meta
 	sum := sha256.Sum256(fmt.Appendf(nil, "sessions of %s/%d", m.ClusterID, m.Incarnation))
@@ -56,32 +56,31 @@ func (s *State) decided(o *segment.Object) bool {
 	return ok && o.ID.Sequence <= x.commits[at].last
 }
 
-// Search finds the orphans among the objects of a share.
+// Search finds a share's orphans: stored objects that nothing refers to, and never will.
 type Search struct {
-	// Part is how many entries a call of Look compares. 0 is the default, for which the state is locked about a millisecond.
+	// Part is how many entries of the state one call of Look examines. 0 selects the default, which locks the state for about a millisecond.
 	Part int
 
 	share   string
-	objects map[segment.Object]uint32 // sizes
-	check   []segment.Object          // those not yet checked for whether a commit can name them
-	slot    int                       // the next slot of the segment table
-	dead    uint64                    // the last key of the deletion queue
+	objects map[segment.Object]uint32 // the objects that may still be orphans, with their sizes
+	check   []segment.Object          // the objects for which Look has yet to check whether a future commit can name them
+	slot    int                       // the next slot to read in the segment table
+	dead    uint64                    // the next key to read in the deletion queue
 }
 
-// NewSearch returns a search among objects of a share, given with their sizes.
+// NewSearch returns a search for orphans among the given objects of a share. The map has each object's size.
 func NewSearch(share string, objects map[segment.Object]uint32) *Search {
-	// The state changes during the search, so the order decides what it finds. A seed of the simulation must replay that.
+	// Sort the objects. The state changes during the search, so their order affects the result, which the simulation must be able to replay.
 	check := slices.SortedFunc(maps.Keys(objects), func(a, b segment.Object) int {
 		return cmp.Or(cmp.Compare(a.ID.Session, b.ID.Session), cmp.Compare(a.ID.Sequence, b.ID.Sequence), slices.Compare(a.Nonce[:], b.Nonce[:]))
 	})
 	return &Search{share: share, objects: objects, check: check}
 }
 
-// searchPart is how many entries of a large table are read while the state is locked once.
+// searchPart is how many entries of a large collection, such as the segment table, are read while the state is locked once.
 const searchPart = 16 << 10
 
-// Look compares the objects with a part of the state. Call it until it returns true. The state may change
-// between two calls.
+// Look compares the possible orphans with the next part of the state. Call it until it returns true. The state may change between calls.
 func (f *Search) Look(s *State) (done bool) {
 	part := cmp.Or(f.Part, searchPart)
 	id, ok := s.names.IDs[f.share]
@@ -109,7 +108,7 @@ func (f *Search) Look(s *State) (done bool) {
 	if f.slot < s.index.segments.slab.Len() {
 		return false
 	}
-	// An object that has left the table meanwhile is here.
+	// Search the deletion queue last: an object that has left the segment table during the search is in the queue now.
 	n := 0
 	s.garbage.objects.Ascend(max(f.dead, garbageKey(id, 0)), func(key uint64, o DeadObject) bool {
 		if key>>48 != uint64(id) {
@@ -123,7 +122,7 @@ func (f *Search) Look(s *State) (done bool) {
 	return n < part
 }
 
-// Orphans returns the objects left after the last call of Look, with sizes.
+// Orphans returns the orphans and their sizes. The result is valid once Look has returned true.
 func (f *Search) Orphans() map[segment.Object]uint32 { return f.objects }
 
 // queueOrphans queues the orphans that a sweep has found for deletion.
@@ -140,20 +139,20 @@ func (s *State) queueOrphans(c *controlpb.QueueOrphansCommand, r *Result) {
 		}
 		if copy(o.Nonce[:], found.GetNonce()) == len(o.Nonce) && s.decided(&o) {
 			s.queueDeletion(DeadObject{Object: o, Size: found.GetSize(), Since: s.clock.StateTime})
-			release(&s.erasure.shares, l.share, 0, s.clock.StateTime) // it may have copies of any deleted records
+			release(&s.erasure.shares, l.share, 0, s.clock.StateTime) // an orphan may hold copies of any deleted records of the share
 		}
 	}
 }
 
-// ObjectList lists the objects of a share that the state knows, part by part, while the state changes.
+// ObjectList lists the objects of a share that the state knows, in several calls. The state may change between the calls.
 type ObjectList struct {
 	Share string
-	slot  int    // the next slot of the segment table
-	dead  uint64 // the next key of the deletion queue
+	slot  int    // the next slot to read in the segment table
+	dead  uint64 // the next key to read in the deletion queue
 }
 
-// Next calls f for the objects of the next part. live means that the index refers to the object. Others wait for
-// deletion. An object that becomes garbage meanwhile may come twice. done means that there are no more.
+// Next calls f for the next objects of the list. live means that the index refers to the object. Otherwise the object waits for deletion.
+// An object that becomes garbage between two calls may be listed twice. done means that no objects are left.
 func (l *ObjectList) Next(s *State, f func(o segment.Object, live bool)) (done bool) {
 	id, ok := s.names.IDs[l.Share]
 	if !ok {

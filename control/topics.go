@@ -13,28 +13,27 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// topicTable holds the topics, except deleted ones and the internal one.
+// topicTable holds the topics, except deleted topics and the internal topic __consumer_offsets.
 type topicTable struct {
 	byName        btree.Map[string, *topicEntry]
-	byID          map[topic.ID]*topicEntry // derived
-	byUnifiedName map[string][]string      // sorted topic names, by topic.Unified; derived
-	changes       uint64                   // see TopicsVersion
-	recent        map[string][]topicChange // by share; see TopicsChangedSince
+	byID          map[topic.ID]*topicEntry // derived from byName
+	byUnifiedName map[string][]string      // sorted names of topics that differ only in . and _, keyed by topic.Unified; derived
+	changes       uint64                   // counts the changes of topics; see TopicsVersion
+	recent        map[string][]topicChange // the latest changes of each share's topics; see TopicsChangedSince
 }
 
-// topicEntry is a topic and the slots of its partitions. Everything except grantCache and retention is
-// immutable; a change replaces the entry.
+// topicEntry is a topic and the positions (slots) of its partitions in the index. All fields except grantCache and retention are immutable:
+// a change replaces the entry.
 type topicEntry struct {
 	topic topic.Topic
 	slots []uint32
-	// creator is the agent group that created the topic; empty: none. The partitions count against its
-	// quota.
+	// creator is the agent group that created the topic; empty: none. The topic's partitions count against that group's quota.
 	creator    string
 	grantCache [grantCacheSlots]cachedGrant
-	retention  deadlines // when each partition has something to remove; derived
+	retention  deadlines // when retention will next remove records from each partition; derived
 }
 
-// OffsetsTopic is the internal topic in which monitors find consumer groups. It always exists and has one
+// OffsetsTopic is the internal topic from which monitoring tools read the offsets of consumer groups. It always exists and has one
 // partition. Its records are generated from the state: see EachGroupRecord.
 const OffsetsTopic = base.OffsetsTopic
 
@@ -107,8 +106,7 @@ func (s *State) checkNewTopic(c *controlpb.CreateTopicCommand) base.Status {
 	return base.Status{}
 }
 
-// RoomForPartitions reports whether the limits allow a topic with total partitions, more of which are new.
-// Code 0 means yes.
+// RoomForPartitions checks whether the limits allow a topic to have total partitions. more says how many of them are new. Code 0 means yes.
 func (s *State) RoomForPartitions(total, more int) (code int16, reason string) {
 	why := s.roomForPartitions(total, more)
 	return why.Code, why.Reason
@@ -142,7 +140,7 @@ func (s *State) parseConfig(overrides map[string]string) (topic.Config, base.Sta
 	return c, base.Status{}
 }
 
-// grow returns the topic with n partitions. The new ones are empty.
+// grow returns a copy of the topic that has n partitions. The new partitions are empty.
 func (s *State) grow(t *topicEntry, n int32) *topicEntry {
 	s.makeRoom(t.topic.Share, int(n)-len(t.slots))
 	grown := &topicEntry{topic: t.topic, slots: append(make([]uint32, 0, n), t.slots...), creator: t.creator}
@@ -171,7 +169,7 @@ func (s *State) putTopic(t *topicEntry) {
 	s.index.scheduleTopic(t)
 }
 
-// drop removes a topic from the indexes.
+// drop removes a topic from the maps of the topic table.
 func (tt *topicTable) drop(t topic.Topic) {
 	tt.byName.Delete(t.Name)
 	delete(tt.byID, t.ID)
@@ -183,8 +181,8 @@ func (tt *topicTable) drop(t topic.Topic) {
 	}
 }
 
-// Colliding finds a topic whose name differs only in . and _. Kafka allows only one of them, because both
-// give the same metric names.
+// Colliding finds a topic whose name differs from name only in . and _. Kafka allows only one such name, because their metrics would
+// collide.
 func (s *State) Colliding(name string) (other string, found bool) {
 	for _, other := range s.topics.byUnifiedName[topic.Unified(name)] {
 		if other != name {
@@ -194,7 +192,7 @@ func (s *State) Colliding(name string) (other string, found bool) {
 	return "", false
 }
 
-// lookup finds a topic that may be changed. The internal topic gets code 17.
+// lookup finds a topic that may be changed. For the internal topic __consumer_offsets it returns INVALID_TOPIC_EXCEPTION.
 func (tt *topicTable) lookup(id []byte) (*topicEntry, int16) {
 	t, ok := topicID(id)
 	if ok && t == offsetsTopicID() {
@@ -215,8 +213,7 @@ func (s *State) roomForTopic(group string, partitions int) base.Status {
 	return s.checkPartitionQuota(group, partitions)
 }
 
-// checkPartitionQuota checks the group's quota of partitions, which counts all topics that the group
-// created.
+// checkPartitionQuota checks that a group may have more partitions. Its quota counts the partitions of all topics that it created.
 func (s *State) checkPartitionQuota(group string, more int) base.Status {
 	used, most := s.budgets.used(group, partitionsBudget), s.budgetOf(group, partitionsBudget)
 	switch {
@@ -228,14 +225,14 @@ func (s *State) checkPartitionQuota(group string, more int) base.Status {
 	return base.Status{Code: kafka.InvalidPartitions, Reason: limittext.OverBudget(group, budgetKindOf[partitionsBudget].name, most, "group %q has %d partitions, and %d more are requested", group, used, more)}
 }
 
-// chargeTopic adds (sign 1) or subtracts (sign -1) a topic for the group that created it.
+// chargeTopic adds (sign 1) or subtracts (sign -1) a topic and its partitions in the budgets of the group that created the topic.
 func (bs *budgets) chargeTopic(t *topicEntry, sign int64) {
 	u := bs.of(t.creator)
 	u.add(topicsBudget, sign)
 	u.add(partitionsBudget, sign*int64(len(t.slots)))
 }
 
-// PartitionsOf returns how many partitions the topics have that a group created.
+// PartitionsOf returns the total number of partitions in the topics that a group created.
 //
 // Deprecated: nothing uses it.
 func (s *State) PartitionsOf(group string) int64 { return s.budgets.used(group, partitionsBudget) }

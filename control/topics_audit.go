@@ -13,7 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// The texts in this file are part of the replicated state and must not change.
+// The audit texts in this file are part of the replicated state and must not change.
 
 func (s *State) recordTopic(by *controlpb.Author, t *topic.Topic, format string, args ...any) {
 	if s.rules >= base.TopicAuditRules {
@@ -21,7 +21,7 @@ func (s *State) recordTopic(by *controlpb.Author, t *topic.Topic, format string,
 	}
 }
 
-// changeTopic applies a command that creates, changes or deletes a topic, and records what it has done.
+// changeTopic applies a command that creates, changes or deletes a topic, and records the change in the audit.
 func (s *State) changeTopic(c *controlpb.Command, r *Result) {
 	if r.setStatus(s.checkMirrored(c)); r.Code != 0 {
 		return
@@ -67,7 +67,7 @@ func (s *State) changeTopic(c *controlpb.Command, r *Result) {
 	}
 }
 
-// topicWithID returns a topic, even a deleted one, or nil. Later changes don't affect the result.
+// topicWithID returns the topic with an id, even if it is deleted, or nil. Later changes of the topic don't affect the result.
 func (s *State) topicWithID(raw []byte) *topic.Topic {
 	id, _ := topicID(raw)
 	if t := s.topics.byID[id]; t != nil {
@@ -79,8 +79,8 @@ func (s *State) topicWithID(raw []byte) *topic.Topic {
 	return nil
 }
 
-// describeOverrides lists the configs that differ, each after a comma. Values are cut, and those that remove records come first. So
-// nobody can hide a shorter retention behind other configs.
+// describeOverrides lists the configs that differ between before and after, each preceded by a comma. It shortens long values, and lists
+// the configs that remove records first. So nobody can hide a shorter retention from the audit behind other configs.
 func describeOverrides(before, after map[string]string) string {
 	names := base.Sorted(slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after)))
 	removes := func(name string) bool { return name == cleanupPolicy || strings.HasPrefix(name, "retention.") }
@@ -103,8 +103,8 @@ func describeOverrides(before, after map[string]string) string {
 	return text.String()
 }
 
-// shortValue fits a config's value into an event. Spaces mean nothing in a value, and a long one keeps its end, where a number with
-// leading zeros has its digits.
+// shortValue shortens a config's value for an audit event. It removes spaces, which mean nothing in a value. A long value keeps its start
+// and its end, because a number that is padded with leading zeros has its real digits at the end.
 func shortValue(v string) string {
 	const half = 24
 	if v = strings.Join(strings.Fields(v), ""); len(v) > 2*half {
@@ -113,9 +113,9 @@ func shortValue(v string) string {
 	return cmp.Or(v, `""`)
 }
 
-// recordAbort records that an operator has aborted a transaction, whose records consumers with read_committed then never get.
+// recordAbort records in the audit that an operator has aborted a transaction. Consumers with read_committed never get its records.
 func (s *State) recordAbort(by *controlpb.Author, id, group string) {
-	if by != nil { // otherwise its client or its timeout has ended it
+	if by != nil { // without an author, the transaction was ended by its client or by its timeout
 		e := access.TopicEvent(by, &topic.Topic{}, fmt.Sprintf("abort the open transaction of %.250q", id))
 		e.Group = group
 		s.access.Record(e)

@@ -2,14 +2,14 @@ package control
 
 import "github.com/isthmusdata/isthmus/internal/topic"
 
-// recentTopics is how many changes of a share's topics the state remembers for agents. They are in no snapshot, and no command reads
-// them. Each share has its own, so that a busy one doesn't make the agents of other accounts read all their topics again.
+// recentTopics is how many changes of a share's topics the state remembers for agents. Snapshots leave these changes out, and no command
+// reads them. Each share has its own list, so that a busy share doesn't make the agents of other accounts read all their topics again.
 const recentTopics = 256
 
 // topicChange says that a topic was created, changed or deleted.
 type topicChange struct {
 	id      topic.ID
-	version uint64 // of the topics, with this change
+	version uint64 // the value of TopicsVersion after this change
 }
 
 func (tt *topicTable) changed(t *topic.Topic) {
@@ -18,12 +18,12 @@ func (tt *topicTable) changed(t *topic.Topic) {
 		tt.recent = map[string][]topicChange{}
 	}
 	recent := tt.recent[t.Share]
-	// One more stays, whose version shows whether an agent has missed any.
+	// Keep one change more than recentTopics. The version of that oldest change shows whether an agent has missed any changes.
 	tt.recent[t.Share] = append(recent[max(0, len(recent)-recentTopics):], topicChange{t.ID, tt.changes})
 }
 
-// TopicsChangedSince returns the topics of some shares that were created or changed after a version of this term, and that still exist.
-// latest is the version of the last change in these shares. known is false if one of them has had too many changes.
+// TopicsChangedSince returns the existing topics of some shares that were created or changed after a TopicsVersion of the current term.
+// latest is the version of the last change in these shares. known is false if a share has had more changes than the state remembers.
 func (s *State) TopicsChangedSince(version uint64, shares []string) (changed []topic.Topic, latest uint64, known bool) {
 	if version > s.topics.changes {
 		return nil, 0, false

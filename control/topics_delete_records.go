@@ -16,8 +16,8 @@ import (
 // TrimsTogether reports whether all control nodes understand a DeleteRecordsCommand with several partitions.
 func (s *State) TrimsTogether() bool { return s.rules >= base.TopicAuditRules }
 
-// deleteRecords raises the log start offsets of partitions of one topic. A tick removes the index entries before them. The topic's table
-// is copied and the audit gets an event once for all of them.
+// deleteRecords raises the log start offsets of partitions of one topic. A later tick removes the index entries before those offsets. One
+// command covers many partitions, so that the state clones the topic's table only once, and adds only one audit event.
 func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.Author, r *Result) {
 	asked := slices.Concat([]*controlpb.LogStart{{Index: c.GetPartition().GetIndex(), Offset: c.GetOffset()}}, c.GetMore())
 	codes, starts := make([]int16, len(asked)), make([]topic.Offset, len(asked))
@@ -50,7 +50,8 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.A
 	}
 	s.mirrorTrimmed(t.topic.ID, done)
 	s.startsRaised(t.topic.ID, done, byTrim, r)
-	if inTable := s.recordsDeleted(t.topic.ID, done); len(raised) == 0 { // the table may have rows that the topic no longer had
+	// Audit the trim even if only the table has changed: the table may have had rows that the topic had already removed.
+	if inTable := s.recordsDeleted(t.topic.ID, done); len(raised) == 0 {
 		raised = inTable
 	}
 	if len(raised) > 0 && s.rules >= base.TopicAuditRules {
@@ -60,7 +61,7 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.A
 	}
 }
 
-// checkTrim returns the slot of a partition and its new log start offset. t and code are the result of looking up the topic.
+// checkTrim checks a trim of one partition, and returns the partition's slot and new log start. t and code come from looking up the topic.
 func (s *State) checkTrim(t *topicEntry, code int16, x *controlpb.LogStart) (slot uint32, offset int64, why base.Status) {
 	switch index := x.GetIndex(); {
 	case code == kafka.UnknownTopicID, code == 0 && (index < 0 || int(index) >= len(t.slots)):

@@ -17,18 +17,20 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// deletedTopics holds the topics that can be restored.
+// deletedTopics holds the deleted topics that can still be restored.
 type deletedTopics struct {
-	byID btree.Map[string, *deletedTopic] // by deletedKey
+	byID btree.Map[string, *deletedTopic] // keyed by topic id
 
-	// Derived from byID.
+	// These fields are derived from byID.
 	partitions   int
-	partitionsIn base.Counts                 // by share
-	offsets      int                         // committed offsets
-	byGroup      btree.Map[string, struct{}] // consumer groups with such offsets, as heldBy and topic id
-	byOwner      btree.Map[string, int]      // how many of them count against a group, by heldBy of the group and of the share, without and with a topic id
+	partitionsIn base.Counts                 // how many deleted partitions each share has
+	offsets      int                         // how many committed offsets the deleted topics keep
+	byGroup      btree.Map[string, struct{}] // which consumer group has offsets in which deleted topic. A key is heldBy(group) + topic id
+	// byOwner counts the offsets in deleted topics that are charged to an agent group. A key is heldBy(group) + heldBy(share) for a whole
+	// share, and has a topic id appended for a single topic.
+	byOwner btree.Map[string, int]
 
-	// Shared with the other parts of the state.
+	// These fields are shared with the other parts of the state.
 	budgets  *budgets
 	schedule *btree.BTreeG[base.Timer]
 }
@@ -38,7 +40,7 @@ type deletedTopic struct {
 	gen     uint64
 	entry   *topicEntry
 	at      int64       // state time of the deletion
-	offsets keptOffsets // of consumer groups
+	offsets keptOffsets // the offsets that consumer groups had committed in the topic
 }
 
 // DeletedTopic describes a deleted topic that can be restored.
@@ -46,11 +48,11 @@ type DeletedTopic struct {
 	Topic   topic.Topic
 	Bytes   int64
 	Deleted int64 // state time
-	Until   int64 // it can be restored until then
+	Until   int64 // the topic can be restored until this state time
 }
 
-// deleteTopic hides a topic and its committed offsets at once. It can be restored for a while. Then its index
-// entries are freed by ticks, so that deleting a large topic does not delay commits.
+// deleteTopic hides a topic and its committed offsets at once. The topic can be restored for a while. After that, ticks free its index
+// entries in small steps, so that deleting a large topic does not delay commits.
 func (s *State) deleteTopic(c *controlpb.DeleteTopicCommand, r *Result) {
 	t, code := s.topics.lookup(c.GetId())
 	if code != 0 {
@@ -120,7 +122,7 @@ func (s *State) purgeTopic(id []byte) base.Status {
 	return base.Status{}
 }
 
-// purgeOldest purges the topic that was deleted first: of a share or, without a name, of all.
+// purgeOldest purges a share's oldest deleted topic. If share is empty, it purges the oldest deleted topic of the whole cluster.
 func (s *State) purgeOldest(share string) bool {
 	var oldest *deletedTopic
 	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool {
@@ -129,15 +131,15 @@ func (s *State) purgeOldest(share string) bool {
 		}
 		return true
 	})
-	if oldest != nil { // without an author, who may belong to another share
+	if oldest != nil { // the audit event names no author, because the person who needs the room may belong to another share
 		s.recordTopic(nil, &oldest.entry.topic, "purge deleted topic %s early, to make room for new partitions", oldest.entry.topic.Name)
 	}
 	return oldest != nil && s.purgeTopic(oldest.entry.topic.ID[:]).Code == 0
 }
 
-// shareToPurge returns the share that gives up a deleted topic for new partitions in a share. Each share may keep as many deleted
-// partitions as an owner may create. The growing share gives first, unless only others have more than that. So a loop that creates and
-// deletes topics purges its own.
+// shareToPurge returns the share that must purge a deleted topic to make room for the new partitions of a growing share. Each share has an
+// allowance of deleted partitions, equal to what an owner may create. The growing share purges first, unless it is within its allowance and
+// another share is not. So a loop that creates and deletes topics purges its own deleted topics.
 func (s *State) shareToPurge(growing string) string {
 	if s.rules < base.ConsentRules {
 		return ""
@@ -155,22 +157,22 @@ func (s *State) shareToPurge(growing string) string {
 	return largest
 }
 
-// makeRoom purges deleted topics if their partitions take the place of new ones in a share. Call it when the new ones
-// have passed all checks: a refused request must not cost a topic that can be restored.
+// makeRoom purges deleted topics until a share's new partitions fit within the cluster's limit. Call it only after the new partitions have
+// passed all checks: a refused request must not purge a topic that can still be restored.
 func (s *State) makeRoom(share string, partitions int) {
 	for s.index.partitions.Len()-len(s.index.purged)+partitions > s.limits.MaxPartitions && s.purgeOldest(s.shareToPurge(share)) {
 	}
 	s.freePurged(partitions)
 }
 
-// freePurged frees purged partitions that take the place of new ones. Before rules 3, only ticks did that.
+// freePurged frees purged partitions at once if new partitions need their room. Before rules version 3, only ticks freed them.
 func (s *State) freePurged(partitions int) {
 	for work := s.limits.TickWork; s.rules >= base.UndeleteRules && work > 0 && len(s.index.purged) > 0 && s.index.partitions.Len()+partitions > s.limits.MaxPartitions; {
 		work -= s.freeDeleted(work)
 	}
 }
 
-// restoreTopic brings a deleted topic back, under another name if one is given.
+// restoreTopic brings a deleted topic back, under a new name if the command has one.
 func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) base.Status {
 	id, _ := topicID(c.GetId())
 	d, ok := s.deleted.byID.Get(deletedKey(id))
@@ -205,7 +207,8 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) base.Status {
 	s.budgets.chargeTopic(back, 1)
 	s.tableRestored(back)
 	d.offsets.Scan(func(k keptOffset) bool {
-		if _, exists := s.groups.byName.Get(k.group); exists && s.rules >= base.ConsentRules { // both have counted until now, so no limit applies
+		// The consumer group and its offset have counted against the limits all along, so no limit is checked here.
+		if _, exists := s.groups.byName.Get(k.group); exists && s.rules >= base.ConsentRules {
 			at := partitionKey(topic.Partition{Topic: id, Index: k.partition})
 			s.groups.setOffset(s.groups.mut(k.group, s.gen), at, k.offset, s.clock.StateTime, s.limits.OffsetsRetention)
 			return true

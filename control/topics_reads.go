@@ -33,7 +33,7 @@ func (s *State) TopicByID(id topic.ID) (topic.Topic, bool) {
 // EachTopic calls f for every topic, sorted by name, until f returns false. It includes the internal topic.
 func (s *State) EachTopic(f func(topic.Topic) bool) { s.Topics()(f) }
 
-// Topics yields all topics, sorted by name, with the internal one.
+// Topics yields all topics, sorted by name. It includes the internal topic __consumer_offsets.
 func (s *State) Topics() iter.Seq[topic.Topic] {
 	return func(yield func(topic.Topic) bool) {
 		internal := offsetsTopic()
@@ -65,7 +65,7 @@ func (s *State) partition(p topic.Partition) (*partition, bool) {
 	return nil, p.Topic == offsetsTopicID() && p.Index == 0
 }
 
-// missing returns the error code for a partition that does not exist: 3 if its topic exists, else 100.
+// missing returns the error code for a missing partition: UNKNOWN_TOPIC_OR_PARTITION if its topic exists, or else UNKNOWN_TOPIC_ID.
 func (s *State) missing(p topic.Partition) int16 {
 	if _, ok := s.TopicByID(p.Topic); ok {
 		return kafka.UnknownTopicOrPartition
@@ -79,7 +79,7 @@ type TopicSize struct {
 	Bytes int64
 }
 
-// TopicSize finds a topic. The internal topic has none.
+// TopicSize returns a topic and its stored size. ok is false for an unknown topic, and for the internal topic __consumer_offsets.
 func (s *State) TopicSize(id topic.ID) (t TopicSize, ok bool) {
 	x, ok := s.topics.byID[id]
 	if !ok {
@@ -96,10 +96,10 @@ func (ix *recordIndex) sizeOf(x *topicEntry) TopicSize {
 	return t
 }
 
-// TopicSizes reads all topics but the internal one, part by part, while the state changes.
+// TopicSizes reads the sizes of all topics except __consumer_offsets, in several calls. The state may change between the calls.
 type TopicSizes struct{ next string }
 
-// Next calls f for the topics of the next part, sorted by name. done means that there are no more.
+// Next calls f for the next topics, sorted by name. done means that no topics are left.
 func (l *TopicSizes) Next(s *State, f func(TopicSize)) (done bool) {
 	work := 0
 	done = true

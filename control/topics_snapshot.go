@@ -60,13 +60,13 @@ func (sn *Snapshot) writeTopic(e *base.Encoder, t *topicEntry) {
 	}
 }
 
-// topicReader reads topics and their partitions. It refuses duplicate ids and numbers: a timer would run for the
-// wrong partition and never be done.
+// topicReader reads topics and their partitions from a snapshot. It refuses duplicate topic ids and partition numbers, because a retention
+// timer would then run for the wrong partition and never finish.
 type topicReader struct {
 	s         *State
 	d         *base.Decoder
-	committed []int64           // see readSegments
-	numbers   map[uint64]uint32 // slots of partitions
+	committed []int64           // when each segment was committed, for snapshots before version 5; see readSegments
+	numbers   map[uint64]uint32 // each partition's slot in the index, by partition number
 	ids       map[topic.ID]struct{}
 }
 

@@ -14,50 +14,51 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// transactionTable holds the transactional ids. The index knows the transactions of each partition.
+// transactionTable holds the transactional ids. The transactions of each partition are stored in the index instead.
 type transactionTable struct {
 	byID btree.Map[string, *transactional]
 	last uint64 // the last number given to a transaction
 
-	// Derived from byID.
+	// These fields are derived from byID.
 	byProducer map[int64]string          // transactional ids by their producer ids
-	open       btree.Map[uint64, string] // transactional ids with an open transaction, by its number
-	held       btree.Map[string, string] // transactional ids whose open transactions hold an offset, by heldKey
+	open       btree.Map[uint64, string] // transactional ids with an open transaction, by the transaction's number
+	held       btree.Map[string, string] // transactional ids whose open transactions will commit an offset, keyed by heldKey
 	heldCount  int
 	eviction   transactionalIDs
 
-	// Shared with the other parts of the state.
+	// These fields are shared with the other parts of the state.
 	budgets  *budgets
 	schedule *btree.BTreeG[base.Timer]
 }
 
 // transactional is a transactional id with its latest transaction.
 //
-// Clients of both generations of the protocol are served. Older ones use a producer epoch for many transactions. Newer ones get
-// another epoch at the end of each transaction, so a late request can never concern the wrong one.
+// The state serves clients of both versions of Kafka's transaction protocol. Older clients use one producer epoch for many transactions.
+// Newer clients get a new epoch at the end of each transaction, so a late request can never affect the wrong transaction.
 type transactional struct {
 	gen      uint64
 	id       string
-	group    string // of agents that the producer id belongs to; empty: none
+	group    string // the agent group that owns the producer id; empty: none
 	producer int64
 	epoch    int16
 	timeout  int64 // milliseconds
 
-	// A process that asks for its next epoch again, because the answer got lost, must get the same one. formerEpoch and
-	// formerProducer are its previous values; -1: it was new, and a repeated request gets another epoch.
+	// formerEpoch and formerProducer are what the current client process had before its last request for an epoch. If the answer got lost, its
+	// retry must get the same epoch. formerEpoch is -1 if the process was new, and a retry then gets another epoch.
 	formerEpoch    int16
 	formerProducer int64
 
-	// lastSeen is the latest process seen after the state lost or forgot some (see process), or the one before the
-	// earliest of them. noProcess: the state knows them all.
+	// lastSeen matters after the state has lost or forgotten client processes of this id (see process). An unknown process may continue only
+	// if it started after lastSeen. After a restore, lastSeen is one epoch before the last known process. Later it is the latest unknown
+	// process that has continued. noProcess means that the state knows all processes.
 	lastSeen process
 
 	phase   phase
-	number  uint64 // of the transaction; rises with every one of the cluster
-	began   int64  // state time, less the time in which no control node led
+	number  uint64 // the number of the latest transaction. Numbers rise across the whole cluster
+	began   int64  // state time at which the transaction began, moved forward by any time without a leader
 	changed int64  // state time of the last change
-	due     int64  // when its expiry is scheduled
-	parts   []part // partitions of the open transaction, by number
+	due     int64  // when the timer for the id's expiry fires
+	parts   []part // the partitions of the open transaction, sorted by partition number
 	ended   ending // the last transaction that a client ended
 	offsets btree.Map[string, pendingOffset]
 
@@ -67,7 +68,7 @@ type transactional struct {
 type phase uint8
 
 const (
-	noTransaction phase = iota // since the process started
+	noTransaction phase = iota // the current client process has begun no transaction yet
 	open
 	committed
 	aborted
@@ -75,24 +76,25 @@ const (
 
 // part is a partition of an open transaction.
 type part struct {
-	number uint64 // of the partition
-	slot   uint32 // in recordIndex.partitions, see joined; cow.None: the partition had been removed when a snapshot was read
-	first  int64  // offset of the first record, or -1
+	number uint64 // the partition's number, which is unique in the cluster
+	// slot is the partition's position in recordIndex.partitions (see partitionOf). cow.None: it was already gone when a snapshot was read.
+	slot  uint32
+	first int64 // the offset of the transaction's first record in the partition, or -1
 }
 
-// ending is how a transaction of an epoch ended. A repeated request gets the same answer, and another outcome is refused. So a client
-// can't commit what the cluster has aborted, and learns that its records are lost.
+// ending records how a transaction of an epoch ended. A repeated request gets the same answer, and a request for the opposite outcome is
+// refused. So a client can't commit a transaction that the cluster has aborted, and learns that its records are lost.
 type ending struct {
 	producer int64
 	epoch    int16
-	phase    phase // noTransaction: there is none
-	renewed  bool  // the process has its next epoch, and no other process has started since
+	phase    phase // committed or aborted. noTransaction means that no ending is recorded
+	renewed  bool  // the client process has got its next epoch, and no other process has started since
 }
 
-// pendingOffset is an offset that is committed with its transaction.
+// pendingOffset is a consumer group's offset that will be committed when its transaction commits.
 type pendingOffset struct {
 	group     string
-	partition string // see partitionKey
+	partition string // topic id and partition index, encoded by partitionKey
 	offset    CommittedOffset
 }
 
@@ -102,10 +104,10 @@ const maxTransactionalID = 1024
 // transactionLevel is the feature level that transactions need.
 const transactionLevel = 2
 
-// exhausted reports whether a producer id has no epoch left with which to fence a process. The next process gets another id.
+// exhausted reports whether a producer id has no epoch left with which to fence a client. The next client process then gets a new id.
 func exhausted(epoch int16) bool { return epoch >= maxEpoch }
 
-// partitionOf returns a partition of an open transaction, or nil if it has been removed since.
+// partitionOf returns a partition of an open transaction, or nil if the partition has been removed since it was added.
 func (ix *recordIndex) partitionOf(in part) *partition {
 	if in.slot == cow.None {
 		return nil
@@ -120,7 +122,7 @@ func (t *transactional) search(partition uint64) (int, bool) {
 	return slices.BinarySearchFunc(t.parts, partition, func(p part, n uint64) int { return cmp.Compare(p.number, n) })
 }
 
-// add adds partitions that are not in the transaction yet. One may come twice.
+// add adds partitions that are not in the transaction yet. more may contain duplicates.
 func (t *transactional) add(more []part) {
 	if len(more) == 0 {
 		return
@@ -130,7 +132,7 @@ func (t *transactional) add(more []part) {
 	t.parts = slices.CompactFunc(t.parts, func(a, b part) bool { return a.number == b.number })
 }
 
-// mut returns t for writing. If a snapshot may use it, it is replaced with a copy.
+// mut returns t for writing. If a snapshot may use t, mut replaces it with a copy.
 func (tx *transactionTable) mut(t *transactional, gen uint64) *transactional {
 	if t.gen == gen {
 		return t
@@ -141,8 +143,8 @@ func (tx *transactionTable) mut(t *transactional, gen uint64) *transactional {
 	return &c
 }
 
-// initTransactions gives a process of a transactional id its producer id and epoch. Earlier processes are fenced by the epoch, and
-// their open transaction is aborted.
+// initTransactions gives a client process the producer id and a new epoch of its transactional id. The new epoch fences earlier processes,
+// and their open transaction is aborted.
 func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result) {
 	r.ProducerID, r.ProducerEpoch = segment.NoProducer, -1
 	if why := s.checkInitTransactions(c); why.Code != 0 {
@@ -150,7 +152,7 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 		return
 	}
 	t, known := s.transactions.byID.Get(c.GetId())
-	replaced := "" // the id that makes room
+	replaced := "" // the idle transactional id to forget, to make room for the new id
 	if !known {
 		var why base.Status
 		if replaced, why = s.roomForTransactional(c.GetGroup()); why.Code != 0 {
@@ -160,7 +162,7 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 		t = &transactional{gen: s.gen, id: c.GetId(), producer: segment.NoProducer, epoch: -1, formerEpoch: -1, formerProducer: segment.NoProducer, lastSeen: noProcess, due: base.Never}
 	}
 	if before := c.GetReplaces(); s.rules >= base.ReplacedProcessRules && before != nil && (before.GetProducerId() != t.producer || before.GetEpoch() != int32(t.epoch)) {
-		r.Code = kafka.ConcurrentTransactions // a late copy, or another process was faster
+		r.Code = kafka.ConcurrentTransactions // this is a late duplicate of the request, or another process was faster
 		return
 	}
 	epoch, again, fenced := t.next(c)
@@ -174,7 +176,7 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 	}
 	had, lastSeen := process{c.GetProducerId(), int16(c.GetEpoch())}, t.lastSeen
 	switch {
-	case had.producer < 0: // it started after all others
+	case had.producer < 0: // a process without a producer id is new, so it started after all earlier processes
 		had, lastSeen = noProcess, noProcess
 	case !known && s.rules >= base.ForgottenIDRules, t.mayContinue(had):
 		lastSeen = had
@@ -195,8 +197,8 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 	r.ProducerID, r.ProducerEpoch = t.producer, t.epoch
 }
 
-// replaceProcess gives a transactional id the epoch of another process, or another producer id if that was the last one. It aborts the
-// open transaction. It returns nil if there is no producer id, and r has the reason.
+// replaceProcess hands a transactional id over to another client process, and aborts the open transaction. The process gets the given
+// epoch, or a new producer id if the epochs are used up. If no producer id is available, it returns nil, and r has the reason.
 func (s *State) replaceProcess(t *transactional, group string, epoch int16, lastSeen process, r *Result) *transactional {
 	producer, known := t.producer, t.epoch >= 0
 	if !known || exhausted(t.epoch) || t.group != group {
@@ -209,12 +211,12 @@ func (s *State) replaceProcess(t *transactional, group string, epoch int16, last
 	if known {
 		t = s.transactions.mut(t, s.gen)
 		if t.phase == open {
-			t.ended = ending{} // the outcome of an earlier transaction of the epoch
+			t.ended = ending{} // forgets the outcome of an earlier transaction in the same epoch
 		}
 		s.closeTransaction(t, false, r)
 		delete(s.transactions.byProducer, old)
 		if producer != old {
-			lastSeen = noProcess // see mayContinue
+			lastSeen = noProcess // once the producer id changes, no unknown process may continue; see mayContinue
 		}
 	}
 	t.lastSeen, t.formerProducer, t.formerEpoch = lastSeen, old, -1
@@ -223,8 +225,8 @@ func (s *State) replaceProcess(t *transactional, group string, epoch int16, last
 	return t
 }
 
-// next returns the epoch of a process that starts, or continues after an error. again means that the answer to the same request
-// got lost. fenced means that another process has started since.
+// next returns the epoch for a client process that starts, or continues after an error. again means that the request is a retry whose first
+// answer got lost. fenced means that another process has started since.
 func (t *transactional) next(c *controlpb.InitTransactionsCommand) (epoch int16, again, fenced bool) {
 	had := process{c.GetProducerId(), int16(c.GetEpoch())}
 	current := had == process{t.producer, t.epoch}
@@ -265,7 +267,7 @@ func (tx *transactionTable) put(t *transactional) {
 	tx.byProducer[t.producer] = t.id
 }
 
-// touch records a change. The expiry of the id is scheduled once, and later again if it was in use.
+// touch records that a transactional id has changed. It sets the id's expiry timer once. If the id is in use, the timer postpones itself.
 func (tx *transactionTable) touch(t *transactional, stateTime int64, transactionalExpiration time.Duration) {
 	t.changed = stateTime
 	tx.index(t)
@@ -297,7 +299,7 @@ func (s *State) expireTransactional(d base.Timer) int {
 func (s *State) joinTransaction(c *controlpb.JoinTransactionCommand, r *Result) {
 	t, code := s.transactions.current(c.GetId(), c.GetProducerId(), c.GetEpoch())
 	if code == kafka.InvalidProducerIDMapping && len(c.GetOffsets()) > 0 && s.issuer.issuedBeforeRestore(c.GetProducerId()) {
-		code = kafka.TransactionAbortable // clients take 49 as fatal here
+		code = kafka.TransactionAbortable // clients treat INVALID_PRODUCER_ID_MAPPING as fatal when they add offsets
 	}
 	if code != 0 {
 		r.Code = code
@@ -336,8 +338,8 @@ func (s *State) joinTransaction(c *controlpb.JoinTransactionCommand, r *Result) 
 	}
 }
 
-// roomToJoin checks that the open transactions of a group have no more partitions than it may have producers. A partition is
-// added in order to write to it, which needs a producer.
+// roomToJoin checks that a group's open transactions don't get more partitions than the group's budget of producers. That budget applies
+// because a client adds a partition in order to write to it, which takes one producer in that partition.
 func (s *State) roomToJoin(group string, more int) base.Status {
 	joined, most := s.budgets.of(group).joined, min(s.budgetOf(group, producersBudget), int64(s.limits.MaxProducers))
 	if s.rules < base.BudgetRules || more == 0 || joined+int64(more) <= most {
@@ -346,7 +348,7 @@ func (s *State) roomToJoin(group string, more int) base.Status {
 	return base.Refuse(kafka.CoordinatorLoadInProgress, "the open transactions of group %q have %d partitions, and it may have %d producers", group, joined, most)
 }
 
-// current finds a transactional id whose current process is the caller.
+// current returns a transactional id if the given producer id and epoch are its current ones, or else an error code.
 func (tx *transactionTable) current(id string, producer int64, epoch int32) (t *transactional, code int16) {
 	t, known := tx.byID.Get(id)
 	switch {
@@ -369,7 +371,7 @@ func (tx *transactionTable) begin(t *transactional, stateTime int64, transaction
 	tx.touch(t, stateTime, transactionalExpiration)
 }
 
-// endTransaction commits or aborts a transaction for a client, or aborts one that has timed out.
+// endTransaction commits or aborts a transaction for a client, or aborts a transaction that has timed out.
 func (s *State) endTransaction(c *controlpb.EndTransactionCommand, by *controlpb.Author, r *Result) {
 	r.ProducerID, r.ProducerEpoch = segment.NoProducer, -1
 	producer, epoch := c.GetProducerId(), int16(c.GetEpoch())
@@ -388,7 +390,7 @@ func (s *State) endTransaction(c *controlpb.EndTransactionCommand, by *controlpb
 			return
 		}
 	case c.GetExpired():
-		return // it has ended meanwhile
+		return // the transaction that timed out has ended meanwhile
 	case t.ended.phase != noTransaction && producer == t.ended.producer && epoch == t.ended.epoch:
 		t.repeatEnding(c, asked, r)
 		return
@@ -399,7 +401,7 @@ func (s *State) endTransaction(c *controlpb.EndTransactionCommand, by *controlpb
 		r.Code = kafka.ProducerFenced
 		return
 	case !c.GetRenew() || c.GetCommit():
-		r.Code = kafka.InvalidTxnState // nothing was ever added to it
+		r.Code = kafka.InvalidTxnState // no transaction is open, because the client never added a partition or an offset
 		return
 	}
 	next, renew := producer, c.GetRenew() || c.GetExpired()
@@ -426,13 +428,13 @@ func (s *State) endTransaction(c *controlpb.EndTransactionCommand, by *controlpb
 	r.ProducerID, r.ProducerEpoch = t.producer, t.epoch
 }
 
-// repeatEnding answers a client that ends a transaction again, or one that the cluster has aborted. Newer clients continue with the
-// epoch in the answer, so none may receive the epoch of a later process.
+// repeatEnding answers a client that ends a transaction which has already ended: the request is a retry, or the cluster has aborted the
+// transaction. Newer clients continue with the epoch in the answer, so no client may receive the epoch of a later process.
 func (t *transactional) repeatEnding(c *controlpb.EndTransactionCommand, asked phase, r *Result) {
 	current := t.ended.renewed || (t.ended.producer == t.producer && t.ended.epoch == t.epoch)
 	switch {
 	case t.ended.renewed && !c.GetRenew():
-		r.Code = kafka.ProducerFenced // the cluster aborted it, and older clients don't learn of another epoch
+		r.Code = kafka.ProducerFenced // the cluster has aborted the transaction, and older clients can't learn the new epoch
 	case t.ended.phase != asked && current:
 		r.Code = kafka.InvalidTxnState
 	case t.ended.phase != asked, c.GetRenew() && !t.ended.renewed:

@@ -10,24 +10,24 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
-// Clients may use a new transactional id for each transaction, as Flink does. So at MaxTransactionalIDs, ids without an open
-// transaction make room for new ones, the least recently used first. Every group of agents may use what the others leave. If that is not
-// enough, the group with the most ids makes room, so none loses an id while it has fewer than an equal share of them.
+// Clients may use a new transactional id for each transaction, as Flink does. So at MaxTransactionalIDs, a new id evicts an id without an
+// open transaction, the least recently used first. Every agent group may use the room that other groups leave. When no room is left, the
+// group with the most ids loses one. So no group loses an id to another group while it has less than an equal part of the limit.
 
-// transactionalIDs finds the ids that make room. It is derived from transactionTable.byID.
+// transactionalIDs finds the transactional ids that can be evicted for new ids. It is derived from transactionTable.byID.
 type transactionalIDs struct {
 	idle            *btree.BTreeG[idleID] // ids without an open transaction
-	base.GroupSizes                       // ids of each group
+	base.GroupSizes                       // how many ids each agent group has
 }
 
-// idleID is an id without an open transaction. The ids of a group are in the order in which they were used.
+// idleID is a transactional id without an open transaction. These ids sort by agent group, then by the time of their last use.
 type idleID struct {
 	group   string
 	changed int64
 	id      string
 }
 
-// indexed records how an id is stored in transactionalIDs.
+// indexed records under which group and time a transactional id is listed in transactionalIDs, so that its entry can be removed.
 type indexed struct {
 	counted bool
 	idle    bool
@@ -44,7 +44,7 @@ func newTransactionalIDs() transactionalIDs {
 	}
 }
 
-// index is called after each change of an id's group, phase or time.
+// index updates a transactional id's entry in transactionalIDs. Call it after each change of the id's group, phase or time of last use.
 func (tx *transactionTable) index(t *transactional) {
 	tx.unindex(t)
 	t.indexed = indexed{counted: true, idle: t.phase != open, group: t.group, changed: t.changed}
@@ -70,7 +70,7 @@ func (tx *transactionTable) count(group string, change int) {
 	tx.budgets.of(group).add(transactionalBudget, int64(change))
 }
 
-// roomForTransactional reports whether a group may have another id. replaced is the id that must make room for it, if any.
+// roomForTransactional checks that a group may have another transactional id. replaced is the id that must be evicted for it, if any.
 func (s *State) roomForTransactional(group string) (replaced string, why base.Status) {
 	if !s.hasRoom(group, transactionalBudget, 1) {
 		if id, ok := s.transactions.eviction.longestIdle(group); ok {
@@ -89,7 +89,7 @@ func (s *State) roomForTransactional(group string) (replaced string, why base.St
 	return "", base.OverLimit(kafka.CoordinatorLoadInProgress, limittext.TransactionalIDs, s.limits.MaxTransactionalIDs, "%d transactional ids are in use", s.transactions.byID.Len())
 }
 
-// longestIdle returns the id of a group that was used least recently, if one has no open transaction.
+// longestIdle returns a group's least recently used transactional id that has no open transaction.
 func (x *transactionalIDs) longestIdle(group string) (id string, ok bool) {
 	x.idle.Ascend(idleID{group: group}, func(i idleID) bool {
 		id, ok = i.id, i.group == group
@@ -98,7 +98,7 @@ func (x *transactionalIDs) longestIdle(group string) (id string, ok bool) {
 	return id, ok
 }
 
-// replaceable returns the id that makes room for another one of a group.
+// replaceable returns the transactional id to evict when a group needs a new id. It prefers the groups that have more ids than that group.
 func (x *transactionalIDs) replaceable(group string) (id string, ok bool) {
 	x.Most.Scan(func(g base.GroupSize) bool {
 		if g.Number <= x.Number[group] {
@@ -113,7 +113,7 @@ func (x *transactionalIDs) replaceable(group string) (id string, ok bool) {
 	return x.longestIdle(group)
 }
 
-// forget forgets an id without an open transaction.
+// forget removes a transactional id, which must have no open transaction.
 func (tx *transactionTable) forget(t *transactional) {
 	tx.schedule.Delete(transactionalTimer(t))
 	tx.unindex(t)

@@ -11,15 +11,15 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// As in Kafka, the last decision wins. An offset in a transaction is decided when the client sends it, and
-// CommittedOffset.sent records the order. So a later commit, a deleted offset or a deleted consumer group
-// isn't undone when the transaction ends.
+// As in Kafka, the last write to a consumer group's offset wins. An offset in a transaction counts as written when the client sends it, and
+// CommittedOffset.sent records that order. So the end of the transaction doesn't undo a later commit, or a later deletion of the offset or
+// of its consumer group.
 
-// pendingKey identifies an offset of a consumer group. A partition key has a fixed length, so no two are the same.
+// pendingKey identifies a consumer group's offset in a partition. The partition's key has a fixed length, so the result is unambiguous.
 func pendingKey(group, partition string) string { return partition + group }
 
-// heldBy returns the prefix of a consumer group's keys in transactionTable.held. The length keeps it from being a prefix of
-// another group's. After it come the partition and the number of the transaction.
+// heldBy returns the prefix of a consumer group's keys in transactionTable.held. It starts with the length of the name, so it is never a
+// prefix of another consumer group's keys. In a full key, the partition and the transaction's number follow.
 func heldBy(group string) string {
 	return string([]byte{byte(len(group) >> 8), byte(len(group))}) + group
 }
@@ -40,14 +40,14 @@ func (tx *transactionTable) unhold(t *transactional, o pendingOffset) {
 	tx.held.Delete(heldKey(t, o))
 }
 
-// holdsOffset reports whether an open transaction has an offset of a group in a partition, or in any if partition is empty.
+// holdsOffset reports whether an open transaction holds an offset of a consumer group in a partition (empty: in any partition).
 func (tx *transactionTable) holdsOffset(group, partition string) (held bool) {
 	prefix := heldBy(group) + partition
 	tx.held.Ascend(prefix, func(key, _ string) bool { held = strings.HasPrefix(key, prefix); return false })
 	return held
 }
 
-// dropHeld removes offsets from open transactions, because the group or its offset in the partition is deleted.
+// dropHeld removes a consumer group's offsets from open transactions, because the consumer group or its offset in a partition is deleted.
 func (tx *transactionTable) dropHeld(group, partition string, gen uint64) {
 	prefix := heldBy(group) + partition
 	var keys, ids []string
@@ -66,7 +66,7 @@ func (tx *transactionTable) dropHeld(group, partition string, gen uint64) {
 	}
 }
 
-// nextSent returns the position of an offset among all that were sent.
+// nextSent returns the next value of a counter that records the order in which clients have sent their offsets.
 func (gt *groupTable) nextSent(rules uint32) int64 {
 	if rules >= base.OffsetLifeRules {
 		gt.lastSent++
@@ -74,7 +74,7 @@ func (gt *groupTable) nextSent(rules uint32) int64 {
 	return gt.lastSent
 }
 
-// holdOffset keeps an offset until its transaction ends. It counts as a committed one, so there is room for it then.
+// holdOffset keeps an offset until its transaction ends. The offset already counts against the limits, so committing it can't exceed them.
 func (s *State) holdOffset(t *transactional, o *controlpb.GroupOffset) base.Status {
 	id, _ := topicID(o.GetTopicId())
 	partition := partitionKey(topic.Partition{Topic: id, Index: o.GetPartition()})
@@ -99,7 +99,8 @@ func (s *State) holdOffset(t *transactional, o *controlpb.GroupOffset) base.Stat
 		s.makeRoomForOffsets(t.group, 1)
 	}
 	if s.rules >= base.OffsetLifeRules {
-		s.groups.scheduleExpiry(g, s.clock.StateTime, s.limits.OffsetsRetention) // a group that the transaction creates, and then aborts, must not stay
+		// If the transaction creates the consumer group and then aborts, the empty consumer group must expire.
+		s.groups.scheduleExpiry(g, s.clock.StateTime, s.limits.OffsetsRetention)
 	}
 	held := pendingOffset{group: o.GetGroup(), partition: partition, offset: CommittedOffset{
 		Offset: topic.Offset(o.GetOffset()), LeaderEpoch: o.GetLeaderEpoch(), Metadata: o.GetMetadata(), sent: s.groups.nextSent(s.rules),
@@ -126,7 +127,8 @@ func (s *State) releaseOffset(t *transactional, o pendingOffset, commit bool) {
 	}
 	g, exists := s.groups.byName.Get(o.group)
 	if !exists {
-		g = s.groups.add(o.group, "", s.gen) // it was deleted before rules 6. A limit must not divide a transaction
+		// The consumer group was deleted before rules version 6. No limit applies here, because a transaction must commit as a whole.
+		g = s.groups.add(o.group, "", s.gen)
 	}
 	if before, _ := g.offsets.Get(o.partition); before.sent > o.offset.sent {
 		return
@@ -134,7 +136,7 @@ func (s *State) releaseOffset(t *transactional, o pendingOffset, commit bool) {
 	s.groups.setOffset(s.groups.mut(o.group, s.gen), o.partition, o.offset, s.clock.StateTime, s.limits.OffsetsRetention)
 }
 
-// Unstable reports whether an open transaction will commit an offset of a group in a partition.
+// Unstable reports whether an open transaction will commit an offset of a consumer group in a partition.
 func (s *State) Unstable(group string, p topic.Partition) bool {
 	return s.transactions.holdsOffset(group, partitionKey(p))
 }

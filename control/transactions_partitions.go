@@ -11,24 +11,24 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// partitionTransactions are the transactions of a partition that readers must know of. It is nil for most partitions. Snapshots share
-// it: change no element, only append, or replace it.
+// partitionTransactions holds the open and aborted transactions of a partition, which readers must know of. It is nil for most partitions.
+// Snapshots share its slices: never change an element, but append or replace the whole value.
 type partitionTransactions struct {
-	open    []openTransaction    // by their first offsets
-	aborted []abortedTransaction // by their markers
+	open    []openTransaction    // sorted by first offset
+	aborted []abortedTransaction // sorted by the offset of the marker
 }
 
 type openTransaction struct{ producer, first int64 }
 
 type abortedTransaction struct {
 	producer, first, last int64
-	stable                int64 // the last stable offset when it was aborted: later ones start there or after it
-	// removed is when compaction had removed the records, in state time; 0: it has not. Readers may still have them, so answers
-	// include the transaction for DeletionDelay. The marker stays twice as long, because readers cache those answers.
+	stable                int64 // the last stable offset at the abort. Transactions that end later start at or after it
+	// removed is the state time at which log compaction removed the transaction's records; 0: not yet. Readers may still have the records, so
+	// answers include the transaction for another DeletionDelay. Its marker stays twice as long, because readers cache those answers.
 	removed int64
 }
 
-// stable returns the last stable offset: the first one that may belong to an open transaction, or the end.
+// stable returns the last stable offset: the first offset that may belong to an open transaction, or else the end of the partition.
 func (p *partition) stable() int64 {
 	if p.transactions == nil || len(p.transactions.open) == 0 {
 		return p.end
@@ -36,7 +36,7 @@ func (p *partition) stable() int64 {
 	return max(p.transactions.open[0].first, p.logStart)
 }
 
-// opensIn reports whether an entry has the first record of an open transaction.
+// opensIn reports whether an index entry has the first record of an open transaction.
 func (p *partition) opensIn(e *extent) bool {
 	if p.transactions == nil {
 		return false
@@ -46,7 +46,7 @@ func (p *partition) opensIn(e *extent) bool {
 	return i < len(open) && open[i].first < e.end()
 }
 
-// event returns an event with the partition's ends.
+// event returns an event for watches, with the partition's log start, high watermark and last stable offset.
 func (p *partition) event() segment.Event {
 	return segment.Event{
 		Partition: topic.Partition{Topic: p.topic, Index: p.index}, LogStart: topic.Offset(p.logStart),
@@ -54,13 +54,13 @@ func (p *partition) event() segment.Event {
 	}
 }
 
-// reserved is how many index entries are kept free, so that a full index can't leave transactions open. The end of one needs an
-// entry for the marker and, if it is aborted, memory for another.
+// reserved is how many index entries are kept free, so that transactions can end even if the index is full. Ending a transaction in a
+// partition needs one entry for the marker. An abort needs the memory of a second entry, to remember the aborted transaction.
 func (ix *recordIndex) reserved() int64 { return markerRoom*ix.undecided + ix.abortedKept }
 
 const markerRoom = 2
 
-// countOpen and countAborted add (sign 1) or subtract (sign -1) a transaction of a partition, for which entries are reserved.
+// countOpen and countAborted reserve (sign 1) or release (sign -1) the index entries for one open or aborted transaction in a partition.
 func (ix *recordIndex) countOpen(producer, sign int64) {
 	ix.undecided += sign
 	ix.budgets.chargeProducer(producer, entriesBudget, sign*markerRoom)
@@ -71,7 +71,7 @@ func (ix *recordIndex) countAborted(producer, sign int64) {
 	ix.budgets.chargeProducer(producer, entriesBudget, sign)
 }
 
-// countTransactions does so for all transactions of a partition.
+// countTransactions reserves (sign 1) or releases (sign -1) the index entries for all transactions of a partition.
 func (ix *recordIndex) countTransactions(t *partitionTransactions, sign int64) {
 	for _, o := range t.open {
 		ix.countOpen(o.producer, sign)
@@ -81,7 +81,7 @@ func (ix *recordIndex) countTransactions(t *partitionTransactions, sign int64) {
 	}
 }
 
-// mark ends a transaction in a partition.
+// mark ends a transaction in a partition by appending its marker.
 func (s *State) mark(in part, t *transactional, commit bool, r *Result) {
 	p := s.index.partitions.Mut(in.slot)
 	kind := segment.Aborted
@@ -102,7 +102,7 @@ func (s *State) mark(in part, t *transactional, commit bool, r *Result) {
 	}
 	entry, exists := s.topics.byID[p.topic]
 	if !exists {
-		return // the topic is deleted, and may come back
+		return // a deleted topic needs no event. It gets the marker only because it may be restored
 	}
 	event := p.event()
 	event.Locations = []segment.Location{s.index.location(p, &e)}
@@ -117,7 +117,7 @@ func (a *abortedTransaction) export() segment.AbortedTransaction {
 	return segment.AbortedTransaction{Producer: a.producer, First: topic.Offset(a.first), Last: topic.Offset(a.last)}
 }
 
-// abortedIn returns the aborted transactions with records from one offset to another.
+// abortedIn returns the aborted transactions that may have records between the offsets from and to.
 func (p *partition) abortedIn(from, to int64, stateTime int64, deletionDelay time.Duration) (all []segment.AbortedTransaction) {
 	if p.transactions == nil {
 		return nil
@@ -155,7 +155,7 @@ func (ix *recordIndex) dropTransactions(p *partition) {
 	}
 }
 
-// A marker has no bytes, so its position and maxTime store the outcome, epoch and producer id of the transaction.
+// A marker has no bytes. So its index entry uses the fields position and maxTime for the transaction's outcome, epoch and producer id.
 const (
 	markerBit = 1 << iota
 	committedBit
@@ -181,7 +181,7 @@ func (e *extent) marker() (m segment.Marker) {
 	return m
 }
 
-// latest returns the greatest timestamp of the records, or noTime.
+// latest returns the greatest timestamp of an index entry's records, or noTime if the entry has no bytes.
 func (e *extent) latest() int64 {
 	if e.segment == cow.None {
 		return noTime
@@ -189,8 +189,8 @@ func (e *extent) latest() int64 {
 	return e.maxTime
 }
 
-// markersKept returns the aborted transactions whose markers a log compaction must keep. These are those whose records still exist,
-// and those that a reader may remember.
+// markersKept returns the aborted transactions whose markers a log compaction must keep. A marker must stay while the transaction's records
+// exist, and while a reader may still have the transaction cached.
 func (p *partition) markersKept(stateTime int64, deletionDelay time.Duration) (all []segment.AbortedTransaction) {
 	if p.transactions != nil {
 		for i := range p.transactions.aborted {
@@ -202,13 +202,13 @@ func (p *partition) markersKept(stateTime int64, deletionDelay time.Duration) (a
 	return all
 }
 
-// forgotten reports whether no reader remembers an aborted transaction at a time.
+// forgotten reports whether an aborted transaction's records were removed so long ago that no reader still has the transaction cached.
 func (a *abortedTransaction) forgotten(at int64, deletionDelay time.Duration) bool {
 	return a.removed != 0 && at >= a.removed+2*deletionDelay.Milliseconds()
 }
 
-// abortedRemoved records that a log compaction has removed all records of aborted transactions before an offset, except those that it
-// has left out. It forgets the transactions whose markers it could remove too.
+// abortedRemoved records that a log compaction has removed the records of the aborted transactions before the offset end. Transactions in
+// quarantined entries don't count, because the compaction skipped those. It forgets the transactions whose markers were removed too.
 func (s *State) abortedRemoved(l *lease, p *partition, end int64) {
 	if p.transactions == nil {
 		return

@@ -11,10 +11,10 @@ import (
 
 // process is the producer id and epoch that InitProducerId gave to a client process. It distinguishes the processes of a transactional id.
 //
-// After a restore, processes unknown to the state may be running, and there is no record of which of them fenced the others. So a restore
-// gives each transactional id a producer id that none of them has, and the first one that asks may continue with it. If a later one asks,
-// it fences the earlier one: their old producer ids and epochs show which started first. Once a new process starts, all of them are
-// fenced. The same is true for an id that the state has forgotten because it was unused.
+// After a restore, processes unknown to the state may be running, and nothing records which process fenced which. So a restore gives each
+// transactional id a new producer id, and the first old process that asks may continue with it. If a process that started later asks, it
+// fences that first process: their old producer ids and epochs show which started first. Once a new process starts, all old processes are
+// fenced. The same rules apply to a transactional id that the state has forgotten because it was unused.
 type process struct {
 	producer int64
 	epoch    int16
@@ -22,18 +22,19 @@ type process struct {
 
 var noProcess = process{segment.NoProducer, -1}
 
-// after reports whether a process started after q. Numbers of producer ids only rise.
+// after reports whether client process p started after q. It can tell because the numbers in producer ids only rise.
 func (p process) after(q process) bool {
 	return cmp.Or(cmp.Compare(numberOf(p.producer), numberOf(q.producer)), cmp.Compare(p.epoch, q.epoch)) > 0
 }
 
-// mayContinue reports whether a process that the state does not know may continue with another producer id or epoch. The state
-// knows all that have its current producer id. When that is used up, no other process may continue.
+// mayContinue reports whether a client process that the state has lost or forgotten may continue, with a new producer id or epoch. A
+// process with the current producer id was never lost, so it may not. Once that id's epochs are used up, no lost process may continue.
 func (t *transactional) mayContinue(p process) bool {
 	return t.lastSeen != noProcess && p.producer != t.producer && p.after(t.lastSeen)
 }
 
-// resetProcesses is called after a restore. It aborts all transactions, because a part of each may be lost.
+// resetProcesses runs after a restore. It gives each transactional id a new producer id. It aborts all open transactions, because each may
+// have lost some of its records.
 func (s *State) resetProcesses() {
 	s.transactions.last += lostTransactions
 	s.issuer.firstRestored = s.issuer.next
@@ -42,7 +43,7 @@ func (s *State) resetProcesses() {
 		t = s.transactions.mut(t, s.gen)
 		s.closeTransaction(t, false, &Result{})
 		if t.ended.producer == t.producer && t.ended.epoch == t.epoch {
-			t.ended = ending{} // another transaction of the epoch may have followed
+			t.ended = ending{} // another transaction in the same epoch may have followed, and been lost
 		}
 		if s.issuer.next >= maxNumber {
 			s.transactions.forget(t)
@@ -50,7 +51,7 @@ func (s *State) resetProcesses() {
 		}
 		delete(s.transactions.byProducer, t.producer)
 		if t.lastSeen == noProcess || t.epoch > 0 {
-			t.lastSeen = process{t.producer, t.epoch - 1} // the current one is the first that may continue
+			t.lastSeen = process{t.producer, t.epoch - 1} // the last known process is the earliest that may continue
 		}
 		t.producer, t.epoch = s.issuer.next, 0
 		if group, known := s.names.IDs[t.group]; known {
@@ -62,8 +63,9 @@ func (s *State) resetProcesses() {
 	}
 }
 
-// endOfLost answers a process whose producer id differs from the stored one. A restore has aborted its transaction. The code for a commit
-// lets clients abort it and continue. It also lets Flink, which commits transactions that another process prepared, give up.
+// endOfLost answers an EndTxn from a process whose producer id differs from the stored id. A restore has aborted its transaction. A commit
+// gets an error code that lets clients abort and continue. Flink commits transactions that another process has prepared, and that code lets
+// it give up.
 func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, r *Result) {
 	p := process{c.GetProducerId(), int16(c.GetEpoch())}
 	switch {
@@ -76,7 +78,8 @@ func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, 
 	case c.GetCommit():
 		r.Code = kafka.UnknownProducerID
 	case !c.GetRenew():
-		r.ProducerID, r.ProducerEpoch = p.producer, p.epoch // its next transaction gets 49, and then it asks for another epoch
+		// The client's next transaction gets INVALID_PRODUCER_ID_MAPPING, and the client then asks for another epoch.
+		r.ProducerID, r.ProducerEpoch = p.producer, p.epoch
 	default:
 		if t = s.replaceProcess(t, t.group, t.epoch+1, p, r); t == nil {
 			return
@@ -89,8 +92,8 @@ func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, 
 	}
 }
 
-// endOfForgotten answers the end of a transaction of an id that the state does not know. If it has forgotten the id, all transactions
-// have ended. Flink commits the transactions in a checkpoint again, and would retry forever after code 49.
+// endOfForgotten answers an EndTxn for a transactional id that the state does not know. If the state has forgotten the id, all its
+// transactions have ended. Flink commits a checkpoint's transactions again, and would retry forever after INVALID_PRODUCER_ID_MAPPING.
 func (s *State) endOfForgotten(c *controlpb.EndTransactionCommand, r *Result) {
 	_, used := s.transactions.byProducer[c.GetProducerId()]
 	switch {

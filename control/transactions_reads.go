@@ -8,7 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// TransactionState is the state of a transactional id, by Kafka's name.
+// TransactionState is the state of a transactional id, spelled as in Kafka.
 type TransactionState string
 
 const (
@@ -21,7 +21,7 @@ const (
 // Transaction describes a transactional id and its latest transaction.
 type Transaction struct {
 	ID       string
-	Group    string // of agents; empty: none
+	Group    string // the agent group that owns the producer id; empty: none
 	Producer int64
 	Epoch    int16
 	Timeout  int64 // milliseconds
@@ -30,8 +30,8 @@ type Transaction struct {
 	// Began is when the open transaction began, in state time. Time without a leader doesn't count, so it may be later than the real start.
 	Began      int64
 	Changed    int64
-	Partitions []topic.Partition // with records, or named by the client
-	Offsets    bool              // it commits offsets of consumer groups
+	Partitions []topic.Partition // the partitions that the open transaction has written to, or that the client has added
+	Offsets    bool              // the open transaction will commit offsets of consumer groups
 }
 
 func (t *transactional) export() Transaction {
@@ -79,7 +79,7 @@ func (s *State) TransactionOf(producer int64) (Transaction, bool) {
 	return s.Transaction(s.transactions.byProducer[producer])
 }
 
-// OpenTransaction returns the number of the transaction that a producer has open in an epoch, or 0 and the code for its batches.
+// OpenTransaction returns the number of the transaction that a producer has open in an epoch, or else 0 and the error code for its batches.
 func (s *State) OpenTransaction(producer int64, epoch int16) (number uint64, code int16) {
 	t, ok := s.transactions.byID.Get(s.transactions.byProducer[producer])
 	switch {
@@ -93,7 +93,7 @@ func (s *State) OpenTransaction(producer int64, epoch int16) (number uint64, cod
 	return t.number, 0
 }
 
-// CheckProducer returns 0 if a producer is the current one of a transactional id, and otherwise the code for its batches.
+// CheckProducer returns 0 if a producer id is the current id of a transactional id, or else the error code for the producer's batches.
 func (s *State) CheckProducer(transactionalID string, producer int64) (code int16) {
 	if t, ok := s.transactions.byID.Get(transactionalID); !ok || t.producer != producer {
 		return kafka.InvalidProducerIDMapping

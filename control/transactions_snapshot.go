@@ -6,7 +6,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// writeTransactions writes the transactional ids. Their partitions are written by number.
+// writeTransactions writes the transactional ids to a snapshot. It identifies their partitions by partition number.
 func (sn *Snapshot) writeTransactions(e *base.Encoder) {
 	e.Uint(uint64(sn.transactionals.Len()))
 	sn.transactionals.Scan(func(_ string, t *transactional) bool {
@@ -38,7 +38,7 @@ func (sn *Snapshot) writeTransactions(e *base.Encoder) {
 	})
 }
 
-// read reads the transactional ids. Snapshots before version 8 have none. slots has the partitions by number.
+// read reads the transactional ids. Snapshots before version 8 have none. slots maps partition numbers to positions in the index.
 func (tx *transactionTable) read(d *base.Decoder, slots map[uint64]uint32) {
 	if d.Version < 8 {
 		return

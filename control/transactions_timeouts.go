@@ -9,14 +9,14 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// TransactionTimeouts finds transactions that are open for longer than their timeout. The leader has one, outside the state. Its
-// clock leaves out the time in which no control node served clients: an outage must not abort the transactions that a client has
-// prepared, and a clock that nobody trusts must not keep them open forever.
+// TransactionTimeouts finds transactions that are open for longer than their timeout. The leader keeps it outside the replicated state, and
+// measures time with its own clock. So timeouts pass even while the state's clock is frozen. Time in which no control node served clients
+// doesn't count, because an outage must not abort the transactions that a client has prepared.
 type TransactionTimeouts struct {
-	until map[uint64]int64 // by the number of the transaction
+	until map[uint64]int64 // the deadline of each open transaction, by the transaction's number
 }
 
-// NewTransactionTimeouts returns the timeouts of a new leader.
+// NewTransactionTimeouts returns an empty TransactionTimeouts, for a new leader.
 func NewTransactionTimeouts() *TransactionTimeouts {
 	return &TransactionTimeouts{until: map[uint64]int64{}}
 }
@@ -27,18 +27,18 @@ func (d *TransactionTimeouts) Late(s *State, now int64) (late []*controlpb.EndTr
 	return d.LateInParts(s, now, func(int) {})
 }
 
-// LateInParts is Late while the state changes. It calls visited with the number of entries that it has visited since the last call.
+// LateInParts is like Late, but reports its progress to visited, which may pause it to let commands run (see paced.Read).
 func (d *TransactionTimeouts) LateInParts(s *State, now int64, visited func(int)) (late []*controlpb.EndTransactionCommand) {
 	until := make(map[uint64]int64, len(d.until))
 	for number, id := range base.Each(&s.transactions.open, 0) {
 		visited(1)
 		t, _ := s.transactions.byID.Get(id)
 		if t == nil || t.phase != open || t.number != number {
-			continue // it has ended meanwhile
+			continue // the transaction has ended while this read was paused
 		}
 		at, known := d.until[number]
 		if !known {
-			at = now + t.timeout - max(0, s.clock.ElectedAt-t.began) // what it had left at the election
+			at = now + t.timeout - max(0, s.clock.ElectedAt-t.began) // the transaction keeps the time that it had left at the election
 		}
 		until[number] = at
 		if at <= now {
@@ -49,30 +49,30 @@ func (d *TransactionTimeouts) LateInParts(s *State, now int64, visited func(int)
 	return late
 }
 
-// An open transaction holds back all later records of its partitions from consumers with read_committed, including those that
-// other groups write. So a group that writes to the same share as another one may have timeouts up to Apache Kafka's default
-// limit, or as long as any that it has used before. Its quota replaces this rule.
+// An open transaction holds back all later records of its partitions from consumers with read_committed, including records that other
+// groups write. So transaction timeouts are limited for a group that writes to the same share as another group. The limit is Apache Kafka's
+// default of 15 minutes, or the longest timeout that the group has used before. A quota of the group replaces this rule.
 
-// sharedTimeout returns that timeout, in milliseconds.
+// sharedTimeout returns the longest transaction timeout, in milliseconds, for a group that writes to the same share as another group.
 func (bs *budgets) sharedTimeout(group string) int64 {
 	used, _ := bs.floors.Get(timeoutFloorKey(group))
 	return max(longTransaction, used)
 }
 
-// mayHoldBack reports whether a group without a quota may have a timeout.
+// mayHoldBack reports whether a group without a quota for transaction timeouts may use a timeout of ms milliseconds.
 func (s *State) mayHoldBack(group string, ms int64) bool {
 	return s.rules < base.BudgetRules || ms <= s.budgets.sharedTimeout(group) || !s.access.WritesWithOthers(group)
 }
 
-// keepTimeout lets a group keep the timeout of a transactional id when another group starts to write. One that a quota has
-// allowed ends with the quota.
+// keepTimeout remembers a long transaction timeout, so that the group may still use it after another group starts to write to its share. A
+// timeout that a quota has allowed isn't remembered, so it ends with the quota.
 func (s *State) keepTimeout(t *transactional) {
 	if s.rules >= base.BudgetRules && t.timeout > longTransaction && s.Quota(t.group).GetTransactionMs() == 0 {
 		s.budgets.raiseFloor(timeoutFloorKey(t.group), t.timeout)
 	}
 }
 
-// keepTimeouts is keepTimeout for the ids from before rules 7.
+// keepTimeouts calls keepTimeout for all transactional ids that already exist when rules version 7 takes effect.
 func (s *State) keepTimeouts() {
 	s.transactions.byID.Scan(func(_ string, t *transactional) bool {
 		s.keepTimeout(t)
@@ -80,10 +80,10 @@ func (s *State) keepTimeouts() {
 	})
 }
 
-// longTransaction is how long a transaction may be open before an operator is warned, in milliseconds, and maxWarned how many are named.
+// longTransaction is how many milliseconds a transaction may be open before an operator is warned. maxWarned limits the number of warnings.
 const longTransaction, maxWarned = 15 * base.Minute, 5
 
-// TransactionWarnings describes transactions that have been open for long, at a time of the clock.
+// TransactionWarnings describes the transactions that have been open for too long at the wall-clock time now.
 func (s *State) TransactionWarnings(now int64) (warnings []string) {
 	s.EachOpenTransaction(func(t Transaction) bool {
 		if now-t.Began < longTransaction || len(warnings) == maxWarned {
@@ -100,8 +100,8 @@ func (s *State) TransactionWarnings(now int64) (warnings []string) {
 	return warnings
 }
 
-// skipOutage moves the start of open transactions forward by the time in which there was no leader. Their clients could not end
-// them then. An idle cluster leaves out up to keepAliveEvery more.
+// skipOutage moves the start of open transactions forward by the time without a leader, in which clients could not end them. The outage
+// counts from the last log entry, so in an idle cluster it may be overestimated by up to keepAliveEvery.
 func (tx *transactionTable) skipOutage(ms int64, gen uint64) {
 	if ms <= 0 || tx.open.Len() == 0 {
 		return
