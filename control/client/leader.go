@@ -358,17 +358,16 @@ func (c *Client) watchNode(ctx context.Context, n node, waits func() time.Durati
 			pause = stalled / 2
 			continue
 		}
-		if c.findLeader(ctx, n); c.nodes.get().conn != n.conn && ctx.Err() == nil {
-			other := c.nodes.get()
-			if c.leads(ctx, other) {
-				end(errMoved)
-				return
-			}
-			// A third node may win the election, and the client may have no other call that would find it.
-			c.findLeader(ctx, other)
-			pause = stalled / 4 // nobody leads, and that is usually over soon
-		} else if c.nodes.lacksLeader() { // behind a load balancer, there is no other node to turn to
-			pause = stalled / 4
+		// The client may have turned to a node that has lost the election, or that is frozen too. So it asks all nodes again.
+		c.findLeader(ctx, c.nodes.get())
+		other, found := c.nodes.get(), !c.nodes.lacksLeader()
+		if found && other.conn == n.conn {
+			continue // the node leads, and is only slow
 		}
+		if found && ctx.Err() == nil && c.leads(ctx, other) {
+			end(errMoved)
+			return
+		}
+		pause = stalled / 4 // nobody leads, and that is usually over soon
 	}
 }

@@ -126,35 +126,42 @@ func TestCommitStreamLeavesAFrozenNode(t *testing.T) {
 // TestCommitStreamLeavesAFrozenNodeForTheThird: during the election, the client has turned to the node that loses it. It has no other call
 // that would find the winner.
 func TestCommitStreamLeavesAFrozenNodeForTheThird(t *testing.T) {
-	leavesFrozenNode(t, &election{winner: "localhost:3"}, &script{frozen: true}, &script{}, &script{})
+	leavesFrozenNode(t, "localhost:3", "", true, false, false)
 }
 
 // TestCommitStreamPassesASecondFrozenNode: two of five nodes may be in the zone that fails.
 func TestCommitStreamPassesASecondFrozenNode(t *testing.T) {
-	nodes := &election{winner: "localhost:5", silent: "localhost:3"}
-	leavesFrozenNode(t, nodes, &script{frozen: true}, &script{}, &script{frozen: true}, &script{}, &script{})
+	leavesFrozenNode(t, "localhost:5", "localhost:3", true, false, true, false, false)
 }
 
-// leavesFrozenNode checks that a commit stream to the first node ends soon after a long election.
-func leavesFrozenNode(t *testing.T, nodes *election, scripts ...*script) {
+// leavesFrozenNode checks that a commit stream to the first node ends soon after a long election. The client turns from node to node
+// meanwhile, so the election ends at each moment of such a round.
+func leavesFrozenNode(t *testing.T, winner, silent string, frozen ...bool) {
 	t.Helper()
-	inVirtualTime(t, func(t *testing.T) {
-		c := serveWith(t, func(*Config) {}, nodes, scripts...)
-		s, err := c.Commits(t.Context(), 1)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer s.Close()
-		if err := s.Send(&segment.Commit{Session: 1, Share: "s", Sequence: 1}); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(5 * stalled)
-		nodes.elected.Store(true)
-		time.Sleep(2 * stalled)
-		if s.stream.Context().Err() == nil {
-			t.Error("the stream still waits for the frozen node")
-		}
-	})
+	for lasts := 2 * stalled; lasts < 7*stalled; lasts += stalled / 5 {
+		inVirtualTime(t, func(t *testing.T) {
+			nodes := &election{winner: winner, silent: silent}
+			var scripts []*script
+			for _, f := range frozen {
+				scripts = append(scripts, &script{frozen: f})
+			}
+			c := serveWith(t, func(*Config) {}, nodes, scripts...)
+			s, err := c.Commits(t.Context(), 1)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer s.Close()
+			if err := s.Send(&segment.Commit{Session: 1, Share: "s", Sequence: 1}); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(lasts)
+			nodes.elected.Store(true)
+			time.Sleep(stalled)
+			if s.stream.Context().Err() == nil {
+				t.Errorf("after an election of %s, the stream still waits for the frozen node", lasts)
+			}
+		})
+	}
 }
 
 // TestWatchDoesNotWaitForADeadFollower, because consumers get nothing meanwhile.
