@@ -214,6 +214,11 @@ func TestADeletedTopicKeepsCounting(t *testing.T) {
 	}}})
 	w.apply("", remove)
 	uses(1, 1)
+	w.s.limits.MaxOffsets = 1
+	if near := w.s.NearlyFull(); len(near) != 1 {
+		t.Errorf("the deleted topic's offset fills the limit, and the warnings are %q", near)
+	}
+	w.s.limits.MaxOffsets = testLimits().MaxOffsets
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "lab", Budgets: &controlpb.Budgets{ConsumerGroups: new(int64(1))}}}})
 	w.s.expireOffsets("app", 1)
 	w.apply("consumer groups", &controlpb.Command{Op: &controlpb.Command_SyncGroup{SyncGroup: &controlpb.SyncGroupCommand{Group: "next", AgentGroup: "lab"}}})

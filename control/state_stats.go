@@ -35,7 +35,7 @@ func (s *State) NearlyFull() []string {
 		{s.index.segments.used, s.limits.MaxSegments, limittext.Segments, "%d segments hold records"},
 		{s.producers.list.Len(), s.limits.MaxProducers, limittext.Producers, "%d idempotent producers are remembered"},
 		{s.transactions.open.Len(), s.limits.MaxTransactionalIDs, limittext.TransactionalIDs, "%d transactional ids have an open transaction"},
-		{s.groups.offsets + s.shareGroups.offsets, s.limits.MaxOffsets, limittext.Offsets, "%d offsets of consumer groups are committed"},
+		{s.allOffsets(), s.limits.MaxOffsets, limittext.Offsets, "%d offsets of consumer groups are committed"},
 	} {
 		if x.used > x.most/10*9 {
 			near = append(near, limittext.Over(x.option, int64(x.most), x.what, x.used))
