@@ -3,6 +3,7 @@ package control
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -116,6 +117,23 @@ func TestTheAuditSaysWhoRemovedRowsOfATable(t *testing.T) {
 		}})
 		if events, _ := w.s.Audit(&controlpb.AuditRequest{Contains: c.want}); len(events) != 1 || events[0].GetIdentity() != "olga" || events[0].GetShare() != "payroll" {
 			t.Errorf("%s: the audit has %v", c.want, events)
+		}
+	}
+}
+
+// TestTheAuditGivesOutWholeCharacters, although the limit of a stored text has cut one in two.
+func TestTheAuditGivesOutWholeCharacters(t *testing.T) {
+	w := newInviting(t)
+	w.apply("", &controlpb.Command{Op: &controlpb.Command_Audit{Audit: &controlpb.AuditCommand{
+		Events: []*controlpb.AuditEvent{{Kind: AuditChange, Detail: "x" + strings.Repeat("é", 600)}},
+	}}})
+	found, _ := w.s.Audit(&controlpb.AuditRequest{})
+	_, unarchived := w.s.Unarchived(1000)
+	for reader, events := range map[string][]*controlpb.AuditEvent{
+		"Audit": found, "Unarchived": unarchived, "AuditEvents": w.s.AuditEvents(0, 1000, true, 1),
+	} {
+		if got := events[len(events)-1].GetDetail(); got != "x"+strings.Repeat("é", 511) {
+			t.Errorf("%s gives %d bytes: %q", reader, len(got), got)
 		}
 	}
 }

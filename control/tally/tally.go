@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/isthmusdata/isthmus/control"
@@ -129,7 +130,8 @@ func (t *Tally) Denied(d Denial) {
 	t.denied[k] = s
 }
 
-func truncate(s string, most int) string { return s[:min(len(s), most)] }
+// truncate leaves no part of a character behind. Protobuf can't encode such a text, so the log would refuse the events of all groups.
+func truncate(s string, most int) string { return strings.ToValidUTF8(s[:min(len(s), most)], "") }
 
 // Named is the name and share of a topic, and the grant for its data.
 type Named struct{ Topic, Share, Grant string }

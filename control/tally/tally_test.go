@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -94,5 +96,19 @@ func TestAGroupDoesNotHideTheEventsOfOthers(t *testing.T) {
 	}
 	if got := strings.Join(details, ", "); got != "denied , fetch t" {
 		t.Errorf("the other group has the events %q", got)
+	}
+}
+
+// TestADenialCanBeEncoded wherever the limit cuts a text that a client has chosen.
+func TestADenialCanBeEncoded(t *testing.T) {
+	var tally Tally
+	long := "x" + strings.Repeat("é", 600)
+	tally.Denied(Denial{Who: Who{long, long, long}, Agent: long, Call: long, Share: long, Topic: long, Reason: long})
+	events := tally.Take(named)
+	if len(events) != 1 || len(events[0].GetTopic()) != 255 {
+		t.Fatalf("events: %v", events)
+	}
+	if _, err := proto.Marshal(events[0]); err != nil {
+		t.Error(err)
 	}
 }

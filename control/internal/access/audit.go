@@ -2,6 +2,8 @@ package access
 
 import (
 	"cmp"
+	"slices"
+	"unicode/utf8"
 
 	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
@@ -68,6 +70,19 @@ func (al *auditLog) add(e *controlpb.AuditEvent, stateTime int64, rules uint32, 
 			al.events.Delete(space.pop(largest.Group))
 		}
 	}
+}
+
+// encodable returns an event that protobuf can encode. The limit of a stored text may have cut a character in two, and stored events can't
+// change (I4). One such event would fail every answer and archive that contains it.
+func encodable(e *controlpb.AuditEvent) *controlpb.AuditEvent {
+	if !slices.ContainsFunc(auditTexts(e), func(text *string) bool { return !utf8.ValidString(*text) }) {
+		return e
+	}
+	e = proto.CloneOf(e)
+	for _, text := range auditTexts(e) {
+		*text = WholeCharacters(*text)
+	}
+	return e
 }
 
 func auditTexts(e *controlpb.AuditEvent) []*string {

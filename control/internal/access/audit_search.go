@@ -26,7 +26,7 @@ func (s *Reader) Audit(q *controlpb.AuditRequest) (found []*controlpb.AuditEvent
 			more = true
 			return false
 		}
-		found = append(found, e)
+		found = append(found, encodable(e))
 		return true
 	})
 	return found, more
@@ -39,7 +39,7 @@ func (s *Reader) AuditEvents(after, before uint64, newest bool, n int) (events [
 		if number <= after || number >= before {
 			return false
 		}
-		events = append(events, e)
+		events = append(events, encodable(e))
 		return len(events) < n
 	}
 	if !newest {
@@ -88,7 +88,7 @@ func (s *Reader) Unarchived(n int) (count int, oldest []*controlpb.AuditEvent) {
 			return false
 		}
 		if IsArchived(e.GetKind()) {
-			oldest = append(oldest, e)
+			oldest = append(oldest, encodable(e))
 		}
 		return true
 	})
