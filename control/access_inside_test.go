@@ -52,14 +52,14 @@ func addressable(v reflect.Value) reflect.Value {
 	return copied
 }
 
-// sizeOf, keysOf and valuesOf read a btree.Map.
+// sizeOf, keysOf and valuesOf read a cow.Map.
 func sizeOf(m reflect.Value) int { return int(m.Addr().MethodByName("Len").Call(nil)[0].Int()) }
 
 func keysOf(m reflect.Value) reflect.Value { return m.Addr().MethodByName("Keys").Call(nil)[0] }
 
 func valuesOf(m reflect.Value) reflect.Value { return m.Addr().MethodByName("Values").Call(nil)[0] }
 
-// namesIn returns the keys of a btree.Map of access.Reader.
+// namesIn returns the keys of a cow.Map of access.Reader.
 func namesIn(s *State, path string) []string { return keysOf(inside(s, path)).Interface().([]string) }
 
 // dump prints everything that a value holds, except the fields in derived. The text doesn't depend on addresses or on the shape of trees.
@@ -70,12 +70,10 @@ func dump(v reflect.Value) string {
 		return fmt.Sprintf("<%v>", v.Interface())
 	case t.Kind() == reflect.Pointer && !v.IsNil():
 		return dump(v.Elem())
-	case strings.HasPrefix(t.String(), "btree.Map["):
+	case strings.HasPrefix(t.String(), "cow.Map["):
 		return dump(keysOf(addressable(v))) + dump(valuesOf(addressable(v)))
-	case strings.HasPrefix(t.String(), "btree.Set["):
-		return dump(keysOf(addressable(v)))
-	case strings.HasPrefix(t.String(), "btree.BTreeG["):
-		return dump(v.Addr().MethodByName("Items").Call(nil)[0])
+	case strings.HasPrefix(t.String(), "cow.Sorted["):
+		return dump(v.MethodByName("Items").Call(nil)[0])
 	case t.Kind() == reflect.Struct:
 		for f := range t.Fields() {
 			if !slices.Contains(derived[t.Name()], f.Name) {

@@ -3,11 +3,10 @@ package control
 import (
 	"iter"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -89,7 +88,7 @@ func (h accessHost) UsesIDs(prefix string) bool {
 	return hasKeyWith(&h.s.groups.byName, prefix) || hasKeyWith(&h.s.transactions.byID, prefix)
 }
 
-func hasKeyWith[V any](m *btree.Map[string, V], prefix string) bool {
+func hasKeyWith[V any](m *cow.Map[string, V], prefix string) bool {
 	return base.AnyWith(m, prefix, func(V) bool { return true })
 }
 

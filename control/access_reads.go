@@ -3,6 +3,7 @@ package control
 import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -112,19 +113,23 @@ func (s *State) CheckOwnersDeleted(who Caller, id []byte, restore *controlpb.Res
 // readsOwnShare reports whether a consumer group has an offset in a share that the holder of r owns. It visits one offset of each topic.
 func (s *State) readsOwnShare(r Rights, consumerGroup string) bool {
 	if g, ok := s.shareGroups.byName.Get(consumerGroup); ok {
-		return len(r.Own) > 0 && s.readsShareOf(r, g)
+		return hasTopicOfOwner(s, r, &g.queues)
 	}
 	g, ok := s.groups.byName.Get(consumerGroup)
-	if !ok || len(r.Own) == 0 {
-		return false
+	return ok && hasTopicOfOwner(s, r, &g.offsets)
+}
+
+// hasTopicOfOwner reports whether a map by partitionKey has a partition of a share that the person owns. It visits one key of each topic.
+func hasTopicOfOwner[V any](s *State, r Rights, partitions *cow.Map[string, V]) (owns bool) {
+	for from, more := "", len(r.Own) > 0; more && !owns; {
+		more = false
+		partitions.Ascend(from, func(key string, _ V) bool {
+			id := partitionOfKey(key).Topic
+			t, exists := s.topics.byID[id]
+			owns = exists && r.Decides(t.topic.Share)
+			from, more = string(id[:])+"\xff", true
+			return false
+		})
 	}
-	it := g.offsets.Iter()
-	for more := it.First(); more; {
-		id := partitionOfKey(it.Key()).Topic
-		if t, ok := s.topics.byID[id]; ok && r.Decides(t.topic.Share) {
-			return true
-		}
-		more = it.Seek(string(id[:]) + "\xff")
-	}
-	return false
+	return owns
 }

@@ -3,8 +3,6 @@ package control
 import (
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -13,7 +11,7 @@ import (
 // budgets tracks the usage of agent groups, and the data from which their default budgets are computed.
 type budgets struct {
 	defaults [budgetKinds]budgetDefault
-	floors   btree.Map[string, int64] // lower bounds of default budgets; the keys come from floorKey, bindingFloorKey and timeoutFloorKey
+	floors   cow.Map[string, int64] // lower bounds of default budgets; the keys come from floorKey, bindingFloorKey and timeoutFloorKey
 
 	usage map[string]*usage // by group name; derived, so not in snapshots
 	pools map[string]*usage // by share name; derived, so not in snapshots
@@ -125,7 +123,7 @@ func (bs *budgets) chargeSegment(g *segmentEntry, sign int64) {
 // budgetsSnapshot is the part of a snapshot with budgets.
 type budgetsSnapshot struct {
 	defaults [budgetKinds]budgetDefault
-	floors   *btree.Map[string, int64]
+	floors   *cow.Map[string, int64]
 }
 
 func (bs *budgets) snapshot() budgetsSnapshot { return budgetsSnapshot{bs.defaults, bs.floors.Copy()} }

@@ -3,29 +3,28 @@ package control
 import (
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
 // groupTable holds the consumer groups and their committed offsets.
 type groupTable struct {
-	byName     btree.Map[string, *group]
+	byName     cow.Map[string, *group]
 	nextRecord int64 // the end of __consumer_offsets
 	lastSent   int64 // the last number that nextSent has given to a committed offset
 
 	// The next fields are derived from byName.
-	offsets    int                         // number of committed offsets of all consumer groups
-	subscribed int                         // number of topics in the subscriptions of all consumer groups
-	records    btree.Map[int64, recordKey] // the keys of the records of __consumer_offsets, by offset
-	byTopic    btree.Map[string, struct{}] // a key is a topic id plus the name of a consumer group with offsets in that topic
+	offsets    int                       // number of committed offsets of all consumer groups
+	subscribed int                       // number of topics in the subscriptions of all consumer groups
+	records    cow.Map[int64, recordKey] // the keys of the records of __consumer_offsets, by offset
+	byTopic    cow.Map[string, struct{}] // a key is a topic id plus the name of a consumer group with offsets in that topic
 
 	// The other parts of the state use the same budgets and schedule.
 	budgets  *budgets
-	schedule *btree.BTreeG[base.Timer]
+	schedule cow.Sorted[base.Timer]
 }
 
 // Member is a member of a classic consumer group as of the group's last sync.
@@ -79,7 +78,7 @@ type group struct {
 	emptySince   int64 // state time at which the last member left; 0: the group never had members
 	synced       int64 // state time of the last sync, or of the last change of the topics that consumers read
 	record       int64 // the group's offset in __consumer_offsets, or noRecord
-	offsets      btree.Map[string, CommittedOffset]
+	offsets      cow.Map[string, CommittedOffset]
 	due          int64 // when the next check for expired offsets is scheduled, or base.Never
 }
 

@@ -5,9 +5,8 @@ import (
 	"math"
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -29,13 +28,13 @@ func (s *State) newKeptOffset(group, owner string, partition int32, o CommittedO
 }
 
 // keptOffsets are the committed offsets that the state keeps for a deleted topic, sorted by consumer group and partition.
-type keptOffsets struct{ *btree.BTreeG[keptOffset] }
+type keptOffsets struct{ cow.Sorted[keptOffset] }
 
 func newKeptOffsets(all []keptOffset) keptOffsets {
 	less := func(a, b keptOffset) bool {
 		return cmp.Or(strings.Compare(a.group, b.group), cmp.Compare(a.partition, b.partition)) < 0
 	}
-	t := btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})
+	t := cow.NewSorted(less)
 	for _, k := range all {
 		t.Load(k)
 	}

@@ -1,10 +1,9 @@
 package control
 
 import (
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
@@ -15,8 +14,8 @@ const ConsumerProtocolRules = base.ConsumerProtocolRules
 // its size. group.generation holds the group's epoch. A change replaces a stored protobuf message, and never modifies one.
 type consumers struct {
 	assignmentEpoch int32
-	members         btree.Map[string, *controlpb.ConsumerMember]
-	subscriptions   btree.Map[uint64, *controlpb.ConsumerSubscription]
+	members         cow.Map[string, *controlpb.ConsumerMember]
+	subscriptions   cow.Map[uint64, *controlpb.ConsumerSubscription]
 }
 
 func (c *consumers) clone() *consumers {

@@ -4,8 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -23,9 +21,9 @@ const maxRemnants = 32
 
 // erasureTable holds what is needed to remove deleted records from the bucket.
 type erasureTable struct {
-	remnants btree.Map[uint64, []remnant] // by remnantKey; snapshots share the slices, so never change an element
-	trims    btree.Map[string, trim]      // by deletedKey; has every topic that ever had a DeleteRecords
-	shares   btree.Map[uint16, trim]      // like trims, but by share, for remnants without a topic; a purge also sets trim.at
+	remnants cow.Map[uint64, []remnant] // by remnantKey; snapshots share the slices, so never change an element
+	trims    cow.Map[string, trim]      // by deletedKey; has every topic that ever had a DeleteRecords
+	shares   cow.Map[uint16, trim]      // like trims, but by share, for remnants without a topic; a purge also sets trim.at
 
 	// left collects the unreadable bytes that one command leaves in objects. noteRemnants stores them at the end of the command, because most
 	// objects lose all their entries in the same command and need no note.
@@ -162,7 +160,7 @@ func (et *erasureTable) forget(share uint16, slot uint32, now int64) {
 
 // release notes that an object with unreadable bytes enters the deletion queue now. It does so only if a DeleteRecords or a purge has asked
 // to erase those bytes. id names their topic or share.
-func release[K string | uint16](trims *btree.Map[K, trim], id K, since, now int64) {
+func release[K string | uint16](trims *cow.Map[K, trim], id K, since, now int64) {
 	if t, trimmed := trims.Get(id); trimmed && since <= t.at {
 		trims.Set(id, trim{at: t.at, released: now})
 	}
@@ -238,9 +236,9 @@ func (s *State) Erasing(id topic.ID, visited func(int)) (objects int64, trimmed 
 }
 
 type erasureSnapshot struct {
-	remnants *btree.Map[uint64, []remnant]
-	trims    *btree.Map[string, trim]
-	shares   *btree.Map[uint16, trim]
+	remnants *cow.Map[uint64, []remnant]
+	trims    *cow.Map[string, trim]
+	shares   *cow.Map[uint16, trim]
 }
 
 func (et *erasureTable) snapshot() erasureSnapshot {

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -20,7 +18,7 @@ type recordIndex struct {
 	lastPartition uint64   // the last partition.number that was assigned
 	blocks        cow.Pool[entryCell]
 	segments      segmentTable
-	reports       btree.Map[string, report] // entries at which consumers are stuck, by reportKey
+	reports       cow.Map[string, report] // entries at which consumers are stuck, by reportKey
 
 	// The next fields are derived from the partitions.
 	entries     int64
@@ -31,7 +29,7 @@ type recordIndex struct {
 	// The other parts of the state use the same names, budgets and schedule.
 	names    *base.Names
 	budgets  *budgets
-	schedule *btree.BTreeG[base.Timer]
+	schedule cow.Sorted[base.Timer]
 	// retentionOf returns a topic's retention limits by age and by size. A negative value means no limit.
 	retentionOf func(*topic.Topic) (ms, bytes int64)
 }

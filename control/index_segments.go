@@ -1,8 +1,6 @@
 package control
 
 import (
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
@@ -35,8 +33,8 @@ type segmentTable struct {
 	usage  []shareUsage   // by the name id of the share; derived from the entries
 	damage map[uint32]int // by slot, the number of damaged index entries of a segment; derived from the partitions
 
-	findings btree.Map[uint32, finding] // the faults that workers have found, by the object's slot
-	faults   map[faultKey]int64         // how many objects have each kind of fault; derived, so not in snapshots
+	findings cow.Map[uint32, finding] // the faults that workers have found, by the object's slot
+	faults   map[faultKey]int64       // how many objects have each kind of fault; derived, so not in snapshots
 }
 
 // shareUsage is how much is stored in a share. damaged counts the objects in which a compaction has found damage.

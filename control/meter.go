@@ -6,10 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/meter"
 )
 
@@ -22,9 +21,9 @@ import (
 //
 // Each row of the table is a list: first the number of minutes with any usage, and then the usage counters.
 type meterTable struct {
-	rows     btree.Map[string, []int64] // usage rows, keyed by meterKey. The slices are immutable
-	reported btree.Map[string, []int64] // totals that each session reported for each share, by reportedKey
-	since    int64                      // when the first session that reported usage began; 0: no session has reported
+	rows     cow.Map[string, []int64] // usage rows, keyed by meterKey. The slices are immutable
+	reported cow.Map[string, []int64] // totals that each session reported for each share, by reportedKey
+	since    int64                    // when the first session that reported usage began; 0: no session has reported
 
 	rowsIn, totalsIn base.Counts // how many usage rows and reported totals each share has; derived
 }
@@ -225,7 +224,7 @@ func (s *State) MeterInParts(now, span int64, visited func(int)) *controlpb.Mete
 	from := max(0, now-min(span, series.kept-series.unit))
 	from -= from % series.unit
 	r := &controlpb.MeterResponse{Until: now}
-	var sums btree.Map[string, []int64]
+	var sums cow.Map[string, []int64]
 	for key, counts := range base.Each(&s.meter.rows, meterKey(series.tag, from, "", "")) {
 		if key[0] != series.tag {
 			break

@@ -6,11 +6,11 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -28,8 +28,8 @@ const (
 
 // mirrorTable says which topics are mirrors, and how far they have copied their sources. Its messages and slices are immutable.
 type mirrorTable struct {
-	byID      btree.Map[string, *mirrorpb.Mirror]   // by topic id. It includes the stopped mirrors of deleted topics
-	positions btree.Map[string, *mirrorpb.Position] // how far each partition is copied, keyed by partitionKey
+	byID      cow.Map[string, *mirrorpb.Mirror]   // by topic id. It includes the stopped mirrors of deleted topics
+	positions cow.Map[string, *mirrorpb.Position] // how far each partition is copied, keyed by partitionKey
 
 	// These lists of mirrors are derived, and sorted by topic id. They leave out deleted topics.
 	ofSource topicLists // the mirrors of each source in this cluster, by the source's topic id

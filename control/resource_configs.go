@@ -9,11 +9,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/groupconfig"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -22,8 +22,8 @@ import (
 // resourceConfigs holds Kafka's configs of resources other than topics. As in Kafka, the configs of a consumer group or share group can be
 // set before that group exists, and they stay after it is deleted.
 type resourceConfigs struct {
-	groups btree.Map[string, *controlpb.ResourceConfig] // configs of consumer groups and share groups, by name. The values are immutable
-	owned  btree.Map[string, *controlpb.ResourceConfig] // configs of brokers and metrics subscriptions, by ownedKey. Also immutable
+	groups cow.Map[string, *controlpb.ResourceConfig] // configs of consumer groups and share groups, by name. The values are immutable
+	owned  cow.Map[string, *controlpb.ResourceConfig] // configs of brokers and metrics subscriptions, by ownedKey. Also immutable
 
 	// These fields are derived from the two maps above.
 	effective     map[string]groupconfig.Config              // parsed configs, by consumer group or share group
@@ -239,7 +239,7 @@ func (rc *resourceConfigs) putOwned(c *controlpb.ResourceConfig) {
 }
 
 type resourceConfigsSnapshot struct {
-	groups, owned *btree.Map[string, *controlpb.ResourceConfig]
+	groups, owned *cow.Map[string, *controlpb.ResourceConfig]
 }
 
 // Since, Snapshot and Read implement base.Part.
@@ -257,7 +257,7 @@ func (sn *resourceConfigsSnapshot) write(e *base.Encoder) {
 
 func (rc *resourceConfigs) Read(d *base.Decoder) {
 	for range 2 {
-		var stored btree.Map[string, *controlpb.ResourceConfig]
+		var stored cow.Map[string, *controlpb.ResourceConfig]
 		base.ReadMessages(d, &stored, func() string { return d.String("resource") })
 		for _, c := range base.Each(&stored, "") {
 			if why := validResourceConfig(c); why.Code != 0 {

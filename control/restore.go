@@ -53,7 +53,7 @@ func (s *State) BeginIncarnation(incarnation uint32, newKey func() []byte) {
 	s.issuer.next = min(s.issuer.next+lostProducers, maxNumber)
 	s.tasks.last += lostTasks
 	s.sessions.nextNode = min(s.sessions.nextNode, math.MaxInt32-lostNodes) + lostNodes
-	s.versions.nodeRules.Clear()
+	s.versions.nodeRules = cow.Map[string, uint32]{}
 	s.access.BeginIncarnation(uint64(incarnation)*auditRange, lostChanges, newKey)
 	for _, slot := range s.producers.slots {
 		s.producers.list.Mut(slot).lost = true

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -23,8 +22,8 @@ import (
 
 // versions records which versions of the rules and features the cluster can use.
 type versions struct {
-	nodeRules btree.Map[string, uint32] // the rules that each control node understands
-	level     uint32                    // the feature level that agents need
+	nodeRules cow.Map[string, uint32] // the rules that each control node understands
+	level     uint32                  // the feature level that agents need
 }
 
 // FeatureLevel is the highest feature level that agents of this version announce. Each level adds to what an agent understands:

@@ -5,35 +5,34 @@ import (
 	"slices"
 	"time"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
 
 // sessionTable holds the sessions of agents and their node ids.
 type sessionTable struct {
-	byID     btree.Map[uint64, *session]
+	byID     cow.Map[uint64, *session]
 	next     uint64
-	first    uint64                  // the session ids from first up to next certainly belong to this cluster; 0: not chosen yet
-	nodes    btree.Map[string, node] // the node id of each agent, keyed by group and agent name
+	first    uint64                // the session ids from first up to next certainly belong to this cluster; 0: not chosen yet
+	nodes    cow.Map[string, node] // the node id of each agent, keyed by group and agent name
 	nextNode int32
 
 	// These fields count and index the sessions that have not ended. They are derived, and their lists have the oldest session first.
 	live      int
-	active    btree.Map[uint64, struct{}]
+	active    cow.Map[uint64, struct{}]
 	byBinding map[string][]uint64
 	seeds     map[uint16][]uint64 // the sessions that have a gossip address, by group
 
 	// These fields are shared with the other parts of the state.
 	names    *base.Names
 	budgets  *budgets
-	schedule *btree.BTreeG[base.Timer]
+	schedule cow.Sorted[base.Timer]
 }
 
-func newSessionTable(names *base.Names, budgets *budgets, schedule *btree.BTreeG[base.Timer]) sessionTable {
+func newSessionTable(names *base.Names, budgets *budgets, schedule cow.Sorted[base.Timer]) sessionTable {
 	return sessionTable{
 		next: 1, nextNode: 1, byBinding: map[string][]uint64{}, seeds: map[uint16][]uint64{},
 		names: names, budgets: budgets, schedule: schedule,

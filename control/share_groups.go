@@ -3,10 +3,9 @@ package control
 import (
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/queue"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -17,17 +16,17 @@ import (
 // Share groups use the same namespace, limits and budgets as consumer groups. Each queue, each member and each topic that a member
 // subscribes to counts as one committed offset.
 type shareGroupTable struct {
-	byName btree.Map[string, *shareGroup]
+	byName cow.Map[string, *shareGroup]
 
 	// These fields are derived from byName.
-	offsets  int                         // queues, members and subscribed topics, which all count as committed offsets
-	inFlight base.Counts                 // how many records are in flight, by agent group
-	total    int                         // how many records are in flight in all share groups
-	byTopic  btree.Map[string, struct{}] // the share groups that have queues in each topic. A key is a topic id and a share group's name
+	offsets  int                       // queues, members and subscribed topics, which all count as committed offsets
+	inFlight base.Counts               // how many records are in flight, by agent group
+	total    int                       // how many records are in flight in all share groups
+	byTopic  cow.Map[string, struct{}] // the share groups that have queues in each topic. A key is a topic id and a share group's name
 
 	// These fields are shared with the other parts of the state.
 	budgets  *budgets
-	schedule *btree.BTreeG[base.Timer]
+	schedule cow.Sorted[base.Timer]
 }
 
 type shareGroup struct {
@@ -35,12 +34,12 @@ type shareGroup struct {
 	name    string
 	owner   string // the agent group whose budgets pay for the share group; empty: an operator has created it
 	epoch   int32  // rises whenever an assignment may change
-	members btree.Map[string, *ShareGroupMember]
-	queues  btree.Map[string, shareQueue] // the share group's state in each partition, keyed by partitionKey
-	opened  btree.Map[string, int32]      // by topic id: a count n such that partitions 0 to n-1 all have a queue
+	members cow.Map[string, *ShareGroupMember]
+	queues  cow.Map[string, shareQueue] // the share group's state in each partition, keyed by partitionKey
+	opened  cow.Map[string, int32]      // by topic id: a count n such that partitions 0 to n-1 all have a queue
 
 	// These fields are derived from members and queues.
-	readers btree.Map[string, []int32] // by topic id: the ascending join epochs of the members that read it. The slices are immutable
+	readers cow.Map[string, []int32] // by topic id: the ascending join epochs of the members that read it. The slices are immutable
 	offsets int
 }
 

@@ -90,16 +90,3 @@ func (s *State) shareGroupLags(g *shareGroup, only topic.ID, visited func(int), 
 	}
 	flush()
 }
-
-// readsShareOf reports whether a share group reads a topic of a share that the person owns. It checks only one partition of each topic.
-func (s *State) readsShareOf(r Rights, g *shareGroup) bool {
-	it := g.queues.Iter()
-	for more := it.First(); more; {
-		id := partitionOfKey(it.Key()).Topic
-		if t, ok := s.topics.byID[id]; ok && r.Decides(t.topic.Share) {
-			return true
-		}
-		more = it.Seek(string(id[:]) + "\xff")
-	}
-	return false
-}

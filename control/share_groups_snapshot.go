@@ -4,9 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/queue"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -26,7 +25,7 @@ func (p shareGroupsPart) Read(d *base.Decoder) { p.s.readShareGroups(d) }
 // ForgetGroup does nothing. From rules version 10 on, dropConsumersOf has already deleted the share groups that no other group may use.
 func (shareGroupsPart) ForgetGroup(string) {}
 
-func writeShareGroups(e *base.Encoder, byName *btree.Map[string, *shareGroup]) {
+func writeShareGroups(e *base.Encoder, byName *cow.Map[string, *shareGroup]) {
 	e.Uint(uint64(byName.Len()))
 	byName.Scan(func(_ string, g *shareGroup) bool {
 		e.String(g.name)

@@ -5,8 +5,6 @@ import (
 	"io"
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
@@ -33,31 +31,31 @@ func (sn *Snapshot) version() uint64 {
 type Snapshot struct {
 	scalars           scalars
 	names             []string
-	topics            *btree.Map[string, *topicEntry]
+	topics            *cow.Map[string, *topicEntry]
 	partitions        cow.ListView[partition, *partition]
 	deletedPartitions []uint32
-	deleted           *btree.Map[string, *deletedTopic]
-	tasks             *btree.Map[uint64, *lease]
-	nodeRules         *btree.Map[string, uint32]
+	deleted           *cow.Map[string, *deletedTopic]
+	tasks             *cow.Map[uint64, *lease]
+	nodeRules         *cow.Map[string, uint32]
 	blocks            cow.PoolView[entryCell]
 	segments          cow.View[segmentEntry]
 	freeSlot          uint32
 	erasure           erasureSnapshot
-	dead              *btree.Map[uint64, DeadObject]
+	dead              *cow.Map[uint64, DeadObject]
 	producers         cow.ListView[producer, *producer]
 	ids               cow.ListView[idEntry, *idEntry]
 	issueMarks        []issueMark
-	transactionals    *btree.Map[string, *transactional]
-	sessions          *btree.Map[uint64, *session]
-	nodes             *btree.Map[string, node]
+	transactionals    *cow.Map[string, *transactional]
+	sessions          *cow.Map[uint64, *session]
+	nodes             *cow.Map[string, node]
 	access            access.ConfigSnapshot
-	groups            *btree.Map[string, *group]
-	meter             *btree.Map[string, []int64]
-	reported          *btree.Map[string, []int64]
+	groups            *cow.Map[string, *group]
+	meter             *cow.Map[string, []int64]
+	reported          *cow.Map[string, []int64]
 	meterSince        int64
 	budgets           budgetsSnapshot
-	findings          *btree.Map[uint32, finding]
-	reports           *btree.Map[string, report]
+	findings          *cow.Map[uint32, finding]
+	reports           *cow.Map[string, report]
 	parts             []func(*base.Encoder)
 }
 

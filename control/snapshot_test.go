@@ -6,8 +6,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
@@ -128,7 +126,7 @@ func entries(s *State) []any {
 		out = append(out, &v)
 		return true
 	})
-	for _, m := range []*btree.Map[string, []int64]{&s.meter.rows, &s.meter.reported} {
+	for _, m := range []*cow.Map[string, []int64]{&s.meter.rows, &s.meter.reported} {
 		m.Scan(func(key string, v []int64) bool { out = append(out, &named[[]int64]{key, v}); return true })
 	}
 	for w := range s.names.ByID {

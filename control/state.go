@@ -3,8 +3,6 @@ package control
 import (
 	"sync"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
@@ -30,12 +28,12 @@ import (
 type State struct {
 	_ [0]sync.Mutex // makes go vet report copies
 
-	limits   Limits                    // internal/base/limits.go
-	rules    uint32                    // rules.go: see Rules
-	versions versions                  // rules_features.go
-	gen      uint64                    // snapshot.go: rises with every snapshot
-	clock    base.Clock                // internal/base/clock.go
-	schedule *btree.BTreeG[base.Timer] // apply_schedule.go
+	limits   Limits                 // internal/base/limits.go
+	rules    uint32                 // rules.go: see Rules
+	versions versions               // rules_features.go
+	gen      uint64                 // snapshot.go: rises with every snapshot
+	clock    base.Clock             // internal/base/clock.go
+	schedule cow.Sorted[base.Timer] // apply_schedule.go
 
 	// Scratch memory for commits. It holds no replicated data.
 	rows       []segment.Row // commit.go

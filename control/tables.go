@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -22,8 +22,8 @@ import (
 // tableCatalog holds the Iceberg tables of topics. A table is hidden while its topic is deleted, and dropped when the topic is purged. A
 // dropped table stays in the state until a worker has deleted its files a second time, a day later, to catch files that arrived late.
 type tableCatalog struct {
-	byNumber btree.Map[uint64, *controlpb.Table] // the values are immutable
-	last     uint64                              // the last number given to a table
+	byNumber cow.Map[uint64, *controlpb.Table] // the values are immutable
+	last     uint64                            // the last number given to a table
 
 	// These fields are derived from byNumber.
 	byTopic map[topic.ID]uint64 // the number of each topic's table, except dropped tables
@@ -297,7 +297,7 @@ func (tc *tableCatalog) forgetShare(share string) {
 func (*tableCatalog) ForgetGroup(string) {}
 
 type tablesSnapshot struct {
-	byNumber *btree.Map[uint64, *controlpb.Table]
+	byNumber *cow.Map[uint64, *controlpb.Table]
 	last     uint64
 }
 
@@ -316,7 +316,7 @@ func (sn *tablesSnapshot) write(e *base.Encoder) {
 
 func (tc *tableCatalog) Read(d *base.Decoder) {
 	tc.last = d.Uint()
-	var stored btree.Map[uint64, *controlpb.Table]
+	var stored cow.Map[uint64, *controlpb.Table]
 	base.ReadMessages(d, &stored, func() uint64 { return d.UpTo(tc.last, "table") })
 	for number, t := range base.Each(&stored, 0) {
 		if number == 0 || number != t.GetNumber() || len(t.GetUuid()) != 16 || len(t.GetTopicId()) != len(topic.ID{}) ||

@@ -5,11 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
@@ -23,11 +22,11 @@ import (
 
 // taskTable holds the tasks that workers have leased.
 type taskTable struct {
-	leases btree.Map[uint64, *lease] // by task number
-	last   uint64                    // the last number given to a task
+	leases cow.Map[uint64, *lease] // by task number
+	last   uint64                  // the last number given to a task
 
 	// This field is shared with the other parts of the state.
-	schedule *btree.BTreeG[base.Timer]
+	schedule cow.Sorted[base.Timer]
 }
 
 // firstTask is below the numbers of all tasks.

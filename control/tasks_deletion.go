@@ -5,19 +5,18 @@ import (
 	"slices"
 	"time"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // deletionQueue holds the objects that wait for deletion.
 type deletionQueue struct {
-	objects btree.Map[uint64, DeadObject] // keyed by garbageKey: by share, then by age
-	last    uint64                        // the last number given to a queued object
-	byShare []shareUsage                  // the queued objects and bytes of each share, indexed by its name id; derived
+	objects cow.Map[uint64, DeadObject] // keyed by garbageKey: by share, then by age
+	last    uint64                      // the last number given to a queued object
+	byShare []shareUsage                // the queued objects and bytes of each share, indexed by its name id; derived
 
 	// This field is shared with the other parts of the state.
 	budgets *budgets

@@ -4,10 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -15,7 +14,7 @@ import (
 
 // topicTable holds the topics, except deleted topics and the internal topic __consumer_offsets.
 type topicTable struct {
-	byName        btree.Map[string, *topicEntry]
+	byName        cow.Map[string, *topicEntry]
 	byID          map[topic.ID]*topicEntry // derived from byName
 	byUnifiedName map[string][]string      // sorted names of topics that differ only in . and _, keyed by topic.Unified; derived
 	changes       uint64                   // counts the changes of topics; see TopicsVersion

@@ -6,11 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -19,20 +18,20 @@ import (
 
 // deletedTopics holds the deleted topics that can still be restored.
 type deletedTopics struct {
-	byID btree.Map[string, *deletedTopic] // keyed by topic id
+	byID cow.Map[string, *deletedTopic] // keyed by topic id
 
 	// These fields are derived from byID.
 	partitions   int
-	partitionsIn base.Counts                 // how many deleted partitions each share has
-	offsets      int                         // how many committed offsets the deleted topics keep
-	byGroup      btree.Map[string, struct{}] // which consumer group has offsets in which deleted topic. A key is heldBy(group) + topic id
+	partitionsIn base.Counts               // how many deleted partitions each share has
+	offsets      int                       // how many committed offsets the deleted topics keep
+	byGroup      cow.Map[string, struct{}] // which consumer group has offsets in which deleted topic. A key is heldBy(group) + topic id
 	// byOwner counts the offsets in deleted topics that are charged to an agent group. A key is heldBy(group) + heldBy(share) for a whole
 	// share, and has a topic id appended for a single topic.
-	byOwner btree.Map[string, int]
+	byOwner cow.Map[string, int]
 
 	// These fields are shared with the other parts of the state.
 	budgets  *budgets
-	schedule *btree.BTreeG[base.Timer]
+	schedule cow.Sorted[base.Timer]
 }
 
 // deletedTopic is a topic that can be restored until its records are freed.

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
@@ -16,19 +14,19 @@ import (
 
 // transactionTable holds the transactional ids. The transactions of each partition are stored in the index instead.
 type transactionTable struct {
-	byID btree.Map[string, *transactional]
+	byID cow.Map[string, *transactional]
 	last uint64 // the last number given to a transaction
 
 	// These fields are derived from byID.
-	byProducer map[int64]string          // transactional ids by their producer ids
-	open       btree.Map[uint64, string] // transactional ids with an open transaction, by the transaction's number
-	held       btree.Map[string, string] // transactional ids whose open transactions will commit an offset, keyed by heldKey
+	byProducer map[int64]string        // transactional ids by their producer ids
+	open       cow.Map[uint64, string] // transactional ids with an open transaction, by the transaction's number
+	held       cow.Map[string, string] // transactional ids whose open transactions will commit an offset, keyed by heldKey
 	heldCount  int
 	eviction   transactionalIDs
 
 	// These fields are shared with the other parts of the state.
 	budgets  *budgets
-	schedule *btree.BTreeG[base.Timer]
+	schedule cow.Sorted[base.Timer]
 }
 
 // transactional is a transactional id with its latest transaction.
@@ -60,7 +58,7 @@ type transactional struct {
 	due     int64  // when the timer for the id's expiry fires
 	parts   []part // the partitions of the open transaction, sorted by partition number
 	ended   ending // the last transaction that a client ended
-	offsets btree.Map[string, pendingOffset]
+	offsets cow.Map[string, pendingOffset]
 
 	indexed indexed
 }
@@ -460,7 +458,7 @@ func (s *State) closeTransaction(t *transactional, commit bool, r *Result) {
 		return true
 	})
 	s.budgets.of(t.group).joined -= int64(len(t.parts))
-	t.parts, t.offsets = nil, btree.Map[string, pendingOffset]{}
+	t.parts, t.offsets = nil, cow.Map[string, pendingOffset]{}
 	t.phase = aborted
 	if commit {
 		t.phase = committed

@@ -3,9 +3,8 @@ package control
 import (
 	"cmp"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
@@ -16,8 +15,8 @@ import (
 
 // transactionalIDs finds the transactional ids that can be evicted for new ids. It is derived from transactionTable.byID.
 type transactionalIDs struct {
-	idle            *btree.BTreeG[idleID] // ids without an open transaction
-	base.GroupSizes                       // how many ids each agent group has
+	idle            cow.Sorted[idleID] // ids without an open transaction
+	base.GroupSizes                    // how many ids each agent group has
 }
 
 // idleID is a transactional id without an open transaction. These ids sort by agent group, then by the time of their last use.
@@ -37,9 +36,9 @@ type indexed struct {
 
 func newTransactionalIDs() transactionalIDs {
 	return transactionalIDs{
-		idle: btree.NewBTreeGOptions(func(a, b idleID) bool {
+		idle: cow.NewSorted(func(a, b idleID) bool {
 			return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.changed, b.changed), cmp.Compare(a.id, b.id)) < 0
-		}, btree.Options{NoLocks: true}),
+		}),
 		GroupSizes: base.NewGroupSizes(),
 	}
 }

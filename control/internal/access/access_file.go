@@ -3,10 +3,9 @@ package access
 import (
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // accessFile holds the shares, groups, grants and bindings that Terraform owns. They are the entries of the access file, which isthmus
@@ -20,16 +19,16 @@ type accessFile struct {
 	faults []string // why entries of the file were refused. The previous entry then stays, unless it allows more than the refused entry
 
 	// The entries of the access file, by name. The values are immutable.
-	shares   btree.Map[string, *controlpb.Share]
-	groups   btree.Map[string, *controlpb.AgentGroup]
-	grants   btree.Map[string, *controlpb.Grant]
-	bindings btree.Map[string, *controlpb.Binding]
+	shares   cow.Map[string, *controlpb.Share]
+	groups   cow.Map[string, *controlpb.AgentGroup]
+	grants   cow.Map[string, *controlpb.Grant]
+	bindings cow.Map[string, *controlpb.Binding]
 
 	// withheld records the access that people have taken away; see access_file_withheld.go. A key outlives its entry, because a later file may
 	// name the entry again. Only access that a file has named gets a key, so only Terraform can make the map grow.
-	withheld btree.Map[string, int64]
+	withheld cow.Map[string, int64]
 	// left has "share NAME" or "group NAME" for each share or group that a file dropped while it was in use. Terraform no longer owns them.
-	left btree.Set[string]
+	left cow.Map[string, struct{}]
 }
 
 // AccessFile returns the hash and the time of the last access file that was applied, and why entries of it were refused. Without such a
@@ -101,7 +100,7 @@ func (f *accessFile) Snapshot() func(*base.Encoder) {
 		base.WriteMessages(e, groups, e.String)
 		base.WriteMessages(e, grants, e.String)
 		base.WriteMessages(e, bindings, e.String)
-		keys, ends := withheld.KeyValues()
+		keys, ends := withheld.Keys(), withheld.Values()
 		e.Strings(keys)
 		for _, end := range ends {
 			e.Int(end)
@@ -112,7 +111,7 @@ func (f *accessFile) Snapshot() func(*base.Encoder) {
 func (f *accessFile) Read(d *base.Decoder) {
 	f.hash, f.issued, f.faults = d.String("hash of the access file"), d.Int(), d.Strings("faults of the access file")
 	for _, object := range d.Strings("objects that the access file has left") {
-		f.left.Insert(object)
+		f.left.Set(object, struct{}{})
 	}
 	name := func() string { return d.String("entry of the access file") }
 	base.ReadMessages(d, &f.shares, name)

@@ -7,11 +7,11 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -74,7 +74,7 @@ type named interface {
 }
 
 // dropped returns the current entries that the next access file omits.
-func dropped[T named](entries *btree.Map[string, T], next []T) []T {
+func dropped[T named](entries *cow.Map[string, T], next []T) []T {
 	gone := entries.Copy()
 	for _, x := range next {
 		gone.Delete(x.GetName())
@@ -84,7 +84,7 @@ func dropped[T named](entries *btree.Map[string, T], next []T) []T {
 
 // replaceEntry stores an entry of the access file if put succeeds. While put runs, the entry is absent, so Terraform doesn't own the
 // object. The guards therefore allow the change, and nothing records it as access that a person has taken away.
-func replaceEntry[T named](entries *btree.Map[string, T], entry T, put func(before T) bool) bool {
+func replaceEntry[T named](entries *cow.Map[string, T], entry T, put func(before T) bool) bool {
 	before, had := entries.Delete(entry.GetName())
 	ok := put(before)
 	switch {
@@ -96,7 +96,7 @@ func replaceEntry[T named](entries *btree.Map[string, T], entry T, put func(befo
 	return ok
 }
 
-func isNewEntry[T named](entries *btree.Map[string, T], entry T) bool {
+func isNewEntry[T named](entries *cow.Map[string, T], entry T) bool {
 	before, _ := entries.Get(entry.GetName())
 	return !proto.Equal(before, entry)
 }
@@ -324,7 +324,7 @@ func (r *fileRun) dropShare(entry *controlpb.Share) {
 	}
 	if r.rest.HasDeletedTopics(name) || r.config.index.offersIn[name] > 0 ||
 		r.try(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveShare{RemoveShare: name}}).Code != 0 {
-		r.file.left.Insert("share " + name)
+		r.file.left.Set("share "+name, struct{}{})
 	}
 }
 
@@ -337,6 +337,6 @@ func (r *fileRun) dropGroup(name string) {
 	unused := r.useOf(name).isFree() && !r.rest.IsGroup(name)
 	r.config.setGroup(cmp.Or(have, entry))
 	if !bare || !unused || r.try(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: name}}).Code != 0 {
-		r.file.left.Insert("group " + name)
+		r.file.left.Set("group "+name, struct{}{})
 	}
 }

@@ -9,10 +9,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
@@ -21,7 +20,7 @@ import (
 
 // aclTable holds the ACLs and quotas of Kafka clients. Each ACL or quota belongs to one agent group, and affects only that group's clients.
 type aclTable struct {
-	groups  btree.Map[string, *ClientRules]
+	groups  cow.Map[string, *ClientRules]
 	version uint64 // the latest ClientRules.Version of any group
 }
 

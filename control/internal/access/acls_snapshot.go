@@ -3,15 +3,14 @@ package access
 import (
 	"math"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 )
 
 type aclsSnapshot struct {
-	groups  *btree.Map[string, *ClientRules]
+	groups  *cow.Map[string, *ClientRules]
 	version uint64
 }
 

@@ -5,18 +5,18 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // auditLog holds the latest audit events. The leader copies changes of access, changes of topics and logins to an archive.
 type auditLog struct {
-	events   btree.Map[uint64, *controlpb.AuditEvent] // by number, oldest first
-	last     uint64                                   // the number of the latest event
-	archived uint64                                   // the archive in the bucket has all events that it keeps, up to this number
+	events   cow.Map[uint64, *controlpb.AuditEvent] // by number, oldest first
+	last     uint64                                 // the number of the latest event
+	archived uint64                                 // the archive in the bucket has all events that it keeps, up to this number
 	queues   auditQueues
 }
 
@@ -53,7 +53,9 @@ func (al *auditLog) add(e *controlpb.AuditEvent, stateTime int64, rules uint32, 
 	q := &al.queues
 	q.push(e)
 	for rules < base.GroupAuditRules && al.events.Len() > maxAuditEvents {
-		_, oldest, _ := al.events.PopMin()
+		var oldest *controlpb.AuditEvent
+		al.events.Scan(func(_ uint64, e *controlpb.AuditEvent) bool { oldest = e; return false })
+		al.events.Delete(oldest.GetNumber())
 		if isChange(oldest.GetKind()) {
 			q.changes = q.changes[1:]
 		} else {

@@ -1,10 +1,9 @@
 package access
 
 import (
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -12,14 +11,14 @@ import (
 type accessConfig struct {
 	version     uint64 // rises with each change
 	enforcement enforcement
-	shares      btree.Map[string, Share]
-	groups      btree.Map[string, *controlpb.AgentGroup]
-	grants      btree.Map[string, *grant]
-	offers      btree.Map[string, *offer]
-	origins     btree.Map[string, groupOrigin] // by group name
-	bindings    btree.Map[string, *Binding]
-	joinTokens  btree.Map[string, *controlpb.JoinToken] // by the hash of the token
-	gossip      btree.Map[string, *gossipKeys]          // by group name
+	shares      cow.Map[string, Share]
+	groups      cow.Map[string, *controlpb.AgentGroup]
+	grants      cow.Map[string, *grant]
+	offers      cow.Map[string, *offer]
+	origins     cow.Map[string, groupOrigin] // by group name
+	bindings    cow.Map[string, *Binding]
+	joinTokens  cow.Map[string, *controlpb.JoinToken] // by the hash of the token
+	gossip      cow.Map[string, *gossipKeys]          // by group name
 
 	// Derived from the fields above.
 	grantsOf         map[string]*grantIndex // by group name
@@ -28,7 +27,7 @@ type accessConfig struct {
 
 	// Shared with the other parts of the state.
 	names    *base.Names
-	schedule *btree.BTreeG[base.Timer]
+	schedule cow.Sorted[base.Timer]
 }
 
 // open reports whether the cluster is open, which means that no operator has made a binding yet.

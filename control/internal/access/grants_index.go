@@ -5,15 +5,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // grantIndex finds the grants of an agent group without a scan. Every call looks up a grant, and a single group may hold all grants of the
 // cluster. The index is derived from accessConfig.grants.
 type grantIndex struct {
-	all    btree.Map[string, *grant] // by name, expired ones included
+	all    cow.Map[string, *grant] // by name, expired ones included
 	shares map[string]*shareGrants
 }
 
@@ -27,7 +26,7 @@ type shareGrants struct {
 
 // grantLists are grants of a group in a share for one access. Each list is sorted by name.
 type grantLists struct {
-	all       btree.Map[string, *grant]
+	all       cow.Map[string, *grant]
 	topics    patterns[[]*grant]
 	consumers patterns[*patterns[[]*grant]] // only for AccessOffsets: the grants by consumer group, and then by topic
 }

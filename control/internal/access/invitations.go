@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -33,10 +33,10 @@ const (
 
 // invitationTable holds the invitations of other accounts, the cloud account of each group, and the token issuers that prove identities.
 type invitationTable struct {
-	byName  btree.Map[string, *invitation]
-	groups  btree.Map[string, groupAccount]
-	issuers btree.Map[string, *controlpb.AgentIssuer] // by URL
-	named   btree.Map[string, int]                    // for each share, how many group names its owners have brought in
+	byName  cow.Map[string, *invitation]
+	groups  cow.Map[string, groupAccount]
+	issuers cow.Map[string, *controlpb.AgentIssuer] // by URL
+	named   cow.Map[string, int]                    // for each share, how many group names its owners have brought in
 
 	byHash map[string]string // the name of each invitation, by the hash of its secret; derived from byName
 }

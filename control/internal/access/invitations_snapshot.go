@@ -3,18 +3,17 @@ package access
 import (
 	"math"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // invitationsSnapshot is the part of a snapshot with invitations, the accounts of groups and the issuers of agents.
 type invitationsSnapshot struct {
-	byName  *btree.Map[string, *invitation]
-	groups  *btree.Map[string, groupAccount]
-	issuers *btree.Map[string, *controlpb.AgentIssuer]
-	named   *btree.Map[string, int]
+	byName  *cow.Map[string, *invitation]
+	groups  *cow.Map[string, groupAccount]
+	issuers *cow.Map[string, *controlpb.AgentIssuer]
+	named   *cow.Map[string, int]
 }
 
 // Since, Snapshot and Read implement base.Part.

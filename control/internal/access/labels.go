@@ -4,11 +4,11 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
@@ -16,8 +16,8 @@ import (
 // labelTable remembers which files have created which objects, so that isthmus apply --prune removes nothing else. A label gives no access,
 // and no decision of the state depends on it.
 type labelTable struct {
-	byKey   btree.Map[string, *controlpb.Label] // by labelKey; the values are immutable
-	bytesIn base.Counts                         // total size of each share's labels; derived from byKey
+	byKey   cow.Map[string, *controlpb.Label] // by labelKey; the values are immutable
+	bytesIn base.Counts                       // total size of each share's labels; derived from byKey
 }
 
 // Limits of labels. Changing a limit needs a new version of the log's rules.

@@ -3,14 +3,13 @@ package access
 import (
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // prefixIndex finds the groups that have reserved a prefix of names. It counts each group's reservations, and ignores the wildcard AnyID.
 type prefixIndex struct {
-	held btree.Map[string, base.Counts]
+	held cow.Map[string, base.Counts]
 }
 
 // add adds (sign 1) or removes (sign -1) prefixes of a group.

@@ -5,10 +5,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -16,25 +15,25 @@ import (
 // sharingTable holds the catalogue, requests and reviews. They are stored apart from shares, topics and grants, so a tool that knows
 // nothing of sharing can replace a share, topic or grant without losing them. All messages are immutable; a change replaces them.
 type sharingTable struct {
-	shareListings btree.Map[string, *controlpb.Listing] // by share name
-	topicListings btree.Map[string, *controlpb.Listing] // by topic id; kept until the topic is purged
+	shareListings cow.Map[string, *controlpb.Listing] // by share name
+	topicListings cow.Map[string, *controlpb.Listing] // by topic id; kept until the topic is purged
 
-	requests    btree.Map[uint64, *controlpb.GrantRequest]
+	requests    cow.Map[uint64, *controlpb.GrantRequest]
 	lastRequest uint64
 
-	records btree.Map[string, *controlpb.GrantRecord] // each grant's approval, last use and review decision, by grant name
-	proofs  btree.Map[string, *controlpb.Proof]       // the last reports of isthmus doctor, by proofKey
+	records cow.Map[string, *controlpb.GrantRecord] // each grant's approval, last use and review decision, by grant name
+	proofs  cow.Map[string, *controlpb.Proof]       // the last reports of isthmus doctor, by proofKey
 	// keptOffsets has the time until which a group's committed offsets in a share don't expire. Its key is base.UseKey(group, share).
-	keptOffsets btree.Map[string, int64]
+	keptOffsets cow.Map[string, int64]
 
-	reviews    btree.Map[uint64, *controlpb.Review] // finished reviews, by number
+	reviews    cow.Map[uint64, *controlpb.Review] // finished reviews, by number
 	lastReview uint64
-	reviewDue  btree.Map[string, int64] // when each share's next review is due
+	reviewDue  cow.Map[string, int64] // when each share's next review is due
 
 	// The following indexes are derived, and are not stored in snapshots.
-	requestsOf map[string][]uint64       // each group's request numbers, oldest first
-	reviewsOf  map[string][]uint64       // each share's review numbers, oldest first
-	ends       btree.Map[string, *grant] // grants that have an end and have not expired, by endKey
+	requestsOf map[string][]uint64     // each group's request numbers, oldest first
+	reviewsOf  map[string][]uint64     // each share's review numbers, oldest first
+	ends       cow.Map[string, *grant] // grants that have an end and have not expired, by endKey
 }
 
 func newSharingTable() sharingTable {

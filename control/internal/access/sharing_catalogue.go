@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -42,7 +42,7 @@ func (s *State) setListing(c *controlpb.SetListing, by string) base.Status {
 }
 
 // changeListing applies a change to one listing in table, and describes each field that has changed.
-func changeListing(table *btree.Map[string, *controlpb.Listing], key string, c *controlpb.SetListing) (changes []string) {
+func changeListing(table *cow.Map[string, *controlpb.Listing], key string, c *controlpb.SetListing) (changes []string) {
 	l := &controlpb.Listing{}
 	if have, ok := table.Get(key); ok {
 		l = proto.CloneOf(have)

@@ -1,20 +1,19 @@
 package access
 
 import (
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // sharingSnapshot stores messages as protobuf, as the log does. No message has a map field, so each has only one encoding.
 type sharingSnapshot struct {
-	shareListings, topicListings *btree.Map[string, *controlpb.Listing]
-	requests                     *btree.Map[uint64, *controlpb.GrantRequest]
-	records                      *btree.Map[string, *controlpb.GrantRecord]
-	proofs                       *btree.Map[string, *controlpb.Proof]
-	reviews                      *btree.Map[uint64, *controlpb.Review]
-	keptOffsets, reviewDue       *btree.Map[string, int64]
+	shareListings, topicListings *cow.Map[string, *controlpb.Listing]
+	requests                     *cow.Map[uint64, *controlpb.GrantRequest]
+	records                      *cow.Map[string, *controlpb.GrantRecord]
+	proofs                       *cow.Map[string, *controlpb.Proof]
+	reviews                      *cow.Map[uint64, *controlpb.Review]
+	keptOffsets, reviewDue       *cow.Map[string, int64]
 	lastRequest, lastReview      uint64
 }
 
@@ -38,7 +37,7 @@ func (sn *sharingSnapshot) write(e *base.Encoder) {
 	base.WriteMessages(e, sn.proofs, e.String)
 	base.WriteMessages(e, sn.requests, e.Uint)
 	base.WriteMessages(e, sn.reviews, e.Uint)
-	for _, times := range []*btree.Map[string, int64]{sn.keptOffsets, sn.reviewDue} {
+	for _, times := range []*cow.Map[string, int64]{sn.keptOffsets, sn.reviewDue} {
 		e.Uint(uint64(times.Len()))
 		times.Scan(func(key string, at int64) bool { e.String(key); e.Int(at); return true })
 	}
@@ -53,7 +52,7 @@ func (t *sharingTable) Read(d *base.Decoder) {
 	base.ReadMessages(d, &t.proofs, name)
 	base.ReadMessages(d, &t.requests, func() uint64 { return d.UpTo(t.lastRequest, "request") })
 	base.ReadMessages(d, &t.reviews, func() uint64 { return d.UpTo(t.lastReview, "review") })
-	for _, times := range []*btree.Map[string, int64]{&t.keptOffsets, &t.reviewDue} {
+	for _, times := range []*cow.Map[string, int64]{&t.keptOffsets, &t.reviewDue} {
 		for n := d.Count("times"); n > 0 && d.Err == nil; n-- {
 			times.Set(name(), d.Int())
 		}

@@ -1,10 +1,9 @@
 package access
 
 import (
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // ConfigSnapshot is the part of a snapshot with the access config and the audit log.
@@ -13,15 +12,15 @@ type ConfigSnapshot struct {
 	enforcement enforcement
 	nextEvent   uint64
 	archived    uint64
-	shares      *btree.Map[string, Share]
-	groups      *btree.Map[string, *controlpb.AgentGroup]
-	grants      *btree.Map[string, *grant]
-	offers      *btree.Map[string, *offer]
-	origins     *btree.Map[string, groupOrigin]
-	bindings    *btree.Map[string, *Binding]
-	joinTokens  *btree.Map[string, *controlpb.JoinToken]
-	gossip      *btree.Map[string, *gossipKeys]
-	audit       *btree.Map[uint64, *controlpb.AuditEvent]
+	shares      *cow.Map[string, Share]
+	groups      *cow.Map[string, *controlpb.AgentGroup]
+	grants      *cow.Map[string, *grant]
+	offers      *cow.Map[string, *offer]
+	origins     *cow.Map[string, groupOrigin]
+	bindings    *cow.Map[string, *Binding]
+	joinTokens  *cow.Map[string, *controlpb.JoinToken]
+	gossip      *cow.Map[string, *gossipKeys]
+	audit       *cow.Map[uint64, *controlpb.AuditEvent]
 	hidden      bool // makes Write write zeros in place of the gossip keys
 }
 

@@ -1,10 +1,9 @@
 package access
 
 import (
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // Reader holds the data of access control, and answers questions about it. It changes nothing.
@@ -27,7 +26,7 @@ type Reader struct {
 	rulesInEffect *uint32
 	clock         *base.Clock
 	names         *base.Names
-	schedule      *btree.BTreeG[base.Timer]
+	schedule      cow.Sorted[base.Timer]
 	rest          Lookups
 }
 
@@ -45,7 +44,7 @@ type Host struct {
 	Rules    *uint32
 	Clock    *base.Clock
 	Names    *base.Names
-	Schedule *btree.BTreeG[base.Timer]
+	Schedule cow.Sorted[base.Timer]
 	Lookups  Lookups
 	Effects  Effects
 }

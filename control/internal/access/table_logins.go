@@ -5,18 +5,18 @@ import (
 	"crypto/sha256"
 	"strings"
 
-	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
 )
 
 // tableLogins holds the logins with which query engines use the catalog. A login has only the access that its group's grants give.
 type tableLogins struct {
-	byID btree.Map[string, *controlpb.TableLogin] // the values are immutable
+	byID cow.Map[string, *controlpb.TableLogin] // the values are immutable
 }
 
 // Limits of table logins. Changing a limit needs a new version of the log's rules.

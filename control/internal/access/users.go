@@ -4,18 +4,17 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // userTable holds the users, certificate rules and token issuers for logins of Kafka clients. Its messages are immutable.
 //
 // A user's name is unique only within a group. Two groups may each have a user alice, so neither group learns of the other's users.
 type userTable struct {
-	users    btree.Map[string, *controlpb.User] // by userKey
-	sources  btree.Map[string, *LoginSource]    // by kind and name
-	versions btree.Map[string, uint32]          // a counter for each group; see LoginVersion
+	users    cow.Map[string, *controlpb.User] // by userKey
+	sources  cow.Map[string, *LoginSource]    // by kind and name
+	versions cow.Map[string, uint32]          // a counter for each group; see LoginVersion
 
 	groups map[string]*groupLogins // each group's users and sources; derived from the fields above
 }

@@ -3,16 +3,15 @@ package access
 import (
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 type usersSnapshot struct {
-	users    *btree.Map[string, *controlpb.User]
-	sources  *btree.Map[string, *LoginSource]
-	versions *btree.Map[string, uint32]
+	users    *cow.Map[string, *controlpb.User]
+	sources  *cow.Map[string, *LoginSource]
+	versions *cow.Map[string, uint32]
 }
 
 // Since, Snapshot and Read implement base.Part.

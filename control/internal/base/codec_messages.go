@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // WriteMessages writes a map of protobuf messages. Equal maps give equal bytes.
-func WriteMessages[K cmp.Ordered, M proto.Message](e *Encoder, table *btree.Map[K, M], writeKey func(K)) {
+func WriteMessages[K cmp.Ordered, M proto.Message](e *Encoder, table *cow.Map[K, M], writeKey func(K)) {
 	e.Uint(uint64(table.Len()))
 	table.Scan(func(key K, m M) bool {
 		b, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
@@ -26,7 +27,7 @@ func WriteMessages[K cmp.Ordered, M proto.Message](e *Encoder, table *btree.Map[
 func ReadMessages[K cmp.Ordered, T any, M interface {
 	*T
 	proto.Message
-}](d *Decoder, table *btree.Map[K, M], readKey func() K) {
+}](d *Decoder, table *cow.Map[K, M], readKey func() K) {
 	for n := d.Count("messages"); n > 0 && d.Err == nil; n-- {
 		key, m := readKey(), M(new(T))
 		if err := proto.Unmarshal(d.Bytes("message"), m); err != nil {

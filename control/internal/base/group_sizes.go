@@ -3,12 +3,12 @@ package base
 import (
 	"cmp"
 
-	"github.com/tidwall/btree"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // GroupSizes counts something for each agent group, and finds the groups that have the most of it.
 type GroupSizes struct {
-	Most   *btree.BTreeG[GroupSize] // the largest first, then by name
+	Most   cow.Sorted[GroupSize] // the largest first, then by name
 	Number Counts
 }
 
@@ -21,9 +21,9 @@ type GroupSize struct {
 // NewGroupSizes returns sizes without any group.
 func NewGroupSizes() GroupSizes {
 	return GroupSizes{
-		Most: btree.NewBTreeGOptions(func(a, b GroupSize) bool {
+		Most: cow.NewSorted(func(a, b GroupSize) bool {
 			return cmp.Or(cmp.Compare(b.Number, a.Number), cmp.Compare(a.Group, b.Group)) < 0
-		}, btree.Options{NoLocks: true}),
+		}),
 		Number: Counts{},
 	}
 }

@@ -5,14 +5,14 @@ import (
 	"iter"
 	"strings"
 
-	"github.com/tidwall/btree"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // EachPart is how many entries Each reads at once. Those may be out of date when the last of them is used.
 const EachPart = 128
 
 // Each yields the entries of an ordered map from a key on. The map may change between two of them.
-func Each[K cmp.Ordered, V any](m *btree.Map[K, V], next K) iter.Seq2[K, V] {
+func Each[K cmp.Ordered, V any](m *cow.Map[K, V], next K) iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
 		var keys []K
 		var values []V
@@ -36,7 +36,7 @@ func Each[K cmp.Ordered, V any](m *btree.Map[K, V], next K) iter.Seq2[K, V] {
 }
 
 // AnyWith reports whether f is true for a value whose key has a prefix.
-func AnyWith[V any](m *btree.Map[string, V], prefix string, f func(V) bool) bool {
+func AnyWith[V any](m *cow.Map[string, V], prefix string, f func(V) bool) bool {
 	for key, v := range Each(m, prefix) {
 		if has := strings.HasPrefix(key, prefix); !has || f(v) {
 			return has

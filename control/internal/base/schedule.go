@@ -1,6 +1,6 @@
 package base
 
-import "github.com/tidwall/btree"
+import "github.com/isthmusdata/isthmus/control/internal/cow"
 
 // timerKind says what a timer does. Timers that are due at the same time run in this order.
 type timerKind uint8
@@ -32,7 +32,7 @@ type Timer struct {
 }
 
 // NewSchedule returns an empty schedule. Its first timer is due first.
-func NewSchedule() *btree.BTreeG[Timer] {
+func NewSchedule() cow.Sorted[Timer] {
 	less := func(a, b Timer) bool {
 		switch {
 		case a.At != b.At:
@@ -44,5 +44,5 @@ func NewSchedule() *btree.BTreeG[Timer] {
 		}
 		return a.Name < b.Name
 	}
-	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})
+	return cow.NewSorted(less)
 }

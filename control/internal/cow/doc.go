@@ -1,5 +1,5 @@
-// Package cow provides arrays with cheap copy-on-write snapshots. One goroutine keeps changing an array while others
-// read a View of it.
+// Package cow provides arrays and maps with cheap copy-on-write snapshots. One goroutine keeps changing an array while others
+// read a View of it, or a Map while others read a copy.
 //
 // A View always shows the values from the moment it was taken, and reading it needs no lock. Taking one copies only a
 // pointer per page.

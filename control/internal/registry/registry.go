@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -18,9 +18,9 @@ import (
 type Registry struct {
 	host Host
 
-	stored   btree.Map[int32, *controlpb.StoredSchema]
-	subjects btree.Map[string, *controlpb.Subject]      // by topic or group, then name. The empty name has a group's defaults
-	topics   btree.Map[string, *controlpb.TopicSchemas] // by topic id
+	stored   cow.Map[int32, *controlpb.StoredSchema]
+	subjects cow.Map[string, *controlpb.Subject]      // by topic or group, then name. The empty name has a group's defaults
+	topics   cow.Map[string, *controlpb.TopicSchemas] // by topic id
 
 	// The following fields are derived, and are not stored in snapshots.
 	texts      map[int32]*Text
@@ -30,9 +30,9 @@ type Registry struct {
 	uses       counts[use] // the names of the subjects that have, or refer to, each schema
 	entries    map[entryKey]*controlpb.TopicSchema
 	aliases    map[aliasKey]alias
-	ofRegistry btree.Map[string, topic.ID] // topics with an outside registry; the key is REGISTRY/TOPIC-ID
-	broken     btree.Map[string, topic.ID] // topics with breaks
-	unread     btree.Map[string, topic.ID] // topics with a schema that the leader has yet to parse
+	ofRegistry cow.Map[string, topic.ID] // topics with an outside registry; the key is REGISTRY/TOPIC-ID
+	broken     cow.Map[string, topic.ID] // topics with breaks
+	unread     cow.Map[string, topic.ID] // topics with a schema that the leader has yet to parse
 	bytes      int64
 }
 
@@ -212,7 +212,7 @@ func (r *Registry) setTopic(x *controlpb.TopicSchemas) {
 			r.entries[keyOf(id, e)] = e
 		}
 	})
-	list := func(m *btree.Map[string, topic.ID], key string, in bool) {
+	list := func(m *cow.Map[string, topic.ID], key string, in bool) {
 		if m.Delete(key); in {
 			m.Set(key, id)
 		}

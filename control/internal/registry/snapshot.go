@@ -3,10 +3,9 @@ package registry
 import (
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -26,8 +25,8 @@ func (r *Registry) Snapshot() func(*base.Encoder) {
 
 // Read implements base.Part.
 func (r *Registry) Read(d *base.Decoder) {
-	var subjects btree.Map[string, *controlpb.Subject]
-	var topics btree.Map[string, *controlpb.TopicSchemas]
+	var subjects cow.Map[string, *controlpb.Subject]
+	var topics cow.Map[string, *controlpb.TopicSchemas]
 	base.ReadMessages(d, &r.stored, func() int32 { return d.Int32("schema id") })
 	base.ReadMessages(d, &subjects, func() string { return d.String("subject") })
 	base.ReadMessages(d, &topics, func() string { return d.String("topic with schemas") })

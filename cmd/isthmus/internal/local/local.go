@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -23,29 +22,28 @@ import (
 
 // Cluster is a running cluster. Its methods are safe for concurrent use.
 type Cluster struct {
-	log         *slog.Logger
-	version     string
-	server      Server
-	stopControl func(context.Context) error
-	observe     func(objstore.Store) objstore.Store
+	log     *slog.Logger
+	version string
+	control node.Ready
+	observe func(objstore.Store) objstore.Store
 
 	mu     sync.Mutex
 	agents []*member // in the order in which they were added
 }
 
-// Server says how to reach the control node. The node's own type leads to control.State, so every package that uses a Cluster would
-// compile the state's B-trees again.
-type Server interface {
-	Addr() net.Addr
-	OutsideAddr() net.Addr
-	Pin() string
+// running is an agent.Agent. With the type itself in a Cluster, every package that uses one would compile the agent's caches again.
+type running interface {
+	KafkaAddress() string
+	Session() (*client.Client, uint64)
+	Kill()
+	Stop(context.Context) error
 }
 
 // member is an agent, running or killed. It keeps its Kafka address across restarts.
 type member struct {
 	name   string
 	config agent.Config
-	agent  *agent.Agent // nil: killed
+	agent  running // nil: killed
 }
 
 // AgentState says where an agent serves Kafka clients, and whether it is running.
@@ -73,18 +71,15 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 	config.Raft.Dir, config.BucketURL, config.Version = DataDir(o.Dir), o.Bucket, o.Version
 	config.Listen, config.HTTP = "127.0.0.1:0", ""
 	o.Control(&config, &deps)
-	control, err := node.Start(ctx, config, deps)
+	control, err := node.StartReady(ctx, config, deps)
 	if err != nil {
 		return nil, err
 	}
-	if err := control.Server().WaitReady(ctx); err != nil {
-		return nil, errors.Join(err, control.Stop(ctx))
-	}
-	return &Cluster{log: o.Log, version: o.Version, server: control.Server(), stopControl: control.Stop, observe: o.Observe}, nil
+	return &Cluster{log: o.Log, version: o.Version, control: control, observe: o.Observe}, nil
 }
 
-// Control returns the server of the control node.
-func (c *Cluster) Control() Server { return c.server }
+// Control returns the control node.
+func (c *Cluster) Control() node.Ready { return c.control }
 
 // ControlAddress returns the address of the control plane on loopback.
 func (c *Cluster) ControlAddress() string { return c.Control().Addr().String() }
@@ -115,7 +110,7 @@ func (c *Cluster) Add(ctx context.Context, name string, config agent.Config) err
 	return nil
 }
 
-func (c *Cluster) startAgent(ctx context.Context, name string, config agent.Config) (*agent.Agent, error) {
+func (c *Cluster) startAgent(ctx context.Context, name string, config agent.Config) (running, error) {
 	return agent.Start(ctx, config, agent.Deps{Log: c.log.With("agent", name), Registry: obs.NewRegistry(), Open: c.open, Version: c.version})
 }
 
@@ -213,5 +208,5 @@ func (c *Cluster) Stop(ctx context.Context) error {
 		}
 	}
 	stopping.Wait()
-	return errors.Join(errors.Join(faults...), c.stopControl(ctx))
+	return errors.Join(errors.Join(faults...), c.control.Stop(ctx))
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -28,7 +27,7 @@ func (p *Plan) report(who, change, format string, args ...any) {
 
 // compareAccess finds who gains or loses access. state is the copy, with all changes. What another grant or binding also gives is no
 // gain and no loss, so a new name changes nothing.
-func (p *Plan) compareAccess(state *control.State) {
+func (p *Plan) compareAccess(state Copy) {
 	before, after := p.cluster.objects, maps.Clone(p.cluster.objects)
 	for _, c := range p.Changes {
 		if c.old != nil {
@@ -52,7 +51,7 @@ func (p *Plan) compareAccess(state *control.State) {
 }
 
 // takeOffers replaces the grants that will wait for their groups by the parts that are in effect until then.
-func (p *Plan) takeOffers(state *control.State, after world) {
+func (p *Plan) takeOffers(state Copy, after world) {
 	config, offered := state.DescribeAccessConfig(), map[string]*grant{}
 	for _, o := range config.GetOffers() {
 		if g, is := after[id{grantKind, o.GetName()}].(*grant); is && g.Source != nil {
@@ -82,7 +81,7 @@ func (p *Plan) compareOpenness(after world) {
 }
 
 // compareACLs reports what the changed ACLs and modes decide differently.
-func (p *Plan) compareACLs(state *control.State) {
+func (p *Plan) compareACLs(state Copy) {
 	for _, c := range p.Changes {
 		switch x := c.object().(type) {
 		case *authorizer:

@@ -16,8 +16,16 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
+// Copy is a control.State on which changes are tried. With the type itself in its signatures, this package would make all its importers
+// compile the state's generic types again.
+type Copy interface {
+	Apply(*controlpb.Command) control.Result
+	DescribeAccessConfig() *controlpb.WallsResponse
+	ClientRules(group string) *control.ClientRules
+}
+
 // EmptyState returns a state on which changes can be tried. It has no limits, and its time is so early that no grant has ended.
-func EmptyState() *control.State {
+func EmptyState() Copy {
 	limits := control.Default()
 	limits.Meta = control.Meta{Cluster: "copy", Incarnation: 1}
 	limits.MaxNames, limits.MaxGrants, limits.MaxBindings = math.MaxUint16, math.MaxInt32, math.MaxInt32
@@ -29,7 +37,7 @@ func EmptyState() *control.State {
 
 // copyState returns a state with the cluster's objects and limits. A cluster may have objects that couldn't be created today, such as a
 // binding with a role that its group has lost since. The copy lacks those, so only the cluster can check what refers to them.
-func (x *Cluster) copyState() (_ *control.State, lacks map[id]bool) {
+func (x *Cluster) copyState() (_ Copy, lacks map[id]bool) {
 	state, lacks := EmptyState(), map[id]bool{}
 	var all []*Change
 	for _, o := range x.objects.sorted() {
