@@ -10,9 +10,13 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/root"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/headroom"
 )
 
 // version is set by release builds, with -ldflags "-X main.version=VERSION".
 var version = cli.Developed
 
-func main() { os.Exit(root.Main(version)) }
+func main() {
+	headroom.Release()
+	os.Exit(root.Main(version))
+}
