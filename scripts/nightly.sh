@@ -6,13 +6,14 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-waiting=(race bench helm moto rehearsal trino nfs stores clients kafkadiff requests transactions soak)
+waiting=(flakes race bench helm moto rehearsal trino nfs stores clients kafkadiff requests transactions soak)
 computing=(terraform sim fuzz flips cloud-tools)
 declare -A command=(
   [sim]='make sim SEEDS=2500'      # seeds of the simulation, and its mutants
   [fuzz]='make fuzz FUZZTIME=8s'   # every parser
   [flips]='make flips FLIPS=50000'  # changed bits in a control node's data directory
   [terraform]='make terraform-all' # every module and example, with the real providers
+  [flakes]='make flakes'           # tests that fail only sometimes
   [race]='make race-long'          # all goroutines, and whole clusters
   [moto]='make terraform-moto'     # an example, applied and destroyed
   [rehearsal]='make rehearsal'     # the manual for two AWS accounts, and its mutants

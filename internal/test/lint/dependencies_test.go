@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write cmd/isthmus/dependencies.txt")
+var update = flag.Bool("update", false, "write cmd/isthmus/dependencies.txt and docs/reference/packages.md")
 
 // TestDependencies makes the program's growth visible in a review. Every user compiles and loads each package that it imports.
 func TestDependencies(t *testing.T) {
