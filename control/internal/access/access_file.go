@@ -16,7 +16,7 @@ import (
 type accessFile struct {
 	hash   string
 	issued int64
-	faults []string // why entries of the file were refused. The previous entry then stays, unless it allows more than the refused entry
+	faults []string // why entries of the access file were refused. A refused entry's old version stays, unless that allows more
 
 	// The entries of the access file, by name. The values are immutable.
 	shares   cow.Map[string, *controlpb.Share]
@@ -24,8 +24,9 @@ type accessFile struct {
 	grants   cow.Map[string, *controlpb.Grant]
 	bindings cow.Map[string, *controlpb.Binding]
 
-	// withheld records the access that people have taken away; see access_file_withheld.go. A key outlives its entry, because a later file may
-	// name the entry again. Only access that a file has named gets a key, so only Terraform can make the map grow.
+	// withheld records the access that people have taken away from entries of the access file; see access_file_withheld.go. A key stays when
+	// its entry is dropped, because a later file may have the entry again. Only access that a file has named gets a key, so only Terraform can
+	// make the map grow.
 	withheld cow.Map[string, int64]
 	// left has "share NAME" or "group NAME" for each share or group that a file dropped while it was in use. Terraform no longer owns them.
 	left cow.Map[string, struct{}]
@@ -64,8 +65,8 @@ func groupsOfShare(sh *controlpb.Share) (groups []string) {
 	return groups
 }
 
-// seenBy returns the access file's entries that a person may see, or nil if no file was applied.
-// It reports to visited how many entries it has read, so writers can take a turn during a long read (see paced.Read).
+// seenBy returns the access file's entries that a person may see, or nil if no file was applied. It calls visited with counts of the items
+// that it reads. visited may pause it, so that the state can change (see paced.Read).
 func (f *accessFile) seenBy(r Rights, visited func(int)) *controlpb.AccessFile {
 	if f.hash == "" {
 		return nil
@@ -85,7 +86,7 @@ func (f *accessFile) seenBy(r Rights, visited func(int)) *controlpb.AccessFile {
 // nothing, and a revocation must outlast an access file that drops the group.
 func (f *accessFile) ForgetGroup(name string) { f.left.Delete("group " + name) }
 
-// Since, Snapshot and Read implement base.Part.
+// Since, Snapshot and Read implement base.Part, by which this data is written to snapshots and read from them.
 func (*accessFile) Since() uint64 { return 17 }
 
 func (f *accessFile) Snapshot() func(*base.Encoder) {

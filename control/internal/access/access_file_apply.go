@@ -42,7 +42,8 @@ func (s *State) ApplyAccessFile(c *controlpb.AccessFileCommand) base.Status {
 	f.carryLimits(in.GetGrants())
 	grants, bindings := dropped(&f.grants, in.GetGrants()), dropped(&f.bindings, in.GetBindings())
 
-	// Remove first, which frees id prefixes and room for the new entries. But the last binding with admin can go only after a new one exists.
+	// Remove dropped grants and bindings first, to free their id prefixes and make room for new entries. Bindings with admin are removed
+	// later, because the last one can go only after a new one exists.
 	for _, entry := range grants {
 		run.dropGrant(entry)
 	}
@@ -82,8 +83,9 @@ func dropped[T named](entries *cow.Map[string, T], next []T) []T {
 	return gone.Values()
 }
 
-// replaceEntry stores an entry of the access file if put succeeds. While put runs, the entry is absent, so Terraform doesn't own the
-// object. The guards therefore allow the change, and nothing records it as access that a person has taken away.
+// replaceEntry calls put to apply an entry of the access file, and stores the entry if put succeeds. While put runs, the entry is absent,
+// so its object doesn't count as Terraform's. The checks that protect Terraform's objects therefore allow the change, and it isn't recorded
+// as access that a person has taken away.
 func replaceEntry[T named](entries *cow.Map[string, T], entry T, put func(before T) bool) bool {
 	before, had := entries.Delete(entry.GetName())
 	ok := put(before)
@@ -108,7 +110,8 @@ func adminsFirst(all []*controlpb.Binding) []*controlpb.Binding {
 	)
 }
 
-// fileRun makes the changes of one command for the access file. Each has the checks, effects and audit events of an operator's change.
+// fileRun applies entries of the access file during one command. Each change that it makes has the same checks, effects and audit events as
+// a change by an operator.
 type fileRun struct {
 	*State
 	seed    []byte
@@ -124,7 +127,8 @@ func (r *fileRun) refuse(format string, args ...any) bool {
 	return false
 }
 
-// try makes a change of access. Each change gets its own gossip key, because no group may know the key of another group.
+// try makes one change of the access config. A change may rotate a group's gossip key, so each change carries a different new key: no group
+// may know the key of another group.
 func (r *fileRun) try(c *controlpb.WallChange) base.Status {
 	r.changes++
 	key := sha256.Sum256(fmt.Appendf(nil, "%x %d", r.seed, r.changes))
@@ -185,7 +189,7 @@ func (r *fileRun) takeGrant(entry *controlpb.Grant) {
 func (r *fileRun) takeBinding(entry *controlpb.Binding) {
 	if r.mayName(groupsOfBinding(entry)...) && r.mayTakeBinding(entry) && r.putBinding(entry) {
 		if owner, _ := r.invitations.groups.Get(entry.GetGroup()); owner.agents == entry.GetName() {
-			owner.agents = "" // otherwise the next invitation would add its role to Terraform's binding
+			owner.agents = "" // Terraform owns the binding now, so later invitations must not add roles to it
 			r.invitations.groups.Set(entry.GetGroup(), owner)
 		}
 		return
@@ -229,7 +233,8 @@ func (r *fileRun) mayTakeBinding(entry *controlpb.Binding) bool {
 		r.refuse("an invitation has made the binding %s: isthmus binding delete %[1]s leaves the name to Terraform", entry.GetName())
 }
 
-// keepEnd is called when Terraform takes over an existing grant. If the grant ends earlier than the file says, it keeps that end.
+// keepEnd is called when Terraform takes over an existing grant. If the grant expires earlier than the access file says, the earlier time
+// stays in force.
 func (r *fileRun) keepEnd(entry *controlpb.Grant) {
 	_, owned := r.file.grants.Get(entry.GetName())
 	if have, exists := r.config.grants.Get(entry.GetName()); exists && !owned && endOf(have.pb) < endOf(entry) {
@@ -293,7 +298,7 @@ func (r *fileRun) removeGrant(name string) bool {
 
 func (r *fileRun) removeBinding(name string) bool {
 	have, exists := r.Binding(name)
-	if have.GetAdmin() && r.config.index.admins == 1 { // unlike the file, an operator may delete the last binding and so open the cluster
+	if have.GetAdmin() && r.config.index.admins == 1 { // an operator may delete the cluster's last binding, but the access file may not
 		return r.refuse("binding %q is the last one with admin, so it stays: name another in admin_role_arns", name)
 	}
 	return !exists || r.change(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveBinding{RemoveBinding: name}})
@@ -333,7 +338,7 @@ func (r *fileRun) dropGroup(name string) {
 	entry, _ := r.file.groups.Delete(name)
 	have, _ := r.config.groups.Get(name)
 	bare := proto.Size(have.GetQuota())+proto.Size(have.GetBudgets())+len(have.GetZones())+len(have.GetNote())+len(have.GetTopicPrefixes()) == 0
-	r.config.deleteGroup(name) // only for the next check, which would count the group's own description as a use
+	r.config.deleteGroup(name) // temporary: the group's own settings must not make the group count as in use
 	unused := r.useOf(name).isFree() && !r.rest.IsGroup(name)
 	r.config.setGroup(cmp.Or(have, entry))
 	if !bare || !unused || r.try(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: name}}).Code != 0 {

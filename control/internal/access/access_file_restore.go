@@ -45,8 +45,8 @@ func (f *accessFile) revocationOfBinding(entry *controlpb.Binding) (command stri
 	return command
 }
 
-// AccessFileDifferences describes where the cluster differs from the access file on purpose.
-// It reports to visited how many entries it has read, so writers can take a turn during a long read (see paced.Read).
+// AccessFileDifferences describes where the cluster differs from the access file on purpose. It calls visited with counts of the items that
+// it reads. visited may pause it, so that the state can change (see paced.Read).
 func (s *Reader) AccessFileDifferences(visited func(int)) (all []string) {
 	add := func(text string) {
 		if text != "" {
@@ -60,7 +60,8 @@ func (s *Reader) AccessFileDifferences(visited func(int)) (all []string) {
 	if s.file.withheld.Len() == 0 {
 		return all
 	}
-	// Two entries for the same access have the same key in withheld. Report only the entry whose binding or grant really differs.
+	// Two entries of the access file that allow the same access share a key in accessFile.withheld. So compare each entry with the cluster's
+	// binding or grant, and report only those that really differ.
 	for name, entry := range base.Each(&s.file.bindings, "") {
 		if have, _ := s.Binding(name); !proto.Equal(have, entry) {
 			add(s.file.bindingDifference(entry))
@@ -121,8 +122,8 @@ func stillRevoked(command string) base.Status {
 	return base.Refuse(kafka.PolicyViolation, "the group's access was revoked: end that first, with %s", command)
 }
 
-// restore deletes the keys of accessFile.withheld that have a prefix, and applies again the entries that those keys limited. If an entry is
-// refused, restore withholds it under the entry's own keys, so isthmus status still shows it.
+// restore gives back access that people have taken away. It deletes the keys of accessFile.withheld that begin with prefix, and applies the
+// affected entries of the access file again. If an entry is refused, it is recorded as withheld again, so isthmus status shows it.
 func (s *State) restore(prefix string, seed []byte) base.Status {
 	f, before := &s.file, &accessFile{withheld: *s.file.withheld.Copy()}
 	for _, key := range slices.DeleteFunc(f.withheld.Keys(), func(key string) bool { return !strings.HasPrefix(key, prefix) }) {

@@ -12,16 +12,19 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// A key of accessFile.withheld describes what an entry allows, and doesn't contain the entry's name. Terraform numbers names by their place
-// in a list, so a name passes to another identity or topic when the list gets shorter. Keys are stored, so their form never changes.
+// The map accessFile.withheld records access that people have taken away. Its keys describe the access, and omit the name of the grant or
+// binding. That is because Terraform numbers names by their position in a list: when the list gets shorter, a name moves to another
+// identity or topic. Keys are stored, so their form never changes.
 
-// deleted is the value in accessFile.withheld for access that was removed. A grant's key may instead hold the grant's earlier end.
+// deleted is the value in the map accessFile.withheld for access that people have removed. For a grant that they have only shortened, the
+// value is the new end time.
 const deleted = -1
 
 // revokedKey returns the key in accessFile.withheld for a revoked role of a group or, if role is empty, for the whole group.
 func revokedKey(group, role string) string { return fmt.Sprintf("group %q %s", group, role) }
 
-// reopened is a suffix for the key of a revoked role. It marks a revocation that missed a bucket role, which Terraform created later.
+// reopened is a suffix for keys of accessFile.withheld. Such a key says that Terraform gave a group a new bucket role after the group's
+// access was revoked, so the group may be able to use the bucket again.
 const reopened = " reopened"
 
 func grantKey(g *controlpb.Grant) string {
@@ -84,8 +87,8 @@ func (f *accessFile) limitBinding(entry *controlpb.Binding) *controlpb.Binding {
 	return nil
 }
 
-// noteRevoked records the revocation of a group or role. Call it before removing the grants and bindings. They then get no keys of their
-// own in accessFile.withheld, so ending the revocation restores them.
+// noteRevoked records in accessFile.withheld that a group, or one of its roles, was revoked. Call it before removing the group's grants and
+// bindings. Their removal is then not recorded separately, so ending the revocation restores them.
 func (f *accessFile) noteRevoked(group, role string) {
 	if !f.names(group) {
 		return
@@ -96,8 +99,8 @@ func (f *accessFile) noteRevoked(group, role string) {
 	}
 }
 
-// noteNewRoles marks the revocations that a share's new bucket roles escape. A role that Terraform has just created lacks the policy that
-// isthmus iam revoke attaches.
+// noteNewRoles records when Terraform gives a new bucket role to a group whose access is revoked, so that operators get a warning. The new
+// role may open the bucket again, because it lacks the policy that isthmus iam revoke attaches.
 func (f *accessFile) noteNewRoles(before, entry *controlpb.Share) {
 	had := rolesByUse(before)
 	for _, r := range entry.GetRoles() {
@@ -129,8 +132,9 @@ func (s *Reader) ReopenedRoles() (all []string) {
 	return all
 }
 
-// carryLimits runs before an access file is applied. If people have shortened or deleted a grant of the previous file, the same limit
-// applies to new grants that overlap it, whatever their names. Grants that both files have are skipped: people left those on purpose.
+// carryLimits runs before a new access file is applied. If people have shortened or deleted a grant of the previous file, it also shortens
+// or withholds each new grant that overlaps that grant, whatever its name. It skips grants that both files have, because people have left
+// those unchanged on purpose.
 func (f *accessFile) carryLimits(next []*controlpb.Grant) {
 	known := map[string]bool{}
 	for _, before := range f.grants.Values() {
@@ -146,7 +150,8 @@ func (f *accessFile) carryLimits(next []*controlpb.Grant) {
 	}
 }
 
-// carryLimit gives the grant "to" an end if it overlaps the grant "from". If people have already set an earlier end, that end stays.
+// carryLimit records an end time for the grant "to", if that grant covers some of the same access as the grant "from". If an earlier end
+// time is already recorded, it stays.
 func (f *accessFile) carryLimit(from, to *controlpb.Grant, end int64) {
 	if commonPart(from, to) != nil && from.GetConsumerGroup() == to.GetConsumerGroup() {
 		other, _ := f.withheld.Get(grantKey(to))

@@ -45,7 +45,7 @@ func (t *aclTable) of(group string) *ClientRules {
 	return noClientRules
 }
 
-// enforced reports whether the authorizer of a group is on.
+// enforced reports whether a group's ACLs are enforced, which means that its Kafka authorizer is on.
 func (t *aclTable) enforced(group string) bool { return t.of(group).Policy.Mode == acl.On }
 
 func (t *aclTable) set(group string, r *ClientRules) {
@@ -151,7 +151,7 @@ func (s *State) changeClientRules(group string, c *controlpb.AclsCommand) base.S
 		s.effects.EndSessions(func(x Agent) bool { return x.Group == group && x.Level < aclLevel })
 	}
 	if next.Policy.Mode != old.Policy.Mode {
-		s.accessChanged() // the authorizer's mode decides what the group's bindings with admin may do
+		s.accessChanged() // whether ACLs are enforced decides what the group's bindings with admin may do
 	}
 	s.recordRules(group, c, done)
 	return base.Status{}
@@ -256,8 +256,8 @@ func WholeCharacters(text string) string {
 // aclLevel is the first feature level at which agents apply ACLs and client quotas.
 const aclLevel = 3
 
-// checkTurningOn refuses to turn an authorizer on if that would lock out the operator who asks. Unless the change is forced, it also
-// refuses to lock out clients or agents.
+// checkTurningOn refuses to start enforcing a group's ACLs if that would lock out the operator who asks. Unless the change is forced, it
+// also refuses if that would lock out clients or agents.
 func (s *State) checkTurningOn(group string, next *ClientRules, c *controlpb.AclsCommand) base.Status {
 	if b, ok := s.config.bindings.Get(c.GetBinding()); ok && b.pb.GetGroup() == group {
 		return base.Refuse(kafka.PolicyViolation, "you are an operator by the binding %q of group %q, which would administer only that group from then on: "+

@@ -6,12 +6,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// A binding with a group and admin makes its agents operators of the whole cluster. While the group's authorizer is on, these agents
-// administer only their own group. Otherwise a stolen agent could turn the authorizer off, and any client that the group's ACLs allow could
-// change the topics of other accounts.
+// A binding that has both a group and the right admin makes its agents operators of the whole cluster. But while the group's ACLs are
+// enforced, these agents administer only their own group. Otherwise a stolen agent could turn the ACLs off, and any client that the group's
+// ACLs allow could change the topics of other accounts.
 
-// confine limits an admin to its own group if its binding belongs to a group whose authorizer is on. It refuses such a caller that claims
-// no group, because no ACLs would apply to that caller.
+// confine limits an admin to its own group if its binding belongs to a group whose ACLs are enforced. If such an admin has logged in
+// without a group, confine refuses it, because no ACLs would apply to it.
 func (t *aclTable) confine(pr *principal) Decision {
 	group := pr.binding.pb.GetGroup()
 	switch {

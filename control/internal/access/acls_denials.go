@@ -8,8 +8,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
-// The state keeps the client requests that ACLs have denied. The check before turning an authorizer on reads these denials, so a new leader
-// must not forget them. A client may repeat a denied request thousands of times a second, so the log gets only new denials.
+// The state keeps the client requests that ACLs don't allow, called denials. They are checked before a group starts to enforce its ACLs, so
+// a new leader must not forget them. A client may repeat such a request thousands of times a second, so the log gets only new denials.
 
 const (
 	// denialsKept is how long a denial counts after its last attempt. It covers jobs that run once a week.
@@ -52,7 +52,7 @@ func encodeDenials(denials []notedDenial) (all []*controlpb.AclDenial) {
 	return all
 }
 
-// NewDenials returns the denials in seen that would change the state.
+// NewDenials takes client requests that the ACLs don't allow, and returns those whose recording would change the state.
 func (r *ClientRules) NewDenials(seen []acl.Denial, now int64) []acl.Denial {
 	_, changing := r.note(seen, now)
 	return changing
@@ -68,8 +68,8 @@ func (r *ClientRules) withDenials(seen []*controlpb.AclDenial, now int64) *Clien
 	return &next
 }
 
-// note merges seen into the group's denials. It returns the merged list, and the denials in seen that changed the list. It skips new
-// denials beyond the limits per group and per principal.
+// note merges newly seen denials (requests that the ACLs don't allow) with the group's stored denials. It returns the merged list, and the
+// seen denials that changed the list. It skips new denials beyond the limits per group and per principal.
 func (r *ClientRules) note(seen []acl.Denial, now int64) (all []notedDenial, changing []acl.Denial) {
 	if r.Policy.Mode == acl.Off {
 		return nil, nil

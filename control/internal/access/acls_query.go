@@ -14,8 +14,8 @@ import (
 
 // The queries in this file explain what clients can do. Like Reader.Access, they decide nothing themselves: they ask the ACLs and Allow.
 
-// CheckClient returns the results of the checks that a client must pass for an operation.
-// It reports to visited how many entries it has read, so writers can take a turn during a long read (see paced.Read).
+// CheckClient returns the results of the checks that a client must pass for an operation. It calls visited with counts of the items that it
+// reads. visited may pause it, so that the state can change (see paced.Read).
 func (s *Reader) CheckClient(group, host string, a acl.Attempt, visited func(entries int)) []*controlpb.ClientCheck {
 	return []*controlpb.ClientCheck{s.checkUserOf(group, a.Principal), s.acls.of(group).check(host, a), s.checkGrantsOf(group, a, visited)}
 }
@@ -48,7 +48,8 @@ func (r *ClientRules) check(host string, a acl.Attempt) *controlpb.ClientCheck {
 	return c
 }
 
-// callsFor lists, for each ACL operation, the calls by which agents do it for their clients. Access control must allow at least one call.
+// callsFor lists, for each ACL operation, the calls to the control plane by which an agent performs that operation for a client. The
+// operation works only if access control allows at least one of these calls.
 var callsFor = map[acl.ResourceType]map[acl.Operation][]Call{
 	acl.Topic: {
 		acl.Read: {{Kind: CallPlan}}, acl.Write: {{Kind: CallCommit}}, acl.Describe: {{Kind: CallTopics}},
@@ -106,7 +107,8 @@ func (s *Reader) checkGrantsOf(group string, a acl.Attempt, visited func(int)) *
 	return c
 }
 
-// about adds an ACL resource to a call. For a topic that doesn't exist, it names the share in which the caller would create the topic.
+// about fills in the topic, consumer group or transactional id of a call from an ACL resource. For a topic that doesn't exist, it sets the
+// share in which the caller would create the topic.
 func (s *Reader) about(who Caller, what Call, r acl.Resource) Call {
 	switch r.Type {
 	case acl.Topic:
@@ -123,8 +125,8 @@ func (s *Reader) about(who Caller, what Call, r acl.Resource) Call {
 	return what
 }
 
-// TopicUsers returns the users who can write or read a topic at the agents of a group.
-// It reports to visited how many entries it has read, so writers can take a turn during a long read (see paced.Read).
+// TopicUsers returns the users who can write or read a topic at the agents of a group. It calls visited with counts of the items that it
+// reads. visited may pause it, so that the state can change (see paced.Read).
 func (s *Reader) TopicUsers(group, name string, visited func(entries int)) (all []*controlpb.TopicUser) {
 	policy := &s.acls.of(group).Policy
 	principals := policy.Principals()
@@ -159,7 +161,7 @@ func (s *Reader) TopicUsers(group, name string, visited func(entries int)) (all 
 	return all
 }
 
-// topicUser describes a principal if the ACLs allow its attempt from at least one host. Otherwise it returns nil.
+// topicUser describes a Kafka principal, if the ACLs allow it the given operation from at least one host. Otherwise it returns nil.
 func topicUser(policy *acl.Policy, a acl.Attempt) *controlpb.TopicUser {
 	u := &controlpb.TopicUser{Principal: a.Principal, Reason: "the authorizer's mode is " + policy.Mode.String()}
 	if policy.Mode != acl.On {

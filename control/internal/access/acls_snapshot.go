@@ -14,7 +14,7 @@ type aclsSnapshot struct {
 	version uint64
 }
 
-// Since, Snapshot and Read implement base.Part.
+// Since, Snapshot and Read implement base.Part, by which this data is written to snapshots and read from them.
 func (*aclTable) Since() uint64 { return 11 }
 
 func (t *aclTable) Snapshot() func(*base.Encoder) {

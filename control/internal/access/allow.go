@@ -57,7 +57,7 @@ const (
 	CallTunnel
 	// CallStatus asks for the status of the control plane.
 	CallStatus
-	// CallConfirmClock says that an operator has checked the leader's clock. It ends the freeze that a jump of that clock has caused.
+	// CallConfirmClock says that an operator has checked the leader's clock. After a jump of that clock, nothing expires until this call.
 	CallConfirmClock
 	// CallAccessConfig reads all shares, groups, grants and bindings.
 	CallAccessConfig
@@ -77,7 +77,7 @@ const (
 	CallBucketToken
 	// CallPerson is a call that any person with a right may make. Its handler limits what it does to the caller's rights (State.Rights).
 	CallPerson
-	// CallDecide changes the grants, bucket roles or deleted topics of a share. Without a share it asks whether the caller owns any share.
+	// CallDecide changes the grants, bucket roles or deleted topics of a share. If it names no share, it asks if the caller owns any.
 	CallDecide
 	// CallBackup copies the whole state, which contains secrets.
 	CallBackup
@@ -210,7 +210,8 @@ func (s *Reader) Allow(who Caller, what Call) Decision {
 	case CallCommit:
 		return s.config.allowData(&pr, what, RoleProduce, RoleProduce)
 	case CallPlan, CallWatch:
-		// This is an operator's tool that asks for the lag of a consumer group. It can't read records, because it has no bucket credentials.
+		// An admin without a group is an operator's tool, which asks for locations to compute the lag of a consumer group. It can't read records,
+		// because it has no bucket credentials.
 		if pr.admin && pr.group == "" {
 			return allow()
 		}

@@ -179,9 +179,9 @@ func (ac *accessConfig) hasOffsetsGrant(pr *principal, consumer string) bool {
 	return ac.anyShare(pr, func(share string) bool { return ac.grantsOf[pr.group].commits(share, "", consumer, pr.now) })
 }
 
-// hasProduceGrant reports whether the group has a grant to produce. Clients may request a producer id from any
-// agent of a group, even one without the produce role, and an error would stop them permanently. The id
-// belongs to the group and is useless without a grant.
+// hasProduceGrant reports whether the caller's group has a grant to produce. That is enough to get a producer id, even at an agent without
+// the role produce: clients may ask any agent of their group, and an error would stop them permanently. A producer id belongs to the group
+// and is useless without a grant.
 func (ac *accessConfig) hasProduceGrant(pr *principal) bool {
 	return ac.anyShare(pr, func(share string) bool {
 		return ac.grantsOf[pr.group].find(share, "", RoleProduce, false, pr.now) != nil

@@ -16,7 +16,7 @@ import (
 type auditLog struct {
 	events   cow.Map[uint64, *controlpb.AuditEvent] // by number, oldest first
 	last     uint64                                 // the number of the latest event
-	archived uint64                                 // the archive in the bucket has all events that it keeps, up to this number
+	archived uint64                                 // up to this event number, all events that belong in the bucket's archive are in it
 	queues   auditQueues
 }
 
@@ -74,8 +74,8 @@ func (al *auditLog) add(e *controlpb.AuditEvent, stateTime int64, rules uint32, 
 	}
 }
 
-// encodable returns an event that protobuf can encode. The limit of a stored text may have cut a character in two, and stored events can't
-// change (I4). One such event would fail every answer and archive that contains it.
+// encodable returns an audit event that protobuf can encode. Shortening a text for storage may have cut a UTF-8 character in two, and
+// stored events can't change (I4). One such event would fail every answer and archive that contains it.
 func encodable(e *controlpb.AuditEvent) *controlpb.AuditEvent {
 	if !slices.ContainsFunc(auditTexts(e), func(text *string) bool { return !utf8.ValidString(*text) }) {
 		return e
@@ -99,7 +99,7 @@ func auditTexts(e *controlpb.AuditEvent) []*string {
 type auditQueues struct {
 	changes                []uint64
 	logins, topics, others groupQueues
-	rules                  uint32 // version of the log's rules: logins have their own queue from 8 on, and topics from 10 on
+	rules                  uint32 // version of the log's rules; logins have their own queue from version 8, topic changes from 10
 }
 
 // groupQueues holds numbers of events by group.
@@ -117,15 +117,17 @@ func newAuditQueues() auditQueues {
 	}
 }
 
-// isChange reports whether events of a kind count as changes of access. The use of a join token counts: it makes a binding, and happens
-// only once. A copied certificate counts: a binding has at most one such event, and an attacker must not be able to push it out of the log.
+// isChange reports whether audit events of a kind count as changes of access, which other events can't push out of the audit log. The use
+// of a join token counts: it makes a binding, and happens only once. The discovery of a copied certificate counts: a binding has at most
+// one such event, and an attacker must not be able to push it out.
 func isChange(kind string) bool { return kind == AuditChange || kind == AuditJoin || kind == AuditCopy }
 
 func (q *auditQueues) push(e *controlpb.AuditEvent) {
-	changeOfTopic := e.GetKind() == AuditChange && e.GetTopic() != "" // such as a change of a table
+	changeOfTopic := e.GetKind() == AuditChange && e.GetTopic() != "" // such as a change of the topic's Iceberg table
 	switch kind := e.GetKind(); {
 	case q.rules >= base.TopicAuditRules && (kind == AuditTopic || changeOfTopic):
-		// A person has no group, so use the binding. The cluster itself has no binding, so use the share. No group name contains a space.
+		// Events are queued by their author's group. A person has no group, so queue by binding. The cluster's own events have no binding either,
+		// so queue by share. These keys contain a space, so they can't collide with a group's name.
 		if e.GetBinding() != "" {
 			q.topics.push(cmp.Or(e.GetGroup(), "binding "+e.GetBinding()), e)
 		} else {
@@ -159,7 +161,7 @@ func (q *groupQueues) remove(group string, number uint64) {
 	q.count--
 }
 
-// separate sorts all events into the queues that they belong to under a new version of the log's rules.
+// separate rebuilds the queues of audit events after an upgrade, because the version of the log's rules decides each event's queue.
 func (al *auditLog) separate(rules uint32) {
 	al.queues = newAuditQueues()
 	al.queues.rules = rules

@@ -22,7 +22,7 @@ func (s *Reader) Author(who Caller, user string) *controlpb.Author {
 	}
 	by := &controlpb.Author{Identity: who.Name(), Binding: who.Binding, Group: who.Group, Agent: who.Agent}
 	if who.Session != 0 && user != "" {
-		// Clip the user's name, so a client can't push the agent's name out of the text.
+		// Shorten the user's name, so a very long one can't push the agent's name out of the audit event's limited text.
 		by.Identity = clipText(user, maxAuditText/2) + " at agent " + who.Agent
 	}
 	return by
@@ -45,9 +45,9 @@ func (s *State) RecordTrim(e *controlpb.AuditEvent) {
 	s.Record(e)
 }
 
-// sumTrims merges a client's trim event with its previous trim event for the same topic in the same hour. It doesn't merge if the previous
-// event is archived, or if the client's group has changed the topic since. Kafka Streams trims its repartition topics twice a minute, which
-// would crowd out all other events.
+// sumTrims merges the audit event for a client's trim (a deletion of records) with that client's previous one for the same topic and hour.
+// It doesn't merge if the previous event is archived, or if the client's group has changed the topic since. Kafka Streams trims its
+// repartition topics twice a minute, which would crowd out all other events.
 func (al *auditLog) sumTrims(e *controlpb.AuditEvent, now int64) {
 	const maxSearched, hour = 2000, 60 * base.Minute
 	q := &al.queues.topics

@@ -54,7 +54,7 @@ func (s *State) putBinding(in *controlpb.Binding, key []byte) base.Status {
 	if why := s.guardBinding(b); why.Code != 0 {
 		return why
 	}
-	if why := s.checkAccountOf(b); why.Code != 0 { // groups have accounts only from version 8 of the log's rules on
+	if why := s.checkAccountOf(b); why.Code != 0 { // a group's cloud account is known only from version 8 of the log's rules on
 		return why
 	}
 	have, known := s.config.bindings.Get(b.GetName())
@@ -97,8 +97,8 @@ func (s *Reader) EachBinding(f func(*controlpb.Binding) bool) {
 	s.config.bindings.Scan(func(_ string, b *Binding) bool { return f(b.pb) })
 }
 
-// setBinding and deleteBinding maintain the index and the number of bindings made by operators. If a replaced binding still matches the
-// same identity, its certificates stay valid. So setBinding then keeps the record of their use.
+// setBinding and deleteBinding keep accessIndex and the count of operators' bindings up to date. If a binding is replaced by one for the
+// same identity, the agent's certificates stay valid. So setBinding then keeps the record of which certificate was used last.
 func (ac *accessConfig) setBinding(b *Binding) {
 	if have, ok := ac.bindings.Get(b.pb.GetName()); ok && proto.Equal(have.pb.GetMatch(), b.pb.GetMatch()) {
 		b.use = have.use
@@ -213,7 +213,7 @@ func (ac *accessConfig) checkPrefixes(about, group string, prefixes []string) ba
 	return base.Status{}
 }
 
-// holderOf names the binding or join token that gives a group an id prefix.
+// holderOf names the binding or join token that lets a group use a prefix of consumer group ids and transactional ids.
 func (ac *accessConfig) holderOf(prefix, group string) string {
 	about := "a join token"
 	ac.bindings.Scan(func(name string, b *Binding) bool {

@@ -8,9 +8,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// An agent that has joined with a token logs in with a certificate, and receives a certificate of the next generation. So anyone with a
-// copy could keep logging in forever. But the copy and the agent can't both follow the same chain of certificates: a binding remembers the
-// latest certificate that was used, and refuses all others except later generations.
+// An agent that has joined with a token logs in with a certificate, and each login gives it a new certificate with a higher generation
+// number. So anyone with a copy could keep logging in forever. To prevent that, the agent's binding remembers the latest certificate that
+// was used, and refuses all others except later generations. The copy and the agent therefore can't both keep logging in.
 //
 // The binding records a certificate when it is used, not when it is issued. So an agent whose answer was lost can use its certificate
 // again, and a restored state accepts certificates that the lost state issued.
@@ -37,8 +37,8 @@ func (u *certificateUse) replaced(c *controlpb.CertificateCommand) bool {
 	return u.serial != "" && u.serial != string(c.GetSerial()) && c.GetGeneration() <= u.generation
 }
 
-// CheckCertificate returns why a certificate is refused, or an empty string. If news is true, the command would change the state. The
-// caller must then propose the command, and use the command's result instead.
+// CheckCertificate returns why an agent's certificate is refused, or "". If news is true, this login must be recorded in the state: the
+// caller must then propose the CertificateCommand to the log, and use its result instead of this one.
 func (s *Reader) CheckCertificate(c *controlpb.CertificateCommand) (refusal string, news bool) {
 	b, ok := s.config.bindings.Get(c.GetBinding())
 	switch {

@@ -30,7 +30,7 @@ func (s *State) ChangeAccess(c *controlpb.ChangeWallsCommand) base.Status {
 }
 
 func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) base.Status {
-	if own := c.GetOwn(); len(own) > 0 { // the server has checked the owner's change, but other changes may have been applied since
+	if own := c.GetOwn(); len(own) > 0 { // check an owner's change again: the state may have changed since the server checked it
 		if reason := s.CheckOwner(own, c.GetChange()); reason != "" {
 			return base.Refuse(kafka.ClusterAuthorizationFailed, "%s", reason)
 		}

@@ -47,9 +47,9 @@ func (s *Reader) Open() bool { return s.config.open() }
 type enforcement uint8
 
 const (
-	withBindings   enforcement = iota // from the first binding on. Clusters created before version 7 of the log's rules have this
-	withFirstGrant                    // from the first grant or binding on
-	enforced                          // always, even if all grants are removed
+	withBindings   enforcement = iota // grants are needed once a binding exists; for clusters created before version 7 of the log's rules
+	withFirstGrant                    // grants are needed once a grant or a binding exists
+	enforced                          // grants are always needed, even if all of them are removed
 )
 
 // Unenforced reports whether every group may use the default share without a grant, and whether the first grant will end that.

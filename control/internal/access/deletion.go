@@ -8,10 +8,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// A later group or share with the same name must inherit nothing. So deleting a group or share also deletes everything that is stored under
-// its name, or marks it as history.
+// When a group or share is deleted, a later one with the same name must inherit nothing. So everything that is stored under the name is
+// deleted too, or marked as belonging to a deleted group or share.
 
-// deleteAgentGroup deletes a group. It refuses if the group has a binding, or a grant that is not unasked.
+// deleteAgentGroup deletes a group. It refuses if the group has a binding or a grant, but ignores unasked grants.
 func (s *State) deleteAgentGroup(name string, key []byte) base.Status {
 	if why := s.guardGroupRemoval(name); why.Code != 0 {
 		return why
@@ -137,8 +137,8 @@ func (s *State) endShare(name string) {
 	s.effects.ReleaseShare(name)
 }
 
-// closeRequests marks the requests for grants whose group or share was deleted, and withdraws the undecided ones. It records no audit
-// event, because a later group with the same name could see the event.
+// closeRequests flags each request for a grant whose group or share was deleted (GroupDeleted, ShareDeleted), and withdraws it if it is
+// undecided. It records no audit event, because a later group with the same name could see the event.
 func (s *State) closeRequests(answer string, deleted func(*controlpb.GrantRequest) (group, share bool)) {
 	for _, r := range s.sharing.requests.Values() {
 		group, share := deleted(r)
@@ -154,7 +154,7 @@ func (s *State) closeRequests(answer string, deleted func(*controlpb.GrantReques
 	}
 }
 
-// closeReviews marks the finished reviews whose share was deleted.
+// closeReviews sets ShareDeleted in the finished access reviews of deleted shares. A review lists who can use a share.
 func (t *sharingTable) closeReviews(deleted func(*controlpb.Review) bool) {
 	for _, r := range t.reviews.Values() {
 		if deleted(r) {

@@ -5,8 +5,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// FileFacts returns facts that isthmus export, diff and apply can't get from other calls.
-// It reports to visited how many entries it has read, so writers can take a turn during a long read (see paced.Read).
+// FileFacts returns facts that isthmus export, diff and apply can't get from other calls. It calls visited with counts of the items that it
+// reads. visited may pause it, so that the state can change (see paced.Read).
 func (s *Reader) FileFacts(r Rights, visited func(int)) *controlpb.FileFactsResponse {
 	f := &controlpb.FileFactsResponse{
 		ShareIds: map[string]uint64{}, GroupIds: map[string]uint64{}, GrantIds: map[string]uint64{}, GrantOrigins: map[string]string{},

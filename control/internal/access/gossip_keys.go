@@ -15,11 +15,11 @@ import (
 type gossipKeys struct {
 	epoch uint64   // rises with every change
 	keys  [][]byte // the first key encrypts, and all keys decrypt
-	least uint64   // the lowest epoch of certificates that the group's agents accept from each other
+	least uint64   // agents refuse a peer's certificate if it was issued at a lower key epoch than this
 	step  rotation
 	began uint64 // the epoch in which the rotation began; 0: none
-	// unused is true from the deletion of the group until an agent of a new group with its name logs in. The keys are kept meanwhile, because
-	// epochs must keep rising.
+	// unused is true from the deletion of the group until an agent of a new group with the same name logs in. The gossip keys are kept
+	// meanwhile, because their epoch (version number) must never go back.
 	unused bool
 }
 
@@ -28,8 +28,8 @@ type rotation uint8
 
 const (
 	settled   rotation = iota // no rotation is in progress, and the group has one key
-	spreading                 // the last key is new and not used yet
-	turning                   // the first key is new, the old ones still decrypt
+	spreading                 // agents are learning the new key, which is last in the list and doesn't encrypt yet
+	turning                   // the new key is first in the list and encrypts; the old keys still decrypt
 )
 
 // maxKeys is the maximum number of keys while rotations overlap.

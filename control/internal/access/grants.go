@@ -29,7 +29,7 @@ func (g *grant) lives(now int64) bool {
 	return !g.expired && (g.pb.GetUntil() == 0 || now < g.pb.GetUntil())
 }
 
-// with returns a grant with the terms of pb, and with the id and the unasked flag of g.
+// with returns a copy of the grant that has the given terms, and keeps its id and whether it is unasked.
 func (g *grant) with(pb *controlpb.Grant) *grant { return &grant{pb: pb, unasked: g.unasked, id: g.id} }
 
 func (s *State) putGrant(in *controlpb.Grant) base.Status {
@@ -65,7 +65,8 @@ func (s *State) storeGrant(in *controlpb.Grant, unasked bool) {
 	}
 }
 
-// roomForGrant checks a grant and the cluster's limits, and gives the group's name an id. If it succeeds, putGrant will succeed too.
+// roomForGrant checks a grant and the cluster's limits, and adds the group's name to base.Names, the limited table that numbers names. If
+// it succeeds, putGrant will succeed too.
 func (s *State) roomForGrant(in *controlpb.Grant) base.Status {
 	if why := s.checkRoomForGrant(in); why.Code != 0 {
 		return why
@@ -76,7 +77,8 @@ func (s *State) roomForGrant(in *controlpb.Grant) base.Status {
 	return base.Status{}
 }
 
-// checkRoomForGrant checks a grant and the limit of grants. It gives the group's name no id, because ids of names are never freed.
+// checkRoomForGrant checks a grant and the limit on the number of grants, and changes nothing. Unlike roomForGrant, it doesn't add the
+// group's name to base.Names, a limited table that never frees a name.
 func (s *State) checkRoomForGrant(in *controlpb.Grant) base.Status {
 	if why := s.config.checkGrant(in, s.clock.Now(), s.rules()); why.Code != 0 {
 		return why

@@ -107,7 +107,7 @@ func validQuota(q *controlpb.Quota) *controlpb.Quota {
 	}
 }
 
-// removeGroup removes the description of a group. It refuses while a binding, or a grant that is not unasked, names the group.
+// removeGroup removes the stored settings of a group. It refuses while the group has a binding or a grant, but ignores unasked grants.
 func (ac *accessConfig) removeGroup(name string) base.Status {
 	if _, ok := ac.groups.Get(name); !ok {
 		return base.Refuse(kafka.ResourceNotFound, "there is no group %.80q", name)
@@ -252,7 +252,7 @@ func (s *State) revokeRole(group, role string, key []byte) base.Status {
 		}
 		return base.Refuse(kafka.ResourceNotFound, "group %.80q has neither a binding with the role %s nor a grant to %s", group, role, role)
 	}
-	if role == AccessTable { // no agent has this role, so the group keeps its sessions and keys
+	if role == AccessTable { // no agent has the role "table", so the group keeps its sessions and gossip keys
 		s.file.noteRevoked(group, role)
 		for _, g := range taken {
 			s.dropGrant(g)

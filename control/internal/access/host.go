@@ -21,7 +21,8 @@ type Lookups interface {
 	// HasDeletedTopics reports whether a share has deleted topics that can still be restored.
 	HasDeletedTopics(share string) bool
 	HasTable(id topic.ID) bool
-	// Mirror returns nil if the topic is not a mirror. MirrorsFrom describes the mirrors that have records of a share, for the share's review.
+	// Mirror returns the mirror with a topic's name, or nil if the topic is not a mirror. MirrorsFrom describes the mirrors that have records
+	// of a share, for the review of who can use that share.
 	Mirror(topic string) *mirrorpb.Mirror
 	MirrorsFrom(share string, readers func(*topic.Topic) []string, visited func(int)) []*mirrorpb.Status
 	// FieldWords returns the words by which a search finds the fields of a topic's schema, and whether people without a grant may search them.
@@ -42,10 +43,10 @@ type Lookups interface {
 	// UsesIDs reports whether any consumer group id or transactional id begins with a prefix.
 	UsesIDs(prefix string) bool
 	// OthersUseIDs reports whether another agent group has a consumer group, share group, group config or transactional id that begins with a
-	// prefix. If hadAgents is false, every such id counts as another group's.
+	// prefix. If the given group has never had agents (hadAgents is false), every id with the prefix counts as another group's.
 	OthersUseIDs(group, prefix string, hadAgents bool) bool
 
-	// IsGroup reports whether a group has a description, a grant or a binding, or uses part of a budget. GroupNames lists such groups.
+	// IsGroup reports whether a group has stored settings, a grant or a binding, or uses part of a budget. GroupNames lists such groups.
 	IsGroup(name string) bool
 	GroupNames() []string
 	// HasConsumerGroups reports whether any consumer group counts against the budget of an agent group.
@@ -62,7 +63,8 @@ type Effects interface {
 
 	// ReviewBudgets turns the default budgets on or off after a change of grants, bindings or the version of the log's rules.
 	ReviewBudgets()
-	// AssignPool decides which budgets of a group count against a pool. Call it when the group's budgets or its inviting share have changed.
+	// AssignPool decides which budgets of a group count against a pool. Call it after a change of the group's budgets, or of the record of
+	// which share's owner has invited the group.
 	AssignPool(group string)
 	// BeginPools puts the invited groups of an upgraded cluster into pools.
 	BeginPools()
@@ -75,12 +77,12 @@ type Effects interface {
 	// DropConsumersOf deletes the consumer groups, share groups, configs and transactional ids of a deleted group. It keeps the consumer
 	// groups and share groups for which used returns true.
 	DropConsumersOf(group string, used func(id string) bool)
-	// ReleaseGroup frees the node ids and budgets of a deleted group, and marks its usage as history.
+	// ReleaseGroup frees the node ids and budgets of a deleted group. Its metered usage is kept apart from a later group with its name.
 	ReleaseGroup(name, sponsor string)
 
 	// DropTopicsOf purges the deleted topics of a removed share, and forgets its tables.
 	DropTopicsOf(share string)
-	// ReleaseShare frees the pool of a removed share, and marks its usage as history.
+	// ReleaseShare frees the budget pool of a removed share. Its metered usage is kept apart from a later share with its name.
 	ReleaseShare(name string)
 	// DropTasksOf ends the tasks of a removed share, and forgets its garbage. share is the id of the share's name in base.Names.
 	DropTasksOf(share uint16)

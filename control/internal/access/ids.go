@@ -37,9 +37,11 @@ func (s *State) idOfGrant(in *controlpb.Grant) uint64 {
 // groupOrigin says when and how a group came into the cluster. The state keeps this record until the group is deleted.
 type groupOrigin struct {
 	id uint64
-	// sponsor is the share whose owner has invited the group; see control/budgets_pools.go. Empty: an operator has made the group.
+	// sponsor is the share whose owner has invited the group. The group counts against that share's pool; see control/budgets_pools.go. It is
+	// empty if an operator has made the group.
 	sponsor string
-	// confined is true if an owner's invitation set the group's topic prefix. Such a prefix limits the group, but reserves no topic names.
+	// confined is true if a share owner's invitation set the group's topic prefix. The group may then create only topics with that prefix, but
+	// the prefix isn't reserved: other groups may use it too.
 	confined bool
 }
 
@@ -48,7 +50,8 @@ func (ac *accessConfig) originOf(group string) groupOrigin {
 	return origin
 }
 
-// setOrigin stores the origin of a group. It updates the index of topic prefixes, because the origin decides whether they are reserved.
+// setOrigin stores how a group came into the cluster. That decides whether the group's topic prefixes are reserved for it, so setOrigin
+// also updates the index of reserved prefixes.
 func (ac *accessConfig) setOrigin(group string, origin groupOrigin) {
 	g, described := ac.groups.Get(group)
 	ac.deleteGroup(group)
@@ -57,14 +60,14 @@ func (ac *accessConfig) setOrigin(group string, origin groupOrigin) {
 	}
 }
 
-// isEstablished reports whether a group has a description, a binding, a member, an agent, or a grant that is not unasked.
+// isEstablished reports whether a group has stored settings, a binding, a member, an agent or a grant. Unasked grants don't count.
 func (s *State) isEstablished(group string) bool {
 	_, described := s.config.groups.Get(group)
 	return described || s.config.index.groups[group] > 0 || s.config.index.members[group] > 0 || s.rest.CountAgents(group) > 0
 }
 
-// noteGroup gives an established group its id at the first audit event about it. No single command creates a group: a group exists as soon
-// as something names it.
+// noteGroup gives a group its id at the first audit event about it, once isEstablished is true for the group. There is no better moment,
+// because no single command creates a group: a group exists as soon as something names it.
 func (s *State) noteGroup(e *controlpb.AuditEvent) {
 	group := e.GetGroup()
 	if s.rules() < base.ConsentRules || group == "" {
@@ -98,10 +101,11 @@ func (s *Reader) AuditSight(r Rights) func(*controlpb.AuditEvent) bool {
 	}
 }
 
-// assignIDs gives groups and shares their ids at the upgrade to version 10 of the log's rules. The audit shows reused names.
+// assignIDs gives existing groups and shares their ids at the upgrade to version 10 of the log's rules. It searches the audit log for
+// deletions, to tell each of them from an earlier group or share with the same name.
 func (s *State) assignIDs() {
 	groups, shares := map[string]*controlpb.AuditEvent{}, map[string]*controlpb.AuditEvent{} // the last deletion of each name
-	invited := map[string]uint64{}                                                           // each group's founding invitation event
+	invited := map[string]uint64{}                                                           // by group: audit event of its first invitation
 	for _, e := range s.audit.events.Values() {
 		owner, _ := s.invitations.groups.Get(e.GetGroup())
 		switch detail := e.GetDetail(); {
@@ -141,7 +145,7 @@ func (s *State) migrateInvitations() {
 		record, _ := s.sharing.records.Get(i.name())
 		if s.grantOf(i) == nil {
 			s.invitations.set(&invitation{pb: i.pb, bound: i.bound, grantID: noGrant})
-		} else if i.pb.GetJoined() == 0 && record.GetOrigin() != "invitation "+i.name() { // this may be a later grant with the same name
+		} else if i.pb.GetJoined() == 0 && record.GetOrigin() != "invitation "+i.name() { // the grant may only share the invitation's name
 			s.expireInvitation(i.name())
 		}
 		if owner, _ := s.invitations.groups.Get(i.group()); owner.founder == i.share() && !i.pb.GetByAdmin() {

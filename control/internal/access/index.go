@@ -8,12 +8,12 @@ type accessIndex struct {
 	admins        int                    // the number of bindings with admin
 	joined        map[string]string      // bindings made for join tokens, by the URI that they match
 	idPrefixes    prefixIndex            // the id prefixes of bindings and join tokens
-	topicPrefixes prefixIndex            // the topic prefixes that groups have reserved, in the form of topic.Unified
-	groups        base.Counts            // for each group, the number of its bindings and of its grants that are not unasked
+	topicPrefixes prefixIndex            // the topic prefixes that groups have reserved, normalized by topic.Unified
+	groups        base.Counts            // for each group, the number of its bindings and grants, without unasked grants
 	members       base.Counts            // for each group, the number of bindings that make people its members
 	offersIn      base.Counts            // for each share, the number of its offers
 	writers       base.Counts            // for each group, the number of its grants to produce that have not expired
-	writersOf     map[string]base.Counts // the counts of writers, separately for each share
+	writersOf     map[string]base.Counts // by share and then by group, the number of grants to produce that have not expired
 }
 
 func newAccessIndex() accessIndex {

@@ -46,7 +46,8 @@ func newInvitationTable() invitationTable { return invitationTable{byHash: map[s
 // invitation lets another cloud account join a group and use a grant. It is immutable; a change replaces it.
 type invitation struct {
 	pb *controlpb.Invitation
-	// bound names the bindings that the invitation has made. It makes no binding twice, so its secret can't undo an operator's decision.
+	// bound names the bindings that the invitation has made. It never makes one of them again, so the holder of its secret can't bring back a
+	// binding that an operator has deleted.
 	bound   []string
 	grantID uint64 // the id of the invitation's grant; a later grant with the same name has another id
 }
@@ -136,7 +137,8 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 	}
 	i.grantID = s.idOfGrant(i.pb.GetGrant())
 	if s.rules() >= base.ConsentRules && !by.GetAdmin() {
-		why, named = s.putOwnersGrant(i.pb.GetGrant(), by.GetIdentity()), true // State.accept counts the group's name later
+		// A new group name counts against the share's limit of names only when the invited account joins.
+		why, named = s.putOwnersGrant(i.pb.GetGrant(), by.GetIdentity()), true
 	} else {
 		why = s.putGrant(i.pb.GetGrant())
 	}
@@ -144,12 +146,13 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 		why = s.setShareRole(i.share(), r.GetBucketRole())
 	}
 	if why.Code != 0 {
-		return why // a limit of the cluster has refused the grant; planInvitation has already checked the bucket role
+		return why // only a limit of the cluster can fail here, because planInvitation has checked the bucket role
 	}
 	if !named && !by.GetAdmin() {
 		s.invitations.countName(i.share())
 	}
-	// If this share's invitation didn't create the group, an owner's invitation leaves the group unchanged until the account joins.
+	// Store the group's settings and account now, unless a share's owner invites a group that no invitation to this share has created. Such a
+	// group stays unchanged until the invited account joins.
 	if s.rules() < base.ConsentRules || by.GetAdmin() || p.owner.founder == i.share() {
 		s.describeInvitedGroup(p, by.GetAdmin())
 		s.invitations.groups.Set(i.group(), p.owner)
@@ -167,7 +170,7 @@ func (t *invitationTable) countName(share string) {
 	t.named.Set(share, n+1)
 }
 
-// describeInvitedGroup stores the description of an invited group. A group that an owner creates counts against the pool of that share.
+// describeInvitedGroup stores the settings of an invited group. If a share's owner creates the group, it counts against the share's pool.
 func (s *State) describeInvitedGroup(p invitationPlan, admin bool) {
 	group := p.invitation.group()
 	if origin := s.config.originOf(group); s.rules() >= base.ConsentRules && !admin && p.description != nil {
@@ -188,7 +191,7 @@ func (s *State) describeInvitedGroup(p invitationPlan, admin bool) {
 type invitationPlan struct {
 	invitation  *invitation
 	owner       groupAccount
-	description *controlpb.AgentGroup // nil: the group keeps its current description
+	description *controlpb.AgentGroup // the group's new settings; nil: it keeps the current ones
 	replaces    bool
 	founds      bool // the invitation creates the group, because nothing names it yet
 }
@@ -306,9 +309,9 @@ func (s *Reader) checkInvitedAgents(use groupUse, owner groupAccount, in *contro
 	return base.Status{}
 }
 
-// checkFreeIDs checks that no other group has consumer group ids or transactional ids that begin with this group's name and a dash. Agents
-// with the prefix AnyID may use such ids without holding the prefix. If the group has had agents, existing ids that no other group is known
-// to own count as its own. The refusal names no other group, because partners must not see each other.
+// checkFreeIDs checks that no other group has consumer group ids or transactional ids that begin with this group's name and a dash. It
+// checks both reserved prefixes and ids in use, because agents with the wildcard prefix AnyID may use any id. If this group has had agents,
+// ids without a known owner count as its own. The refusal names no other group, because partners must not see each other.
 func (s *Reader) checkFreeIDs(group string, hadAgents bool) base.Status {
 	prefix := group + "-"
 	_, _, held := s.config.index.idPrefixes.overlap(group, prefix)
@@ -338,7 +341,7 @@ func (s *Reader) checkRoomToInvite(in *controlpb.Grant, admin bool) base.Status 
 	return s.checkRoomForName(in, admin)
 }
 
-// checkRoomForName checks that the name of an invited group has an id in base.Names, or may get one. These ids are never freed.
+// checkRoomForName checks that an invited group's name is in base.Names, or may be added. That limited table never frees a name.
 func (s *Reader) checkRoomForName(in *controlpb.Grant, admin bool) base.Status {
 	named, _ := s.invitations.named.Get(in.GetShare())
 	full := named >= maxInvitedNames
@@ -351,7 +354,7 @@ func (s *Reader) checkRoomForName(in *controlpb.Grant, admin bool) base.Status {
 	return base.Status{}
 }
 
-// describeInvited returns the new description of an invited group, or nil to keep the current one. A group that may create topics gets a
+// describeInvited returns the new settings of an invited group, or nil to keep the current ones. A group that may create topics gets a
 // topic prefix, because it could otherwise take topic names that other groups need.
 func (s *Reader) describeInvited(use groupUse, in *controlpb.Grant, binds, admin bool) (*controlpb.AgentGroup, base.Status) {
 	have, described := s.config.groups.Get(use.name)
@@ -402,8 +405,8 @@ func (s *Reader) grantOf(i *invitation) *grant {
 	return g
 }
 
-// expireInvitation makes the secret of the named invitation expire now. It skips an invitation whose own grant is gone: that invitation has
-// already ended, and another owner's grant may now have the name.
+// expireInvitation makes the secret of the named invitation expire now. It skips an invitation whose own grant is gone. Such an invitation
+// has already ended, and another share's owner may have reused its name for a grant.
 func (s *State) expireInvitation(name string) {
 	if i, ok := s.invitations.byName.Get(name); ok && s.grantOf(i) != nil && i.pb.GetExpires() > s.clock.Now() {
 		i = i.clone()
@@ -416,7 +419,7 @@ func (i *invitation) clone() *invitation {
 	return &invitation{pb: proto.CloneOf(i.pb), bound: slices.Clone(i.bound), grantID: i.grantID}
 }
 
-// isForgettable reports whether nothing is left of an invitation: neither its secret nor its grant.
+// isForgettable reports whether an invitation's secret has expired and its grant is gone.
 func (s *Reader) isForgettable(i *invitation) bool {
 	return i.pb.GetExpires() <= s.clock.Now() && s.grantOf(i) == nil
 }

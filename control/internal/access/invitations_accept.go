@@ -57,8 +57,8 @@ func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why b
 	if why.Code != 0 {
 		return a, why
 	}
-	// Until somebody has joined, the group's grants are meant for the first identity that accepts. Later grants are meant only for the
-	// identities that have joined.
+	// Decide whether the invitation may still add bindings to the group. The first identity that joins is meant to get all of the group's
+	// grants. After that, the group may have got grants in other shares, which are meant only for the identities that have already joined.
 	access := i.pb.GetGrant().GetAccess()
 	unjoined := !use.hasJoined(access) && !(use.members > 0 && s.config.grantsOf[i.group()].forTables())
 	firstToJoin := unjoined && owner.agents == ""
@@ -143,7 +143,8 @@ func (s *Reader) checkNewBindings(a acceptance) base.Status {
 	return base.Status{}
 }
 
-// checkOwnersRoom limits the groups that the owners of one share have invited to a part of the cluster's bindings and group names.
+// checkOwnersRoom limits how many bindings and group names the invitations by the owners of one share may use. The limit is a fraction
+// (1/OwnersPart) of the cluster's limits.
 func (s *Reader) checkOwnersRoom(a acceptance) base.Status {
 	i := a.of
 	if s.rules() < base.ConsentRules || i.pb.GetByAdmin() || len(a.bindings) == 0 {
@@ -251,8 +252,9 @@ func (s *Reader) matchCovers(m, one *controlpb.Match) bool {
 	return sameSource && like(arn, one.GetArn()) && like(m.GetSubject(), one.GetSubject()) && idFits
 }
 
-// plannedAgents returns the identity that an invited account creates for its agents. The identity's name is fixed, so only somebody who may
-// create identities in the account can get the group's data. The result is nil for Azure, whose tokens have no names.
+// plannedAgents returns the cloud identity that an invited account must create for its agents. The identity's name follows from the group's
+// name, so only somebody who may create identities in the account can get the group's data. The result is nil for Azure, whose tokens don't
+// contain an identity's name.
 func plannedAgents(a *controlpb.CloudAccount, group string) *controlpb.Match {
 	const prefix, longestRole, longestServiceAccount = "isthmus-agent-", 64, 30
 	hash := sha256.Sum256([]byte(group))

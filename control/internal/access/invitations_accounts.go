@@ -93,7 +93,7 @@ type groupUse struct {
 	grants  int // the number of grants and offers, expired ones included
 	// shares has each share in which the group has agreed to a grant. Before version 10 of the log's rules, any grant or bucket role counts.
 	shares map[string]bool
-	// other is true if the group has a description, grant, offer, bucket role, join token, login or ClientRules, or is in the access file.
+	// other is true if the group has stored settings, a grant, offer, bucket role, join token, login or ClientRules, or is in the access file.
 	other bool
 }
 
@@ -154,8 +154,9 @@ func (u groupUse) keepsTo(share string) bool {
 func (s *Reader) ownerFor(use groupUse, invited *controlpb.CloudAccount, admin bool) (groupAccount, base.Status) {
 	owner, named := s.invitations.groups.Get(use.name)
 	if use.isFree() {
-		// Before version 10 of the log's rules, members see audit events and requests by the group's name, so a new group would see the old ones.
-		// From version 10 on, deleting a group frees its name, once nothing counts against its budgets any more.
+		// Refuse a group name that was used before, unless it has been freed. Before version 10 of the log's rules, a name is never freed: the
+		// new group's members would see the old group's audit events and requests for grants. From version 10 on, deleting a group frees its
+		// name, once nothing counts against the group's budgets any more.
 		_, hadAgents := s.config.gossip.Get(use.name)
 		_, exists := s.config.origins.Get(use.name)
 		if !admin {
@@ -223,7 +224,7 @@ func (s *State) putGroupAccount(identity string, in *controlpb.GroupAccount) bas
 	if _, room := s.names.Intern(group, s.limits.MaxNames); !room {
 		return s.names.TooMany(s.limits.MaxNames)
 	}
-	if _, described := s.config.groups.Get(group); !described { // the account is deleted with the description, so the group needs one
+	if _, described := s.config.groups.Get(group); !described { // store settings, because deleting them is what deletes the group's account
 		s.config.setGroup(&controlpb.AgentGroup{Name: group})
 	}
 	if !sameAccount(owner.account, a) {

@@ -109,7 +109,8 @@ func (s *Reader) bucketRoleFacts(name, group, access string, owner groupAccount)
 	return f
 }
 
-// agentIdentities returns the identities of a group's agents. For an invited AWS account that hasn't joined, it returns the planned role.
+// agentIdentities returns the identities of a group's agents. For an invited AWS account that hasn't joined, it returns the IAM role that
+// the account is expected to create for them.
 func (s *Reader) agentIdentities(group string, owner groupAccount) (all []*controlpb.Match) {
 	s.config.bindings.Scan(func(_ string, b *Binding) bool {
 		if b.pb.GetGroup() == group {

@@ -74,7 +74,7 @@ func (s *Reader) statusOf(i *invitation, issues bool) *controlpb.InvitationStatu
 	}
 	sh, _ := s.config.shares.Get(i.share())
 	stored, _ := s.config.grants.Get(i.name())
-	offered := g != stored // the invitation offers more than the stored grant, so the account must join again
+	offered := g != stored // the invitation offers more access than the group has agreed to, so the account must accept again
 	kind, joined := BucketKind(sh.PB.GetBucket()), i.pb.GetJoined() != 0 && !offered
 	usesRoles := kind == "s3"
 	if kind == "gs" || kind == "azblob" {

@@ -16,7 +16,7 @@ type invitationsSnapshot struct {
 	named   *cow.Map[string, int]
 }
 
-// Since, Snapshot and Read implement base.Part.
+// Since, Snapshot and Read implement base.Part, by which this data is written to snapshots and read from them.
 func (*invitationTable) Since() uint64 { return 11 }
 
 func (t *invitationTable) Snapshot() func(*base.Encoder) {
