@@ -64,8 +64,8 @@ func (s *Reader) JoinToken(hash []byte) (*controlpb.JoinToken, bool) {
 // ConsumeToken lets an agent join with a join token, which can be used only once. The agent gets a binding for its new certificate. If the
 // agent has a binding from an earlier token, that binding and its certificates end.
 //
-// A cluster is open until an operator creates a binding, and a join token's binding doesn't count. Such a binding can't have the right
-// admin, so nobody would be left to change the configuration.
+// Until an operator creates a binding, every caller from loopback is an admin. A join token's binding doesn't end that mode, because it
+// can't have the right admin, so nobody would be left to change the configuration.
 func (s *State) ConsumeToken(c *controlpb.ConsumeTokenCommand) (*controlpb.Binding, base.Status) {
 	t, ok := s.config.joinTokens.Get(string(c.GetHash()))
 	if !ok || t.GetUntil() <= s.clock.Now() {
@@ -123,7 +123,7 @@ func tokenTimer(t *controlpb.JoinToken) base.Timer {
 	return base.Timer{At: t.GetUntil(), Kind: base.TimerToken, Name: string(t.GetHash())}
 }
 
-// ExpireToken removes a join token that has expired. It returns how many steps of work it has done.
+// ExpireToken removes a join token that has expired. It returns 1, which counts against the limit on work for due timers.
 func (s *State) ExpireToken(d base.Timer) int {
 	s.schedule.Delete(d)
 	s.config.deleteToken(d.Name)

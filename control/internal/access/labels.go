@@ -92,7 +92,8 @@ func (t *labelTable) forgetShare(share string) {
 	}
 }
 
-// ForgetGroup keeps a deleted group's labels. Members of groups see no labels, and a label has its group's id, which is never reused.
+// ForgetGroup does nothing: a deleted group's labels may stay. They name it by an id that is never reused, and members of groups can't
+// see labels.
 func (*labelTable) ForgetGroup(string) {}
 
 // Since, Snapshot and Read implement base.Part.

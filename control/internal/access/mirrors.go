@@ -67,7 +67,7 @@ func (s *State) MayFetch(group string, t *topic.Topic) bool {
 }
 
 // Readers returns a function that lists the groups that can read a topic's records, through its table or by a grant to fetch any topic of
-// its share. The list has up to most names, and then the number of the remaining groups. The function scans all groups once per share.
+// its share. The parameter most limits the names; a longer list ends with "and N more". The function scans all groups once per share.
 func (s *Reader) Readers(most int, visited func(int)) func(*topic.Topic) []string {
 	type reader struct {
 		group   string
@@ -104,7 +104,7 @@ func (s *Reader) Readers(most int, visited func(int)) func(*topic.Topic) []strin
 	}
 }
 
-// mirrorLines returns how many lines a review's mirrors add to the size of the review. A mirror with a long filter counts as several.
+// mirrorLines returns how much the mirrors listed in a review add to its size, in lines. A mirror with a long filter takes several lines.
 func mirrorLines(r *controlpb.Review) (lines int) {
 	const lineBytes = 256
 	for _, x := range r.GetMirrors() {
@@ -125,7 +125,7 @@ func (s *State) RunsMirrors(group, share string) bool {
 	})
 }
 
-// forMirror is for an approval that grants a mirror instead of the requested topic. It returns a copy of the request that names the mirror.
+// forMirror returns a copy of a request to read a topic, changed to ask for that topic's mirror. An approver may grant the mirror instead.
 func (s *Reader) forMirror(r *controlpb.GrantRequest, c *controlpb.Approve) (*controlpb.GrantRequest, base.Status) {
 	r = proto.CloneOf(r)
 	a, m := r.GetAsk(), s.rest.Mirror(c.GetMirror())

@@ -66,8 +66,8 @@ func commonPart(have, next *controlpb.Grant) *controlpb.Grant {
 	return part
 }
 
-// MemberFor returns the groups to put into the field Member of a person's ChangeWallsCommand. It returns nil for admins, and under older
-// log rules, because a node may not know that field yet.
+// MemberFor returns the groups that a person acts for, to be logged with the person's change of the access config. It returns nil for
+// admins, and under older log rules, because a control node may not know the command's field Member yet.
 func (s *Reader) MemberFor(r Rights) []string {
 	if r.Admin || s.rules() < base.ConsentRules {
 		return nil
@@ -188,7 +188,7 @@ func (s *Reader) allowAcceptance(v *Viewer, read *controlpb.Grant) Decision {
 		return denyWith(sharingNeedsUpgrade())
 	case g == nil || !v.SeesUse(g.GetGroup(), g.GetShare()):
 		return denyWith(noGrantToAccept(read.GetName()))
-	case g.GetGroup() != read.GetGroup(): // the name may mean another grant by the time the change is applied
+	case g.GetGroup() != read.GetGroup(): // the grant's name may be reused before the acceptance is applied
 		return denyWith(changedSinceRead(g))
 	}
 	return needsMember(v, g.GetGroup())

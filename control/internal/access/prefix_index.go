@@ -7,7 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
-// prefixIndex finds the groups that have reserved a prefix of names. It counts each group's reservations, and ignores the wildcard AnyID.
+// prefixIndex finds the groups that have reserved a prefix of names. It counts each group's reservations. The prefix "*" reserves nothing.
 type prefixIndex struct {
 	held cow.Map[string, base.Counts]
 }
@@ -43,7 +43,7 @@ func (x *prefixIndex) covers(name string) bool {
 func (x *prefixIndex) overlap(group, prefix string) (theirs, holder string, found bool) {
 	other := func(key string, holders base.Counts) {
 		for g := range holders {
-			if g != group && (!found || g < holder) { // choose the first group by name, because all nodes must give the same answer
+			if g != group && (!found || g < holder) { // of several such groups, take the first by name, so all control nodes agree
 				theirs, holder, found = key, g, true
 			}
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// This file explains who can use a topic. It decides nothing itself: it asks Allow about the agents of each binding, and adds an
-// explanation to each decision.
+// This file explains who can use a topic. It decides nothing itself: it runs the real access check, Allow, for the agents of each binding,
+// and adds an explanation to each decision.
 
 // roleCalls lists the call by which an agent uses a topic in each role.
 var roleCalls = []struct {
@@ -40,7 +40,7 @@ func (all accessGroups) of(name string) *accessGroup {
 // use identifies who has used a topic: the agents of one group and binding, in one role.
 type use struct{ group, binding, role string }
 
-// Access reports who can use a topic. It calls visited as paced.Read describes.
+// Access reports who can use a topic. It reports its progress to visited, which may pause it to let the state change.
 func (s *Reader) Access(q *controlpb.AccessRequest, visited func(entries int)) *controlpb.AccessResponse {
 	t, known := topic.Topic{Share: topic.DefaultShare}, true
 	if q.GetTopic() != "" {
@@ -122,7 +122,7 @@ func topicPatternMatches(pattern string, prefix bool, name string) bool {
 	return name == pattern
 }
 
-// lastUses finds in the audit log when a topic's records were last written and read. The kind of such an event is a role, such as fetch.
+// lastUses finds in the audit log when a topic's records were last written and read, by group, binding and role.
 func (al *auditLog) lastUses(t topic.Topic, visited func(int)) map[use]int64 {
 	used := map[use]int64{}
 	if t.Name == "" {
@@ -161,10 +161,10 @@ func (ac *accessConfig) groupAccess(name, role string, g *accessGroup, share str
 	return a
 }
 
-// askAllow asks Allow whether the agents of one binding may make a call, and adds the decision to a and id.
+// askAllow runs the access check for a call by the agents of one binding, and adds the result to the reports on the group and the binding.
 func (s *Reader) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity, what Call, asEnforced bool) {
 	if asEnforced && s.config.enforcement != enforced {
-		then := *s // a shallow copy is enough, because Allow only reads
+		then := *s // a shallow copy of the state is enough, because the access check changes nothing
 		then.config.enforcement = enforced
 		s = &then
 	}
@@ -181,8 +181,8 @@ func (s *Reader) askAllow(a *controlpb.GroupAccess, id *controlpb.AccessIdentity
 	a.Allowed, a.ReachesShare = a.GetAllowed() || d.Allowed, a.GetReachesShare() || s.Allow(who, what).Allowed
 }
 
-// whyNoRole tells an operator why a caller may not use its first role. The results are empty if the role is not the problem. Allow's own
-// reasons reveal less, because agents read them.
+// whyNoRole tells an operator why a caller may not use the first role that it lists. The results are empty if the role is not the problem.
+// The refusals of the access check itself reveal less, because agents read them.
 func (s *Reader) whyNoRole(who Caller) (lacks, reason string) {
 	pr, d := s.resolveCaller(&who)
 	role := who.Roles[0]

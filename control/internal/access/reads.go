@@ -8,7 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// These reads are for package control only. They are methods of State, because Reader's methods become control's public API.
+// This file has queries for package control only. Such queries belong on State, because Reader's methods become control's public API.
 
 // Writer returns the binding of a caller, and whether the caller may commit: it must have the produce role, and its binding and group must
 // still allow that role. The binding is nil if the caller needed none, because the cluster has no bindings yet.

@@ -31,7 +31,7 @@ func (s *Reader) allowLimited(r Rights, what Call) Decision {
 		return s.allowSeeing(r, what, kafka.UnknownTopicOrPartition)
 	case CallListOffsets:
 		return s.allowSeeing(r, what, kafka.TopicAuthorizationFailed)
-	case CallPlan: // people need plans to compute a consumer group's lag. They get no access to the bucket
+	case CallPlan: // people query locations to compute a consumer group's lag. They get no access to the bucket
 		may := what.Topic == "" || r.SeesShare(what.Share) || s.grantedToMember(r, what.Share, what.Topic, RoleFetch)
 		return needs(may, kafka.TopicAuthorizationFailed, "admin or view, own for the share, or member of a group that may fetch the topic")
 	case CallTunnel:
@@ -66,7 +66,7 @@ func (s *Reader) allowLimitedTunnel(r Rights, what Call) Decision {
 		return needs(may, kafka.GroupAuthorizationFailed, "admin or view, member of its group, or own for a share that it reads")
 	case kafka.KeyDescribeTransactions, kafka.KeyListTransactions:
 		return needs(r.View || s.config.index.idPrefixes.heldBy(r.Member, what.Transactional), kafka.TransactionalIDAuthorizationFailed, "admin or view, or member of its group")
-	case kafka.KeyDescribeProducers: // the answer describes the producers of all groups
+	case kafka.KeyDescribeProducers: // the Kafka response would reveal the producers of all groups
 		return needs(r.SeesShare(what.Share), kafka.TopicAuthorizationFailed, "admin or view, or own for the share")
 	case kafka.KeyCreateTopics:
 		if !r.Decides(what.Share) {
@@ -131,8 +131,8 @@ func (x *prefixIndex) heldBy(groups []string, name string) bool {
 	return false
 }
 
-// seesAllOf reports whether a person may see all details of a consumer group. The person must see the agent group that first used the
-// consumer group. If no agent group has used it, the agent group that has reserved a prefix of its name counts.
+// seesAllOf reports whether a person may see all details of a consumer group. The person must be allowed to see the group of agents that
+// first used it. If it was never used, the person must be allowed to see the group that has reserved a prefix of its name.
 func (s *Reader) seesAllOf(r Rights, consumerGroup string) bool {
 	if owner := s.rest.OwnerOf(consumerGroup); owner != "" {
 		return r.SeesGroup(owner)
@@ -147,8 +147,8 @@ func (s *Reader) HidesMembers(who Caller, consumerGroup string) bool {
 	return r.Any() && !s.seesAllOf(r, consumerGroup)
 }
 
-// HidesOffsets reports whether a caller that may describe a consumer group and a topic must not see the consumer group's offsets in the
-// topic's share. A person who owns share A and reads share B sees a partner's offsets only in A.
+// HidesOffsets reports whether a consumer group's offsets in a share are hidden from a caller, even if it may describe the consumer group
+// and the topic. For example, a person who owns share A and only reads share B sees another group's offsets only in A.
 func (s *Reader) HidesOffsets(who Caller, consumerGroup, share string) bool {
 	r := s.Rights(who)
 	return r.Any() && !r.SeesShare(share) && !s.seesAllOf(r, consumerGroup)

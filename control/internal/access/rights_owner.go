@@ -46,11 +46,12 @@ func (s *Reader) checkOwnersGrant(r Rights, in *controlpb.Grant) string {
 		return notOwned(in.GetShare())
 	case known && !r.Decides(have.GetShare()):
 		return fmt.Sprintf("the name %q is taken: give the grant another one", in.GetName())
-	case s.rules() < base.ConsentRules && !named && len(s.names.ByID) >= s.limits.MaxNames/2: // used names are never freed
+	// An owner may not use up the cluster's limited number of group and share names, because a used name is never freed.
+	case s.rules() < base.ConsentRules && !named && len(s.names.ByID) >= s.limits.MaxNames/2:
 		return "the cluster has used half of its names for groups: it needs a binding with admin to name a new one"
 	case s.config.createsElsewhere(r, in, s.clock.Now()):
 		return drawsTopics(in)
-	case in.GetAccess() == AccessOffsets && !onlyEndChanges: // a consumer group belongs to no share, so no owner decides about it
+	case in.GetAccess() == AccessOffsets && !onlyEndChanges: // a consumer group belongs to no share, so only admins grant its offsets
 		return "it needs a binding with admin to grant the offsets of a consumer group"
 	}
 	if known && have.GetShare() == in.GetShare() {
@@ -72,8 +73,8 @@ func drawsTopics(g *controlpb.Grant) string {
 	return fmt.Sprintf("group %q may create topics with such names in another share, and this grant could draw them here: leave out create, or ask an operator", g.GetGroup())
 }
 
-// CheckReach returns why a new grant or bucket role in a person's share would affect a share that the person doesn't own, or "". It is for
-// changes that check their own limits, such as invitations. g and role may be nil.
+// CheckReach returns why a new grant or bucket role in a person's share would affect a share that the person doesn't own, or "". Unlike
+// CheckOwner, it checks no limits, because changes such as invitations have their own. The grant and the role may be nil.
 func (s *Reader) CheckReach(r Rights, share string, g *controlpb.Grant, role *controlpb.ShareRole) (reason string) {
 	if r.Admin {
 		return ""
@@ -117,7 +118,7 @@ func (ac *accessConfig) checkOwnersShare(r Rights, in *controlpb.Share) string {
 // roles of all shares, so the role's new group would get access to that other share too.
 func (ac *accessConfig) checkOwnersRoles(r Rights, was *controlpb.Share, roles []*controlpb.ShareRole) (reason string) {
 	if len(roles) > maxShareRoles {
-		return "" // putShare refuses a share with this many roles
+		return "" // too many roles: putShare refuses the share later
 	}
 	added := map[string]bool{}
 	for _, role := range roles {

@@ -26,7 +26,7 @@ func (ac *accessConfig) hasGrantIn(group, share string) bool {
 	return of != nil && of.shares[share] != nil
 }
 
-// AccessConfigFor returns the part of the access config that an owner or member may see. It calls visited as paced.Read describes.
+// AccessConfigFor returns the part of the access config that an owner or member may see. It calls visited so that it can be paused.
 func (s *Reader) AccessConfigFor(r Rights, visited func(int)) *controlpb.WallsResponse {
 	out := &controlpb.WallsResponse{}
 	for name, sh := range base.Each(&s.config.shares, "") {
@@ -87,8 +87,8 @@ func (ac *accessConfig) bindingFor(r Rights, b *Binding) *controlpb.Binding {
 
 // AuditEvent returns the part of an audit event that a person may see, or nil.
 //
-// The event for a change of a user, certificate rule or issuer lists all groups of that user, rule or issuer. AuditEvent removes the hidden
-// groups on reading, not on recording, because the audit's archive also has such events from earlier versions.
+// An event about a user, certificate rule or token issuer lists all groups in which that login is valid. Groups that the person may not see
+// are removed here, not when the event is recorded, because the audit's archive has such events from earlier versions too.
 func (r Rights) AuditEvent(e *controlpb.AuditEvent) *controlpb.AuditEvent {
 	if !r.SeesUse(e.GetGroup(), e.GetShare()) {
 		return nil

@@ -10,8 +10,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// SchemaCaller returns a caller's permissions for schemas, which derive from its permissions for topics (I6). A person passes group to work
-// with that group's own subjects. The argument is ignored unless the person may see that group.
+// SchemaCaller returns a caller's permissions for schemas, which derive from its permissions for topics (I6). For a person, the parameter
+// group chooses the group whose own subjects to work with. It is ignored unless the person may see that group.
 func (s *State) SchemaCaller(who Caller, group string) registry.Caller {
 	c := &schemaCaller{s: &s.Reader, who: who, rights: s.Rights(who), group: who.Group}
 	if who.Group == "" && base.ValidName(group) && c.rights.SeesGroup(group) {
@@ -48,7 +48,7 @@ func (c *schemaCaller) Until(t *topic.Topic) (until int64) {
 
 func (c *schemaCaller) Unasked(t *topic.Topic) bool { return c.s.IsUnasked(c.group, t.Share) }
 
-// Follows reports whether a topic's breaks concern the caller. Unasked grants don't count, or any owner could raise alerts in any account.
+// Follows reports whether the caller is alerted to a topic's breaks. Unasked grants don't count, or any owner could alert any account.
 func (c *schemaCaller) Follows(t *topic.Topic) bool {
 	reads := func(group string) bool {
 		has := func(access string) bool {

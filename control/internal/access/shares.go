@@ -22,7 +22,7 @@ type Share struct {
 	id     uint64 // differs from the id of every other share that has had this name; see ids.go
 	PB     *controlpb.Share
 	Marked bool  // the share's bucket prefix has this cluster's claim
-	Swept  int64 // state time of the last sweep; see newShare
+	Swept  int64 // state time of the last sweep; a new share counts as just swept
 }
 
 // ID distinguishes the share from earlier and later shares with the same name.
@@ -32,7 +32,7 @@ func (sh Share) ID() uint64 { return sh.id }
 const (
 	maxShareRoles = 1024
 	maxRegion     = 64   // bytes
-	maxExternalID = 1224 // the limit of IAM
+	maxExternalID = 1224 // the longest external id that AWS IAM accepts
 )
 
 // CreateShare creates a share. It succeeds if the share exists with the same bucket. The bucket of a share
@@ -283,9 +283,9 @@ func (s *Reader) BucketOf(name string) (bucket string, others []string) {
 	return bucket, others
 }
 
-// MoveShare points a share to a bucket into which its objects were copied. It also updates the share's entry in Terraform's access file,
-// because a mismatch would block every later change of the share. The KMS key and the account stay: without them, agents would write with
-// less protection.
+// MoveShare points a share to a bucket into which its objects were copied. If Terraform manages the share, the stored copy of Terraform's
+// definition changes too, because a mismatch would block every later change of the share. The share keeps its KMS key and account: without
+// them, agents would write with less protection.
 func (s *State) MoveShare(name, bucket string) bool {
 	sh, ok := s.config.shares.Get(name)
 	if !ok {

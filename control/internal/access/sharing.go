@@ -12,8 +12,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// sharingTable holds the catalogue, requests and reviews. They are stored apart from shares, topics and grants, so a tool that knows
-// nothing of sharing can replace a share, topic or grant without losing them. All messages are immutable; a change replaces them.
+// sharingTable holds the catalogue, requests for access and reviews. They are stored apart from shares, topics and grants, so a tool that
+// is unaware of them can replace a share, topic or grant without losing them. All messages are immutable; a change replaces them.
 type sharingTable struct {
 	shareListings cow.Map[string, *controlpb.Listing] // by share name
 	topicListings cow.Map[string, *controlpb.Listing] // by topic id; kept until the topic is purged
@@ -22,7 +22,7 @@ type sharingTable struct {
 	lastRequest uint64
 
 	records cow.Map[string, *controlpb.GrantRecord] // each grant's approval, last use and review decision, by grant name
-	proofs  cow.Map[string, *controlpb.Proof]       // the last reports of isthmus doctor, by proofKey
+	proofs  cow.Map[string, *controlpb.Proof]       // the last access test by isthmus doctor, per group, share and role
 	// keptOffsets has the time until which a group's committed offsets in a share don't expire. Its key is base.UseKey(group, share).
 	keptOffsets cow.Map[string, int64]
 
@@ -51,7 +51,8 @@ const (
 	maxLongText  = 1024 // for descriptions, reasons, answers, notes, and the findings of isthmus doctor
 )
 
-// ChangeSharing executes a change that AllowSharing has allowed. If the change makes a request or finishes a review, it returns its number.
+// ChangeSharing executes an allowed change, such as to a listing, a request for access or a review. If the change creates a request or
+// finishes a review, it returns the number of that request or review.
 func (s *State) ChangeSharing(c *controlpb.SharingCommand) (number uint64, why base.Status) {
 	by := c.GetIdentity()
 	why = base.Refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
@@ -141,5 +142,6 @@ func (s *State) forgetShare(name string) {
 // ForgetTopic removes the listing of a topic that is purged.
 func (s *State) ForgetTopic(id topic.ID) { s.sharing.topicListings.Delete(string(id[:])) }
 
-// ForgetGroup keeps a deleted group's requests as history. From the log rules ConsentRules on, endGroup marks their group as deleted.
+// ForgetGroup does nothing: a deleted group's requests for access stay as history. From the log rules ConsentRules on,
+// endGroup notes in each request that its group was deleted.
 func (*sharingTable) ForgetGroup(string) {}

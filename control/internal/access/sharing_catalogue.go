@@ -135,7 +135,7 @@ func (q *catalogueSearch) wants(kind, share, name string) bool {
 
 func queryFieldMatches(field, value string) bool { return field == "" || field == value }
 
-// found counts an entry if its texts contain all search words, and reports whether the entry belongs on the current page.
+// found counts a catalogue entry as a hit if its texts contain all search words. It reports whether the hit is on the requested page.
 func (q *catalogueSearch) found(kind string, texts ...string) bool {
 	name := texts[0]
 	if len(q.words) > 0 {
@@ -155,7 +155,7 @@ func (q *catalogueSearch) found(kind string, texts ...string) bool {
 	return !q.more
 }
 
-// Find searches the viewer's catalogue. It calls visited as paced.Read describes.
+// Find searches the part of the catalogue that the viewer sees. It reports its progress to visited, which may pause it.
 func (s *Reader) Find(v *Viewer, ask *controlpb.FindRequest, visited func(entries int)) *controlpb.FindResponse {
 	q := &catalogueSearch{FindRequest: ask, words: strings.Fields(strings.ToLower(ask.GetWords())), page: &controlpb.FindResponse{Groups: v.Member}}
 	q.afterKind, q.afterName, _ = strings.Cut(ask.GetAfter(), "/")

@@ -69,8 +69,8 @@ func (s *State) offsetsKeptFor(group string) (kept map[string]int64) {
 	return kept
 }
 
-// KeepOffsetsOfDue protects a group's committed offsets for grants that have ended, but whose timers have not fired yet. After an outage,
-// the timer that expires the offsets may fire before the grant's timer.
+// KeepOffsetsOfDue keeps a group's committed offsets from expiring if their grant has ended, but the grant's timer has not fired yet. That
+// timer normally extends their life. But after an outage, the timer that expires the offsets may fire first.
 func (s *State) KeepOffsetsOfDue(group string) {
 	s.eachEndOf(group, s.clock.Now(), func(g *grant) bool { s.keepOffsetsAfter(g); return true })
 }
@@ -97,7 +97,7 @@ func (s *Reader) GrantEndsOf(group string, now int64, most int) (ends []*control
 	return ends
 }
 
-// GrantEnds returns all grants that end within 14 days of the leader's time, soonest first. It calls visited as paced.Read describes.
+// GrantEnds returns all grants that end within 14 days of the leader's time, soonest first. It calls visited so that it can be paused.
 func (s *Reader) GrantEnds(now int64, visited func(entries int)) (all []*controlpb.GrantEnd) {
 	for _, group := range slices.Collect(maps.Keys(s.config.grantsOf)) {
 		ends := s.GrantEndsOf(group, now, s.config.grants.Len())
@@ -120,7 +120,7 @@ func (s *Reader) renewalOf(g *controlpb.Grant) uint64 {
 	return 0
 }
 
-// Reminders lists the ending grants, waiting requests and due reviews that concern the viewer. It calls visited as paced.Read describes.
+// Reminders lists the viewer's ending grants, waiting requests for access and due reviews. It calls visited so that it can be paused.
 func (s *Reader) Reminders(v *Viewer, visited func(entries int)) *controlpb.RemindersResponse {
 	answer := &controlpb.RemindersResponse{}
 	for _, e := range s.GrantEnds(v.Now, visited) {
@@ -170,7 +170,7 @@ type Notice struct {
 }
 
 // Notices returns the notices that are due at the leader's time and that the webhook has not accepted, soonest end first. If a grant has
-// missed several notices, only the latest is due. It calls visited as paced.Read describes.
+// missed several notices, only the latest is due. Notices reports its progress to visited, which may pause it.
 func (s *Reader) Notices(now int64, visited func(entries int)) (due []Notice) {
 	if s.rules() < base.SharingRules { // older log rules can't record that a notice was sent
 		return nil

@@ -15,7 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// changeRecord changes a grant's GrantRecord, which has its approval and last use. A share's first GrantRecord schedules its first review.
+// changeRecord changes a grant's GrantRecord, which has its approval and last use. It also schedules the share's review if none is planned.
 func (s *State) changeRecord(g *grant, change func(*controlpb.GrantRecord)) {
 	if s.rules() < base.SharingRules {
 		return
@@ -33,7 +33,7 @@ func (s *State) changeRecord(g *grant, change func(*controlpb.GrantRecord)) {
 
 func quarterAfter(at int64) int64 { return time.UnixMilli(at).UTC().AddDate(0, 3, 0).UnixMilli() }
 
-// grantPut updates the end times and the GrantRecord after grant g was stored. have is the grant that g replaces, or nil.
+// grantPut updates the index of end times and the GrantRecord after a grant was stored. have is the grant that it replaces, or nil.
 func (s *State) grantPut(have, g *grant) {
 	s.file.noteEnd(g.name(), g.pb.GetUntil())
 	if have != nil {
@@ -49,7 +49,7 @@ func (s *State) grantPut(have, g *grant) {
 		s.keepOffsetsAfter(have)
 	}
 	if !sameUse(have.pb, g.pb) {
-		s.forgetGrant(have) // g is a different grant that only reuses the name
+		s.forgetGrant(have) // the new grant is unrelated to the old one, and only reuses its name
 		return
 	}
 	s.changeRecord(g, func(r *controlpb.GrantRecord) {
@@ -72,7 +72,7 @@ func (s *State) putGrantBy(c *controlpb.ChangeWallsCommand, in *controlpb.Grant)
 	return why
 }
 
-// noteApprovalOf records the author of a grant as its approver, unless the grant equals have or only ends earlier. have may be nil.
+// noteApprovalOf records a grant's author as its approver, unless the grant is unchanged or only shortened. have is the old grant, or nil.
 func (s *State) noteApprovalOf(have *grant, in *controlpb.Grant, by string) {
 	if have == nil || !sameButEnd(have.pb, in) || endOf(in) > endOf(have.pb) {
 		s.noteApproval(in.GetName(), by, "", "")
@@ -137,7 +137,7 @@ func (s *Reader) grantsUsedBy(group, role, share, name string) iter.Seq[*grant] 
 	}
 }
 
-// noteUse updates the last use of the grants that allowed the reads or writes in an audit event. Such an event's kind is a role.
+// noteUse takes an audit event about reading or writing a topic, and updates the time of last use of each grant that allows this access.
 func (s *State) noteUse(e *controlpb.AuditEvent) {
 	aboutRecords := e.GetKind() == RoleProduce || e.GetKind() == RoleFetch || e.GetKind() == AccessTable
 	if s.rules() < base.SharingRules || e.GetTopic() == "" || !aboutRecords {
@@ -156,8 +156,8 @@ func (s *Reader) lastUse(grant string) int64 {
 	return r.GetLastUsed()
 }
 
-// GrantsInUse returns the names of the grants that allow the given uses. The leader has counted these uses, but has not yet written them to
-// the audit. GrantsInUse calls visited as paced.Read describes.
+// GrantsInUse returns the names of the grants that allow the given reads and writes of topics, which the leader has counted but not yet
+// written to the audit. It reports its progress to visited, which may pause it.
 func (s *Reader) GrantsInUse(uses []Use, visited func(entries int)) map[string]bool {
 	names := map[string]bool{}
 	for _, u := range uses {
@@ -171,7 +171,8 @@ func (s *Reader) GrantsInUse(uses []Use, visited func(entries int)) map[string]b
 	return names
 }
 
-// AuditProof is the kind of audit event for a report of isthmus doctor. It is not AuditChange, because agents can send any number of them.
+// AuditProof is the kind of audit event for an access test by isthmus doctor. Agents can report any number of tests, so these events don't
+// share a kind with changes of the configuration.
 const AuditProof = "proof"
 
 func proofKey(group, share, role string) string { return base.UseKey(group, share) + "/" + role }

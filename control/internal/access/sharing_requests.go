@@ -25,7 +25,7 @@ const (
 // Limits on the requests for access that one group can have.
 const (
 	maxWaitingRequests = 20
-	maxRequestsADay    = 50 // limits how many events of the kind AuditChange a group can cause
+	maxRequestsADay    = 50 // keeps a group from flooding the audit's record of changes
 	maxKeptRequests    = 200
 )
 
@@ -298,7 +298,7 @@ func (s *State) grantRequest(r *controlpb.GrantRequest, until int64, topicID []b
 	return g, base.Status{}
 }
 
-// giveAskedRole adds the role that a request needs to the binding of an invited group's agents. Otherwise an admin would have to add it.
+// giveAskedRole lets an invited group's agents use a new grant: it adds the role, such as fetch, to their binding. No admin is needed.
 func (s *State) giveAskedRole(a *controlpb.Ask, by string) {
 	owner, _ := s.invitations.groups.Get(a.GetGroup())
 	before, ok := s.config.bindings.Get(owner.agents)

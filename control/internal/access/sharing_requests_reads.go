@@ -17,10 +17,10 @@ const (
 	StageEnded       = "ended"
 )
 
-// MissingRole is the hint that an approved request shows until somebody has created, checked or used the group's role at the bucket.
+// MissingRole is the hint on an approved request for access, until somebody has created, tested or used the group's bucket role.
 const MissingRole = "the role at the bucket is not confirmed: the owner creates it with isthmus share role, and the group checks it with isthmus doctor --report"
 
-// ListRequests lists the requests that the viewer may see, newest first. It calls visited as paced.Read describes.
+// ListRequests lists the requests for access that the viewer may see, newest first. It calls visited so that it can be paused.
 func (s *Reader) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visited func(entries int)) *controlpb.ListRequestsResponse {
 	var found []*controlpb.GrantRequest
 	for number, r := range base.Each(&s.sharing.requests, q.GetNumber()) {
@@ -50,7 +50,7 @@ func (s *Reader) ListRequests(v *Viewer, q *controlpb.ListRequestsRequest, visit
 		if !r.GetShareDeleted() && (asksToRead(a) || s.seesListing(v, a.GetShare())) {
 			p.ShareTopics = sizes[a.GetShare()]
 		}
-		past := r.GetGroupDeleted() || r.GetShareDeleted() // the request's names may now mean another group or share
+		past := r.GetGroupDeleted() || r.GetShareDeleted() // a new group or share may have reused the name in the request
 		switch {
 		case past && r.GetState() == RequestApproved:
 			p.Stage, p.Ends = StageEnded, r.GetUntil()
@@ -124,7 +124,8 @@ func (s *Reader) stageOf(v *Viewer, r *controlpb.GrantRequest, bindings []*Bindi
 	case used >= r.GetDecidedAt():
 		return StageReading, ""
 	case a.GetAccess() == AccessTable && !r.GetBucketReady() && !checkedSinceApproval:
-		// A table role's policy lists each grant's topics and end. So checks and uses from before the approval don't show that this grant works.
+		// The IAM policy for reading tables lists each grant's topics and end time. So a test or read from before this grant's approval doesn't
+		// show that the policy includes this grant.
 	case used != 0 || proof != nil || r.GetBucketReady():
 		return StageBucketReady, ""
 	}

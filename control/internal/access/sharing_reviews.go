@@ -21,7 +21,7 @@ const (
 const (
 	// MaxDecisions is the maximum number of review decisions in one command.
 	MaxDecisions = 1000
-	// A share keeps its last maxKeptReviews reviews, or fewer if they exceed maxKeptLines lines in total. The newest review always stays.
+	// A share keeps its last maxKeptReviews reviews, or fewer if their lines (grants and mirrors) exceed maxKeptLines. The newest stays.
 	maxKeptReviews = 8
 	maxKeptLines   = 20_000
 )
@@ -105,9 +105,9 @@ func (s *State) applyDecision(in *controlpb.ReviewDecision, by string) {
 	if d.GetAction() != ReviewKeep {
 		have := g
 		g = have.with(proto.CloneOf(have.pb))
-		s.config.dropOffer(g.name()) // accepting an offer with this name would undo the decision
+		s.config.dropOffer(g.name()) // or the group could accept the offer, and regain the access that the review takes away
 		if g.pb.Until = d.GetUntil(); d.GetAction() == ReviewEnd {
-			g.pb.Until = max(s.clock.Now(), 1) // 0 would mean no end
+			g.pb.Until = max(s.clock.Now(), 1) // end the grant now; an end time of 0 would mean that it never ends
 		}
 		s.schedule.Delete(grantTimer(have))
 		s.config.setGrant(g)
@@ -121,7 +121,8 @@ func (s *State) applyDecision(in *controlpb.ReviewDecision, by string) {
 	s.changeRecord(g, func(r *controlpb.GrantRecord) { r.Decision = d })
 	s.recordSharing(&controlpb.AuditEvent{
 		Identity: by, Group: g.pb.GetGroup(), Share: g.pb.GetShare(), Grant: g.name(),
-		Detail: fmt.Sprintf("review: %s grant %s", d.GetAction(), DescribeGrant(g.pb)), // omits the note, because the group sees this event
+		// The text omits the reviewer's note, because the grant's group sees this audit event.
+		Detail: fmt.Sprintf("review: %s grant %s", d.GetAction(), DescribeGrant(g.pb)),
 	})
 }
 

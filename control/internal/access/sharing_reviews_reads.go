@@ -15,13 +15,14 @@ import (
 )
 
 const (
-	// reviewPageLines ends a page of reviews: once the page has this many lines, no further review is added.
+	// reviewPageLines limits a page of reviews: once it has this many lines (shares, grants and mirrors), no further review is added.
 	reviewPageLines = 5000
-	// maxLineIdentities limits a review's identities per grant, and its readers per mirror. Each join token adds an identity.
+	// maxLineIdentities limits how many identities a review lists per grant, and how many reading groups per mirror. A grant can have many
+	// identities, because each agent that joins with a token has its own.
 	maxLineIdentities = 20
 )
 
-// Reviews returns reviews of the shares that the viewer sees. It calls visited as paced.Read describes.
+// Reviews returns reviews of the shares that the viewer sees. It reports its progress to visited, which may pause it.
 func (s *Reader) Reviews(v *Viewer, q *controlpb.ReviewsRequest, visited func(entries int)) *controlpb.ReviewsResponse {
 	wanted := func(share string) bool { return v.SeesShare(share) && queryFieldMatches(q.GetShare(), share) }
 	answer := &controlpb.ReviewsResponse{}
@@ -54,7 +55,7 @@ func (s *Reader) finishedReviews(after string, wanted func(*controlpb.Review) bo
 	answer := &controlpb.ReviewsResponse{}
 	before, err := strconv.ParseUint(after, 10, 64)
 	for number, r := range base.Each(&s.sharing.reviews, 0) {
-		inRange := err != nil || number < before // err is set for the first page, where after is empty
+		inRange := err != nil || number < before // the first page is requested without a review number, so parsing fails
 		if visited(1); wanted(r) && inRange {
 			answer.Reviews = append(answer.Reviews, &controlpb.Review{
 				Number: number, Share: r.GetShare(), Listing: r.GetListing(), Bucket: r.GetBucket(), Topics: r.GetTopics(),

@@ -16,7 +16,7 @@ type Viewer struct {
 	Agents string // the caller's group if the caller is an agent; empty for a person
 	// Now is the leader's time. State time can be older, because it only advances with commands.
 	Now int64
-	// InUse names the grants whose latest use has not reached the state yet. See GrantsInUse.
+	// InUse names the grants whose latest read or write the leader has counted, but not yet written to the audit.
 	InUse map[string]bool
 }
 
@@ -39,9 +39,9 @@ func (v *Viewer) seesReview(r *controlpb.Review) bool {
 	return v.SeesAll() || seesShare
 }
 
-// AllowSharing decides whether a caller may make a change of sharing. With the code ClusterAuthorizationFailed, Reason names the right that
-// the caller lacks. A hidden object gets the same refusal as a missing object. If the change is to a topic's listing, AllowSharing writes
-// the topic's share into the change.
+// AllowSharing decides whether a caller may make a change, such as to a listing, a request for access or a review. A refusal with the code
+// ClusterAuthorizationFailed names the missing right. Anything hidden from the caller is refused as if it didn't exist. For a change to a
+// topic's listing, AllowSharing also writes the topic's share into the change.
 func (s *Reader) AllowSharing(v *Viewer, c *controlpb.ChangeSharingRequest) Decision {
 	if s.rules() < base.SharingRules {
 		return denyWith(sharingNeedsUpgrade())
@@ -94,7 +94,7 @@ func (s *Reader) allowListing(v *Viewer, c *controlpb.SetListing) Decision {
 	if t == nil || !s.seesTopic(v, t) {
 		return denyWith(noTopicToSee(c.GetTopic()))
 	}
-	c.Share = t.Share // pins the share, because another share may have a topic with this name when the change is applied
+	c.Share = t.Share // log the checked share: by the time the change is applied, the topic's name may be reused in another share
 	return needsOwner(v, t.Share)
 }
 
@@ -152,7 +152,8 @@ func (s *Reader) allowApproval(v *Viewer, c *controlpb.Approve) Decision {
 	r, _ := s.sharing.requests.Get(c.GetNumber())
 	if d.Allowed && r.GetState() == RequestAsked && c.GetMirror() != "" {
 		var why base.Status
-		// This check also keeps the approval out of the log while older nodes would ignore its mirror.
+		// Older control nodes would ignore that an approval grants a mirror instead of the requested topic. This check also keeps such an
+		// approval out of the log until they are upgraded.
 		if r, why = s.forMirror(r, c); why.Code != 0 {
 			return denyWith(why)
 		}

@@ -21,7 +21,7 @@ type ConfigSnapshot struct {
 	joinTokens  *cow.Map[string, *controlpb.JoinToken]
 	gossip      *cow.Map[string, *gossipKeys]
 	audit       *cow.Map[uint64, *controlpb.AuditEvent]
-	hidden      bool // makes Write write zeros in place of the gossip keys
+	hidden      bool // if set, Write replaces the keys that encrypt the agents' gossip with zeros
 }
 
 // SnapshotConfig copies the access config and the audit log for a snapshot. State.Parts provides this package's other data.
@@ -246,8 +246,8 @@ func readAgentGroup(d *base.Decoder) *controlpb.AgentGroup {
 	return g
 }
 
-// ReadConfig reads the output of ConfigSnapshot.Write. The version of the log's rules and the table of names must have been read before.
-// Snapshots of version 1 have only shares.
+// ReadConfig decodes the access config and the audit log from a snapshot. The version of the log rules and the numbered names of shares and
+// groups must have been decoded before. Snapshots of version 1 have only shares.
 func (s *State) ReadConfig(d *base.Decoder) {
 	s.audit.queues.rules = s.rules()
 	s.readShares(d)

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// HideSecrets makes Write write zeros in place of the gossip keys.
+// HideSecrets makes the written snapshot have zeros in place of the keys that encrypt the agents' gossip.
 func (sn *ConfigSnapshot) HideSecrets() { sn.hidden = true }
 
 // Secrets returns the bytes that HideSecrets replaces with zeros.

@@ -85,13 +85,13 @@ func (s *State) ScheduleAll() {
 	})
 }
 
-// RulesRaised migrates the state after the version of the log's rules has risen from before to the current version.
+// RulesRaised migrates the state to a newer version of the log rules. The parameter before is the previous version.
 func (s *State) RulesRaised(before uint32) {
 	if before < base.BudgetRules && s.rules() >= base.BudgetRules {
 		if s.config.shares.Len() == 0 { // a new cluster: its first leader has yet to create the default share
 			s.config.enforcement = withFirstGrant
 		}
-		s.accessChanged() // the new rules may turn the default budgets on
+		s.accessChanged() // from this version of the log rules on, groups may have default budgets
 	}
 	if before < s.rules() && s.rules() >= base.ArchiveRules {
 		s.audit.separate(s.rules())
@@ -101,8 +101,9 @@ func (s *State) RulesRaised(before uint32) {
 	}
 }
 
-// BeginIncarnation skips, after a restore, the numbers that the lost commands may have used. Audit events continue after lastEvent. The
-// access version and the epochs of gossip keys rise by lostChanges. All groups get new gossip keys from newKey.
+// BeginIncarnation runs after a restore, and skips the numbers that commands lost in the restore may have used. Audit events continue after
+// lastEvent. The access config's version rises by lostChanges. So does the version of each group's key for encrypting gossip, and newKey
+// replaces that key.
 func (s *State) BeginIncarnation(lastEvent, lostChanges uint64, newKey func() []byte) {
 	s.audit.last = max(s.audit.last, lastEvent)
 	s.config.version += lostChanges

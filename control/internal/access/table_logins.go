@@ -103,7 +103,8 @@ func (s *State) ChangeTableLogin(c *controlpb.TableLoginCommand) base.Status {
 // TableLoginIdentity is the prefix of a table login's name in audit events. Events are stored, so it must not change.
 const TableLoginIdentity = "table login "
 
-// noteUse updates a login's last use from an audit event that says it loaded a table. Such events exist from version 9 of the log's rules.
+// noteUse updates when a query engine's login was last used, from an audit event about loading a table.
+// Such events exist from version 9 of the log rules.
 func (tl *tableLogins) noteUse(e *controlpb.AuditEvent, stateTime int64) {
 	if e.GetKind() != AccessTable {
 		return

@@ -112,12 +112,12 @@ func (s *Reader) SeesTable(r Rights, share, name string) bool {
 	return r.SeesShare(share) || s.grantedToMember(r, share, name, AccessTable)
 }
 
-// isAWSTableRole reports whether a bucket role is a table role at AWS. Workers can end the access of such roles only.
+// isAWSTableRole reports whether a bucket role is an AWS role for reading tables. Workers can revoke access to tables only at AWS.
 func isAWSTableRole(r *controlpb.ShareRole) bool {
 	return r.GetRole() == AccessTable && strings.HasPrefix(r.GetRoleArn(), "arn:")
 }
 
-// SharesWithTableRoles returns the shares that name a table role at AWS, sorted.
+// SharesWithTableRoles returns the sorted names of the shares that have a bucket role at AWS for reading tables.
 func (s *Reader) SharesWithTableRoles() (names []string) {
 	for name, sh := range base.Each(&s.config.shares, "") {
 		if slices.ContainsFunc(sh.PB.GetRoles(), isAWSTableRole) {
@@ -127,7 +127,8 @@ func (s *Reader) SharesWithTableRoles() (names []string) {
 	return names
 }
 
-// TableRoleWarnings names the table roles at Google and Azure whose groups have no valid grant for tables. Workers can't revoke such roles.
+// TableRoleWarnings warns of bucket roles at Google and Azure that can still read tables, although their groups have no valid grant for
+// tables. Workers can't revoke such roles.
 func (s *Reader) TableRoleWarnings() (warnings []string) {
 	const most = 5
 	for name, sh := range base.Each(&s.config.shares, "") {
@@ -144,8 +145,8 @@ func (s *Reader) TableRoleWarnings() (warnings []string) {
 	return warnings
 }
 
-// tableAccess describes whether a group may read a topic's table. It returns nil if the group has no grant, valid or ended, for the table.
-// The exception is a query that names this group (asked), if the topic has a table.
+// tableAccess describes whether a group may read a topic's table. It returns nil if the group has no grant for the table, valid or ended.
+// But if the caller has asked about this very group and the table exists, it describes the missing grant instead.
 func (s *Reader) tableAccess(group string, g *accessGroup, t topic.Topic, used map[use]int64, asked bool) *controlpb.GroupAccess {
 	a := s.config.groupAccess(group, AccessTable, g, t.Share, s.clock.Now())
 	switch {
@@ -170,7 +171,7 @@ func (s *Reader) tableAccess(group string, g *accessGroup, t topic.Topic, used m
 	return a
 }
 
-// TableRolesIn returns a share's table roles at AWS, each with its group's grants that are valid at time now.
+// TableRolesIn returns a share's bucket roles at AWS for reading tables, each with its group's grants that are valid at time now.
 func (s *State) TableRolesIn(name string, sh Share, now int64) *controlpb.ShareTableRoles {
 	of := &controlpb.ShareTableRoles{Share: name}
 	for _, r := range sh.PB.GetRoles() {

@@ -16,7 +16,7 @@ type userTable struct {
 	sources  cow.Map[string, *LoginSource]    // by kind and name
 	versions cow.Map[string, uint32]          // a counter for each group; see LoginVersion
 
-	groups map[string]*groupLogins // each group's users and sources; derived from the fields above
+	groups map[string]*groupLogins // each group's users, certificate rules and token issuers; derived from the other fields
 }
 
 // groupLogins holds the users, certificate rules and token issuers that are valid in one group.

@@ -101,7 +101,8 @@ func (s *State) changeUser(c *controlpb.UserChange, by string) (groups []string,
 	s.users.addUser(u)
 	groups = base.Sorted(slices.Concat(old.GetGroups(), u.GetGroups()))
 	s.users.recheck(slices.DeleteFunc(slices.Clone(groups), func(group string) bool {
-		return old == nil && len(s.LoginSources(group)) == 0 // a new user ends no login, unless a certificate or token had its name
+		// A new user needs no recheck of the group's logins, unless a client may have logged in under its name by certificate or token.
+		return old == nil && len(s.LoginSources(group)) == 0
 	}))
 	return groups, fmt.Sprintf("%s user %s of groups %v%s", verb, u.GetName(), u.GetGroups(), changes), base.Status{}
 }
@@ -231,7 +232,8 @@ func (s *State) checkUser(u, old *controlpb.User, byAgent bool) base.Status {
 	return s.checkLoginGroups(about, u.GetGroups())
 }
 
-// checkLoginGroups validates a login's groups, and adds them to the limited table of names. So it must be the last check of a change.
+// checkLoginGroups validates the groups of a user, certificate rule or token issuer. It also stores their names, which count against a
+// limit of the cluster. So it must be the last check of a change.
 func (s *State) checkLoginGroups(about string, groups []string) base.Status {
 	if len(groups) == 0 || len(groups) > maxLoginGroups {
 		return base.Refuse(kafka.InvalidRequest, "%s must count in 1 to %d groups", about, maxLoginGroups)
@@ -282,8 +284,8 @@ func (s *State) putSource(x *LoginSource, name string, size int, replace bool) (
 	return groups, verb + " " + x.describe(), base.Status{}
 }
 
-// checkNeighbours compares a certificate rule or issuer with the other rules and issuers of its groups. It refuses two with the same
-// prefix, because they could give different people the same name. Two rules for the same certificate authorities are allowed.
+// checkNeighbours compares a certificate rule or token issuer with the others of its groups. It refuses two that put the same prefix on
+// user names, because different people could get the same name. Two rules for the same certificate authorities are allowed.
 func (t *userTable) checkNeighbours(x *LoginSource) base.Status {
 	for _, group := range x.groups {
 		others := slices.DeleteFunc(slices.Clone(t.in(group).sources), func(other *LoginSource) bool { return other.Key == x.Key })

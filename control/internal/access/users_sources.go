@@ -16,9 +16,9 @@ type LoginSource struct {
 	Rule   *controlpb.CertificateRule // exactly one of Rule and Issuer is set
 	Issuer *controlpb.TokenIssuer
 
-	// Key is the source's kind and name, such as "issuer aws".
+	// Key is the kind and name of the certificate rule or token issuer, such as "issuer aws".
 	Key string
-	// Prefix begins every user name that the source gives.
+	// Prefix begins every user name that this certificate rule or token issuer gives to a client.
 	Prefix string
 	// Stamp is a hash of the settings that authenticate a client and form its user name. When it changes, logins are checked again.
 	Stamp [8]byte

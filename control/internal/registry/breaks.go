@@ -16,7 +16,7 @@ const (
 	RecentDays = 14
 )
 
-// Unread is a schema that the leader has yet to parse. A topic got it through its records, or by a copy from an outside registry.
+// Unread is a schema that the leader has yet to parse. A topic got it because a record has its id, or from an outside registry.
 type Unread struct {
 	Topic  *topic.Topic
 	Key    bool
@@ -57,12 +57,13 @@ func (c change) noteCompared(b *controlpb.SchemaBreak, words *controlpb.FieldWor
 	}
 	var payer string
 	if edit(x.Schemas, waits, func(e *controlpb.TopicSchema) { e.Compared, payer = true, e.GetPayer() }) {
-		if _, ofShare := PayingShare(payer); !ofShare { // the audit event counts against the paying group's space in the audit
+		// If the schema counts against a group's budget, the audit event about its break counts against that group's part of the audit.
+		if _, ofShare := PayingShare(payer); !ofShare {
 			c.by = &controlpb.Author{Group: payer}
 		}
 		c.announce(x, b, b.GetId(), b.GetKey())
 	}
-	if words == nil || words.GetId() == c.r.latest(x) { // nil words make the leader parse the schema again
+	if words == nil || words.GetId() == c.r.latest(x) { // words are the searchable field names; with nil, the leader lists them again
 		x.Words = words
 	}
 	c.r.setTopic(x)

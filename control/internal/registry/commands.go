@@ -17,7 +17,7 @@ type change struct {
 	by    *controlpb.Author
 	topic *topic.Topic // nil if the command concerns one of the group's own subjects
 	payer string
-	// sessionless is set if the command comes from no agent's session. Such a command is applied with an admin's permissions, so it
+	// sessionless is set if the command was not sent within an agent's session. Such a command is applied with an admin's permissions, so it
 	// can find topics that its author can't see.
 	sessionless bool
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// A filtered mirror has only the schemas that its records can name. The way this file interprets a filter affects the replicated state
+// A filtered mirror has only the schemas whose ids can occur in its records. How this file interprets a filter affects the replicated state
 // (I4). So this file doesn't use the parser of filters, and its behaviour must not change.
 
 // The formats in which a filter can read values: plain JSON, or with a schema id from a registry.
@@ -24,8 +24,8 @@ func ShowsKey(f *mirrorpb.Filter) bool {
 	return whole(f) || slices.ContainsFunc(f.GetKeep(), func(part string) bool { return strings.EqualFold(part, "@key") })
 }
 
-// passes reports whether records can still name the schema t after passing a filter. t is nil if the schema has yet to be copied from its
-// registry. A filter that selects fields waits for a value's schema, so no value with an uncopied schema has passed it.
+// passes reports whether records can still carry a schema's id after passing a filter. t is the schema, or nil if it has yet to be copied
+// from an outside registry. A filter that selects fields needs a value's schema, so it lets no value through before that copy.
 func passes(f *mirrorpb.Filter, key bool, t *Text) bool {
 	if key {
 		return ShowsKey(f)
@@ -61,7 +61,7 @@ func (r *Registry) plainJSON(t *topic.Topic) bool {
 }
 
 // Refilter is called when a mirror or its source gets a new filter. It makes the leader list the mirror's searchable field names again. If
-// the mirror was emptied, Refilter also removes the schemas that later records can't name.
+// the mirror was emptied, Refilter also removes the schemas whose ids can't occur in its future records.
 func (r *Registry) Refilter(id topic.ID, emptied bool) {
 	if r.Of(id) == nil {
 		return
@@ -80,7 +80,7 @@ func (r *Registry) narrow(id topic.ID, x *controlpb.TopicSchemas) {
 	}
 	x.Schemas = slices.DeleteFunc(x.Schemas, func(e *controlpb.TopicSchema) bool { return goes(e.GetKey(), e.GetId(), e.GetOutsideId()) })
 	x.Breaks = slices.DeleteFunc(x.Breaks, func(b *controlpb.SchemaBreak) bool { return len(r.side(x.GetSchemas(), b.GetKey())) == 0 })
-	x.Wanted = nil // the mirror is empty, so no record names the wanted ids
+	x.Wanted = nil // the mirror is empty, so no record needs a schema copied from an outside registry
 	for _, key := range []bool{false, true} {
 		if s, ok := r.subjects.Get(topicHolder(id) + schema.SubjectOf("", key)); ok {
 			s = editSubject(s, s.GetName(), "")

@@ -51,7 +51,7 @@ type Caller interface {
 	Until(t *topic.Topic) int64
 	// Unasked reports whether the caller sees a topic only by a grant that its group has not agreed to.
 	Unasked(t *topic.Topic) bool
-	// Follows reports whether the topic's breaks concern the caller.
+	// Follows reports whether the caller should be alerted to the topic's breaks.
 	Follows(t *topic.Topic) bool
 	// Finds reports whether the topic is in the caller's catalogue.
 	Finds(t *topic.Topic) bool
@@ -64,5 +64,5 @@ type Caller interface {
 // sharePayer is the prefix that marks a budget's owner as a share, not a group. No group has a / in its name.
 const sharePayer = "share/"
 
-// PayingShare returns the share whose budget payer names. ok is false if payer names a group.
+// PayingShare takes the name of a budget's owner, and returns the share that it stands for. ok is false if the owner is a group.
 func PayingShare(payer string) (share string, ok bool) { return strings.CutPrefix(payer, sharePayer) }

@@ -17,12 +17,12 @@ func (r *Registry) UseRegistry(t *topic.Topic, name, group string) {
 }
 
 // Inherit gives a mirror the schemas, subjects and outside registry of its source, and reports whether they fit the limits and budget. The
-// mirror gets all schemas that pass its filter, because nobody examines which schemas its records name. A mirror that no longer follows its
-// source gets only the schemas that it already wants.
+// mirror gets every schema that its filter allows, because nobody checks which schema ids its records carry. A mirror that has stopped
+// copying records gets only the schemas that it already wants.
 func (r *Registry) Inherit(t *topic.Topic, source topic.ID, payer string, follows bool) bool {
 	from, old := r.Of(source), r.Of(t.ID)
 	if from.GetRegistry() != old.GetRegistry() && slices.ContainsFunc(old.GetSchemas(), func(e *controlpb.TopicSchema) bool { return e.GetOutsideId() != 0 }) {
-		return false // the mirror's outside ids must keep their meaning (I18)
+		return false // with another outside registry, the schema ids in the mirror's records would change their meaning (I18)
 	}
 	f, _ := r.host.Filter(t.ID)
 	concerns := func(outside int32, key bool, text *Text) bool {
@@ -65,7 +65,8 @@ func (r *Registry) Inherit(t *topic.Topic, source topic.ID, payer string, follow
 	return true
 }
 
-// inheritedSubject returns a mirror's subject with its source's versions, and the added cost. It returns nil if nothing changes.
+// inheritedSubject returns a mirror's subject with its source's versions, and the bytes that this adds to a budget. It returns nil if the
+// subject wouldn't change.
 func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer string) (_ *controlpb.Subject, cost int64) {
 	name := schema.SubjectOf("", key)
 	from, _ := r.subjects.Get(topicHolder(source) + name)
@@ -74,7 +75,8 @@ func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer str
 	versions := from.GetVersions()
 	if !passes(f, key, nil) {
 		versions = base.Those(versions, func(v *controlpb.SubjectVersion) bool {
-			return passes(f, key, r.texts[v.GetId()]) || r.has(mirror, key, v.GetId(), v.GetOutsideId()) // or an earlier filter passed the schema
+			// Keep a version if the mirror's filter allows its schema, or if the mirror got that schema under an earlier filter.
+			return passes(f, key, r.texts[v.GetId()]) || r.has(mirror, key, v.GetId(), v.GetOutsideId())
 		})
 	}
 	if slices.EqualFunc(versions, old.GetVersions(), func(a, b *controlpb.SubjectVersion) bool {
@@ -83,7 +85,7 @@ func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer str
 		return nil, 0
 	}
 	s := &controlpb.Subject{Name: name, Payer: payer}
-	for _, v := range versions { // copied without their references, which name subjects of another account
+	for _, v := range versions { // the mirror's copies omit each version's references, which name subjects of another account
 		v = &controlpb.SubjectVersion{Version: v.GetVersion(), Id: v.GetId(), OutsideId: v.GetOutsideId(), Deleted: v.GetDeleted(), Payer: payer}
 		s.Versions, cost = append(s.Versions, v), cost+versionCost(v, r.texts[v.GetId()])
 	}

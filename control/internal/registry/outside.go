@@ -33,8 +33,8 @@ func (r *Registry) GroupOf(registry string) (group string, exists bool) {
 	return "", false
 }
 
-// findOutside finds the schema with an outside registry's id. It searches one topic if the parameter only is set, or else all
-// topics that the caller sees. It puts the details of a refusal into answer.
+// findOutside finds the schema that has a given id in an outside registry. It searches the given topic or, if that is nil, all topics that
+// the caller sees. It puts the details of a refusal into answer.
 func (v View) findOutside(q *controlpb.FindSchemaRequest, only *topic.Topic, answer *controlpb.FindSchemaResponse) (t *Text, holders []string, err error) {
 	var waiting []string
 	elsewhere := map[string]string{}
@@ -70,7 +70,7 @@ func (v View) findOutside(q *controlpb.FindSchemaRequest, only *topic.Topic, ans
 	return nil, nil, schema.NotFound()
 }
 
-// outside returns the schema that an outside registry's id means in a topic. If it is nil, wanted says whether a copy may still come.
+// outside returns a topic's schema with a given id of its outside registry. If there is none, wanted says whether it may still be copied.
 func (r *Registry) outside(t topic.ID, id int32) (_ *Text, wanted bool) {
 	for _, key := range []bool{false, true} {
 		if e := r.entries[entryKey{t, id, key}]; e != nil {
@@ -81,8 +81,8 @@ func (r *Registry) outside(t topic.ID, id int32) (_ *Text, wanted bool) {
 	return nil, x.GetImporting() || slices.ContainsFunc(x.GetWanted(), func(w *controlpb.WantedSchema) bool { return w.GetId() == id && !w.GetMissing() })
 }
 
-// ToCopy describes the topics that wait for the caller to copy schemas from an outside registry. With all, it also describes the other
-// topics for which the caller may copy.
+// ToCopy describes the topics that wait for the caller to copy schemas from an outside registry. If the parameter all is set, it describes
+// every topic whose schemas the caller may copy from there.
 func (v View) ToCopy(registry string, all bool) (topics []*controlpb.TopicSchemas) {
 	if group, _ := v.r.GroupOf(registry); group != v.who.Group() {
 		return nil
@@ -100,7 +100,7 @@ func (v View) ToCopy(registry string, all bool) (topics []*controlpb.TopicSchema
 	return topics
 }
 
-// Copied calls f for each topic that copies from an outside registry, if the caller may know which group does the copying.
+// Copied calls f for each topic that gets its schemas from an outside registry, if the caller may know which group copies them.
 func (v View) Copied(f func(*topic.Topic, *controlpb.TopicSchemas)) {
 	for id := range v.r.topicsOf("") {
 		if t, x := v.topicWithID(id[:]), v.r.Of(id); t != nil && x != nil && !v.r.inherits(id) && v.who.SeesUse(x.GetRegistryGroup(), t) {
@@ -132,7 +132,8 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 		return nil, err
 	}
 	if have, known := c.r.aliases[aliasKey{q.GetRegistry(), outside}]; known {
-		if !slices.Equal(c.r.texts[have.id].Stored.GetNormal(), draft.Stored.GetNormal()) { // an id never gets another text (I18)
+		// An id of an outside registry must always mean the same schema (I18).
+		if !slices.Equal(c.r.texts[have.id].Stored.GetNormal(), draft.Stored.GetNormal()) {
 			return nil, schema.Errorf(schema.Conflict, "id %d of the registry %s was copied with another schema", outside, q.GetRegistry())
 		}
 		draft = c.r.texts[have.id]
@@ -142,7 +143,7 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 	if lacks && x.GetContract() && !wanted && !x.GetImporting() {
 		return nil, schema.Errorf(schema.Forbidden, "topic %s has a contract, so it takes new schemas only from isthmus schema import", c.topic.Name)
 	}
-	// An import also offers schemas that the mirror's filter doesn't pass.
+	// An import of all of a topic's schemas from an outside registry may include some that a mirror's filter excludes. Skip those.
 	if f, _ := c.r.host.Filter(c.topic.ID); lacks && !wanted && !passes(f, key, draft) {
 		return nil, nil
 	}
@@ -162,7 +163,7 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 			version.Id = id
 			c.addVersion(p, version)
 		}
-		// No record has a schema yet, so no reader can break.
+		// If none of the topic's records uses a schema yet, the copied schema can't break a reader, and needs no comparison.
 		history := !slices.ContainsFunc(x.GetSchemas(), (*controlpb.TopicSchema).GetUsed) && !wanted
 		addEntry(x, &controlpb.TopicSchema{Id: id, OutsideId: outside, Key: key, Used: wanted, Compared: history, Payer: c.payer})
 		x.Wanted = slices.DeleteFunc(x.Wanted, wants(outside, key))
@@ -171,7 +172,7 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 	}, nil
 }
 
-// noteProgress records that the outside registry doesn't have a wanted id, or that an import is complete.
+// noteProgress records that an outside registry lacks an id that a topic wants, or that the import of the topic's schemas is complete.
 func (c change) noteProgress(q *controlpb.CopySchemaRequest) (func(), error) {
 	if err := c.mayCopy(c.topic, q.GetRegistry()); err != nil {
 		return nil, err

@@ -47,7 +47,8 @@ func (v View) Find(q *controlpb.FindSchemaRequest) (*controlpb.FindSchemaRespons
 	return answer, nil
 }
 
-// eachUse calls f for each subject with versions that have the schema t or, with refers, that refer to t. It stops when f returns false.
+// eachUse calls f for each subject that has a given schema as a version, until f returns false. If the parameter refers is set, it looks
+// for versions that refer to the schema instead.
 func (v View) eachUse(t *Text, holders []string, refers bool, f func(place, []*controlpb.SubjectVersion) bool) {
 	for _, holder := range holders {
 		names := v.r.uses[use{t.ID(), holder, refers}].Names()
@@ -88,8 +89,8 @@ func (v View) describe(p place, versions ...*controlpb.SubjectVersion) *controlp
 	return s
 }
 
-// bundle returns a schema with its imports, and rewrites the references to name subjects that the caller sees. A reference stays as it was
-// registered if it means the same schema to the caller.
+// bundle returns a schema with the schemas that it imports. An import is named by subject and version, so bundle rewrites it to a subject
+// that the caller sees. It keeps the registered subject and version if they mean the same schema to the caller.
 func (v View) bundle(t *Text, registered []*schemapb.Reference) *schemapb.Bundle {
 	named := map[int32]*schemapb.Reference{}
 	for _, ref := range registered {
@@ -116,8 +117,8 @@ func (p place) reference(x *controlpb.SubjectVersion) *schemapb.Reference {
 	return &schemapb.Reference{Subject: p.name, Version: x.GetVersion(), Topic: p.topicName()}
 }
 
-// reference names a schema by one of the group's own subjects, or else by its id. It avoids other subjects: clients read the subject in a
-// second request, and another account could give its subject a different schema in between.
+// reference names an imported schema by a subject of the caller's group, or else by its id. It avoids other subjects: clients fetch the
+// subject in a second request, and another account could give its subject a different schema in between.
 func (v View) reference(t *Text) (found *schemapb.Reference) {
 	v.eachUse(t, []string{groupHolder(v.who.Group())}, false, func(p place, versions []*controlpb.SubjectVersion) bool {
 		if last := versions[len(versions)-1]; !last.GetDeleted() {

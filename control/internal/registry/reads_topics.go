@@ -52,7 +52,7 @@ func (v View) Topics(q *controlpb.ListTopicSchemasRequest, now int64) (page []De
 		if q.GetRecentBreaks() {
 			x.Breaks, x.Wanted = recent(x.GetBreaks(), now), nil
 		}
-		if !q.GetFields() && v.r.plainJSON(t) { // the type JSON without any fields tells the caller that values have no schema id
+		if !q.GetFields() && v.r.plainJSON(t) { // the type JSON, with no fields, tells the caller that values carry no schema id
 			x.Type = schema.JSON
 		}
 		page, size = append(page, Described{x, v.r.texts[v.r.latest(v.r.Of(t.ID))], v.r.Selecting(t)}), size+proto.Size(x)

@@ -21,7 +21,7 @@ type Submission struct {
 	Versions []Version // the subject's versions, oldest first
 	Only     *Version  // the one version to compare with, if a compatibility check names one
 	Had      []*Text   // the topic's schemas for keys if Key is set, or else for values; oldest first
-	// Named has the version that each reference of the schema names. Its Text is nil if the request itself includes the referenced schema.
+	// Named has the subject version that each import of the submitted schema refers to. Text is nil if the request includes the import.
 	Named []Version
 	// Denied says why the caller can't add a version.
 	Denied error
@@ -100,7 +100,8 @@ func (r *Registry) side(entries []*controlpb.TopicSchema, key bool) (texts []*Te
 	return texts
 }
 
-// basis hashes all state on which the leader's check of a new schema depends. Logged commands have this hash, so its input must not change.
+// basis hashes all state that the leader uses to check a new schema, so that a change since the check can be detected. The hash is stored
+// in the log, so the way it is computed must not change.
 func (v View) basis(p place) []byte {
 	b := fmt.Appendf(nil, "%s %t", v.level(p), v.r.part(p).GetContract())
 	for _, x := range p.subject.GetVersions() {
@@ -113,7 +114,8 @@ func (v View) basis(p place) []byte {
 	return sum[:]
 }
 
-// Submitted fills the answer with the subject's last version that has the given GUID. If that version is gone, the error says to retry.
+// Submitted fills the answer to a request that submitted a schema. It gives the subject's newest version with that schema's GUID. If that
+// version is gone, the error says to retry.
 func (v View) Submitted(q *controlpb.SubmitSchemaRequest, guid schema.GUID, answer *controlpb.SubmitSchemaResponse) error {
 	p := v.readable(q.GetSubject())
 	if _, err := v.expected(q.GetSubject(), q.Topic); err != nil {
@@ -175,7 +177,8 @@ func (c change) register(add *controlpb.AddSchema, words *controlpb.FieldWords) 
 			x.Schemas = append(x.Schemas, &controlpb.TopicSchema{Id: version.GetId(), Key: p.key, Compared: true, Payer: c.payer})
 			c.announce(x, add.GetBreak(), version.GetId(), p.key)
 		}
-		if !p.key && len(c.r.Selecting(p.topic)) == 0 { // behind a filter, the leader later lists only the fields that pass
+		// Make the schema's field names searchable. If a filter drops or hashes fields, the leader later lists only those that remain.
+		if !p.key && len(c.r.Selecting(p.topic)) == 0 {
 			x.Words = &controlpb.FieldWords{Id: version.GetId(), Text: words.GetText()}
 		}
 		c.r.setTopic(x)

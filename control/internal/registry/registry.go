@@ -19,7 +19,7 @@ type Registry struct {
 	host Host
 
 	stored   cow.Map[int32, *controlpb.StoredSchema]
-	subjects cow.Map[string, *controlpb.Subject]      // by topic or group, then name. The empty name has a group's defaults
+	subjects cow.Map[string, *controlpb.Subject]      // by topic or group, then name; the name "" holds a group's default settings
 	topics   cow.Map[string, *controlpb.TopicSchemas] // by topic id
 
 	// The following fields are derived, and are not stored in snapshots.
@@ -50,7 +50,7 @@ func (r *Registry) Size() (texts int, bytes int64) { return r.stored.Len(), r.by
 // InUse reports whether any schema is stored, or any topic has schema settings.
 func (r *Registry) InUse() bool { return r.stored.Len()+r.topics.Len() > 0 }
 
-// use is the key for finding a topic's or group's subjects that have the schema id or, with refers, that refer to that schema.
+// use is an index key. It finds the subjects of one topic or group that have a schema as a version or, if refers is set, that import it.
 type use struct {
 	id     int32
 	holder string
@@ -90,7 +90,7 @@ func (c counts[K]) add(key K, name string, sign int) bool {
 	return n == max(sign, 0)
 }
 
-// topicHolder is the key prefix of a topic's subjects. They are stored as -key and -value, so they survive a restore under a new name.
+// topicHolder is the key prefix of a topic's subjects. Keys omit the topic's name, so a deleted topic can be restored under a new name.
 func topicHolder(id topic.ID) string  { return "t" + string(id[:]) }
 func groupHolder(group string) string { return "g" + group + "/" }
 
@@ -107,7 +107,7 @@ const overhead = 256
 
 func subjectCost(s *controlpb.Subject) int64 { return overhead + 2*int64(len(s.GetName())) }
 
-// linkCost returns the bytes charged for adding a schema to a topic or subject. The schema and its imports are charged separately.
+// linkCost returns the bytes that a budget pays for listing a schema in a topic or subject. Storing the schema is charged separately.
 func linkCost(t *Text) int64 { return overhead * int64(1+t.reach) }
 
 func versionCost(v *controlpb.SubjectVersion, t *Text) int64 {
@@ -136,8 +136,8 @@ func (r *Registry) room(payer string, bytes int64) error {
 	return nil
 }
 
-// replace skips the items with which both lists begin and end. It calls link with 1 for the other items of after, and then with -1 for the
-// other items of before. Adding first keeps a schema that both lists have from being deleted as unused.
+// replace reports how a list has changed: it calls link with 1 for each new item, and then with -1 for each old item. It skips the items
+// with which both lists begin and end. Adding first keeps a schema that both lists have from being deleted as unused.
 func replace[T comparable](before, after []T, link func(x T, sign int)) {
 	for len(before) > 0 && len(after) > 0 && before[0] == after[0] {
 		before, after = before[1:], after[1:]
@@ -208,7 +208,7 @@ func (r *Registry) setTopic(x *controlpb.TopicSchemas) {
 		r.linkEntry(id, cmp.Or(old.GetRegistry(), x.GetRegistry()), e, sign)
 	})
 	replace(old.GetSchemas(), x.GetSchemas(), func(e *controlpb.TopicSchema, sign int) {
-		if sign > 0 { // a second pass, because removing an old entry above also deletes the key of its replacement
+		if sign > 0 { // index the topic's new schemas only now: removing an old schema above may have deleted the same key
 			r.entries[keyOf(id, e)] = e
 		}
 	})

@@ -12,7 +12,7 @@ import (
 // maxNoted limits the total number of schema ids and GUIDs that one commit may list.
 const maxNoted = 16384
 
-// maxUnaffordable is how often one commit's new schemas may fail the budget check. Further new schemas are refused without that check.
+// maxUnaffordable is how often one commit's new schemas may exceed the budget. After that, its new schemas are refused without a check.
 const maxUnaffordable = 8
 
 // Notes are the schemas that the rows of one commit name.
@@ -58,8 +58,8 @@ func ParseNotes(lists []*schemapb.Noted, rows int) (_ *Notes, ok bool) {
 	return n, true
 }
 
-// Give gives a topic the schemas that a row names, or makes the topic want them (I19). The caller must be allowed to write the topic. Give
-// returns false if the schemas exceed a limit or budget. The row must then not be placed.
+// Give adds to a topic the schemas whose ids occur in a manifest's row. Ids of an outside registry become wanted instead (I19). The caller
+// must be allowed to write the topic. Give returns false if the schemas exceed a limit or budget. The row must then not be placed.
 func (v View) Give(n *Notes, row int, t *topic.Topic) bool {
 	v.hidden = n.hidden
 	for _, l := range n.ofRow[row] {
@@ -78,8 +78,8 @@ func (v View) Give(n *Notes, row int, t *topic.Topic) bool {
 	return true
 }
 
-// news classifies the ids in l that the topic's records have not named before: unused schemas of the topic, outside ids, and schemas that
-// the topic lacks. It ignores built-in ids that the caller doesn't see, so guessing an id reveals nothing.
+// news sorts the schema ids that occur in a topic's records for the first time into three lists: schemas that the topic has, ids of an
+// outside registry, and schemas that the topic lacks. It ignores schemas hidden from the caller, so guessing an id reveals nothing.
 func (v View) news(n *Notes, l *schemapb.Noted, t topic.ID) (unused, outside []int32, lacking []*Text) {
 	note := func(id int32) {
 		switch e, text := v.r.entries[entryKey{t, id, l.GetKey()}], v.r.texts[id]; {
@@ -148,8 +148,8 @@ func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic) bool {
 	return true
 }
 
-// addEntry adds a schema to a topic that lacks it. The topic's first schema can't be a break, and neither can a second id for a
-// schema that it has. So addEntry marks both as already compared.
+// addEntry adds a schema to a topic that lacks it. The topic's first schema can't be a break, and neither can a second id for a schema that
+// it has. In both cases, addEntry notes that the leader need not check for a break.
 func addEntry(x *controlpb.TopicSchemas, e *controlpb.TopicSchema) {
 	at, first := len(x.GetSchemas()), true
 	for i, other := range x.GetSchemas() {
@@ -160,7 +160,8 @@ func addEntry(x *controlpb.TopicSchemas, e *controlpb.TopicSchema) {
 			return
 		case other.GetId() == e.GetId():
 			at, e.Compared = min(at, i), true
-		case !e.GetUsed() && e.GetOutsideId() != 0 && other.GetOutsideId() > e.GetOutsideId(): // an import has found an older schema
+		// An import from an outside registry has found a schema older than one that the topic has. Insert it before the newer one.
+		case !e.GetUsed() && e.GetOutsideId() != 0 && other.GetOutsideId() > e.GetOutsideId():
 			at, e.Compared = min(at, i), true
 		}
 		first = false
@@ -169,8 +170,8 @@ func addEntry(x *controlpb.TopicSchemas, e *controlpb.TopicSchema) {
 	x.Schemas = slices.Insert(x.Schemas, at, e)
 }
 
-// adopt moves a group's own subject, such as T-value, to the topic T. It does nothing unless the subject fits the limits and budget in
-// addition to the given number of new entries and their cost.
+// adopt moves a subject that a group has registered for itself, such as orders-value, to the matching topic, orders. It does nothing unless
+// the limits and budget have room for the subject, besides the schemas that the caller is about to add (entries, cost).
 func (v View) adopt(x *controlpb.TopicSchemas, to place, entries int, cost int64) {
 	from := v.own(to.name)
 	if from.subject == nil || !v.r.adopts(to) {

@@ -68,7 +68,8 @@ func (v View) doomed(p place, q *controlpb.ChangeSubjectRequest) ([]*controlpb.S
 	if err := cmp.Or(v.mayChange(p, Delete), v.writable(p)); err != nil {
 		return nil, err
 	}
-	if v.r.part(p).GetContract() && v.who.May(Decide, p.topic) != nil { // a contract without schemas would accept any new schema
+	// Only an owner may delete the schemas of a topic with a contract. With no schema left to compare with, any new one would be accepted.
+	if v.r.part(p).GetContract() && v.who.May(Decide, p.topic) != nil {
 		return nil, schema.Errorf(schema.Forbidden, "topic %s has a contract, so only its owner may delete schemas", p.topic.Name)
 	}
 	switch {

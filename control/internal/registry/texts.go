@@ -62,7 +62,7 @@ func (t *Text) cost() int64 {
 	return int64(n)
 }
 
-// unpaid returns the bytes that t and its imports would add to payer's budget. It skips the schemas in counted, and adds the rest to it.
+// unpaid returns the bytes that a schema and its imports would add to a budget. The set counted keeps a schema from being counted twice.
 func (r *Registry) unpaid(t *Text, payer string, counted map[*Text]bool) (bytes int64) {
 	if counted[t] || (r.texts[t.ID()] == t && r.payers[t.ID()][payer] > 0) {
 		return 0
@@ -97,7 +97,7 @@ func (r *Registry) hold(t *Text, holder string, sign int) {
 	}
 }
 
-// draft links a command's schemas to their imports, and returns the last schema. New schemas have no ids until store is called.
+// draft builds the schema that a command adds, which is the last in its list, with its imports. It stores nothing, and assigns no ids.
 func (r *Registry) draft(list []*controlpb.StoredSchema) (*Text, error) {
 	if len(list) == 0 || len(list) > schema.MaxReferences+1 {
 		return nil, errMalformed
@@ -112,7 +112,8 @@ func (r *Registry) draft(list []*controlpb.StoredSchema) (*Text, error) {
 			texts = append(texts, t)
 			continue
 		}
-		if s.GetSchema().GetType() == "" { // the command has only the GUID, and the schema was deleted after the leader saw it
+		// The command has only the schema's GUID, because the schema existed when the leader checked. It has been deleted since.
+		if s.GetSchema().GetType() == "" {
 			return nil, errChanged
 		}
 		var imports []*Text
@@ -131,7 +132,7 @@ func (r *Registry) draft(list []*controlpb.StoredSchema) (*Text, error) {
 	return texts[len(texts)-1], nil
 }
 
-// store stores a schema from draft and its imports, and gives them ids. The caller must add the result to a topic or subject.
+// store stores a new schema and its imports, and gives them ids. The caller must add the result to a topic or subject.
 func (r *Registry) store(draft *Text) *Text {
 	if t := r.byGUID[draft.GUID()]; t != nil {
 		return t

@@ -17,10 +17,10 @@ type View struct {
 	r       *Registry
 	who     Caller
 	visited func(entries int)
-	hidden  map[string]bool // caches hidden topics and groups for one commit; nil in reads, during which grants may change
+	hidden  map[string]bool // topics and groups found hidden from the caller in one commit; nil in reads, as grants may change
 }
 
-// For returns a caller's view. Its reads call visited as paced.Read describes.
+// For returns a caller's view of the registry. Its reads report their progress to visited, which may pause them to let the state change.
 func (r *Registry) For(who Caller, visited func(entries int)) View { return View{r, who, visited, nil} }
 
 var (
@@ -50,7 +50,7 @@ func (v View) topicWithID(raw []byte) *topic.Topic {
 	return nil
 }
 
-// seesHolder reports whether the caller sees the topic or group that holder names. If holder names a topic, it also returns the topic.
+// seesHolder takes the key of a topic or group that has schemas, and reports whether the caller sees it. It also returns the topic, if any.
 func (v View) seesHolder(holder string) (*topic.Topic, bool) {
 	if id, ok := heldTopic(holder); ok {
 		t := v.topicWithID(id[:])
@@ -134,9 +134,9 @@ func (v View) own(name string) place {
 	return p
 }
 
-// resolve finds the subject that a name means to the caller. Serializers register before their first record creates the topic T, so a group
-// may have its own subject T-value. The name means the group's subject until T has such a subject too. A stranger can't hide the group's
-// subject by giving the group an unasked grant for a topic T.
+// resolve finds the subject that a name means to the caller. Kafka clients register a schema before their first record creates its topic,
+// so a group may have a subject orders-value of its own. The name means that subject until the topic orders has one too. A topic that the
+// group sees only by an unasked grant never takes over the name, so a stranger can't hide the group's subject.
 func (v View) resolve(name string) place {
 	own := v.own(name)
 	topicName, key := schema.TopicOf(name)
@@ -169,7 +169,8 @@ func (v View) placeOf(holder, stored string) (p place, ok bool) {
 	return p, p.holder == holder && p.subject != nil
 }
 
-// expected is like resolve, but fails if the subject's topic isn't topicName. So a change can't hit another subject with the same name.
+// expected finds the subject that a name means, and fails unless it belongs to the expected topic. So a change can't hit another
+// subject with the same name.
 func (v View) expected(name string, topicName *string) (place, error) {
 	p := v.resolve(name)
 	if topicName != nil && *topicName != p.topicName() {
@@ -231,7 +232,7 @@ func (p place) version(number int32, deleted bool) (*controlpb.SubjectVersion, e
 	return nil, schema.Errorf(schema.NoVersion, "Version %d not found.", number)
 }
 
-// readable is like resolve, but also finds the read-only subject id:N, which stands for the schema with id N.
+// readable finds the subject that a name means to the caller. It also accepts id:N, a read-only subject for the schema with id N.
 func (v View) readable(name string) place {
 	id, ok := schema.IDOf(name)
 	if !ok {
