@@ -6,7 +6,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// This file applies a change of the access config to the rest of the state. access.Effects describes these methods of accessHost.
+// This file updates the rest of the state after the access config has changed. The interface access.Effects documents the methods below.
 
 func (h accessHost) EndSessions(end func(access.Agent) bool) {
 	h.s.endSessions(func(x *session) bool { return end(h.agent(x)) })
@@ -85,9 +85,9 @@ func (s *State) releaseTopics(group string) {
 }
 
 // dropConsumersOf cleans up after an agent group that has no bindings. It deletes the group's consumer groups and share groups, their
-// configs, and its transactional ids. A consumer group that other agents may use only loses its owner, because its application may have
-// moved to those agents. A consumer group with members loses its offsets, and stays until the members time out. The agent group's open
-// transactions are left to time out too.
+// configs, and its transactional ids. There are three exceptions. If other agents may use a consumer group, its application may have moved
+// to them: it stays, but no longer belongs to the agent group. A consumer group with members loses its offsets, and stays until the members
+// time out. Open transactions stay until they time out.
 func (s *State) dropConsumersOf(name string, used func(id string) bool) {
 	for _, g := range s.groups.byName.Values() {
 		if g.owner != name {

@@ -27,11 +27,11 @@ func (s *State) AllowPartition(who Caller, kind CallKind, p topic.Partition) Dec
 // Agents returns how many agents of a group are logged in. These agents share the group's quota.
 func (s *State) Agents(group string) int32 { return int32(s.budgets.used(group, agentsBudget)) }
 
-// SharesOf returns the shares that a session's group may use now, with the IAM roles of that group only.
+// SharesOf returns the shares that a session's group may use now. Each share lists only that group's IAM roles.
 func (s *State) SharesOf(x Session) []*controlpb.Share { return s.access.SharesFor(x.Caller()) }
 
-// TableRoles returns the AWS roles for reading tables, for each share that a session works on. Each role comes with the grants that are
-// valid at now, a time of the state's clock.
+// TableRoles returns the AWS IAM roles for reading tables, for each share in which a session may run tasks. Each role comes with the grants
+// that are valid at the state time now.
 func (s *State) TableRoles(session uint64, now int64) (all []*controlpb.ShareTableRoles) {
 	x, ok := s.sessions.byID.Get(session)
 	if !ok {
@@ -91,8 +91,8 @@ func (b *OwnerBudget) Take(s *State, who Caller, share string, topics, partition
 	return b.counted.Take(s.readerOfAccess, who, share, topics, partitions)
 }
 
-// CheckOwnersDeleted returns why a share's owner may not restore a deleted topic, or code 0. If restore is nil, it checks a purge instead.
-// A topic in somebody else's share is reported as unknown.
+// CheckOwnersDeleted checks whether a share's owner may restore a deleted topic or, if restore is nil, delete it permanently. It returns
+// code 0, or the reason for a refusal. A topic in somebody else's share is reported as unknown.
 func (s *State) CheckOwnersDeleted(who Caller, id []byte, restore *controlpb.RestoreTopicCommand) (code int16, reason string) {
 	r := s.Rights(who)
 	d, ok := s.deleted.byID.Get(string(id))
@@ -110,7 +110,7 @@ func (s *State) CheckOwnersDeleted(who Caller, id []byte, restore *controlpb.Res
 	return new(OwnerBudget).Take(s, who, d.entry.topic.Share, 1, len(d.entry.slots))
 }
 
-// readsOwnShare reports whether a consumer group has an offset in a share that the holder of r owns. It visits one offset of each topic.
+// readsOwnShare reports whether a consumer group has an offset in a share that a person owns. It looks at one offset of each topic.
 func (s *State) readsOwnShare(r Rights, consumerGroup string) bool {
 	if g, ok := s.shareGroups.byName.Get(consumerGroup); ok {
 		return hasTopicOfOwner(s, r, &g.queues)

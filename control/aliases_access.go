@@ -48,8 +48,8 @@ const (
 	CallCatalog       = access.CallCatalog
 )
 
-// Call describes a call for Allow. Share and Topic are empty if the call names none. If a call names several topics or consumer groups, the
-// server asks Allow once for each of them.
+// Call describes a request to the control plane, so that Allow can permit or deny it. Share and Topic are empty if the request names none.
+// If a request names several topics or consumer groups, the server asks Allow once for each of them.
 type Call = access.Call
 
 // Decision is the result of Allow. Reason is for logs and people.
@@ -68,14 +68,14 @@ const (
 	MethodSSO    = access.MethodSSO
 )
 
-// AuditCopy is the kind of the audit event for a copied certificate. There is at most one such event for each binding.
+// AuditCopy is the kind of audit event that says that somebody has copied an agent's certificate. A binding has at most one such event.
 const AuditCopy = access.AuditCopy
 
 // AccessOffsets is the access that lets an agent group commit a consumer group's offsets in its transactions.
 const AccessOffsets = access.AccessOffsets
 
 // AccessTable is the access that lets a group's query engines read the tables of topics from the bucket. It gives the group's agents
-// nothing. The share's bucket role for those query engines has the same name.
+// nothing. The same string names the kind of cloud IAM role with which those engines read the share's bucket.
 const AccessTable = access.AccessTable
 
 // ClientRules are the ACLs and client quotas of an agent group. A change replaces the whole value, so callers may keep using it after they
@@ -145,8 +145,8 @@ const AuditNotice = access.AuditNotice
 // Use records that agents of a group have used a topic in some role.
 type Use = access.Use
 
-// AuditProof is the kind of the audit event for a result that "isthmus doctor" has reported. The audit doesn't keep these events among the
-// changes of access, because agents can send any number of them.
+// AuditProof is the kind of the audit event for a result that "isthmus doctor" has reported. These events are kept apart from the events
+// about changes of access, because agents can send any number of them.
 const AuditProof = access.AuditProof
 
 // States of a request for access.
@@ -165,7 +165,7 @@ const (
 	StageEnded       = access.StageEnded
 )
 
-// MissingRole is the message that an approved request for access shows until somebody has created, checked or used its bucket role.
+// MissingRole is a hint shown on an approved request for access, until somebody has created, checked or used the group's cloud IAM role.
 const MissingRole = access.MissingRole
 
 // The decisions that a share's owner can make about a grant in an access review.
@@ -181,10 +181,11 @@ const MaxDecisions = access.MaxDecisions
 // Viewer is a caller who reads the catalogue, requests for access, reminders or access reviews.
 type Viewer = access.Viewer
 
-// TableLoginIdentity is the prefix of a table login's identity in the audit. The prefix is stored, so it must not change.
+// TableLoginIdentity is the prefix with which audit events name a login for reading tables. Events are stored, so it must not change.
 const TableLoginIdentity = access.TableLoginIdentity
 
-// LoginSource is a certificate rule or a token issuer. It gives names to users that the state doesn't list. A LoginSource never changes.
+// LoginSource is a token issuer, or a rule that accepts client certificates. It gives a user name to a Kafka client that logs in with such
+// a token or certificate, and so needs no stored user. A LoginSource never changes.
 type LoginSource = access.LoginSource
 
 // InCase converts a name to the letter case that a certificate rule asks for: "lower" or "upper". Otherwise the name stays as it is.

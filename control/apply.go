@@ -116,8 +116,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 	return r
 }
 
-// elect starts a leader's term. before is the state time before this command. If the leader's clock jumped
-// and nobody has confirmed the jump, the clock freezes at before. Only ConfirmClock ends a freeze; a new term does not.
+// elect starts a leader's term. The parameter before is the state time before this command. If the leader's clock has jumped and no
+// operator has confirmed the new time, expiry is frozen at that earlier time. Only ConfirmClock ends a freeze; a new term does not.
 func (s *State) elect(c *controlpb.ElectCommand, before int64) {
 	s.clock.Term = max(s.clock.Term, c.GetTerm())
 	s.clock.ElectedAt = s.clock.StateTime
@@ -129,7 +129,7 @@ func (s *State) elect(c *controlpb.ElectCommand, before int64) {
 	was := s.limits
 	base.MergeLimits(&s.limits, c.GetLimits())
 	if s.limits != was {
-		s.rebuildSchedule(true) // due times depend on the limits
+		s.rebuildSchedule(true) // the limits have changed, and they determine when timers are due
 	}
 }
 
@@ -167,11 +167,11 @@ type Result struct {
 	// LogStart and Code answer DeleteRecords for the command's first partition. LogStarts and Codes answer for the other partitions.
 	LogStart  topic.Offset
 	LogStarts []topic.Offset
-	// Number answers Sharing with the number of the access request or of the finished review. For Schemas, it is the code of a refusal.
+	// Number is the number of the access request or finished review after the command Sharing, and the error code after the command Schemas.
 	Number uint64
 	// Skipped is the answer to the command Skip.
 	Skipped Skipped
-	// Queues is the answer to a command of a share group.
+	// Queues is the answer to a command that changes a share group.
 	Queues *queuepb.Answer
 	// Events are the changes of partitions that watches must announce, in order.
 	Events []segment.Event

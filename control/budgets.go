@@ -40,7 +40,7 @@ const (
 type budgetKind struct {
 	name    string // the flag that sets the budget; empty: there is no such flag
 	what    string // what the budget counts, in the words that messages use
-	writers bool   // only groups with a grant to produce can use the limit
+	writers bool   // only groups with a grant to produce can consume this resource
 	limit   func(*Limits) int
 	total   func(*State) int64                 // the usage of the whole cluster
 	set     func(*controlpb.AgentGroup) *int64 // returns the budget that an operator has set; nil: the default applies
@@ -61,7 +61,7 @@ var budgetKindOf = [budgetKinds]budgetKind{
 	},
 	transactionalBudget: {
 		"transactional-ids", "transactional ids", false, func(l *Limits) int { return l.MaxTransactionalIDs },
-		// Only ids with an open transaction count, because the other ids can be evicted.
+		// Only transactional ids with an open transaction count as usage, because idle ids can be evicted.
 		func(s *State) int64 { return int64(s.transactions.open.Len()) },
 		func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).TransactionalIds },
 	},
@@ -139,7 +139,7 @@ func (s *State) describeUse(group string, b budget) string {
 	return limittext.OverBudget(group, kind.name, s.budgetOf(group, b), "%s", use)
 }
 
-// reviewBudgets turns the default budgets on or off after grants, bindings or the version of the log's rules have changed.
+// reviewBudgets turns the default budgets on or off. Call it after a change of grants, bindings or the version of the log's rules.
 func (s *State) reviewBudgets() {
 	for b := range budgetKinds {
 		s.reviewBudget(b)
@@ -178,8 +178,9 @@ func (s *State) beginDefault(b budget) {
 	}
 }
 
-// MaxAgents returns how many agents a binding admits. 0 means that only the cluster's limit applies. While there are at least two groups,
-// the default is a tenth of the cluster's limit, or twice the binding's agents when the second group was added, whichever is greater.
+// MaxAgents returns how many agents a binding admits. 0 means that only the cluster's limit applies. A default applies while there are at
+// least two groups. It is a tenth of the cluster's limit or, if that is more, twice the agents that the binding had when the second group
+// was added.
 func (s *State) MaxAgents(b *controlpb.Binding) int64 {
 	if b.GetMaxAgents() > 0 || !s.budgets.defaults[agentsBudget].apply {
 		return int64(b.GetMaxAgents())
@@ -222,7 +223,7 @@ func (s *State) isGroup(name string) bool {
 
 // AgentGroupNames returns the sorted names of all groups that the access config describes, or that have a binding, accepted grant or usage.
 func (s *State) AgentGroupNames() (names []string) {
-	names = slices.Concat(s.names.ByID, s.access.KnownGroups()) // a group may have no name id if it only has a grant from an owner
+	names = slices.Concat(s.names.ByID, s.access.KnownGroups()) // s.names may lack a group that has only an owner's grant
 	return base.Sorted(slices.DeleteFunc(names, func(name string) bool { return !s.isGroup(name) }))
 }
 
@@ -237,7 +238,7 @@ func (s *State) BudgetWarningsOf(groups []string) (reached, near []string) {
 		}
 		for b := range budgetKinds {
 			used := s.budgets.used(group, b)
-			// Transactional ids need no warning, because ids without a transaction make room for new ids.
+			// The budget of transactional ids needs no warning, because idle ids are evicted to make room for new ids.
 			if (used == 0 && s.budgetOf(group, b) > 0) || budgetKindOf[b].name == "" || b == transactionalBudget {
 				continue
 			}

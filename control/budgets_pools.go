@@ -17,7 +17,7 @@ func (u *usage) add(b budget, n int64) {
 	}
 }
 
-// assignPool puts a group into the pool of the share whose owner has invited it. Call it after that share or the group's budgets change.
+// assignPool puts a group that a share's owner has invited into that share's pool. Call it when the inviting share or a budget changes.
 func (s *State) assignPool(group string) {
 	sponsor := s.access.Sponsor(group)
 	if sponsor == "" && s.budgets.usage[group] == nil {
@@ -56,9 +56,9 @@ func (s *State) poolFor(group string, b budget) string {
 	return s.access.Sponsor(group)
 }
 
-// roomInPool returns how much a group's pool has left of a resource that has no budget of its own. used has the usage of each group, and
-// size is what the whole pool may use. The groups that share a pool for budget b share this resource too. For a group without a pool,
-// roomInPool returns unlimited.
+// roomInPool returns how much is left of a resource that has no budget of its own, but that the groups of a pool share. The pool is the one
+// that the given group uses for budget b. used has each group's usage of the resource, and size is the amount for the whole pool. For a
+// group without a pool, the result is unlimited.
 func (s *State) roomInPool(group string, b budget, used base.Counts, size int) int64 {
 	u := s.budgets.usage[group]
 	if u == nil || u.pools[b] == nil {
@@ -72,13 +72,13 @@ func (s *State) roomInPool(group string, b budget, used base.Counts, size int) i
 	return int64(size)
 }
 
-// poolFloorKey returns the key in budgets.floors for the lower bound of a pool's size. With a group, the key is for the lower bound of that
-// group's part of the pool. No floorKey equals such a key.
+// poolFloorKey returns the key in budgets.floors under which the minimum size of a pool is stored. If group isn't empty, the key is for the
+// minimum size of that group's part of the pool. These keys never collide with the results of floorKey.
 func poolFloorKey(b budget, share, group string) string {
 	return "pool/" + floorKey(b, base.UseKey(group, share))
 }
 
-// dropFloorsOf removes the lower bounds of a group's budgets, also in a share's pool. If group is empty, it removes the pool's own bounds.
+// dropFloorsOf forgets the minimum sizes of a group's budgets and of its part of a share's pool. An empty group means the pool itself.
 func (bs *budgets) dropFloorsOf(group, share string) {
 	for b := range budgetKinds {
 		bs.floors.Delete(floorKey(b, group))

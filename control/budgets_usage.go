@@ -15,29 +15,30 @@ type budgets struct {
 
 	usage map[string]*usage // by group name; derived, so not in snapshots
 	pools map[string]*usage // by share name; derived, so not in snapshots
-	byID  []*usage          // the values of usage by the group's name id, which is faster; nil: not looked up yet
+	byID  []*usage          // a fast cache of the map usage, indexed by the group's number in base.Names; nil: not looked up yet
 
-	// The other parts of the state use the same name table.
+	// names gives each name of a group or share a number. The whole state shares this table.
 	names *base.Names
 }
 
 type budgetDefault struct {
 	apply bool
-	taken int64 // the cluster's usage when the default took effect
+	taken int64 // the whole cluster's usage when this default budget took effect
 }
 
 // usage counts the resources that a group uses.
 type usage struct {
 	of      [budgetKinds]int64
 	pools   [budgetKinds]*usage // for each budget, the usage of the group's pool; nil: no pool
-	answers int64               // rows in the stored answers to the group's commits
+	answers int64               // rows whose results the state keeps, in case an agent of the group repeats a commit
 	joined  int64               // partitions in the group's open transactions
 	nodes   int64               // the group's agents that have a Kafka node id
 }
 
 func floorKey(b budget, group string) string { return string([]byte{byte(b)}) + group }
 
-// bindingFloorKey and timeoutFloorKey never collide with the floorKey of a group, because a group's name contains no slash.
+// bindingFloorKey returns the key in budgets.floors for a binding's minimum limit of agents. Its keys, and those of timeoutFloorKey,
+// contain a slash. A group's name never does, so they can't collide with the keys for groups.
 func bindingFloorKey(binding string) string { return floorKey(agentsBudget, "binding/"+binding) }
 
 func timeoutFloorKey(group string) string { return "timeout/" + group }
@@ -81,7 +82,7 @@ func (bs *budgets) of(group string) *usage {
 	return u
 }
 
-// usageOf is like budgets.of, but takes the group's name id.
+// usageOf returns a group's usage, so that the caller can change it. group is the group's number in base.Names.
 func (bs *budgets) usageOf(group uint16) *usage {
 	for int(group) >= len(bs.byID) {
 		bs.byID = append(bs.byID, nil)

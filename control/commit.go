@@ -16,21 +16,21 @@ import (
 // a few commits in flight.
 const maxKeptRows = 64 * segment.MaxRows
 
-// commit handles a commit of an agent. The order of the steps matters:
+// commit handles a commit of an agent. The state stores each answer until the agent acknowledges it, in case the commit is resent. The
+// order of the steps matters:
 //
-//  1. Drop the stored answers up to the commit's Acked, whatever the later steps decide.
-//  2. If the commit's sequence is not above the last sequence, repeat the stored answer, or answer Gone. This comes
+//  1. Drop the stored answers that the commit's field Acked acknowledges, whatever the later steps decide.
+//  2. If the commit's sequence is not above the last sequence, repeat the stored answer, or answer Gone if there is none. This comes
 //     before the check of the session: otherwise a batch that was placed could get an error.
 //  3. Refuse a commit of an ended session.
-//  4. Refuse a caller that may not write, an invalid manifest and an unknown share. Only a broken or
-//     hostile agent sends these, so the sequence is not used up.
-//  5. Answer OutOfOrder unless the commit's After is the last sequence and its Abandoned names every sequence in
-//     between. Also answer OutOfOrder if too many answers are unacknowledged: the agent sends the commit again
-//     later, with a higher Acked.
-//  6. Place or refuse each row. A row whose topic the group may not write gets TopicAuthorizationFailed, which is
-//     final (I11). The session continues with other topics and shares.
+//  4. Refuse a caller that may not write, an invalid manifest and an unknown share. Only a broken or hostile agent sends these, so the
+//     sequence is not used up.
+//  5. Answer OutOfOrder unless the field After is the last sequence and the field Abandoned lists every sequence in between. Also answer
+//     OutOfOrder if too many answers are stored: the agent sends the commit again later, and acknowledges more of them.
+//  6. Place or refuse each row. A row whose topic the group may not write gets TopicAuthorizationFailed, which is final (I11). The session
+//     continues with other topics and shares.
 //
-// An empty commit whose sequence equals its After only acknowledges answers. Such a commit is never stored.
+// An empty commit whose sequence equals its field After only acknowledges answers. Such a commit is never stored.
 func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Event) {
 	reply := segment.Reply{Session: c.GetSession(), Share: c.GetShare(), Sequence: c.GetSequence()}
 	m, err := parseCommit(c, s.limits.MaxLosers, s.rows)
@@ -122,9 +122,9 @@ func parseCommit(c *controlpb.CommitRequest, maxLosers int, rows []segment.Row) 
 	return m, nil
 }
 
-// outcomeOfUnknown answers a commit of a session that the state does not know. If the session's number has
-// been issued, the session existed and may have placed the batch: the outcome is Gone, because SessionEnded
-// would mean that nothing was placed. An acknowledgement has no batch, so it always gets SessionEnded.
+// outcomeOfUnknown answers a commit of a session that the state does not know. If the session's number has been issued, the session existed
+// and the commit may have been placed. The outcome is then Gone (result unknown), because SessionEnded would mean that nothing was placed.
+// An empty commit that only acknowledges earlier answers always gets SessionEnded.
 func (st *sessionTable) outcomeOfUnknown(id uint64, ackOnly bool) segment.Outcome {
 	if id == 0 || id >= st.next || ackOnly {
 		return segment.SessionEnded
@@ -132,8 +132,8 @@ func (st *sessionTable) outcomeOfUnknown(id uint64, ackOnly bool) segment.Outcom
 	return segment.Gone
 }
 
-// acknowledge drops the stored answers that the agent has received. It returns the session, which may be a new copy, and the index of the
-// commit's share in session.commits. The index is -1 if the session has no commits in that share.
+// acknowledge drops the stored answers to earlier commits that the agent says it has received. It returns the session, which may be a new
+// copy, and the index of the commit's share in session.commits. The index is -1 if the session has no commits in that share.
 func (st *sessionTable) acknowledge(x *session, c *controlpb.CommitRequest, gen uint64) (*session, int) {
 	nameID, ok := st.names.IDs[c.GetShare()]
 	if !ok {
@@ -157,11 +157,11 @@ func (x *session) find(share uint16) (int, bool) {
 	return slices.BinarySearchFunc(x.commits, share, func(l shareCommits, nameID uint16) int { return cmp.Compare(l.share, nameID) })
 }
 
-// shareCommits tracks the commits of one session in one share: the last sequence and the stored answers.
+// shareCommits tracks the commits of one session in one share. It has the last sequence, and the answers to repeat if a commit is resent.
 type shareCommits struct {
-	share   uint16 // name id of the share
+	share   uint16 // the share's number in base.Names
 	last    uint64 // the last sequence committed or abandoned
-	acked   uint64 // answers up to this sequence are dropped
+	acked   uint64 // the agent has received the answers to its commits up to this sequence, so they are no longer stored
 	rows    int    // total number of rows in the stored answers
 	answers []storedAnswer
 }
@@ -173,7 +173,7 @@ type storedAnswer struct {
 	answers  []segment.Answer
 }
 
-// trim drops the stored answers up to the sequence acked.
+// trim drops the stored answers to commits up to the given sequence, because the agent has received them.
 func (l *shareCommits) trim(acked uint64) {
 	l.acked = max(l.acked, min(acked, l.last))
 	for len(l.answers) > 0 && l.answers[0].sequence <= l.acked {
@@ -202,7 +202,7 @@ func (s *State) callerOf(x *session) Caller {
 	return Caller{Session: x.id, Agent: x.agent, Binding: x.binding, Group: s.names.ByID[x.group], Roles: x.roles, Open: x.binding == ""}
 }
 
-// follows reports whether a commit comes directly after the sequence in last, apart from sequences that the commit lists as abandoned.
+// follows reports whether a commit is next in order: the commit must list every sequence between last and its own as abandoned.
 func follows(c *controlpb.CommitRequest, last uint64) bool {
 	if c.GetAfter() != last || c.GetSequence() <= last {
 		return false
@@ -218,8 +218,8 @@ func follows(c *controlpb.CommitRequest, last uint64) bool {
 	return true
 }
 
-// roomForAnswers reports whether the state can store the answers to a group's new rows. All sessions of the group together may store the
-// answers to MaxUnanswered commits of the largest size.
+// roomForAnswers reports whether the state has room to remember the results of a commit's rows, in case the commit is resent. For all
+// sessions of a group together, it remembers at most as many rows as MaxUnanswered commits of the largest size have.
 func (s *State) roomForAnswers(group uint16, rows int) bool {
 	return s.rules < base.BudgetRules || s.budgets.usageOf(group).answers+int64(rows) <= int64(s.limits.MaxUnanswered)*segment.MaxRows
 }

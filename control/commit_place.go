@@ -33,7 +33,7 @@ type placement struct {
 	usage                   *usage
 	maxEntries, maxSegments int64
 
-	// notes has the schemas that the rows name, or is nil if they name none. schemas is the part of the registry that the group may see.
+	// notes lists the schemas that the rows' records use, or is nil if they use none. schemas is the group's view of the schema registry.
 	notes   *registry.Notes
 	schemas registry.View
 
@@ -54,7 +54,7 @@ type placement struct {
 	pending       extent // placed rows that are not an index entry yet; pending.records is 0 if there are none
 	locations     []segment.Location
 	wasEmpty      bool      // the partition had no index entries before this commit
-	run           *producer // the producer of the previous row, if placeNext placed that row; otherwise nil
+	run           *producer // the producer of the previous row, if that row took the fast path placeNext; otherwise nil
 }
 
 // useBudgets makes the group's budgets apply to the rows.
@@ -80,7 +80,7 @@ func (pl *placement) place(rows []segment.Row) []segment.Answer {
 		} else if pl.log == nil || pl.schemasFit(i) {
 			answers[i] = pl.answerRow(r, pl.room())
 		} else if answers[i] = pl.answerRow(r, 0); answers[i].Code == kafka.NotEnoughReplicas {
-			// The row's schemas don't fit. Answer as if the index were full, so that a duplicate still gets its offset.
+			// The topic doesn't accept the row's schemas. answerRow ran with no room, so it placed nothing, but a duplicate still got its offset.
 			answers[i].Code = kafka.PolicyViolation
 		}
 	}
@@ -136,7 +136,7 @@ const grantCacheSlots = 4
 // not for each batch. Only Apply uses the cache, because concurrent readers would race on it.
 type cachedGrant struct {
 	version uint64 // the version of the access config for which until is valid
-	group   uint16 // name id of the group
+	group   uint16 // the group's number in base.Names
 	until   int64  // when the group's last grant to produce ends, by the state's clock; 0: the group may not produce
 }
 
@@ -159,11 +159,11 @@ func (pl *placement) answerRow(r *segment.Row, room int64) segment.Answer {
 	refused := func(code int16) segment.Answer {
 		return segment.Answer{Verdict: segment.Refused, Code: code, Offset: topic.NoOffset, LogStart: logStart}
 	}
-	end := p.end + int64(pl.pending.records) // the rows in pl.pending have offsets already, but p.end doesn't include them
+	end := p.end + int64(pl.pending.records) // p.end doesn't include the rows that are placed but have no index entry yet
 	a := segment.Answer{Verdict: segment.Placed, Offset: topic.Offset(end), LogStart: logStart}
 	switch {
 	case end > math.MaxInt64-int64(r.Records):
-		return refused(kafka.PolicyViolation) // only an agent that sends false record counts gets here
+		return refused(kafka.PolicyViolation) // the offset would overflow, which takes an agent that sends false record counts
 	case r.Producer.ID == segment.NoProducer:
 		if room <= 0 {
 			return refused(kafka.NotEnoughReplicas)
@@ -254,7 +254,8 @@ func (pl *placement) finishPartition() {
 	event := pl.log.event()
 	event.Locations = pl.locations
 	pl.events = append(pl.events, event)
-	// Without retention by size, only the oldest entry decides when retention is due. Appending changes it only in an empty partition.
+	// Without retention by size, only the oldest index entry decides when retention is due. So an append matters only if the partition was
+	// empty.
 	if pl.wasEmpty || pl.topic.topic.Config.RetentionBytes >= 0 {
 		pl.state.index.scheduleRetention(pl.partitionSlot, pl.topic)
 	}

@@ -34,7 +34,7 @@ func (s *State) prefetch(rows []segment.Row) {
 	producers := 0
 	for _, slot := range slots[:n] {
 		p := s.index.partitions.At(slot)
-		if n := p.tail.n; n > 0 { // appending an index entry reads where the last entry ends
+		if n := p.tail.n; n > 0 { // prefetch the partition's last index entry, which an append will read
 			cells := s.index.blocks.Block(p.tail.cells)
 			sum += uint64(cells[n-1][cellEnd] + cells[n][cellCommitted])
 		}
@@ -50,5 +50,5 @@ func (s *State) prefetch(rows []segment.Row) {
 			sum += uint64(s.producers.ids.At(id).at) + s.producers.ids.Generation(id)
 		}
 	}
-	s.prefetched = sum // without this store, the compiler would drop the reads
+	s.prefetched = sum // without a use of the sum, the compiler would remove the memory reads that fill the cache
 }

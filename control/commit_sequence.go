@@ -49,12 +49,12 @@ func (pl *placement) placeNext(r *segment.Row, end int64) bool {
 	return true
 }
 
-// find returns the slot that holds a producer's state for a partition. It first tries the slot that it last found for the partition, which
-// saves a search in a large map.
+// find returns where the producer table holds a producer's state for a partition. It first tries the position that it last found for the
+// partition, which saves a search in a large map.
 func (pt *producerTable) find(log *partition, id int64) (slot uint32, known bool) {
 	key := producerKey{id: id, partition: log.number}
 	if pt.list.Has(log.lastProducer) {
-		if p := pt.list.At(log.lastProducer); p.placed && p.key == key { // placed is false in a free slot
+		if p := pt.list.At(log.lastProducer); p.placed && p.key == key { // an unused element of the list never matches: placed is false
 			return log.lastProducer, true
 		}
 	}
@@ -62,13 +62,13 @@ func (pt *producerTable) find(log *partition, id int64) (slot uint32, known bool
 	return log.lastProducer, known
 }
 
-// isNext reports whether b follows the last batch that was placed, in the same epoch.
+// isNext reports whether a batch has the next sequence number after the producer's last placed batch, and the same epoch.
 func (p *producer) isNext(b segment.Producer) bool {
 	return p.placed && p.epoch == b.Epoch && segment.Distance(p.last, b.First) == 1
 }
 
-// sequence decides on a row with a producer id. room is how many more entries fit into the index. If the index is full, sequence places
-// nothing and records no gap in the sequence numbers, but a repeated batch still gets its first answer.
+// sequence decides whether a row with a producer id is placed, a duplicate or refused. room is how many more entries fit into the index. If
+// the index is full, nothing is placed and no wait for missing batches starts, but a duplicate still gets its original answer.
 func (pl *placement) sequence(r *segment.Row, end, room int64) verdict {
 	s := pl.state
 	t, code := s.transactionOf(r, pl.log.number)
@@ -146,7 +146,7 @@ func (s *State) sequenceIn(t *transactional, slot uint32, group uint16, b segmen
 	var v verdict
 	if at, ok := s.producers.slots[key]; ok && ofEarlierTransaction(s.producers.list.At(at), t, b) && segment.Distance(s.producers.list.At(at).last, b.First) <= 1 {
 		if s.rules >= base.OrderRules && b.Order == segment.Behind && !s.producers.list.At(at).isNext(b) {
-			return refusal(kafka.NotEnoughReplicas) // the client reuses sequence numbers, and a lower batch must come first
+			return refusal(kafka.NotEnoughReplicas) // a retriable error: a batch with lower sequence numbers must be placed first
 		}
 		s.producers.touch(at, s.clock.StateTime)
 		p := s.producers.list.Mut(at)
@@ -188,8 +188,8 @@ func ofEarlierTransaction(p *producer, t *transactional, b segment.Producer) boo
 	return p.placed && p.epoch == b.Epoch && !ofOpenTransaction
 }
 
-// allowGap handles a transactional batch that skips sequence numbers: it marks the producer, so that State.resume decides on the batch.
-// librdkafka, aiokafka and kafka-python don't reuse the sequence number of a refused record, so the missing batch may never come.
+// allowGap handles a transactional batch that skips sequence numbers. It marks the producer's missing batches as lost, so that State.resume
+// may place the batch. They may never come: librdkafka, aiokafka and kafka-python don't reuse the sequence number of a refused record.
 func (pt *producerTable) allowGap(key producerKey, b segment.Producer, rules uint32) {
 	slot, ok := pt.slots[key]
 	if !ok || rules < base.TransactionGapRules {
@@ -201,8 +201,8 @@ func (pt *producerTable) allowGap(key producerKey, b segment.Producer, rules uin
 	}
 }
 
-// answerRepeat answers a batch while the index is full. A repeated batch gets the same answer as from State.sequence, and any other batch
-// gets NotEnoughReplicas. It records no gap in the sequence numbers, but it does record which batch of a new producer may be the first.
+// answerRepeat answers a batch while the index is full. A duplicate of a placed batch gets its usual answer, and any other batch gets
+// NotEnoughReplicas. No wait for missing batches starts. For a new producer, the batch is still remembered as possibly its first.
 func (s *State) answerRepeat(partition uint64, group uint16, b segment.Producer) verdict {
 	key := producerKey{id: s.internalID(b.ID, group), partition: partition}
 	slot, ok := s.producers.slots[key]
@@ -225,8 +225,8 @@ func (s *State) answerRepeat(partition uint64, group uint16, b segment.Producer)
 	return p.answerRepeat(b)
 }
 
-// sequence decides on a batch of an idempotent producer, which would be placed at offset end. It remembers
-// the batch if it is placed. The table "A row" of docs/architecture/control.md lists every answer.
+// sequence decides whether a batch of an idempotent producer is placed at offset end, is a duplicate or is refused. It remembers a placed
+// batch. The table "A row" of docs/architecture/control.md lists every answer.
 func (s *State) sequence(partition uint64, group uint16, b segment.Producer, end int64) verdict {
 	switch {
 	case s.rules < base.ProducerRangeRules && !s.issuer.issued(b.ID):
@@ -296,7 +296,7 @@ func (is *idIssuer) issuedLongAgo(id int64, now int64, producerExpiration time.D
 func (pt *producerTable) touch(slot uint32, stateTime int64) {
 	p := pt.list.Mut(slot)
 	if p.at == stateTime {
-		return // the producer and its id are already last in the lists that are ordered by activity
+		return // already marked at this time, so the least-recently-used lists need no update
 	}
 	p.at = stateTime
 	pt.list.Touch(slot)
@@ -305,13 +305,13 @@ func (pt *producerTable) touch(slot uint32, stateTime int64) {
 	pt.idsByGroup.touch(p.idSlot, p.key.id)
 }
 
-// beginSequence decides on a batch while the state knows no placed batch of its producer in the partition.
+// beginSequence places or refuses a batch while the state knows no placed batch of its producer in the partition.
 //
 // A batch with sequence number 0 is placed at once. A producer may also start at a higher number: because this cluster replaced another,
 // because its topic was created again, or because it was idle until the state forgot it. Then the state does not know which batch comes
 // first, and with several agents a later batch may arrive earlier. If the later batch were placed, the first batch would be refused
-// permanently. So the state answers NotEnoughReplicas until a batch is repeated, no lower batch is on its way, and the agent confirms that
-// the batch is its client's lowest.
+// permanently. So the state answers NotEnoughReplicas until the client has resent the batch, no batch with lower sequence numbers is on its
+// way, and the agent confirms that the client has no lower batch left to send.
 func (s *State) beginSequence(p *producer, b segment.Producer, end int64) verdict {
 	first := s.isFirst(p, b)
 	switch {
@@ -323,15 +323,15 @@ func (s *State) beginSequence(p *producer, b segment.Producer, end int64) verdic
 	return refusal(kafka.NotEnoughReplicas)
 }
 
-// vouched reports whether the agent confirms that a repeated batch is its client's lowest. Only then may the batch skip sequence numbers.
-// The repetition alone proves nothing: an agent may have refused a lower batch each time, and librdkafka takes the success of a batch as
-// success of all earlier batches. Only the agent sees whether the client has gone back to this batch, and so is done with all lower ones.
+// vouched reports whether the agent confirms that a resent batch has the lowest sequence numbers that its client still wants to send. Only
+// then may the batch skip sequence numbers. Resending alone proves nothing: an agent may have refused an earlier batch each time, and
+// librdkafka takes the success of a batch as success of all earlier batches. Only the agent sees where the client's retries begin.
 func (s *State) vouched(b segment.Producer) bool {
 	return s.rules < base.OrderRules || b.Order == segment.Lowest
 }
 
-// refuseUnvouched refuses a batch that its agent doesn't confirm as the client's lowest. An agent of an earlier version never confirms
-// that. So its client gets OutOfOrderSequenceNumber in the end, and can continue in its next epoch.
+// refuseUnvouched refuses a batch that skips sequence numbers, when its agent hasn't confirmed that the client has no earlier batch to
+// send. Agents of old versions never confirm that. Their clients get OutOfOrderSequenceNumber in the end, and can continue in a new epoch.
 func (s *State) refuseUnvouched(p *producer, b segment.Producer) verdict {
 	if b.Order == segment.OrderUnknown {
 		return s.refuseGap(p, b.Epoch)
@@ -339,9 +339,10 @@ func (s *State) refuseUnvouched(p *producer, b segment.Producer) verdict {
 	return refusal(kafka.NotEnoughReplicas)
 }
 
-// isFirst reports whether a batch can be its producer's first, and remembers the batch. The batch must be a repeat. No batch with lower
-// sequence numbers may have arrived since its previous attempt, or within GapPatience. Such a lower batch may still be on its way, because
-// an agent or a connection can lose that batch alone. If the client has abandoned the lower batch, it can continue after GapPatience.
+// isFirst reports whether a batch may be placed as its producer's first, and remembers that the batch arrived. The client must have sent it
+// before. Also, no batch with lower sequence numbers may have arrived since that attempt, or within the last GapPatience. The client may
+// still be retrying such a lower batch, because an agent or a connection can lose a single batch. If the client has abandoned the lower
+// batch instead, it can continue after GapPatience.
 func (s *State) isFirst(p *producer, b segment.Producer) bool {
 	if !p.gap || b.Epoch > p.gapEpoch {
 		p.gap, p.gapEpoch, p.gapSince = true, b.Epoch, s.clock.StateTime
@@ -368,7 +369,7 @@ func (s *State) isFirst(p *producer, b segment.Producer) bool {
 	return first
 }
 
-// afterGap reports whether batches are missing between the producer's last placed batch and b.
+// afterGap reports whether sequence numbers are missing between the producer's last placed batch and the given batch.
 func afterGap(p *producer, b segment.Producer) bool {
 	if b.Epoch > p.epoch {
 		return b.First != 0
@@ -376,9 +377,9 @@ func afterGap(p *producer, b segment.Producer) bool {
 	return b.Epoch == p.epoch && segment.Distance(p.last, b.First) > 1
 }
 
-// resume decides on a batch that skips sequence numbers, in cases where the missing batches may never come: a restore lost them after they
-// were acknowledged, or their client skipped them. Like beginSequence, it places a batch once the batch is repeated, no lower batch is on
-// its way, and the agent confirms that the batch is its client's lowest.
+// resume places or refuses a batch that skips sequence numbers, in cases where the missing batches may never come: a restore lost them
+// after they were acknowledged, or their client skipped them. It places the batch once the client has resent it, no batch with lower
+// sequence numbers is on its way, and the agent confirms that the client has no lower batch left to send.
 func (s *State) resume(p *producer, b segment.Producer, end int64) verdict {
 	same := p.gap && b.Epoch == p.gapEpoch
 	switch above := segment.Distance(p.gapFirst, b.First); {
@@ -386,7 +387,7 @@ func (s *State) resume(p *producer, b segment.Producer, end int64) verdict {
 		return s.refuseUnvouched(p, b)
 	case same && above == 0:
 		p.forget()
-		p.firstPlaced = b.First // if a lower batch arrives later, its client has abandoned it
+		p.firstPlaced = b.First // a batch with lower sequence numbers that arrives later must not count as a duplicate
 		return s.producers.accept(p, b, end)
 	case p.gap && b.Epoch < p.gapEpoch:
 	case same && above > 0 && !base.Passed(s.clock.StateTime, max(p.gapSince, s.clock.ElectedAt), s.limits.GapPatience):
@@ -396,9 +397,9 @@ func (s *State) resume(p *producer, b segment.Producer, end int64) verdict {
 	return refusal(kafka.NotEnoughReplicas)
 }
 
-// sameEpoch decides on a batch that has the same epoch as its producer's last placed batch.
+// sameEpoch decides whether a batch is placed, a duplicate or refused, if it has the same epoch as its producer's last placed batch.
 func (s *State) sameEpoch(p *producer, b segment.Producer, end int64) verdict {
-	from := segment.Distance(p.last, b.First) - 1 // 0: the batch directly follows the last placed batch
+	from := segment.Distance(p.last, b.First) - 1 // how many sequence numbers the batch skips; negative: it repeats some
 	to := segment.Distance(p.last, b.Last) - 1
 	switch {
 	case from == 0:
@@ -419,10 +420,10 @@ func (p *producer) answerRepeat(b segment.Producer) verdict {
 	}
 	switch {
 	case p.n > 0 && to >= segment.Distance(p.last, p.window[0].first)-1:
-		return refusal(kafka.OutOfOrderSequenceNumber) // the batch overlaps the remembered batches, but equals none of them
+		return refusal(kafka.OutOfOrderSequenceNumber) // its sequence numbers overlap the producer's recent batches, but match none exactly
 	case p.firstPlaced > 0 && segment.Distance(p.firstPlaced, b.First) < 0:
-		// The client gave up this batch before it sent the first batch that was placed here. DuplicateSequenceNumber would tell the client that
-		// this batch is placed.
+		// This batch is older than the first batch that was placed for its producer, so the client had given it up. It was never placed, and
+		// DuplicateSequenceNumber would tell the client that it was.
 		return refusal(kafka.NotEnoughReplicas)
 	}
 	return verdict{segment.Duplicate, kafka.DuplicateSequenceNumber, -1}
@@ -443,11 +444,11 @@ func (pt *producerTable) accept(p *producer, b segment.Producer, offset int64) v
 	return verdict{segment.Placed, 0, offset}
 }
 
-// advance makes b the producer's last placed batch.
+// advance records a batch as the producer's last placed batch.
 func (p *producer) advance(b segment.Producer, offset int64) {
 	p.placed, p.epoch, p.last, p.gap, p.lost = true, b.Epoch, b.Last, false, false
 	if segment.Distance(p.firstPlaced, p.last) < 0 {
-		p.firstPlaced = 0 // after a billion records no older batch is in flight, and sequence numbers will soon wrap around
+		p.firstPlaced = 0 // forget the first sequence number before the numbers wrap around; a billion records later, no older batch is in flight
 	}
 	p.remember(b, offset)
 }

@@ -36,7 +36,7 @@ func (ix *recordIndex) inputs(p *partition, start, end int64, rules uint32) (fro
 	return from, n, uint64(sums), merged
 }
 
-// input converts an index entry to a location that has only the fields that segment.Inputs needs.
+// input converts an index entry to a location. It fills in only the fields for segment.Inputs, the checksum of a compaction's inputs.
 func (ix *recordIndex) input(e *extent) *segment.Location {
 	l := &segment.Location{Length: e.length, Records: e.records, Empty: e.empty}
 	if e.segment != cow.None {
@@ -67,7 +67,7 @@ func (s *State) outputs(l *lease, c *controlpb.FinishTaskCommand) *outputs {
 	return o
 }
 
-// entry builds the segment table's entry for the task's output i. ok is false if the task's session is unknown or the nonce is invalid.
+// entry builds the segment table's entry for a compaction's output object i. ok is false if the worker's session or the nonce is invalid.
 func (o *outputs) entry(i int) (g segmentEntry, ok bool) {
 	x, known := o.s.sessions.byID.Get(o.l.session)
 	if !known || len(o.objects[i].GetNonce()) != len(segment.Nonce{}) {
@@ -79,7 +79,7 @@ func (o *outputs) entry(i int) (g segmentEntry, ok bool) {
 	}, true
 }
 
-// slot returns the slot in the segment table of the object with a compacted range's records, or cow.None if there is no such object.
+// slot returns where the segment table has the object that holds a compacted range's records, or cow.None if there is no such object.
 func (o *outputs) slot(x *controlpb.CompactedRange) uint32 {
 	i := int(x.GetOutput())
 	if x.GetLength() == 0 || i >= len(o.objects) {
@@ -153,14 +153,15 @@ func (s *State) compactRange(l *lease, x *controlpb.CompactedRange, slot uint32)
 	if cut := x.GetCut(); s.rules >= base.ErasureRules && by.base < cut && cut < by.end() && cut <= p.logStart {
 		p.cut = max(p.cut, cut)
 	}
-	if p.hasDeleted(&by) { // the worker's version can't leave out deleted records, or records were deleted meanwhile
+	if p.hasDeleted(&by) { // the new object still has deleted records: the worker is too old to drop them, or they were deleted meanwhile
 		s.leave(slot, p.topic, true)
 	}
 	s.index.scheduleRetention(at, t)
 	return 0
 }
 
-// leaveRefused notes that a compaction's output has the unused bytes of a refused range. The object stays if other ranges are applied.
+// leaveRefused notes that an object from a compaction has unused bytes, because the state refused one of the object's offset ranges. The
+// object stays in the bucket if the index uses its other ranges.
 func (s *State) leaveRefused(l *lease, x *controlpb.CompactedRange, slot uint32) {
 	id, _ := topicID(x.GetPartition().GetTopicId())
 	_, at, ok := s.leasedPartition(l, x.GetPartition())

@@ -18,14 +18,14 @@ import (
 type latestKeys struct {
 	clean int64 // before this offset, no key has two records
 	last  int64 // when the last log compaction ended
-	// tombstones is an offset: the tombstones before it wait to be removed. It is 0 if none wait. since is the time at which they became the
-	// only records of their keys.
+	// The tombstones before the offset in the field tombstones wait for their removal; 0 means that none wait. since is the time at which the
+	// older records of their keys were gone.
 	tombstones, since int64
-	// stale means that a quarantine was lifted. The next result can't be trusted: its log compaction may have skipped the released entry.
+	// stale means that an index entry has left quarantine. The next log compaction to finish may have skipped it, so its progress is ignored.
 	stale bool
 }
 
-// log adds a partition to the survey if it needs a log compaction. It then returns the end of the offsets that can be compacted.
+// log adds a partition to v.logs if a log compaction is due there. It then returns the end of the offsets that can be compacted.
 func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(int)) (end topic.Offset, due bool) {
 	c := &t.topic.Config
 	p, _ := s.partition(at)
@@ -39,8 +39,8 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 	if keys.tombstones > 0 && v.now-keys.since >= c.DeleteRetentionMs {
 		l.Tombstones = topic.Offset(keys.tombstones)
 	}
-	// Count the entries in uncompacted segments. A plain compaction must merge them first: such a segment mixes many partitions, and each
-	// partition would need requests of its own.
+	// Count the index entries in uncompacted segments. If there are many, they must be merged before a log compaction reads them: such a
+	// segment mixes many partitions, and each partition would need its own requests to the bucket.
 	fresh := 0
 	for e := range v.entries.from(s, at, 0, visited) {
 		if e.committed > settled {
@@ -52,18 +52,18 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 	}
 	for e := range v.entries.from(s, at, 0, visited) {
 		if e.committed > settled || (fresh >= v.config.Least && e.segment != cow.None && !s.index.isMerged(e)) || e.end() > stable {
-			// Stop at recent entries, at entries that must be merged first, and at an open transaction, whose outcome is not known yet.
+			// A log compaction stops before recent index entries, entries that must be merged first, and open transactions, which may still abort.
 			break
 		}
 		if s.tableNeeds(at, e, v.now) {
 			break
 		}
 		if s.index.isQuarantined(v.entries.p, e) {
-			l.Tombstones = min(l.Tombstones, topic.Offset(e.base)) // the skipped entry may have older records of a tombstone's key
+			l.Tombstones = min(l.Tombstones, topic.Offset(e.base)) // keep later tombstones: they may delete keys in this quarantined entry
 			continue
 		}
 		if s.index.isMissing(e) {
-			break // the missing object may come back, and may have any key
+			break // stop before a missing object: it may come back, and may hold records of any key
 		}
 		if l.Entries == 0 {
 			l.Base = topic.Offset(e.base)
@@ -72,7 +72,7 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 			if l.Dirty == 0 {
 				l.Since = e.committed
 				if s.index.isMerged(e) {
-					l.Since = min(l.Since, keys.last) // the entry's first records may be as old as the last log compaction
+					l.Since = min(l.Since, keys.last) // a merged entry's oldest records may date from the last log compaction
 				}
 			}
 			l.Dirty += int64(e.length)
@@ -93,7 +93,8 @@ func (ix *recordIndex) isMerged(e *extent) bool {
 	return e.segment != cow.None && ix.segments.at(e.segment).compacted()
 }
 
-// changed returns the slots of the partitions in which the state refused a compacted range. It ignores ranges before the log start.
+// changed returns the partitions, by position in the index, in which a compaction's result was refused for a range of offsets. It ignores
+// ranges before the log start.
 func (s *State) changed(l *lease, ranges []*controlpb.CompactedRange, codes []int16) map[uint32]bool {
 	slots := map[uint32]bool{}
 	for i, x := range ranges {
@@ -129,7 +130,7 @@ func (s *State) logCompacted(l *lease, done *controlpb.CompactedPartition, chang
 	switch k := &p.keys; {
 	case !done.GetTombstones():
 		k.tombstones, k.since = 0, 0
-	case k.tombstones <= done.GetRemoved(): // the waiting tombstones are gone, and the next ones start to wait
+	case k.tombstones <= done.GetRemoved(): // all tombstones that awaited removal are gone, so start the delay for newer ones
 		k.tombstones, k.since = k.clean, s.clock.StateTime
 	}
 }

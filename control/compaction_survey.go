@@ -10,25 +10,25 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// survey searches a share for runs of consecutive index entries that can be compacted. The state may change during a survey. That is safe,
-// because the state compares a compaction's result with the index before it applies the result.
+// survey searches a share for series of consecutive index entries that can be compacted. The state may change during a survey. That is
+// safe, because the state compares a compaction's result with the index before it applies the result.
 type survey struct {
 	config *compact.Config
 	share  string
 	now    int64
-	busy   map[topic.Partition]bool // partitions with a running task, which the survey leaves out
+	busy   map[topic.Partition]bool // partitions to skip, because a task is already running on them
 
 	runs []compact.Run
 	logs []compact.Log // partitions that need a log compaction
 
-	// Index entries in objects that hold deleted records. trimmed has the entries of topics that ever had a DeleteRecords, and bystanders has
-	// the entries of all other topics.
+	// Index entries to rewrite, because their objects hold deleted records. trimmed has the entries of topics that ever had a DeleteRecords,
+	// and bystanders has the entries of all other topics.
 	trimmed, bystanders []compact.Run
 
 	entries entryReader
 }
 
-// look runs the survey over the index. It calls visited with the number of entries that it has visited since the previous call.
+// look searches the index for work for compactions. It passes counts of the entries that it has read to visited, which may pause it.
 func (v *survey) look(s *State, visited func(int)) {
 	v.erasures(s, visited)
 	for _, t := range base.Each(&s.topics.byName, "") {
@@ -43,7 +43,7 @@ func (v *survey) look(s *State, visited func(int)) {
 			}
 			before := len(v.runs)
 			v.partition(s, at, t, visited)
-			if end, due := v.log(s, at, t, visited); due { // a log compaction also merges entries, so drop the runs that it covers
+			if end, due := v.log(s, at, t, visited); due { // a log compaction merges index entries too, so plan no other merge of them
 				v.runs = append(v.runs[:before], slices.DeleteFunc(v.runs[before:], func(r compact.Run) bool { return r.Base < end })...)
 			}
 		}
@@ -54,24 +54,24 @@ func (v *survey) look(s *State, visited func(int)) {
 type runBuilder struct {
 	compact.Run
 	epoch   uint32
-	entries []extent // kept only if the entries are in compacted segments
+	entries []extent // the collected index entries; filled only if they are in compacted segments
 }
 
-// partition finds the runs of consecutive index entries that can be merged in one partition.
+// partition finds the series of consecutive index entries that can be merged in one partition.
 func (v *survey) partition(s *State, at topic.Partition, t *topicEntry, visited func(int)) {
 	var b runBuilder
 	maxBytes, maxSpan := v.bounds(&t.topic.Config)
 	retention, _ := s.retentionOf(&t.topic)
 	for e := range v.entries.from(s, at, 0, visited) {
 		if t.topic.Config.Cleanup.Keyed() && v.entries.p.opensIn(e) {
-			v.end(s, at, &b, false) // split here, because a log compaction takes only whole entries before an open transaction
+			v.end(s, at, &b, false) // don't merge across the start of an open transaction: a log compaction stops there, and can't split an entry
 		}
 		fresh := false
 		if e.segment != cow.None {
 			g := s.index.segments.at(e.segment)
 			fresh = !g.compacted()
 			if fresh && v.now-e.committed < min(v.config.Settle, v.config.Wait).Milliseconds() {
-				break // this entry is too recent, and so are all later entries
+				break // this index entry is too recent to compact, and so are all later entries
 			}
 			if s.index.isQuarantined(v.entries.p, e) || s.index.isMissing(e) || v.expiresSoon(retention, e) || (!fresh && int64(e.length) >= v.config.Small) {
 				v.end(s, at, &b, true)
@@ -139,7 +139,7 @@ func (v *survey) sparse(g *segmentEntry) bool {
 	return int64(g.size)-g.live > max(g.live, v.config.Garbage)
 }
 
-// end finishes the run of entries that b has collected. It adds the run to the survey if a compaction can improve the run.
+// end finishes a series of consecutive index entries. It records the series as work for a compaction, if compacting it is worthwhile.
 func (v *survey) end(s *State, at topic.Partition, b *runBuilder, full bool) {
 	r := b.Run
 	entries := b.entries
@@ -148,7 +148,7 @@ func (v *survey) end(s *State, at topic.Partition, b *runBuilder, full bool) {
 		return
 	}
 	if r.Merged {
-		// Leave out a large first entry: merging a few small entries isn't worth rewriting it. So each record is rewritten only a few times.
+		// Don't rewrite a large first index entry just to merge a few small entries into it. This way each record is rewritten only a few times.
 		for r.Entries > 1 && (2*int64(entries[0].length) > r.Bytes || (r.Bytes > 0 && s.keepsGap(at, &entries[0]))) {
 			r.Bytes -= int64(entries[0].length)
 			r.Entries--

@@ -57,7 +57,7 @@ func NewCompactions(c compact.Config) *Compactions {
 	return &Compactions{config: c, shares: map[string]*plannedCompactions{}, running: map[uint64]compact.Task{}, checks: NewChecks(min(c.Settle, c.Wait) / 2)}
 }
 
-// Checks returns the chooser of object checks. Workers get those checks before they get compactions.
+// Checks returns the scheduler that asks workers to verify that objects exist. Workers get that work before they get compactions.
 func (c *Compactions) Checks() *Checks { return c.checks }
 
 // CompactionRun lists the locations of one partition that a task reads. A plain compaction gets consecutive locations, and merges them into
@@ -106,14 +106,14 @@ func (c *Compactions) Next(peek func(func(*State)), w Worker, now int64) (share 
 			}
 		}
 	}
-	// Tasks that erase deleted records come last, and shares take turns. Otherwise an account that deletes records all the time could keep the
-	// workers from serving other accounts.
+	// Tasks that erase deleted records have the lowest priority, and go to the shares in rotation. Otherwise an account that deletes records
+	// all the time could keep the workers from serving other accounts.
 	busy := sync.OnceValue(c.busy)
 	after := sort.Search(len(shares), func(i int) bool { return shares[i] > c.erased })
 	for _, name := range slices.Concat(shares[after:], shares[:after]) {
 		for planned := c.shares[name]; w.Erases && len(planned.erasures) > 0; {
 			t, planned.erasures = planned.erasures[0], planned.erasures[1:]
-			// A running task from the same survey may already have these entries. The next survey finds any entries that are left.
+			// Skip partitions with a running task, which may be rewriting the same index entries. The next search for tasks finds any that are left.
 			t.Runs = slices.DeleteFunc(t.Runs, func(r compact.Run) bool { return busy()[r.Partition] })
 			if len(t.Runs) > 0 && inputs(&t) {
 				c.erased = name
@@ -200,16 +200,16 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 		}
 		run, n := CompactionRun{Partition: r.Partition, Dirty: r.DirtyFrom, Tombstones: r.Tombstones}, 0
 		from := int64(r.Base)
-		if t.Log { // a log compaction needs all entries, even if another task has merged entries across r.Base
+		if t.Log { // a log compaction reads from the log start, because another task may have merged its first index entry with earlier ones
 			from = 0
 		}
 		for e := range index.from(s, r.Partition, from, visited) {
 			if e.end() > int64(r.End) || e.committed > until {
 				break
 			}
-			if s.index.isQuarantined(index.p, e) || (!t.Log && s.index.isMissing(e)) { // this may have happened after the task was planned
+			if s.index.isQuarantined(index.p, e) || (!t.Log && s.index.isMissing(e)) { // the fault may be newer than the task's plan
 				if t.Log {
-					run.Tombstones = min(run.Tombstones, topic.Offset(e.base)) // the skipped entry may have older records of a tombstone's key
+					run.Tombstones = min(run.Tombstones, topic.Offset(e.base)) // keep later tombstones: they may delete keys in this damaged entry
 				} else if n > 0 {
 					break // a plain compaction can merge only consecutive entries
 				}

@@ -14,7 +14,7 @@ import (
 type groupTable struct {
 	byName     cow.Map[string, *group]
 	nextRecord int64 // the end of __consumer_offsets
-	lastSent   int64 // the last number that nextSent has given to a committed offset
+	lastSent   int64 // a counter that records the order in which clients have sent their offsets, see nextSent
 
 	// The next fields are derived from byName.
 	offsets    int                       // number of committed offsets of all consumer groups
@@ -22,7 +22,7 @@ type groupTable struct {
 	records    cow.Map[int64, recordKey] // the keys of the records of __consumer_offsets, by offset
 	byTopic    cow.Map[string, struct{}] // a key is a topic id plus the name of a consumer group with offsets in that topic
 
-	// The other parts of the state use the same budgets and schedule.
+	// budgets and schedule (the timers) are shared with the rest of the state.
 	budgets  *budgets
 	schedule cow.Sorted[base.Timer]
 }
@@ -66,17 +66,17 @@ func (g *Group) HasMembers() bool { return len(g.Members)+len(g.Packed)+g.Consum
 type group struct {
 	gen          uint64
 	name         string
-	owner        string // the agent group whose budgets are charged; empty: none has used this group since version 7 of the log's rules
+	owner        string // the agent group whose budgets are charged; empty: no agent group has used it since the upgrade that added budgets
 	protocolType string
 	protocol     string
 	generation   int32
 	leader       string
 	members      []Member
 	packed       []byte     // the encoded members of a large group; replaces the field members
-	consumers    *consumers // replaces members and packed under the consumer protocol; nil: the group is classic
+	consumers    *consumers // the members, if the group uses the consumer protocol (KIP-848); nil: the group is classic
 	subscription subscription
 	emptySince   int64 // state time at which the last member left; 0: the group never had members
-	synced       int64 // state time of the last sync, or of the last change of the topics that consumers read
+	synced       int64 // state time of the last SyncGroup, or of the last change of the topics that the members read
 	record       int64 // the group's offset in __consumer_offsets, or noRecord
 	offsets      cow.Map[string, CommittedOffset]
 	due          int64 // when the next check for expired offsets is scheduled, or base.Never
@@ -133,7 +133,7 @@ func (s *State) roomForGroup(agentGroup string) base.Status {
 // MaxConsumerGroups returns how many consumer groups the clients of an agent group may have. 0 means that only the cluster's limit applies.
 func (s *State) MaxConsumerGroups(agentGroup string) int64 {
 	if most := s.budgetOf(agentGroup, consumerGroupsBudget); most != unlimited {
-		return max(most, 1) // 0 would mean no limit; openGroup still refuses a consumer group if the pool has no room
+		return max(most, 1) // a budget of 0 is reported as 1, because 0 means no limit; openGroup still enforces the real budget
 	}
 	return 0
 }
@@ -145,8 +145,8 @@ func (gt *groupTable) add(name, owner string, gen uint64) *group {
 	return g
 }
 
-// adopt makes an agent group the owner of a consumer group that has no owner. The agent group was already using the consumer group. So its
-// default budgets grow as if the consumer group had been counted when those budgets took effect.
+// adopt starts charging a consumer group without an owner to an agent group's budgets. The agent group was already using the consumer
+// group, so the new charge must not exhaust its default budgets. Their minimum sizes therefore grow by twice the added usage.
 func (gt *groupTable) adopt(g *group, owner string) {
 	if g.owner != "" || owner == "" {
 		return
@@ -199,7 +199,7 @@ func (s *State) syncGroup(c *controlpb.SyncGroupCommand) base.Status {
 func (s *State) scheduleAfterRebalance(g *group) {
 	s.groups.scheduleExpiry(g, s.clock.StateTime, s.limits.OffsetsRetention)
 	if g.subscription.known && g.offsets.Len() > 0 {
-		s.groups.setDue(g, min(g.due, s.clock.StateTime+s.rebalancePause())) // the members may have stopped reading a topic
+		s.groups.setDue(g, min(g.due, s.clock.StateTime+s.rebalancePause())) // check soon: offsets of a topic that is no longer read can expire
 	}
 }
 

@@ -66,7 +66,8 @@ func (s *State) expireOffsets(name string, work int) (done int) {
 	case g.offsets.Len() == 0 && !g.hasMembers() && s.rules >= base.OffsetLifeRules && s.transactions.holdsOffset(name, ""):
 		s.groups.setDue(g, s.clock.StateTime+base.Minute)
 	case g.offsets.Len() == 0 && !g.hasMembers() && s.rules >= base.ConsentRules && s.deleted.keepsOffsetsOf(name):
-		// Keep the consumer group. It still counts against the limits, so restoring the deleted topic needs no extra room.
+		// Keep the empty consumer group, because it has offsets in a deleted topic. It still counts against the limits, so restoring that topic
+		// needs no extra room.
 		s.groups.setDue(g, s.clock.StateTime+emptyGroupRetention)
 	case g.offsets.Len() == 0 && !g.hasMembers():
 		s.groups.drop(g)
@@ -112,8 +113,8 @@ func (s *State) rebalancePause() int64 {
 	return min(10*base.Minute, s.limits.OffsetsRetention.Milliseconds())
 }
 
-// afterKept wraps the callback of eachExpiry. After an agent group's grant has ended, its offsets in that share are kept for a while. The
-// wrapper delays each expiry until that time is over.
+// afterKept wraps f, a callback that gets the expiry time of each committed offset. After an agent group's grant has ended, its offsets in
+// that share are kept for a while. The wrapper passes f no expiry time before the end of that period.
 func (s *State) afterKept(group string, f func(key string, at int64) bool) func(key string, at int64) bool {
 	kept := s.access.OffsetsKeptFor(group)
 	if kept == nil {

@@ -14,7 +14,7 @@ import (
 type keptOffset struct {
 	group     string
 	partition int32
-	offset    CommittedOffset // the fields At and record are zero
+	offset    CommittedOffset // the offset as it was committed, but with its fields At and record set to zero
 	// owner is the agent group whose budget is still charged for the offset. Without that charge, a group could fill the offset table by
 	// deleting topics. owner is empty before version 10 of the log's rules.
 	owner string
@@ -63,13 +63,13 @@ func readKeptOffsets(d *base.Decoder) keptOffsets {
 	return newKeptOffsets(all)
 }
 
-// eachGroup calls f for every consumer group that has offsets.
+// eachGroup calls f for every consumer group that has offsets in this deleted topic.
 func (t keptOffsets) eachGroup(f func(group string)) {
 	for from, more := (keptOffset{}), true; more; {
 		more = false
 		t.Ascend(from, func(k keptOffset) bool {
 			f(k.group)
-			from, more = keptOffset{group: k.group + "\x00"}, true // the first possible name after k.group
+			from, more = keptOffset{group: k.group + "\x00"}, true // continue with the next consumer group's name
 			return false
 		})
 	}
@@ -87,7 +87,7 @@ func (dt *deletedTopics) mut(id topic.ID, gen uint64) (*deletedTopic, bool) {
 	return &c, true
 }
 
-// charge adds a kept offset of a deleted topic to the counts and to its owner's usage (sign 1), or subtracts it (sign -1).
+// charge counts a committed offset of a deleted topic (sign 1) or stops counting it (sign -1), in the totals and its agent group's usage.
 func (dt *deletedTopics) charge(d *deletedTopic, k keptOffset, sign int) {
 	if dt.offsets += sign; k.owner == "" {
 		return
@@ -133,7 +133,7 @@ func (s *State) makeRoomForOffsets(group string, more int64) {
 // also returns one of those topics.
 func (s *State) unaskedKeptOffsets(group string) (n int64, one *deletedTopic) {
 	for from := heldBy(group); ; {
-		var keys []string // two keys of byOwner: a share's key, and the key of the share's first topic
+		var keys []string // the next two keys of the index byOwner: one names a share, and the other that share's first deleted topic
 		s.deleted.byOwner.Ascend(from, func(key string, _ int) bool { keys = append(keys, key); return len(keys) < 2 })
 		if len(keys) < 2 || !strings.HasPrefix(keys[0], heldBy(group)) {
 			return n, one
@@ -143,7 +143,7 @@ func (s *State) unaskedKeptOffsets(group string) (n int64, one *deletedTopic) {
 			inShare, _ := s.deleted.byOwner.Get(keys[0])
 			n, one = n+int64(inShare), d
 		}
-		from = keys[0] + strings.Repeat("\xff", idBytes+1) // skip the keys of this share's topics
+		from = keys[0] + strings.Repeat("\xff", idBytes+1) // continue with the next share, past the keys of this share's deleted topics
 	}
 }
 

@@ -19,7 +19,7 @@ type CommittedOffset struct {
 	Metadata    string
 	At          int64 // state time of the commit
 	record      int64 // the offset of this commit's record in __consumer_offsets
-	sent        int64 // orders all offsets by when clients sent them, see nextSent; 0: sent before version 6 of the log's rules
+	sent        int64 // rises in the order in which clients sent their offsets; 0: sent before version 6 of the log's rules
 }
 
 // idBytes is the length of a topic id. Each partitionKey and each key of groupTable.byTopic begins with a topic id.

@@ -99,7 +99,8 @@ type lagSum struct {
 	most    int64
 }
 
-// Next reads the next part, and calls f for each consumer group that it completes, sorted by name. done means that no groups are left.
+// Next continues adding up lags for a limited number of offsets. It calls f for each consumer group whose lag is complete, in the order of
+// their names. done means that no groups are left.
 func (l *GroupLags) Next(s *State, f func(GroupLag)) (done bool) {
 	if l.shares {
 		return l.nextShareGroups(s, f)

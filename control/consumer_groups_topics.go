@@ -26,7 +26,7 @@ func (s *State) TopicLags(name string, only topic.ID, visited func(int)) iter.Se
 			return !ok || t.Internal || yield(GroupLag{Name: name, Members: g.hasMembers(), Records: sum.Records, Since: sum.Since, Topic: t.Name})
 		}
 		from := partitionKey(topic.Partition{Topic: only})
-		// Most consumer groups have no offset in the topic. The loop below would copy many offsets to find that out.
+		// A shortcut: most consumer groups have no offset in the requested topic, and iterating would copy many offsets to find that out.
 		if only != (topic.ID{}) && !g.hasOffsetIn(only) {
 			return
 		}

@@ -17,7 +17,7 @@ import (
 const MaxChecks = 20_000
 
 const (
-	// recheckEvery is how many rounds of checks an object with a fault waits until it is checked again.
+	// recheckEvery is the number of rounds between two checks of an object with a fault. Each round looks for objects that need a check.
 	recheckEvery = 2
 	// minRound is the shortest time between two rounds of checks, in milliseconds.
 	minRound = 1000
@@ -26,28 +26,29 @@ const (
 // Checks chooses the objects that workers look for in the bucket. The leader keeps it outside the replicated state, so checks write nothing
 // to the log while all objects exist. After an election, all objects are checked again.
 //
-// Each round finds the objects that no worker has confirmed, and queues them by share and group. Groups take turns, so a group that commits
-// very many objects delays each other group by at most one check. Objects that a worker doesn't report on return in the next round.
+// At intervals, a round finds the objects that no worker has seen yet, and queues them by share and group. The queues are served in
+// rotation, so a group that commits very many objects delays each other group by at most one check. If a worker doesn't report on an
+// object, the next round queues it again.
 type Checks struct {
 	// Most is the maximum number of objects in a check.
 	Most int
 
-	every int64 // milliseconds between two rounds
+	every int64 // milliseconds between two rounds; a round queues the objects that need a check
 	seed  maphash.Seed
 
-	reporting sync.Map // the groups that have a report on its way to the log
+	reporting sync.Map // the groups whose report about stuck consumers is being written to the log
 
 	mu      sync.Mutex // guards the fields below
 	round   uint32
-	next    int64         // when the next round may start
-	slots   []checkedSlot // by slot of the segment table
-	waiting []*checkQueue // the queues, in the order in which they are served
+	next    int64         // earliest time of the next search for objects to check
+	slots   []checkedSlot // when each object was last checked, by its position in the segment table
+	waiting []*checkQueue // the queues of objects that wait for a check, in the order in which they are served
 }
 
-// checkedSlot records the round in which a worker last looked for the object in a slot of the segment table.
+// checkedSlot records when a worker last looked for an object in the bucket.
 type checkedSlot struct {
-	object uint32 // a hash that identifies the object, because slots are reused
-	round  uint32 // 0: no worker has looked yet
+	object uint32 // a hash that identifies the object, because its place in the segment table may be reused
+	round  uint32 // the number of the round of checks in which a worker last looked for the object; 0: never
 }
 
 // checkQueue holds the objects of one group in one share that wait for a check.
@@ -112,7 +113,7 @@ func (c *Checks) take(s *State, q *checkQueue, visited func(int)) (objects []seg
 	return objects
 }
 
-// slotsAtOnce is how many slots of the segment table count as one visited entry when package paced decides to unlock the state.
+// slotsAtOnce is how many elements of the segment table count as one unit of work. A long scan unlocks the state after a number of units.
 const slotsAtOnce = 16
 
 // beginRound refills the queues of objects to check, and keeps the order of the queues. Unchecked objects come first in a queue. Objects
@@ -129,7 +130,7 @@ func (c *Checks) beginRound(peek func(func(*State))) {
 	c.waiting = slices.DeleteFunc(c.waiting, func(q *checkQueue) bool { return len(q.slots) == 0 })
 }
 
-// findDue puts unchecked objects into their queues. It puts objects that need another check into the map again.
+// findDue queues the objects that no worker has checked yet. It collects the objects that need a repeated check in its parameter "again".
 func (c *Checks) findDue(s *State, again map[*checkQueue][]uint32, visited func(int)) {
 	type key struct{ share, group uint16 }
 	queues := map[key]*checkQueue{}
@@ -163,7 +164,7 @@ func (c *Checks) findDue(s *State, again map[*checkQueue][]uint32, visited func(
 	}
 }
 
-// lastRound returns the round in which a worker last looked for an object, or 0.
+// lastRound returns the number of the round of checks in which a worker last looked for an object, or 0 if none has.
 func (c *Checks) lastRound(slot uint32, g *segmentEntry) uint32 {
 	if int(slot) < len(c.slots) && c.slots[slot].object == c.hash(g) {
 		return c.slots[slot].round
@@ -205,8 +206,8 @@ func (c *Checks) Done(peek func(func(*State)), r *controlpb.CheckedRequest) {
 	})
 }
 
-// BeginReport lets only one report of a group at a time go into the log. Otherwise any number of copies could be on their way before the
-// first copy is applied. If ok is true, call end afterwards.
+// BeginReport lets each group write only one report about stuck consumers to the log at a time. Otherwise any number of copies of a report
+// could be on their way before the first is applied. If ok is true, call end afterwards.
 func (c *Checks) BeginReport(group string) (end func(), ok bool) {
 	_, busy := c.reporting.LoadOrStore(group, true)
 	return func() { c.reporting.Delete(group) }, !busy

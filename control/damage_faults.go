@@ -30,12 +30,12 @@ func (s *State) KnowsFaults() bool { return s.rules >= base.FaultRules }
 // finding is a fault that a worker found in an object.
 type finding struct {
 	fault  segment.Fault
-	finder uint16 // name id of the worker's group; unset if the fault is segment.Damaged
+	finder uint16 // the worker's group, as its number in base.Names; unset if the fault is segment.Damaged
 }
 
 // faultKey groups faulty objects for the status: objects with the same share, writer and finding share one line.
 type faultKey struct {
-	share, writer uint16 // name ids of the share and of the group that wrote the objects
+	share, writer uint16 // the share and the group that wrote the objects, as their numbers in base.Names
 	finding
 }
 
@@ -110,7 +110,7 @@ func (s *State) noteChecked(c *controlpb.CheckedCommand) base.Status {
 // namedEntry is an index entry that a caller has named.
 type namedEntry struct {
 	topic *topicEntry
-	slot  uint32 // the partition's slot in recordIndex.partitions
+	slot  uint32 // the partition's position in recordIndex.partitions
 	at    cursor
 	extent
 }
@@ -174,7 +174,7 @@ func (s *State) DamageWarnings() []string {
 	return append(found, s.reportWarnings()...)
 }
 
-// faultLine formats a fault for the status. It puts the suggested command before the fault's source, as the status truncates long lines.
+// faultLine formats a fault for the cluster's status. Long lines get cut, so the suggested command comes before who found the fault.
 func faultLine(share, objects string, fault segment.Fault, source string) string {
 	return fmt.Sprintf("share %q: %s %s, and consumers stop there: see isthmus segment skip %s --dry-run (%s) (docs/operate/recovery.md#missing-objects)", share, objects, fault, share, source)
 }

@@ -28,7 +28,7 @@ func (ix *recordIndex) isQuarantined(p *partition, e *extent) bool {
 
 // quarantine marks the index entries in which a compaction found damage. It ignores entries that were replaced or removed meanwhile.
 func (s *State) quarantine(l *lease, damaged []*controlpb.DamagedExtent) {
-	found := map[uint32][]int64{} // the first offsets of the damaged entries, by the slot of their partition
+	found := map[uint32][]int64{} // the first offsets of the damaged entries, by their partition's position in the index
 	for _, d := range damaged {
 		_, at, ok := s.leasedPartition(l, d.GetPartition())
 		if !ok {
@@ -41,7 +41,7 @@ func (s *State) quarantine(l *lease, damaged []*controlpb.DamagedExtent) {
 		e := p.entry(&s.index.blocks, p.find(&s.index.blocks, d.GetBase()))
 		switch {
 		case e.segment == cow.None || string(s.index.segments.at(e.segment).nonce[:]) != string(d.GetNonce()) || s.index.isQuarantined(p, &e):
-		case s.index.isMissing(&e): // compactions already skip the entry until its object is back
+		case s.index.isMissing(&e): // the object is missing: no quarantine is needed, as compactions skip it until it is back
 		case s.rules < base.QuarantineRules:
 			g := s.index.segments.slab.Mut(e.segment)
 			s.index.segments.count(g, -1)
@@ -69,7 +69,7 @@ func (ix *recordIndex) unquarantine(p *partition, e *extent) {
 	switch {
 	case !found || e.segment == cow.None:
 		return
-	case i == 0: // retention removes entries from the front
+	case i == 0: // the common case needs no copy: retention removes the oldest index entry
 		p.quarantined = p.quarantined[1:]
 	default:
 		p.quarantined = slices.Concat(p.quarantined[:i], p.quarantined[i+1:])
@@ -158,10 +158,10 @@ func (ix *recordIndex) unquarantineAll(p *partition, entries []extent) {
 	}
 }
 
-// liftQuarantine lets compactions read quarantined entries again. It gets them by the slot of their partition.
+// liftQuarantine lets compactions read the given quarantined index entries again. The map's keys are partitions' positions in the index.
 //
 // Earlier log compactions skipped these entries, and so does any that is running. So liftQuarantine cancels the running log compactions,
-// and the next one compares all keys. The leader may also have chosen a log compaction that has no lease yet: see latestKeys.stale.
+// and the next one compares all keys. latestKeys.stale covers a log compaction that the leader has chosen but no worker has leased yet.
 func (s *State) liftQuarantine(share string, entries map[uint32][]extent) {
 	if len(entries) == 0 {
 		return

@@ -17,13 +17,14 @@ import (
 const (
 	// maxReports is the maximum number of reports about stuck consumers that the state keeps for one agent group.
 	maxReports = 16
-	// reportLife is how long a report lasts. A repeated report goes into the log again only after reportAgain. Both are in milliseconds.
+	// reportLife is how long the state keeps a report about stuck consumers. A repeat of the report is written to the log only after
+	// reportAgain has passed. Both are in milliseconds.
 	reportLife, reportAgain = 2 * base.Minute, base.Minute / 3
 )
 
 // report records that the consumers of a group are stuck at an index entry.
 type report struct {
-	group     uint16 // name id of the agent group
+	group     uint16 // the agent group's number in base.Names
 	partition topic.Partition
 	base      int64
 	nonce     segment.Nonce

@@ -23,8 +23,9 @@ import (
 const (
 	// MaxSkips is the maximum number of index entries in a request to skip unreadable records.
 	MaxSkips = 4096
-	// One command changes at most skipWindows ranges of the index, each of at most skipWindow consecutive entries. Each range costs a copy of
-	// the partition's list of blocks. The limit can't count blocks, because their boundaries differ after a snapshot is read (I4).
+	// One command to skip unreadable records changes at most skipWindows ranges of the index, each of at most skipWindow consecutive entries.
+	// A partition stores its entries in blocks, and each range costs a copy of the list of blocks. The limit counts entries and not blocks,
+	// because a node that has read a snapshot has other block boundaries, and all nodes must decide alike (I4).
 	skipWindows, skipWindow = 64, 256
 )
 
@@ -187,7 +188,7 @@ func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 		chosen[n.base], lastBlock = true, max(lastBlock, n.at.block)
 	}
 	var entries, gone []extent
-	from := -1 // from this index on, entries has only replacements that this command created; -1: there are none
+	from := -1 // where the trailing series of new, empty index entries begins in the slice entries; -1: there is none
 	for c, e := range p.from(&s.index.blocks, p.start(first.at.block)) {
 		if c.block > lastBlock {
 			break
@@ -258,7 +259,7 @@ func (x *skipping) event(c *controlpb.SkipCommand) *controlpb.AuditEvent {
 // forgetFaults clears the reported faults of index entries that an operator was able to read.
 func (s *State) forgetFaults(share string, names []*controlpb.IndexEntry) {
 	readable := map[entryName]bool{}
-	quarantined := map[uint32][]extent{} // the readable entries that are in quarantine, by the slot of their partition
+	quarantined := map[uint32][]extent{} // the readable entries that are in quarantine, by their partition's position in the index
 	for _, name := range names {
 		n, ok := s.named(name)
 		if !ok || n.topic.topic.Share != share {

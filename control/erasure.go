@@ -21,9 +21,9 @@ const maxRemnants = 32
 
 // erasureTable holds what is needed to remove deleted records from the bucket.
 type erasureTable struct {
-	remnants cow.Map[uint64, []remnant] // by remnantKey; snapshots share the slices, so never change an element
-	trims    cow.Map[string, trim]      // by deletedKey; has every topic that ever had a DeleteRecords
-	shares   cow.Map[uint16, trim]      // like trims, but by share, for remnants without a topic; a purge also sets trim.at
+	remnants cow.Map[uint64, []remnant] // objects' unreadable bytes, by remnantKey; snapshots share the slices, so never change an element
+	trims    cow.Map[string, trim]      // the time of the last DeleteRecords of every topic that ever had one, by deletedKey
+	shares   cow.Map[uint16, trim]      // each share's last DeleteRecords or purge, for unreadable bytes whose topic is unknown
 
 	// left collects the unreadable bytes that one command leaves in objects. noteRemnants stores them at the end of the command, because most
 	// objects lose all their entries in the same command and need no note.
@@ -34,8 +34,8 @@ type erasureTable struct {
 type remnant struct {
 	topic topic.ID // zero: the bytes may belong to any topic of the share
 	since int64    // state time since which the bytes are unreadable; for deleted records, the time of their deletion
-	// noted is the state time at which this object got the note. The wait before a rewrite counts from noted, so a new copy of deleted records
-	// waits again.
+	// noted is the state time at which the unreadable bytes were recorded for this object. The delay before the object is rewritten counts
+	// from then. So the delay starts again if deleted records are copied to a new object.
 	noted int64
 }
 
@@ -45,7 +45,7 @@ type trim struct{ at, released int64 }
 
 type leftBytes struct {
 	slot              uint32
-	session, sequence uint64 // identify the object, because its slot may be reused
+	session, sequence uint64 // identify the object, because its place in the segment table may be reused
 	topic             topic.ID
 	deleted           bool // DeleteRecords has removed the records
 }
@@ -116,7 +116,7 @@ func (s *State) noteRemnants() {
 		}
 		if g := s.index.segments.at(l.slot); g.used && g.session == l.session && g.sequence == l.sequence {
 			s.erasure.add(remnantKey(g.share, l.slot), r)
-			if s.goneForGood(l.topic) { // a purged topic's entries are freed only after the purge, so request the rewrite again
+			if s.goneForGood(l.topic) { // the topic was purged before these bytes became unreadable, so ask again to erase them
 				s.askToErase(s.names.ByID[g.share])
 			}
 		} else if trimmed {
@@ -158,8 +158,8 @@ func (et *erasureTable) forget(share uint16, slot uint32, now int64) {
 	}
 }
 
-// release notes that an object with unreadable bytes enters the deletion queue now. It does so only if a DeleteRecords or a purge has asked
-// to erase those bytes. id names their topic or share.
+// release records the time at which an object with unreadable bytes enters the deletion queue, so that Erasing can wait for its deletion.
+// It does nothing unless a DeleteRecords or a topic's purge has asked to erase those bytes. id names their topic or share.
 func release[K string | uint16](trims *cow.Map[K, trim], id K, since, now int64) {
 	if t, trimmed := trims.Get(id); trimmed && since <= t.at {
 		trims.Set(id, trim{at: t.at, released: now})
@@ -194,8 +194,8 @@ func (s *State) Erasing(id topic.ID, visited func(int)) (objects int64, trimmed 
 	if !trimmed || t == nil {
 		return 0, false
 	}
-	// The state may change whenever visited is called. Deleted records move from running tasks and the index to erasureTable.remnants, and
-	// from there to the deletion queue. Counting in the same order misses no record that moves meanwhile.
+	// The state may change during this count, whenever visited is called. Deleted records move from running tasks and the index to objects
+	// that await a rewrite, and from there to the deletion queue. Counting in the same order misses no record that moves meanwhile.
 	share := s.names.IDs[t.topic.Share]
 	s.tasks.leases.Scan(func(_ uint64, l *lease) bool {
 		if compacts(l.kind) && l.share == share && l.since <= asked.at {

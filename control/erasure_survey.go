@@ -40,7 +40,7 @@ func (v *survey) erasures(s *State, visited func(int)) {
 	}
 }
 
-// dueForErasure returns the slots of the objects that must be rewritten now to erase deleted records.
+// dueForErasure returns the objects that must be rewritten now to erase deleted records, by position in the segment table.
 func (v *survey) dueForErasure(s *State, visited func(int)) map[uint32]bool {
 	share, known := s.names.IDs[v.share]
 	if !known {

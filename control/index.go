@@ -14,7 +14,7 @@ import (
 // recordIndex maps the offsets of all partitions to bytes of segments.
 type recordIndex struct {
 	partitions    cow.List[partition, *partition]
-	purged        []uint32 // the slots of purged topics' partitions whose entries are not freed yet, oldest first
+	purged        []uint32 // permanently deleted partitions whose entries are not freed yet, as list positions, oldest first
 	lastPartition uint64   // the last partition.number that was assigned
 	blocks        cow.Pool[entryCell]
 	segments      segmentTable
@@ -26,7 +26,7 @@ type recordIndex struct {
 	undecided   int64 // for all open transactions, the number of partitions in which they have records
 	abortedKept int64 // number of aborted transactions that consumers must still learn of
 
-	// The other parts of the state use the same names, budgets and schedule.
+	// names, budgets and schedule (the timers) are shared with the rest of the state.
 	names    *base.Names
 	budgets  *budgets
 	schedule cow.Sorted[base.Timer]
@@ -63,9 +63,9 @@ type partition struct {
 	links    cow.Links
 	topic    topic.ID
 	index    int32
-	number   uint64 // identifies the partition; never reused, unlike its slot in recordIndex.partitions
+	number   uint64 // identifies the partition; never reused, unlike its position in recordIndex.partitions
 	logStart int64  // never decreases; may be inside the first entry, or past it until retention removes that entry
-	cut      int64  // a compaction has erased the records before this offset from the entry that covers it; see erasure.go
+	cut      int64  // deleted records before this offset are already erased from the index entry that covers it; see erasure.go
 	end      int64
 	bytes    int64 // total size of the records of all entries
 	entries  int
@@ -73,7 +73,7 @@ type partition struct {
 	head         int          // number of entries that were removed from the front of the first block
 	full         []entryBlock // blocks that get no more entries; snapshots share this slice, so never change an element
 	tail         entryBlock   // the block that is being filled; it may have no entries
-	lastProducer uint32       // a hint: the slot in the producer table of the last batch's producer; not in snapshots
+	lastProducer uint32       // a hint: where the producer table has the last batch's producer; not in snapshots
 	keys         latestKeys
 	quarantined  []int64 // first offsets of the quarantined entries, sorted; snapshots share this slice, so never change an element
 
@@ -101,7 +101,7 @@ func (p *partition) block(i int) *entryBlock {
 // cursor points to an index entry of a partition: it has the number of a block, and a position in that block.
 type cursor struct{ block, at int }
 
-// start returns a cursor to a block's first entry, not counting removed entries.
+// start returns the position of the first index entry in a block, not counting removed entries.
 func (p *partition) start(block int) cursor {
 	if block == 0 {
 		return cursor{0, p.head}
@@ -117,7 +117,7 @@ func (p *partition) entry(r blockReader, c cursor) (e extent) {
 // first returns the oldest index entry. The partition must have at least one entry.
 func (p *partition) first(r blockReader) extent { return p.entry(r, p.start(0)) }
 
-// from yields the partition's index entries, starting at a cursor.
+// from yields the partition's index entries, starting at the given position.
 func (p *partition) from(r blockReader, c cursor) iter.Seq2[cursor, extent] {
 	return func(yield func(cursor, extent) bool) {
 		var e extent
@@ -134,7 +134,7 @@ func (p *partition) from(r blockReader, c cursor) iter.Seq2[cursor, extent] {
 // all yields all index entries of the partition, oldest first.
 func (p *partition) all(r blockReader) iter.Seq2[cursor, extent] { return p.from(r, p.start(0)) }
 
-// find returns a cursor to the index entry that covers an offset. The offset must be in [logStart, end).
+// find returns the position of the index entry that covers an offset. The offset must be in [logStart, end).
 func (p *partition) find(r blockReader, offset int64) cursor {
 	c := p.start(sort.Search(p.blocks(), func(i int) bool { return p.block(i).base > offset }) - 1)
 	b := p.block(c.block).open(r)
@@ -184,17 +184,17 @@ func (s *State) dropFirst(p *partition) {
 	s.countEntry(p, &e, -1)
 }
 
-// replace replaces n index entries, starting at the cursor from, with the entries in by. It writes new blocks, because snapshots may read
-// the old blocks.
+// replace replaces n index entries, starting at the given position, with the given entries. It writes new blocks of entries, because
+// snapshots may read the old blocks.
 func (s *State) replace(p *partition, from cursor, n int, by ...extent) {
 	first, last := from.block, from.block
-	size := int(p.block(first).n) - p.start(first).at // number of entries in blocks first to last
+	size := int(p.block(first).n) - p.start(first).at // number of index entries in the blocks that will be rewritten
 	for left := n - int(p.block(first).n) + from.at; left > 0; left -= int(p.block(last).n) {
 		last++
 		size += int(p.block(last).n)
 	}
 	if first > 0 {
-		// Join the block with the previous block, so that compaction does not leave many blocks with few entries.
+		// Rewrite the preceding block of index entries too if everything fits into one block, so that compaction leaves few nearly empty blocks.
 		if before := int(p.block(first-1).n) - p.start(first-1).at; before+size-n+len(by) <= cow.BlockLen {
 			first--
 		}

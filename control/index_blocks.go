@@ -13,24 +13,25 @@ import "github.com/isthmusdata/isthmus/control/internal/cow"
 // entryCell holds a packed index entry, or half of one in a wide block. It has no pointers, so Go's garbage collector skips it.
 type entryCell [6]uint32
 
-// The positions of an index entry's fields in its entryCell, in a narrow block.
+// The positions of an index entry's fields in an entryCell, when the entry is packed into a single cell.
 const (
-	cellEnd       = iota // the entry's end, relative to the block's base. With a segment, every offset has a record; without, none has
+	cellEnd       = iota // end offset minus the block's first offset. All offsets have records if the entry has a segment, else none
 	cellSegment          // extent.segment, unchanged
 	cellPosition         // extent.position, unchanged
-	cellLength           // extent.length. Without a segment: the upper half of maxTime, because a marker needs all 64 bits
-	cellTime             // maxTime, relative to the block's time. Without a segment: the lower half of maxTime
-	cellCommitted        // extent.committed, relative to the block's committed
+	cellLength           // extent.length, or the upper 32 bits of maxTime if the entry has no segment: a marker needs all 64
+	cellTime             // maxTime minus entryBlock.time, or the lower 32 bits of maxTime if the entry has no segment
+	cellCommitted        // the entry's commit time minus that of the block's first entry
 )
 
 // entryBlock holds up to cow.BlockLen index entries of a partition. The zero value has no entries, and owns no memory in the pool.
 type entryBlock struct {
-	cells, more uint32 // ids of the block's arrays of cells in the pool; only a wide block has the second array
-	n           int16  // number of entries, including removed entries
+	cells, more uint32 // ids of the arrays that hold the packed entries; more is used only if each entry needs two cells
+	n           int16  // number of index entries in the block, including those that retention has removed
 	wide        bool
-	timed       bool // the field time is set
+	timed       bool // whether entryBlock.time has a value yet
 
-	// epoch, base and committed are those of the block's first entry. time is the maxTime of the first entry that has a segment.
+	// Index entries are packed relative to these values. epoch, base (the first offset) and committed (the commit time) come from the block's
+	// first entry. time is the greatest timestamp of the first entry that has a segment.
 	epoch                 uint32
 	base, committed, time int64
 
@@ -45,7 +46,7 @@ type blockReader interface {
 // openBlock is an entryBlock together with pointers to its packed entries.
 type openBlock struct {
 	*entryBlock
-	first, second *cow.Block[entryCell] // second is nil unless the block is wide
+	first, second *cow.Block[entryCell] // the arrays of packed entries; second is nil unless each entry needs two cells
 }
 
 func (b *entryBlock) open(r blockReader) openBlock {

@@ -7,8 +7,8 @@ import (
 )
 
 // Expiring counts the records that the given retention limit would remove from a topic at the time now, ignoring the topic's own configs.
-// It follows the rule of nextRetention. The parameter most limits how many index entries it counts: beyond that, it gives up. It calls
-// visited as paced.Read describes.
+// It must agree with nextRetention. It gives up once it has counted as many index entries as the parameter most allows. It reports its
+// progress to visited, which may unlock the state for a while (see paced.Read).
 func (s *State) Expiring(t *topic.Topic, limit *controlpb.Retention, now int64, most int, visited func(int)) *controlpb.Expiring {
 	var reader entryReader
 	count := &controlpb.Expiring{}
@@ -27,7 +27,7 @@ func (s *State) Expiring(t *topic.Topic, limit *controlpb.Retention, now int64, 
 			}
 			count.Records += min(int64(e.records), e.end()-reader.p.logStart)
 		}
-		// entryReader doesn't call visited for the entries that it had read when the loop above stopped.
+		// Report some more index entries as read, so that this scan pauses often enough. entryReader omits the last ones if a loop ends early.
 		visited(base.EachPart)
 	}
 	count.Complete = true

@@ -66,7 +66,7 @@ func (s *State) PlanSome(p topic.Partition, offset topic.Offset, maxBytes int64,
 	if int64(offset) < x.logStart || int64(offset) >= x.end {
 		return plan
 	}
-	// Count the entries first. Reading them twice is faster than growing a slice of locations.
+	// Count the index entries first, to allocate the slice of locations once. Reading them twice is faster than growing the slice.
 	from, n, bytes := x.find(&s.index.blocks, int64(offset)), 0, int64(0)
 	for _, e := range x.from(&s.index.blocks, from) {
 		if n, bytes = n+1, bytes+int64(e.length); bytes >= maxBytes || n >= min(most, MaxPlanLocations) {
@@ -79,7 +79,7 @@ func (s *State) PlanSome(p topic.Partition, offset topic.Offset, maxBytes int64,
 			break
 		}
 	}
-	// Include aborted transactions before offset too, because agents keep the plan for other consumers.
+	// Include aborted transactions before the requested offset too, because agents keep the plan for other consumers.
 	plan.Aborted = x.abortedIn(int64(plan.Locations[0].Base), min(int64(plan.Locations[len(plan.Locations)-1].End()), x.stable()), s.clock.StateTime, s.limits.DeletionDelay)
 	return plan
 }
@@ -164,7 +164,7 @@ func (s *State) EachSegment(f func(o segment.Object, size uint32) bool) {
 	}
 }
 
-// entryReader reads the index entries of a partition in parts. It calls visited, which may unlock the state, only between two parts. So an
+// entryReader reads the index entries of a partition, a few at a time. It lets the state be unlocked only between two such reads. So an
 // entry and its segment still exist while the caller uses the entry.
 type entryReader struct {
 	part [base.EachPart]extent

@@ -23,7 +23,7 @@ func (p *partition) later(r blockReader, least *int64) iter.Seq[extent] {
 			}
 			at := 0
 			if i == first.block {
-				at = first.at // skip entries before the log start, although the block's greatest timestamp may come from them
+				at = first.at // in the first block, skip the index entries before the log start, even if one has the block's greatest timestamp
 			}
 			var e extent
 			for entries := b.open(r); at < int(b.n); at++ {
@@ -80,7 +80,7 @@ func (ix *recordIndex) location(p *partition, e *extent) segment.Location {
 	} else if l.Marker = e.marker(); l.Marker.Kind != segment.NoMarker {
 		l.Position, l.MaxTimestamp = 0, e.committed
 	} else {
-		l.Position = 0 // a mirror's gap keeps a group's name id in its position, see gapPayer
+		l.Position = 0 // no bytes: for a mirror's gap, the field stores whose budget is charged (see gapPayer), which agents don't need
 	}
 	return l
 }

@@ -8,7 +8,7 @@ import (
 // segmentEntry describes a stored object. Index entries refer to it by its slot in the segment table.
 type segmentEntry struct {
 	nonce       segment.Nonce
-	share       uint16 // share and group are the ids of their names in base.Names
+	share       uint16 // share and group are numbers that stand for names, see base.Names
 	group       uint16
 	incarnation uint32
 	size        uint32
@@ -30,7 +30,7 @@ type segmentTable struct {
 	free uint32
 	used int
 
-	usage  []shareUsage   // by the name id of the share; derived from the entries
+	usage  []shareUsage   // indexed by the share's number in base.Names; derived, so not in snapshots
 	damage map[uint32]int // by slot, the number of damaged index entries of a segment; derived from the partitions
 
 	findings cow.Map[uint32, finding] // the faults that workers have found, by the object's slot

@@ -133,9 +133,9 @@ func readSlot(d *base.Decoder, n int) uint32 {
 
 // In a snapshot, an index entry begins with a number: these flags are its low bits, and the number of records is in the bits above.
 const (
-	entryHasEmpty = 1 << iota // the number of offsets without a record follows
-	entryNewEpoch             // the epoch follows, because it differs from the previous entry's epoch
-	entryIsMarker             // the entry is a transaction's marker or a mirror's gap; its position and maxTime follow
+	entryHasEmpty = 1 << iota // flag: the snapshot also stores how many of the entry's offsets have no record
+	entryNewEpoch             // flag: the snapshot also stores the entry's leader epoch, which differs from the previous entry's
+	entryIsMarker             // flag: the entry is a marker or a mirror's gap, and the snapshot also stores its position and maxTime
 	entryBits     = iota
 )
 
@@ -250,7 +250,7 @@ func (r *topicReader) entry(before *extent) (e extent) {
 	}
 	width := entryBits
 	if d.Version < 8 {
-		width-- // snapshots before version 8 have no bit entryIsMarker
+		width-- // snapshots before version 8 have one flag bit fewer: they lack entryIsMarker
 	}
 	bits := d.UpTo(math.MaxUint32<<width|1<<width-1, "records")
 	e.records = uint32(bits >> width)
@@ -276,7 +276,7 @@ func (r *topicReader) entry(before *extent) (e extent) {
 	return e
 }
 
-// place reads the segment and the greatest timestamp of an index entry. Both are stored as differences from the values in before.
+// place reads the segment and the greatest timestamp of an index entry. A snapshot stores both as differences from the last values read.
 func (r *topicReader) place(e, before *extent) {
 	d := r.d
 	slot, at := int64(before.segment)+d.Int(), before.maxTime+d.Int()
