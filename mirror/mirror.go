@@ -36,11 +36,11 @@ type Config struct {
 type Deps struct {
 	ClusterID string
 	Sources   map[string]source.Source // by name
-	// SchemaDoubts has a function for each outside registry. It returns an error while the registry's ids may not mean the schemas that were
-	// copied. The mirrors that use the registry wait meanwhile.
+	// SchemaDoubts has a function for each outside registry. It returns an error while an id at the registry may stand for another schema than
+	// the one that this cluster has copied. The mirrors that use the registry wait meanwhile.
 	SchemaDoubts map[string]func() error
-	// Schema returns a schema of a source's values, for a filter. It returns nil only if a lookup after since has found no such schema. Even
-	// after ctx has ended, it returns a cached schema, and goes on loading a missing schema for a later call.
+	// Schema returns a schema of a source's record values, for a filter. It returns nil only if a lookup after the time since has found no
+	// such schema. Even after ctx has ended, it returns a cached schema, and goes on loading a missing schema for a later call.
 	Schema func(ctx context.Context, from *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error)
 	// Poll sends a report to the control plane. It fails with errors.ErrUnsupported if the control plane is too old for mirrors.
 	Poll func(context.Context, *mirrorpb.Report) (*mirrorpb.Work, error)
@@ -60,7 +60,7 @@ type Runner struct {
 	clusters map[string]*remote.Cluster // the connections to Kafka sources, by name; open while Run runs
 	follower *follow.Follower
 	filters  *source.Filters
-	urgent   chan struct{} // has a token if the next report should be sent early
+	urgent   chan struct{} // holds a value if the next report to the control plane should be sent early
 }
 
 // New returns a Runner. It connects to nothing.
@@ -83,7 +83,7 @@ func New(config Config, deps Deps) (_ *Runner, err error) {
 const (
 	pollEvery = 500 * time.Millisecond
 	pollPause = 50 * time.Millisecond // the shortest time between two reports, even urgent ones
-	// olderPause is the time between polls if the control plane is too old for mirrors.
+	// olderPause is the time between two tries to report to a control plane that is too old for mirrors.
 	olderPause = 10 * time.Second
 )
 
@@ -124,7 +124,7 @@ func (r *Runner) poll(ctx context.Context, asked *questions) error {
 	report := r.follower.Report()
 	report.Sources, report.Answers = slices.Sorted(maps.Keys(r.clusters)), asked.answers()
 	report.SecretFingerprint = r.filters.Secret().Fingerprint()
-	// A report says how long ago things happened, so it would be wrong if it arrived late.
+	// The agent's report to the control plane says how long ago things happened, so it would be wrong if it arrived late.
 	bounded, cancel := context.WithTimeout(ctx, mirroring.ReportLife/3)
 	defer cancel()
 	work, err := r.deps.Poll(bounded, report)

@@ -12,23 +12,25 @@ import (
 )
 
 const (
-	// answerTime is how long the agent may work on a question. It leaves time for the polls that bring the question and take the answer.
+	// answerTime is how long the agent may work on a person's query about a source. It is 2 s less than the leader waits, because the query
+	// and its answer must also travel between the leader and the agent.
 	answerTime = mirroring.AnswerTime - 2*time.Second
-	// maxQuestions is how many questions about sources an agent works on at once.
+	// maxQuestions is how many of people's queries about sources an agent works on at once.
 	maxQuestions = 64
 )
 
-// questions holds the questions that people ask about sources. Each question has its own goroutine, so a silent source delays no poll.
+// questions holds people's queries about the topics and consumer groups of Kafka sources, which the control plane passes to this agent.
+// Each has its own goroutine, so a silent source doesn't delay the agent's reports to the control plane.
 type questions struct {
 	clusters map[string]*remote.Cluster
 	hurry    func()
 	running  sync.WaitGroup
 
 	mu   sync.Mutex
-	open map[uint64]*mirrorpb.Answer // the answers by the number of their question; nil: not answered yet
+	open map[uint64]*mirrorpb.Answer // the answers to people's queries about sources, by the query's number; nil: not answered yet
 }
 
-// answers returns the answers for the next report. It returns at most one answer, because each may be large.
+// answers returns the answers to people's queries for the next report to the control plane: at most one, because each may be large.
 func (q *questions) answers() (next []*mirrorpb.Answer) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -42,7 +44,7 @@ func (q *questions) answers() (next []*mirrorpb.Answer) {
 	return next
 }
 
-// update forgets the answers that the leader has received, and starts to answer new questions.
+// update forgets the answers that the leader has received, and starts to answer the new queries that people have made about sources.
 func (q *questions) update(ctx context.Context, delivered []*mirrorpb.Answer, asked []*mirrorpb.Question) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

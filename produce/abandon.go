@@ -7,8 +7,8 @@ import (
 )
 
 // abandon gives up a segment whose commit has not been sent. Only this agent could commit the segment, so its batches get an error at once,
-// and the next commit names it as abandoned. Later batches of the same producers and partitions get the same error and are left out. The
-// control plane would otherwise refuse them as a gap, or wait for a client that resends in another order.
+// and the next commit names it as abandoned. Later batches of the same producers and partitions get the same error and aren't committed.
+// The control plane would otherwise refuse them for skipping sequence numbers, or wait for a client that resends in another order.
 func (w *Writer) abandon(g *sealedSegment, why string) {
 	w.report(Report{Kind: SegmentAbandoned, Share: g.share.name, Segment: g.id, Bytes: g.size, Batches: g.left, Text: why})
 	w.setState(g, abandoned)
@@ -30,7 +30,8 @@ func (w *Writer) abandon(g *sealedSegment, why string) {
 	w.leaveOut(g.share, lanes, g.id.Sequence, a)
 }
 
-// leaveOut answers the batches of the given lanes with a. It looks in the open segment, and in unsent segments after the given sequence.
+// leaveOut refuses the batches of the given producers and partitions, so that no commit has them. It looks in the open segment, and in the
+// segments after the given sequence whose commits aren't sent yet.
 func (w *Writer) leaveOut(s *share, lanes map[lane]bool, after uint64, a Answer) {
 	if len(lanes) == 0 {
 		return
@@ -61,7 +62,7 @@ func (w *Writer) abandonEmpty(g *sealedSegment) {
 	w.release(g)
 }
 
-// dropOpen removes the batches for which f is true from the open segment, and answers them with a.
+// dropOpen removes the batches that match a predicate from the open segment, and gives them the given answer.
 func (w *Writer) dropOpen(s *share, a Answer, f func(*Batch) bool) {
 	var gone []*Batch
 	rest := s.open.batches[:0:0]

@@ -23,7 +23,7 @@ type Batch struct {
 	AppendTime bool
 	// NoAcks means that the client has sent the batch with acks=0, and never sends it again.
 	NoAcks bool
-	// Punctual means that the agent asks the batch's client to pause between segments. The next segments must then not be sealed early.
+	// Punctual means that the agent asks the client to pause until just before each segment is due. Segments must then not be sealed early.
 	Punctual bool
 	// Patience is how long the batch may wait until its commit is sent. 0 means Config.AnswerTimeout, which is
 	// also the maximum.
@@ -33,9 +33,9 @@ type Batch struct {
 
 	// Transaction is the transaction in which the batch may be placed; see segment.Row.
 	Transaction uint64
-	// Turn is the batch's position among the batches of its connection. The writer records the batch's outcome in it.
+	// Turn is the batch's place in the order of its connection's batches. The writer notes in it whether the batch was stored.
 	Turn pipeline.Turn
-	// Tags identify the schemas that the batch's records use.
+	// Tags are the schema ids that the batch's records carry.
 	Tags tagset.Tags
 
 	mirrored *mirroredRow // the mirror's row that the batch belongs to; nil if a client has sent the batch
@@ -56,7 +56,7 @@ const NoTimestamp int64 = -1
 // overhead is the memory that a batch needs besides its data, in bytes.
 const overhead = 512
 
-// lane identifies batches that must stay in order. If one batch is left out of a commit, all later batches of its lane are left out too.
+// lane is a producer id, epoch and partition, whose batches must stay in order. If one is left out of a commit, all later ones are too.
 type lane struct {
 	producer  int64
 	epoch     int16
@@ -80,7 +80,7 @@ func (b *Batch) receive(now time.Duration, cfg *Config) {
 // receivedAt returns when the agent received the batch.
 func (b *Batch) receivedAt() time.Duration { return b.arrived - b.Waited }
 
-// minWait is the time that a batch still gets if its Patience has run out when it reaches the writer or a segment.
+// minWait is the time that a batch still gets for its commit, if its timeout has already run out when it reaches the writer or is sealed.
 const minWait = time.Second
 
 // timeout clamps the timeout that a client has asked for. A timeout shorter than a flush could never be met.

@@ -8,7 +8,7 @@ import (
 
 // A batch that cannot be appended yet is answered with NOT_ENOUGH_REPLICAS. It tells clients that the batch was not appended, and that
 // nothing is wrong with the batch, the producer or the metadata. REQUEST_TIMED_OUT would say that the batch may have been appended. The
-// sequencer answers a gap with the same code, so clients see one code for "send it again".
+// control plane uses the same code for a batch that skips sequence numbers, so clients see one code for "send it again".
 
 // text describes an error code from the control plane, for clients that show it to users.
 func text(code int16) string {

@@ -7,9 +7,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// commit sends the commits of the stored segments of s, in order, as far as it can. Each commit names the previous commit and the abandoned
-// segments in between. If no stored segment follows the abandoned segments, an empty commit names them at once, and the control plane can
-// delete their objects.
+// commit sends the commits of a share's stored segments, in order, as far as it can. Each commit names the previous commit and the
+// abandoned segments in between. If no stored segment follows the abandoned segments, an empty commit names them at once, and the control
+// plane can delete their objects.
 func (w *Writer) commit(s *share) {
 	for w.phase == live && w.streamUp {
 		run := s.unsent()
@@ -30,7 +30,7 @@ func (w *Writer) commit(s *share) {
 	}
 }
 
-// send sends the commit of g. The commit also reports the segments in before as abandoned.
+// send sends a segment's commit. The commit also reports the given earlier segments as abandoned.
 func (w *Writer) send(s *share, before []*sealedSegment, g *sealedSegment) {
 	c := &segment.Commit{Session: g.id.Session, Share: s.name, Sequence: g.id.Sequence, After: s.lastSent}
 	for _, b := range before {
@@ -52,7 +52,7 @@ func (w *Writer) send(s *share, before []*sealedSegment, g *sealedSegment) {
 	w.sendAgain(g)
 }
 
-// sendAgain sends g's commit unchanged, except for Acked, which may have grown.
+// sendAgain sends a segment's commit unchanged, except for the field Acked, which says up to which sequence the agent has all answers.
 func (w *Writer) sendAgain(g *sealedSegment) {
 	c := *g.commit
 	c.Acked = g.share.ackable
@@ -109,7 +109,8 @@ func (w *Writer) Reply(now Now, r *segment.Reply) {
 	w.settle()
 }
 
-// handleReply acts on the answer to g. If g is nil, the answer is to an acknowledgement or a repeated commit.
+// handleReply acts on the answer to a segment's commit. The segment is nil if the answer is to a commit that was sent twice, or to one that
+// only acknowledges earlier answers.
 func (w *Writer) handleReply(s *share, g *sealedSegment, r *segment.Reply) {
 	switch {
 	case r.Outcome == segment.SessionEnded && w.phase == live:
@@ -133,7 +134,7 @@ func (w *Writer) handleReply(s *share, g *sealedSegment, r *segment.Reply) {
 	}
 }
 
-// answered gives every batch of g its answer.
+// answered gives every batch of a segment its answer, from the control plane's answers to the segment's commit.
 func (w *Writer) answered(g *sealedSegment, answers []segment.Answer) {
 	if len(answers) != len(g.commit.Manifest.Rows) {
 		w.report(Report{Kind: Protocol, Share: g.share.name, Segment: g.id,
@@ -151,8 +152,8 @@ func (w *Writer) answered(g *sealedSegment, answers []segment.Answer) {
 	w.finish(g)
 }
 
-// disconnectClients disconnects the clients of g, because nobody can find out whether their batches were placed. An error code would tell
-// the clients that the batches were not placed.
+// disconnectClients disconnects the clients of a segment's batches, because nobody can find out whether these were placed. An error code
+// would tell the clients that the batches were not placed.
 func (w *Writer) disconnectClients(g *sealedSegment, why string) {
 	if g.left > 0 {
 		w.report(Report{Kind: ClientsDisconnected, Share: g.share.name, Segment: g.id, Batches: g.left, Text: why})
@@ -211,8 +212,8 @@ func (w *Writer) finish(g *sealedSegment) {
 // maxOutOfOrder is how often the first unanswered commit may be rejected as out of order before the agent ends its session.
 const maxOutOfOrder = 5
 
-// repeatCommits handles a commit that the control plane has rejected because an earlier commit is missing. If g has the first unanswered
-// commit, it sends all unanswered commits again. It ignores rejections of later commits, which only follow from the first.
+// repeatCommits handles a commit that the control plane has rejected because an earlier commit is missing. If it is the share's first
+// unanswered commit, all unanswered commits are sent again. Rejections of later commits only follow from the first, and are ignored.
 func (w *Writer) repeatCommits(g *sealedSegment, r *segment.Reply) {
 	s := g.share
 	if g != s.firstSent() || s.resendAt != 0 {
@@ -232,7 +233,7 @@ func (w *Writer) repeatCommits(g *sealedSegment, r *segment.Reply) {
 	s.resendAt = w.now.At + w.backoff(s.outOfOrder)
 }
 
-// release frees the bytes of g when all its batches are answered and no upload reads them.
+// release frees the bytes of a segment when all its batches are answered and no upload reads them.
 func (w *Writer) release(g *sealedSegment) {
 	if g.left > 0 || g.running > 0 || g.released {
 		return

@@ -18,7 +18,7 @@ type Config struct {
 	IdleWait time.Duration
 	// Relay lets agents of a zone that get few records write their segments together.
 	Relay bool
-	// Pace makes the agent ask a producer to pause until the next segment, if the producer reaches its limit of requests in a burst.
+	// Pace makes the agent ask a producer to pause until the next segment is due, if a burst takes it to its limit of requests in flight.
 	Pace bool
 
 	// UploadDeadline is how soon after sealing a segment must be stored. Otherwise it is abandoned.

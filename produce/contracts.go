@@ -16,7 +16,7 @@ import (
 // schemaTimeout is the total time that a request may wait for schemas. Its connection isn't read meanwhile, so no batch overtakes it.
 const schemaTimeout = 5 * time.Second
 
-// checkContract checks the records of a batch as walk does, and also checks each value against the topic's contract.
+// checkContract validates the records of a batch, collects their schema ids, and checks each value against the topic's contract.
 func (h *Handler) checkContract(ctx context.Context, p *pending, b record.Batch, t *topic.Topic, now int64) (tagset.Tags, *refusal) {
 	if h.runner.deps.Contracts == nil {
 		return tagset.Tags{}, refuse(kafka.PolicyViolation, "topic %s has a contract, which this agent can't check", t.Name)
@@ -26,7 +26,7 @@ func (h *Handler) checkContract(ctx context.Context, p *pending, b record.Batch,
 		broken := &refusal{code: kafka.InvalidRecord}
 		tags, bad := h.walk(b, t, now, func(i int32, value, header []byte) {
 			if len(broken.records) == maxRecordTexts {
-				return // enough records are blamed, and refusing a value costs more than accepting one
+				return // the answer names enough invalid records. Check no more, because refusing a value costs more than accepting one
 			}
 			if err := values.Check(value, header); err != nil {
 				broken.blame(i, printable.Line(fmt.Sprintf("%.1000s", err)))
@@ -58,8 +58,8 @@ func (p *pending) awaitSchemas(ctx context.Context, load func(context.Context, t
 	return err
 }
 
-// unchecked refuses a batch whose schemas could not be read. The client may send the batch again. If the batch has a producer id, later
-// batches are held back until then. If it has none, the connection must close, or later batches would be stored first.
+// unchecked refuses a batch because the schemas of its topic's contract could not be read. The client may send it again. With a producer
+// id, later batches are refused until then. Without one, the connection must close, or later batches would be stored first.
 func (h *Handler) unchecked(p *pending, b record.Batch, t *topic.Topic, err error) *refusal {
 	if b.ProducerID() < 0 {
 		p.closing = true

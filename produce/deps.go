@@ -47,12 +47,12 @@ type Deps struct {
 	HeldBack *HeldBack
 }
 
-// Changes brings changes of topics into Topics. Its methods block the goroutine that reads the connection, so no later batch overtakes the
-// waiting batch. The methods return within a few seconds, even if the control plane is unreachable.
+// Changes applies changes of topics to the agent's cache. Its methods block the goroutine that reads the connection, so no later batch
+// overtakes the waiting batch. The methods return within a few seconds, even if the control plane is unreachable.
 type Changes interface {
-	// KeepRecent returns when all changes that are older than a second have arrived.
+	// KeepRecent returns when the agent has all changes of topics that are older than a second.
 	KeepRecent(ctx context.Context)
-	// CatchUp returns when all changes that were made before the given time have arrived.
+	// CatchUp returns when the agent has all changes of topics that were made before the given time.
 	CatchUp(ctx context.Context, since time.Time)
 }
 

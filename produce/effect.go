@@ -13,7 +13,7 @@ type EffectKind uint8
 const (
 	// Upload: try once to store Put, then call PutDone with its nonce.
 	Upload EffectKind = iota + 1
-	// CancelUpload: cancel the upload under Put's nonce. PutDone must still follow.
+	// CancelUpload: cancel the upload that Effect.Put describes. Its result must still be passed to Writer.PutDone.
 	CancelUpload
 	// Send: send Commit on the stream of Session, after all earlier commits.
 	Send
@@ -31,7 +31,7 @@ const (
 	AskEnd
 	// Login: log in until there is a new session. Then call SessionStarted.
 	Login
-	// Tell: pass Report to the log and the metrics.
+	// Tell: write the event in Effect.Report to the agent's log, and count it in the metrics.
 	Tell
 	// Drained: all batches are answered.
 	Drained
@@ -71,9 +71,9 @@ const (
 	PutStored PutResult = iota + 1
 	// PutExists: an object with this key exists already.
 	PutExists
-	// PutRetry: the object is certainly not stored. The same nonce may be tried again.
+	// PutRetry: the object is certainly not stored. The upload may be tried again under the same key.
 	PutRetry
-	// PutThrottled: the object is not stored, because the store limits the rate of requests. The same nonce may be tried again.
+	// PutThrottled: the object is not stored, because the store limits the rate of requests. The upload may be tried again under the same key.
 	PutThrottled
 	// PutDenied: no access, or no such bucket. An operator may fix that.
 	PutDenied

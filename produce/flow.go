@@ -41,22 +41,22 @@ type flowRequest struct {
 // stall is a client's wait at its limit of requests in flight. It lasts from the request that reaches the limit to the next answer.
 type stall struct {
 	began, ended time.Duration
-	open, over   bool          // open: the stall goes on. over: it has ended, and the client has sent nothing since
+	open, over   bool          // open: the client still waits for an answer. over: it has got one, and has sent nothing since
 	spread       time.Duration // the time from the first to the last of the requests that were in flight
-	// caughtUp means that the client has no backlog: the first request in flight took the waiting records, and the last one was small.
+	// caughtUp means that no records are queued in the client: its first request in flight took them all, and its last one was small.
 	caughtUp bool
-	pause    time.Duration // how long the answer that ended the stall asked the client to pause
+	pause    time.Duration // how long the client was asked to pause, by the answer that ended its wait
 }
 
-// bunched reports whether the client has reached its limit of requests much sooner than it would with the advised linger.
+// bunched reports whether the client has reached its limit of requests in flight much sooner than with the recommended linger.ms.
 func (s *stall) bunched(cfg *Config) bool {
 	return s.spread <= min(cfg.FlushInterval, (window-1)*slowproducer.AdvisedLinger)/2
 }
 
-// flowKey is the key under which a wire.Conn stores its flow.
+// flowKey is the key under which a wire.Conn stores the statistics of its Produce requests.
 type flowKey struct{}
 
-// flowOf returns the flow of a connection, or nil if conn is nil. Only the goroutine that reads the connection may call it.
+// flowOf returns the statistics of a connection's Produce requests, or nil if conn is nil. Only the goroutine that reads conn may call it.
 func (h *Handler) flowOf(conn *wire.Conn) *flow {
 	if conn == nil {
 		return nil
@@ -71,7 +71,7 @@ func (h *Handler) flowOf(conn *wire.Conn) *flow {
 	return f
 }
 
-// follow records a request's accepted batches in the flow of its connection, and notes whether the client's settings slow it down.
+// follow adds a request's accepted batches to the statistics of its connection, and notes whether the client's settings slow it down.
 func (h *Handler) follow(r *wire.Request, p *pending, batches []*Batch) {
 	f := h.flowOf(r.Conn)
 	if f == nil || p.req.Acks == 0 {
@@ -88,8 +88,8 @@ func (h *Handler) follow(r *wire.Request, p *pending, batches []*Batch) {
 	}
 }
 
-// arrive adds a request to the flow, and returns the number of its records. judged reports whether the request has ended a period of
-// measurement. If so, found says which setting slowed the client down in that period, or is nil.
+// arrive adds a request to its connection's statistics, and returns the number of its records. judged reports whether the request has ended
+// a period of measurement. If so, found says which setting slowed the client down in that period, or is nil.
 func (f *flow) arrive(now time.Duration, batches []*Batch) (records int, found *slowproducer.Producer, judged bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -63,7 +63,7 @@ func (s *share) noteFlush(now time.Duration, cfg *Config) {
 	s.filling = s.open.full(cfg) || s.open.bytes >= cfg.FlushBytes*3/4
 }
 
-// notePace keeps the next segments from being sealed early, if the client of b times its requests by their schedule.
+// notePace keeps a share's next segments from being sealed early, if the batch's client is asked to pause until just before they are due.
 func (s *share) notePace(b *Batch, cfg *Config) {
 	if b.Punctual {
 		s.punctual = b.arrived + 3*cfg.FlushInterval

@@ -48,7 +48,7 @@ type Handler struct {
 	lanes      pipeline.Budget
 	redirect   atomic.Pointer[redirect] // nil unless this agent is stopping
 
-	noLookupUntil atomic.Int64 // lookupBriefly doesn't wait for topics until this time, counted from the runner's start
+	noLookupUntil atomic.Int64 // until this time since the runner's start, relayed batches don't wait for lookups of topics
 }
 
 // NewHandler returns a handler whose batches go to runner.
@@ -90,7 +90,7 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 	client := h.runner.deps.ACLs.Client(r)
 	batches := h.accept(ctx, p, &client, h.checkTransactionalID(ctx, r.Conn, &client, req))
 	p.dropRefused()
-	if p.closing { // a batch without a producer id could not be checked against its contract; see unchecked
+	if p.closing { // a batch without a producer id could not be checked against its contract, and later batches must not overtake it
 		p.logRefusals()
 		p.abort()
 	}
@@ -109,7 +109,7 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 	h.follow(r, p, batches)
 	p.release = r.Hold()
 	p.waiting, p.holding = len(batches), len(batches)
-	// Once the batches are submitted, the runner's goroutine may change p at any moment. So replyEarly must read p before that.
+	// Once the batches are submitted, the runner's goroutine may change the pending request at any moment. So replyEarly must read it first.
 	early := p.replyEarly()
 	if err := h.runner.submit(ctx, time.Duration(req.TimeoutMillis)*time.Millisecond, batches); err != nil {
 		p.fail(err)
@@ -120,8 +120,8 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 	}
 }
 
-// accept checks every partition of a request, and returns the valid batches. It fills in the answers of the refused partitions. If
-// transaction isn't nil, every partition gets that refusal.
+// accept checks every partition of a request, and returns the valid batches. It fills in the answers of the refused partitions. transaction
+// is nil, or a refusal of the request's transactional id, which every partition then gets.
 func (h *Handler) accept(ctx context.Context, p *pending, client *aclgate.Client, transaction *refusal) []*Batch {
 	batches := make([]*Batch, 0, len(p.slots))
 	now := h.runner.deps.Wall().UnixMilli()
@@ -145,7 +145,7 @@ func (h *Handler) accept(ctx context.Context, p *pending, client *aclgate.Client
 		otherID := r == nil && found.ID != t.TopicID
 		unknown := r != nil && r.code == kafka.UnknownTopicOrPartition
 		if byID && (otherID || unknown) {
-			r = unknownID(t.TopicID) // the topic was deleted between the two lookups
+			r = unknownID(t.TopicID) // the topic was deleted between the lookup by id and the lookup by name
 		}
 		for pi := range t.Partitions {
 			s := &p.slots[i]
@@ -249,7 +249,7 @@ func (h *Handler) notFound(name string, err error) *refusal {
 		return refuse(kafka.UnknownTopicOrPartition, "%s", topic.Hidden(h.runner.deps.Group, name))
 	case errors.Is(err, topic.ErrDenied):
 		return refuse(kafka.TopicAuthorizationFailed, "topic %q: %v", name, err)
-	case errors.As(err, &known) && known.KafkaCode() == kafka.TopicAuthorizationFailed: // the group had a grant, so it knows the topic
+	case errors.As(err, &known) && known.KafkaCode() == kafka.TopicAuthorizationFailed: // the group had a grant, so the error reveals nothing
 		return refuse(kafka.TopicAuthorizationFailed, "%s", topic.Hidden(h.runner.deps.Group, name))
 	case errors.As(err, &known):
 		return refuse(known.KafkaCode(), "topic %q: %v", name, err)

@@ -35,7 +35,7 @@ func (h *Handler) AcceptRelayed(ctx context.Context, in relay.Batch, reply func(
 }
 
 const (
-	// lookupWait is how long a relayed batch waits for its topic's lookup. After a timeout, no batch waits for the next lookupPause.
+	// lookupWait is how long a relayed batch waits for its topic's lookup. After a timeout, no batch waits until lookupPause is over.
 	lookupWait  = time.Second
 	lookupPause = 5 * time.Second
 )

@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	// measureFor is how long one measurement of a connection lasts.
+	// measureFor is how long a connection's requests are observed, before the agent judges whether the producer's settings slow it down.
 	measureFor = 10 * time.Second
-	// leastStalls is how often a client must reach a limit in one measurement to be reported. An outage makes any client reach its limit once
-	// or twice.
+	// leastStalls is how often a producer must reach its limit of requests or buffered records within measureFor, to be reported as slowed
+	// down by its settings. An outage makes any client reach its limit once or twice.
 	leastStalls = 8
 	// leastGain is the least waiting time that a longer linger must save before a producer is reported.
 	leastGain = 20 * time.Millisecond
@@ -29,18 +29,19 @@ type measure struct {
 	partitions                        [4]uint64 // the partitions that got batches, as a bit set of their hashes
 	longest                           int64     // the most milliseconds between the first and the last record of any batch
 
-	// These fields count stalls: waits at the limit of requests in flight. A stall counts only if the client sent again right after it.
+	// These fields count the client's waits at its limit of requests in flight. A wait counts only if the client sent again right after it.
 	stalls  int
 	stalled time.Duration
-	backlog time.Duration // the time in stalls that left records waiting in the client
-	idle    time.Duration // the time in stalls with small requests, if the answer asked for no pause
-	saved   float64       // the seconds of waiting that a linger would save in those stalls, summed over records that come once a second
+	backlog time.Duration // the time that the client waited at its limit of requests while it had more records queued
+	idle    time.Duration // the time that it waited at that limit with small requests, without being asked to pause
+	saved   float64       // the total seconds by which a longer linger would cut the waits of records, at one record a second
 
 	maxRecords int // the most records that were ever in flight, also in earlier measurements
 	filled     int // how often the records in flight came near the size of the library's buffer
 }
 
-// resumed counts a stall when the client sends again. lag is the time from the end of the stall and of any pause to that request.
+// resumed counts a client's wait at its limit of requests in flight, once the client sends again. lag is the time that it took to send
+// again, after the answer and any pause that the answer asked for.
 func (m *measure) resumed(s *stall, lag time.Duration, cfg *Config) {
 	if lag > slowproducer.AdvisedLinger/2 { // the client had nothing to send, or a quota has stopped it
 		return
@@ -57,7 +58,7 @@ func (m *measure) resumed(s *stall, lag time.Duration, cfg *Config) {
 	}
 }
 
-// add counts a request, which raises the records in flight from before to after.
+// add adds a request to a connection's statistics. before and after are the numbers of records in flight without and with the request.
 func (m *measure) add(batches []*Batch, before, after int, l slowproducer.Library) {
 	m.requests, m.batches, m.records = m.requests+1, m.batches+len(batches), m.records+after-before
 	for _, b := range batches {
@@ -103,15 +104,16 @@ func (f *flow) judge(now time.Duration) *slowproducer.Producer {
 	case full && (manyInFlight || m.bytes/m.filled <= window*largeRequest):
 		p.Cause, p.Possible = slowproducer.Buffer, 2*p.Bytes
 	case f.library == slowproducer.Librdkafka:
-		// With idempotence, librdkafka mostly has one request in flight for each partition. So a linger helps only if more than five partitions
-		// share the five requests. With a good linger, no batch stays open much longer than the time between two requests for its partition.
+		// With idempotence, librdkafka mostly has one request in flight for each partition, and five in all. So a longer linger helps only with
+		// more than five partitions. If the linger is long enough already, no batch's timestamps span much more than the time between two
+		// requests for its partition.
 		if f.limit != window || partitions <= window || !mostly(m.stalled) || m.longest < turn.Milliseconds()*7/2 {
 			return nil
 		}
 		p.Cause, p.Wait = slowproducer.Partitions, turn
 	// franz-go and Sarama have large batches by default.
 	case mostly(m.backlog) && m.fullBatches(f.limit) && f.library != slowproducer.FranzGo && f.library != slowproducer.Sarama:
-		// The estimate assumes requests that are three quarters full, because large batches seldom fill a request exactly.
+		// Estimate the throughput with larger batches. Large batches seldom fill a request exactly, so assume that they fill 3/4.
 		p.Cause, p.Possible = slowproducer.Batches, int64(float64(m.requests)*slowproducer.AdvisedRequest*3/4/took.Seconds())
 	case mostly(m.idle) && f.limit == window && gain >= leastGain:
 		p.Cause, p.Wait = slowproducer.Linger, gain
@@ -121,9 +123,9 @@ func (f *flow) judge(now time.Duration) *slowproducer.Producer {
 	return &p
 }
 
-// fullBatches reports whether a small batch size has limited the client's batches. A program that waits for each send also has batches of
-// equal size. So if the client stays below the usual limit of requests, only batches of the default size count as full. The same holds for
-// compressed batches, because compression hides the configured size.
+// fullBatches reports whether the client's batches are as large as its batch size setting allows. Equal sizes suggest that, but a program
+// that waits for each send has equal sizes too. So if the client stays below five requests in flight, only batches of the default size
+// count as full. The same holds for compressed batches, because compression hides the configured size.
 func (m *measure) fullBatches(limit int) bool {
 	mean := m.bytes / m.batches
 	switch {
@@ -148,7 +150,7 @@ type finding struct {
 	at time.Time
 }
 
-// note replaces the finding for a connection, or deletes it if p is nil. It does nothing on a nil HeldBack.
+// note records which setting slows down a connection's producer. With nil, it forgets the connection. It does nothing on a nil HeldBack.
 func (h *HeldBack) note(f *flow, p *slowproducer.Producer) {
 	if h == nil {
 		return
@@ -165,7 +167,7 @@ func (h *HeldBack) note(f *flow, p *slowproducer.Producer) {
 	h.found[f] = finding{*p, time.Now()}
 }
 
-// Producers returns the busiest of the slowed producers. A producer that stops sending stays listed for at most two measurements.
+// Producers returns the busiest producers that their own settings slow down. One that stops sending stays listed for at most 2*measureFor.
 func (h *HeldBack) Producers() []slowproducer.Producer {
 	var all []slowproducer.Producer
 	h.mu.Lock()

@@ -16,7 +16,7 @@ type claim struct {
 	bytes int64
 }
 
-// addClaim adds a batch to claims. There are few claims, so a linear search is enough.
+// addClaim adds a batch's memory to its share's entry in the list. The list is short, so a linear search is enough.
 func addClaim(claims []claim, b *Batch) []claim {
 	bytes := int64(len(b.Bytes)+len(b.Tags.Keys)+len(b.Tags.Values)) + overhead
 	for i := range claims {
@@ -28,7 +28,7 @@ func addClaim(claims []claim, b *Batch) []claim {
 	return append(claims, claim{b.Share, bytes})
 }
 
-// fits reports whether there is room for claims. Claims larger than the limit fit when nothing else is in memory.
+// fits reports whether the requested memory is free. A request for more than the limit fits when nothing else is in memory.
 func (m *memoryBudget) fits(claims []claim) bool {
 	total, several := int64(0), len(claims) > 1 || len(m.shares) > 1
 	for _, c := range claims {

@@ -23,7 +23,7 @@ type mirroredRow struct {
 	first, last *Batch
 	bytes       int
 	call        *mirrorCall
-	index       int // the row's position among the rows of its call
+	index       int // the row's index among the rows that were passed to Runner.Mirror together
 }
 
 // mirrorCall collects the answers for one call of Mirror.
@@ -96,7 +96,7 @@ func (m *mirroredRow) released()         {}
 func (m *mirroredRow) topicName() string { return "" } // only relayed batches need their topic's name
 
 const (
-	// maxSpanBytes is the room that a commit has left for spans, even with the largest manifest and the most schema tags.
+	// maxSpanBytes is the room that a commit has left for spans, even with the largest manifest and the most schema ids.
 	maxSpanBytes = 128 << 10
 	// spanFrame is an upper bound for the extra bytes of a span in a commit: its row's number, and its Protobuf tag and length.
 	spanFrame = 16
@@ -113,7 +113,7 @@ func (b *Batch) needs() (bytes, spanBytes int) {
 	return 0, 0
 }
 
-// spans returns the spans of g's mirrored rows, each with the number of its row in the commit's manifest.
+// spans returns the spans of the mirrors' rows in a segment, each with the number of its row in the commit's manifest.
 func (g *sealedSegment) spans() (spans []*mirrorpb.Span) {
 	for i, b := range g.batches {
 		if m := b.mirrored; m != nil && m.first == b && !b.leftOut {

@@ -31,8 +31,8 @@ func (h *Handler) pipelineOf(conn *wire.Conn) *pipeline.Conn {
 	return c
 }
 
-// takeTurns records the position of each batch of the request on its connection. It reads headers that nothing has checked yet, because a
-// batch that a check refuses must hold back the batches behind it.
+// takeTurns records where each batch of a request stands in the order of its connection. It reads headers that nothing has checked yet,
+// because even an invalid batch must keep the later batches of its run from being placed.
 func (p *pending) takeTurns(c *pipeline.Conn) {
 	i := 0
 	for ti := range p.req.Topics {
@@ -43,7 +43,7 @@ func (p *pending) takeTurns(c *pipeline.Conn) {
 			case b.ProducerID() >= 0:
 				lane := pipeline.LaneOf(b.ProducerID(), t.Topic, t.TopicID, t.Partitions[pi].Partition)
 				p.slots[i].batch.Turn = c.Arrive(lane, b.ProducerEpoch(), b.FirstSequence())
-			case p.req.Acks != 0: // only batches with acks are tied to their connection: with acks=0, a client may close it at once
+			case p.req.Acks != 0: // such a batch is dropped if its connection closes. An acks=0 client may close it at once, so is exempt
 				p.slots[i].batch.Turn = c.ArrivePlain()
 			}
 			i++
@@ -69,11 +69,11 @@ func (b *Batch) drop() {
 // succeeded reports whether a code tells the client that its batch is stored.
 func succeeded(code int16) bool { return code == 0 || code == kafka.DuplicateSequenceNumber }
 
-// tooEarly reports whether a final refusal must wait until all earlier batches of the run are stored. If librdkafka gives up a batch before
-// then, it keeps the gap in sequence numbers in its next epoch. The control plane then waits 45 s for the missing batch.
+// tooEarly reports whether a batch must not get a final error yet, because earlier batches of its run aren't stored. If librdkafka gives up
+// a batch that early, it still skips the batch's sequence numbers in its next epoch. The control plane then waits 45 s for them.
 func (b *Batch) tooEarly(producer int64) bool { return producer >= 0 && !b.Turn.Lowest }
 
-// order tells the control plane whether b is its client's lowest outstanding batch, or is behind earlier batches.
+// order tells the control plane whether the batch was its client's lowest outstanding one for the partition, or had others before it.
 func (b *Batch) order() segment.Order {
 	if b.Turn.Lowest {
 		return segment.Lowest
@@ -82,7 +82,7 @@ func (b *Batch) order() segment.Order {
 }
 
 // holdBack refuses the batches of the open segment that follow a dropped batch of their run. It runs before batches are sealed or relayed.
-// Afterwards abandon refuses such batches if they are sealed, and the target does if they are relayed.
+// If the drop comes later, the method abandon refuses the followers that are sealed, and the target refuses those that are relayed.
 func (w *Writer) holdBack(s *share) {
 	heldBack := func(b *Batch) bool { return b.Turn.HeldBack() }
 	if slices.ContainsFunc(s.open.batches, heldBack) {
@@ -113,8 +113,8 @@ func (w *Writer) leaveOutOrphans(g *sealedSegment) {
 	}
 }
 
-// leaveOutRows refuses all batches of the rows from which a batch was left out, because the holes would divide them into too many rows. The
-// other rows stay, so a client can't spoil a whole segment by disconnecting.
+// leaveOutRows refuses all batches of each row that has lost a batch because its client disconnected. The holes would otherwise split these
+// rows into more than a manifest can hold. The other rows stay, so a client can't spoil a whole segment by disconnecting.
 func (w *Writer) leaveOutRows(g *sealedSegment) {
 	divided := map[int]bool{}
 	for i, b := range g.batches {

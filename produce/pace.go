@@ -14,7 +14,7 @@ import (
 // pace is the state that decides whether answers ask a connection's client to pause, and for how long.
 type pace struct {
 	share  string        // the share of the connection's first batch
-	unfit  bool          // never ask for a pause: it could delay a transaction, or a batch for a share with another schedule
+	unfit  bool          // never ask the client to pause: that could delay a transaction, or a batch for another share
 	streak int           // how often in a row the client has waited at its limit of requests, when a pause would have helped
 	until  time.Duration // answers ask for pauses until this time
 	lag    time.Duration // how late the client's next request comes: its round trip time, and more if the client is busy
@@ -23,7 +23,7 @@ type pace struct {
 // paceIntervals is for how many flush intervals a client is asked to pause after it has last reached its limit of requests in flight.
 const paceIntervals = 50
 
-// decidePace decides whether answers ask the client to pause. It tells the writer by setting Punctual in the batches.
+// decidePace decides whether answers ask the client to pause until the next segment is due. It tells the writer through Batch.Punctual.
 //
 // Only Java's client is known to fill its batches during a pause. librdkafka ignores pauses, and franz-go holds back requests that it has
 // built already. A client with a backlog gains nothing, and would lose throughput if it missed a segment.
@@ -41,7 +41,7 @@ func (f *flow) decidePace(now time.Duration, batches []*Batch) {
 	case p.unfit || f.limit != window || hasBacklog:
 		p.streak, p.until = 0, 0
 	case !s.open:
-	case now < p.until || bunchedAgain: // pauses begin at the second stall, because the first one measures the client's lag
+	case now < p.until || bunchedAgain: // pauses begin at the client's second wait at its limit. The first shows how soon it sends again
 		p.streak, p.until = 0, now+paceIntervals*f.cfg.FlushInterval
 	case s.bunched(f.cfg):
 		p.streak++
@@ -53,7 +53,8 @@ func (f *flow) decidePace(now time.Duration, batches []*Batch) {
 	}
 }
 
-// resumed records how late the client's next request came after an answer and its pause. A long lag counts at once, and fades slowly.
+// resumed records the delay of a client's next request after an answer and the pause that it asked for. The estimate rises to a longer
+// delay at once, and falls slowly.
 func (p *pace) resumed(lag time.Duration, cfg *Config) {
 	p.lag = min(max(lag, p.lag*3/4), cfg.FlushInterval)
 }

@@ -32,7 +32,7 @@ const (
 type load struct {
 	light bool // the share gets few bytes, but gets them often, so relaying is worth it
 
-	window   int64 // the number of the current measurement
+	window   int64 // the number of the current period of measurement, which lasts loadIntervals flush intervals
 	interval int64 // the number of the last flush interval with a batch
 	busy     int   // how many flush intervals of the current measurement had a batch
 	bytes    int
@@ -46,9 +46,9 @@ func (b *Batch) relayable(cfg *Config) bool {
 	return keepsOrder && len(b.Bytes) <= min(cfg.FlushBytes/4, relay.MaxBatch)
 }
 
-// add counts a batch. A load becomes light if half of the flush intervals have a batch, and segments are at most an eighth full. It stays
-// light until hardly any interval has a batch, or segments would be a quarter full. Rare batches aren't relayed, because they cost few
-// uploads, and wait less in an idle agent. If one batch can't be relayed, no batch is, because the others can share its upload.
+// add counts a batch of a share. Relaying becomes worth it if half of the flush intervals have a batch, and segments are at most an eighth
+// full. It stays so until hardly any interval has a batch, or segments would be a quarter full. Rare batches aren't relayed, because they
+// cost few uploads, and wait less in an idle agent. If one batch can't be relayed, no batch is, because the others can share its upload.
 func (l *load) add(now time.Duration, b *Batch, cfg *Config) {
 	interval := int64(now / cfg.FlushInterval)
 	if window := interval / loadIntervals; window != l.window {
@@ -65,13 +65,13 @@ func (l *load) add(now time.Duration, b *Batch, cfg *Config) {
 	}
 }
 
-// relays reports whether the next batches of s go to another agent. An agent that has lost the control plane doesn't relay, because
-// it would not learn that a client has lost its rights.
+// relays reports whether a share's next batches go to another agent. An agent that has lost the control plane doesn't relay, because it
+// would not learn that a client has lost its rights.
 func (w *Writer) relays(s *share) bool {
 	return s.load.light && s.open.own == 0 && w.link == linkUp && w.phase == live && w.streamUp
 }
 
-// relay passes the batches of the open segment of s to the target, if s relays and all its sealed segments are answered.
+// relay passes the batches of a share's open segment to the target, if the share is being relayed and all its sealed segments are answered.
 func (w *Writer) relay(s *share) {
 	if !w.relays(s) || len(s.segs) > 0 || len(s.open.batches) == 0 {
 		return
@@ -87,8 +87,8 @@ func (w *Writer) relay(s *share) {
 	s.open.replace(nil)
 }
 
-// openLink asks for a connection to a target, if s could relay. All batches of the previous connection must have their answers first, or
-// new batches could overtake them.
+// openLink asks for a connection to a target, if a share's batches are worth relaying. All batches of the previous connection must have
+// their answers first, or new batches could overtake them.
 func (w *Writer) openLink(s *share) {
 	if w.cfg.Relay && s.load.light && w.link == linkClosed && w.relayed == 0 && w.now.At >= w.linkAt && !w.draining {
 		w.link = linkOpening

@@ -22,7 +22,7 @@ type pending struct {
 	h     *Handler
 	req   *kmsg.ProduceRequest
 	reply func(wire.Reply)
-	slots []slot // one for each partition, in the order of the request
+	slots []slot // the batch and answer of each partition, in the order of the request
 
 	listener string // the name of the listener that the client uses
 	clientID string
@@ -34,9 +34,9 @@ type pending struct {
 	release func() // frees the memory of the request
 	closing bool   // close the connection, because a batch may or may not be stored
 	replied bool   // the request has acks=0, and was completed as soon as its batches were accepted
-	abort   func() // closes the connection, the only way to report an error to an acks=0 client once replied is set
+	abort   func() // closes the connection: the only way to report an error after an acks=0 request was completed
 
-	flow    *flow // tracks the requests of the connection; nil if it doesn't count this request
+	flow    *flow // the statistics of the connection's requests; nil if they don't include this request
 	records int   // the number of records in the accepted batches
 
 	refused func(about string, code int16, reason string) // logs an error code of the response; nil if the caller logs refusals itself
@@ -62,7 +62,7 @@ func newPending(h *Handler, req *kmsg.ProduceRequest, reply func(wire.Reply)) *p
 	return &pending{h: h, req: req, reply: reply, slots: make([]slot, n)}
 }
 
-// partition is the partition index of the i-th slot.
+// partition returns the index of the request's i-th partition, counted over all its topics.
 func (p *pending) partition(i int) int32 {
 	for t := range p.req.Topics {
 		parts := p.req.Topics[t].Partitions
@@ -189,8 +189,8 @@ func (p *pending) finish() {
 	}
 }
 
-// leaveFlow ends the request's time in flight, and returns how long the client should pause. After a refusal the client shouldn't pause,
-// because it has to retry.
+// leaveFlow stops counting the request as in flight, and returns how long its client should pause. After a refusal the client shouldn't
+// pause, because it has to retry.
 func (p *pending) leaveFlow() time.Duration {
 	if p.flow == nil {
 		return 0
@@ -202,8 +202,8 @@ func (p *pending) leaveFlow() time.Duration {
 	return p.flow.answer(time.Since(p.h.runner.start), p.records, next)
 }
 
-// response builds the response from the answers of all slots. With an error, offsets are -1, except for the log start,
-// which clients need to interpret UNKNOWN_PRODUCER_ID.
+// response builds the response from the answers of all partitions. With an error, offsets are -1, except for the log start, which clients
+// need to interpret UNKNOWN_PRODUCER_ID.
 func (p *pending) response() *kmsg.ProduceResponse {
 	res := p.req.ResponseKind().(*kmsg.ProduceResponse)
 	res.Topics = make([]kmsg.ProduceResponseTopic, len(p.req.Topics))

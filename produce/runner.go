@@ -22,7 +22,7 @@ type Runner struct {
 	rateLog *wire.RateLog // for messages that repeat during an outage
 	m       *metrics
 	start   time.Time
-	wake    chan struct{} // has a token when there is input
+	wake    chan struct{} // holds a value when there is input for the writer
 
 	mu      sync.Mutex
 	batches []*Batch             // batches for Writer.Append, in the order in which they were submitted
@@ -37,7 +37,7 @@ type Runner struct {
 	uploads  map[segment.Nonce]context.CancelFunc
 	streams  map[uint64]*stream
 	link     *openLink // the connection to the target; nil unless batches can be relayed
-	released []claim   // the memory of released batches, until it is subtracted from pending
+	released []claim   // memory that the writer has released, and that still counts as used until freeReleased runs
 	draining []chan struct{}
 
 	tasks sync.WaitGroup
@@ -172,7 +172,7 @@ func (r *Runner) submit(ctx context.Context, timeout time.Duration, batches []*B
 		if err := r.await(ctx, timeout, claims); err != nil {
 			return err
 		}
-		waited := time.Since(began) // all batches get the same value, so that a mirror's row expires as a whole
+		waited := time.Since(began) // all batches get the same waiting time, so those of a mirror's row time out together
 		for _, b := range batches {
 			b.Waited += waited
 		}

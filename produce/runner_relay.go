@@ -21,8 +21,8 @@ const (
 // openLink is an open connection to the target, with the state that decides whether it stays in use.
 type openLink struct {
 	*relay.Link
-	used atomic.Int64 // when the link was last used, counted from the runner's start
-	end  func()       // tells the writer to stop using the link, once
+	used atomic.Int64 // when a batch was last relayed, in nanoseconds since the runner's start
+	end  func()       // tells the writer to stop relaying on this connection. Only the first call counts
 }
 
 // runLink connects to the target, if there is one, and serves the connection until it closes.
@@ -91,7 +91,8 @@ func (r *Runner) relay(b *Batch) {
 		}
 		r.m.relayed.WithLabelValues("answered").Inc()
 		if a.Code == kafka.TopicAuthorizationFailed {
-			// Clients don't retry this code, and perhaps only the target lacks access. The client's retry shows whether this agent lacks it too.
+			// Clients don't retry TOPIC_AUTHORIZATION_FAILED, but perhaps only the target lacks access. So make the client retry, which shows
+			// whether this agent lacks access too.
 			a.Code = kafka.NotEnoughReplicas
 		}
 		answered(&Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: a.AppendTime, Text: a.Text, Next: a.Next})

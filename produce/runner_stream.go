@@ -56,7 +56,7 @@ func (s *stream) run() {
 		if s.ctx.Err() != nil {
 			return
 		}
-		if errors.Is(err, topic.ErrDenied) { // the agent has lost access to the session, so the writer must leave the session
+		if errors.Is(err, topic.ErrDenied) { // the control plane refuses the session's commits, so the writer must end the session
 			s.r.post(func(w *Writer, now Now) { w.SessionDenied(now, s.session) })
 		}
 		s.r.rateLog.Warn("stream", "commit stream to the control plane broke, opening another", "session", s.session, "error", err)

@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// flush seals segments of s as long as a segment is due and may be sealed. If s relays, flush relays its waiting batches instead.
+// flush seals a share's segments as long as one is due and may be sealed. If the share is being relayed, flush relays its batches instead.
 func (w *Writer) flush(s *share) {
 	for w.maySeal(s) && w.due(s) {
 		if w.holdBack(s); w.due(s) {
@@ -26,14 +26,14 @@ func (w *Writer) due(s *share) bool {
 	return w.draining || w.now.At >= s.flushAt(&w.cfg)
 }
 
-// maySeal reports whether s may seal a segment now. Sealing needs a session. A segment that cannot be committed soon stays open: if its
-// batches time out in the open segment, they have cost no upload.
+// maySeal reports whether a share may seal a segment now. Sealing needs a session. A segment that cannot be committed soon stays open: if
+// its batches time out in the open segment, they have cost no upload.
 func (w *Writer) maySeal(s *share) bool {
 	return w.now.At >= s.rate.At() && w.maySealThen(s)
 }
 
-// maySealThen reports whether s may seal a segment as soon as the store's rate allows an upload. Throttled uploads go first,
-// because the commits of all later segments are waiting for them.
+// maySealThen reports whether a share may seal a segment as soon as the store's rate limit allows an upload. Retries of throttled uploads
+// go first, because the commits of all later segments are waiting for them.
 func (w *Writer) maySealThen(s *share) bool {
 	hasRoom := s.uploading < w.cfg.MaxUploads && len(s.segs) < w.cfg.MaxSegments
 	mayCommitSoon := w.streamUp || w.now.At < w.streamDown+w.cfg.StreamGrace
@@ -52,7 +52,7 @@ func (w *Writer) seal(s *share) {
 	id := segment.ID{Incarnation: w.session.Incarnation, Session: w.session.ID, Sequence: s.next}
 	sealed, err := b.Finish(id)
 	if err != nil {
-		// This cannot happen: batches are verified, and gather asks the builder whether they fit. The sequence stays
+		// Building the segment cannot fail: its batches are verified, and were checked to fit. If it does fail, the segment's sequence stays
 		// unused, and the batches get an error.
 		w.report(Report{Kind: Protocol, Share: s.name, Segment: id, Text: err.Error()})
 		w.refuse(batches, refused(kafka.UnknownServerError, err.Error()))

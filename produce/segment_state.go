@@ -52,15 +52,15 @@ type sealedSegment struct {
 	released  bool
 }
 
-// object returns the object that stores g under the nonce n.
+// object returns the object that stores the segment under the given nonce.
 func (g *sealedSegment) object(group string, n segment.Nonce) segment.Object {
 	return segment.Object{Share: g.share.name, Group: group, ID: g.id, Nonce: n}
 }
 
-// unsent reports whether g is uploading or stored. Its commit has not been sent then, so g may still be abandoned.
+// unsent reports whether the segment is uploading or stored. Its commit has not been sent then, so it may still be abandoned.
 func (g *sealedSegment) unsent() bool { return g.state == uploading || g.state == stored }
 
-// losers returns the nonces of g's uploads, except for the upload that won. Objects may exist under these nonces too.
+// losers returns the nonces of the segment's uploads, except for the one that is committed. Objects may exist under these nonces too.
 func (g *sealedSegment) losers() []segment.Nonce {
 	var out []segment.Nonce
 	for _, a := range g.attempts {
@@ -80,14 +80,14 @@ func (g *sealedSegment) manifest() (m segment.Manifest, placement []segment.RowR
 	return g.sealed.Without(func(i int) bool { return g.batches[i].leftOut })
 }
 
-// answer builds the answer for the i-th batch of g from the control plane's answer for the batch's row.
+// answer builds the answer for the segment's i-th batch from the control plane's answer for the batch's row.
 func (g *sealedSegment) answer(i int, a segment.Answer) Answer {
 	b := g.batches[i]
 	switch a.Verdict {
 	case segment.Placed:
 		return Answer{Offset: a.Offset + topic.Offset(g.placement[i].Records), LogStart: a.LogStart, AppendTime: b.stamp}
 	case segment.Duplicate:
-		// The copy of the batch that was placed first has another timestamp, which is unknown here.
+		// The batch is a duplicate. The copy that was placed earlier has another append time, which is unknown here.
 		return Answer{Code: a.Code, Offset: a.Offset, LogStart: a.LogStart, AppendTime: NoTimestamp, Text: text(a.Code)}
 	default:
 		return Answer{Code: a.Code, Offset: topic.NoOffset, LogStart: a.LogStart, AppendTime: NoTimestamp, Text: text(a.Code)}

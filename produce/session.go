@@ -203,7 +203,7 @@ func (w *Writer) StreamDown(now Now, session uint64) {
 	}
 }
 
-// settle logs in again once all commits of an ended session are answered. It also ends a drain once all batches are answered.
+// settle logs in again once all commits of an ended session are answered. After Drain, it also reports when all batches are answered.
 func (w *Writer) settle() {
 	if w.phase == resolving && !w.awaitsReply() {
 		w.emit(Effect{Kind: CloseStream, Session: w.session.ID})

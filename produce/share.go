@@ -23,18 +23,19 @@ type share struct {
 	load    load
 	relayed int // batches that were relayed and have no answer
 
-	// segs are the segments between acked and next, in order and without gaps: segs[i] has sequence acked+1+i.
+	// segs are the sealed segments from the oldest unanswered one on, with consecutive sequences: segs[i] has the sequence acked+1+i.
 	segs []*sealedSegment
 	// next is the sequence that the next sealed segment gets.
 	next uint64
 	// lastSent is the last sequence that a sent commit places or names as abandoned.
 	lastSent uint64
-	// acked is the sequence up to which everything is answered. It moves when segs[0] is done.
+	// acked is the sequence up to which all of the share's segments are answered. It rises when the oldest remaining segment is done.
 	acked uint64
-	// ackable is the value of acked that commits report to the control plane. It stops advancing when the writer asks for the end of the
-	// session. Otherwise it would cover segments that the end left unplaced, which the control plane has not answered.
+	// ackable is the sequence up to which commits tell the control plane that its answers have arrived. It stops rising when the writer asks
+	// to end the session. Otherwise it would cover segments that were given up with the session, which the control plane has never answered.
 	ackable uint64
-	// ackSent is the highest Acked sent on this stream. idleSince is when acked last moved.
+	// ackSent is the sequence up to which the agent has acknowledged answers on the current commit stream. idleSince is when the share's
+	// oldest waiting segment last got its answer.
 	ackSent   uint64
 	idleSince time.Duration
 
@@ -59,7 +60,7 @@ func (s *share) find(seq uint64) *sealedSegment {
 	return s.segs[seq-s.acked-1]
 }
 
-// unsent returns the segments that no sent commit places or names as abandoned.
+// unsent returns the share's sealed segments that no commit has named yet, either to place them or as abandoned.
 func (s *share) unsent() []*sealedSegment {
 	if s.lastSent < s.acked {
 		return nil // the session has ended, and unsent segments count as done

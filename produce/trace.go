@@ -14,7 +14,7 @@ func (r *Runner) trace(s *slot, offset int64, fault string) {
 		return
 	}
 	now := r.deps.Tracer.Now()
-	// at counts back from now, not forward from r.start, because the wall clock may have been set since the start.
+	// at converts a time since the runner's start to wall time. It counts back from now, because the clock may have been set meanwhile.
 	at := func(d time.Duration) time.Time { return now.Add(d - now.Sub(r.start)) }
 	b := &s.batch
 	w := tracing.Work{

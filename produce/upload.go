@@ -22,7 +22,7 @@ type attempt struct {
 	over    bool
 }
 
-// startUpload starts an upload of g under a new nonce.
+// startUpload starts an upload of a segment under a new nonce.
 func (w *Writer) startUpload(g *sealedSegment, hedge bool) {
 	w.try(w.newAttempt(g, hedge))
 }
@@ -83,7 +83,7 @@ func (w *Writer) uploadEnded(a *attempt, result PutResult) {
 			w.stored(a) // an earlier try has stored the object
 			return
 		}
-		// The object is foreign: only this agent should know the key, and it has stored nothing under it.
+		// Somebody else has stored an object under the segment's key, which only this agent should know. No earlier try can have stored it.
 		w.report(Report{Kind: ForeignObject, Share: g.share.name, Segment: g.id, Nonce: a.nonce})
 		a.over = true
 		if len(g.attempts) >= maxNonces {
@@ -108,7 +108,7 @@ func (w *Writer) uploadEnded(a *attempt, result PutResult) {
 // maxNonces bounds the nonces of a segment. Its commit names all of them, and the control plane accepts no more.
 const maxNonces = 8
 
-// giveUpUpload abandons g before its deadline, because waiting would not help.
+// giveUpUpload abandons a segment before its deadline, because further tries to upload it would not help.
 func (w *Writer) giveUpUpload(g *sealedSegment, why string) {
 	w.abandon(g, why)
 	w.commit(g.share)
@@ -125,8 +125,8 @@ func (w *Writer) backoff(tries int) time.Duration {
 func (w *Writer) stored(a *attempt) {
 	g := a.seg
 	if first := g.attempts[0]; first.tries == 1 {
-		// If a hedge won, the first upload would have taken at least this long. Without these samples, the threshold for hedging would fall until
-		// every upload counts as slow.
+		// Record the upload's duration, from which the delay before a hedge is computed. If a hedge won, the first upload would have taken at
+		// least this long. Without such slow samples, the delay would fall until every upload counts as slow.
 		w.hedges.Took(int64(g.size), w.now.At-first.began)
 	}
 	w.report(Report{Kind: SegmentStored, Share: g.share.name, Segment: g.id, Nonce: a.nonce, Bytes: g.size, Batches: g.left})
@@ -141,7 +141,7 @@ func (w *Writer) stored(a *attempt) {
 	w.flush(g.share)
 }
 
-// cancel cancels all attempts of g.
+// cancel cancels all uploads of a segment, and their retries.
 func (w *Writer) cancel(g *sealedSegment) {
 	for _, a := range g.attempts {
 		a.over, a.retryAt = true, 0
@@ -177,8 +177,8 @@ func (w *Writer) tickUpload(g *sealedSegment) {
 // repeat, so an early hedge nearly always loses. Segments of the default size never count as large.
 const largeUpload = 4 << 20
 
-// hedgeAt returns when g's upload counts as slow. An upload that is waiting for a retry is failing rather than slow, and a second nonce
-// would fail too. If the store throttles, a hedge would take the place of another upload.
+// hedgeAt returns when to hedge a segment's upload. An upload that waits for a retry isn't hedged: it is failing rather than slow, and a
+// second upload would fail too. Nor is there a hedge while the store throttles, because it would take the place of another upload.
 func (w *Writer) hedgeAt(g *sealedSegment) (time.Duration, bool) {
 	a := g.attempts[len(g.attempts)-1]
 	if g.hedged || !a.running || g.share.rate.Limited() || w.cfg.HedgeBudget == 0 || len(g.attempts) >= maxNonces {

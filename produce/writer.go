@@ -90,7 +90,7 @@ func (w *Writer) Append(now Now, batches ...*Batch) {
 		s.load.add(now.At, b, &w.cfg)
 		s.notePace(b, &w.cfg)
 		s.open.add(b)
-		if b.mirrored == nil && s.open.full(&w.cfg) { // a mirror's row isn't sealed here, because more of its batches may follow
+		if b.mirrored == nil && s.open.full(&w.cfg) { // a mirror's batch doesn't cause sealing here, because its row must stay whole
 			w.flush(s)
 		}
 	}
@@ -254,13 +254,13 @@ func (w *Writer) respond(b *Batch, a Answer) {
 		b.Turn.Drop()
 	}
 	if b.mirrored != nil && a.Code == kafka.NotEnoughReplicas {
-		a.Code = kafka.KafkaStorageError // a mirror takes NOT_ENOUGH_REPLICAS to mean that its share has no room
+		a.Code = kafka.KafkaStorageError // to a mirror, NOT_ENOUGH_REPLICAS would mean that the control plane has no room for its share
 	}
 	w.passOn(b, a)
 }
 
-// passOn gives a batch its answer, and holds back no later batch. If the control plane has refused the batch, later batches of its run are
-// marked as being behind another batch, so the control plane can't place them over the gap.
+// passOn gives a batch its answer, and doesn't refuse later batches of its run. If the control plane has refused the batch, their commits
+// say that an earlier batch is outstanding. The control plane then doesn't place them while its sequence numbers are missing.
 func (w *Writer) passOn(b *Batch, a Answer) {
 	b.Turn.Answer(succeeded(a.Code))
 	w.unanswered--

@@ -38,11 +38,11 @@ type mirror struct {
 	config             map[string]string
 	configAt           time.Time // when config was last read from Kafka
 	lookalike          bool      // the source's log may differ from Apache Kafka's; see remote.Topic
-	recreated          int64     // the number of offsets in a new topic that has the source's name
+	recreated          int64     // if the source was deleted and created again: the sum of the new topic's end offsets
 	looking, surveying trouble
 	missing            time.Time // since when all brokers lack the source topic
 	schemaDoubt        error
-	waiting            time.Time // since when schemaDoubt has been set
+	waiting            time.Time // since when the mirror has waited because its outside registry's ids are in doubt
 }
 
 func (m *mirror) follows() bool {
@@ -54,7 +54,7 @@ func idOf(b []byte) (id topic.ID) {
 	return id
 }
 
-// Apply acts on the control plane's answer to the last report. The goroutines that it starts run until ctx ends.
+// Apply acts on the control plane's answer to the agent's last report on its mirrors. The goroutines that it starts run until ctx ends.
 func (f *Follower) Apply(ctx context.Context, work *mirrorpb.Work) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -129,7 +129,7 @@ func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {
 	}
 }
 
-// sameRows reports whether rows that were built for assignment a are still valid for assignment b.
+// sameRows reports whether the rows that were built for a mirror are still valid after its assignment has changed from a to b.
 func sameRows(a, b *mirrorpb.Assignment) bool {
 	return a.GetShareId() == b.GetShareId() && a.GetShare() == b.GetShare() && a.GetRegistry() == b.GetRegistry() &&
 		proto.Equal(a.GetMirror().GetSettings().GetFilter(), b.GetMirror().GetSettings().GetFilter()) &&
@@ -155,8 +155,8 @@ func (f *Follower) stop(m *mirror, reason string) {
 	f.deps.Hurry()
 }
 
-// divide creates a cursor for each partition that this agent must copy and an outbox for each share, and removes the cursors and outboxes
-// that are no longer needed.
+// divide creates a cursor for each partition that this agent must copy, and an outbox, which collects rows to store, for each share. It
+// removes the cursors and outboxes that are no longer needed.
 func (f *Follower) divide(ctx context.Context) {
 	used, cursors := map[*outbox]bool{}, 0
 	for _, m := range f.mirrors {
@@ -190,7 +190,7 @@ func (f *Follower) divide(ctx context.Context) {
 	f.assigned.Set(float64(cursors))
 }
 
-// position passes on the positions in the control plane's answer: the offsets at which cursors go on copying.
+// position gives each cursor that has asked for its position the offset at which it goes on copying, from the control plane's answer.
 func (f *Follower) position(work *mirrorpb.Work) {
 	got := map[*cursor]*mirrorpb.Position{}
 	for _, list := range work.GetPositions() {
@@ -202,7 +202,7 @@ func (f *Follower) position(work *mirrorpb.Work) {
 	}
 	for _, c := range f.asked {
 		switch at, p := got[c], c.pass; {
-		case at == nil: // the answer lacks the cursor's position, so the next report asks again
+		case at == nil: // the control plane has sent no position for this cursor, so the agent's next report asks again
 		case p != nil && p.gap.GetNext() == at.GetNext() && p.gap.GetEpoch() == at.GetEpoch() && cmp.Or(at.GetChecksum(), p.gap.GetChecksum()) == p.gap.GetChecksum():
 			c.placed, p.gap = at.GetNext(), nil
 			c.mirror.outbox.schedule(c)

@@ -13,42 +13,42 @@ import (
 type cursor struct {
 	mirror *mirror
 	index  int32
-	pass   *pass // nil while the cursor waits for its position from the control plane
-	flying int   // rows that were sent and have no answer, including rows of dropped passes
+	pass   *pass // the state of reading; nil while the cursor waits for its position from the control plane
+	flying int   // rows that were sent and have no answer, even if the cursor has started again since
 	placed int64 // the offset up to which the mirror has been placed, as far as the agent knows; -1: unknown
 
 	reading, writing trouble
-	doubted          int64 // the position at which the last pass found a reason to stop the mirror; -1: none
+	doubted          int64 // how far the mirror was placed when the cursor last found a reason to stop it; -1: never
 	served, reported uint64
-	lastGap          time.Time // when a gap was last reported. Gaps are reported at intervals, because each is a command in the log
+	lastGap          time.Time // when the cursor last reported a gap. It does so at intervals, because each is a command in the log
 
 	start    int64     // the source's log start offset at Kafka
 	ends     marks     // the source's high watermarks over time
 	stables  marks     // the source's last stable offsets over time
 	backlog  int64     // the first high watermark that the agent saw. It doesn't know when the records before it arrived
-	stamp    time.Time // the timestamp of the first batch in the last answer that brought new records
-	complete time.Time // the mirror has all tombstones that it needs from before this time
-	seen     time.Time // the newest high watermark in ends was read at this time or later
+	stamp    time.Time // the timestamp of the first batch in the last fetch response that brought new records
+	complete time.Time // the mirror has missed none of the tombstones that its source got before this time
+	seen     time.Time // the source's newest known high watermark was read at this time or later
 	starved  time.Time // since when Kafka has sent no records although it has more; zero while it sends them
 }
 
 // pass is the state of reading one partition, from a position that the control plane has given. After a failure, a new pass begins.
 type pass struct {
 	builder *rows.Builder
-	adding  bool  // a goroutine is adding batches to the builder, without the Follower's lock
-	from    int64 // the offset at which the pass began
-	next    int64 // the next offset to read. next and epoch are copies of the builder's values
+	adding  bool  // a goroutine is adding fetched batches to the rows, without the Follower's lock
+	from    int64 // the position at which the cursor began to read
+	next    int64 // the next offset to read. next and epoch are copied from the rows.Builder
 	epoch   int32
 	lane    lane
-	failed  bool           // a row has failed for another reason than an outdated position
-	bytes   [lanes]int64   // the bytes in the builder, for each lane that has read them
+	failed  bool           // a row has failed, and not just because its position was outdated
+	bytes   [lanes]int64   // the size of the unsent rows, separately for fetches of the tail and of the history
 	gap     *mirrorpb.Span // a gap that is being reported to the control plane. Later rows wait until it is placed
-	current time.Time      // when the source last had no records beyond next
+	current time.Time      // when the cursor had last read all records of its source
 
-	checked   int32     // the epoch of a leader whose log is known to match what the pass has read, or unchecked
+	checked   int32     // the epoch of a Kafka leader whose log is known to match what was read, or the constant unchecked
 	compare   bool      // the next fetch reads the last batch again, to see whether Kafka still has it
-	heard     time.Time // when the partition's leader last answered a fetch of this pass
-	whole     bool      // Kafka must have every offset from here on: a missing offset may have been a tombstone
+	heard     time.Time // when the partition's leader at Kafka last answered a fetch
+	whole     bool      // Kafka must have every offset from the position on: a missing offset may have been a tombstone
 	suspicion *suspicion
 	awaited   awaitedSchema
 }
@@ -78,7 +78,7 @@ func (f *Follower) begin(c *cursor, at *mirrorpb.Position, now int64) {
 	}
 }
 
-// drop ends a cursor's pass, and discards the rows that it has read and not sent yet. The cursor then needs its position again.
+// drop resets a cursor, and discards the rows that it has read and not sent yet. It must then ask the control plane for its position again.
 func (f *Follower) drop(c *cursor) {
 	if c.pass != nil {
 		f.release(c.mirror.outbox, c.mirror.outbox.remove(c))
@@ -86,8 +86,9 @@ func (f *Follower) drop(c *cursor) {
 	}
 }
 
-// doubt handles a reason to stop a mirror. The first time, the cursor only starts again. The mirror stops if a reason comes up again from
-// the same position. The first reason may be false: another agent may have copied further, or the records in question were never placed.
+// doubt handles a cursor's finding that its mirror must stop, such as a truncated source. The first time, the cursor only starts again,
+// because the finding may be false: another agent may have copied further, or the records that it concerns were never placed. The mirror
+// stops if the cursor starts from the same position and makes such a finding again.
 func (f *Follower) doubt(c *cursor, reason string) {
 	if c.doubted == c.pass.from {
 		f.stop(c.mirror, reason)
@@ -98,7 +99,7 @@ func (f *Follower) doubt(c *cursor, reason string) {
 	f.deps.Hurry()
 }
 
-// saw records the source's last stable offset and high watermark from an answer, with the times of the request and of the answer.
+// saw records the source's last stable offset and high watermark, with the times at which they were requested and received.
 func (c *cursor) saw(stable, end int64, asked, answered time.Time) {
 	if n := len(c.ends); n > 0 && end < c.ends[n-1].end && asked.After(c.ends[n-1].last) {
 		c.ends, c.stables = nil, nil // the source has lost records, which must not count as the mirror's lag
@@ -119,7 +120,7 @@ func (c *cursor) saw(stable, end int64, asked, answered time.Time) {
 func (c *cursor) lag(now time.Time) time.Duration {
 	done := c.placed
 	if p := c.pass; p != nil && c.mirror.filter != nil && c.flying == 0 && !c.mirror.outbox.waiting[c] {
-		done = p.next // no record between placed and next has passed the filter
+		done = p.next // the mirror's filter has removed all records that were read and aren't placed
 	}
 	since, behind := c.ends.beyond(done)
 	if !behind {

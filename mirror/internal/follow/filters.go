@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// quietGap is the time between two reports of a gap while no record passes a filter. Consumers don't wait for such gaps.
+	// quietGap is how often a mirror tells the control plane about skipped offsets while its filter removes all records. It can be long,
+	// because consumers have no records to wait for.
 	quietGap = 10 * time.Second
 	// schemaWait is how long a filter may wait for schemas for one fetch response. Other mirrors in the same fetch wait meanwhile.
 	schemaWait = 250 * time.Millisecond
@@ -42,14 +43,14 @@ func (f *Follower) filterOf(m *mirror, compacted bool) (*filter.Filter, error) {
 	return filter.New(rules, own.Secret().Key(m.GetShare(), m.GetShareId()), compacted)
 }
 
-// awaitedSchema is a schema that a filter waits for, and when the wait began. "No such schema" counts only if the answer is newer than that
-// time. If each fetch set a new time, a slow answer would never count.
+// awaitedSchema is a schema that a filter waits for, and when the wait began. The filter believes "no such schema" only from a lookup that
+// is newer than that time. The time is kept between fetches, or a slow lookup would always be too old.
 type awaitedSchema struct {
 	tag   schema.Tag
 	since time.Time
 }
 
-// sift applies the filters of all readers to a partition's fetched records, in one scan. It holds no lock during the scan.
+// sift applies the filters of all mirrors of a source's partition to its fetched records, in one scan. It holds no lock during the scan.
 func (f *Follower) sift(ctx context.Context, p *plan, readers []reader, got *kmsg.FetchResponseTopicPartition) {
 	var sieves []*rows.Sieve
 	var awaited awaitedSchema

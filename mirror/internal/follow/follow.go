@@ -40,7 +40,7 @@ type Deps struct {
 	Owns     func(kafka string, p topic.Partition) bool
 	Read     func(context.Context, *kmsg.FetchRequest) (*kmsg.FetchResponse, error)
 	Write    func(context.Context, string, []rows.Row) (func(context.Context) ([]int16, error), error)
-	Hurry    func() // asks for an early call of Report
+	Hurry    func() // asks the caller of Report to send the next report to the control plane early
 	Log      *slog.Logger
 	Registry prometheus.Registerer
 
@@ -77,9 +77,9 @@ type Follower struct {
 	watchers    map[string]*watcher // by the name of the source
 	routes      map[routeKey]*route
 	outboxes    map[uint64]*outbox // by the id of the share
-	held        [lanes]int64       // the bytes that all outboxes hold, for each lane
+	held        [lanes]int64       // the bytes of all shares' rows in memory, separately for the tail and the history
 	asked       []*cursor          // the cursors whose positions the last report asked for
-	turn        uint64             // a counter that stamps cursors and mirrors when they are read or reported, so they take turns
+	turn        uint64             // rises with each read or report. Cursors and mirrors keep their last value, so they take turns
 }
 
 // New returns a Follower without mirrors.

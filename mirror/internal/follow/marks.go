@@ -8,8 +8,8 @@ import (
 // marks records how the end offset of a source's partition has grown over time. The marks are sorted by rising offset.
 type marks []mark
 
-// mark is one end offset of a partition. At the time first, the partition had grown beyond the previous mark. At the time last, it had not
-// grown beyond end.
+// mark is an end offset that a source's partition was seen to have. first is when the partition was first seen to have grown beyond the
+// previous mark's offset. last is when it was last seen to end at or below this mark's offset.
 type mark struct {
 	end         int64
 	first, last time.Time
@@ -24,7 +24,8 @@ func (m *marks) add(end int64, at time.Time) {
 		return
 	}
 	if len(all) == maxMarks {
-		// Merge the two marks that are closest in time. That overstates the lag a little, but never makes a mirror look complete too early.
+		// The list of observed end offsets is full, so merge the two that are closest in time. That overstates the mirror's lag a little, but
+		// never makes the mirror look complete too early.
 		closest := 0
 		for i := range maxMarks - 1 {
 			if all[i+1].last.Sub(all[i].first) < all[closest+1].last.Sub(all[closest].first) {
@@ -37,7 +38,7 @@ func (m *marks) add(end int64, at time.Time) {
 	*m = append(all, mark{end, at, at})
 }
 
-// beyond returns since when the source's end offset has been above next. has is false if it isn't above next.
+// beyond returns since when the source's end offset has been above the given offset. has is false if it isn't above that offset.
 func (m marks) beyond(next int64) (since time.Time, has bool) {
 	for _, x := range m {
 		if x.end > next {
@@ -47,7 +48,7 @@ func (m marks) beyond(next int64) (since time.Time, has bool) {
 	return since, false
 }
 
-// reach returns the last time at which the source's end offset was at most next, or the zero time. It forgets all older marks.
+// reach returns the last time at which the source ended at or below the given offset, or the zero time. It forgets all older end offsets.
 func (m *marks) reach(next int64) time.Time {
 	for i, x := range slices.Backward(*m) {
 		if x.end <= next {

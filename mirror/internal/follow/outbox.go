@@ -22,12 +22,12 @@ type outbox struct {
 	share string
 	wake  bell
 	close context.CancelFunc
-	// building is read-locked while batches are added to a builder, and locked to take rows. Lock it before the Follower's mu.
+	// building is read-locked while fetched batches are added to rows, and locked to take rows for sending. Lock it before the Follower's mu.
 	building sync.RWMutex
 
-	waiting   map[*cursor]bool // the cursors whose builders have rows to send
+	waiting   map[*cursor]bool // the cursors that have rows to send
 	bytes     int64            // the size of the rows that wait to be sent
-	held      [lanes]int64     // for each lane, the bytes of rows that wait to be sent or have no answer yet
+	held      [lanes]int64     // the bytes of rows that are unsent or unanswered, separately for the tail and the history
 	due, last time.Time        // when the next object is due, and when the last was sent. due is zero if no row waits
 }
 
@@ -50,9 +50,9 @@ func (f *Follower) outboxOf(ctx context.Context, m *mirror) *outbox {
 	return o
 }
 
-// room returns how many more bytes a lane may read for a share. A quarter of the memory is for responses. The tail and the history each get
-// half of the rest. Half of that part is divided equally among the shares, and any share may use the other half. So a share that is stuck
-// can't starve other shares.
+// room returns how many more bytes the fetches of the tail, or of the history, may read for a share. A quarter of the role's memory is for
+// fetch responses. The tail and the history each get 3/8: 3/16 are divided equally among the shares, and any share may use the other 3/16.
+// So a share that is stuck can't starve other shares.
 func (f *Follower) room(o *outbox, l lane) int64 {
 	half := f.config.Memory * 3 / 16
 	return max(half/int64(max(len(f.outboxes), 1))-o.held[l], half-f.held[l], 0)
@@ -84,7 +84,7 @@ func (f *Follower) collect(c *cursor, l lane, bytes int64) {
 	}
 }
 
-// schedule makes the outbox due early enough to send a cursor's rows within the mirror's freshness, its allowed delay.
+// schedule moves the time of a share's next object forward, if a cursor's rows would otherwise wait longer than their mirror allows.
 func (o *outbox) schedule(c *cursor) {
 	if due := later(o.last.Add(c.mirror.freshness), time.Now().Add(gather)); o.waiting[c] && (o.due.IsZero() || due.Before(o.due)) {
 		o.due = due
@@ -92,7 +92,7 @@ func (o *outbox) schedule(c *cursor) {
 	}
 }
 
-// remove takes a cursor off the outbox's waiting list, and returns the bytes of its rows. These bytes still count as used memory.
+// remove takes a cursor off the list of those with rows to send, and returns the size of its rows. These bytes still count as used memory.
 func (o *outbox) remove(c *cursor) (bytes [lanes]int64) {
 	bytes, c.pass.bytes = c.pass.bytes, bytes
 	o.bytes -= bytes[tail] + bytes[history]
@@ -112,11 +112,11 @@ func (f *Follower) untilDue(o *outbox) time.Duration {
 // shipment holds the rows that one call of Deps.Write stores and commits.
 type shipment struct {
 	rows    []rows.Row
-	readers []reader // for each row, the cursor and pass that have read it
+	readers []reader // for each row, the cursor that has read it
 	bytes   [lanes]int64
 }
 
-// send hands the waiting rows to the produce path. It doesn't wait for the answer, so uploads overlap while the share has memory left.
+// send has a share's waiting rows stored and committed. It doesn't wait for the answer, so uploads overlap while the share has memory left.
 func (f *Follower) send(ctx context.Context, o *outbox) {
 	s := f.take(o)
 	if len(s.rows) == 0 {
@@ -172,7 +172,7 @@ func (f *Follower) settle(o *outbox, s shipment, codes []int16, err error) {
 			continue
 		}
 		switch {
-		case r.pass.failed: // an earlier row of this pass has failed, and has set the pause before the retry already
+		case r.pass.failed: // an earlier row from the same try has failed, and has already set the pause before the retry
 		case err != nil:
 			r.pass.failed = true
 			c.writing.fail(fmt.Errorf("store records in share %s: %w", o.share, err), maxPause)

@@ -18,7 +18,7 @@ import (
 
 var errLeftOut = errors.New("the source's answer lacks a partition that was asked for")
 
-// fetch sends a planned request, and delivers the response to the cursors. It reports whether the source has more records ready.
+// fetch sends a fetch request to a source, and delivers the response to the cursors. It reports whether the source has more records ready.
 func (f *Follower) fetch(ctx context.Context, r *route, p *plan) (more bool) {
 	bounded, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
@@ -88,7 +88,7 @@ func (f *Follower) refusedRead(r *route, readers []reader, code int16) {
 		case code != kafka.OffsetOutOfRange || one.from != first.from || !one.valid():
 		case r.watcher != nil:
 			r.watcher.suspect(one, false)
-		default: // the source is in this cluster, and the removal of its old records has also moved the mirror's position
+		default: // the source is in this cluster, so the control plane has moved the mirror's position past the deleted records
 			f.drop(one.cursor)
 			f.deps.Hurry()
 		}
@@ -147,7 +147,7 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 		r.move(ps, history)
 		return false
 	}
-	// Reset the count of failures, unless the cursor has only read its last batch again.
+	// Reset the count of failed reads, unless the fetch has only brought the cursor's last batch again, for comparison.
 	if one.from == one.next || ps.next > one.next || ps.next >= got.LastStableOffset {
 		c.reading = trouble{}
 	}
@@ -160,7 +160,8 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 		r.move(ps, tail)
 		return false
 	}
-	// A source sends a large batch only at the start of a response. In the tail, busy partitions may always take that place.
+	// A source sends an oversized batch only at the start of a response, and in fetches of the tail, busy partitions may always come first. So
+	// a cursor that got nothing moves to the fetches of the history.
 	if ps.next == one.next && one.from == lowest(p.readers[c.source()]).from {
 		r.move(ps, history)
 	}
@@ -178,7 +179,7 @@ func (c *cursor) noteEmpty(p *plan, one reader, got *kmsg.FetchResponseTopicPart
 	}
 }
 
-// add passes fetched batches to a cursor's builder. It releases the lock meanwhile, so the cursor may have been reset when add returns.
+// add adds fetched batches to a cursor's rows. It releases the Follower's lock meanwhile, so the cursor may be reset in between.
 func (f *Follower) add(one reader, l lane, got *kmsg.FetchResponseTopicPartition) (removed bool, err error) {
 	ps, reserved := one.pass, int64(len(got.RecordBatches))
 	if reserved == 0 {
@@ -202,7 +203,7 @@ func (f *Follower) add(one reader, l lane, got *kmsg.FetchResponseTopicPartition
 	return removed, err
 }
 
-// fit cuts data after the batch that uses up room, which is in bytes. Batches that end before the offset next use no room.
+// fit cuts fetched data after the batch that uses up room, a number of bytes. Batches that end before the offset next don't count.
 func fit(data []byte, next, room int64) []byte {
 	if int64(len(data)) <= room {
 		return data
@@ -211,7 +212,7 @@ func fit(data []byte, next, room int64) []byte {
 	for room > 0 {
 		batch, after, err := record.Split(rest)
 		if err != nil {
-			return data // the builder stops at the same invalid batch, and reports the error
+			return data // keep the invalid batch, so that rows.Builder finds it too and reports the error
 		}
 		if rest = after; batch.BaseOffset()+int64(batch.LastOffsetDelta()) >= next {
 			room -= int64(len(batch))

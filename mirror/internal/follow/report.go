@@ -45,7 +45,8 @@ func (f *Follower) Report() *mirrorpb.Report {
 
 func (f *Follower) progress(m *mirror) *mirrorpb.Progress {
 	p := &mirrorpb.Progress{TopicId: m.id[:], Stop: m.stop, Recreated: m.recreated}
-	// Only the agent with partition 0 reports these values. Two agents that look at different times would change them back and forth.
+	// Only the agent that copies partition 0 reports the source's configs and number of partitions. Two agents that look at different times
+	// would change them back and forth.
 	if m.cursors[0] != nil && m.follows() {
 		p.SourcePartitions, p.SourceConfig = int32(len(m.leaders)), m.config
 	}
@@ -63,7 +64,8 @@ func (f *Follower) progress(m *mirror) *mirrorpb.Progress {
 	return p
 }
 
-// schemaTimeout is how long a mirror waits for its registry before it reports a fault. Each agent compares schemas when it starts.
+// schemaTimeout is how long a mirror waits for the check of its outside registry's schemas before it reports a fault. A short wait is
+// normal, because each agent runs this check when it starts.
 const schemaTimeout = 5 * time.Second
 
 // fault returns the mirror's current error, or nil. Of several errors, it picks the one that is closest to the root cause.
@@ -95,7 +97,7 @@ func (c *cursor) starvation() error {
 		"and Kafka's tiered storage", c.index, mirroring.Name(c.mirror.source), c.placed)
 }
 
-// gapPause returns the time between two reports of a gap. Misfits shorten it, because the mirror's owner may be waiting to see them.
+// gapPause returns the time between a cursor's reports of gaps. Misfits shorten it: the mirror's owner may be waiting to see them.
 func (c *cursor) gapPause() time.Duration {
 	if c.mirror.filter == nil || c.pass.builder.HasMisfits() {
 		return c.mirror.freshness
@@ -128,7 +130,8 @@ func (c *cursor) progress(now time.Time, leaderAhead time.Duration) *mirrorpb.Pa
 			out.LagMs = c.lag(now).Milliseconds()
 		}
 	}
-	// Once a mirror without compaction is reported as complete, its source must have every later offset. Only Apache Kafka promises that.
+	// The report can say up to which time the mirror has missed no tombstone. After such a report, a source without compaction must have every
+	// later offset, or the mirror stops. Only Apache Kafka promises to have them all, so other such sources get no such report.
 	reports := m.watcher != nil && (m.stored.Cleanup.Keyed() || (!m.lookalike && !m.configAt.IsZero()))
 	if at := c.stables.reach(c.placed); reports && !at.IsZero() {
 		c.complete, out.CompleteMsAgo = later(c.complete, at), new(now.Sub(at).Milliseconds())

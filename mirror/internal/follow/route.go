@@ -25,13 +25,13 @@ const (
 )
 
 const (
-	// longPoll is how long a fetch of the tail may wait for new records. A cursor that joins the tail may wait as long for the next fetch.
+	// longPoll is how long a fetch of the tail may wait for new records. A cursor that has just caught up may wait as long for the next fetch.
 	longPoll     = 500 * time.Millisecond
 	fetchTimeout = 30 * time.Second
 	// tieredWait is how long Kafka may take for old records. Up to Kafka 3.7, a read from tiered storage must end within the fetch's wait.
 	tieredWait = 10 * time.Second
-	// maxPace is the longest pause between small fetches. The pause saves the agent and the source most of their work. It adds little delay,
-	// because records wait for their object anyway.
+	// maxPace is the longest pause between small fetches from a source. The pause saves the agent and the source most of their work. It adds
+	// little delay, because fetched records wait for the share's next upload anyway.
 	maxPace = 100 * time.Millisecond
 
 	// The bounds for the size of a fetch response that the agent asks for, in bytes.
@@ -53,7 +53,8 @@ type route struct {
 	close   context.CancelFunc
 }
 
-// reroute groups the cursors by the broker or share that they read from. It starts the goroutines of new routes, and ends unused routes.
+// reroute groups the cursors by the broker or share that they read from. It starts goroutines to fetch from each new broker or share, and
+// stops those that no cursor needs.
 func (f *Follower) reroute(ctx context.Context) {
 	for _, r := range f.routes {
 		r.cursors = nil
@@ -144,7 +145,7 @@ func (r reader) valid() bool {
 	return r.cursor.pass == r.pass && r.pass.next == r.next && !r.pass.adding
 }
 
-// plan is the next request that a route sends for its tail or its history.
+// plan is the next request to one broker or share, either for cursors that have caught up (the tail) or for the others (the history).
 type plan struct {
 	lane      lane
 	unchecked map[topic.Partition][]reader // cursors whose leader epochs must be checked. If there are any, the check replaces the fetch
@@ -157,8 +158,9 @@ type plan struct {
 	waited    time.Duration // how long filters have waited for schemas for this response
 }
 
-// plan chooses the cursors for a lane's next request. A request can have only one offset for each partition. The tail asks for the lowest
-// offset of the partition's cursors, which serves them all. In the history, cursors take turns unless they are at the same offset.
+// plan chooses the cursors for the next fetch from a broker or share. Several mirrors may copy one partition, but a request has only one
+// offset for it. A fetch of the tail asks for the lowest of their offsets, which serves them all. In fetches of the history, the mirrors
+// take turns unless they are at the same offset.
 func (f *Follower) plan(r *route, l lane) *plan {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -192,8 +194,8 @@ func (f *Follower) plan(r *route, l lane) *plan {
 	return p
 }
 
-// ready returns the cursors that a lane can fetch for now. A source fills its response in the order of the request, so the cursors that
-// have waited longest come first.
+// ready returns the cursors that the next fetch of the tail, or of the history, can serve. A source fills its response in the order of the
+// request, so the cursors that have waited longest come first.
 func (f *Follower) ready(r *route, l lane, now time.Time) (ready []*cursor) {
 	for _, c := range r.cursors {
 		switch p := c.pass; {
@@ -201,7 +203,7 @@ func (f *Follower) ready(r *route, l lane, now time.Time) (ready []*cursor) {
 		case f.room(c.mirror.outbox, l) > 0:
 			ready = append(ready, c)
 		default:
-			r.move(p, history) // the cursor falls behind without memory, and would later make the tail read old records
+			r.move(p, history) // its share has no memory left, so the cursor falls behind. Fetches of the tail must not read old records
 		}
 	}
 	slices.SortFunc(ready, func(a, b *cursor) int {

@@ -17,7 +17,7 @@ func (m *mirror) awaitsConfig() error {
 		mirroring.Name(m.source))
 }
 
-// maySkip reports whether a cursor may skip offsets that have no records at Kafka. If it may not, maySkip ends the cursor's pass.
+// maySkip reports whether a cursor may skip offsets that have no records at Kafka. If it may not, maySkip resets the cursor.
 func (f *Follower) maySkip(c *cursor) bool {
 	m := c.mirror
 	present, err := topic.ParseConfig(m.config)

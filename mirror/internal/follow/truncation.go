@@ -14,12 +14,12 @@ import (
 	"github.com/isthmusdata/isthmus/mirror/internal/remote"
 )
 
-// suspicion notes that a leader's log doesn't match what a cursor has read. Retention looks the same as a truncation, so the cursor waits
-// until the agent has read the partition's start and end offsets again.
+// suspicion notes that Kafka's log doesn't match what a cursor has read, so it may have been truncated. Records that retention has deleted
+// look the same, so the cursor waits until the agent has read the partition's start and end offsets again.
 type suspicion struct {
 	since       time.Time
 	leaderEpoch int32
-	diverged    bool // the log's epochs or the last batch differ. If false, the fetch offset was out of range
+	diverged    bool // Kafka's leader epochs or last batch differ from what was read. If false, the fetch offset was out of range
 }
 
 func (w *watcher) suspect(one reader, diverged bool) {
@@ -27,8 +27,8 @@ func (w *watcher) suspect(one reader, diverged bool) {
 	w.survey.ring()
 }
 
-// restartTime is less than a broker needs to stop, get an older disk, and start. An agent that sends no request for that long could miss
-// such a restart, so it checks the broker's log again.
+// restartTime is shorter than the time that a Kafka broker needs to restart from an older copy of its disk. An agent that has sent no
+// request for that long could have missed such a restart, so it checks again that the broker has the records that it has read.
 const restartTime = 10 * time.Second
 
 // fetchOffset returns the offset to fetch from Kafka. After any interruption, the fetch begins with the batch that was read last, to check
@@ -51,7 +51,7 @@ func (r *route) continues(one reader, data []byte) bool {
 		reached, differs = one.pass.builder.Compare(data)
 	}
 	switch {
-	case differs && m.configAt.IsZero(): // without the configs, it is unknown whether this source may rewrite batches
+	case differs && m.configAt.IsZero(): // some sources may rewrite batches. Only the configs, not read yet, show whether this one may
 		one.cursor.reading.fail(m.awaitsConfig(), maxPause)
 	case differs && !m.lookalike:
 		r.watcher.suspect(one, true)
@@ -112,8 +112,8 @@ func (r *route) compare(readers []reader, got kmsg.OffsetForLeaderEpochResponseT
 		case got.EndOffset < 0 || one.outdated():
 			r.fail([]reader{one}, fmt.Errorf("the leader of partition %d of %s doesn't know leader epoch %d, which the mirror has: it is out of date, or was restored",
 				one.cursor.index, mirroring.Name(m.source), one.epoch))
-		// A leader that never had the cursor's epoch answers with an earlier epoch. That means a diverged log only without compaction: a new
-		// replica answers the same if compaction has left no batch of the epoch.
+		// A Kafka leader that never had the epoch of the cursor's last batch answers with an earlier epoch. That proves a diverged log only in a
+		// topic without compaction. With compaction, a new replica gives the same answer if no batch of that epoch is left.
 		case got.EndOffset < one.next || (got.LeaderEpoch < one.epoch && !m.stored.Cleanup.Keyed()):
 			r.watcher.suspect(one, true)
 		default:
@@ -125,18 +125,18 @@ func (r *route) compare(readers []reader, got kmsg.OffsetForLeaderEpochResponseT
 // outdated reports whether the broker that was asked has an older leader epoch than the records that the cursor has read.
 func (r reader) outdated() bool { return r.leaderEpoch >= 0 && r.leaderEpoch < r.epoch }
 
-// judge decides whether a suspected truncation is real. now has the partition's offsets, which were read after the suspicion arose.
+// judge decides whether a source's partition was really truncated. now has its offsets, which were read after the cursor saw a mismatch.
 func (f *Follower) judge(c *cursor, now remote.Partition) {
 	p, s := c.pass, c.pass.suspicion
 	switch p.suspicion = nil; {
 	case now.Epoch != s.leaderEpoch: // the leader has changed, so the cursor checks the new leader's log
-	case now.Start > p.next: // retention has passed the cursor. The next report moves its position to the log start
+	case now.Start > p.next: // retention has deleted the cursor's next record. The control plane will move its position to the log start
 		f.drop(c)
 		f.deps.Hurry()
-	case now.Start == p.next: // retention has removed all records that could differ
+	case now.Start == p.next: // retention has deleted all that the cursor has read, so nothing is left to compare
 		p.checked = now.Epoch
 	case s.diverged || now.End < p.next:
-		if p.next > p.from { // only a pass that has read nothing proves that the lost records are in the mirror
+		if p.next > p.from { // the lost records may have been read but never placed, so this finding must not stop the mirror
 			c.doubted = -1
 		}
 		f.doubt(c, fmt.Sprintf("partition %d of %s was truncated or restored before offset %d, so the mirror has records that its source has lost",

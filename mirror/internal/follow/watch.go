@@ -18,8 +18,8 @@ const (
 	deletedAfter = 10 * time.Second
 )
 
-// watcher tracks the source topics at one Kafka cluster. A look asks for the partitions' leaders. A survey also asks each leader for
-// offsets, and may have to wait for a broker that has died. So looks and surveys run in separate goroutines.
+// watcher tracks the source topics at one Kafka cluster, with two goroutines. One, look, asks for the partitions' leaders. The other,
+// survey, also asks each leader for offsets. They are separate because survey may have to wait for a broker that has died.
 type watcher struct {
 	Kafka
 	look, survey bell
@@ -49,7 +49,7 @@ func (f *Follower) watch(ctx context.Context, w *watcher, wake bell, round func(
 		if failures++; len(mirrors) == 0 || !round(ctx, w, mirrors) {
 			failures = 0
 		}
-		// After the first failures, the next round follows at once, to find out soon whether the failure lasts.
+		// After the first few failures to ask Kafka about its topics, try again after only a short pause, to learn soon if the failure lasts.
 		if Sleep(ctx, watchPause, nil); failures == 0 || failures >= lastingFailures {
 			Sleep(ctx, watchEvery-watchPause, wake)
 		}
@@ -70,7 +70,7 @@ func (m *mirror) find(v *remote.View, err error) (*remote.Topic, error) {
 	}
 	t := v.Topics[m.source.GetTopic()]
 	switch {
-	case v.ClusterID != m.source.GetClusterId(): // this doesn't stop the mirror: a wrong file at one agent must not end it permanently
+	case v.ClusterID != m.source.GetClusterId(): // only a fault: a wrong source file at one agent must not stop the mirror for good
 		return nil, fmt.Errorf("source %s is another cluster than when the mirror was created, %.64q instead of %.64q: correct brokers in the source's file, or create the mirror again",
 			m.source.GetKafka(), v.ClusterID, m.source.GetClusterId())
 	case t.Err == nil && t.ID != m.sourceID:
@@ -85,7 +85,7 @@ func (f *Follower) look(ctx context.Context, w *watcher, mirrors []*mirror) (fai
 	defer f.mu.Unlock()
 	for _, m := range mirrors {
 		if t, err := m.find(v, lookErr); lookErr == nil && !m.follows() && m.lackedBy(v) {
-			m.looking, m.leaders = trouble{}, nil // it is normal that people delete the source of a promoted mirror
+			m.looking, m.leaders = trouble{}, nil // no fault: it is normal that people delete the source of a promoted mirror
 		} else if err != nil {
 			m.looking.fail(err, 0) // m.leaders stays, because the known leaders may still answer
 			if lookErr == nil && v.Topics[m.source.GetTopic()].Err == nil {
@@ -162,7 +162,7 @@ func (m *mirror) lackedBy(v *remote.View) bool {
 	return v.ClusterID == m.source.GetClusterId() && v.Topics[m.source.GetTopic()].Lacks(m.sourceID)
 }
 
-// successorIn counts the offsets of a new topic with the deleted source's name. A producer that nobody has stopped can create that topic.
+// successorIn sums the end offsets of a new topic that has the name of a deleted source. A producer that still runs may have created it.
 func (m *mirror) successorIn(v *remote.View) (offsets int64) {
 	if t := v.Topics[m.source.GetTopic()]; m.lackedBy(v) {
 		for _, p := range t.Partitions {

@@ -17,7 +17,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/source"
 )
 
-// maxAnswer bounds an encoded answer to a question, in bytes. The control plane accepts 24 MiB for an agent's whole report.
+// maxAnswer bounds the encoded answer to a person's query about a source, in bytes. The control plane accepts 24 MiB for the whole report
+// in which the agent sends it.
 const maxAnswer = 16 << 20
 
 // Answer answers a person's question about the source's topics, and perhaps about a consumer group.
@@ -51,8 +52,8 @@ func (c *Cluster) Answer(ctx context.Context, q *mirrorpb.Question) (*mirrorpb.A
 			return nil, err
 		}
 	}
-	// The agent repeats an answer in its reports until a report reaches the control plane. If the answer can't be sent, no report arrives, and
-	// none of the agent's mirrors gets a position again.
+	// The agent repeats this answer in its reports until one reaches the control plane. An answer that is too large or can't be encoded would
+	// make every report fail. The agent's mirrors would then never again learn where to go on copying.
 	switch encoded, err := proto.Marshal(a); {
 	case err != nil:
 		return nil, fmt.Errorf("source %s has a cluster id or a topic's name that is not UTF-8: %w", c.name, err)
@@ -62,7 +63,7 @@ func (c *Cluster) Answer(ctx context.Context, q *mirrorpb.Question) (*mirrorpb.A
 	return a, nil
 }
 
-// expand replaces patterns by the names of the matching topics that the source's file allows to be mirrored, and sorts the names.
+// expand replaces patterns by the names of the matching topics, if the source's config file lets them be mirrored, and sorts the names.
 func (c *Cluster) expand(ctx context.Context, asked []string) ([]string, error) {
 	names := slices.DeleteFunc(slices.Clone(asked), func(name string) bool { return strings.Contains(name, "*") })
 	if len(names) < len(asked) {

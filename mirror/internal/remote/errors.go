@@ -77,7 +77,7 @@ func (c *Cluster) cause(err error) string {
 		return "has closed the connection: if that goes on, check tls, mechanism, user and password in the source's file"
 	case is[net.Error](err):
 		return "can't be reached: a broker doesn't answer. Check the network between it and the agent"
-	case errors.Is(err, kerr.GroupAuthorizationFailed): // the request to find the group's coordinator is denied already
+	case errors.Is(err, kerr.GroupAuthorizationFailed): // Kafka has denied the request to find a consumer group's coordinator
 		return "denies access to the consumer group: allow the agent's login the operation Describe on it"
 	case errors.As(err, &coded):
 		return "answers " + coded.Message

@@ -35,13 +35,13 @@ type Cluster struct {
 	ownID string
 	log   *wire.RateLog
 	wait  time.Duration // the limit for a request: the constant timeout, except in tests
-	// A broker answers a connection's requests in order, so fetches of old records use separate connections: history. Test fetches for
-	// people's questions use probe, because a quota delays the connections that have read much.
+	// A broker answers a connection's requests in order, so history has separate connections for fetches of old records. probe has connections
+	// for the fetches that test whether a topic may be read, because a quota delays the connections that have read much.
 	client, history, probe *kgo.Client
 	refusals               refusals
 }
 
-// Open returns the Cluster that the section kafka of a source's file describes. ownID is the id of the agent's own cluster.
+// Open returns the Cluster that the section "kafka" of a source's config file describes. ownID is the id of the agent's own cluster.
 func Open(name string, file source.Source, ownID string, log *slog.Logger) (_ *Cluster, err error) {
 	// Without a minimum version of Metadata, very old brokers would create every topic that the request names.
 	var oldest kversion.Versions
@@ -102,7 +102,7 @@ func (c *Cluster) fetch(ctx context.Context, client *kgo.Client, broker int32, r
 	if resp.ErrorCode != 0 || resp.Version >= fetchWithIDs {
 		return resp, c.Refusal(resp.ErrorCode, "fetch", "records")
 	}
-	// This old broker has found the topics by name, and a name may belong to another topic by now. So ask for the current ids.
+	// A broker before Kafka 3.1 finds the fetched topics by name, and a name may belong to another topic by now. So ask for the current ids.
 	var names []string
 	for _, t := range req.Topics {
 		names = append(names, t.Topic)

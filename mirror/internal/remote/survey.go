@@ -21,7 +21,7 @@ func (c *Cluster) Survey(ctx context.Context, names []string) (*View, error) {
 	return c.survey(ctx, names, append(mirroring.Configs(), timestampDifference, topic.ShareConfig))
 }
 
-// survey is Survey for the named configs, or for all configs if configs is nil.
+// survey returns topics with their leaders, their offsets and the named configs. If configs is nil, it reads all configs.
 func (c *Cluster) survey(ctx context.Context, names, configs []string) (*View, error) {
 	v, err := c.Look(ctx, names)
 	if err != nil {
@@ -167,8 +167,8 @@ func (c *Cluster) readConfigs(ctx context.Context, v *View, configs []string) {
 				values[config.Name] = *config.Value
 			}
 		}
-		// A topic of isthmus may be a mirror, with gaps. Redpanda hides the offset that begins a transaction, and its compaction recompresses
-		// batches.
+		// Two kinds of source behave unlike Apache Kafka. A topic of another isthmus cluster may be a mirror, with gaps. Redpanda hides the
+		// offset that begins a transaction, and its compaction recompresses batches.
 		t.Config, t.Lookalike = accepted(values), values[topic.ShareConfig] != "" || strings.HasPrefix(v.ClusterID, "redpanda.")
 		t.uncopied = uncopied(r.Configs, t.Config)
 	}
@@ -196,7 +196,8 @@ func uncopied(all []kmsg.DescribeConfigsResponseResourceConfig, copied map[strin
 	return differ
 }
 
-// Before Kafka 4, one config limits timestamps both before and after the broker's clock. It applies where a newer config sets no limit.
+// Before Kafka 4, message.timestamp.difference.max.ms limits timestamps both before and after the broker's clock. It applies where
+// message.timestamp.before.max.ms or message.timestamp.after.max.ms sets no limit.
 const (
 	timestampDifference = "message.timestamp.difference.max.ms"
 	unlimited           = "9223372036854775807"

@@ -25,7 +25,7 @@ type Topic struct {
 	Partitions []Partition
 	Absent     bool // Err says that Kafka has no topic of that name
 
-	// Only Survey sets these fields.
+	// The method Survey sets the fields below. Look leaves them empty.
 	Config    map[string]string
 	ConfigErr error
 	Lookalike bool     // the source isn't Apache Kafka: offsets may be missing without compaction, and whole batches may be rewritten
@@ -36,7 +36,7 @@ type Topic struct {
 type Partition struct {
 	Leader, Epoch int32 // Leader is negative if there is none
 
-	// Only Survey sets these fields.
+	// The method Survey sets the fields below. Look leaves them empty.
 	Start, Stable, End int64
 	Err                error // why the offsets are unknown, or nil
 }
