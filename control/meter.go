@@ -28,7 +28,7 @@ type meterTable struct {
 	rowsIn, totalsIn base.Counts // how many usage rows and reported totals each share has; derived
 }
 
-// setRow, deleteRow and setReported change the meter, and keep its counts of rows and of reported totals per share up to date.
+// setRow, deleteRow and setReported change the usage meter, and keep its per-share counts of usage rows and reported totals up to date.
 func (mt *meterTable) setRow(key string, counts []int64) {
 	if _, replaced := mt.rows.Set(key, counts); !replaced {
 		mt.rowsIn.Add(shareOfRow(key), 1)
@@ -106,7 +106,7 @@ func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 	}
 	key := reportedKey(x.id, name)
 	before, known := s.meter.reported.Get(key)
-	// An owner can invite many groups. So the invited groups of a share may fill only a part of the meter's table.
+	// A share's owner can invite many groups. So together they may fill only a fraction of the rows that the usage meter can hold.
 	invited := s.access.Sponsor(s.names.ByID[x.group]) != ""
 	crowded := func(in base.Counts) bool { return invited && in[name] >= s.limits.MaxMeterRows/poolsPart }
 	if !known && (crowded(s.meter.totalsIn) || s.meter.reported.Len() >= s.limits.MaxMeterRows || !s.MayReport(s.names.ByID[x.group], name)) {
@@ -134,7 +134,7 @@ func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 		}
 		sum, there := s.meter.rows.Get(row)
 		if i == 0 && !there {
-			more[0] = 1 // counts one active minute, in the rows of the hour and the day too
+			more[0] = 1 // counts this minute as one with usage, in the sums for the hour and the day too
 		}
 		s.meter.setRow(row, sumCounts(sum, more))
 	}
@@ -293,7 +293,8 @@ func (mt *meterTable) read(d *base.Decoder) {
 	}
 }
 
-// This line fails to compile if there are too many usage counters. Other versions read the counters, so their order must not change.
+// This line fails to compile if there are more than MaxMeterCounts usage counters. Other versions of the program identify the counters by
+// position, so their order must not change.
 var _ [MaxMeterCounts - int(meter.Size)]struct{}
 
 // deletedName is the name under which the meter keeps the usage of a deleted group or share. No real group or share can have that name.

@@ -38,7 +38,7 @@ type mirrorTable struct {
 
 type topicLists map[string][]topic.ID
 
-// set adds a topic id to the list of a key if in is true, and otherwise removes the id.
+// set adds a topic id to the list that is stored under key. If the argument in is false, it removes the id instead.
 func (l topicLists) set(key string, id topic.ID, in bool) {
 	switch at, has := slices.BinarySearchFunc(l[key], id, func(a, b topic.ID) int { return bytes.Compare(a[:], b[:]) }); {
 	case has == in:
@@ -75,7 +75,7 @@ func (mt *mirrorTable) position(id topic.ID, index int32) *mirrorpb.Position {
 	return &mirrorpb.Position{Index: index, Epoch: mirroring.NoEpoch}
 }
 
-// move updates a mirror's position in a partition. It calls change on a copy of the position, and stores the copy.
+// move updates how far a mirror has copied a partition. It calls change on a copy of the stored Position, and stores that copy.
 func (mt *mirrorTable) move(id topic.ID, index int32, change func(*mirrorpb.Position)) {
 	p := proto.CloneOf(mt.position(id, index))
 	change(p)
@@ -113,7 +113,7 @@ func (s *State) putMirror(m *mirrorpb.Mirror) {
 	}
 	if t := s.topics.byID[idOfMirror(m)]; t != nil {
 		s.listMirror(m, true)
-		s.putTopic(t) // reschedules the topic's retention, which depends on the mirror
+		s.putTopic(t) // reschedules the topic's retention, which depends on the mirror's state
 	}
 }
 

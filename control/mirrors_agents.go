@@ -58,8 +58,8 @@ func (s *State) MirrorPositions(session uint64, p *mirrorpb.Progress) *mirrorpb.
 	return answer
 }
 
-// MirrorNews returns the part of an agent's report on a mirror that would change the state, or nil. So an idle mirror writes nothing to the
-// log. fault says why the mirror can't get the new partitions or configs of its source.
+// MirrorNews returns the part of an agent's progress report on a mirror that would change the state, or nil. So an idle mirror writes
+// nothing to the log. The result fault says why the mirror can't get the new partitions or configs of its source.
 func (s *State) MirrorNews(session uint64, p *mirrorpb.Progress, now int64) (news *mirrorpb.Progress, fault string) {
 	_, m, t := s.assigned(session, p.GetTopicId())
 	if m == nil {
@@ -136,17 +136,18 @@ func (s *State) partitionNews(m *mirrorpb.Mirror, t *topicEntry, p *mirrorpb.Par
 	return news
 }
 
-// completeIsDue reports whether to record that the mirror of a compacted topic has caught up again. That is due once the recorded time
-// (complete_at) would advance by a tenth of delete.retention.ms, and by at least a second.
+// completeIsDue reports whether to update the stored time at which the mirror of a compacted topic last caught up (complete_at). An update
+// is due once it would advance that time by a tenth of delete.retention.ms, and by at least a second.
 func completeIsDue(c *topic.Config, at *mirrorpb.Position, p *mirrorpb.PartitionProgress, now int64) bool {
 	ago := p.GetCompleteMsAgo()
 	return c.Cleanup.Keyed() && p.CompleteMsAgo != nil && at.GetCompleteAt() != 0 && ago >= 0 && ago <= now &&
 		now-ago-at.GetCompleteAt() >= max(c.DeleteRetentionMs/10, 1000)
 }
 
-// wholeChanges reports whether to flip Position.Whole, which says that the source at Kafka must have a record at every later offset. The
-// flag flips when the partition first catches up after the source's cleanup configs have changed. It is set if compaction is off. It is
-// cleared if compaction is on: a missing offset then stops the mirror only after a lag of more than delete.retention.ms.
+// wholeChanges reports whether to flip Position.Whole. While that flag is set, a mirror stops if an offset is missing at its Kafka source,
+// because the offset may have held a tombstone. While it is clear, the mirror stops for that only after a lag of more than
+// delete.retention.ms. The flag is updated once the partition has caught up after a change of the source's cleanup configs: it is set if
+// compaction is off, and cleared if compaction is on.
 func (s *State) wholeChanges(m *mirrorpb.Mirror, t *topicEntry, at *mirrorpb.Position, p *mirrorpb.PartitionProgress, now int64) bool {
 	ago := p.GetCompleteMsAgo()
 	return s.rules >= base.SourceHistoryRules && at.GetWhole() == t.topic.Config.Cleanup.Keyed() &&
@@ -156,11 +157,11 @@ func (s *State) wholeChanges(m *mirrorpb.Mirror, t *topicEntry, at *mirrorpb.Pos
 // noteProgress applies an agent's report on how far it has copied its mirrors.
 func (s *State) noteProgress(c *controlpb.MirrorsCommand, r *Result) {
 	for _, reported := range c.GetProgress() {
-		news, _ := s.MirrorNews(c.GetSession(), reported, s.clock.StateTime) // the fault isn't stored: the leader shows it
+		news, _ := s.MirrorNews(c.GetSession(), reported, s.clock.StateTime) // the error text isn't stored: the leader shows it
 		x, m, t := s.assigned(c.GetSession(), news.GetTopicId())
 		switch {
 		case m == nil:
-		case news.GetStop() != "": // the source may be another topic now, so the rest of the report is ignored
+		case news.GetStop() != "": // the agent stops the mirror. Its source may be another topic now, so the reported progress is ignored
 			s.failMirror(m, t, news.GetStop())
 		default:
 			s.noteNews(x, m, t, news, r)

@@ -44,9 +44,10 @@ func (s *State) changeMirrors(c *controlpb.MirrorsCommand, by *controlpb.Author,
 	}
 }
 
-// checkFirstFilter refuses the first filter of a compacted mirror if compaction would never replace the unfiltered records. A filter that
-// comes with a trim is allowed. The leader checks this too, with a better message, but the source may have turned compaction on since.
-// Later filters need no such check, because turning compaction on stops a mirror that has had a filter.
+// checkFirstFilter refuses to add a filter to an unfiltered, compacted mirror if compaction would never replace the records that were
+// copied unfiltered. It allows the filter if the same request deletes those records. The leader has checked this already, with a better
+// message, but the source may have turned compaction on since. A mirror that has had a filter needs no such check, because it stops when
+// its source turns compaction on.
 func (s *State) checkFirstFilter(q *controlpb.AlterMirror) base.Status {
 	t, ok := s.topics.byName.Get(q.GetTopic())
 	if !ok || q.GetTrim() || !t.topic.Config.Cleanup.Keyed() || s.mirrors.of(t.topic.ID).GetSettings().GetFilter() != nil {
@@ -83,8 +84,8 @@ func needsRight(format string, args ...any) base.Status {
 	return base.Refuse(kafka.TopicAuthorizationFailed, "it needs a binding with admin, or %s", fmt.Sprintf(format, args...))
 }
 
-// find returns a mirror by name, if the person owns its share or a share that its records come from. Any other mirror gets the same refusal
-// as a mirror that doesn't exist.
+// find returns a mirror by name, if the requesting person owns the mirror's share or a share that its records come from. Otherwise the
+// refusal is the same as for a mirror that doesn't exist.
 func (c mirrorChange) find(name string) (*mirrorpb.Mirror, *topicEntry, base.Status) {
 	if t, ok := c.s.topics.byName.Get(name); ok {
 		if m := c.s.mirrors.of(t.topic.ID); m != nil && slices.ContainsFunc(c.s.sharesOf(t), c.rights.Decides) {
@@ -102,8 +103,8 @@ func (s *State) sharesOf(t *topicEntry) (shares []string) {
 	return shares
 }
 
-// mayDirect checks that the person owns a mirror's share and its source's share. If the source is at Kafka, the person must instead own the
-// mirror's share and be a member of the group that copies it.
+// mayDirect checks that the requesting person owns a mirror's share and its source's share. If the source is at Kafka, the person must
+// instead own the mirror's share and be a member of the group that copies the mirror.
 func (c mirrorChange) mayDirect(share string, source *mirrorpb.Source, group string) base.Status {
 	switch {
 	case !c.rights.Decides(share):
@@ -234,7 +235,7 @@ func (c mirrorChange) checkTarget(q *controlpb.CreateMirror) base.Status {
 // maxFilterBytes limits one encoded filter. maxGroupFilterBytes limits all filters of a group, because its agents get them in one answer.
 const maxFilterBytes, maxGroupFilterBytes = 16 << 10, 2 << 20
 
-// filtersFit reports whether a group's filters stay within maxGroupFilterBytes if the filter in x replaces a mirror's current filter.
+// filtersFit reports whether the filters of a group's mirrors stay within maxGroupFilterBytes when one mirror gets the given settings.
 func (s *State) filtersFit(x *mirrorpb.Settings, mirror topic.ID) bool {
 	size := proto.Size(x.GetFilter())
 	for m := range s.eachMirror(s.mirrors.ofGroup[x.GetGroup()]) {
@@ -245,7 +246,7 @@ func (s *State) filtersFit(x *mirrorpb.Settings, mirror topic.ID) bool {
 	return size <= maxGroupFilterBytes
 }
 
-// checkSettings checks the new settings x of a mirror. was holds the previous settings, and is nil for a new mirror.
+// checkSettings checks a mirror's new settings. The argument was holds its previous settings, and is nil for a new mirror.
 func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, source *topicEntry) base.Status {
 	switch s, group := c.s, x.GetGroup(); {
 	case !base.ValidName(group):
@@ -261,7 +262,7 @@ func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, s
 	case group == was.GetGroup():
 	case s.lackingGrant(group, t, source) != "":
 		return base.Refuse(kafka.PolicyViolation, "%s", s.lackingGrant(group, t, source))
-	// The group's budgets pay for the mirror, so the group must have agreed to copy mirrors.
+	// A mirror counts against the budgets of the group that copies it, so that group must have agreed to copy mirrors.
 	case !c.rights.ActsFor(group) && !s.access.RunsMirrors(group, t.Share):
 		return base.Refuse(kafka.PolicyViolation, "no binding gives group %s the role mirror in share %s: ask an operator", group, t.Share)
 	case len(s.mirrors.ofGroup[group]) >= mirroring.MaxOfGroup:
@@ -286,7 +287,7 @@ func (c mirrorChange) begin(n *newMirror, t *topicEntry, registry bool) {
 	if registry {
 		s.schemas.UseRegistry(&t.topic, m.GetSource().GetKafka(), m.GetSettings().GetGroup())
 	}
-	s.inheritSchemas(m, t) // if the source's schemas don't fit, the mirror's first row is refused
+	s.inheritSchemas(m, t) // if the source's schemas exceed the limits, the mirror's first row is refused
 	s.recordMirror(c.by, m, "create mirror %s of %s in share %s: %s", t.topic.Name, mirroring.Name(m.GetSource()), t.topic.Share, describeSettings(m.GetSettings()))
 }
 
@@ -323,7 +324,7 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 		why = s.roomForTopic(next.GetGroup(), len(t.slots))
 	}
 	return func(r *Result) {
-		if moves { // otherwise the new group's agents could add partitions that count against the old group's budget
+		if moves { // the topic moves to the budget of the mirror's new group, whose agents could otherwise add partitions at the old group's cost
 			t = s.handOver(t, next.GetGroup())
 		}
 		m = proto.CloneOf(m)
@@ -340,8 +341,8 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 		if refilters || (q.GetTrim() && everFiltered(m)) {
 			s.filterChanged(m, t, q.GetTrim())
 		}
-		// A source at Kafka has no configs here, so the mirror's own are used. A longer retention returns when an agent next reports Kafka's
-		// configs.
+		// If the source is at Kafka, the state doesn't have its configs, so start from the mirror's current configs. If the mirror's retention
+		// was raised, that takes effect when an agent next reports Kafka's configs.
 		source := cmp.Or(s.sourceOf(m), t)
 		s.followShape(m, t, source.topic.Partitions, source.topic.Overrides, r)
 	}, why
@@ -357,7 +358,7 @@ func (c mirrorChange) empty(m *mirrorpb.Mirror, t *topicEntry, r *Result) {
 		ends[i].Offset, sourceStarts[i] = p.end, c.s.mirrors.position(t.topic.ID, int32(i)).GetSourceStart()
 	}
 	c.s.followStarts(m, t, ends, byTrim, r)
-	// followStarts has also raised the recorded log starts of the source. Put them back, because the source still has the records.
+	// followStarts, which deleted the mirror's records, also raised the stored log starts of the source. Undo that: the source is unchanged.
 	for i, start := range sourceStarts {
 		c.s.mirrors.move(t.topic.ID, int32(i), func(at *mirrorpb.Position) { at.SourceStart = start })
 	}
@@ -366,7 +367,8 @@ func (c mirrorChange) empty(m *mirrorpb.Mirror, t *topicEntry, r *Result) {
 	c.s.access.Record(e)
 }
 
-// delete deletes a mirror with its records. A promoted mirror keeps its topic, and agents only stop checking its source for late records.
+// delete deletes a mirror with its records. If the mirror was promoted, its topic stays, and agents just stop checking the former source
+// for records that arrived after the promotion.
 func (c mirrorChange) delete(name string) (func(*Result), base.Status) {
 	m, t, why := c.find(name)
 	if m.GetState() == promoted {

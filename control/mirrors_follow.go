@@ -24,7 +24,7 @@ type removal uint8
 
 const (
 	byRetention removal = iota
-	atKafka             // retention or a trim at Kafka, which look the same from outside. So the bytes are erased, but tables keep their rows
+	atKafka             // retention or a trim at Kafka; agents can't tell which. The mirror erases the bytes, but its table keeps the rows
 	byTrim
 )
 
@@ -79,18 +79,18 @@ func (s *State) followStart(m *mirrorpb.Mirror, p *partition, start int64) {
 		}
 		at.Missed, at.MissedAt = at.GetMissed()+start-at.GetNext(), s.clock.StateTime
 		at.Next, at.Epoch, at.Checksum, at.CompleteAt, at.Whole = start, mirroring.NoEpoch, 0, 0, false
-		for p.logStart = start; p.entries > 0; { // drops the entries at once, because the index must be dense (I1)
+		for p.logStart = start; p.entries > 0; { // drops all index entries now: they must cover consecutive offsets (I1)
 			s.dropFirst(p)
 		}
 		p.end = start
 	})
 }
 
-// maxGaps limits how many index entries are searched for the start of a gap. Workers merge the entries of adjacent gaps.
+// maxGaps limits how many index entries beforeGap examines to find where a mirror's gap starts. Workers merge the entries of adjacent gaps.
 const maxGaps = 64
 
-// beforeGap returns the start of the gap that contains an offset or ends at it. Without such a gap it returns the offset. The log start
-// stops there, because a reader that waits in the gap has missed no record, and must not get OFFSET_OUT_OF_RANGE.
+// beforeGap returns the start of the gap that contains an offset or ends at it. Without such a gap it returns the offset. A mirror's log
+// start rises no further than the result: a consumer that waits in the gap has missed no record, and must not get OFFSET_OUT_OF_RANGE.
 func (s *State) beforeGap(p *partition, offset int64) int64 {
 	for i := 0; i < maxGaps && offset > p.logStart; i++ {
 		e := p.entry(&s.index.blocks, p.find(&s.index.blocks, offset-1))
@@ -102,8 +102,8 @@ func (s *State) beforeGap(p *partition, offset int64) int64 {
 	return offset
 }
 
-// keepsGap reports whether an index entry is a mirror's gap. A merge that includes records must not begin with such an entry, because the
-// log start could then enter the gap, and a reader that waits there would be out of range.
+// keepsGap reports whether an index entry is a mirror's gap. Compaction must not merge such an entry with the records after it. The log
+// start could then move into the gap, and a consumer that waits there would get OFFSET_OUT_OF_RANGE.
 func (s *State) keepsGap(at topic.Partition, e *extent) bool {
 	return e.records == 0 && s.mirrors.readOnly(at.Topic) != nil
 }
@@ -120,7 +120,7 @@ func (s *State) logStarts(t *topicEntry) (starts []*controlpb.LogStart) {
 func mirrorConfig(source map[string]string, settings *mirrorpb.Settings) map[string]string {
 	own := settings.GetRetentionMs()
 	if c, err := topic.ParseConfig(source); err != nil || own == 0 || (c.RetentionMs >= 0 && c.RetentionMs <= own) {
-		return source // the code that stores configs refuses invalid ones
+		return source // invalid configs are returned too: storing them will fail
 	}
 	config := map[string]string{}
 	maps.Copy(config, source)
@@ -137,8 +137,8 @@ func (s *State) sourceChanged(id topic.ID, r *Result) {
 	}
 }
 
-// followShape gives a mirror the partition count and configs of its source, as far as the limits allow. The mirror's status shows what is
-// missing, and each report of an agent makes the state try again. So a mirror never keeps its source from changing.
+// followShape gives a mirror the partition count and configs of its source, as far as the limits allow. The mirror's status shows what
+// could not be applied, and each progress report of an agent causes another try. So a mirror never keeps its source from changing.
 func (s *State) followShape(m *mirrorpb.Mirror, t *topicEntry, partitions int32, config map[string]string, r *Result) {
 	if everFiltered(m) && !t.topic.Config.Cleanup.Keyed() {
 		if c, why := s.parseConfig(config); why.Code == 0 && c.Cleanup.Keyed() {
@@ -162,8 +162,8 @@ func (s *State) followShape(m *mirrorpb.Mirror, t *topicEntry, partitions int32,
 	}
 }
 
-// cleanupChanged records that a source at Kafka has changed its cleanup configs, and marks the partitions that may have missed a tombstone
-// under the earlier configs. t still has the earlier configs. Agents know only the present configs.
+// cleanupChanged records that a mirror's Kafka source has changed its cleanup configs. It sets Position.Whole in the partitions that lag so
+// far that they may have missed a tombstone under the old configs, which agents no longer know. The given topic still has the old configs.
 func (s *State) cleanupChanged(m *mirrorpb.Mirror, t *topicEntry) {
 	was, now := &t.topic.Config, &s.topics.byID[t.topic.ID].topic.Config
 	if !fromKafka(m) || s.rules < base.SourceHistoryRules || (was.Cleanup == now.Cleanup && was.DeleteRetentionMs == now.DeleteRetentionMs) {
@@ -180,7 +180,7 @@ func (s *State) cleanupChanged(m *mirrorpb.Mirror, t *topicEntry) {
 	}
 }
 
-// authorOf returns the author of a mirror's own audit events. These events count against the audit space of the mirror's group.
+// authorOf returns the author of the audit events that a mirror causes by itself. They count against its group's part of the audit log.
 func authorOf(m *mirrorpb.Mirror) *controlpb.Author {
 	return &controlpb.Author{Identity: "the mirror", Group: m.GetSettings().GetGroup()}
 }
@@ -204,7 +204,7 @@ func (s *State) inheritSchemas(m *mirrorpb.Mirror, t *topicEntry) bool {
 // schemasChanged passes a topic's new schemas on to its mirrors. Schemas from an outside registry arrive later than their records.
 func (s *State) schemasChanged(id topic.ID) {
 	for m, t := range s.mirrorsOf(id) {
-		if s.inheritSchemas(m, t) { // if the schemas don't fit, the mirror's next row is refused, and its agent reports that
+		if s.inheritSchemas(m, t) { // if the schemas exceed the limits, the mirror's next row is refused, and its agent reports that
 			s.schemasChanged(t.topic.ID)
 		}
 	}
@@ -213,7 +213,7 @@ func (s *State) schemasChanged(id topic.ID) {
 // filterChanged updates the schemas of a mirror after its filter has changed, and then the schemas of the mirrors of that mirror.
 func (s *State) filterChanged(m *mirrorpb.Mirror, t *topicEntry, emptied bool) {
 	s.schemas.Refilter(t.topic.ID, emptied)
-	s.inheritSchemas(m, t) // if the source's schemas don't fit, the mirror's next row is refused
+	s.inheritSchemas(m, t) // if the source's schemas exceed the limits, the mirror's next row is refused
 	for next, t := range s.mirrorsOf(t.topic.ID) {
 		s.filterChanged(next, t, emptied)
 	}
@@ -222,12 +222,12 @@ func (s *State) filterChanged(m *mirrorpb.Mirror, t *topicEntry, emptied bool) {
 // tombstonesRemoved runs after a log compaction of a source. It stops each mirror that may have missed a removed tombstone.
 func (s *State) tombstonesRemoved(source *topicEntry, p *partition, done *controlpb.CompactedPartition) {
 	before := done.GetRemoved()
-	// A log compaction that couldn't read all records doesn't say how far it got. So assume that it has removed all due tombstones.
+	// A log compaction that couldn't read all records doesn't say how far it got. So assume that it has removed all expired tombstones.
 	if done.GetEnd() == 0 && s.clock.StateTime-p.keys.since >= source.topic.Config.DeleteRetentionMs {
 		before = p.keys.tombstones
 	}
 	for m, t := range s.mirrorsOf(p.topic) {
-		// A mirror that was created after the deleted keys' records were gone never had those records, and needs no tombstones for them.
+		// A mirror needs no tombstones if it was created after the source had already removed the records that those tombstones delete.
 		if m.GetState() == following && s.mirrors.position(t.topic.ID, p.index).GetNext() < before && m.GetCreated() <= p.keys.since+s.limits.DeletionDelay.Milliseconds() {
 			s.failMirror(m, t, fmt.Sprintf("partition %d was behind for longer than delete.retention.ms, so it may have keys that its source has deleted", p.index))
 		}
@@ -241,8 +241,8 @@ func (s *State) failMirror(m *mirrorpb.Mirror, t *topicEntry, reason string) {
 	s.dropCopiedRetention(m)
 }
 
-// dropCopiedRetention removes the retention configs that a stopped mirror has copied from its source, and keeps the mirror's own retention.
-// From then on, the mirror's topic configs apply, and can be altered.
+// dropCopiedRetention removes the retention configs that a stopped mirror has copied from its source. A retention that was set on the
+// mirror itself stays. From then on, retention goes by the mirror's topic configs, which people may alter.
 func (s *State) dropCopiedRetention(m *mirrorpb.Mirror) {
 	if s.rules < base.SourceHistoryRules {
 		return
@@ -250,7 +250,7 @@ func (s *State) dropCopiedRetention(m *mirrorpb.Mirror) {
 	config := map[string]string{}
 	maps.Copy(config, s.topicWithID(m.GetTopicId()).Overrides)
 	config["retention.ms"], config["retention.bytes"] = "-1", "-1"
-	// Altering the configs can't fail: the topic exists, and already has all configs except the new retention.
+	// This call can't fail: the mirror's topic exists, and only its retention configs change.
 	s.alterTopicConfig(&controlpb.AlterTopicConfigCommand{Id: m.GetTopicId(), Config: mirrorConfig(config, m.GetSettings())})
 }
 
@@ -271,12 +271,12 @@ func (s *State) recordsLost(p *partition, records int64) {
 	}
 }
 
-// checkMirrored refuses a change of a topic that would separate a mirror from its source.
+// checkMirrored refuses to delete a topic that has mirrors, and to change the partitions or configs that a mirror takes from its source.
 func (s *State) checkMirrored(c *controlpb.Command) base.Status {
 	if n := len(s.mirrors.ofSource[string(c.GetDeleteTopic().GetId())]); n > 0 {
 		return base.Refuse(kafka.PolicyViolation, "the topic has mirrors, which would keep its records: delete them first (isthmus mirror list)")
 	}
-	grown, _ := topicID(c.GetCreatePartitions().GetId()) // a stopped mirror can't grow either: each partition must exist at the source
+	grown, _ := topicID(c.GetCreatePartitions().GetId()) // even a stopped mirror can't get partitions that its source lacks
 	altered, _ := topicID(c.GetAlterTopicConfig().GetId())
 	if s.mirrors.readOnly(grown) != nil || s.mirrors.of(altered).GetState() == following {
 		return base.Refuse(kafka.PolicyViolation, "a mirror has the partitions and configs of its source: change them there, or shorten its retention with isthmus mirror alter")

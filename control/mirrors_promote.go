@@ -72,7 +72,8 @@ func (c mirrorChange) promote(q *controlpb.PromoteMirrors) (func(*Result), base.
 	}
 	return func(r *Result) {
 		for _, x := range all {
-			if len(x.config) > 0 && c.s.rules >= base.SourceHistoryRules { // takes Kafka's present configs, so no outdated retention begins to apply
+			// Copy Kafka's current configs first. Otherwise an outdated retention could begin to delete records after the promotion.
+			if len(x.config) > 0 && c.s.rules >= base.SourceHistoryRules {
 				c.s.followShape(x.mirror, x.topic, x.topic.topic.Partitions, x.config, r)
 			}
 			m := proto.CloneOf(c.s.mirrors.of(x.topic.topic.ID))
@@ -102,7 +103,7 @@ func (s *State) checkPromotion(x seenMirror) base.Status {
 			return behind(m, "partition %d of mirror %s is at offset %d, and its source at %d", i, name, next, p.GetStable())
 		}
 	}
-	// After the promotion, schemas are looked up under the topic's own name. So a mirror with another name must get its schemas first.
+	// After a promotion, schemas are looked up by the mirror's name, not its source's. If those differ, all schemas must be copied first.
 	for _, w := range s.schemas.Of(idOfMirror(m)).GetWanted() {
 		if !w.GetMissing() && name != m.GetSource().GetTopic() {
 			return behind(m, "mirror %s has yet to get schema %d from the registry of its source: isthmus schema show %[1]s", name, w.GetId())
@@ -136,7 +137,7 @@ func (c mirrorChange) importPositions(q *controlpb.ImportPositions) (func(*Resul
 		why = base.OverLimit(kafka.PolicyViolation, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.groups.offsets)
 	}
 	return func(r *Result) {
-		// After the checks above, a refusal can only concern the whole consumer group. So the first offset's code applies to all offsets.
+		// Each offset was checked above. So either all are committed, or all are refused with the same code, and checking the first is enough.
 		s.commitOffsets(&controlpb.CommitOffsetsCommand{Offsets: offsets}, r)
 		if r.Code = r.Codes[0]; r.Code != 0 {
 			return
@@ -147,8 +148,8 @@ func (c mirrorChange) importPositions(q *controlpb.ImportPositions) (func(*Resul
 	}, why
 }
 
-// positionsIn returns the offsets that a consumer group has committed at a mirror's source, to be committed here. They get no leader epoch:
-// with Kafka's leader epoch, Java's consumer would read nothing.
+// positionsIn returns the offsets that a consumer group has committed at a mirror's Kafka source, so that they can be committed in this
+// cluster. They get no leader epoch: with Kafka's leader epoch, Java's consumer would read nothing.
 func (s *State) positionsIn(x seenMirror, group string) (offsets []*controlpb.GroupOffset, _ base.Status) {
 	id, name := x.topic.topic.ID, x.topic.topic.Name
 	for i, p := range x.source {
@@ -161,7 +162,7 @@ func (s *State) positionsIn(x seenMirror, group string) (offsets []*controlpb.Gr
 			continue
 		case p.GetPosition() > p.GetEnd():
 			return nil, base.Refuse(kafka.OffsetOutOfRange, "the position %d in partition %d of %s is beyond its end: reset it at Kafka", p.GetPosition(), i, name)
-		case x.mirror.GetState() == stopped: // the source may have been truncated, so the same offset may mean another record
+		case x.mirror.GetState() == stopped: // the source may have been truncated, so its offsets may no longer match the mirror's
 			return nil, base.Refuse(kafka.PolicyViolation, "mirror %s has stopped, so the consumer group would miss records: isthmus mirror describe %[1]s", name)
 		case max(p.GetPosition(), p.GetStart()) < here.logStart:
 			return nil, base.Refuse(kafka.PolicyViolation, "partition %d of mirror %s starts at offset %d, and the consumer group is at %d: let it catch up at Kafka first",
@@ -173,7 +174,7 @@ func (s *State) positionsIn(x seenMirror, group string) (offsets []*controlpb.Gr
 		}
 		offsets = append(offsets, &controlpb.GroupOffset{
 			Group: group, TopicId: id[:], Partition: int32(i), LeaderEpoch: mirroring.NoEpoch, Metadata: p.GetMetadata(),
-			Offset: min(p.GetPosition(), here.end), // a filtered mirror ends at its last record, which may be before the position
+			Offset: min(p.GetPosition(), here.end), // a filtered mirror may end before the offset that was committed at Kafka
 		})
 	}
 	return offsets, base.Status{}

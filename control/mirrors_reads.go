@@ -38,7 +38,7 @@ func (s *State) MirrorNames(r Rights, visited func(int)) (names []string) {
 	return names
 }
 
-// mirrorSight is how much a person sees of a mirror.
+// mirrorSight says how much information about a mirror a person is allowed to see.
 type mirrorSight uint8
 
 const (
@@ -93,7 +93,8 @@ func (s *State) MirrorStatus(r Rights, name string, now int64) *mirrorpb.Status 
 	return x
 }
 
-// MirrorReaders returns the groups that can read a mirror. The person must see the mirror's share, or a share that its records come from.
+// MirrorReaders returns the groups that can read a mirror. It returns nil unless the asking person may see the mirror's share, or a share
+// that the mirror's records come from.
 func (s *State) MirrorReaders(r Rights, name string, visited func(int)) []string {
 	if t, ok := s.topics.byName.Get(name); ok && slices.ContainsFunc(s.sharesOf(t), r.SeesShare) {
 		return s.access.Readers(math.MaxInt, visited)(&t.topic)

@@ -16,7 +16,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// No agent leases a mirror. Any agent of its group may copy any partition. A row is placed only if it starts where copying left off (I16).
+// No agent has a mirror to itself: any agent of the mirror's group may copy any partition. To prevent duplicates, a row is placed only if
+// it starts at the next offset to be copied (I16).
 
 // spansByRow validates the spans of a commit, and returns them indexed by row. The result is nil if the commit has no spans.
 func spansByRow(spans []*mirrorpb.Span, rows []segment.Row) (of []*mirrorpb.Span, ok bool) {
@@ -52,11 +53,13 @@ func (s *State) checkSpan(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span) in
 	}
 	switch at, source := s.mirrors.position(idOfMirror(m), index), s.sourceOf(m); {
 	case sp.GetFrom() != at.GetNext():
-	case sp.GetFromEpoch() != at.GetEpoch(): // the source was truncated between the reads of two agents
-	case at.GetChecksum() != 0 && sp.GetFromChecksum() != 0 && sp.GetFromChecksum() != at.GetChecksum(): // Kafka was restored between reads
-	case sp.GetCompacted() && at.GetWhole(): // a tombstone may be missing. The agent sees Position.Whole, and stops the mirror
+	case sp.GetFromEpoch() != at.GetEpoch(): // another agent copied the previous records, and the source was truncated since
+	// Kafka now has a different batch where the mirror left off, so Kafka was restored between two reads.
+	case at.GetChecksum() != 0 && sp.GetFromChecksum() != 0 && sp.GetFromChecksum() != at.GetChecksum():
+	case sp.GetCompacted() && at.GetWhole(): // compaction at Kafka may have removed a tombstone. The agent will stop the mirror
 	case sp.GetVersion() != m.GetVersion():
-	case sp.GetIncarnation() != s.limits.Meta.Incarnation: // a restore may have undone the records, their commit or the filter
+	// The agent read the source before this cluster was restored, which may have undone the records, their commit or the mirror's filter.
+	case sp.GetIncarnation() != s.limits.Meta.Incarnation:
 	case source != nil && sp.GetNext() > s.index.partitions.At(source.slots[index]).stable():
 	default:
 		return 0
@@ -84,7 +87,7 @@ func (s *State) lackingGrant(group string, t *topic.Topic, source *topicEntry) s
 		return ""
 	case !s.access.MayFetch(group, &source.topic):
 		return topic.MissingGrant(group, RoleFetch, source.topic.Share, source.topic.Name)
-	case s.IsUnasked(group, source.topic.Share): // without this check, any owner could make another account's agents copy a mirror
+	case s.IsUnasked(group, source.topic.Share): // the group must accept the grant, or any owner could make its agents copy a mirror
 		return fmt.Sprintf("group %q has not accepted its grant to fetch in share %q (isthmus grant accept)", group, source.topic.Share)
 	}
 	return ""
@@ -104,7 +107,7 @@ type mirrorRows struct {
 	spans   []*mirrorpb.Span // indexed by row; nil if the commit has no spans
 	only    bool             // the agent lacks the role produce, so only rows with a span are placed
 	mirror  *mirrorpb.Mirror // the mirror of the topic whose rows are being placed, or nil
-	refusal int16            // the error code for all rows of that topic that have a span; 0: none
+	refusal int16            // the error code for all rows with a span in the topic that is being placed; 0: none
 }
 
 // startMirror makes the checks of a mirror that are the same for all rows of its topic.
@@ -119,8 +122,8 @@ func (pl *placement) startMirror(t *topicEntry) {
 	}
 }
 
-// answerMirrored places or refuses a row that has a span. It refuses a row without a span if the topic is a mirror, or if the agent may
-// only copy mirrors. decided is false for an ordinary row.
+// answerMirrored places or refuses a row that a mirror has copied, which is a row with a span. It also refuses a client's row if the topic
+// is a mirror, or if the agent may only copy mirrors. For all other rows it does nothing, and returns decided as false.
 func (pl *placement) answerMirrored(i int, r *segment.Row) (a segment.Answer, decided bool) {
 	rows, code := &pl.mirrored, kafka.TopicAuthorizationFailed
 	switch {
@@ -133,7 +136,7 @@ func (pl *placement) answerMirrored(i int, r *segment.Row) (a segment.Answer, de
 	case rows.only:
 	case rows.mirror == nil || rows.mirror.GetState() == promoted:
 		return a, false
-	case promotable(rows.mirror): // the client retries, and succeeds after the promotion
+	case promotable(rows.mirror): // a retriable error, so that the client's write succeeds once the mirror is promoted
 		code = kafka.NotEnoughReplicas
 	}
 	return segment.Answer{Verdict: segment.Refused, Code: code, Offset: topic.NoOffset, LogStart: topic.Offset(pl.log.logStart)}, true
@@ -161,8 +164,8 @@ func (pl *placement) placeSpan(i int, r *segment.Row, sp *mirrorpb.Span) (code i
 	return 0
 }
 
-// copiesDeleted reports whether a mirror's row may hold records that a trim was meant to erase. That is so if the row passed an earlier
-// filter, or if it begins before the log start of the mirror or of the source.
+// copiesDeleted reports whether a mirror's row may hold records that a trim was meant to erase. That is so if the row was copied under an
+// earlier version of the mirror's filter, or if it begins before the log start of the mirror or of the source.
 func (pl *placement) copiesDeleted(i int, at topic.Partition) bool {
 	s, spans := pl.state, pl.mirrored.spans
 	if spans == nil || spans[i] == nil {
@@ -173,7 +176,7 @@ func (pl *placement) copiesDeleted(i int, at topic.Partition) bool {
 		spans[i].GetBase() < max(p.logStart, s.mirrors.position(at.Topic, at.Index).GetSourceStart()))
 }
 
-// placeGap applies a span that has no records. The agent isn't told of a refusal, because it reads the partition's position afterwards.
+// placeGap advances a mirror over a span without records. It reports no refusal: the agent later asks how far the partition is copied.
 func (s *State) placeGap(x *session, m *mirrorpb.Mirror, t *topicEntry, index int32, sp *mirrorpb.Span, r *Result) {
 	pl := placement{state: s, group: x.group, placed: true, started: true, topic: t, partitionSlot: t.slots[index], log: s.index.partitions.Mut(t.slots[index])}
 	pl.useBudgets()
@@ -188,8 +191,8 @@ func (s *State) placeGap(x *session, m *mirrorpb.Mirror, t *topicEntry, index in
 	s.advance(m, index, sp, false)
 }
 
-// endAfter returns where a partition ends after a span. A filtered mirror ends at its last record, because some clients never get past a
-// final gap.
+// endAfter returns the end offset of a mirror's partition after a span is placed. A filtered mirror ends at its last record, because some
+// clients never reach the end of a partition whose last offsets have no records.
 func endAfter(m *mirrorpb.Mirror, sp *mirrorpb.Span, afterRecords int64) int64 {
 	if m.GetSettings().GetFilter() != nil {
 		return afterRecords
@@ -223,7 +226,7 @@ func (pl *placement) addGap(end int64) {
 	}
 }
 
-// gapPayer returns the group whose budget pays for a gap's index entry. A gap has no bytes, so the entry's byte position stores the group.
+// gapPayer returns the group whose budget a gap's index entry counts against. A gap has no bytes, so the field position stores the group.
 func (e *extent) gapPayer() (group uint16, ok bool) {
 	return uint16(e.position>>markerBits - 1), e.segment == cow.None && e.position != 0 && e.position&markerBit == 0
 }

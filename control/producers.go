@@ -12,14 +12,14 @@ type producerTable struct {
 	list cow.List[producer, *producer] // one entry per producer id and partition, least recently used first
 	ids  cow.List[idEntry, *idEntry]   // one entry per producer id, least recently used first
 
-	// These fields are derived from the two lists above. A slot is the position of an entry in one of those lists.
-	slots       map[producerKey]uint32    // each producer's slot in list
-	byPartition producerLists             // the slots in list of each partition's producers
-	idSlots     map[int64]uint32          // each producer id's slot in ids
-	idsByGroup  idLists                   // the slots in ids of each group's producer ids
+	// These fields are derived from list and ids. Most of them hold positions of entries in those two lists.
+	slots       map[producerKey]uint32    // each producer's position in list
+	byPartition producerLists             // the positions in list of each partition's producers
+	idSlots     map[int64]uint32          // each producer id's position in ids
+	idsByGroup  idLists                   // the positions in ids of each group's producer ids
 	foreignIDs  map[foreignProducer]int64 // internal ids of producers whose ids another cluster issued
 
-	// This field is shared with the other parts of the state.
+	// State owns the budgets. This is a reference to them.
 	budgets *budgets
 }
 
@@ -46,26 +46,26 @@ type producerKey struct {
 type batch struct {
 	first  int32
 	last   int32
-	offset int64 // where the batch was placed. For a refused batch, from rules version 3 on: the state time of its last arrival
+	offset int64 // the batch's first offset. If it was refused: the state time of its last arrival (from rules version 3 on)
 }
 
 // producer is the state of a producer id in one partition. Until a batch is placed, it only remembers which batches were refused.
 type producer struct {
 	links       cow.Links
 	key         producerKey
-	idSlot      uint32 // the slot of the producer's id in producerTable.ids
-	prevSame    uint32 // prevSame and nextSame link the producers with the same id; cow.None ends the list
+	idSlot      uint32 // the position of the producer's id in producerTable.ids
+	prevSame    uint32 // prevSame and nextSame link the entries of one producer id in all partitions; cow.None ends the list
 	nextSame    uint32
 	at          int64 // state time of the last batch, placed or refused
-	gap         bool  // a batch was refused because an earlier batch is missing, and no batch has been placed since
-	gapEpoch    int16 // the producer epoch of that refused batch. A later epoch starts a new gap
-	gapFirst    int32 // if lost is set: the first sequence number of the lowest refused batch
-	gapSince    int64 // state time of the first refusal for the current gap
-	placed      bool  // a batch was placed: epoch, firstPlaced and last are valid
+	gap         bool  // a batch was refused because earlier sequence numbers are missing, and no batch has been placed since
+	gapEpoch    int16 // the producer epoch in which sequence numbers are missing. A later epoch restarts the wait for them
+	gapFirst    int32 // if the field lost is set: the first sequence number of the lowest batch that was refused as out of order
+	gapSince    int64 // state time at which the wait for the missing sequence numbers began
+	placed      bool  // a batch was placed, so the fields epoch, firstPlaced and last are valid
 	epoch       int16
 	transaction uint64           // the number of the transaction that the last batches belong to; 0: none
 	n           uint8            // how many batches window holds; 0 once they have expired
-	lost        bool             // the batches after the last placed batch may never arrive; see resume
+	lost        bool             // the producer's next sequence numbers may never arrive, so it may skip them; see State.resume
 	firstPlaced int32            // the first sequence number placed in this epoch. Lower ones were never placed here
 	last        int32            // the last sequence number placed
 	window      [windowLen]batch // the last placed batches. Until a batch is placed: the last refused batches
@@ -79,9 +79,9 @@ func (p *producer) Chain() *cow.Links { return &p.links }
 type idEntry struct {
 	links  cow.Links
 	id     int64
-	alias  int64  // the id that the client uses; differs from id if another cluster issued it (see internalID)
+	alias  int64  // the producer id that the client sends. It differs from the field id if it was mapped (see internalID)
 	at     int64  // state time of the last batch in any partition
-	first  uint32 // the slot of the first producer with this id. producer.nextSame links the rest
+	first  uint32 // the position in producerTable.list of this id's first entry. producer.nextSame links the rest
 	n      int32  // in how many partitions the state remembers this id
 	placed int32  // how many of those partitions have placed a batch of this id
 	epoch  int16  // the highest epoch of a placed batch
@@ -90,7 +90,7 @@ type idEntry struct {
 // Chain implements cow.List.
 func (e *idEntry) Chain() *cow.Links { return &e.links }
 
-// admit adds a producer that is unknown in this partition, or returns nil if there is no room for it.
+// admit starts to track a producer in a partition. It returns nil if a limit, quota or budget leaves no room for the producer.
 func (s *State) admit(key producerKey, group uint16, alias int64) *producer {
 	_, seen := s.producers.idSlots[key.id]
 	if (!seen && !s.roomForID(group, false)) || !s.roomInBudget(group, false) || !s.producers.hasRoom(true, s.clock.Now(), &s.limits) || key.id == noID {
@@ -127,7 +127,8 @@ func (s *State) roomForID(group uint16, evict bool) bool {
 	return bound == 0 || list == nil || list.n < bound || s.producers.forgetIdleID(list, evict, s.clock.Now(), s.limits.ProducerIdle)
 }
 
-// roomInBudget reports whether a group's budget allows another producer in a partition. If evict is set, it may forget an idle id for that.
+// roomInBudget reports whether a group's budget allows another producer in a partition. If evict is set, it may forget an idle producer id
+// to make room.
 func (s *State) roomInBudget(group uint16, evict bool) bool {
 	return s.hasRoom(s.names.ByID[group], producersBudget, 1) || s.producers.forgetIdleID(s.producers.idsByGroup.byGroup[group], evict, s.clock.Now(), s.limits.ProducerIdle)
 }
@@ -151,7 +152,7 @@ func (s *State) addProducer(key producerKey, alias int64) *producer {
 		s.producers.idSlots[key.id] = i
 		s.producers.idsByGroup.push(i, key.id)
 		if !s.issuer.issued(key.id) {
-			s.issuer.next++ // the new internal id uses up the next number, even if the client happened to send that same id
+			s.issuer.next++ // the producer's internal id took the next serial number, even if it happens to equal the client's id
 		}
 		if alias != key.id {
 			s.producers.foreignIDs[foreignProducerOf(key.id, alias)] = key.id

@@ -16,28 +16,28 @@ import (
 // idIssuer issues the numbers from which producer ids are made.
 type idIssuer struct {
 	next          int64 // the next number to issue
-	rangeStart    int64 // the numbers from rangeStart up to next have been issued
-	oldRangeEnd   int64 // the numbers from firstProducer up to oldRangeEnd were issued under rules versions 0 and 1
-	firstRestored int64 // lower numbers were issued before the last restore
+	rangeStart    int64 // the serial numbers from rangeStart up to the field next have been issued
+	oldRangeEnd   int64 // the serial numbers from firstProducer up to oldRangeEnd were issued under rules versions 0 and 1
+	firstRestored int64 // producer ids with lower serial numbers were issued before the last restore
 	marks         []issueMark
 
-	// This field is shared with the other parts of the state.
+	// State owns the list of group and share names. This is a reference to it.
 	names *base.Names
 }
 
-// A producer id contains the group that owns it: the group's name id is in the bits above the serial number. So the state needs no record
-// of ids that were issued and never used, and no id has two owners.
+// A producer id contains the group that owns it, in the bits above a serial number. So the state needs no record of ids that were issued
+// and never used, and no id has two owners.
 //
 //	bits 57-62  0
-//	bits 40-56  1 + the name id of the group; 0: no owner, as in a cluster without bindings
-//	bits  0-39  the number, which only rises
+//	bits 40-56  1 + the group's index in State.names; 0: no owner, as in a cluster without bindings
+//	bits  0-39  the serial number, which only rises
 //
 // If this cluster replaces another cluster at the same address, producers also send ids that the old cluster issued. Those must not equal
-// ids of this cluster. So numbers start at a random point, which is derived from the cluster id, above all ids that Apache Kafka issues.
+// ids of this cluster. So serial numbers start at a point that is derived from the cluster id, above all ids that Apache Kafka issues.
 const (
 	ownerShift = 40
 	maxNumber  = int64(1) << ownerShift
-	lowestID   = int64(1) << 32 // no cluster's range of numbers starts below this
+	lowestID   = int64(1) << 32 // the serial numbers in a cluster's producer ids start at or above this
 )
 
 // noID means that no producer id is available.
@@ -55,8 +55,8 @@ func ownerOf(id int64) (group uint16, owned bool) {
 	return 0, false
 }
 
-// chooseRange makes the numbers of producer ids continue at a point that is derived from the cluster id. At least half of all numbers lie
-// above that point. Ids that were issued before stay valid.
+// chooseRange makes the serial numbers of producer ids jump to a value that is derived from the cluster id. At least half of all possible
+// numbers lie above that value. Ids that were issued before stay valid.
 func (is *idIssuer) chooseRange(meta Meta) {
 	m := meta
 	sum := sha256.Sum256(fmt.Appendf(nil, "producer ids of %s/%d", m.ClusterID, m.Incarnation))
@@ -66,8 +66,8 @@ func (is *idIssuer) chooseRange(meta Meta) {
 	is.rangeStart = is.next
 }
 
-// issued reports whether this cluster has issued a producer id. It checks the id's number, but not which group got that number. An id that
-// combines an issued number with another group simply belongs to that other group.
+// issued reports whether this cluster has issued a producer id. An id consists of a serial number and a group, and issued doesn't check
+// which group got the number. An id that combines an issued number with another group simply belongs to that other group.
 func (is *idIssuer) issued(id int64) bool {
 	group, owned := ownerOf(id)
 	number := numberOf(id)
@@ -75,7 +75,7 @@ func (is *idIssuer) issued(id int64) bool {
 	return known && ((!owned && id == number) || (owned && int(group) < len(is.names.ByID)))
 }
 
-// issuedBeforeRestore reports whether a producer id was issued before the last restore, which may have lost the state of its client.
+// issuedBeforeRestore reports whether a producer id was issued before the last restore. If so, the producer's state may have been lost.
 func (is *idIssuer) issuedBeforeRestore(id int64) bool {
 	return is.issued(id) && numberOf(id) < is.firstRestored
 }
@@ -106,9 +106,9 @@ func foreignProducerOf(id, alias int64) foreignProducer {
 	return newForeignProducer(group, alias)
 }
 
-// internalID returns the id under which the state knows a producer. If the client's id is from another cluster, or has no owner, the
-// producer gets an internal id that its group owns. That id counts against the group's quota, and is never sent to a client. For the
-// producer's first batch, the result has the next free number, or is noID if no number is left.
+// internalID returns the id under which the state knows a producer. If the client's id is from another cluster, or names no group as its
+// owner, the producer gets an internal id that its group owns. That id counts against the group's quota, and is never sent to a client. For
+// a new such producer, the result has the next free serial number, or is noID if none is left.
 func (s *State) internalID(id int64, group uint16) int64 {
 	if s.issuer.issued(id) && !s.ownerless(id, group) {
 		return id
@@ -122,8 +122,8 @@ func (s *State) internalID(id int64, group uint16) int64 {
 	return ownedID(s.issuer.next, group)
 }
 
-// ownerless reports whether a producer id has no owner and must be mapped to an internal id of the group that sends it. Anyone can make up
-// such an id from an issued number, and would otherwise get around the group's quota and budget.
+// ownerless reports whether a producer id names no group as its owner, and must be mapped to an id of the group that sends it. Anyone can
+// make such an id by clearing the group's bits in an issued id, and would otherwise get around the group's quota and budget.
 func (s *State) ownerless(id int64, group uint16) bool {
 	if _, owned := ownerOf(id); owned || s.rules < base.BudgetRules {
 		return false

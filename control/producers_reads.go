@@ -25,7 +25,7 @@ func (s *State) ActiveProducers(at topic.Partition) (all []ActiveProducer) {
 // ProducerList reads the producers of a partition in several calls. The state may change between the calls.
 type ProducerList struct {
 	partition uint64
-	slots     []uint32 // the slots of the producers that are still to be read
+	slots     []uint32 // the positions in producerTable.list of the producers that are still to be read
 }
 
 // ProducersOf lists the producers of a partition.
@@ -41,7 +41,7 @@ func (s *State) ProducersOf(at topic.Partition) ProducerList {
 func (l *ProducerList) Next(s *State, f func(ActiveProducer)) (done bool) {
 	n := min(len(l.slots), listPart)
 	for _, slot := range l.slots[:n] {
-		// Since the list was made, the state may have forgotten the producer and reused its slot.
+		// Since the listing began, the state may have forgotten the producer, and stored another producer in its place.
 		if x := s.producers.list.At(slot); x.key.partition == l.partition && x.placed {
 			f(s.exportProducer(x))
 		}

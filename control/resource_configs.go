@@ -176,10 +176,11 @@ func (rc *resourceConfigs) dropGroup(agentGroup string, used func(id string) boo
 	}
 }
 
-// ForgetGroup does nothing. From rules version 10 on, dropGroup has already deleted the group's configs that no other group may use.
+// ForgetGroup does nothing. From rules version 10 on, dropGroup deletes a deleted group's configs, unless another group may use them.
 func (*resourceConfigs) ForgetGroup(string) {}
 
-// keepBrokers deletes the broker configs of agents that no longer have a node id. So a group's budget of agents limits these configs too.
+// keepBrokers deletes the broker configs of agents that no longer have a node id. So the limit on a group's agents also limits how many
+// broker configs it can store.
 func (rc *resourceConfigs) keepBrokers(agentGroup string, brokers map[int32]Broker) {
 	for _, c := range rc.ownedBy(BrokerResource, agentGroup) {
 		id, err := strconv.ParseInt(c.GetName(), 10, 32)

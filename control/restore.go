@@ -25,11 +25,11 @@ const (
 	lostProducers = 1 << 30 // enough for a thousand new producer ids a second, if the backup is 12 days old
 	lostTasks     = 1 << 20
 	lostNodes     = 10_000
-	lostChanges   = 1 << 20 // versions of keys and of the access config
+	lostChanges   = 1 << 20 // for the version numbers of the gossip keys and of the access config
 
 	lostTransactions = 1 << 32
 
-	// Audit events survive in the archive and in exports, whichever backup is restored. So each incarnation numbers them in its own range.
+	// Archived and exported audit events survive a restore. To keep event numbers unique, each incarnation gets its own range of this size.
 	auditRange = 1_000_000_000_000
 )
 
@@ -67,7 +67,7 @@ func (s *State) MoveShare(name, bucket string) bool {
 	for _, t := range s.tables.byNumber.Values() {
 		if t.GetShare() == name && was.PB.GetBucket() != bucket {
 			t = proto.CloneOf(t)
-			t.Maintained = 0 // makes table maintenance due. It rewrites the metadata, whose paths still point to the old bucket
+			t.Maintained = 0 // makes maintenance due, which rewrites the table's metadata: its paths still point to the old bucket
 			s.tables.put(t)
 		}
 	}
@@ -115,8 +115,9 @@ type Undone struct {
 	Change string    `json:"change"`
 }
 
-// Undoes lists the changes that restoring this state undoes, if they may have removed access, fields or records. events are the audit
-// events, sorted by number. Of identical changes, and of all changes to one mirror's settings, it lists only the last.
+// Undoes lists the changes that would be lost by restoring this state, if they may have removed access, fields or records. It finds them in
+// the given audit events, which are sorted by number. Of identical changes, and of changes to one mirror's settings, it lists only the
+// last.
 func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []Undone) {
 	topics, seen := map[string]topic.ID{}, map[string]bool{}
 	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool { topics[d.entry.topic.Name] = d.entry.topic.ID; return true })
@@ -149,13 +150,13 @@ func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []Undone) {
 		}
 	}
 	slices.Reverse(undone)
-	// Sort by kind, so that revoked access comes first and isn't lost among many trims.
+	// Sort the undone changes by kind, so that changes of access come first and aren't overlooked among many deletions of records.
 	slices.SortStableFunc(undone, func(a, b Undone) int { return strings.Compare(a.Kind, b.Kind) })
 	return undone
 }
 
-// Undecided reports whether a command that this restored state lacks may have committed an object. If not, the object is already committed,
-// or never will be.
+// Undecided reports whether an object may have been committed after this restored state was saved. If it returns false, the object is
+// already committed in this state, or never will be.
 func (s *State) Undecided(o segment.Object) bool {
 	if o.ID.Incarnation != s.limits.Meta.Incarnation || o.ID.Sequence > firstTask {
 		return false
@@ -280,8 +281,8 @@ func (s *State) dropRecords(p *partition, slots map[uint32]bool) (records int64)
 	return records
 }
 
-// withoutRecords returns the index entries that replace an entry whose records are lost. They are gaps, and the markers of aborted
-// transactions that compaction has merged into the entry. Readers still need those markers.
+// withoutRecords returns the index entries that replace an entry whose records are lost. The new entries cover the same offsets without
+// records. If compaction had merged markers of aborted transactions into the old entry, they get entries too: consumers still need them.
 func (p *partition) withoutRecords(e *extent) (left []extent) {
 	at := e.base
 	gap := func(end int64) {

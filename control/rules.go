@@ -1,8 +1,8 @@
 package control
 
 // Rules is the version of the rules by which State.Apply decides. Newer programs replay old logs, and each command must give the same
-// result as it did at first. So a change to what a command does takes the next version, and the code checks State.rules. The command that
-// opens a term carries the leader's version, along with its limits.
+// result as it did at first. So a change to what a command does takes the next version, and the code checks State.rules. A new leader's
+// first command carries its version and its limits.
 //
 //	0  a log written by commit 668833f
 //	1  as 0, but the log records the version
@@ -26,10 +26,10 @@ package control
 //	   If a process continues with a transactional id that the state has forgotten, a later process can replace it.
 //	   A client that ends a transaction of a forgotten id learns whether it can continue.
 //	   An agent that restarts gets the node id that was at its address, if no session is active there.
-//	   In a transaction, a batch after a gap is placed when its client repeats it.
+//	   In a transaction, a batch that follows missing sequence numbers is placed when its client repeats it.
 //	   At the limit of transactional ids, a new id replaces an id that has no open transaction.
 //	7  Agent groups have budgets and topic prefixes, and bindings have a default limit on their number of agents.
-//	   In the audit, changes have their own space, and the group with the most other events loses its oldest event first.
+//	   The audit keeps changes apart, so other events can't push them out. Of those, the group with the most loses its oldest first.
 //	   The audit names the group of a grant or binding that is removed.
 //	   A new cluster enforces grants from the first grant on.
 //	   A producer id without an owner counts for the group that uses it.
@@ -38,7 +38,7 @@ package control
 //	8  Kafka clients may log in as users, and have ACLs and quotas.
 //	   People may have the rights view, own and member. There are a catalogue, invitations, requests and reviews.
 //	   Offsets of a consumer group stay for 30 days after its agent group's grant has ended.
-//	   In the audit, logins have their own space until they are archived.
+//	   The audit keeps logins apart from other events until they are archived.
 //	9  Topics may have tables.
 //	   Groups may have grants and bucket roles for tables.
 //	   Consumer groups, share groups, brokers and client metrics may have configs.
@@ -46,14 +46,14 @@ package control
 //	   Consumer groups may use the consumer protocol.
 //	   There are share groups.
 //	10 Snapshots have version 16.
-//	   A batch is placed over a gap only if its agent vouches that the client has finished with all lower batches.
+//	   A batch may skip sequence numbers only if its agent confirms that the client has finished with all lower batches.
 //	   An agent that replaces a user's password for one kind of SCRAM removes the other kind.
 //	   The state notes which objects have bytes of removed records, and a compaction may leave out deleted records.
-//	   The audit records changes of topics and removed records, in a space of their own. A trim may have several partitions.
+//	   The audit records changes of topics and removed records, apart from other events. A trim may have several partitions.
 //	   An owner's grant to write waits until its group accepts it.
 //	   Groups, shares and grants have ids, so a new one inherits nothing from a deleted one with the same name.
 //	   The groups that the owners of a share have invited share their budgets, and their topic prefixes reserve nothing.
-//	   A share that needs room for partitions purges its own deleted topics first. Their offsets and consumer groups go on counting.
+//	   A share that needs room for partitions purges its own deleted topics first. Their offsets and consumer groups still count in limits.
 //	   A group that needs room for offsets gives up its offsets in deleted topics of shares that it has not agreed to.
 //	   The first sweep of a share at S3 is due at once.
 //	   Invitations ignore the path in the ARN of a binding, as logins do.

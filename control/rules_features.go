@@ -106,12 +106,12 @@ func (s *State) TopicFor(level uint32, roles []string, t topic.Topic) (_ topic.T
 		return t, false
 	}
 	if t.Config.Cleanup.Keyed() && slices.Contains(roles, RoleProduce) {
-		return t, false // the agent would accept records without a key, which log compaction removes
+		return t, false // an agent this old would accept records without a key, which log compaction removes
 	}
 	return Plain(t), true
 }
 
-// Plain returns a compacted topic without its cleanup.policy, which agents and tools of feature level 0 don't know.
+// Plain removes cleanup.policy from the configs of a compacted topic, for agents and tools that are too old to know compaction.
 func Plain(t topic.Topic) topic.Topic {
 	if t.Config.Cleanup.Keyed() {
 		t.Overrides = maps.Clone(t.Overrides)

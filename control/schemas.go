@@ -19,15 +19,16 @@ const schemaLevel = 4
 // Registry returns the schema registry without access control, for reads that aren't made on behalf of a caller.
 func (s *State) Registry() *registry.Registry { return &s.schemas }
 
-// SchemasFor returns the schema registry as a caller may see it. If the caller is a person, group selects the group whose own subjects are
-// meant. Reads report their progress to visited, which may pause them to let commands run (see paced.Read).
+// SchemasFor returns the schema registry as a caller may see it. A person must also name a group, to say which group's subjects to use.
+// Reads report their progress to the callback visited, which may pause them to let commands run (see paced.Read).
 func (s *State) SchemasFor(who Caller, group string, visited func(entries int)) registry.View {
 	return s.schemas.For(s.access.SchemaCaller(who, group), visited)
 }
 
 func unpaced(int) {}
 
-// schemaCallerOf returns a session's agent as a caller that asks for admin. It gets admin if its binding has it, or if no bindings exist.
+// schemaCallerOf describes a session's agent to access control, asking for the right admin. The agent gets that right if its binding gives
+// it, or if the cluster has no bindings.
 func (s *State) schemaCallerOf(x *session) Caller {
 	who := s.callerOf(x)
 	who.Admin = true
@@ -60,7 +61,7 @@ func (s *State) changeSchemas(c *controlpb.SchemasCommand, by *controlpb.Author,
 	}
 }
 
-// schemasFit adds the schemas that a row names to the row's topic, and reports whether the row may be placed.
+// schemasFit records that a topic uses the schemas of a row's records. It reports whether the row may be placed.
 func (pl *placement) schemasFit(row int) bool {
 	if pl.session.level < schemaLevel && pl.state.schemas.Of(pl.topic.topic.ID).GetContract() {
 		return false
@@ -117,7 +118,7 @@ func (h registryHost) Record(by *controlpb.Author, t *topic.Topic, group, detail
 }
 
 // Charge counts the bytes of schemas against a budget. Schemas that people add count against the share's pool. So a share's owners and the
-// groups that they have invited together have the budget of one group.
+// groups that they have invited can together store only as much as one group.
 func (h registryHost) Charge(payer string, bytes int64) {
 	if share, ok := registry.PayingShare(payer); ok {
 		h.s.budgets.poolOf(share).add(schemaBudget, bytes)

@@ -16,7 +16,7 @@ import (
 type sessionTable struct {
 	byID     cow.Map[uint64, *session]
 	next     uint64
-	first    uint64                // the session ids from first up to next certainly belong to this cluster; 0: not chosen yet
+	first    uint64                // the session ids from this one up to the field next were issued by this cluster; 0: not chosen yet
 	nodes    cow.Map[string, node] // the node id of each agent, keyed by group and agent name
 	nextNode int32
 
@@ -26,7 +26,7 @@ type sessionTable struct {
 	byBinding map[string][]uint64
 	seeds     map[uint16][]uint64 // the sessions that have a gossip address, by group
 
-	// These fields are shared with the other parts of the state.
+	// State owns the names, the budgets and the timers. These are references to them.
 	names    *base.Names
 	budgets  *budgets
 	schedule cow.Sorted[base.Timer]
@@ -69,7 +69,7 @@ type session struct {
 	gossip  string
 	peer    string
 	version string
-	// identity and binding authenticated the login. Both are empty if the cluster is open, that is, has no bindings.
+	// identity is who the agent logged in as, and binding is the rule that let it in. Both are empty if the cluster has no bindings.
 	identity string
 	binding  string
 	node     int32
@@ -272,7 +272,7 @@ func (s *State) forgetSession(d base.Timer) int {
 	return 1
 }
 
-// mut returns x for writing. If a snapshot may use x, it replaces x with a copy.
+// mut returns a session that may be modified. If a snapshot may still use the given session, mut replaces it with a copy.
 func (st *sessionTable) mut(x *session, gen uint64) *session {
 	if x.gen == gen {
 		return x

@@ -21,7 +21,7 @@ type Session struct {
 	Level   uint32 // the feature level that the agent announced; see FeatureLevel
 	NodeID  int32
 	Started int64 // state time
-	// Identity and Binding authenticated the login. Both are empty if the cluster is open, that is, has no bindings.
+	// Identity is who the agent logged in as, and Binding is the rule that let it in. Both are empty if the cluster has no bindings.
 	Identity string
 	Binding  string
 	Ended    bool

@@ -19,12 +19,12 @@ type shareGroupTable struct {
 	byName cow.Map[string, *shareGroup]
 
 	// These fields are derived from byName.
-	offsets  int                       // queues, members and subscribed topics, which all count as committed offsets
+	offsets  int                       // how many partitions, members and subscribed topics the share groups have; each counts as an offset
 	inFlight base.Counts               // how many records are in flight, by agent group
 	total    int                       // how many records are in flight in all share groups
-	byTopic  cow.Map[string, struct{}] // the share groups that have queues in each topic. A key is a topic id and a share group's name
+	byTopic  cow.Map[string, struct{}] // which share groups have state in which topics. A key is a topic id and a share group's name
 
-	// These fields are shared with the other parts of the state.
+	// State owns the budgets and the timers. These are references to them.
 	budgets  *budgets
 	schedule cow.Sorted[base.Timer]
 }
@@ -36,17 +36,17 @@ type shareGroup struct {
 	epoch   int32  // rises whenever an assignment may change
 	members cow.Map[string, *ShareGroupMember]
 	queues  cow.Map[string, shareQueue] // the share group's state in each partition, keyed by partitionKey
-	opened  cow.Map[string, int32]      // by topic id: a count n such that partitions 0 to n-1 all have a queue
+	opened  cow.Map[string, int32]      // by topic id: the share group has state for at least this many of the first partitions
 
 	// These fields are derived from members and queues.
-	readers cow.Map[string, []int32] // by topic id: the ascending join epochs of the members that read it. The slices are immutable
+	readers cow.Map[string, []int32] // by topic id: the epoch at which each member that reads it joined, ascending. The slices are immutable
 	offsets int
 }
 
 // shareQueue is a share group's state in one partition. Its start offset may not be known yet.
 type shareQueue struct {
 	queue.Queue
-	startTime int64 // while the start offset is unknown: the timestamp at which the queue starts; 0: not chosen yet
+	startTime int64 // while the start offset is unknown: the timestamp from which the share group will read; 0: not chosen yet
 }
 
 // noStart is a share group's start offset in a partition from which no member has fetched yet.
@@ -106,7 +106,8 @@ func (s *State) noShareGroup(name string) base.Status {
 	return base.Refuse(kafka.GroupIDNotFound, "Group %s not found.", name)
 }
 
-// openShareGroup returns a share group for writing, and creates it if necessary. The limits must have room for it and for more offsets.
+// openShareGroup returns a share group that may be modified, and creates it if necessary. It refuses if the limits have no room for the
+// share group, or for the given number of additional offsets.
 func (s *State) openShareGroup(name, agentGroup string, more int) (*shareGroup, base.Status) {
 	g, exists := s.shareGroups.byName.Get(name)
 	owner := agentGroup
@@ -234,7 +235,8 @@ func (st *shareGroupTable) scheduleLocks() {
 	})
 }
 
-// expireLocks releases a share group's records in one partition whose locks have expired. It returns its cost for the tick's work limit.
+// expireLocks releases a share group's records in one partition whose locks have expired. It returns a measure of the work done, because
+// one command may do only so much for expired timers.
 func (s *State) expireLocks(t base.Timer) (work int) {
 	key, name := t.Name[:partitionBytes], t.Name[partitionBytes:]
 	g, _ := s.shareGroups.byName.Get(name)
@@ -245,7 +247,7 @@ func (s *State) expireLocks(t base.Timer) (work int) {
 	return work
 }
 
-// dropTopic removes the queues of a topic from a share group, and reports whether there were any.
+// dropTopic removes a share group's state in the partitions of a topic, and reports whether there was any.
 func (st *shareGroupTable) dropTopic(g *shareGroup, id topic.ID) bool {
 	prefix := string(id[:])
 	var keys []string
@@ -266,7 +268,7 @@ func (st *shareGroupTable) dropTopic(g *shareGroup, id topic.ID) bool {
 	return len(keys) > 0
 }
 
-// dropQueuesOf removes a purged topic's queues from all share groups. Until the purge, a deleted topic may be restored with its queues.
+// dropQueuesOf removes the state of all share groups in a purged topic. Until the purge, a deleted topic may be restored with that state.
 func (s *State) dropQueuesOf(id topic.ID) {
 	var names []string
 	s.shareGroups.byTopic.Ascend(string(id[:]), func(key string, _ struct{}) bool {
@@ -320,7 +322,7 @@ func (g *shareGroup) hasQueue(key string) bool {
 	return ok
 }
 
-// deleteStarts removes the queues of some topics from a share group, which must have no members. Result.Codes has a code for each topic.
+// deleteStarts removes a share group's state in some topics. The share group must have no members. Result.Codes has a code for each topic.
 func (s *State) deleteStarts(g *shareGroup, ids [][]byte, r *Result) {
 	if g.members.Len() > 0 {
 		r.setStatus(errShareGroupHasMembers)

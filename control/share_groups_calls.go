@@ -15,11 +15,12 @@ import (
 // A call is an agent's request to acknowledge and acquire records for a member of a share group. Record locks and acknowledgements are in
 // the replicated state. So a failover changes nothing for members, and any agent can serve any member.
 
-// QueuePlan says which part of a share group's call the leader must write to the log. Most calls of idle members need no log entry.
+// QueuePlan says which partitions of a request to acknowledge and acquire a share group's records the leader must write to the log. Most
+// requests of idle members need no log entry.
 type QueuePlan struct {
 	Call   *queuepb.Call
-	Answer *queuepb.Answer // the final answer, except for the partitions in Logged
-	Logged []int           // the indexes, within Call, of the partitions that go into the log
+	Answer *queuepb.Answer // the answer to the request. It is final except for the partitions in Logged
+	Logged []int           // which of the request's partitions must be written to the log, as indexes into Call.Partitions
 }
 
 // PlanQueues does a dry run of a call that acknowledges and acquires a share group's records. The call must name no partition twice.
@@ -32,7 +33,7 @@ func (s *State) PlanQueues(c *queuepb.Call) QueuePlan {
 	changes := make([]bool, len(c.GetPartitions()))
 	plan := QueuePlan{Call: c, Answer: s.callQueues(g, c, func(_ string, i int, _ shareQueue) { changes[i] = true })}
 	for i, a := range plan.Answer.GetPartitions() {
-		// State time doesn't advance between commands, so renewing a lock may seem to change nothing. Log every valid acknowledgement anyway.
+		// State time doesn't advance between commands, so renewing a record's lock may seem to change nothing. Log valid acknowledgements anyway.
 		if changes[i] || (len(c.GetPartitions()[i].GetAcknowledgements()) > 0 && a.GetCode() == 0 && a.GetAcknowledgeCode() == 0) {
 			plan.Logged = append(plan.Logged, i)
 		}
@@ -40,7 +41,7 @@ func (s *State) PlanQueues(c *queuepb.Call) QueuePlan {
 	return plan
 }
 
-// Command returns a command with the part of a share group's call that must go into the log.
+// Command returns the part of a request to acknowledge and acquire records that must be written to the log.
 func (p QueuePlan) Command() *controlpb.Command {
 	c := p.Call
 	logged := &queuepb.Call{
@@ -48,7 +49,7 @@ func (p QueuePlan) Command() *controlpb.Command {
 		Exact: c.GetExact(), Close: c.GetClose(),
 	}
 	for i, a := range p.Answer.GetPartitions() {
-		// An earlier attempt of this call has acquired records in a partition that the command leaves out. So the command must acquire no more.
+		// A retried request must acquire no new records, even if the log gets none of the partitions in which it first acquired some.
 		if _, isLogged := slices.BinarySearch(p.Logged, i); !isLogged && len(a.GetAcquired()) > 0 {
 			logged.MaxRecords = 0
 		}
@@ -61,7 +62,7 @@ func (p QueuePlan) Command() *controlpb.Command {
 	}}}
 }
 
-// Complete returns the full answer to a share group's call, given the result of applying the plan's Command.
+// Complete returns the full answer to a request to acknowledge and acquire records, given the result of applying QueuePlan.Command.
 func (p QueuePlan) Complete(r Result) *queuepb.Answer {
 	if r.Code != 0 {
 		return &queuepb.Answer{Code: int32(r.Code), Reason: r.Reason}
@@ -77,7 +78,7 @@ func queueRules(c groupconfig.Config) queue.Rules {
 	return queue.Rules{DeliveryLimit: int16(c.DeliveryLimit), Window: int64(c.RecordLocks), Lock: c.RecordLock.Milliseconds()}
 }
 
-// queueCall holds the state of a share group's call while its partitions are processed.
+// queueCall holds a request to acknowledge and acquire a share group's records, while its partitions are processed.
 type queueCall struct {
 	*queuepb.Call
 	state  *State
@@ -86,10 +87,10 @@ type queueCall struct {
 	config groupconfig.Config
 	rules  queue.Rules
 
-	// These fields say how much more the call may acquire.
+	// How many more records and bytes the share group's member may acquire in this request.
 	records, bytes int64
 	room           int64 // how many more records may be in flight
-	some           bool  // the call has acquired at least one record
+	some           bool  // the request has acquired at least one record
 }
 
 // roomInFlight returns how many more records the share groups of an agent group may have in flight.
@@ -99,7 +100,8 @@ func (s *State) roomInFlight(group string) int64 {
 		s.roomInPool(group, offsetsBudget, st.inFlight, s.limits.MaxOffsets/poolsPart))
 }
 
-// callQueues answers a share group's call. It calls store for each queue that changes, with the index of that partition in the call.
+// callQueues answers a request to acknowledge and acquire a share group's records. For each partition whose state changes, it calls store
+// with the partition's index in the request.
 func (s *State) callQueues(g *shareGroup, c *queuepb.Call, store func(key string, i int, q shareQueue)) *queuepb.Answer {
 	config := s.GroupConfig(g.name)
 	x := queueCall{
@@ -134,7 +136,7 @@ func (s *State) callQueues(g *shareGroup, c *queuepb.Call, store func(key string
 	return all
 }
 
-// hasAnswered reports whether an earlier attempt of a call has acquired records. If so, the retry gets the same records, and no new ones.
+// hasAnswered reports whether an earlier attempt of a request has acquired a share group's records. If so, the retry gets just those again.
 func (g *shareGroup) hasAnswered(c *queuepb.Call, by queue.Holder) bool {
 	return c.GetMaxRecords() > 0 && slices.ContainsFunc(c.GetPartitions(), func(p *queuepb.Partition) bool {
 		id, _ := topicID(p.GetTopicId())
@@ -143,7 +145,7 @@ func (g *shareGroup) hasAnswered(c *queuepb.Call, by queue.Holder) bool {
 	})
 }
 
-// serve applies a call's acknowledgements to one partition of a share group, and acquires records there.
+// serve applies a member's acknowledgements to one partition of a share group, and acquires records there for the member.
 func (x *queueCall) serve(q *shareQueue, p *partition, asked *queuepb.Partition, a *queuepb.PartitionAnswer) {
 	end := p.end
 	if x.config.ReadCommitted {
@@ -186,8 +188,8 @@ func (x *queueCall) serve(q *shareQueue, p *partition, asked *queuepb.Partition,
 	x.describe(q, p, end, a)
 }
 
-// chooseStart sets a share group's start offset in a partition by share.auto.offset.reset. If that asks for a time, the index knows only
-// which entry has that time. So the agent finds the exact record, and reports its offset in a later call.
+// chooseStart sets a share group's start offset in a partition by share.auto.offset.reset. If that config asks for a time, the index is too
+// coarse to give the exact offset. So the agent finds the record, and reports its offset in a later request.
 func (x *queueCall) chooseStart(q *shareQueue, p *partition, asked *queuepb.Partition) {
 	switch reset := x.config.Reset; {
 	case q.startTime != 0 && asked.Start != nil:
@@ -233,8 +235,8 @@ func queueRanges(asked []*queuepb.Range) []queue.Range {
 	return ranges
 }
 
-// freshRoom returns how many records a queue may deliver for the first time. At the limit of records in flight, it still delivers one
-// record at a time. So a share group that has stalled with records in flight doesn't block other share groups.
+// freshRoom returns how many undelivered records a share group may acquire in a partition. At the limit of records in flight, it may still
+// acquire one record at a time. So a share group whose members never acknowledge their records doesn't block other share groups.
 func (x *queueCall) freshRoom(q *shareQueue) int64 {
 	if len(q.Spans) == 0 {
 		return max(x.room, 1)
@@ -242,7 +244,7 @@ func (x *queueCall) freshRoom(q *shareQueue) int64 {
 	return x.room
 }
 
-// acquire locks records below the offset end for a member, as far as the limits of the call allow.
+// acquire locks records below the offset end for a share group's member, as far as the limits of its request allow.
 func (x *queueCall) acquire(q *shareQueue, p *partition, end int64) {
 	first, ok := q.Next(x.rules)
 	if !ok || first >= end || x.records <= 0 || (x.some && x.bytes <= 0) {
@@ -257,7 +259,7 @@ func (x *queueCall) acquire(q *shareQueue, p *partition, end int64) {
 		return
 	}
 	before, boundary := x.state.within(p, first, last, x.bytes)
-	// Prefer to stop at the end of an index entry. No batch spans two entries, so that saves a second call to acquire the rest of a batch.
+	// Prefer to stop acquiring at the end of an index entry, where a batch ends too. That saves a second request for the rest of the batch.
 	if !x.GetExact() && first == fresh && 2*(boundary-first) >= before-first {
 		before = boundary
 	}
@@ -265,7 +267,7 @@ func (x *queueCall) acquire(q *shareQueue, p *partition, end int64) {
 	x.room -= max(0, q.End()-fresh)
 }
 
-// describe adds the records that the call has acquired to a partition's answer, and says whether more records are available.
+// describe adds the records that a member's request has acquired to a partition's answer, and says whether more records are available.
 func (x *queueCall) describe(q *shareQueue, p *partition, end int64, a *queuepb.PartitionAnswer) {
 	acquired := q.Acquired(x.by)
 	for _, span := range acquired {
@@ -281,8 +283,8 @@ func (x *queueCall) describe(q *shareQueue, p *partition, end int64, a *queuepb.
 	a.Full = next < end && (!ok || (next == q.End() && x.freshRoom(q) <= 0))
 }
 
-// within returns the offset, at most end, at which the records from first on add up to about the given bytes. boundary is the last end of
-// an index entry up to that offset, or first if no entry ends there. The partition must contain the offsets from first to end.
+// within returns how far one can read from offset first with about the given bytes, but at most to offset end. The result boundary is that
+// offset rounded down to the end of an index entry, or first if no entry ends in between. The partition must contain offsets first to end.
 func (s *State) within(p *partition, first, end, bytes int64) (before, boundary int64) {
 	boundary = first
 	for _, e := range p.from(&s.index.blocks, p.find(&s.index.blocks, first)) {

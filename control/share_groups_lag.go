@@ -25,7 +25,7 @@ func (s *State) AllGroups() iter.Seq2[string, bool] {
 	}
 }
 
-// nextShareGroups does the work of GroupLags.Next for the share groups, which come after the consumer groups.
+// nextShareGroups reports the lags of the next few share groups. GroupLags.Next calls it once all consumer groups are done.
 func (l *GroupLags) nextShareGroups(s *State, f func(GroupLag)) (done bool) {
 	for work := 0; work < lagPart; work++ {
 		var g *shareGroup

@@ -30,7 +30,7 @@ const (
 
 func (m *ShareGroupMember) offsets() int { return 1 + len(m.Subscription) }
 
-// joinShareGroup adds or updates a member of a share group, and creates a queue for each partition of the member's topics.
+// joinShareGroup adds or updates a member of a share group, and creates the share group's state in each partition of the member's topics.
 func (s *State) joinShareGroup(name, agentGroup string, c *controlpb.ShareGroupMember) base.Status {
 	m := &ShareGroupMember{ID: c.GetId(), ClientID: c.GetClientId(), ClientHost: c.GetClientHost(), Rack: c.GetRack(), Subscription: slices.Clone(c.GetSubscription())}
 	if n := max(len(m.Subscription), len(c.GetTopicIds())); n > MaxShareGroupTopics {
@@ -77,7 +77,7 @@ func (s *State) joinShareGroup(name, agentGroup string, c *controlpb.ShareGroupM
 	return base.Status{}
 }
 
-// missingQueues returns the keys of the partitions for which a share group has no queue yet. The topics must exist.
+// missingQueues returns the keys of the topics' partitions in which a share group has no state yet. The topics must exist.
 func (s *State) missingQueues(g *shareGroup, ids []topic.ID) (keys []string) {
 	for _, id := range ids {
 		for i, _ := g.opened.Get(string(id[:])); i < s.topics.byID[id].topic.Partitions; i++ {
@@ -89,7 +89,7 @@ func (s *State) missingQueues(g *shareGroup, ids []topic.ID) (keys []string) {
 	return keys
 }
 
-// hasOpened reports whether the topics all exist, and a share group has a queue for each of their partitions, so that all can be assigned.
+// hasOpened reports whether the topics all exist, and a share group has state in each of their partitions, so that all can be assigned.
 func (s *State) hasOpened(g *shareGroup, ids []topic.ID) bool {
 	return !slices.ContainsFunc(ids, func(id topic.ID) bool {
 		opened, _ := g.opened.Get(string(id[:]))
@@ -132,7 +132,8 @@ func (st *shareGroupTable) leave(g *shareGroup, id string) int16 {
 	return 0
 }
 
-// ShareGroupMember finds a member of a share group. current is false if one of its topics is gone, or has a partition without a queue.
+// ShareGroupMember finds a member of a share group. current is false if one of the member's topics is gone, or has a new partition that the
+// share group doesn't track yet.
 func (s *State) ShareGroupMember(group, id string) (m *ShareGroupMember, current bool) {
 	g, ok := s.shareGroups.byName.Get(group)
 	if !ok {

@@ -22,7 +22,8 @@ func (p shareGroupsPart) Snapshot() func(*base.Encoder) {
 
 func (p shareGroupsPart) Read(d *base.Decoder) { p.s.readShareGroups(d) }
 
-// ForgetGroup does nothing. From rules version 10 on, dropConsumersOf has already deleted the share groups that no other group may use.
+// ForgetGroup does nothing. From rules version 10 on, dropConsumersOf deletes the share groups of a deleted agent group, unless another
+// agent group may use them.
 func (shareGroupsPart) ForgetGroup(string) {}
 
 func writeShareGroups(e *base.Encoder, byName *cow.Map[string, *shareGroup]) {

@@ -14,8 +14,9 @@ import (
 // ones.
 const snapshotVersion = 17
 
-// version returns the snapshot format to write. While older rules are in effect, older control nodes may have to read the snapshot. So data
-// that a newer format adds is written only if Encoder.Version is high enough. The state must not need that data under the older rules.
+// version returns the snapshot format to write. While an older rules version is in effect, older control nodes may have to read the
+// snapshot. So data that a newer format adds is written only if Encoder.Version is high enough. Older rules versions must not need that
+// data.
 func (sn *Snapshot) version() uint64 {
 	switch rules := sn.scalars.rules; {
 	case rules < base.Snapshot13Rules:
@@ -132,10 +133,10 @@ func (s *State) Snapshot() *Snapshot {
 	return sn
 }
 
-// Secrets returns the bytes that WithoutSecrets replaces with zeros.
+// Secrets returns the snapshot's gossip keys, which WithoutSecrets replaces with zeros.
 func (sn *Snapshot) Secrets() (secrets []byte) { return sn.access.Secrets() }
 
-// SetSecrets puts the secrets back into a state that was just read from a snapshot without them. They must come from the same snapshot.
+// SetSecrets puts the gossip keys back into a state that was just read from a snapshot without them. They must come from the same snapshot.
 func (s *State) SetSecrets(secrets []byte) error { return s.access.SetSecrets(secrets) }
 
 // Release lets the state reuse index blocks that were freed since the snapshot. It may be called more than

@@ -41,7 +41,7 @@ type State struct {
 
 	// Access control and the audit. access_lookups.go and access_effects.go connect them with the rest of the state.
 	access          *access.State
-	*readerOfAccess // the same data as access, with only the methods that read
+	*readerOfAccess // embeds the read-only methods of the field access
 
 	// The names of groups and shares, the agents' sessions, and the resources that they use.
 	names    *base.Names  // internal/base/names.go
@@ -69,7 +69,7 @@ type State struct {
 	schemas      registry.Registry // schemas.go
 }
 
-// readerOfAccess lets State embed the reads of package access without exporting a field.
+// readerOfAccess is an unexported alias, so that State can embed access.Reader and its methods without exporting a field.
 type readerOfAccess = access.Reader
 
 // NewState returns the empty state of a cluster. It does not validate the limits.

@@ -22,8 +22,8 @@ func (s *State) Stats() Stats {
 	}
 }
 
-// NearlyFull describes the limits that are more than 90% used. It covers only the limits whose Kafka error carries no message to explain
-// it.
+// NearlyFull describes the limits that are more than 90% used. It covers only the limits at which clients get a bare Kafka error code,
+// without a message.
 func (s *State) NearlyFull() []string {
 	var near []string
 	for _, x := range []struct {

@@ -105,7 +105,7 @@ func (s *State) changeTable(c *controlpb.TablesCommand, by *controlpb.Author) ba
 			return why
 		}
 		have = proto.CloneOf(have)
-		// Backlog makes the table due at once, so that new columns appear even if no new record arrives.
+		// Setting Backlog makes a worker write the table at once, so that new columns appear even if no new record arrives.
 		have.Settings, have.Backlog = s.withLayout(change.GetAlter(), have.GetSettings().GetLayout()), true
 		s.tables.put(have)
 		detail = "alter table %s: " + s.describeTableSettings(change.GetAlter())
@@ -173,7 +173,8 @@ func (s *State) checkNewTable(t topic.Topic, settings *controlpb.TableSettings) 
 	return s.checkNewSettings(settings)
 }
 
-// checkNewSettings checks a table's settings. It checks the layout only once all control nodes know layouts: older nodes accept any layout.
+// checkNewSettings checks a table's settings. It checks the layout of the columns (standard, nested or classic) only once all control nodes
+// know that setting, because older nodes accept any value.
 func (s *State) checkNewSettings(x *controlpb.TableSettings) base.Status {
 	if s.rules >= base.LayoutRules && !slices.Contains([]string{"", table.Standard, table.Nested, table.Classic}, x.GetLayout()) {
 		return base.Refuse(kafka.InvalidConfig, "layout %.40q: use standard, nested or classic", x.GetLayout())
@@ -181,7 +182,8 @@ func (s *State) checkNewSettings(x *controlpb.TableSettings) base.Status {
 	return checkTableSettings(x)
 }
 
-// checkTableSettings checks a table's settings. It allows a freshness as low as a second, for tests. The server applies its own minimum.
+// checkTableSettings checks a table's settings. For tests, it allows a freshness (the time between updates of the table) as low as a
+// second. The server applies its own minimum.
 func checkTableSettings(x *controlpb.TableSettings) base.Status {
 	switch format := x.GetFormat(); {
 	case format != table.Raw && format != table.JSON && format != table.Registry:
@@ -259,8 +261,8 @@ func (s *State) tableRestored(entry *topicEntry) {
 	s.addTable(entry, t.GetSettings(), uuid[:16])
 }
 
-// recordsDeleted applies a DeleteRecords to a topic's table, even if the table keeps rows longer than the topic does. It returns the log
-// starts of the partitions in which the table must now delete more rows than before.
+// recordsDeleted applies a DeleteRecords to a topic's table, even if the table keeps rows longer than the topic does. It returns the new
+// log starts of only those partitions in which the table has further rows to delete.
 func (s *State) recordsDeleted(id topic.ID, starts []*controlpb.LogStart) (raised []*controlpb.LogStart) {
 	t := s.tables.of(id)
 	if t == nil {

@@ -13,9 +13,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// Each record is in its table exactly once, because one command changes the table's pointer and its next offsets together. The command does
-// so only if both still have the values from which the worker started. The task's lease alone would ensure that today, but the comparison
-// doesn't depend on the lease.
+// Each record is in its table exactly once, because one command changes both the table's pointer and the offsets that it will copy next.
+// The command does so only if both still have the values from which the worker started. Today only one worker at a time writes a table
+// anyway, but this check doesn't rely on that.
 
 // maxTableFault is the maximum length of a table's error message, in bytes.
 const maxTableFault = 500
@@ -49,7 +49,7 @@ func (s *State) finishTables(c *controlpb.FinishTablesRequest, r *Result) {
 	}
 }
 
-// tried returns a copy of a table that records the end of a task, and the task's error message, if any.
+// tried returns a copy of a table in which it has recorded that a task has just ended, and the task's error message, if any.
 func (s *State) tried(t *controlpb.Table, fault string) *controlpb.Table {
 	t = proto.CloneOf(t)
 	if fault == "" {
@@ -135,7 +135,8 @@ func (s *State) validColumns(columns []*controlpb.TableColumn) bool {
 	return len(columns) <= table.MaxColumns+table.MaxOwnColumns
 }
 
-// nextGarbage removes the deleted files from the front of a table's garbage queue, and appends the new files that fit. It changes queue.
+// nextGarbage updates a table's list of files to delete. It removes the files that a worker has deleted from the front, and appends new
+// files as far as they fit. It modifies the given list.
 func nextGarbage(queue []*controlpb.TableGarbage, deleted int, more []string, now int64) (left []*controlpb.TableGarbage) {
 	room := table.MaxGarbage
 	for _, g := range queue {

@@ -12,17 +12,17 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// One task writes all due tables of a share, because their records are in the same segments. A table is due at each multiple of its
-// freshness, so tables with the same freshness are due together.
+// One task writes all due tables of a share, because their records are in the same segments. Each table has an interval between updates,
+// its freshness, and is due at each multiple of it. So tables with the same interval are due together.
 
 // Intervals, in milliseconds.
 const (
-	tableRetry    = base.Minute           // between retries of a failed table, or the table's freshness if that is shorter
-	tableMaintain = 60 * base.Minute      // between two maintenance runs, or 60 times the freshness if that is shorter
+	tableRetry    = base.Minute           // between retries of a failed table, unless the table's update interval is shorter
+	tableMaintain = 60 * base.Minute      // between two maintenance runs of a table, or 60 of its update intervals if that is shorter
 	tableSweep    = 24 * 60 * base.Minute // between two listings of a table's files
 	// purgeAgain is when a dropped table's files are deleted a second time. A frozen worker may store files after the first deletion.
 	purgeAgain = 24 * 60 * base.Minute
-	// registryWait is how long records may wait for the schema registry, or 60 times the freshness if shorter. Then they become misfits.
+	// registryWait is how long a table waits for a schema registry, or 60 of its update intervals if shorter. Then its records become misfits.
 	registryWait   = 60 * base.Minute
 	compactionWait = 24 * 60 * base.Minute // the longest that log compaction waits for a table to copy a record
 )
@@ -30,7 +30,7 @@ const (
 const (
 	// tableAppends is the number of a table's commits after which its small files are merged.
 	tableAppends = 8
-	// One task reads about this many bytes and locations. Its tables share them equally.
+	// A task that writes tables reads about this many bytes and locations, divided equally among its tables.
 	tableTaskBytes     = 1 << 30
 	tableTaskLocations = 32 << 10
 )
@@ -90,7 +90,7 @@ func (s *State) tableNeeds(at topic.Partition, e *extent, now int64) bool {
 	return t != nil && e.end() > nextOffset(t, at.Index) && max(e.committed, t.GetCreated()) > now-compactionWait
 }
 
-// writingTables returns the name ids of the shares whose tables a worker is writing. It ignores the tasks of the given session.
+// writingTables returns the shares whose tables a worker is writing, as indexes into State.names. It ignores the given session's tasks.
 func (tk *taskTable) writingTables(except uint64) map[uint16]bool {
 	shares := map[uint16]bool{}
 	tk.leases.Scan(func(_ uint64, l *lease) bool {
@@ -177,7 +177,7 @@ func (s *State) tableWork(t *controlpb.Table, now int64, tables int) (w table.Wo
 		WithoutRegistry: t.GetFault() != "" && now >= t.GetFailingSince()+min(registryWait, 60*t.GetSettings().GetFreshnessMs()),
 	}
 	if w.Settings.Layout = cmp.Or(w.Settings.Layout, table.Classic); s.rules < base.LayoutRules {
-		w.Settings.Layout = "" // without a layout, the worker adds no column that an older control node would refuse
+		w.Settings.Layout = "" // with this setting empty, the worker adds no column that an older control node would refuse
 	}
 	if w.Prefix, w.Location, err = s.tableFiles(t); err != nil || due.purge {
 		return w, err
@@ -187,8 +187,8 @@ func (s *State) tableWork(t *controlpb.Table, now int64, tables int) (w table.Wo
 			w.Delete = append(w.Delete, g.GetNames()...)
 		}
 	}
-	// A sweep reports at most MaxSweptFiles files. With that much garbage there may be more files, which may hold erased rows, so sweep again.
-	// A task deletes before it sweeps, so this sweep finds further files.
+	// A sweep of a table reports at most MaxSweptFiles unused files. If that many are to be deleted, there may be more, which may hold deleted
+	// rows, so sweep again. A task deletes before it sweeps, so the new sweep won't find the same files.
 	w.Sweep = w.Sweep || (len(w.Delete) >= table.MaxSweptFiles && t.GetFault() == "")
 	partitions := len(s.topics.byID[w.TopicID].slots)
 	w.Partitions = append(w.Partitions, make([]table.Partition, partitions-len(w.Partitions))...)

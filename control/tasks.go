@@ -25,7 +25,7 @@ type taskTable struct {
 	leases cow.Map[uint64, *lease] // by task number
 	last   uint64                  // the last number given to a task
 
-	// This field is shared with the other parts of the state.
+	// State owns the timers. This is a reference to them.
 	schedule cow.Sorted[base.Timer]
 }
 
@@ -56,7 +56,7 @@ type Task struct {
 	Kind    controlpb.TaskKind
 	Share   string
 	Objects []DeadObject // for a deletion task: the objects to delete
-	Claim   bool         // the worker must first store the owner marker, which says that the share's prefix belongs to this cluster
+	Claim   bool         // the worker must first store the object .owner, which says that the share's prefix belongs to this cluster
 }
 
 // TaskDue is a task that a worker can lease.
@@ -117,7 +117,7 @@ func (dq *deletionQueue) nextDue(share uint16, deletionDelay time.Duration) (at 
 }
 
 // sweepDue returns when the next sweep of a share is due. It doesn't check whether a sweep is running. At S3 the first sweep is due at
-// once, because it writes the owner marker. Readers use that object as a canary, to tell denied access from a missing object.
+// once, because it stores the share's object .owner. Readers use that object as a canary, to tell denied access from a missing object.
 func (s *State) sweepDue(sh access.Share) int64 {
 	if s.rules >= base.FirstSweepRules && !sh.Marked && strings.HasPrefix(sh.PB.GetBucket(), "s3://") {
 		return sh.Swept
@@ -125,7 +125,7 @@ func (s *State) sweepDue(sh access.Share) int64 {
 	return sh.Swept + s.limits.SweepInterval.Milliseconds()
 }
 
-// sweeping returns the name ids of the shares that are being swept.
+// sweeping returns the shares that are being swept, as indexes into State.names.
 func (tk *taskTable) sweeping() map[uint16]bool {
 	shares := map[uint16]bool{}
 	tk.leases.Scan(func(_ uint64, l *lease) bool {
@@ -149,7 +149,7 @@ func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
 		r.setStatus(base.Status{Code: d.Code, Reason: d.Reason})
 		return
 	}
-	// A worker that asks again is not running its earlier task of this kind: the answer was lost, or the worker gave up. So that lease ends.
+	// A worker that asks for a task isn't running its earlier task of that kind: the answer was lost, or it gave up. So end the earlier lease.
 	s.endLeases(func(l *lease) bool {
 		return l.session == x.id && (l.kind == c.GetKind() || (compacts(l.kind) && compacts(c.GetKind())))
 	})

@@ -16,9 +16,9 @@ import (
 type deletionQueue struct {
 	objects cow.Map[uint64, DeadObject] // keyed by garbageKey: by share, then by age
 	last    uint64                      // the last number given to a queued object
-	byShare []shareUsage                // the queued objects and bytes of each share, indexed by its name id; derived
+	byShare []shareUsage                // the queued objects and bytes of each share, by the share's index in State.names; derived
 
-	// This field is shared with the other parts of the state.
+	// State owns the budgets. This is a reference to them.
 	budgets *budgets
 }
 
@@ -26,7 +26,7 @@ type deletionQueue struct {
 // has deleted it, so that a sweep can distinguish it from an object whose commit may still come.
 type DeadObject struct {
 	Object segment.Object
-	Size   uint32 // 0 for the slower request of a hedged upload, whose object may not exist
+	Size   uint32 // 0 if a hedged upload has abandoned the object, which then may not exist
 	Since  int64  // state time at which the last reference was removed
 	task   uint64 // the task that is deleting the object; 0: none
 }
@@ -42,8 +42,8 @@ type Garbage struct {
 // garbageKey returns an object's key in the deletion queue. Keys sort by share, and then by age.
 func garbageKey(share uint16, number uint64) uint64 { return uint64(share)<<48 | number }
 
-// queueDeletion queues an object for deletion, unless the queue is full or the budget of the object's group is used up. A later sweep then
-// finds the object, because a sweep looks for objects that are neither in the segment table nor in this queue.
+// queueDeletion queues an object for deletion, unless the queue is full or the budget of the object's group is used up. In those cases a
+// later sweep finds the object, because a sweep looks for objects that are neither in the index nor in this queue.
 func (s *State) queueDeletion(o DeadObject) {
 	if s.garbage.objects.Len() >= s.limits.MaxDeadObjects || !s.hasRoom(o.Object.Group, garbageBudget, 1) {
 		return

@@ -22,12 +22,12 @@ import (
 // Once all of this is true, it stays true. So the leader can check the listed objects in several steps, while the state changes. The
 // command that queues the orphans need not search the segment table and the queue again.
 
-// sessionRange is the number of points at which the session numbers of a cluster may start.
+// sessionRange limits the starting value of a cluster's session ids, which is derived from the cluster id.
 const sessionRange = uint64(1) << 40
 
-// chooseRange makes session ids continue at a point that is derived from the cluster id. Two clusters with the same name may use the same
-// bucket prefix, by mistake or one after another. Neither cluster may mistake the other's objects for its own garbage. Sweeps ignore the
-// objects of sessions from before this call.
+// chooseRange makes session ids jump to a value that is derived from the cluster id. An object's key contains its session id, so clusters
+// can tell their objects apart. Two clusters with the same name may use the same bucket prefix, by mistake or one after another, and
+// neither may delete the other's objects as garbage. Sweeps ignore the objects of sessions from before this call.
 func (st *sessionTable) chooseRange(meta Meta) {
 	m := meta
 	sum := sha256.Sum256(fmt.Appendf(nil, "sessions of %s/%d", m.ClusterID, m.Incarnation))
@@ -35,7 +35,7 @@ func (st *sessionTable) chooseRange(meta Meta) {
 	st.first = st.next
 }
 
-// decided reports whether no future commit or task can name an object.
+// decided reports whether it is certain that no future commit or task can add an object to the index.
 func (s *State) decided(o *segment.Object) bool {
 	if o.ID.Incarnation != s.limits.Meta.Incarnation || o.ID.Session < s.sessions.first || o.ID.Session >= s.sessions.next || s.sessions.first == 0 {
 		return false
@@ -58,13 +58,13 @@ func (s *State) decided(o *segment.Object) bool {
 
 // Search finds a share's orphans: stored objects that nothing refers to, and never will.
 type Search struct {
-	// Part is how many entries of the state one call of Look examines. 0 selects the default, which locks the state for about a millisecond.
+	// Part is how many segments or queued deletions one call of Search.Look examines. 0: the default, which locks the state for about 1 ms.
 	Part int
 
 	share   string
 	objects map[segment.Object]uint32 // the objects that may still be orphans, with their sizes
-	check   []segment.Object          // the objects for which Look has yet to check whether a future commit can name them
-	slot    int                       // the next slot to read in the segment table
+	check   []segment.Object          // the objects for which Search.Look has yet to check whether they can still be committed
+	slot    int                       // the next position to read in the index's list of segments
 	dead    uint64                    // the next key to read in the deletion queue
 }
 
@@ -108,7 +108,7 @@ func (f *Search) Look(s *State) (done bool) {
 	if f.slot < s.index.segments.slab.Len() {
 		return false
 	}
-	// Search the deletion queue last: an object that has left the segment table during the search is in the queue now.
+	// Search the deletion queue last: a segment that was removed from the index during the search is in the queue now.
 	n := 0
 	s.garbage.objects.Ascend(max(f.dead, garbageKey(id, 0)), func(key uint64, o DeadObject) bool {
 		if key>>48 != uint64(id) {
@@ -139,7 +139,8 @@ func (s *State) queueOrphans(c *controlpb.QueueOrphansCommand, r *Result) {
 		}
 		if copy(o.Nonce[:], found.GetNonce()) == len(o.Nonce) && s.decided(&o) {
 			s.queueDeletion(DeadObject{Object: o, Size: found.GetSize(), Since: s.clock.StateTime})
-			release(&s.erasure.shares, l.share, 0, s.clock.StateTime) // an orphan may hold copies of any deleted records of the share
+			// An untracked object may hold copies of any deleted records of the share, so their erasure isn't complete until it is deleted.
+			release(&s.erasure.shares, l.share, 0, s.clock.StateTime)
 		}
 	}
 }
@@ -147,7 +148,7 @@ func (s *State) queueOrphans(c *controlpb.QueueOrphansCommand, r *Result) {
 // ObjectList lists the objects of a share that the state knows, in several calls. The state may change between the calls.
 type ObjectList struct {
 	Share string
-	slot  int    // the next slot to read in the segment table
+	slot  int    // the next position to read in the index's list of segments
 	dead  uint64 // the next key to read in the deletion queue
 }
 

@@ -21,8 +21,8 @@ type topicTable struct {
 	recent        map[string][]topicChange // the latest changes of each share's topics; see TopicsChangedSince
 }
 
-// topicEntry is a topic and the positions (slots) of its partitions in the index. All fields except grantCache and retention are immutable:
-// a change replaces the entry.
+// topicEntry is a topic and the positions of its partitions in the index's array of partitions. All fields except grantCache and retention
+// are immutable: a change replaces the entry.
 type topicEntry struct {
 	topic topic.Topic
 	slots []uint32
@@ -105,7 +105,8 @@ func (s *State) checkNewTopic(c *controlpb.CreateTopicCommand) base.Status {
 	return base.Status{}
 }
 
-// RoomForPartitions checks whether the limits allow a topic to have total partitions. more says how many of them are new. Code 0 means yes.
+// RoomForPartitions checks the limits for a topic that is to have total partitions, of which the argument more counts the new ones. Code 0
+// means that they fit.
 func (s *State) RoomForPartitions(total, more int) (code int16, reason string) {
 	why := s.roomForPartitions(total, more)
 	return why.Code, why.Reason

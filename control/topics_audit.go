@@ -115,7 +115,7 @@ func shortValue(v string) string {
 
 // recordAbort records in the audit that an operator has aborted a transaction. Consumers with read_committed never get its records.
 func (s *State) recordAbort(by *controlpb.Author, id, group string) {
-	if by != nil { // without an author, the transaction was ended by its client or by its timeout
+	if by != nil { // nil means that no operator was involved: the transaction's client or its timeout has ended it
 		e := access.TopicEvent(by, &topic.Topic{}, fmt.Sprintf("abort the open transaction of %.250q", id))
 		e.Group = group
 		s.access.Record(e)

@@ -18,7 +18,7 @@ func (tt *topicTable) changed(t *topic.Topic) {
 		tt.recent = map[string][]topicChange{}
 	}
 	recent := tt.recent[t.Share]
-	// Keep one change more than recentTopics. The version of that oldest change shows whether an agent has missed any changes.
+	// Keep recentTopics+1 topic changes. The version of the extra, oldest one shows whether an agent has missed changes that were dropped.
 	tt.recent[t.Share] = append(recent[max(0, len(recent)-recentTopics):], topicChange{t.ID, tt.changes})
 }
 

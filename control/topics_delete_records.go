@@ -50,7 +50,7 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.A
 	}
 	s.mirrorTrimmed(t.topic.ID, done)
 	s.startsRaised(t.topic.ID, done, byTrim, r)
-	// Audit the trim even if only the table has changed: the table may have had rows that the topic had already removed.
+	// Audit the deletion even if no log start has risen, but the topic's Iceberg table loses rows that it had kept longer than the topic.
 	if inTable := s.recordsDeleted(t.topic.ID, done); len(raised) == 0 {
 		raised = inTable
 	}
@@ -61,7 +61,8 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.A
 	}
 }
 
-// checkTrim checks a trim of one partition, and returns the partition's slot and new log start. t and code come from looking up the topic.
+// checkTrim checks a request to delete records of one partition. It returns the partition's position in the index, and its new log start.
+// The caller passes the topic and the error code that topicTable.lookup has returned.
 func (s *State) checkTrim(t *topicEntry, code int16, x *controlpb.LogStart) (slot uint32, offset int64, why base.Status) {
 	switch index := x.GetIndex(); {
 	case code == kafka.UnknownTopicID, code == 0 && (index < 0 || int(index) >= len(t.slots)):

@@ -24,12 +24,12 @@ type deletedTopics struct {
 	partitions   int
 	partitionsIn base.Counts               // how many deleted partitions each share has
 	offsets      int                       // how many committed offsets the deleted topics keep
-	byGroup      cow.Map[string, struct{}] // which consumer group has offsets in which deleted topic. A key is heldBy(group) + topic id
-	// byOwner counts the offsets in deleted topics that are charged to an agent group. A key is heldBy(group) + heldBy(share) for a whole
-	// share, and has a topic id appended for a single topic.
+	byGroup      cow.Map[string, struct{}] // which consumer groups have offsets in which deleted topics, by heldBy(name) + topic id
+	// byOwner counts the committed offsets in deleted topics that count against each agent group's budget. A key is the agent group and a
+	// share, each encoded by heldBy. With a topic id appended, the key gives the count for a single topic.
 	byOwner cow.Map[string, int]
 
-	// These fields are shared with the other parts of the state.
+	// State owns the budgets and the timers. These are references to them.
 	budgets  *budgets
 	schedule cow.Sorted[base.Timer]
 }
@@ -75,7 +75,7 @@ func (s *State) deleteTopic(c *controlpb.DeleteTopicCommand, r *Result) {
 	s.deleted.set(&deletedTopic{gen: s.gen, entry: t, at: s.clock.StateTime, offsets: newKeptOffsets(offsets)}, s.limits.UndeleteWindow)
 }
 
-// set keeps a deleted topic until the end of the undelete window.
+// set stores a deleted topic, and sets the timer that purges it once it may no longer be restored.
 func (dt *deletedTopics) set(d *deletedTopic, undeleteWindow time.Duration) {
 	dt.byID.Set(deletedKey(d.entry.topic.ID), d)
 	dt.partitions += len(d.entry.slots)
@@ -136,8 +136,8 @@ func (s *State) purgeOldest(share string) bool {
 	return oldest != nil && s.purgeTopic(oldest.entry.topic.ID[:]).Code == 0
 }
 
-// shareToPurge returns the share that must purge a deleted topic to make room for the new partitions of a growing share. Each share has an
-// allowance of deleted partitions, equal to what an owner may create. The growing share purges first, unless it is within its allowance and
+// shareToPurge returns the share that must purge a deleted topic when another topic needs room for new partitions. Each share is allowed as
+// many deleted partitions as an owner may create. The share that needs the room purges first, unless it is within that allowance and
 // another share is not. So a loop that creates and deletes topics purges its own deleted topics.
 func (s *State) shareToPurge(growing string) string {
 	if s.rules < base.ConsentRules {
@@ -164,7 +164,8 @@ func (s *State) makeRoom(share string, partitions int) {
 	s.freePurged(partitions)
 }
 
-// freePurged frees purged partitions at once if new partitions need their room. Before rules version 3, only ticks freed them.
+// freePurged frees the partitions of purged topics at once if new partitions need the room. Before rules version 3, that had to wait until
+// the state freed them in the background.
 func (s *State) freePurged(partitions int) {
 	for work := s.limits.TickWork; s.rules >= base.UndeleteRules && work > 0 && len(s.index.purged) > 0 && s.index.partitions.Len()+partitions > s.limits.MaxPartitions; {
 		work -= s.freeDeleted(work)
@@ -206,7 +207,7 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) base.Status {
 	s.budgets.chargeTopic(back, 1)
 	s.tableRestored(back)
 	d.offsets.Scan(func(k keptOffset) bool {
-		// The consumer group and its offset have counted against the limits all along, so no limit is checked here.
+		// While the topic was deleted, this offset and its consumer group still counted against the limits. So no limit is checked here.
 		if _, exists := s.groups.byName.Get(k.group); exists && s.rules >= base.ConsentRules {
 			at := partitionKey(topic.Partition{Topic: id, Index: k.partition})
 			s.groups.setOffset(s.groups.mut(k.group, s.gen), at, k.offset, s.clock.StateTime, s.limits.OffsetsRetention)

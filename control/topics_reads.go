@@ -30,7 +30,7 @@ func (s *State) TopicByID(id topic.ID) (topic.Topic, bool) {
 	return t.topic, true
 }
 
-// EachTopic calls f for every topic, sorted by name, until f returns false. It includes the internal topic.
+// EachTopic calls f for every topic, sorted by name, until f returns false. It includes the internal topic __consumer_offsets.
 func (s *State) EachTopic(f func(topic.Topic) bool) { s.Topics()(f) }
 
 // Topics yields all topics, sorted by name. It includes the internal topic __consumer_offsets.
@@ -54,7 +54,7 @@ func (s *State) Topics() iter.Seq[topic.Topic] {
 	}
 }
 
-// partition finds a partition. It returns nil and true for the internal topic, which has no segments.
+// partition finds a partition. It returns nil and true for the internal topic __consumer_offsets, which has no segments.
 func (s *State) partition(p topic.Partition) (*partition, bool) {
 	if t, ok := s.topics.byID[p.Topic]; ok {
 		if p.Index < 0 || int(p.Index) >= len(t.slots) {

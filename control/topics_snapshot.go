@@ -66,7 +66,7 @@ type topicReader struct {
 	s         *State
 	d         *base.Decoder
 	committed []int64           // when each segment was committed, for snapshots before version 5; see readSegments
-	numbers   map[uint64]uint32 // each partition's slot in the index, by partition number
+	numbers   map[uint64]uint32 // each partition's position in the index, by its cluster-wide number
 	ids       map[topic.ID]struct{}
 }
 

@@ -20,11 +20,11 @@ type transactionTable struct {
 	// These fields are derived from byID.
 	byProducer map[int64]string        // transactional ids by their producer ids
 	open       cow.Map[uint64, string] // transactional ids with an open transaction, by the transaction's number
-	held       cow.Map[string, string] // transactional ids whose open transactions will commit an offset, keyed by heldKey
+	held       cow.Map[string, string] // for each offset that an open transaction will commit: the transactional id, by heldKey
 	heldCount  int
 	eviction   transactionalIDs
 
-	// These fields are shared with the other parts of the state.
+	// State owns the budgets and the timers. These are references to them.
 	budgets  *budgets
 	schedule cow.Sorted[base.Timer]
 }
@@ -46,9 +46,9 @@ type transactional struct {
 	formerEpoch    int16
 	formerProducer int64
 
-	// lastSeen matters after the state has lost or forgotten client processes of this id (see process). An unknown process may continue only
-	// if it started after lastSeen. After a restore, lastSeen is one epoch before the last known process. Later it is the latest unknown
-	// process that has continued. noProcess means that the state knows all processes.
+	// lastSeen decides which client processes may continue with this transactional id after the state has lost track of them, by a restore or
+	// by expiry (see process). An unknown process may continue only if it started after lastSeen. A restore sets lastSeen to one epoch before
+	// the last known process. Each unknown process that continues then becomes lastSeen. noProcess: the state knows all processes.
 	lastSeen process
 
 	phase   phase
@@ -75,7 +75,7 @@ const (
 // part is a partition of an open transaction.
 type part struct {
 	number uint64 // the partition's number, which is unique in the cluster
-	// slot is the partition's position in recordIndex.partitions (see partitionOf). cow.None: it was already gone when a snapshot was read.
+	// slot is the partition's position in recordIndex.partitions (see partitionOf), or cow.None if a loaded snapshot lacked the partition.
 	slot  uint32
 	first int64 // the offset of the transaction's first record in the partition, or -1
 }
@@ -86,7 +86,7 @@ type ending struct {
 	producer int64
 	epoch    int16
 	phase    phase // committed or aborted. noTransaction means that no ending is recorded
-	renewed  bool  // the client process has got its next epoch, and no other process has started since
+	renewed  bool  // the client got its next epoch when the transaction ended, and no other client process has started since
 }
 
 // pendingOffset is a consumer group's offset that will be committed when its transaction commits.
@@ -102,7 +102,7 @@ const maxTransactionalID = 1024
 // transactionLevel is the feature level that transactions need.
 const transactionLevel = 2
 
-// exhausted reports whether a producer id has no epoch left with which to fence a client. The next client process then gets a new id.
+// exhausted reports whether a producer id has no epoch left with which to fence a client. The next client then gets a new producer id.
 func exhausted(epoch int16) bool { return epoch >= maxEpoch }
 
 // partitionOf returns a partition of an open transaction, or nil if the partition has been removed since it was added.
@@ -160,7 +160,7 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 		t = &transactional{gen: s.gen, id: c.GetId(), producer: segment.NoProducer, epoch: -1, formerEpoch: -1, formerProducer: segment.NoProducer, lastSeen: noProcess, due: base.Never}
 	}
 	if before := c.GetReplaces(); s.rules >= base.ReplacedProcessRules && before != nil && (before.GetProducerId() != t.producer || before.GetEpoch() != int32(t.epoch)) {
-		r.Code = kafka.ConcurrentTransactions // this is a late duplicate of the request, or another process was faster
+		r.Code = kafka.ConcurrentTransactions // the request is a late duplicate, or another client process took the transactional id first
 		return
 	}
 	epoch, again, fenced := t.next(c)
@@ -174,7 +174,7 @@ func (s *State) initTransactions(c *controlpb.InitTransactionsCommand, r *Result
 	}
 	had, lastSeen := process{c.GetProducerId(), int16(c.GetEpoch())}, t.lastSeen
 	switch {
-	case had.producer < 0: // a process without a producer id is new, so it started after all earlier processes
+	case had.producer < 0: // a client process without a producer id has just started, so it is newer than all others
 		had, lastSeen = noProcess, noProcess
 	case !known && s.rules >= base.ForgottenIDRules, t.mayContinue(had):
 		lastSeen = had
@@ -209,12 +209,12 @@ func (s *State) replaceProcess(t *transactional, group string, epoch int16, last
 	if known {
 		t = s.transactions.mut(t, s.gen)
 		if t.phase == open {
-			t.ended = ending{} // forgets the outcome of an earlier transaction in the same epoch
+			t.ended = ending{} // a client that ends the aborted transaction must not get the outcome of an earlier one in its epoch
 		}
 		s.closeTransaction(t, false, r)
 		delete(s.transactions.byProducer, old)
 		if producer != old {
-			lastSeen = noProcess // once the producer id changes, no unknown process may continue; see mayContinue
+			lastSeen = noProcess // with a new producer id, no client process unknown to the state may continue; see mayContinue
 		}
 	}
 	t.lastSeen, t.formerProducer, t.formerEpoch = lastSeen, old, -1
@@ -265,7 +265,8 @@ func (tx *transactionTable) put(t *transactional) {
 	tx.byProducer[t.producer] = t.id
 }
 
-// touch records that a transactional id has changed. It sets the id's expiry timer once. If the id is in use, the timer postpones itself.
+// touch records that a transactional id has changed, and sets the id's expiry timer unless it is set. When the timer fires for an id that
+// was used since, it is set again.
 func (tx *transactionTable) touch(t *transactional, stateTime int64, transactionalExpiration time.Duration) {
 	t.changed = stateTime
 	tx.index(t)
@@ -337,7 +338,7 @@ func (s *State) joinTransaction(c *controlpb.JoinTransactionCommand, r *Result) 
 }
 
 // roomToJoin checks that a group's open transactions don't get more partitions than the group's budget of producers. That budget applies
-// because a client adds a partition in order to write to it, which takes one producer in that partition.
+// because a client adds a partition in order to write to it, and a producer counts once for each partition that it writes to.
 func (s *State) roomToJoin(group string, more int) base.Status {
 	joined, most := s.budgets.of(group).joined, min(s.budgetOf(group, producersBudget), int64(s.limits.MaxProducers))
 	if s.rules < base.BudgetRules || more == 0 || joined+int64(more) <= most {

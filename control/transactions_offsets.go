@@ -18,8 +18,8 @@ import (
 // pendingKey identifies a consumer group's offset in a partition. The partition's key has a fixed length, so the result is unambiguous.
 func pendingKey(group, partition string) string { return partition + group }
 
-// heldBy returns the prefix of a consumer group's keys in transactionTable.held. It starts with the length of the name, so it is never a
-// prefix of another consumer group's keys. In a full key, the partition and the transaction's number follow.
+// heldBy encodes a consumer group's name as a key prefix for transactionTable.held, the offsets that open transactions will commit. The
+// name's length comes first, so no prefix begins with another. In a full key, the partition and the transaction's number follow.
 func heldBy(group string) string {
 	return string([]byte{byte(len(group) >> 8), byte(len(group))}) + group
 }
@@ -127,7 +127,7 @@ func (s *State) releaseOffset(t *transactional, o pendingOffset, commit bool) {
 	}
 	g, exists := s.groups.byName.Get(o.group)
 	if !exists {
-		// The consumer group was deleted before rules version 6. No limit applies here, because a transaction must commit as a whole.
+		// Before rules version 6, the consumer group may have been deleted meanwhile. Recreate it, ignoring limits: a transaction commits whole.
 		g = s.groups.add(o.group, "", s.gen)
 	}
 	if before, _ := g.offsets.Get(o.partition); before.sent > o.offset.sent {

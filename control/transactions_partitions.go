@@ -23,8 +23,8 @@ type openTransaction struct{ producer, first int64 }
 type abortedTransaction struct {
 	producer, first, last int64
 	stable                int64 // the last stable offset at the abort. Transactions that end later start at or after it
-	// removed is the state time at which log compaction removed the transaction's records; 0: not yet. Readers may still have the records, so
-	// answers include the transaction for another DeletionDelay. Its marker stays twice as long, because readers cache those answers.
+	// removed is the state time at which log compaction removed the aborted transaction's records; 0: not yet. Agents may still have the
+	// records, so they are told of the transaction for another DeletionDelay. Its marker stays twice as long, because they cache that.
 	removed int64
 }
 
@@ -102,7 +102,7 @@ func (s *State) mark(in part, t *transactional, commit bool, r *Result) {
 	}
 	entry, exists := s.topics.byID[p.topic]
 	if !exists {
-		return // a deleted topic needs no event. It gets the marker only because it may be restored
+		return // the topic is deleted, so no watch is told. It gets the marker only because it may be restored
 	}
 	event := p.event()
 	event.Locations = []segment.Location{s.index.location(p, &e)}
@@ -207,8 +207,8 @@ func (a *abortedTransaction) forgotten(at int64, deletionDelay time.Duration) bo
 	return a.removed != 0 && at >= a.removed+2*deletionDelay.Milliseconds()
 }
 
-// abortedRemoved records that a log compaction has removed the records of the aborted transactions before the offset end. Transactions in
-// quarantined entries don't count, because the compaction skipped those. It forgets the transactions whose markers were removed too.
+// abortedRemoved records that a log compaction has removed the records of the aborted transactions before the offset end. That excludes
+// transactions in damaged index entries, which compaction skips. It forgets the transactions whose markers were removed too.
 func (s *State) abortedRemoved(l *lease, p *partition, end int64) {
 	if p.transactions == nil {
 		return

@@ -27,8 +27,8 @@ func (p process) after(q process) bool {
 	return cmp.Or(cmp.Compare(numberOf(p.producer), numberOf(q.producer)), cmp.Compare(p.epoch, q.epoch)) > 0
 }
 
-// mayContinue reports whether a client process that the state has lost or forgotten may continue, with a new producer id or epoch. A
-// process with the current producer id was never lost, so it may not. Once that id's epochs are used up, no lost process may continue.
+// mayContinue reports whether a client process that the state has lost track of may go on using a transactional id, with a new producer id
+// or epoch. This never applies to a process with the current producer id. Once that id's epochs are used up, it applies to no process.
 func (t *transactional) mayContinue(p process) bool {
 	return t.lastSeen != noProcess && p.producer != t.producer && p.after(t.lastSeen)
 }
@@ -43,7 +43,7 @@ func (s *State) resetProcesses() {
 		t = s.transactions.mut(t, s.gen)
 		s.closeTransaction(t, false, &Result{})
 		if t.ended.producer == t.producer && t.ended.epoch == t.epoch {
-			t.ended = ending{} // another transaction in the same epoch may have followed, and been lost
+			t.ended = ending{} // forgets how the last transaction ended: the restore may have lost a later one in the same epoch
 		}
 		if s.issuer.next >= maxNumber {
 			s.transactions.forget(t)
@@ -51,7 +51,7 @@ func (s *State) resetProcesses() {
 		}
 		delete(s.transactions.byProducer, t.producer)
 		if t.lastSeen == noProcess || t.epoch > 0 {
-			t.lastSeen = process{t.producer, t.epoch - 1} // the last known process is the earliest that may continue
+			t.lastSeen = process{t.producer, t.epoch - 1} // only the last known client process, or a later one, may continue
 		}
 		t.producer, t.epoch = s.issuer.next, 0
 		if group, known := s.names.IDs[t.group]; known {
@@ -63,9 +63,9 @@ func (s *State) resetProcesses() {
 	}
 }
 
-// endOfLost answers an EndTxn from a process whose producer id differs from the stored id. A restore has aborted its transaction. A commit
-// gets an error code that lets clients abort and continue. Flink commits transactions that another process has prepared, and that code lets
-// it give up.
+// endOfLost answers an EndTxn whose producer id differs from the transactional id's current one, because a restore has replaced the id and
+// aborted the transaction. A request to commit gets an error code after which clients abort and continue. Flink commits transactions that
+// another process has prepared, and stops retrying when it gets that code.
 func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, r *Result) {
 	p := process{c.GetProducerId(), int16(c.GetEpoch())}
 	switch {
@@ -78,7 +78,7 @@ func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, 
 	case c.GetCommit():
 		r.Code = kafka.UnknownProducerID
 	case !c.GetRenew():
-		// The client's next transaction gets INVALID_PRODUCER_ID_MAPPING, and the client then asks for another epoch.
+		// Report the abort as done. The client's next transaction gets INVALID_PRODUCER_ID_MAPPING, and the client then asks for a new epoch.
 		r.ProducerID, r.ProducerEpoch = p.producer, p.epoch
 	default:
 		if t = s.replaceProcess(t, t.group, t.epoch+1, p, r); t == nil {
@@ -93,7 +93,8 @@ func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, 
 }
 
 // endOfForgotten answers an EndTxn for a transactional id that the state does not know. If the state has forgotten the id, all its
-// transactions have ended. Flink commits a checkpoint's transactions again, and would retry forever after INVALID_PRODUCER_ID_MAPPING.
+// transactions have ended. It avoids INVALID_PRODUCER_ID_MAPPING where it can, because Flink repeats the commits of a checkpoint, and would
+// retry forever after that error.
 func (s *State) endOfForgotten(c *controlpb.EndTransactionCommand, r *Result) {
 	_, used := s.transactions.byProducer[c.GetProducerId()]
 	switch {

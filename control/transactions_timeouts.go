@@ -38,7 +38,7 @@ func (d *TransactionTimeouts) LateInParts(s *State, now int64, visited func(int)
 		}
 		at, known := d.until[number]
 		if !known {
-			at = now + t.timeout - max(0, s.clock.ElectedAt-t.began) // the transaction keeps the time that it had left at the election
+			at = now + t.timeout - max(0, s.clock.ElectedAt-t.began) // the timeout, less what had passed when this leader was elected
 		}
 		until[number] = at
 		if at <= now {
@@ -72,7 +72,7 @@ func (s *State) keepTimeout(t *transactional) {
 	}
 }
 
-// keepTimeouts calls keepTimeout for all transactional ids that already exist when rules version 7 takes effect.
+// keepTimeouts runs when rules version 7 begins to limit transaction timeouts. It lets each group keep the timeouts that it already uses.
 func (s *State) keepTimeouts() {
 	s.transactions.byID.Scan(func(_ string, t *transactional) bool {
 		s.keepTimeout(t)
@@ -100,8 +100,8 @@ func (s *State) TransactionWarnings(now int64) (warnings []string) {
 	return warnings
 }
 
-// skipOutage moves the start of open transactions forward by the time without a leader, in which clients could not end them. The outage
-// counts from the last log entry, so in an idle cluster it may be overestimated by up to keepAliveEvery.
+// skipOutage moves the start of open transactions forward by the time without a leader, in which clients could not end them. That time
+// counts from the last log entry. An idle leader writes one only every keepAliveEvery, so the time may be too long by up to that much.
 func (tx *transactionTable) skipOutage(ms int64, gen uint64) {
 	if ms <= 0 || tx.open.Len() == 0 {
 		return
