@@ -345,7 +345,7 @@ func TestAStaleCommitFailsNoOther(t *testing.T) {
 // TestFewEnoughRequestsAreJoined: each is compared with all before it, and a connection may have thousands that are tiny.
 func TestFewEnoughRequestsAreJoined(t *testing.T) {
 	b, tiny := &broker{cfg: Default()}, &wire.Request{Key: kafka.KeyOffsetCommit, Body: commitOf(0), Size: 20}
-	for taken, want := range map[int]bool{maxJoined - 1: true, maxJoined: false} {
+	for taken, want := range map[int]bool{maxJoinedRequests - 1: true, maxJoinedRequests: false} {
 		if got := b.joins(slices.Repeat([]*wire.Request{tiny}, taken), tiny); got != want {
 			t.Errorf("after %d requests: %v", taken, got)
 		}
