@@ -360,14 +360,17 @@ func (c *Client) watchNode(ctx context.Context, n node, waits func() time.Durati
 		}
 		// The client may have turned to a node that has lost the election, or that is frozen too. So it asks all nodes again.
 		c.findLeader(ctx, c.nodes.get())
-		other, found := c.nodes.get(), !c.nodes.lacksLeader()
-		if found && other.conn == n.conn {
+		if other := c.nodes.get(); other.conn != n.conn {
+			// A search misses a leader that answers much later than a follower, so the next node is asked even if the search has failed.
+			// That node may be frozen, and must not delay the next search.
+			go func() {
+				if c.leads(ctx, other) {
+					end(errMoved)
+				}
+			}()
+		} else if !c.nodes.lacksLeader() {
 			continue // the node leads, and is only slow
 		}
-		if found && ctx.Err() == nil && c.leads(ctx, other) {
-			end(errMoved)
-			return
-		}
-		pause = stalled / 4 // nobody leads, and that is usually over soon
+		pause = stalled / 4 // if nobody leads, that is usually over soon
 	}
 }

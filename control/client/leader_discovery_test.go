@@ -80,7 +80,8 @@ func TestNodesThatTheControlPlaneNames(t *testing.T) {
 type election struct {
 	controlpb.UnimplementedAuthServiceServer
 	winner  string
-	silent  string // a node that never answers
+	silent  string        // a node that never answers
+	delay   time.Duration // of the winner's answers
 	elected atomic.Bool
 }
 
@@ -92,6 +93,7 @@ func (e *election) Begin(ctx context.Context, r *controlpb.BeginRequest) (*contr
 	}
 	node := &nodeAuth{cluster: "x", names: []string{}}
 	if e.elected.Load() && slices.Contains(asked, e.winner) {
+		time.Sleep(e.delay)
 		node.names = nil
 	}
 	return node.Begin(ctx, r)
@@ -132,6 +134,27 @@ func TestCommitStreamLeavesAFrozenNodeForTheThird(t *testing.T) {
 // TestCommitStreamPassesASecondFrozenNode: two of five nodes may be in the zone that fails.
 func TestCommitStreamPassesASecondFrozenNode(t *testing.T) {
 	leavesFrozenNode(t, "localhost:5", "localhost:3", true, false, true, false, false)
+}
+
+// TestCommitStreamLeavesAFrozenNodeForASlowLeader: the leader is busy or far away, so every search ends before its answer comes.
+func TestCommitStreamLeavesAFrozenNodeForASlowLeader(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		nodes := &election{winner: "localhost:3", delay: 2 * searchMoment}
+		c := serveWith(t, func(*Config) {}, nodes, &script{frozen: true}, &script{}, &script{})
+		s, err := c.Commits(t.Context(), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		if err := s.Send(&segment.Commit{Session: 1, Share: "s", Sequence: 1}); err != nil {
+			t.Fatal(err)
+		}
+		nodes.elected.Store(true)
+		time.Sleep(5 * stalled)
+		if s.stream.Context().Err() == nil {
+			t.Error("the stream still waits for the frozen node")
+		}
+	})
 }
 
 // leavesFrozenNode checks that a commit stream to the first node ends soon after a long election. The client turns from node to node
