@@ -161,3 +161,35 @@ func BenchmarkPutBinding(b *testing.B) {
 		})
 	}
 }
+
+// BenchmarkCommitOffsets commits 100 offsets at a time for 1,000 consumer groups, and reports the memory that an offset takes.
+func BenchmarkCommitOffsets(b *testing.B) {
+	const groups, partitions = 1000, 100
+	w := newIndexFixture(4<<20, partitions)
+	c := &controlpb.CommitOffsetsCommand{}
+	for _, p := range w.parts {
+		c.Offsets = append(c.Offsets, &controlpb.GroupOffset{TopicId: p.Topic[:], Partition: p.Index})
+	}
+	commit := func(n int) {
+		group := fmt.Sprint("app-", n%groups)
+		for _, o := range c.GetOffsets() {
+			o.Group, o.Offset = group, int64(n)
+		}
+		if r := w.apply(&controlpb.Command{Op: &controlpb.Command_CommitOffsets{CommitOffsets: c}}); r.Codes[0] != 0 {
+			b.Fatal(r.Reason)
+		}
+	}
+	var before, after runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&before)
+	n := 0
+	for ; n < groups; n++ {
+		commit(n)
+	}
+	runtime.GC()
+	runtime.ReadMemStats(&after)
+	for ; b.Loop(); n++ {
+		commit(n)
+	}
+	b.ReportMetric(float64(after.HeapAlloc-before.HeapAlloc)/(groups*partitions), "bytes/offset")
+}

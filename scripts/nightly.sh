@@ -6,7 +6,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-waiting=(flakes race bench helm moto rehearsal trino nfs stores clients kafkadiff requests transactions soak)
+alone=(flakes) # it needs an idle machine
+waiting=(race bench helm moto rehearsal trino nfs stores clients kafkadiff requests transactions soak)
 computing=(terraform sim fuzz flips cloud-tools)
 declare -A command=(
   [sim]='make sim SEEDS=2500'      # seeds of the simulation, and its mutants
@@ -29,7 +30,7 @@ declare -A command=(
   [transactions]='make transactions FOR=10m'  # what clients see of transactions during faults
   [soak]='make soak FOR=10m'       # every kind of fault, under load
 )
-steps=("${computing[@]}" "${waiting[@]}")
+steps=("${alone[@]}" "${computing[@]}" "${waiting[@]}")
 [ $# = 0 ] || steps=("$@")
 for step in "${steps[@]}"; do
   [ -n "${command[$step]:-}" ] || { echo "nightly.sh: no step $step; there are: ${!command[*]}" >&2; exit 2; }
@@ -44,6 +45,8 @@ chosen() { for step in "$@"; do [[ " ${steps[*]} " != *" $step "* ]] || echo "$s
 
 make build
 # shellcheck disable=SC2046 # one word for each step
+run $(chosen "${alone[@]}")
+# shellcheck disable=SC2046
 beside $(chosen "${computing[@]}")
 # shellcheck disable=SC2046
 run $(chosen "${waiting[@]}")

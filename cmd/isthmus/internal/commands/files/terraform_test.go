@@ -17,7 +17,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/local"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/node"
-	"github.com/isthmusdata/isthmus/control/server"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
@@ -72,7 +71,8 @@ func (d *deployed) deploy(hashed, stored, verdict string) {
 	})
 	d.must(err)
 	eventually.Succeeds(d.T, "the node decides on its file", func() error {
-		if err := d.control.Control().(*server.Node).AccessFileReady(); (err == nil) != (verdict == "") || (err != nil && !strings.Contains(err.Error(), verdict)) {
+		err := d.control.Control().(interface{ AccessFileReady() error }).AccessFileReady()
+		if (err == nil) != (verdict == "") || (err != nil && !strings.Contains(err.Error(), verdict)) {
 			return fmt.Errorf("its verdict is %v, want %q", fmt.Sprint(err), verdict)
 		}
 		return nil
