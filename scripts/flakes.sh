@@ -13,7 +13,7 @@ load=
 trap '[ -z "$load" ] || kill "$load"; rm -rf "$out/programs"' EXIT
 
 # compile FOLDER: links the tests once, because that takes longer than most runs.
-compile() { go test -c -vet=off -ldflags='-s -w' -o "$out/programs/${1//\//_}" "./$1"; }
+compile() { GOGC=400 go test -c -vet=off -ldflags='-s -w' -o "$out/programs/${1//\//_}" "./$1"; }
 
 # hunt SETTING FOLDER: each run is a new process, as in make test.
 hunt() {
