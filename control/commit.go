@@ -202,7 +202,8 @@ func (s *State) callerOf(x *session) Caller {
 	return Caller{Session: x.id, Agent: x.agent, Binding: x.binding, Group: s.names.ByID[x.group], Roles: x.roles, Open: x.binding == ""}
 }
 
-// follows reports whether a commit is next in order: the commit must list every sequence between last and its own as abandoned.
+// follows reports whether a commit is next in order. Its field After must equal last, and it must list every sequence between last and its
+// own sequence as abandoned.
 func follows(c *controlpb.CommitRequest, last uint64) bool {
 	if c.GetAfter() != last || c.GetSequence() <= last {
 		return false

@@ -387,7 +387,7 @@ func (s *State) resume(p *producer, b segment.Producer, end int64) verdict {
 		return s.refuseUnvouched(p, b)
 	case same && above == 0:
 		p.forget()
-		p.firstPlaced = b.First // a batch with lower sequence numbers that arrives later must not count as a duplicate
+		p.firstPlaced = b.First // the client has abandoned any lower batch that arrives later, so that batch is no duplicate
 		return s.producers.accept(p, b, end)
 	case p.gap && b.Epoch < p.gapEpoch:
 	case same && above > 0 && !base.Passed(s.clock.StateTime, max(p.gapSince, s.clock.ElectedAt), s.limits.GapPatience):

@@ -53,7 +53,7 @@ func (s *State) checkSpan(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span) in
 	}
 	switch at, source := s.mirrors.position(idOfMirror(m), index), s.sourceOf(m); {
 	case sp.GetFrom() != at.GetNext():
-	case sp.GetFromEpoch() != at.GetEpoch(): // another agent copied the previous records, and the source was truncated since
+	case sp.GetFromEpoch() != at.GetEpoch(): // of two agents, one read the source before a truncation and the other after it
 	// Kafka now has a different batch where the mirror left off, so Kafka was restored between two reads.
 	case at.GetChecksum() != 0 && sp.GetFromChecksum() != 0 && sp.GetFromChecksum() != at.GetChecksum():
 	case sp.GetCompacted() && at.GetWhole(): // compaction at Kafka may have removed a tombstone. The agent will stop the mirror

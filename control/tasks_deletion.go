@@ -91,7 +91,7 @@ const (
 	garbageLate     = 60 * base.Minute // if an active agent may delete the garbage, but hasn't
 )
 
-// GarbageWarnings describes the shares whose garbage is overdue for deletion at the wall-clock time now.
+// GarbageWarnings describes the shares whose garbage is overdue for deletion. now is the leader's current state time.
 func (s *State) GarbageWarnings(now int64) (warnings []string) {
 	if s.rules < base.JobRules || s.clock.Frozen {
 		return nil

@@ -25,9 +25,9 @@ import (
 // sessionRange limits the starting value of a cluster's session ids, which is derived from the cluster id.
 const sessionRange = uint64(1) << 40
 
-// chooseRange makes session ids jump to a value that is derived from the cluster id. An object's key contains its session id, so clusters
-// can tell their objects apart. Two clusters with the same name may use the same bucket prefix, by mistake or one after another, and
-// neither may delete the other's objects as garbage. Sweeps ignore the objects of sessions from before this call.
+// chooseRange makes session ids jump to a value that is derived from the cluster id and the incarnation. An object's key contains its
+// session id, so clusters can tell their objects apart. Two clusters with the same name may use the same bucket prefix, by mistake or one
+// after another, and neither may delete the other's objects as garbage. Sweeps ignore the objects of sessions from before this call.
 func (st *sessionTable) chooseRange(meta Meta) {
 	m := meta
 	sum := sha256.Sum256(fmt.Appendf(nil, "sessions of %s/%d", m.ClusterID, m.Incarnation))
@@ -35,7 +35,7 @@ func (st *sessionTable) chooseRange(meta Meta) {
 	st.first = st.next
 }
 
-// decided reports whether it is certain that no future commit or task can add an object to the index.
+// decided reports whether it is certain that no future commit or task can name an object, to add it to the index or to the deletion queue.
 func (s *State) decided(o *segment.Object) bool {
 	if o.ID.Incarnation != s.limits.Meta.Incarnation || o.ID.Session < s.sessions.first || o.ID.Session >= s.sessions.next || s.sessions.first == 0 {
 		return false

@@ -86,7 +86,7 @@ type ending struct {
 	producer int64
 	epoch    int16
 	phase    phase // committed or aborted. noTransaction means that no ending is recorded
-	renewed  bool  // the client got its next epoch when the transaction ended, and no other client process has started since
+	renewed  bool  // ending the transaction, also by timeout, began a new epoch, and no other client process has started since
 }
 
 // pendingOffset is a consumer group's offset that will be committed when its transaction commits.

@@ -28,7 +28,8 @@ func (p process) after(q process) bool {
 }
 
 // mayContinue reports whether a client process that the state has lost track of may go on using a transactional id, with a new producer id
-// or epoch. This never applies to a process with the current producer id. Once that id's epochs are used up, it applies to no process.
+// or epoch. This never applies to a process with the current producer id, because the state knows all those processes. Once that id's
+// epochs are used up, it applies to no process.
 func (t *transactional) mayContinue(p process) bool {
 	return t.lastSeen != noProcess && p.producer != t.producer && p.after(t.lastSeen)
 }

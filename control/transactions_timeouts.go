@@ -83,7 +83,7 @@ func (s *State) keepTimeouts() {
 // longTransaction is how many milliseconds a transaction may be open before an operator is warned. maxWarned limits the number of warnings.
 const longTransaction, maxWarned = 15 * base.Minute, 5
 
-// TransactionWarnings describes the transactions that have been open for too long at the wall-clock time now.
+// TransactionWarnings describes the transactions that have been open for too long. now is the leader's current state time.
 func (s *State) TransactionWarnings(now int64) (warnings []string) {
 	s.EachOpenTransaction(func(t Transaction) bool {
 		if now-t.Began < longTransaction || len(warnings) == maxWarned {

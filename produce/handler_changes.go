@@ -17,8 +17,9 @@ func (h *Handler) keepRecent(ctx context.Context) {
 	}
 }
 
-// checkCurrent checks one partition's batch. Before it refuses the batch because of the topic's config, it fetches the latest config and
-// checks again. Clients never resend such a batch, and somebody may just have changed the config at another agent.
+// checkCurrent checks one partition's batch. Before it refuses the batch because of the topic's config, it fetches the latest config. If
+// the topic has changed, checkCurrent overwrites *t with it and checks again. Clients never resend such a batch, and somebody may just have
+// changed the config at another agent.
 //
 // If the control plane is unreachable, the refusal stays final. A client without idempotence would otherwise retry out of order.
 func (h *Handler) checkCurrent(ctx context.Context, s *slot, t *topic.Topic, part *kmsg.ProduceRequestTopicPartition, now int64) *refusal {

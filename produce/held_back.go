@@ -34,7 +34,7 @@ type measure struct {
 	stalled time.Duration
 	backlog time.Duration // the time that the client waited at its limit of requests while it had more records queued
 	idle    time.Duration // the time that it waited at that limit with small requests, without being asked to pause
-	saved   float64       // the total seconds by which a longer linger would cut the waits of records, at one record a second
+	saved   float64       // the total seconds that a longer linger would save records during that idle time, at one record a second
 
 	maxRecords int // the most records that were ever in flight, also in earlier measurements
 	filled     int // how often the records in flight came near the size of the library's buffer

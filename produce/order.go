@@ -43,7 +43,7 @@ func (p *pending) takeTurns(c *pipeline.Conn) {
 			case b.ProducerID() >= 0:
 				lane := pipeline.LaneOf(b.ProducerID(), t.Topic, t.TopicID, t.Partitions[pi].Partition)
 				p.slots[i].batch.Turn = c.Arrive(lane, b.ProducerEpoch(), b.FirstSequence())
-			case p.req.Acks != 0: // such a batch is dropped if its connection closes. An acks=0 client may close it at once, so is exempt
+			case p.req.Acks != 0: // no producer id: closing the connection drops the batch. Not for acks=0, whose client may close at once
 				p.slots[i].batch.Turn = c.ArrivePlain()
 			}
 			i++
@@ -69,8 +69,9 @@ func (b *Batch) drop() {
 // succeeded reports whether a code tells the client that its batch is stored.
 func succeeded(code int16) bool { return code == 0 || code == kafka.DuplicateSequenceNumber }
 
-// tooEarly reports whether a batch must not get a final error yet, because earlier batches of its run aren't stored. If librdkafka gives up
-// a batch that early, it still skips the batch's sequence numbers in its next epoch. The control plane then waits 45 s for them.
+// tooEarly reports whether a batch must not get a final error yet, because earlier batches of its run weren't all stored when it arrived.
+// If librdkafka gives up a batch that early, it still skips the batch's sequence numbers in its next epoch. The control plane then waits
+// 45 s for them.
 func (b *Batch) tooEarly(producer int64) bool { return producer >= 0 && !b.Turn.Lowest }
 
 // order tells the control plane whether the batch was its client's lowest outstanding one for the partition, or had others before it.

@@ -102,7 +102,7 @@ func (r *Runner) relay(b *Batch) {
 	}
 }
 
-// closeLink ends the connection to the target, if there is one, once its batches are answered.
+// closeLink ends the connection to the target, if there is one, once its batches are answered or relay.Link.Finish gives up on them.
 func (r *Runner) closeLink() {
 	if r.link != nil {
 		r.link.Finish()

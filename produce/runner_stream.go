@@ -18,7 +18,7 @@ type stream struct {
 	cancel  context.CancelFunc
 
 	mu    sync.Mutex
-	queue []*segment.Commit // commits to send. The writer has one for each unanswered segment, and one acknowledgement
+	queue []*segment.Commit // commits to send. The writer limits them: one for each unanswered segment, and an acknowledgement
 	wake  chan struct{}
 }
 

@@ -84,8 +84,8 @@ func (ac *accessConfig) allowAlter(pr *principal, what Call) Decision {
 
 // allowNewTopic decides who may create a topic with any configs: admins, and agents that may read, write and create the topic. Kafka
 // Streams and Connect need this for their internal topics. An agent with only one of the roles produce and fetch is refused, because an
-// attacker who controls it could choose configs that affect others. Such an agent can only create topics with the defaults
-// (CallCreateTopic).
+// attacker who controls it could choose configs that affect others. An agent with only the role produce can still create topics with the
+// default configs, by using them (CallCreateTopic).
 func (ac *accessConfig) allowNewTopic(pr *principal, what Call) Decision {
 	if pr.admin || what.Topic == "" {
 		return allowAdmin(pr, kafka.TopicAuthorizationFailed)

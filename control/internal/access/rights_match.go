@@ -13,8 +13,9 @@ import (
 // maxClaimName is the maximum length of the name of a token's claim, in bytes. Some identity providers use URLs as such names.
 const maxClaimName = 256
 
-// checkSignOn validates how a binding matches people who use single sign-on: a claim of their OIDC token must have a given value. The only
-// wildcard is *@DOMAIN for email addresses, because strangers can often choose how an address or a directory group's name begins.
+// checkSignOn validates how a binding matches people who use single sign-on: a claim of their OIDC token must have the value in the match's
+// field Subject. The only wildcard is *@DOMAIN for email addresses, because strangers can often choose how an address or a directory
+// group's name begins.
 func checkSignOn(about string, m *controlpb.Match) base.Status {
 	value := m.GetSubject()
 	switch {

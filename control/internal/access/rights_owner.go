@@ -86,7 +86,8 @@ func (s *Reader) CheckReach(r Rights, share string, g *controlpb.Grant, role *co
 	return s.config.checkOwnersRoles(r, sh.PB, []*controlpb.ShareRole{role})
 }
 
-// createsElsewhere reports whether a grant lets its group create a topic that the group may also create in another person's share.
+// createsElsewhere reports whether a grant lets its group create a topic that the group may also create in a share that the person doesn't
+// own.
 func (ac *accessConfig) createsElsewhere(r Rights, in *controlpb.Grant, now int64) (found bool) {
 	of := ac.grantsOf[in.GetGroup()]
 	if of == nil || !in.GetCreate() {

@@ -26,7 +26,8 @@ func (ac *accessConfig) hasGrantIn(group, share string) bool {
 	return of != nil && of.shares[share] != nil
 }
 
-// AccessConfigFor returns the part of the access config that an owner or member may see. It calls visited so that it can be paused.
+// AccessConfigFor returns the part of the access config that an owner or member may see. It reports its progress to visited, which may
+// pause it and let the state change (see paced.Read).
 func (s *Reader) AccessConfigFor(r Rights, visited func(int)) *controlpb.WallsResponse {
 	out := &controlpb.WallsResponse{}
 	for name, sh := range base.Each(&s.config.shares, "") {
@@ -67,7 +68,7 @@ func (s *Reader) AccessConfigFor(r Rights, visited func(int)) *controlpb.WallsRe
 }
 
 // bindingFor returns the part of a binding that a person may see, or nil. An owner sees which identities let agents use the owner's share.
-// In another person's binding, a person sees only the shares and groups that both people have in common.
+// In a binding for people, a person sees only the shares and groups that the binding has in common with the person's own rights.
 func (ac *accessConfig) bindingFor(r Rights, b *Binding) *controlpb.Binding {
 	pb, group := b.pb, b.pb.GetGroup()
 	seen := &controlpb.Binding{Name: pb.GetName(), Match: pb.GetMatch()}
