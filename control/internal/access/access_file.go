@@ -16,7 +16,8 @@ import (
 type accessFile struct {
 	hash   string
 	issued int64
-	faults []string // why entries of the access file were refused. A refused entry's old version stays, unless that allows more
+	// faults says why entries of the access file were refused. A refused entry's old version stays, unless it allows more than the new one.
+	faults []string
 
 	// The entries of the access file, by name. The values are immutable.
 	shares   cow.Map[string, *controlpb.Share]

@@ -298,7 +298,8 @@ func (r *fileRun) removeGrant(name string) bool {
 
 func (r *fileRun) removeBinding(name string) bool {
 	have, exists := r.Binding(name)
-	if have.GetAdmin() && r.config.index.admins == 1 { // an operator may delete the cluster's last binding, but the access file may not
+	// The access file never removes the last binding with admin. An operator may, if operators have made no other binding.
+	if have.GetAdmin() && r.config.index.admins == 1 {
 		return r.refuse("binding %q is the last one with admin, so it stays: name another in admin_role_arns", name)
 	}
 	return !exists || r.change(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveBinding{RemoveBinding: name}})
@@ -338,7 +339,8 @@ func (r *fileRun) dropGroup(name string) {
 	entry, _ := r.file.groups.Delete(name)
 	have, _ := r.config.groups.Get(name)
 	bare := proto.Size(have.GetQuota())+proto.Size(have.GetBudgets())+len(have.GetZones())+len(have.GetNote())+len(have.GetTopicPrefixes()) == 0
-	r.config.deleteGroup(name) // temporary: the group's own settings must not make the group count as in use
+	// Remove the group's settings for the next check, and then put them back. Otherwise they alone would make the group count as in use.
+	r.config.deleteGroup(name)
 	unused := r.useOf(name).isFree() && !r.rest.IsGroup(name)
 	r.config.setGroup(cmp.Or(have, entry))
 	if !bare || !unused || r.try(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: name}}).Code != 0 {

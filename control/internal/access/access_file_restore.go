@@ -45,8 +45,9 @@ func (f *accessFile) revocationOfBinding(entry *controlpb.Binding) (command stri
 	return command
 }
 
-// AccessFileDifferences describes where the cluster differs from the access file on purpose. It calls visited with counts of the items that
-// it reads. visited may pause it, so that the state can change (see paced.Read).
+// AccessFileDifferences describes the access that people have taken away from the access file's entries, and the shares and groups that a
+// file has dropped while they were in use. It calls visited with counts of the items that it reads. visited may pause it, so that the state
+// can change (see paced.Read).
 func (s *Reader) AccessFileDifferences(visited func(int)) (all []string) {
 	add := func(text string) {
 		if text != "" {

@@ -133,8 +133,8 @@ func (s *Reader) ReopenedRoles() (all []string) {
 }
 
 // carryLimits runs before a new access file is applied. If people have shortened or deleted a grant of the previous file, it also shortens
-// or withholds each new grant that overlaps that grant, whatever its name. It skips grants that both files have, because people have left
-// those unchanged on purpose.
+// or withholds each new grant that overlaps that grant, whatever its name. It skips a grant that the previous file had too: people could
+// have shortened or deleted that one as well, if they had wanted to.
 func (f *accessFile) carryLimits(next []*controlpb.Grant) {
 	known := map[string]bool{}
 	for _, before := range f.grants.Values() {

@@ -281,7 +281,7 @@ func (s *Reader) OutdatedAgents(group string) string {
 	return s.rest.DescribeAgents(func(x Agent) bool { return x.Level < aclLevel && x.Group == group })
 }
 
-// CheckEnforces refuses an agent that would be a way around the ACLs of its group.
+// CheckEnforces refuses the login of an agent that is too old to apply ACLs, if its group enforces them. Clients could bypass them there.
 func (s *State) CheckEnforces(q *controlpb.LoginRequest) base.Status {
 	if q.GetFeatureLevel() < aclLevel && s.acls.enforced(q.GetGroup()) {
 		return base.Refuse(kafka.UnsupportedVersion, "the authorizer of group %q is on, and this version of isthmus can't enforce ACLs: start a newer version", q.GetGroup())

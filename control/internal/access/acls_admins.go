@@ -28,7 +28,7 @@ func (t *aclTable) confine(pr *principal) Decision {
 // allowInGroup decides about the Kafka requests that administer one group. If decided is false, the usual checks of allowTunnel apply.
 func (ac *accessConfig) allowInGroup(pr *principal, what Call) (_ Decision, decided bool) {
 	switch what.Key {
-	case kafka.KeyDescribeClientQuotas: // agents receive their group's quotas anyway
+	case kafka.KeyDescribeClientQuotas: // this needs no admin, because every agent already receives its group's quotas
 		return allow(), pr.group != ""
 	case kafka.KeyDescribeACLs, kafka.KeyCreateACLs, kafka.KeyDeleteACLs, kafka.KeyAlterClientQuotas, kafka.KeyDescribeUserSCRAMCredentials, kafka.KeyAlterUserSCRAMCredentials:
 		return allow(), pr.groupAdmin

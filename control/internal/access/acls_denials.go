@@ -8,8 +8,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
 
-// The state keeps the client requests that ACLs don't allow, called denials. They are checked before a group starts to enforce its ACLs, so
-// a new leader must not forget them. A client may repeat such a request thousands of times a second, so the log gets only new denials.
+// The state keeps the client requests that ACLs don't allow, called denials. A group with recent denials can start to enforce its ACLs only
+// by force (see checkTurningOn), so a new leader must not forget them. A client may repeat such a request thousands of times a second, so
+// the log gets only new denials.
 
 const (
 	// denialsKept is how long a denial counts after its last attempt. It covers jobs that run once a week.

@@ -254,7 +254,8 @@ func (ac *accessConfig) allowData(pr *principal, what Call, access string, roles
 		return deny(kafka.TopicAuthorizationFailed, "it needs the "+strings.Join(roles, " or ")+" role")
 	}
 	if what.Topic == base.OffsetsTopic || what.namesNoTopicOrShare() {
-		return allow() // each record of __consumer_offsets is checked when it is fetched, and an unknown topic has no data
+		// A fetch of __consumer_offsets returns only records about what the caller may describe. An unknown topic has no data.
+		return allow()
 	}
 	g, ok := ac.granted(pr, what.Share, what.Topic, access, false)
 	if !ok {

@@ -93,9 +93,9 @@ func auditTexts(e *controlpb.AuditEvent) []*string {
 
 // auditQueues holds the numbers of the events, oldest first. It is derived from auditLog.events.
 //
-// Agents and owners can cause any number of logins, changes of topics, denials and usage sums. So changes of access have their own queue
-// and limit. Logins and changes of topics also have their own queues, until they are archived. When a queue other than that for changes of
-// access is full, the group with the most events in it loses its oldest event.
+// Agents and owners can cause any number of events: logins, changes of topics, denied calls and counts of bytes moved. So changes of access
+// have their own queue and limit. Logins and changes of topics also have their own queues, until they are archived. When the queue logins,
+// topics or others is full, the group with the most events in it loses its oldest event.
 type auditQueues struct {
 	changes                []uint64
 	logins, topics, others groupQueues
@@ -172,8 +172,8 @@ func (al *auditLog) separate(rules uint32) {
 	al.noteArchived(al.archived)
 }
 
-// noteArchived drops the logins and changes of topics that the archive now holds. Changes of access stay, because they are few and other
-// decisions read them.
+// noteArchived drops from memory the audit events about logins and changes of topics that the archive now holds. Events about changes of
+// access stay, because they are few and other code, such as assignIDs, reads them.
 func (al *auditLog) noteArchived(number uint64) {
 	al.archived = max(al.archived, min(number, al.last))
 	for _, space := range []*groupQueues{&al.queues.logins, &al.queues.topics} {

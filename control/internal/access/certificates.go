@@ -32,7 +32,8 @@ type certificateUse struct {
 	copiedFrom string
 }
 
-// replaced reports whether the command's certificate may no longer be used.
+// replaced reports whether the certificate of the login c may no longer be used, because another of the same or a later generation was
+// used.
 func (u *certificateUse) replaced(c *controlpb.CertificateCommand) bool {
 	return u.serial != "" && u.serial != string(c.GetSerial()) && c.GetGeneration() <= u.generation
 }
@@ -70,7 +71,7 @@ func (s *State) NoteCertificate(c *controlpb.CertificateCommand) (why base.Statu
 	case refusal == "":
 		u.previous, u.serial, u.generation, u.since = u.serial, string(c.GetSerial()), c.GetGeneration(), s.clock.StateTime
 	case u.previous == string(c.GetSerial()) && s.clock.StateTime-c.GetLoginAgeMs() < u.since:
-		return why // not a copy: the agent abandoned this login, and its later logins arrived first
+		return why // the certificate wasn't copied: the agent abandoned this login, and its later logins arrived first
 	default:
 		u.copiedAt, u.copiedFrom = max(s.clock.StateTime, 1), c.GetAddress()
 		s.Record(&controlpb.AuditEvent{

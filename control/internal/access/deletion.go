@@ -16,7 +16,8 @@ func (s *State) deleteAgentGroup(name string, key []byte) base.Status {
 	if why := s.guardGroupRemoval(name); why.Code != 0 {
 		return why
 	}
-	if s.rules() < base.ConsentRules || s.config.open() { // in a cluster without bindings, the group's agents keep working after the removal
+	// In a cluster without bindings, a group's agents keep working after its removal. So its gossip keys and consumer groups must stay.
+	if s.rules() < base.ConsentRules || s.config.open() {
 		return s.removeAgentGroup(name)
 	}
 	use := s.useOf(name)
@@ -61,9 +62,9 @@ func (s *State) forgetGroup(name string) {
 	s.dropMembers(name)
 }
 
-// endGroup removes what is stored under the name of a group without agents, except its consumer groups.
+// endGroup removes what is stored under a group's name, except its consumer groups. The group must have no agents.
 func (s *State) endGroup(name string) {
-	// The audit event names no author, because the author may be the owner of another share.
+	// Each share's owners see this audit event. It names no author, because that could reveal the owner of another share to them.
 	tellOwner := func(g *controlpb.Grant) {
 		s.recordChange("", name, g.GetShare(), "remove grant %s, because its group is gone", g.GetName())
 	}

@@ -5,8 +5,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// FileFacts returns facts that isthmus export, diff and apply can't get from other calls. It calls visited with counts of the items that it
-// reads. visited may pause it, so that the state can change (see paced.Read).
+// FileFacts returns what isthmus export, diff and apply can't get from other calls, such as labels, listings and the ids of shares, groups
+// and grants. It calls visited with counts of the items that it reads. visited may pause it, so that the state can change (see paced.Read).
 func (s *Reader) FileFacts(r Rights, visited func(int)) *controlpb.FileFactsResponse {
 	f := &controlpb.FileFactsResponse{
 		ShareIds: map[string]uint64{}, GroupIds: map[string]uint64{}, GrantIds: map[string]uint64{}, GrantOrigins: map[string]string{},

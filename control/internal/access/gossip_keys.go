@@ -15,7 +15,7 @@ import (
 type gossipKeys struct {
 	epoch uint64   // rises with every change
 	keys  [][]byte // the first key encrypts, and all keys decrypt
-	least uint64   // agents refuse a peer's certificate if it was issued at a lower key epoch than this
+	least uint64   // agents refuse a peer's certificate that was issued while the field epoch was below this value
 	step  rotation
 	began uint64 // the epoch in which the rotation began; 0: none
 	// unused is true from the deletion of the group until an agent of a new group with the same name logs in. The gossip keys are kept

@@ -133,8 +133,8 @@ func (x *grantIndex) find(share, topic, access string, create bool, now int64) (
 	if x == nil || x.shares[share] == nil {
 		return nil
 	}
-	// usable reports whether a grant is valid and, if required, lets its group create topics. The result "first" keeps the usable grant with
-	// the lowest name. Lists of grants are sorted by name, so the search of a list may stop at its first usable grant.
+	// usable reports whether a grant is valid and, if required, lets its group create topics. It also sets the variable first to the usable
+	// grant with the lowest name so far. Lists of grants are sorted by name, so the search of a list may stop at its first usable grant.
 	usable := func(g *grant) bool {
 		lacksCreate := create && !g.pb.GetCreate()
 		if !g.lives(now) || lacksCreate {

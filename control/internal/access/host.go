@@ -61,10 +61,11 @@ type Effects interface {
 	EndSessions(end func(Agent) bool)
 	EndSessionsBy(binding string, end func(Agent) bool)
 
-	// ReviewBudgets turns the default budgets on or off after a change of grants, bindings or the version of the log's rules.
+	// ReviewBudgets turns on or off the default budgets, which limit groups that have no budgets set. They apply only while several groups
+	// use the cluster. Call it after a change of grants, bindings or the version of the log's rules.
 	ReviewBudgets()
-	// AssignPool decides which budgets of a group count against a pool. Call it after a change of the group's budgets, or of the record of
-	// which share's owner has invited the group.
+	// AssignPool decides which budgets of a group count against a pool. Call it after a change of the group's budgets, or of
+	// groupOrigin.sponsor, the share whose owner has invited the group.
 	AssignPool(group string)
 	// BeginPools puts the invited groups of an upgraded cluster into pools.
 	BeginPools()

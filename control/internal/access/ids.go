@@ -145,7 +145,7 @@ func (s *State) migrateInvitations() {
 		record, _ := s.sharing.records.Get(i.name())
 		if s.grantOf(i) == nil {
 			s.invitations.set(&invitation{pb: i.pb, bound: i.bound, grantID: noGrant})
-		} else if i.pb.GetJoined() == 0 && record.GetOrigin() != "invitation "+i.name() { // the grant may only share the invitation's name
+		} else if i.pb.GetJoined() == 0 && record.GetOrigin() != "invitation "+i.name() { // the grant may be an unrelated namesake
 			s.expireInvitation(i.name())
 		}
 		if owner, _ := s.invitations.groups.Get(i.group()); owner.founder == i.share() && !i.pb.GetByAdmin() {

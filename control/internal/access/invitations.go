@@ -151,8 +151,8 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 	if !named && !by.GetAdmin() {
 		s.invitations.countName(i.share())
 	}
-	// Store the group's settings and account now, unless a share's owner invites a group that no invitation to this share has created. Such a
-	// group stays unchanged until the invited account joins.
+	// Store the group's settings and account now if an admin invites, or if an invitation to this share creates or has created the group.
+	// Any other group stays unchanged until the invited account joins. Log rules before ConsentRules always store them now.
 	if s.rules() < base.ConsentRules || by.GetAdmin() || p.owner.founder == i.share() {
 		s.describeInvitedGroup(p, by.GetAdmin())
 		s.invitations.groups.Set(i.group(), p.owner)
@@ -461,7 +461,7 @@ func (s *State) dropInvitation(i *invitation) {
 	case !unjoined:
 	case s.rules() < base.ConsentRules && use.grants == 0:
 		s.dropBucketRoles(i.share(), i.group())
-		s.removeAgentGroup(i.group()) // the group stays if an operator has turned its authorizer on
+		s.removeAgentGroup(i.group()) // this refuses, and the group stays, if the group's ACLs are enforced
 	case s.rules() >= base.ConsentRules && len(use.shares) == 0 && !s.acls.enforced(i.group()) && !s.isInvited(i.group()):
 		s.endGroup(i.group())
 	}

@@ -224,7 +224,9 @@ func (s *State) putGroupAccount(identity string, in *controlpb.GroupAccount) bas
 	if _, room := s.names.Intern(group, s.limits.MaxNames); !room {
 		return s.names.TooMany(s.limits.MaxNames)
 	}
-	if _, described := s.config.groups.Get(group); !described { // store settings, because deleting them is what deletes the group's account
+	// Give the group stored settings, even if they are empty. Without them, removeAgentGroup would not find the group to delete its
+	// account.
+	if _, described := s.config.groups.Get(group); !described {
 		s.config.setGroup(&controlpb.AgentGroup{Name: group})
 	}
 	if !sameAccount(owner.account, a) {

@@ -82,7 +82,7 @@ func (s *Reader) bucketRoleOf(name, group, access string) *controlpb.ShareRole {
 }
 
 // BucketRoleFacts returns where a share is stored and which identities a group's agents have. It refuses if the group has no grant or offer
-// for that access in the share. The caller adds the facts that the state doesn't know.
+// for that access in the share. The caller fills in the fields Cluster, Issued and AzureAudience.
 func (s *Reader) BucketRoleFacts(share, group, access string) (_ *controlpb.BucketRoleFacts, refusal string) {
 	if why := s.checkGranted(share, group, access); why.Code != 0 {
 		return nil, why.Reason

@@ -21,8 +21,9 @@ func (u groupUse) hasJoined(access string) bool {
 }
 
 // checkTableReader checks an identity that accepts an invitation to read tables, and that is not the identity of the group's agents.
-// Outside AWS, the bucket role trusts this identity. So a group may have only one such identity. At Google it must be the service account
-// with a fixed name, which only the project's administrators can create.
+// Outside AWS, the bucket role trusts this identity, so joining gives access to the bucket. There a new identity may join only a group that
+// has no agents' binding and no member from its account. At Google it must be the service account with a fixed name, which only the
+// project's administrators can create.
 func (s *Reader) checkTableReader(i *invitation, use groupUse, proven *controlpb.Match) base.Status {
 	account := i.pb.GetAccount()
 	switch planned := plannedAgents(account, i.group()); {

@@ -76,7 +76,7 @@ func (s *Reader) Access(q *controlpb.AccessRequest, visited func(entries int)) *
 	return answer
 }
 
-// accessGroups finds all groups that have a description, a binding, a grant or an agent.
+// accessGroups finds all groups that have stored settings, a binding, a grant or an agent.
 func (s *Reader) accessGroups(t topic.Topic, visited func(int)) accessGroups {
 	groups := accessGroups{}
 	for name := range base.Each(&s.config.groups, "") {

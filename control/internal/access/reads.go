@@ -62,13 +62,13 @@ func (s *State) EachShareForJobs(who Caller, f func(name string, sh Share)) {
 	}
 }
 
-// Group returns the description of an agent group, or nil.
+// Group returns the stored settings of an agent group, or nil.
 func (s *State) Group(name string) *controlpb.AgentGroup {
 	g, _ := s.config.groups.Get(name)
 	return g
 }
 
-// KnowsGroup reports whether a group has a description or a binding, or has agreed to a grant.
+// KnowsGroup reports whether a group has stored settings or a binding, or has agreed to a grant.
 func (s *State) KnowsGroup(name string) bool {
 	_, described := s.config.groups.Get(name)
 	return described || s.config.index.groups[name] > 0

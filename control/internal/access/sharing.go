@@ -30,7 +30,7 @@ type sharingTable struct {
 	lastReview uint64
 	reviewDue  cow.Map[string, int64] // when each share's next review is due
 
-	// The following indexes are derived, and are not stored in snapshots.
+	// The following indexes are derived from the requests, reviews and grants. Snapshots don't store them.
 	requestsOf map[string][]uint64     // each group's request numbers, oldest first
 	reviewsOf  map[string][]uint64     // each share's review numbers, oldest first
 	ends       cow.Map[string, *grant] // grants that have an end and have not expired, by endKey

@@ -169,8 +169,8 @@ type Notice struct {
 	Owner, OwnerContact, GroupContact string
 }
 
-// Notices returns the notices that are due at the leader's time and that the webhook has not accepted, soonest end first. If a grant has
-// missed several notices, only the latest is due. Notices reports its progress to visited, which may pause it.
+// Notices returns the notices that are due at the leader's time and not yet delivered to --notice-webhook, soonest end first. If a grant
+// has missed several notices, only the latest is due. Notices reports its progress to visited, which may pause it.
 func (s *Reader) Notices(now int64, visited func(entries int)) (due []Notice) {
 	if s.rules() < base.SharingRules { // older log rules can't record that a notice was sent
 		return nil
@@ -187,7 +187,7 @@ func (s *Reader) Notices(now int64, visited func(entries int)) (due []Notice) {
 	return due
 }
 
-// AuditNotice is the kind of the audit event for a notice that the webhook has accepted.
+// AuditNotice is the kind of the audit event for a notice that was delivered to the URL in --notice-webhook.
 const AuditNotice = "notice"
 
 func (s *State) noteNotice(n *controlpb.NoticeSent) base.Status {

@@ -124,8 +124,8 @@ func (s *Reader) stageOf(v *Viewer, r *controlpb.GrantRequest, bindings []*Bindi
 	case used >= r.GetDecidedAt():
 		return StageReading, ""
 	case a.GetAccess() == AccessTable && !r.GetBucketReady() && !checkedSinceApproval:
-		// The IAM policy for reading tables lists each grant's topics and end time. So a test or read from before this grant's approval doesn't
-		// show that the policy includes this grant.
+		// The IAM policy for reading tables lists each grant's topics and end time. So a table read, or an access test by isthmus doctor,
+		// from before this grant's approval doesn't show that the policy includes this grant.
 	case used != 0 || proof != nil || r.GetBucketReady():
 		return StageBucketReady, ""
 	}

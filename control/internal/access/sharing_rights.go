@@ -152,8 +152,8 @@ func (s *Reader) allowApproval(v *Viewer, c *controlpb.Approve) Decision {
 	r, _ := s.sharing.requests.Get(c.GetNumber())
 	if d.Allowed && r.GetState() == RequestAsked && c.GetMirror() != "" {
 		var why base.Status
-		// Older control nodes would ignore that an approval grants a mirror instead of the requested topic. This check also keeps such an
-		// approval out of the log until they are upgraded.
+		// An approval may grant a mirror instead of the requested topic, but older control nodes would ignore that choice. forMirror
+		// refuses unless the mirror exists, which also keeps such an approval out of the log until they are upgraded.
 		if r, why = s.forMirror(r, c); why.Code != 0 {
 			return denyWith(why)
 		}
