@@ -124,7 +124,7 @@ func (r *Runner) poll(ctx context.Context, asked *questions) error {
 	report := r.follower.Report()
 	report.Sources, report.Answers = slices.Sorted(maps.Keys(r.clusters)), asked.answers()
 	report.SecretFingerprint = r.filters.Secret().Fingerprint()
-	// The agent's report to the control plane says how long ago things happened, so it would be wrong if it arrived late.
+	// Use a short timeout: the report gives times as "so long ago", and these would be wrong if it reached the control plane late.
 	bounded, cancel := context.WithTimeout(ctx, mirroring.ReportLife/3)
 	defer cancel()
 	work, err := r.deps.Poll(bounded, report)

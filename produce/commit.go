@@ -129,7 +129,7 @@ func (w *Writer) handleReply(s *share, g *sealedSegment, r *segment.Reply) {
 		s.deniedUntil = w.now.At + w.cfg.UploadDeadline
 		w.ask(fmt.Sprintf("it may not write to share %s", s.name))
 	case r.Outcome == segment.Unauthorized:
-		// The segment may have been placed before the control plane withdrew the grant.
+		// An error code would say "not placed", but the segment may have been placed before the control plane withdrew the grant.
 		w.disconnectClients(g, "the grant for its share was withdrawn")
 	}
 }

@@ -65,7 +65,7 @@ func (h *Handler) unchecked(p *pending, b record.Batch, t *topic.Topic, err erro
 		p.closing = true
 	}
 	if errors.Is(err, topic.ErrUnknown) {
-		h.topics.Forget(t.Name) // the client's next try looks the topic up again, and finds out why it is unknown
+		h.topics.Forget(t.Name) // the cached topic is outdated. When the client retries, a new lookup gives it the right error
 	}
 	return refuse(kafka.NotEnoughReplicas, "not stored, because its contract could not be checked: %v", err)
 }

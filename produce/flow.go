@@ -48,7 +48,8 @@ type stall struct {
 	pause    time.Duration // how long the client was asked to pause, by the answer that ended its wait
 }
 
-// bunched reports whether the client has reached its limit of requests in flight much sooner than with the recommended linger.ms.
+// bunched reports whether the client sent its requests in flight in a burst: in at most half the time that they would take with the
+// recommended linger.ms, and within half a flush interval.
 func (s *stall) bunched(cfg *Config) bool {
 	return s.spread <= min(cfg.FlushInterval, (window-1)*slowproducer.AdvisedLinger)/2
 }

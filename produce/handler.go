@@ -249,7 +249,8 @@ func (h *Handler) notFound(name string, err error) *refusal {
 		return refuse(kafka.UnknownTopicOrPartition, "%s", topic.Hidden(h.runner.deps.Group, name))
 	case errors.Is(err, topic.ErrDenied):
 		return refuse(kafka.TopicAuthorizationFailed, "topic %q: %v", name, err)
-	case errors.As(err, &known) && known.KafkaCode() == kafka.TopicAuthorizationFailed: // the group had a grant, so the error reveals nothing
+	// The lookup gives this code only if the group once had a grant for the topic, so it doesn't reveal a hidden topic's existence.
+	case errors.As(err, &known) && known.KafkaCode() == kafka.TopicAuthorizationFailed:
 		return refuse(kafka.TopicAuthorizationFailed, "%s", topic.Hidden(h.runner.deps.Group, name))
 	case errors.As(err, &known):
 		return refuse(known.KafkaCode(), "topic %q: %v", name, err)

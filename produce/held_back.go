@@ -33,11 +33,11 @@ type measure struct {
 	stalls  int
 	stalled time.Duration
 	backlog time.Duration // the time that the client waited at its limit of requests while it had more records queued
-	idle    time.Duration // the time that it waited at that limit with small requests, without being asked to pause
-	saved   float64       // the total seconds that a longer linger would save records during that idle time, at one record a second
+	idle    time.Duration // the time that the client waited at its limit of requests with no records queued, and wasn't asked to pause
+	saved   float64       // the seconds of waiting that the advised linger would have saved, summed over records at one record a second
 
 	maxRecords int // the most records that were ever in flight, also in earlier measurements
-	filled     int // how often the records in flight came near the size of the library's buffer
+	filled     int // how often the records in flight reached 90% of the client library's limit of buffered records
 }
 
 // resumed counts a client's wait at its limit of requests in flight, once the client sends again. lag is the time that it took to send
@@ -73,8 +73,8 @@ func (m *measure) add(batches []*Batch, before, after int, l slowproducer.Librar
 	}
 }
 
-// bufferOf returns the library's default limit of buffered records, if the peak number of records in flight equals that limit. Otherwise it
-// returns 0.
+// bufferOf returns a client library's default limit of buffered records, if most, the peak number of records in flight, equals that limit.
+// Otherwise it returns 0.
 func bufferOf(l slowproducer.Library, most int) int {
 	switch {
 	case l == slowproducer.Librdkafka && most == 100_000:

@@ -43,7 +43,8 @@ func (p *pending) takeTurns(c *pipeline.Conn) {
 			case b.ProducerID() >= 0:
 				lane := pipeline.LaneOf(b.ProducerID(), t.Topic, t.TopicID, t.Partitions[pi].Partition)
 				p.slots[i].batch.Turn = c.Arrive(lane, b.ProducerEpoch(), b.FirstSequence())
-			case p.req.Acks != 0: // no producer id: closing the connection drops the batch. Not for acks=0, whose client may close at once
+			// A batch without a producer id isn't committed once its connection has closed. With acks=0 it is, as the client may leave at once.
+			case p.req.Acks != 0:
 				p.slots[i].batch.Turn = c.ArrivePlain()
 			}
 			i++
@@ -70,8 +71,8 @@ func (b *Batch) drop() {
 func succeeded(code int16) bool { return code == 0 || code == kafka.DuplicateSequenceNumber }
 
 // tooEarly reports whether a batch must not get a final error yet, because earlier batches of its run weren't all stored when it arrived.
-// If librdkafka gives up a batch that early, it still skips the batch's sequence numbers in its next epoch. The control plane then waits
-// 45 s for them.
+// After such an error, librdkafka would start a new epoch but leave a gap for the refused batch's sequence numbers. The control plane would
+// then wait 45 s for the gap to be filled.
 func (b *Batch) tooEarly(producer int64) bool { return producer >= 0 && !b.Turn.Lowest }
 
 // order tells the control plane whether the batch was its client's lowest outstanding one for the partition, or had others before it.
@@ -114,8 +115,8 @@ func (w *Writer) leaveOutOrphans(g *sealedSegment) {
 	}
 }
 
-// leaveOutRows refuses all batches of each row that has lost a batch because its client disconnected. The holes would otherwise split these
-// rows into more than a manifest can hold. The other rows stay, so a client can't spoil a whole segment by disconnecting.
+// leaveOutRows refuses all batches of each row that has lost a batch because its client disconnected. Each hole would split its row, and
+// the manifest would have too many rows. Rows without a hole stay, so a client can't spoil a whole segment by disconnecting.
 func (w *Writer) leaveOutRows(g *sealedSegment) {
 	divided := map[int]bool{}
 	for i, b := range g.batches {

@@ -41,7 +41,8 @@ func (f *flow) decidePace(now time.Duration, batches []*Batch) {
 	case p.unfit || f.limit != window || hasBacklog:
 		p.streak, p.until = 0, 0
 	case !s.open:
-	case now < p.until || bunchedAgain: // pauses begin at the client's second wait at its limit. The first shows how soon it sends again
+	// Pauses begin only when the client reaches its limit of requests twice in a row. The first time serves to measure pace.lag.
+	case now < p.until || bunchedAgain:
 		p.streak, p.until = 0, now+paceIntervals*f.cfg.FlushInterval
 	case s.bunched(f.cfg):
 		p.streak++

@@ -172,7 +172,7 @@ func (r *Runner) submit(ctx context.Context, timeout time.Duration, batches []*B
 		if err := r.await(ctx, timeout, claims); err != nil {
 			return err
 		}
-		waited := time.Since(began) // all batches get the same waiting time, so those of a mirror's row time out together
+		waited := time.Since(began) // the same for all batches, so that the batches of a mirror's row time out together
 		for _, b := range batches {
 			b.Waited += waited
 		}

@@ -34,8 +34,8 @@ type share struct {
 	// ackable is the sequence up to which commits tell the control plane that its answers have arrived. It stops rising when the writer asks
 	// to end the session. Otherwise it would cover segments that were given up with the session, which the control plane has never answered.
 	ackable uint64
-	// ackSent is the sequence up to which the agent has acknowledged answers on the current commit stream. idleSince is when the share's
-	// oldest waiting segment last got its answer.
+	// ackSent is the sequence up to which the agent has acknowledged answers on the current commit stream. idleSince is when acked last rose.
+	// Config.AckIdle counts from then.
 	ackSent   uint64
 	idleSince time.Duration
 

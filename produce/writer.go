@@ -61,7 +61,8 @@ type Writer struct {
 // hedgeSizes are sizes in bytes that divide uploads into classes. The uploads of one class take a similar time.
 var hedgeSizes = [...]int64{64 << 10, 512 << 10, 2 << 20, 8 << 20}
 
-// NewWriter returns a Writer. It calls nonce for each upload attempt. Nonces must be unique even without their first two bytes.
+// NewWriter returns a Writer. It calls nonce for each upload attempt. The writer overwrites a nonce's first two bytes (see
+// segment.Manifest.WithAffinity), so the remaining bytes must be unique.
 func NewWriter(cfg Config, nonce func() segment.Nonce) *Writer {
 	return &Writer{
 		cfg: cfg, nonce: nonce,
@@ -259,8 +260,8 @@ func (w *Writer) respond(b *Batch, a Answer) {
 	w.passOn(b, a)
 }
 
-// passOn gives a batch its answer, and doesn't refuse later batches of its run. If the control plane has refused the batch, their commits
-// say that an earlier batch is outstanding. The control plane then doesn't place them while its sequence numbers are missing.
+// passOn gives a batch its answer, and doesn't refuse later batches of its run. That is safe after a refusal by the control plane: commits
+// mark the later batches as segment.Behind, so they aren't placed while the refused batch's sequence numbers are missing.
 func (w *Writer) passOn(b *Batch, a Answer) {
 	b.Turn.Answer(succeeded(a.Code))
 	w.unanswered--

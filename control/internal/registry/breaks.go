@@ -16,7 +16,8 @@ const (
 	RecentDays = 14
 )
 
-// Unread is a schema that the leader has yet to parse. A topic got it because a record has its id, or from an outside registry.
+// Unread is a topic's schema that the leader has yet to parse, to find breaks or field names. Such a schema was added because a record has
+// its id, or was copied from an outside registry.
 type Unread struct {
 	Topic  *topic.Topic
 	Key    bool
@@ -63,7 +64,8 @@ func (c change) noteCompared(b *controlpb.SchemaBreak, words *controlpb.FieldWor
 		}
 		c.announce(x, b, b.GetId(), b.GetKey())
 	}
-	if words == nil || words.GetId() == c.r.latest(x) { // words are the searchable field names; with nil, the leader lists them again
+	// words are the searchable field names of the topic's latest schema. Setting nil makes the leader parse that schema again.
+	if words == nil || words.GetId() == c.r.latest(x) {
 		x.Words = words
 	}
 	c.r.setTopic(x)

@@ -17,8 +17,8 @@ type change struct {
 	by    *controlpb.Author
 	topic *topic.Topic // nil if the command concerns one of the group's own subjects
 	payer string
-	// sessionless is set if the command was not sent within an agent's session. Such a command is applied with an admin's permissions, so it
-	// can find topics that its author can't see.
+	// sessionless is set if the command was not sent within an agent's session. Such a command is applied with an admin's permissions, and so
+	// sees all topics. If it names no topic, it means the group's own subject, even if a topic hidden from its author has a matching name.
 	sessionless bool
 }
 

@@ -19,7 +19,8 @@ const plainFormat, registryFormat = "json", "registry"
 // whole reports whether the records that pass a filter are unchanged. The filter may be nil.
 func whole(f *mirrorpb.Filter) bool { return len(f.GetKeep())+len(f.GetHash()) == 0 }
 
-// ShowsKey reports whether record keys pass a filter unchanged. It only looks for "@key", because the leader refuses other spellings.
+// ShowsKey reports whether record keys pass a filter unchanged. In a filter's list of parts to keep, "@key" stands for the key, in upper
+// or lower case. The leader refuses filters that name the key in another way.
 func ShowsKey(f *mirrorpb.Filter) bool {
 	return whole(f) || slices.ContainsFunc(f.GetKeep(), func(part string) bool { return strings.EqualFold(part, "@key") })
 }
@@ -44,7 +45,8 @@ func (r *Registry) Selecting(t *topic.Topic) (all []*mirrorpb.Filter) {
 	return all
 }
 
-// plainJSON reports whether a filter has made sure that a topic's values are JSON without the id of a schema.
+// plainJSON reports whether a topic's values are known to be JSON without a schema id. They are if they have passed a mirror's filter that
+// reads plain JSON, or one whose output lacks the id of its source's latest schema.
 func (r *Registry) plainJSON(t *topic.Topic) bool {
 	for t != nil {
 		var f *mirrorpb.Filter

@@ -55,7 +55,7 @@ type Caller interface {
 	Follows(t *topic.Topic) bool
 	// Finds reports whether the topic is in the caller's catalogue.
 	Finds(t *topic.Topic) bool
-	// SeesUse reports whether the caller may know what a group does with a topic.
+	// SeesUse reports whether the caller may know that a group uses a topic, for example that the group copies the topic's schemas.
 	SeesUse(group string, t *topic.Topic) bool
 	// May returns a refusal if the caller may not take an action on a topic's schemas. t is nil for the group's own subjects.
 	May(a Action, t *topic.Topic) error

@@ -100,7 +100,8 @@ func (v View) ToCopy(registry string, all bool) (topics []*controlpb.TopicSchema
 	return topics
 }
 
-// Copied calls f for each topic that gets its schemas from an outside registry, if the caller may know which group copies them.
+// Copied calls f for each topic that the caller sees and whose schemas a group's agents copy from an outside registry. It skips a topic if
+// the caller may not know which group that is.
 func (v View) Copied(f func(*topic.Topic, *controlpb.TopicSchemas)) {
 	for id := range v.r.topicsOf("") {
 		if t, x := v.topicWithID(id[:]), v.r.Of(id); t != nil && x != nil && !v.r.inherits(id) && v.who.SeesUse(x.GetRegistryGroup(), t) {

@@ -117,8 +117,9 @@ func (p place) reference(x *controlpb.SubjectVersion) *schemapb.Reference {
 	return &schemapb.Reference{Subject: p.name, Version: x.GetVersion(), Topic: p.topicName()}
 }
 
-// reference names an imported schema by a subject of the caller's group, or else by its id. It avoids other subjects: clients fetch the
-// subject in a second request, and another account could give its subject a different schema in between.
+// reference returns a reference to the imported schema t: a version of one of the caller's group's subjects, or else the subject id:N. It
+// avoids other subjects: clients fetch the subject in a second request, and another account could give its subject a different schema in
+// between.
 func (v View) reference(t *Text) (found *schemapb.Reference) {
 	v.eachUse(t, []string{groupHolder(v.who.Group())}, false, func(p place, versions []*controlpb.SubjectVersion) bool {
 		if last := versions[len(versions)-1]; !last.GetDeleted() {

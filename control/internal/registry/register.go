@@ -21,7 +21,8 @@ type Submission struct {
 	Versions []Version // the subject's versions, oldest first
 	Only     *Version  // the one version to compare with, if a compatibility check names one
 	Had      []*Text   // the topic's schemas for keys if Key is set, or else for values; oldest first
-	// Named has the subject version that each import of the submitted schema refers to. Text is nil if the request includes the import.
+	// Named has, for each reference of the submitted schema, the subject version that it names. If a reference names no subject, the request
+	// itself contains the imported schema, and the Version is zero.
 	Named []Version
 	// Denied says why the caller can't add a version.
 	Denied error

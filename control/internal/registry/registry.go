@@ -22,7 +22,7 @@ type Registry struct {
 	subjects cow.Map[string, *controlpb.Subject]      // by topic or group, then name; the name "" holds a group's default settings
 	topics   cow.Map[string, *controlpb.TopicSchemas] // by topic id
 
-	// The following fields are derived, and are not stored in snapshots.
+	// The following fields are computed from the three maps above, and are not stored in snapshots.
 	texts      map[int32]*Text
 	byGUID     map[schema.GUID]*Text
 	holders    counts[int32]
@@ -74,10 +74,10 @@ type alias struct {
 	entries int
 }
 
-// counts has, for each key, how often each name was added.
+// counts has reference counts. For each key, such as a schema's id, it counts the references by each name: a holder, payer or subject.
 type counts[K comparable] map[K]base.Counts
 
-// add changes a name's count by sign, which is 1 or -1. It reports whether the name has appeared or disappeared for this key.
+// add adds (sign 1) or removes (sign -1) a reference from name to key. It reports whether it has added the first or removed the last.
 func (c counts[K]) add(key K, name string, sign int) bool {
 	if c[key] == nil {
 		c[key] = base.Counts{}
@@ -208,7 +208,7 @@ func (r *Registry) setTopic(x *controlpb.TopicSchemas) {
 		r.linkEntry(id, cmp.Or(old.GetRegistry(), x.GetRegistry()), e, sign)
 	})
 	replace(old.GetSchemas(), x.GetSchemas(), func(e *controlpb.TopicSchema, sign int) {
-		if sign > 0 { // index the topic's new schemas only now: removing an old schema above may have deleted the same key
+		if sign > 0 { // add to r.entries only now: above, removing an old schema deletes its entryKey, which a new schema may share
 			r.entries[keyOf(id, e)] = e
 		}
 	})
@@ -259,7 +259,7 @@ func (r *Registry) ForgetTopic(id topic.ID) {
 	r.setTopic(&controlpb.TopicSchemas{TopicId: id[:]})
 }
 
-// ForgetGroup removes a deleted group's subjects. Topics keep the schemas that the group paid for, and their shares pay from then on.
+// ForgetGroup removes a deleted group's subjects. A topic keeps the schemas that the group paid for, and the topic's share pays instead.
 func (r *Registry) ForgetGroup(group string) {
 	for key, s := range base.Each(&r.subjects, "") {
 		holder := holderOf(key, s)

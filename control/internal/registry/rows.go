@@ -12,7 +12,8 @@ import (
 // maxNoted limits the total number of schema ids and GUIDs that one commit may list.
 const maxNoted = 16384
 
-// maxUnaffordable is how often one commit's new schemas may exceed the budget. After that, its new schemas are refused without a check.
+// maxUnaffordable is how many lists of schema ids in one commit may be refused for lack of budget. After that, the commit's other lists
+// that would add a schema to a topic are refused without computing their cost.
 const maxUnaffordable = 8
 
 // Notes are the schemas that the rows of one commit name.
@@ -78,8 +79,9 @@ func (v View) Give(n *Notes, row int, t *topic.Topic) bool {
 	return true
 }
 
-// news sorts the schema ids that occur in a topic's records for the first time into three lists: schemas that the topic has, ids of an
-// outside registry, and schemas that the topic lacks. It ignores schemas hidden from the caller, so guessing an id reveals nothing.
+// news picks from l the schema ids that no record of the topic has used before. unused are schemas that the topic has already, outside are
+// ids of an outside registry, and lacking are stored schemas that the topic doesn't have. lacking omits schemas hidden from the caller, so
+// guessing an id reveals nothing.
 func (v View) news(n *Notes, l *schemapb.Noted, t topic.ID) (unused, outside []int32, lacking []*Text) {
 	note := func(id int32) {
 		switch e, text := v.r.entries[entryKey{t, id, l.GetKey()}], v.r.texts[id]; {

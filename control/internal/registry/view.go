@@ -20,7 +20,8 @@ type View struct {
 	hidden  map[string]bool // topics and groups found hidden from the caller in one commit; nil in reads, as grants may change
 }
 
-// For returns a caller's view of the registry. Its reads report their progress to visited, which may pause them to let the state change.
+// For returns a caller's view of the registry. Its reads call visited with the number of entries that they have just looked at. visited may
+// block, to let the state change during a long read.
 func (r *Registry) For(who Caller, visited func(entries int)) View { return View{r, who, visited, nil} }
 
 var (
@@ -199,7 +200,7 @@ func (r *Registry) part(p place) *controlpb.TopicSchemas {
 	return x
 }
 
-// copied reports whether a subject only shows the versions of an outside registry.
+// copied reports whether a subject is read-only because its topic's schemas are copied from an outside registry.
 func (r *Registry) copied(p place) bool {
 	return r.part(p).GetRegistry() != "" && !r.part(p).GetPromoted()
 }

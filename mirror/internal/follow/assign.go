@@ -42,7 +42,7 @@ type mirror struct {
 	looking, surveying trouble
 	missing            time.Time // since when all brokers lack the source topic
 	schemaDoubt        error
-	waiting            time.Time // since when the mirror has waited because its outside registry's ids are in doubt
+	waiting            time.Time // since when schemaDoubt has kept the mirror from copying; see awaitSchemas
 }
 
 func (m *mirror) follows() bool {
@@ -78,7 +78,8 @@ func (f *Follower) Apply(ctx context.Context, work *mirrorpb.Work) {
 	f.reroute(ctx)
 }
 
-// awaitSchemas keeps a mirror from copying records that its readers might decode with the wrong schema.
+// awaitSchemas pauses a mirror while an id at its outside registry may stand for another schema than the one that this cluster has copied.
+// The mirror's readers might otherwise decode new records with the wrong schema.
 func (f *Follower) awaitSchemas(m *mirror) {
 	doubt := f.deps.SchemaDoubts[m.GetRegistry()]
 	if doubt == nil || m.watcher == nil || !m.follows() {
@@ -107,7 +108,7 @@ func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {
 		}
 		if from.GetKafka() != "" {
 			if m.watcher = f.watcherOf(ctx, from.GetKafka()); m.watcher == nil {
-				continue // this agent has no file for the source, but other agents do
+				continue // this agent has no config file for that Kafka cluster, but other agents do
 			}
 		}
 		m.Assignment, f.mirrors[id] = a, m

@@ -25,10 +25,10 @@ type cursor struct {
 	start    int64     // the source's log start offset at Kafka
 	ends     marks     // the source's high watermarks over time
 	stables  marks     // the source's last stable offsets over time
-	backlog  int64     // the first high watermark that the agent saw. It doesn't know when the records before it arrived
+	backlog  int64     // the first high watermark that the agent saw. For records before it, only timestamps tell their age
 	stamp    time.Time // the timestamp of the first batch in the last fetch response that brought new records
 	complete time.Time // the mirror has missed none of the tombstones that its source got before this time
-	seen     time.Time // the source's newest known high watermark was read at this time or later
+	seen     time.Time // when the agent sent the latest request whose answer had the source's high watermark
 	starved  time.Time // since when Kafka has sent no records although it has more; zero while it sends them
 }
 
@@ -48,7 +48,7 @@ type pass struct {
 	checked   int32     // the epoch of a Kafka leader whose log is known to match what was read, or the constant unchecked
 	compare   bool      // the next fetch reads the last batch again, to see whether Kafka still has it
 	heard     time.Time // when the partition's leader at Kafka last answered a fetch
-	whole     bool      // Kafka must have every offset from the position on: a missing offset may have been a tombstone
+	whole     bool      // an offset that is missing at Kafka stops the mirror, because compaction may have removed a tombstone there
 	suspicion *suspicion
 	awaited   awaitedSchema
 }

@@ -25,7 +25,7 @@ func (m *marks) add(end int64, at time.Time) {
 	}
 	if len(all) == maxMarks {
 		// The list of observed end offsets is full, so merge the two that are closest in time. That overstates the mirror's lag a little, but
-		// never makes the mirror look complete too early.
+		// never makes the mirror seem to have records that it lacks.
 		closest := 0
 		for i := range maxMarks - 1 {
 			if all[i+1].last.Sub(all[i].first) < all[closest+1].last.Sub(all[closest].first) {

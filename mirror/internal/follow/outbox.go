@@ -84,7 +84,7 @@ func (f *Follower) collect(c *cursor, l lane, bytes int64) {
 	}
 }
 
-// schedule moves the time of a share's next object forward, if a cursor's rows would otherwise wait longer than their mirror allows.
+// schedule makes a share's next object due earlier, if a cursor's rows would otherwise wait longer than their mirror's freshness allows.
 func (o *outbox) schedule(c *cursor) {
 	if due := later(o.last.Add(c.mirror.freshness), time.Now().Add(gather)); o.waiting[c] && (o.due.IsZero() || due.Before(o.due)) {
 		o.due = due
@@ -172,7 +172,7 @@ func (f *Follower) settle(o *outbox, s shipment, codes []int16, err error) {
 			continue
 		}
 		switch {
-		case r.pass.failed: // an earlier row from the same try has failed, and has already set the pause before the retry
+		case r.pass.failed: // another row has failed since the cursor last started, and has already set the pause before the retry
 		case err != nil:
 			r.pass.failed = true
 			c.writing.fail(fmt.Errorf("store records in share %s: %w", o.share, err), maxPause)

@@ -88,7 +88,7 @@ func (f *Follower) refusedRead(r *route, readers []reader, code int16) {
 		case code != kafka.OffsetOutOfRange || one.from != first.from || !one.valid():
 		case r.watcher != nil:
 			r.watcher.suspect(one, false)
-		default: // the source is in this cluster, so the control plane has moved the mirror's position past the deleted records
+		default: // a source in this cluster has deleted the records at that offset. The control plane has moved the position past them
 			f.drop(one.cursor)
 			f.deps.Hurry()
 		}

@@ -64,8 +64,8 @@ func (f *Follower) progress(m *mirror) *mirrorpb.Progress {
 	return p
 }
 
-// schemaTimeout is how long a mirror waits for the check of its outside registry's schemas before it reports a fault. A short wait is
-// normal, because each agent runs this check when it starts.
+// schemaTimeout is how long awaitSchemas may pause a mirror before the agent reports that as the mirror's error. A short pause is normal:
+// each agent that starts must first check that the outside registry's ids still stand for the schemas that were copied.
 const schemaTimeout = 5 * time.Second
 
 // fault returns the mirror's current error, or nil. Of several errors, it picks the one that is closest to the root cause.
@@ -130,8 +130,9 @@ func (c *cursor) progress(now time.Time, leaderAhead time.Duration) *mirrorpb.Pa
 			out.LagMs = c.lag(now).Milliseconds()
 		}
 	}
-	// The report can say up to which time the mirror has missed no tombstone. After such a report, a source without compaction must have every
-	// later offset, or the mirror stops. Only Apache Kafka promises to have them all, so other such sources get no such report.
+	// CompleteMsAgo tells the control plane when the mirror last had all of its source's records, and so had missed no tombstone. If the
+	// source has no compaction, any offset that is missing after this report stops the mirror. Only Apache Kafka promises to leave no such
+	// gaps. So without compaction, the field is only set if the source is known to be Apache Kafka.
 	reports := m.watcher != nil && (m.stored.Cleanup.Keyed() || (!m.lookalike && !m.configAt.IsZero()))
 	if at := c.stables.reach(c.placed); reports && !at.IsZero() {
 		c.complete, out.CompleteMsAgo = later(c.complete, at), new(now.Sub(at).Milliseconds())

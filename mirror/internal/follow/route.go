@@ -30,8 +30,8 @@ const (
 	fetchTimeout = 30 * time.Second
 	// tieredWait is how long Kafka may take for old records. Up to Kafka 3.7, a read from tiered storage must end within the fetch's wait.
 	tieredWait = 10 * time.Second
-	// maxPace is the longest pause between small fetches from a source. The pause saves the agent and the source most of their work. It adds
-	// little delay, because fetched records wait for the share's next upload anyway.
+	// maxPace is the longest pause between small fetches from a source. Fewer and larger fetches save the agent and the source most of their
+	// work. The pause adds little delay, because fetched records wait for the share's next upload anyway.
 	maxPace = 100 * time.Millisecond
 
 	// The bounds for the size of a fetch response that the agent asks for, in bytes.

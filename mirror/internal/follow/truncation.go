@@ -136,7 +136,8 @@ func (f *Follower) judge(c *cursor, now remote.Partition) {
 	case now.Start == p.next: // retention has deleted all that the cursor has read, so nothing is left to compare
 		p.checked = now.Epoch
 	case s.diverged || now.End < p.next:
-		if p.next > p.from { // the lost records may have been read but never placed, so this finding must not stop the mirror
+		// The records that Kafka has lost may have been read but never placed. So make doubt restart the cursor, and not stop the mirror.
+		if p.next > p.from {
 			c.doubted = -1
 		}
 		f.doubt(c, fmt.Sprintf("partition %d of %s was truncated or restored before offset %d, so the mirror has records that its source has lost",

@@ -70,7 +70,8 @@ func (m *mirror) find(v *remote.View, err error) (*remote.Topic, error) {
 	}
 	t := v.Topics[m.source.GetTopic()]
 	switch {
-	case v.ClusterID != m.source.GetClusterId(): // only a fault: a wrong source file at one agent must not stop the mirror for good
+	// Report an error, but don't stop the mirror for good: the source's config file may be wrong at just this agent.
+	case v.ClusterID != m.source.GetClusterId():
 		return nil, fmt.Errorf("source %s is another cluster than when the mirror was created, %.64q instead of %.64q: correct brokers in the source's file, or create the mirror again",
 			m.source.GetKafka(), v.ClusterID, m.source.GetClusterId())
 	case t.Err == nil && t.ID != m.sourceID:
@@ -85,7 +86,7 @@ func (f *Follower) look(ctx context.Context, w *watcher, mirrors []*mirror) (fai
 	defer f.mu.Unlock()
 	for _, m := range mirrors {
 		if t, err := m.find(v, lookErr); lookErr == nil && !m.follows() && m.lackedBy(v) {
-			m.looking, m.leaders = trouble{}, nil // no fault: it is normal that people delete the source of a promoted mirror
+			m.looking, m.leaders = trouble{}, nil // not an error: people normally delete the source of a promoted mirror
 		} else if err != nil {
 			m.looking.fail(err, 0) // m.leaders stays, because the known leaders may still answer
 			if lookErr == nil && v.Topics[m.source.GetTopic()].Err == nil {
@@ -162,7 +163,8 @@ func (m *mirror) lackedBy(v *remote.View) bool {
 	return v.ClusterID == m.source.GetClusterId() && v.Topics[m.source.GetTopic()].Lacks(m.sourceID)
 }
 
-// successorIn sums the end offsets of a new topic that has the name of a deleted source. A producer that still runs may have created it.
+// successorIn returns the sum of the end offsets of a new topic that has the name of a mirror's deleted source, or 0. The sum shows people
+// that a producer still writes to Kafka, and may have created the topic again.
 func (m *mirror) successorIn(v *remote.View) (offsets int64) {
 	if t := v.Topics[m.source.GetTopic()]; m.lackedBy(v) {
 		for _, p := range t.Partitions {

@@ -1,5 +1,5 @@
 // Package remote reads an external Kafka cluster. It sends no request that changes the cluster, and none about a topic that the source's
-// file excludes. Its errors are for people: they name the cause, but no secret and no address. Those stay with the agent.
+// config file excludes. Its errors are for people: they name the cause, but no secret and no address. Those stay with the agent.
 package remote
 
 import (

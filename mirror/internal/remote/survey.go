@@ -203,8 +203,8 @@ const (
 	unlimited           = "9223372036854775807"
 )
 
-// accepted returns those of the source's configs that a mirror can have. In doubt it chooses unlimited retention, because the mirror
-// follows the source's log start and so deletes old records anyway.
+// accepted returns those of the source's configs that a mirror can have. Retention is unlimited if the source's retention or cleanup.policy
+// is missing or invalid here. The mirror follows the source's log start, and so deletes old records anyway.
 func accepted(values map[string]string) map[string]string {
 	config := map[string]string{"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}
 	knownPolicy := values["cleanup.policy"] != "" && topic.CheckConfig("cleanup.policy", values["cleanup.policy"]) == nil

@@ -41,7 +41,8 @@ type Partition struct {
 	Err                error // why the offsets are unknown, or nil
 }
 
-// Lacks reports whether the broker says that the topic is deleted, or has another id. Kafka says neither to a login without permission.
+// Lacks reports whether the broker says that the topic is deleted, or has another id. A missing permission doesn't look like either,
+// because Kafka answers it with an error of its own.
 func (t *Topic) Lacks(id topic.ID) bool { return t.Absent || (t.Err == nil && t.ID != id) }
 
 // Look asks any broker for topics and their leaders.
