@@ -22,7 +22,7 @@ import (
 // Each row of the table is a list: first the number of minutes with any usage, and then the usage counters.
 type meterTable struct {
 	rows     cow.Map[string, []int64] // usage rows, keyed by meterKey. The slices are immutable
-	reported cow.Map[string, []int64] // totals that each session reported for each share, by reportedKey
+	reported cow.Map[string, []int64] // the usage counters that each session last reported for each share, by reportedKey
 	since    int64                    // when the first session that reported usage began; 0: no session has reported
 
 	rowsIn, totalsIn base.Counts // how many usage rows and reported totals each share has; derived
@@ -134,7 +134,7 @@ func (s *State) addMetered(x *session, report *controlpb.ShareMeter) {
 		}
 		sum, there := s.meter.rows.Get(row)
 		if i == 0 && !there {
-			more[0] = 1 // counts this minute as one with usage, in the sums for the hour and the day too
+			more[0] = 1 // the minute's row is new: add 1 to the count of minutes with usage, also in the hour's and day's rows
 		}
 		s.meter.setRow(row, sumCounts(sum, more))
 	}

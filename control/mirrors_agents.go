@@ -157,11 +157,13 @@ func (s *State) wholeChanges(m *mirrorpb.Mirror, t *topicEntry, at *mirrorpb.Pos
 // noteProgress applies an agent's report on how far it has copied its mirrors.
 func (s *State) noteProgress(c *controlpb.MirrorsCommand, r *Result) {
 	for _, reported := range c.GetProgress() {
-		news, _ := s.MirrorNews(c.GetSession(), reported, s.clock.StateTime) // the error text isn't stored: the leader shows it
+		// The state doesn't store why a mirror can't get its source's partitions or configs. The leader gets that from MirrorNews itself.
+		news, _ := s.MirrorNews(c.GetSession(), reported, s.clock.StateTime)
 		x, m, t := s.assigned(c.GetSession(), news.GetTopicId())
 		switch {
 		case m == nil:
-		case news.GetStop() != "": // the agent stops the mirror. Its source may be another topic now, so the reported progress is ignored
+		// The agent stops the mirror. Ignore its progress: the source may have been deleted and created again under the same name.
+		case news.GetStop() != "":
 			s.failMirror(m, t, news.GetStop())
 		default:
 			s.noteNews(x, m, t, news, r)

@@ -44,10 +44,10 @@ func (s *State) changeMirrors(c *controlpb.MirrorsCommand, by *controlpb.Author,
 	}
 }
 
-// checkFirstFilter refuses to add a filter to an unfiltered, compacted mirror if compaction would never replace the records that were
-// copied unfiltered. It allows the filter if the same request deletes those records. The leader has checked this already, with a better
-// message, but the source may have turned compaction on since. A mirror that has had a filter needs no such check, because it stops when
-// its source turns compaction on.
+// checkFirstFilter refuses to give an unfiltered, compacted mirror a filter that drops records or doesn't keep keys unchanged. Records that
+// were copied unfiltered could then stay forever, because no later record with their key would replace them. It allows the filter if the
+// same request deletes those records. The leader has checked this already, with a better message, but the source may have turned compaction
+// on since. A mirror that has had a filter needs no such check, because it stops when its source turns compaction on.
 func (s *State) checkFirstFilter(q *controlpb.AlterMirror) base.Status {
 	t, ok := s.topics.byName.Get(q.GetTopic())
 	if !ok || q.GetTrim() || !t.topic.Config.Cleanup.Keyed() || s.mirrors.of(t.topic.ID).GetSettings().GetFilter() != nil {
@@ -341,8 +341,9 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 		if refilters || (q.GetTrim() && everFiltered(m)) {
 			s.filterChanged(m, t, q.GetTrim())
 		}
-		// If the source is at Kafka, the state doesn't have its configs, so start from the mirror's current configs. If the mirror's retention
-		// was raised, that takes effect when an agent next reports Kafka's configs.
+		// Recompute the mirror's configs from its source's configs and its own retention. The state doesn't have the configs of a source at
+		// Kafka, so the mirror's current configs stand in for them. A longer retention then takes effect only when an agent next reports
+		// Kafka's configs.
 		source := cmp.Or(s.sourceOf(m), t)
 		s.followShape(m, t, source.topic.Partitions, source.topic.Overrides, r)
 	}, why

@@ -79,7 +79,8 @@ func (s *State) followStart(m *mirrorpb.Mirror, p *partition, start int64) {
 		}
 		at.Missed, at.MissedAt = at.GetMissed()+start-at.GetNext(), s.clock.StateTime
 		at.Next, at.Epoch, at.Checksum, at.CompleteAt, at.Whole = start, mirroring.NoEpoch, 0, 0, false
-		for p.logStart = start; p.entries > 0; { // drops all index entries now: they must cover consecutive offsets (I1)
+		// The mirror skips ahead to the source's log start. Drop all index entries now, since entries must cover consecutive offsets (I1).
+		for p.logStart = start; p.entries > 0; {
 			s.dropFirst(p)
 		}
 		p.end = start
@@ -162,8 +163,9 @@ func (s *State) followShape(m *mirrorpb.Mirror, t *topicEntry, partitions int32,
 	}
 }
 
-// cleanupChanged records that a mirror's Kafka source has changed its cleanup configs. It sets Position.Whole in the partitions that lag so
-// far that they may have missed a tombstone under the old configs, which agents no longer know. The given topic still has the old configs.
+// cleanupChanged records that a mirror's Kafka source has changed its cleanup configs. A partition that lags far may have missed a
+// tombstone under the old configs, which agents no longer know. So cleanupChanged sets that partition's Position.Whole, which stops the
+// mirror if an offset is missing at Kafka. The given topic still has the old configs.
 func (s *State) cleanupChanged(m *mirrorpb.Mirror, t *topicEntry) {
 	was, now := &t.topic.Config, &s.topics.byID[t.topic.ID].topic.Config
 	if !fromKafka(m) || s.rules < base.SourceHistoryRules || (was.Cleanup == now.Cleanup && was.DeleteRetentionMs == now.DeleteRetentionMs) {

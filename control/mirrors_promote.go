@@ -137,8 +137,8 @@ func (c mirrorChange) importPositions(q *controlpb.ImportPositions) (func(*Resul
 		why = base.OverLimit(kafka.PolicyViolation, limittext.Offsets, s.limits.MaxOffsets, "%d offsets of consumer groups are committed", s.groups.offsets)
 	}
 	return func(r *Result) {
-		// Each offset was checked above, so only the consumer group itself can still be refused. All offsets then get the same code, and
-		// checking the first is enough.
+		// Each offset was checked above, so commitOffsets can only fail for a reason that concerns the whole consumer group. All offsets
+		// then get the same error code, and checking the first is enough.
 		s.commitOffsets(&controlpb.CommitOffsetsCommand{Offsets: offsets}, r)
 		if r.Code = r.Codes[0]; r.Code != 0 {
 			return

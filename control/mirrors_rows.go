@@ -53,12 +53,14 @@ func (s *State) checkSpan(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span) in
 	}
 	switch at, source := s.mirrors.position(idOfMirror(m), index), s.sourceOf(m); {
 	case sp.GetFrom() != at.GetNext():
-	case sp.GetFromEpoch() != at.GetEpoch(): // of two agents, one read the source before a truncation and the other after it
+	// Kafka's leader epochs differ where the mirror left off: one agent read the source before a truncation, and another after it.
+	case sp.GetFromEpoch() != at.GetEpoch():
 	// Kafka now has a different batch where the mirror left off, so Kafka was restored between two reads.
 	case at.GetChecksum() != 0 && sp.GetFromChecksum() != 0 && sp.GetFromChecksum() != at.GetChecksum():
 	case sp.GetCompacted() && at.GetWhole(): // compaction at Kafka may have removed a tombstone. The agent will stop the mirror
 	case sp.GetVersion() != m.GetVersion():
-	// The agent read the source before this cluster was restored, which may have undone the records, their commit or the mirror's filter.
+	// The agent read the source before this cluster was restored. The restore may have undone the source's records, the commit of their
+	// transaction, or a change of the mirror's filter.
 	case sp.GetIncarnation() != s.limits.Meta.Incarnation:
 	case source != nil && sp.GetNext() > s.index.partitions.At(source.slots[index]).stable():
 	default:
@@ -226,7 +228,8 @@ func (pl *placement) addGap(end int64) {
 	}
 }
 
-// gapPayer returns the group whose budget a gap's index entry counts against. A gap has no bytes, so the field position stores the group.
+// gapPayer returns the group whose budget a gap's index entry counts against. A gap has no bytes, so the entry stores the group in
+// extent.position, which otherwise says where the bytes start in a segment.
 func (e *extent) gapPayer() (group uint16, ok bool) {
 	return uint16(e.position>>markerBits - 1), e.segment == cow.None && e.position != 0 && e.position&markerBit == 0
 }

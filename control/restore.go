@@ -22,10 +22,10 @@ import (
 // These constants say how many numbers of each kind a new incarnation skips, because the lost commands may have used those numbers.
 const (
 	lostSessions  = 1 << 20
-	lostProducers = 1 << 30 // enough for a thousand new producer ids a second, if the backup is 12 days old
+	lostProducers = 1 << 30 // producer ids to skip: enough if 1,000 were issued per second, and the backup is 12 days old
 	lostTasks     = 1 << 20
 	lostNodes     = 10_000
-	lostChanges   = 1 << 20 // for the version numbers of the gossip keys and of the access config
+	lostChanges   = 1 << 20 // version numbers to skip, of the gossip keys and of the access config
 
 	lostTransactions = 1 << 32
 
@@ -110,14 +110,14 @@ func (s *State) Holes(gone func(segment.Object) bool) (holes []Hole) {
 
 // Undone is a change that a restore undoes, because it was made after the restored state was saved.
 type Undone struct {
-	Kind   string    `json:"kind"` // access, filter or removal
+	Kind   string    `json:"kind"` // what was changed: "access", "filter" (a mirror's settings) or "removal" (it may have deleted data)
 	Time   time.Time `json:"time"`
 	Change string    `json:"change"`
 }
 
-// Undoes lists the changes that would be lost by restoring this state, if they may have removed access, fields or records. It finds them in
-// the given audit events, which are sorted by number. Of identical changes, and of changes to one mirror's settings, it lists only the
-// last.
+// Undoes lists the changes that would be lost by restoring this state, if they may have ended access, hidden data by a mirror's filter, or
+// deleted records. It finds them in the given audit events, which are sorted by number. Of identical changes, and of changes to one
+// mirror's settings, it lists only the last.
 func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []Undone) {
 	topics, seen := map[string]topic.ID{}, map[string]bool{}
 	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool { topics[d.entry.topic.Name] = d.entry.topic.ID; return true })

@@ -29,7 +29,8 @@ package control
 //	   In a transaction, a batch that follows missing sequence numbers is placed when its client repeats it.
 //	   At the limit of transactional ids, a new id replaces an id that has no open transaction.
 //	7  Agent groups have budgets and topic prefixes, and bindings have a default limit on their number of agents.
-//	   The audit keeps changes apart, so other events can't push them out. Of those, the group with the most loses its oldest first.
+//	   The audit has a separate limit for changes of access, so other events can't push them out.
+//	   At the limit for the other events, the group with the most of them loses its oldest event.
 //	   The audit names the group of a grant or binding that is removed.
 //	   A new cluster enforces grants from the first grant on.
 //	   A producer id without an owner counts for the group that uses it.
@@ -53,8 +54,9 @@ package control
 //	   An owner's grant to write waits until its group accepts it.
 //	   Groups, shares and grants have ids, so a new one inherits nothing from a deleted one with the same name.
 //	   The groups that the owners of a share have invited share their budgets, and their topic prefixes reserve nothing.
-//	   A share that needs room for partitions purges its own deleted topics first. Their offsets and consumer groups still count in limits.
-//	   A group that needs room for offsets gives up its offsets in deleted topics of shares that it has not agreed to.
+//	   A share that needs room for partitions purges its own deleted topics first.
+//	   The committed offsets in deleted topics, and their consumer groups, still count against limits.
+//	   A group that needs room for offsets loses those in deleted topics of shares in which it has only unasked grants, or none.
 //	   The first sweep of a share at S3 is due at once.
 //	   Invitations ignore the path in the ARN of a binding, as logins do.
 //	   Labels say which files have created which objects.

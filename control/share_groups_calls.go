@@ -33,7 +33,8 @@ func (s *State) PlanQueues(c *queuepb.Call) QueuePlan {
 	changes := make([]bool, len(c.GetPartitions()))
 	plan := QueuePlan{Call: c, Answer: s.callQueues(g, c, func(_ string, i int, _ shareQueue) { changes[i] = true })}
 	for i, a := range plan.Answer.GetPartitions() {
-		// State time doesn't advance between commands, so renewing a record's lock may seem to change nothing. Log valid acknowledgements anyway.
+		// Log valid acknowledgements even if the dry run has changed nothing. It uses the state time of the last command, so an
+		// acknowledgement that renews a record's lock may seem to leave the lock's deadline the same.
 		if changes[i] || (len(c.GetPartitions()[i].GetAcknowledgements()) > 0 && a.GetCode() == 0 && a.GetAcknowledgeCode() == 0) {
 			plan.Logged = append(plan.Logged, i)
 		}
@@ -49,7 +50,8 @@ func (p QueuePlan) Command() *controlpb.Command {
 		Exact: c.GetExact(), Close: c.GetClose(),
 	}
 	for i, a := range p.Answer.GetPartitions() {
-		// A retried request must acquire no new records, even if the log gets none of the partitions in which it first acquired some.
+		// If the dry run reports acquired records in a partition that it didn't change, the request is a retry and must acquire no new
+		// records. The command leaves that partition out, so Apply might not recognize the retry.
 		if _, isLogged := slices.BinarySearch(p.Logged, i); !isLogged && len(a.GetAcquired()) > 0 {
 			logged.MaxRecords = 0
 		}

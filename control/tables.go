@@ -121,7 +121,8 @@ func (s *State) changeTable(c *controlpb.TablesCommand, by *controlpb.Author) ba
 	return base.Status{}
 }
 
-// withLayout returns a copy of a table's settings. If they name no layout, the copy gets the given layout.
+// withLayout returns a copy of a table's settings. If they name no layout, the copy gets the given one, from LayoutRules on. A layout
+// (standard, nested or classic) decides the names and types of new columns.
 func (s *State) withLayout(x *controlpb.TableSettings, layout string) *controlpb.TableSettings {
 	if x = proto.CloneOf(x); s.rules >= base.LayoutRules {
 		x.Layout = cmp.Or(x.GetLayout(), layout)

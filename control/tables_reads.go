@@ -64,7 +64,7 @@ func describeTable(t *controlpb.Table, whole bool) *controlpb.Table {
 	return out
 }
 
-// tableLate is how long a table may keep failing, or lag by more than its freshness, before an operator is warned, in milliseconds.
+// An operator is warned once a table has been failing for tableLate milliseconds, or lags by that much more than its update interval.
 const tableLate = 10 * base.Minute
 
 // TableWarnings describes the tables that fail, are behind or have many misfits, at the wall-clock time now.

@@ -108,8 +108,8 @@ func (s *State) NextTables(session uint64, now int64) (name string) {
 	return s.NextTablesFor(session, now, table.Version)
 }
 
-// writable reports whether a worker may write a table, given the newest version of table files that the worker knows. An older worker can't
-// make nested columns, and can't read the Iceberg manifests that a newer worker writes.
+// writable reports whether a worker may write a table. version is the newest format of a table's files that the worker knows (see
+// table.Version). An older worker can't make nested columns, and can't read the Iceberg manifests that a newer worker writes.
 func writable(t *controlpb.Table, version int32) bool {
 	return version >= t.GetCommit().GetVersion() && (version > 1 || cmp.Or(t.GetSettings().GetLayout(), table.Classic) == table.Classic)
 }
@@ -177,7 +177,9 @@ func (s *State) tableWork(t *controlpb.Table, now int64, tables int) (w table.Wo
 		WithoutRegistry: t.GetFault() != "" && now >= t.GetFailingSince()+min(registryWait, 60*t.GetSettings().GetFreshnessMs()),
 	}
 	if w.Settings.Layout = cmp.Or(w.Settings.Layout, table.Classic); s.rules < base.LayoutRules {
-		w.Settings.Layout = "" // with this setting empty, the worker adds no column that an older control node would refuse
+		// Without a column layout, the worker leaves out the columns for tombstones, schema ids and record names. An older control node
+		// would refuse them.
+		w.Settings.Layout = ""
 	}
 	if w.Prefix, w.Location, err = s.tableFiles(t); err != nil || due.purge {
 		return w, err
@@ -187,8 +189,8 @@ func (s *State) tableWork(t *controlpb.Table, now int64, tables int) (w table.Wo
 			w.Delete = append(w.Delete, g.GetNames()...)
 		}
 	}
-	// A sweep of a table reports at most MaxSweptFiles unused files. If that many are to be deleted, there may be more, which may hold deleted
-	// rows, so sweep again. A task deletes before it sweeps, so the new sweep won't find the same files.
+	// A sweep of a table reports at most MaxSweptFiles unused files. If this task deletes at least that many files, the last sweep may have
+	// left some out, and those may hold deleted rows. So sweep again. A task deletes before it sweeps, so it won't find the same files.
 	w.Sweep = w.Sweep || (len(w.Delete) >= table.MaxSweptFiles && t.GetFault() == "")
 	partitions := len(s.topics.byID[w.TopicID].slots)
 	w.Partitions = append(w.Partitions, make([]table.Partition, partitions-len(w.Partitions))...)

@@ -85,10 +85,10 @@ func (s *State) Garbage(share string) (g Garbage) {
 	return g
 }
 
-// An operator is warned once a share's oldest garbage has been due for deletion this long, in milliseconds.
+// How long a share's oldest garbage may be overdue for deletion before an operator is warned, in milliseconds.
 const (
-	garbageNoWorker = 10 * base.Minute // if no active agent may delete the garbage
-	garbageLate     = 60 * base.Minute // if an active agent may delete the garbage, but hasn't
+	garbageNoWorker = 10 * base.Minute // warn of garbage that is overdue by this much, if no active agent may delete it
+	garbageLate     = 60 * base.Minute // warn of garbage that is overdue by this much, even if an active agent may delete it
 )
 
 // GarbageWarnings describes the shares whose garbage is overdue for deletion. now is the leader's current state time.

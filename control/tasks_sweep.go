@@ -152,8 +152,8 @@ type ObjectList struct {
 	dead  uint64 // the next key to read in the deletion queue
 }
 
-// Next calls f for the next objects of the list. live means that the index refers to the object. Otherwise the object waits for deletion.
-// An object that becomes garbage between two calls may be listed twice. done means that no objects are left.
+// Next calls f for the next few objects of the share. live means that the index refers to the object. Otherwise the object waits for
+// deletion. An object that becomes garbage between two calls may be listed twice. done means that no objects are left.
 func (l *ObjectList) Next(s *State, f func(o segment.Object, live bool)) (done bool) {
 	id, ok := s.names.IDs[l.Share]
 	if !ok {

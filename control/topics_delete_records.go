@@ -50,7 +50,8 @@ func (s *State) deleteRecords(c *controlpb.DeleteRecordsCommand, by *controlpb.A
 	}
 	s.mirrorTrimmed(t.topic.ID, done)
 	s.startsRaised(t.topic.ID, done, byTrim, r)
-	// Audit the deletion even if no log start has risen, but the topic's Iceberg table loses rows that it had kept longer than the topic.
+	// The topic's Iceberg table may keep rows longer than the topic. If it loses such rows, audit the deletion even if no log start has
+	// risen.
 	if inTable := s.recordsDeleted(t.topic.ID, done); len(raised) == 0 {
 		raised = inTable
 	}

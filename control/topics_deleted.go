@@ -130,15 +130,17 @@ func (s *State) purgeOldest(share string) bool {
 		}
 		return true
 	})
-	if oldest != nil { // the audit event names no author, because the person who needs the room may belong to another share
+	// The purge's audit event names no author, because the person whose new partitions caused it may belong to another share.
+	if oldest != nil {
 		s.recordTopic(nil, &oldest.entry.topic, "purge deleted topic %s early, to make room for new partitions", oldest.entry.topic.Name)
 	}
 	return oldest != nil && s.purgeTopic(oldest.entry.topic.ID[:]).Code == 0
 }
 
-// shareToPurge returns the share that must purge a deleted topic when another topic needs room for new partitions. Each share is allowed as
-// many deleted partitions as an owner may create. The share that needs the room purges first, unless it is within that allowance and
-// another share is not. So a loop that creates and deletes topics purges its own deleted topics.
+// shareToPurge returns the share that must purge a deleted topic when the share growing needs room for new partitions. Each share has an
+// allowance of deleted partitions: 1/OwnersPart of MaxPartitions. growing purges first, unless it has no deleted partitions, or is within
+// its allowance while another share is not. Then the share with the most purges. So a loop that creates and deletes topics purges its own
+// deleted topics.
 func (s *State) shareToPurge(growing string) string {
 	if s.rules < base.ConsentRules {
 		return ""

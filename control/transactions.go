@@ -86,7 +86,7 @@ type ending struct {
 	producer int64
 	epoch    int16
 	phase    phase // committed or aborted. noTransaction means that no ending is recorded
-	renewed  bool  // ending the transaction, also by timeout, began a new epoch, and no other client process has started since
+	renewed  bool  // the commit, abort or timeout began a new epoch, and no other client process has started since
 }
 
 // pendingOffset is a consumer group's offset that will be committed when its transaction commits.
@@ -214,7 +214,9 @@ func (s *State) replaceProcess(t *transactional, group string, epoch int16, last
 		s.closeTransaction(t, false, r)
 		delete(s.transactions.byProducer, old)
 		if producer != old {
-			lastSeen = noProcess // with a new producer id, no client process unknown to the state may continue; see mayContinue
+			// The transactional id gets a new producer id. That shuts out all client processes that the state has lost track of; see
+			// mayContinue.
+			lastSeen = noProcess
 		}
 	}
 	t.lastSeen, t.formerProducer, t.formerEpoch = lastSeen, old, -1

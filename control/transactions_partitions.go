@@ -24,7 +24,8 @@ type abortedTransaction struct {
 	producer, first, last int64
 	stable                int64 // the last stable offset at the abort. Transactions that end later start at or after it
 	// removed is the state time at which log compaction removed the aborted transaction's records; 0: not yet. Agents may still have the
-	// records, so they are told of the transaction for another DeletionDelay. Its marker stays twice as long, because they cache that.
+	// records, so the state tells them of the abort for another DeletionDelay. They cache that answer, so the transaction's marker stays
+	// for twice DeletionDelay.
 	removed int64
 }
 

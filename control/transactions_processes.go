@@ -65,8 +65,8 @@ func (s *State) resetProcesses() {
 }
 
 // endOfLost answers an EndTxn whose producer id differs from the transactional id's current one, because a restore has replaced the id and
-// aborted the transaction. A request to commit gets an error code after which clients abort and continue. Flink commits transactions that
-// another process has prepared, and stops retrying when it gets that code.
+// aborted the transaction. A request to commit gets an error code after which clients abort and continue. That code also ends the retries
+// of Flink, which commits transactions that another process has prepared.
 func (s *State) endOfLost(t *transactional, c *controlpb.EndTransactionCommand, r *Result) {
 	p := process{c.GetProducerId(), int16(c.GetEpoch())}
 	switch {

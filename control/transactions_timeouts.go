@@ -34,7 +34,7 @@ func (d *TransactionTimeouts) LateInParts(s *State, now int64, visited func(int)
 		visited(1)
 		t, _ := s.transactions.byID.Get(id)
 		if t == nil || t.phase != open || t.number != number {
-			continue // the transaction has ended while this read was paused
+			continue // the transaction has ended while visited paused this loop to let commands run
 		}
 		at, known := d.until[number]
 		if !known {
