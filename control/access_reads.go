@@ -86,7 +86,8 @@ func (s *State) TopicsFor(r Rights, visited func(int)) (all []TopicSize) {
 // OwnerBudget counts the topics and partitions that a share's owner adds in one request. The zero value is ready to use.
 type OwnerBudget struct{ counted access.OwnerBudget }
 
-// Take counts new topics and partitions of a share, or returns why its owner may not add them. Admins and agents have other limits.
+// Take adds new topics and partitions of a share to the request's count. It refuses them if the share would exceed the size up to which its
+// owner may fill it. Admins and agents have other limits, so Take never refuses them.
 func (b *OwnerBudget) Take(s *State, who Caller, share string, topics, partitions int) (code int16, reason string) {
 	return b.counted.Take(s.readerOfAccess, who, share, topics, partitions)
 }

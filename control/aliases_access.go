@@ -165,7 +165,8 @@ const (
 	StageEnded       = access.StageEnded
 )
 
-// MissingRole is a hint shown on an approved request for access, until somebody has created, checked or used the group's cloud IAM role.
+// MissingRole is the hint on an approved request for access that the requesting group's bucket role may not exist yet. It is shown until
+// somebody has created, checked or used that role.
 const MissingRole = access.MissingRole
 
 // The decisions that a share's owner can make about a grant in an access review.

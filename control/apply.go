@@ -167,7 +167,8 @@ type Result struct {
 	// LogStart and Code answer DeleteRecords for the command's first partition. LogStarts and Codes answer for the other partitions.
 	LogStart  topic.Offset
 	LogStarts []topic.Offset
-	// Number is the number of the access request or finished review after the command Sharing, and the error code after the command Schemas.
+	// Number has two uses. For the command Sharing, it identifies the request for access or the finished review. For the command Schemas, it
+	// is the schema registry's error code.
 	Number uint64
 	// Skipped is the answer to the command Skip.
 	Skipped Skipped

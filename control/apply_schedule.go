@@ -87,8 +87,8 @@ func (s *State) NextDue() (at int64, ok bool) {
 	return at, at != base.Never
 }
 
-// tick runs the timers that are due, for at most TickWork steps. NextDue then shows whether work is left. After an unconfirmed jump of the
-// leader's clock nothing expires, but tick still frees the partitions of permanently deleted topics.
+// tick runs the timers that are due, for at most TickWork steps. NextDue then shows whether work is left. If the leader's clock has jumped,
+// nothing expires until an operator confirms the new time. Meanwhile tick still frees the partitions of permanently deleted topics.
 func (s *State) tick(r *Result) {
 	work := s.limits.TickWork
 	for work > 0 && len(s.index.purged) > 0 {

@@ -223,7 +223,7 @@ func (s *State) isGroup(name string) bool {
 
 // AgentGroupNames returns the sorted names of all groups that the access config describes, or that have a binding, accepted grant or usage.
 func (s *State) AgentGroupNames() (names []string) {
-	names = slices.Concat(s.names.ByID, s.access.KnownGroups()) // s.names may lack a group that has only an owner's grant
+	names = slices.Concat(s.names.ByID, s.access.KnownGroups()) // s.names may lack a group known only by a grant from a share's owner
 	return base.Sorted(slices.DeleteFunc(names, func(name string) bool { return !s.isGroup(name) }))
 }
 

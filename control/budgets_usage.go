@@ -13,8 +13,8 @@ type budgets struct {
 	defaults [budgetKinds]budgetDefault
 	floors   cow.Map[string, int64] // lower bounds of default budgets; the keys come from floorKey, bindingFloorKey and timeoutFloorKey
 
-	usage map[string]*usage // by group name; derived, so not in snapshots
-	pools map[string]*usage // by share name; derived, so not in snapshots
+	usage map[string]*usage // by group name; not in snapshots, but counted again from what each group owns
+	pools map[string]*usage // by share name; not in snapshots, but summed from the usage of the groups in the share's pool
 	byID  []*usage          // a fast cache of the map usage, indexed by the group's number in base.Names; nil: not looked up yet
 
 	// names gives each name of a group or share a number. The whole state shares this table.
@@ -23,7 +23,7 @@ type budgets struct {
 
 type budgetDefault struct {
 	apply bool
-	taken int64 // the whole cluster's usage when this default budget took effect
+	taken int64 // the whole cluster's usage of a resource at the time when default budgets began to apply to it
 }
 
 // usage counts the resources that a group uses.

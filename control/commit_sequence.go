@@ -54,7 +54,7 @@ func (pl *placement) placeNext(r *segment.Row, end int64) bool {
 func (pt *producerTable) find(log *partition, id int64) (slot uint32, known bool) {
 	key := producerKey{id: id, partition: log.number}
 	if pt.list.Has(log.lastProducer) {
-		if p := pt.list.At(log.lastProducer); p.placed && p.key == key { // an unused element of the list never matches: placed is false
+		if p := pt.list.At(log.lastProducer); p.placed && p.key == key { // a free slot of the producer table never matches: its placed is false
 			return log.lastProducer, true
 		}
 	}
@@ -202,7 +202,8 @@ func (pt *producerTable) allowGap(key producerKey, b segment.Producer, rules uin
 }
 
 // answerRepeat answers a batch while the index is full. A duplicate of a placed batch gets its usual answer, and any other batch gets
-// NotEnoughReplicas. No wait for missing batches starts. For a new producer, the batch is still remembered as possibly its first.
+// NotEnoughReplicas. No wait for missing batches starts. If the producer has no placed batch in the partition, the state still notes that
+// this batch has arrived, because isFirst later needs that to choose the batch that the producer starts with.
 func (s *State) answerRepeat(partition uint64, group uint16, b segment.Producer) verdict {
 	key := producerKey{id: s.internalID(b.ID, group), partition: partition}
 	slot, ok := s.producers.slots[key]
@@ -387,7 +388,7 @@ func (s *State) resume(p *producer, b segment.Producer, end int64) verdict {
 		return s.refuseUnvouched(p, b)
 	case same && above == 0:
 		p.forget()
-		p.firstPlaced = b.First // the client has abandoned any lower batch that arrives later, so that batch is no duplicate
+		p.firstPlaced = b.First // a batch with lower sequence numbers that arrives later was abandoned: don't answer it as a duplicate
 		return s.producers.accept(p, b, end)
 	case p.gap && b.Epoch < p.gapEpoch:
 	case same && above > 0 && !base.Passed(s.clock.StateTime, max(p.gapSince, s.clock.ElectedAt), s.limits.GapPatience):
@@ -448,7 +449,7 @@ func (pt *producerTable) accept(p *producer, b segment.Producer, offset int64) v
 func (p *producer) advance(b segment.Producer, offset int64) {
 	p.placed, p.epoch, p.last, p.gap, p.lost = true, b.Epoch, b.Last, false, false
 	if segment.Distance(p.firstPlaced, p.last) < 0 {
-		p.firstPlaced = 0 // forget the first sequence number before the numbers wrap around; a billion records later, no older batch is in flight
+		p.firstPlaced = 0 // forget the producer's first sequence number before numbers wrap; a billion records on, no older batch is in flight
 	}
 	p.remember(b, offset)
 }

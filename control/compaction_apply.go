@@ -36,7 +36,8 @@ func (ix *recordIndex) inputs(p *partition, start, end int64, rules uint32) (fro
 	return from, n, uint64(sums), merged
 }
 
-// input converts an index entry to a location. It fills in only the fields for segment.Inputs, the checksum of a compaction's inputs.
+// input converts an index entry to a location. It fills in only the fields that go into segment.Inputs, the checksum that shows whether the
+// entries that a compaction has read are still in the index.
 func (ix *recordIndex) input(e *extent) *segment.Location {
 	l := &segment.Location{Length: e.length, Records: e.records, Empty: e.empty}
 	if e.segment != cow.None {
@@ -93,7 +94,7 @@ func (o *outputs) slot(x *controlpb.CompactedRange) uint32 {
 	return o.slots[i]
 }
 
-// release queues for deletion the outputs that no applied range refers to.
+// release queues for deletion the objects that a compaction has stored, but that no index entry refers to.
 func (o *outputs) release() {
 	for i, slot := range o.slots {
 		if slot != cow.None {

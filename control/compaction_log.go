@@ -18,10 +18,11 @@ import (
 type latestKeys struct {
 	clean int64 // before this offset, no key has two records
 	last  int64 // when the last log compaction ended
-	// The tombstones before the offset in the field tombstones wait for their removal; 0 means that none wait. since is the time at which the
-	// older records of their keys were gone.
+	// tombstones is the offset before which tombstones wait for delete.retention.ms to pass; 0 means that none wait. since is when the wait
+	// began: the end of the log compaction after which their keys had no older records.
 	tombstones, since int64
-	// stale means that an index entry has left quarantine. The next log compaction to finish may have skipped it, so its progress is ignored.
+	// stale means that an index entry has left quarantine. The next log compaction to finish may have been planned without that entry, so its
+	// result doesn't advance the fields clean and tombstones.
 	stale bool
 }
 
@@ -72,7 +73,7 @@ func (v *survey) log(s *State, at topic.Partition, t *topicEntry, visited func(i
 			if l.Dirty == 0 {
 				l.Since = e.committed
 				if s.index.isMerged(e) {
-					l.Since = min(l.Since, keys.last) // a merged entry's oldest records may date from the last log compaction
+					l.Since = min(l.Since, keys.last) // a merged entry has only its newest commit time; assume data as old as the last log compaction
 				}
 			}
 			l.Dirty += int64(e.length)
@@ -130,7 +131,7 @@ func (s *State) logCompacted(l *lease, done *controlpb.CompactedPartition, chang
 	switch k := &p.keys; {
 	case !done.GetTombstones():
 		k.tombstones, k.since = 0, 0
-	case k.tombstones <= done.GetRemoved(): // all tombstones that awaited removal are gone, so start the delay for newer ones
+	case k.tombstones <= done.GetRemoved(): // all tombstones that waited are removed, so newer ones start to wait for delete.retention.ms
 		k.tombstones, k.since = k.clean, s.clock.StateTime
 	}
 }

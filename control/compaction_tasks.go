@@ -60,8 +60,8 @@ func NewCompactions(c compact.Config) *Compactions {
 // Checks returns the scheduler that asks workers to verify that objects exist. Workers get that work before they get compactions.
 func (c *Compactions) Checks() *Checks { return c.checks }
 
-// CompactionRun lists the locations of one partition that a task reads. A plain compaction gets consecutive locations, and merges them into
-// one. A log compaction gets all locations that can be compacted.
+// CompactionRun lists the locations of one partition that a task reads. A plain compaction, which ignores keys, gets consecutive locations
+// and merges them into one. A log compaction, which keeps each key's latest record, gets all locations that can be compacted.
 type CompactionRun struct {
 	Partition topic.Partition
 	Locations []segment.Location
@@ -69,7 +69,7 @@ type CompactionRun struct {
 	Dirty, Tombstones topic.Offset
 	// For a log compaction: the aborted transactions. The worker removes their records and keeps their markers. It removes all other markers.
 	Aborted []segment.AbortedTransaction
-	// For a plain compaction: the records before the offset Start are deleted, so the worker leaves them out.
+	// Unless the task is a log compaction: the records before the offset Start are deleted, so the worker leaves them out.
 	Start topic.Offset
 }
 
@@ -146,7 +146,8 @@ func (c *Compactions) busy() map[topic.Partition]bool {
 	return busy
 }
 
-// plan returns the tasks of a share that no worker has leased. If none is for uncompacted segments, it searches the index for new tasks.
+// plan returns the tasks of a share that no worker has leased. If none of them merges uncompacted segments, it first searches the index for
+// new tasks, but at most once in surveyEvery.
 func (c *Compactions) plan(peek func(func(*State)), share string, now, memory int64) *plannedCompactions {
 	planned := c.shares[share]
 	if planned == nil {
@@ -211,7 +212,7 @@ func (s *State) inputsUntil(t *compact.Task, until int64, list bool, visited fun
 				if t.Log {
 					run.Tombstones = min(run.Tombstones, topic.Offset(e.base)) // keep later tombstones: they may delete keys in this damaged entry
 				} else if n > 0 {
-					break // a plain compaction can merge only consecutive entries
+					break // this task merges index entries into one, so they must be consecutive
 				}
 				continue
 			}

@@ -60,7 +60,7 @@ type Group struct {
 	Consumers    int    // number of members, if the group uses the consumer protocol; see State.ConsumerGroup
 }
 
-// HasMembers reports whether the group had members when it was last stored.
+// HasMembers reports whether the consumer group had members when it was last stored.
 func (g *Group) HasMembers() bool { return len(g.Members)+len(g.Packed)+g.Consumers > 0 }
 
 type group struct {
@@ -72,12 +72,12 @@ type group struct {
 	generation   int32
 	leader       string
 	members      []Member
-	packed       []byte     // the encoded members of a large group; replaces the field members
+	packed       []byte     // the encoded members of a large consumer group; replaces the field members
 	consumers    *consumers // the members, if the group uses the consumer protocol (KIP-848); nil: the group is classic
 	subscription subscription
-	emptySince   int64 // state time at which the last member left; 0: the group never had members
+	emptySince   int64 // state time at which the last member left; 0: the consumer group never had members
 	synced       int64 // state time of the last SyncGroup, or of the last change of the topics that the members read
-	record       int64 // the group's offset in __consumer_offsets, or noRecord
+	record       int64 // the offset of the record that describes this consumer group in __consumer_offsets, or noRecord
 	offsets      cow.Map[string, CommittedOffset]
 	due          int64 // when the next check for expired offsets is scheduled, or base.Never
 }

@@ -133,7 +133,7 @@ func (s *State) makeRoomForOffsets(group string, more int64) {
 // also returns one of those topics.
 func (s *State) unaskedKeptOffsets(group string) (n int64, one *deletedTopic) {
 	for from := heldBy(group); ; {
-		var keys []string // the next two keys of the index byOwner: one names a share, and the other that share's first deleted topic
+		var keys []string // two keys of byOwner: for the group's offsets in the next share, and for those in that share's first deleted topic
 		s.deleted.byOwner.Ascend(from, func(key string, _ int) bool { keys = append(keys, key); return len(keys) < 2 })
 		if len(keys) < 2 || !strings.HasPrefix(keys[0], heldBy(group)) {
 			return n, one

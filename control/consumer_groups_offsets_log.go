@@ -48,7 +48,7 @@ type GroupRecord struct {
 	At        int64 // state time of the change
 	Group     Group
 	Partition topic.Partition  // valid only if Committed is set
-	Committed *CommittedOffset // nil: the record describes the group and its members
+	Committed *CommittedOffset // nil: the record describes the consumer group and its members
 }
 
 // EachGroupRecord calls f for the records of __consumer_offsets, starting at the offset from, until f returns false.

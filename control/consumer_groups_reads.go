@@ -73,7 +73,7 @@ func (s *State) Offsets(group string) iter.Seq2[topic.Partition, CommittedOffset
 // GroupLag is how far a consumer group is behind, in all partitions with committed offsets.
 type GroupLag struct {
 	Name    string
-	Members bool   // the group has members
+	Members bool   // the consumer group has members
 	Records int64  // records left to consume. If the next record was deleted, the count begins at the log start
 	Since   int64  // state time at which the oldest unconsumed record was placed; 0: there is no such record
 	Topic   string // the topic with the most unconsumed records
@@ -82,8 +82,8 @@ type GroupLag struct {
 // GroupLags reads the lag of all consumer groups in parts. The state may change between two parts.
 type GroupLags struct {
 	group string // the consumer group to read next
-	from  string // the partitionKey of the group's next offset; empty: start at its first offset
-	sum   lagSum // the lag of the group's offsets that were already read
+	from  string // the partitionKey of the consumer group's next committed offset to read; empty: start at its first
+	sum   lagSum // the consumer group's lag in the partitions that were already read
 
 	shares bool // the consumer groups are done, and the share groups are being read
 }

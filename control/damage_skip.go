@@ -41,7 +41,7 @@ type EntryNotes struct {
 	Deleted  bool          // the topic is deleted, but can be restored
 	Fault    segment.Fault // the fault that a worker has found
 	Finder   string        // the group of the worker that found the fault; empty: unknown
-	Reporter string        // a group whose consumers stop here
+	Reporter string        // a group that has reported that its consumers are stuck at this index entry
 }
 
 // EntryList lists the index entries of a share in parts. The state may change between two parts.
@@ -80,10 +80,10 @@ func (s *State) ListEntries(share string, visited func(int)) *EntryList {
 // Done reports whether all index entries have been listed.
 func (l *EntryList) Done() bool { return len(l.topics) == 0 }
 
-// entriesAtOnce is the maximum number of entries in one part of a list.
+// entriesAtOnce is the maximum number of index entries that one call of EntryList.Next yields.
 const entriesAtOnce = 2000
 
-// Next yields the index entries of the list's next part.
+// Next yields the share's next index entries with records, at most entriesAtOnce of them.
 func (l *EntryList) Next(s *State) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		for work := entriesAtOnce; work > 0 && !l.Done(); work-- {
@@ -164,8 +164,8 @@ type skipping struct {
 	writers map[string]bool
 }
 
-// window removes the records of the first index entries in names, as far as these lie within skipWindow entries of one partition. It
-// returns how many names it has handled.
+// window removes the records of the index entries that the parameter names lists. It starts with the first, and stops at one that is not
+// among the skipWindow consecutive entries of the partition from there on. It returns how many elements of names it has handled.
 func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 	s := x.s
 	first, ok := s.named(names[0])
@@ -188,7 +188,7 @@ func (x *skipping) window(names []*controlpb.IndexEntry) (handled int) {
 		chosen[n.base], lastBlock = true, max(lastBlock, n.at.block)
 	}
 	var entries, gone []extent
-	from := -1 // where the trailing series of new, empty index entries begins in the slice entries; -1: there is none
+	from := -1 // index in entries at which the current series of newly emptied index entries begins; -1: there is no such series
 	for c, e := range p.from(&s.index.blocks, p.start(first.at.block)) {
 		if c.block > lastBlock {
 			break
@@ -259,7 +259,7 @@ func (x *skipping) event(c *controlpb.SkipCommand) *controlpb.AuditEvent {
 // forgetFaults clears the reported faults of index entries that an operator was able to read.
 func (s *State) forgetFaults(share string, names []*controlpb.IndexEntry) {
 	readable := map[entryName]bool{}
-	quarantined := map[uint32][]extent{} // the readable entries that are in quarantine, by their partition's position in the index
+	quarantined := map[uint32][]extent{} // quarantined entries that the operator could read, by their partition's position in the index
 	for _, name := range names {
 		n, ok := s.named(name)
 		if !ok || n.topic.topic.Share != share {

@@ -10,32 +10,32 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// An object is deleted only when no index entry refers to it. Until then it may have remnants: bytes that no consumer can read. They come
-// from entries that have expired, were merged into another object or were deleted, and from batches that were never placed. People who
-// delete records want them erased from the bucket. So the state notes which topics have remnants in an object. Workers rewrite the object
-// if one of these topics is purged, or trimmed by DeleteRecords.
+// An object is deleted only when no index entry refers to it. Until then it may have remnants: leftover bytes that are not part of any
+// partition's log. They come from entries that have expired, were merged into another object or were deleted, and from batches that were
+// never placed. People who delete records want them erased from the bucket. So the state notes which topics have remnants in an object.
+// Workers rewrite the object if one of these topics is purged, or trimmed by DeleteRecords.
 
-// maxRemnants is how many topics with unreadable bytes the state notes for one object. An object with more such topics is rewritten after a
-// DeleteRecords or a purge of any topic in its share.
+// maxRemnants is for how many topics the state notes that an object holds leftover bytes, such as deleted records. An object with more such
+// topics is rewritten after a DeleteRecords or a purge of any topic in its share.
 const maxRemnants = 32
 
 // erasureTable holds what is needed to remove deleted records from the bucket.
 type erasureTable struct {
-	remnants cow.Map[uint64, []remnant] // objects' unreadable bytes, by remnantKey; snapshots share the slices, so never change an element
+	remnants cow.Map[uint64, []remnant] // objects' leftover bytes, by remnantKey; snapshots share the slices, so never change an element
 	trims    cow.Map[string, trim]      // the time of the last DeleteRecords of every topic that ever had one, by deletedKey
-	shares   cow.Map[uint16, trim]      // each share's last DeleteRecords or purge, for unreadable bytes whose topic is unknown
+	shares   cow.Map[uint16, trim]      // each share's last DeleteRecords or purge, for leftover bytes whose topic is unknown
 
-	// left collects the unreadable bytes that one command leaves in objects. noteRemnants stores them at the end of the command, because most
-	// objects lose all their entries in the same command and need no note.
+	// left collects the bytes that one command leaves in objects, but outside any partition's log. noteRemnants stores them at the end of the
+	// command, because most objects lose all their index entries in the same command and need no note.
 	left []leftBytes
 }
 
-// remnant says that an object has bytes of a topic that no consumer can read.
+// remnant says that an object has leftover bytes of a topic: records that were deleted, have expired, were moved or were never placed.
 type remnant struct {
 	topic topic.ID // zero: the bytes may belong to any topic of the share
-	since int64    // state time since which the bytes are unreadable; for deleted records, the time of their deletion
-	// noted is the state time at which the unreadable bytes were recorded for this object. The delay before the object is rewritten counts
-	// from then. So the delay starts again if deleted records are copied to a new object.
+	since int64    // state time since which the bytes are not part of the topic's log; for deleted records, the time of their deletion
+	// noted is the state time at which the leftover bytes were recorded for this object. The delay before the object is rewritten counts from
+	// then. So the delay starts again if deleted records are copied to a new object.
 	noted int64
 }
 
@@ -57,7 +57,7 @@ func (p *partition) hasDeleted(e *extent) bool {
 	return e.segment != cow.None && e.base < p.logStart && (e.end() <= p.logStart || p.cut < p.logStart)
 }
 
-// leave notes that the object in a slot of the segment table now has bytes of a topic that no consumer can read.
+// leave notes that the object in a slot of the segment table now has bytes of a topic that are not part of the topic's log.
 func (s *State) leave(slot uint32, id topic.ID, deleted bool) {
 	if s.rules >= base.ErasureRules && slot != cow.None {
 		g := s.index.segments.at(slot)
@@ -95,7 +95,7 @@ func (s *State) purged(t *topicEntry) {
 	s.askToErase(t.topic.Share)
 }
 
-// askToErase requests a rewrite of the share's objects that now have unreadable bytes for which no single topic is noted.
+// askToErase requests a rewrite of the share's objects that now have leftover bytes, such as deleted records, of an unknown topic.
 func (s *State) askToErase(name string) {
 	if share, known := s.names.IDs[name]; known && s.rules >= base.ErasureRules {
 		t, _ := s.erasure.shares.Get(share)
@@ -103,7 +103,7 @@ func (s *State) askToErase(name string) {
 	}
 }
 
-// noteRemnants runs at the end of each command. It stores which objects the command has left with unreadable bytes.
+// noteRemnants runs at the end of each command. It stores in which objects the command has left bytes that belong to no partition's log.
 func (s *State) noteRemnants() {
 	for _, l := range s.erasure.left {
 		r := remnant{topic: l.topic, since: s.clock.StateTime, noted: s.clock.StateTime}
@@ -116,7 +116,7 @@ func (s *State) noteRemnants() {
 		}
 		if g := s.index.segments.at(l.slot); g.used && g.session == l.session && g.sequence == l.sequence {
 			s.erasure.add(remnantKey(g.share, l.slot), r)
-			if s.goneForGood(l.topic) { // the topic was purged before these bytes became unreadable, so ask again to erase them
+			if s.goneForGood(l.topic) { // the topic was purged before these leftover bytes were noted, so ask again to erase them
 				s.askToErase(s.names.ByID[g.share])
 			}
 		} else if trimmed {
@@ -146,7 +146,7 @@ func (et *erasureTable) add(key uint64, r remnant) {
 	et.remnants.Set(key, all)
 }
 
-// forget drops the notes about an object's unreadable bytes when the object becomes garbage.
+// forget drops the notes about an object's leftover bytes, such as deleted records, when the object becomes garbage.
 func (et *erasureTable) forget(share uint16, slot uint32, now int64) {
 	all, _ := et.remnants.Delete(remnantKey(share, slot))
 	for _, r := range all {
@@ -158,15 +158,16 @@ func (et *erasureTable) forget(share uint16, slot uint32, now int64) {
 	}
 }
 
-// release records the time at which an object with unreadable bytes enters the deletion queue, so that Erasing can wait for its deletion.
-// It does nothing unless a DeleteRecords or a topic's purge has asked to erase those bytes. id names their topic or share.
+// release records the time at which an object with leftover bytes enters the deletion queue, so that Erasing can wait for its deletion. It
+// does nothing unless a DeleteRecords or a topic's purge has asked to erase those bytes. id names their topic or share.
 func release[K string | uint16](trims *cow.Map[K, trim], id K, since, now int64) {
 	if t, trimmed := trims.Get(id); trimmed && since <= t.at {
 		trims.Set(id, trim{at: t.at, released: now})
 	}
 }
 
-// mustErase reports whether unreadable bytes must be erased: their topic had a DeleteRecords since they became unreadable, or was purged.
+// mustErase reports whether an object's leftover bytes must be erased. They must if their topic was purged, or has had a DeleteRecords
+// since they stopped being part of its log.
 func (s *State) mustErase(share uint16, r remnant) bool {
 	if r.topic == (topic.ID{}) {
 		t, asked := s.erasure.shares.Get(share)

@@ -65,7 +65,7 @@ type partition struct {
 	index    int32
 	number   uint64 // identifies the partition; never reused, unlike its position in recordIndex.partitions
 	logStart int64  // never decreases; may be inside the first entry, or past it until retention removes that entry
-	cut      int64  // deleted records before this offset are already erased from the index entry that covers it; see erasure.go
+	cut      int64  // a compaction has left the deleted records before this offset out of the object that holds this offset; see erasure.go
 	end      int64
 	bytes    int64 // total size of the records of all entries
 	entries  int
@@ -80,7 +80,7 @@ type partition struct {
 	transactions *partitionTransactions // nil if the partition has no transactions to track
 }
 
-// Chain implements cow.List.
+// Chain returns the partition's links to its neighbours in a cow.List.
 func (p *partition) Chain() *cow.Links { return &p.links }
 
 // blocks returns how many blocks of index entries the partition has.

@@ -27,7 +27,8 @@ func (s *State) Expiring(t *topic.Topic, limit *controlpb.Retention, now int64, 
 			}
 			count.Records += min(int64(e.records), e.end()-reader.p.logStart)
 		}
-		// Report some more index entries as read, so that this scan pauses often enough. entryReader omits the last ones if a loop ends early.
+		// visited pauses this scan after a number of index entries. If the loop above ends early, entryReader doesn't tell visited about the
+		// last entries that it has read. So count them here, or the scan would pause too rarely.
 		visited(base.EachPart)
 	}
 	count.Complete = true

@@ -80,7 +80,7 @@ func (ix *recordIndex) location(p *partition, e *extent) segment.Location {
 	} else if l.Marker = e.marker(); l.Marker.Kind != segment.NoMarker {
 		l.Position, l.MaxTimestamp = 0, e.committed
 	} else {
-		l.Position = 0 // no bytes: for a mirror's gap, the field stores whose budget is charged (see gapPayer), which agents don't need
+		l.Position = 0 // a mirror's gap has no bytes, and its position names the group whose budget it uses (gapPayer); agents don't need that
 	}
 	return l
 }

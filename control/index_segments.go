@@ -30,11 +30,11 @@ type segmentTable struct {
 	free uint32
 	used int
 
-	usage  []shareUsage   // indexed by the share's number in base.Names; derived, so not in snapshots
+	usage  []shareUsage   // indexed by the share's number in base.Names; summed from the objects, so not in snapshots
 	damage map[uint32]int // by slot, the number of damaged index entries of a segment; derived from the partitions
 
 	findings cow.Map[uint32, finding] // the faults that workers have found, by the object's slot
-	faults   map[faultKey]int64       // how many objects have each kind of fault; derived, so not in snapshots
+	faults   map[faultKey]int64       // how many objects have each kind of fault; counted from the field findings, so not in snapshots
 }
 
 // shareUsage is how much is stored in a share. damaged counts the objects in which a compaction has found damage.

@@ -276,7 +276,8 @@ func (r *topicReader) entry(before *extent) (e extent) {
 	return e
 }
 
-// place reads the segment and the greatest timestamp of an index entry. A snapshot stores both as differences from the last values read.
+// place reads an index entry's slot in the segment table and its greatest timestamp. A snapshot stores both as differences from the values
+// in the parameter before, which place then updates.
 func (r *topicReader) place(e, before *extent) {
 	d := r.d
 	slot, at := int64(before.segment)+d.Int(), before.maxTime+d.Int()
