@@ -21,7 +21,7 @@ GUIDE ?= all
 BENCHTIME ?= 1s
 FOR ?= 10m
 FLIPS ?= 2000
-REPEAT ?= 2
+REPEAT ?= 1
 SEED ?=
 PLATFORMS ?= linux/amd64,linux/arm64,darwin/amd64,darwin/arm64
 VERSION ?=
@@ -154,7 +154,7 @@ race-long: build ## all packages with goroutines, and whole clusters, under the 
 	CGO_ENABLED=1 go test $(RACE) -skip '^TestNodesMove' $(DATA_PATH) ./internal/objstore/... ./control/... ./agent/... ./cmd/...
 	ISTHMUS_BIN=$(CURDIR)/isthmus CGO_ENABLED=1 go test $(RACE) -tags e2e -count=1 ./internal/test/e2e/cluster
 
-flakes: ## the tests of make test, shuffled, on one and two cores, idle and loaded. A package repeats for REPEAT seconds in each. PACKAGES=./control/... runs some
+flakes: ## the tests of make test, shuffled, on one and two cores, idle and loaded. Short tests repeat for REPEAT seconds in each. PACKAGES=./control/... runs some
 	scripts/flakes.sh $(REPEAT) $(PACKAGES)
 
 e2e-long: build ## the complete suites of the programs that make e2e tests only briefly

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Hunts tests that fail only sometimes. It runs the tests of make test again and again, shuffled, in four settings: on one core and on
 # two, alone and beside a load.
-#   flakes.sh SECONDS [PACKAGE...]  in each setting, a package runs once, and then again until SECONDS have passed
+#   flakes.sh SECONDS [PACKAGE...]
+# In each setting, a package runs once whole. Its tests that took less than a second then repeat for SECONDS, at most five times a second.
 # SETTINGS='1-loaded 2-idle' chooses settings. The output of each failed run is kept in .cache/flakes, with the seed of its order.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -17,11 +18,15 @@ compile() { GOGC=400 go test -c -vet=off -ldflags='-s -w' -o "$out/programs/${1/
 
 # hunt SETTING FOLDER: each run is a new process, as in make test.
 hunt() {
-  local name=${2//\//_} log result
+  local name=${2//\//_} slow='' log result
   cd "$2"
-  for ((SECONDS = 0, run = 1; run == 1 || SECONDS < seconds; run++)); do
+  for ((run = 0; run == 0 || (SECONDS < seconds && run <= 5 * seconds); run++)); do
     log=$out/$name-$1-$run.log result=ok
-    if "$out/programs/$name" -test.shuffle=on -test.timeout=20m -test.paniconexit0 >"$log" 2>&1 </dev/null; then rm "$log"; else result=FAIL; fi
+    "$out/programs/$name" -test.v -test.shuffle=on -test.skip="^($slow)\$" -test.timeout=20m -test.paniconexit0 >"$log" 2>&1 </dev/null || result=FAIL
+    if [ "$run" = 0 ]; then
+      slow=$(sed -nE 's/^--- PASS: (\w+) \([1-9][0-9]*\..*/\1/p' "$log" | paste -sd'|') SECONDS=0
+    fi
+    [ "$result" = FAIL ] || rm "$log"
     echo "$result $1 $2" >>"$out/runs"
   done
 }
