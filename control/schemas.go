@@ -27,8 +27,8 @@ func (s *State) SchemasFor(who Caller, group string, visited func(entries int)) 
 
 func unpaced(int) {}
 
-// schemaCallerOf describes a session's agent to access control, asking for the right admin. The agent gets that right if its binding gives
-// it, or if the cluster has no bindings.
+// schemaCallerOf describes a session's agent to access control, as a caller that claims to be an admin. The claim holds if the
+// agent's binding gives that right, or if the cluster has no bindings.
 func (s *State) schemaCallerOf(x *session) Caller {
 	who := s.callerOf(x)
 	who.Admin = true

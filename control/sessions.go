@@ -26,7 +26,7 @@ type sessionTable struct {
 	byBinding map[string][]uint64
 	seeds     map[uint16][]uint64 // the sessions that have a gossip address, by group
 
-	// State owns the names, the budgets and the timers. These are references to them.
+	// The fields below refer to parts of State: its numbered names of groups and shares, the groups' budgets, and the timers.
 	names    *base.Names
 	budgets  *budgets
 	schedule cow.Sorted[base.Timer]

@@ -26,7 +26,7 @@ type Runner struct {
 
 	mu      sync.Mutex
 	batches []*Batch             // batches for Writer.Append, in the order in which they were submitted
-	events  []func(*Writer, Now) // the writer's other inputs, in order
+	events  []func(*Writer, Now) // the writer's inputs other than batches, in order
 	pending memoryBudget         // the memory of batches that are submitted and not released yet
 	freed   chan struct{}        // closed when memory becomes free; nil while nobody waits
 	stopped bool

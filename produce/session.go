@@ -163,7 +163,8 @@ func (w *Writer) denial() Answer {
 	return refused(kafka.TopicAuthorizationFailed, "the control plane does not admit this agent: "+w.denied)
 }
 
-// resolve disconnects the clients that still wait ResolveTimeout after their session's end. The control plane has deleted their answers.
+// resolve disconnects the clients that still wait ResolveTimeout after the agent's session has ended. By then the control plane has deleted
+// the answers to that session's commits.
 func (w *Writer) resolve() {
 	if w.phase != resolving || w.now.At < w.resolveBy {
 		return

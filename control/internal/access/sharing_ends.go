@@ -97,7 +97,8 @@ func (s *Reader) GrantEndsOf(group string, now int64, most int) (ends []*control
 	return ends
 }
 
-// GrantEnds returns all grants that end within 14 days of the leader's time, soonest first. It calls visited so that it can be paused.
+// GrantEnds returns all grants that end within 14 days of the leader's time, soonest first. It reports its progress to visited,
+// which may release the state's lock for a moment.
 func (s *Reader) GrantEnds(now int64, visited func(entries int)) (all []*controlpb.GrantEnd) {
 	for _, group := range slices.Collect(maps.Keys(s.config.grantsOf)) {
 		ends := s.GrantEndsOf(group, now, s.config.grants.Len())

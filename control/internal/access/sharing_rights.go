@@ -153,7 +153,7 @@ func (s *Reader) allowApproval(v *Viewer, c *controlpb.Approve) Decision {
 	if d.Allowed && r.GetState() == RequestAsked && c.GetMirror() != "" {
 		var why base.Status
 		// An approval may grant a mirror instead of the requested topic, but older control nodes would ignore that choice. forMirror
-		// refuses unless the mirror exists, which also keeps such an approval out of the log until they are upgraded.
+		// refuses unless the mirror exists. No mirror can exist until all nodes are upgraded, so older nodes never get such an approval.
 		if r, why = s.forMirror(r, c); why.Code != 0 {
 			return denyWith(why)
 		}
