@@ -23,7 +23,10 @@ import (
 )
 
 // New returns the command isthmus with all its subcommands.
-func New() *cobra.Command {
+func New() *cobra.Command { return newRoot(true) }
+
+// newRoot leaves out the completions of all commands unless they are asked for, because adding them takes as long as all the rest.
+func newRoot(completes bool) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "isthmus",
 		Short: "A Kafka-compatible cluster across cloud accounts that share only a bucket",
@@ -47,13 +50,17 @@ in another fetch. The accounts share a bucket and nothing else.
 	for _, f := range families() {
 		root.AddCommand(f.commands...)
 		for _, cmd := range f.commands {
-			f.completions.Apply(cmd)
+			if completes {
+				f.completions.Apply(cmd)
+			}
 		}
 	}
 	addContexts(root)
 	askFirst(root)
 	groupCommands(root)
-	commonCompletions.Apply(root)
+	if completes {
+		commonCompletions.Apply(root)
+	}
 	root.SetHelpFunc(printHelp)
 	refuseStrayArguments(root)
 	return root
