@@ -6,7 +6,13 @@
 # SETTINGS='1-loaded 2-idle' chooses settings. The output of each failed run is kept in .cache/flakes, with the seed of its order.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-export seconds=$1 out=$PWD/.cache/flakes
+export seconds=${1:-} out=$PWD/.cache/flakes
+settings=${SETTINGS:-2-idle 1-idle 2-loaded 1-loaded}
+refuse() { echo "flakes.sh: $1" >&2; exit 2; }
+[[ $seconds =~ ^(0|[1-9][0-9]*)$ ]] || refuse "give a whole number of seconds, such as: flakes.sh 10 ./produce"
+for setting in $settings; do
+  [[ $setting =~ ^[12]-(idle|loaded)$ ]] || refuse "no setting $setting; there are: 1-idle 2-idle 1-loaded 2-loaded"
+done
 shift
 rm -rf "$out"
 mkdir -p "$out/programs"
@@ -24,7 +30,7 @@ hunt() {
     log=$out/$name-$1-$run.log result=ok
     "$out/programs/$name" -test.v -test.shuffle=on -test.skip="^($slow)\$" -test.timeout=20m -test.paniconexit0 >"$log" 2>&1 </dev/null || result=FAIL
     if [ "$run" = 0 ]; then
-      slow=$(sed -nE 's/^--- PASS: (\w+) \([1-9][0-9]*\..*/\1/p' "$log" | paste -sd'|') SECONDS=0
+      slow=$(sed -nE 's/^ *--- PASS: (\w+)\S* \([1-9][0-9]*\..*/\1/p' "$log" | sort -u | paste -sd'|') SECONDS=0
     fi
     [ "$result" = FAIL ] || rm "$log"
     echo "$result $1 $2" >>"$out/runs"
@@ -36,9 +42,10 @@ export -f compile hunt
 cores() { for ((n = 0; n < $(getconf _NPROCESSORS_CONF); n++)); do if taskset -c "$n" true 2>/dev/null; then echo "$n"; fi; done | sed -n "1,$1p" | paste -sd,; }
 
 folders=$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' "${@:-./...}" | sed "s|^$PWD/||")
+[ -n "$folders" ] || refuse "these packages have no tests: $*"
 # shellcheck disable=SC2016 # the inner shell expands it
 xargs -n 1 -P "$(nproc)" bash -c 'compile "$1"' - <<<"$folders"
-for setting in ${SETTINGS:-2-idle 1-idle 2-loaded 1-loaded}; do
+for setting in $settings; do
   cpus=$(cores "${setting%-*}") together=1
   if [ "${setting#*-}" = loaded ]; then # the load is a busy loop, and the tests of other packages
     together=$((3 * ${setting%-*}))

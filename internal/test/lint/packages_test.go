@@ -10,7 +10,7 @@ import (
 
 // TestPackageList: docs/reference/packages.md has every package, with the first sentence of its comment.
 func TestPackageList(t *testing.T) {
-	want := "# Packages\n\nEvery Go package, with the first sentence of its comment. `make reference` writes this page. " +
+	want := "# Packages\n\nEvery Go package of the main module, with the first sentence of its comment. `make reference` writes this page. " +
 		"[Architecture](../architecture/README.md#folders) explains the layout.\n"
 	section := ""
 	for _, p := range packages(t) {
