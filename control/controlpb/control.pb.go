@@ -8649,7 +8649,7 @@ func (x *CompactedRange) GetCut() int64 {
 	return 0
 }
 
-// DamagedExtent is where a compaction has found damage. Its segment is quarantined: no compaction reads it again.
+// DamagedExtent is where a compaction has found damage. Its index entry is quarantined: no compaction reads it again.
 type DamagedExtent struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Partition     *Partition             `protobuf:"bytes,1,opt,name=partition,proto3" json:"partition,omitempty"`

@@ -1,4 +1,4 @@
-// Package obs provides a process's log and its HTTP server for operators:
+// Package obs provides a process's log and its HTTP server for operators. The server has these routes:
 //
 //	/metrics       Prometheus metrics; each package lists its own in its package comment
 //	/healthz       200 while the process runs

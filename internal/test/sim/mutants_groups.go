@@ -72,7 +72,7 @@ var groupMutants = []Mutant{
 		Name: "lose the offsets of a group that rebalances", Breaks: "I9: acknowledged offsets are not lost",
 		File: "control/consumer_groups.go", In: "(*State).syncGroup", Seeds: 100,
 		Old: "g.generation, g.leader = c.GetGeneration(), c.GetLeader()",
-		New: "g.generation, g.leader = c.GetGeneration(), c.GetLeader(); if $on { g.offsets.Clear() }",
+		New: "g.generation, g.leader = c.GetGeneration(), c.GetLeader(); if $on { for _, key := range g.offsets.Keys() { g.offsets.Delete(key) } }",
 	},
 	{
 		Name: "expire the offsets of topics that are read", Breaks: "only offsets of topics that no member reads expire while a group has members",

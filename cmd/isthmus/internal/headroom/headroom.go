@@ -5,7 +5,7 @@
 package headroom
 
 // ballast raises the collector's goal. Its pages are never touched, so they take no memory.
-var ballast []byte
+var ballast []byte //nolint:unused // only the collector reads it
 
 func init() { ballast = make([]byte, 24<<20) }
 
