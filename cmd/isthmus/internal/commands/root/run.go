@@ -44,7 +44,7 @@ func interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
 
 // execute runs one command line, prints its error, and returns its exit code.
 func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	root := newRoot(slices.Contains(args, cobra.ShellCompRequestCmd) || slices.Contains(args, cobra.ShellCompNoDescRequestCmd))
+	root := rootFor(args)
 	cli.ReadAsTyped(root)
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		return errors.Join(cli.WarnOfRepeats(cmd, args), playAccount(cmd))
@@ -66,6 +66,14 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return 2
 	}
 	return 1
+}
+
+// rootFor returns the command isthmus, with completions only if a shell asks for them.
+func rootFor(args []string) *cobra.Command {
+	if slices.Contains(args, cobra.ShellCompRequestCmd) || slices.Contains(args, cobra.ShellCompNoDescRequestCmd) {
+		return New()
+	}
+	return newRoot(false)
 }
 
 // calledAs returns the command-line arguments. The container image also provides the program as healthcheck, which takes a URL,
