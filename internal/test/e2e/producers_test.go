@@ -3,9 +3,13 @@
 package e2e
 
 import (
+	"encoding/hex"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
@@ -22,9 +26,16 @@ func TestProducersContinue(t *testing.T) {
 		t.Run(name+", new topic", func(t *testing.T) {
 			topic := "again-" + name
 			c.isthmus("topic", "create", topic)
+			first := true
 			continuesAfter(t, openDriver(t, name), brokers(c.prod), topic, func() {
 				c.isthmus("topic", "delete", topic)
-				c.isthmus("topic", "create", topic)
+				created := c.isthmus("topic", "create", topic, "--output", "json")
+				// After a refusal, sarama starts its next batch with one retry used up. So only the first time has retries to spare for
+				// agents that still know the old topic.
+				if !first {
+					awaitTopic(t, c.prod, topic, created)
+				}
+				first = false
 			})
 		})
 		t.Run(name+", new cluster", func(t *testing.T) {
@@ -41,12 +52,25 @@ func TestProducersContinue(t *testing.T) {
 	}
 }
 
-// continuesAfter checks that a producer can send records before and after a change, three times.
+// awaitTopic waits until agents know a topic by the id that is in the output of topic create.
+func awaitTopic(t *testing.T, agents []*agent, name, created string) {
+	t.Helper()
+	for _, a := range agents {
+		conn := mustDialDirect(t, a.kafka)
+		eventually.True(t, a.kafka+" knows the new topic", func() bool {
+			id := mustAsk[*kmsg.MetadataResponse](t, conn, 12, metadataOf(name)).Topics[0].TopicID
+			return strings.Contains(created, hex.EncodeToString(id[:]))
+		})
+	}
+}
+
+// continuesAfter checks that a producer can send records before and after a change, three times. The long linger makes one batch of each
+// round, because sarama also counts retries for the records that wait behind a refused batch.
 func continuesAfter(t *testing.T, d driver, bootstrap, topic string, happens func()) {
 	t.Helper()
 	const rounds, records = 4, 20
 	said := d.start(t, "produce", "--bootstrap", bootstrap, "--topic", topic, "--tag", "go-on", "--partition", "0",
-		"--count", fmt.Sprint(records), "--rounds", fmt.Sprint(rounds))
+		"--count", fmt.Sprint(records), "--rounds", fmt.Sprint(rounds), "--linger", "300")
 	for round := 1; ; round++ {
 		eventually.Succeeds(t, fmt.Sprintf("round %d is over", round), func() error {
 			if n := len(events(said.said(), "done")); n < round {
