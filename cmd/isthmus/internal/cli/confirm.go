@@ -44,7 +44,7 @@ func Confirm(ctx context.Context, in io.Reader, out io.Writer, what string) erro
 
 // ConfirmOnTerminal asks a question, unless a flag has answered it or nobody is there to answer.
 func (o *Operator) ConfirmOnTerminal(cmd *cobra.Command, yes bool, what string) error {
-	if yes || !IsTerminal(cmd.InOrStdin()) || !IsTerminal(cmd.ErrOrStderr()) {
+	if yes || !CanAsk(cmd) {
 		return nil
 	}
 	o.Answered()

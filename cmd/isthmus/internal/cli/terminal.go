@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"runtime"
 
+	"github.com/spf13/cobra"
 	"golang.org/x/term"
 )
 
@@ -12,6 +13,22 @@ import (
 func IsTerminal(stream any) bool {
 	file, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(file.Fd()))
+}
+
+// CanAsk reports whether a person sees a command's questions, and types the answers.
+func CanAsk(cmd *cobra.Command) bool {
+	return IsTerminal(cmd.InOrStdin()) && IsTerminal(cmd.ErrOrStderr())
+}
+
+// AnswerOnTerminal takes further input from the controlling terminal, for a command that has read a file from standard input. If nobody
+// would see a question, or there is no such terminal, questions get no answer.
+func AnswerOnTerminal(cmd *cobra.Command) {
+	if !IsTerminal(cmd.ErrOrStderr()) {
+		return
+	}
+	if terminal, err := os.Open("/dev/tty"); err == nil {
+		cmd.SetIn(terminal) // open until the process ends, like standard input
+	}
 }
 
 // OpenBrowser opens a URL. The command also prints it, for machines without a browser.

@@ -39,6 +39,22 @@ func (i *Instead) Wanted() bool {
 	return i.on || i.filter.flags.Changed("mirror-share") || i.filter.flags.Changed("mirror-group") || i.filter.Given()
 }
 
+// Choice returns the text with which a question offers a mirror, if grants to read named topics would open other topics of their share.
+// Otherwise it returns "". topics is how many the share has.
+func (i *Instead) Choice(all []client.AccessGrant, topics int) string {
+	g, unnamed := all[0], func(g client.AccessGrant) bool { return g.Topic == "" || g.Prefix }
+	if i.Wanted() || g.Access != grants.Fetch || topics <= len(all) || slices.ContainsFunc(all, unnamed) || g.Share == shareFor(g.Group) {
+		return ""
+	}
+	return fmt.Sprintf("Answer mirror to open only a copy of what you named. Answer yes to open all %d topics of %s to its agents.", topics, g.Share)
+}
+
+// shareFor returns the default share of a group's mirrors.
+func shareFor(group string) string { return "for-" + group }
+
+// Choose has the effect of --mirror.
+func (i *Instead) Choose() { i.on = true }
+
 // Filters reports whether the reader gets only a part of the topic.
 func (i *Instead) Filters() bool { return i.filter.Given() }
 
@@ -54,7 +70,7 @@ func (i *Instead) Check(s *mirrorpb.Status) error {
 // Prepare plans a mirror for each of a group's grants, and changes the grants to be for them.
 func (i *Instead) Prepare(o *cli.Operator, all []client.AccessGrant) (p *Plan, err error) {
 	reader := all[0].Group
-	order := Order{Reader: reader, Share: client.Share{Name: cmp.Or(strings.TrimSpace(i.share), "for-"+reader)}, Settings: &mirrorpb.Settings{Group: strings.TrimSpace(i.group)}}
+	order := Order{Reader: reader, Share: client.Share{Name: cmp.Or(strings.TrimSpace(i.share), shareFor(reader))}, Settings: &mirrorpb.Settings{Group: strings.TrimSpace(i.group)}}
 	order.unnamedShare = strings.TrimSpace(i.share) == ""
 	if order.Settings.Filter, err = i.filter.Over(nil); err != nil {
 		return nil, err

@@ -44,11 +44,11 @@ func BucketRole(o *cli.Operator, cmd *cobra.Command, flags *Flags, share, group,
 		result.Missing = plan.Note
 	case plan.Waits:
 		result.Missing = plan.Note
-		fmt.Fprintf(flags.Talk(o), "\n  %s\n  Then run: %s\n", plan.Note, cloudsetup.RoleCommand(share, group, access))
+		fmt.Fprintf(o.Err, "\n  %s\n  Then run: %s\n", plan.Note, cloudsetup.RoleCommand(share, group, access))
 	case plan.Empty():
 		fmt.Fprintf(flags.Talk(o), "\n  %s\n", plan.Note)
 	default:
-		form, err := flags.Decide(cmd, o, plan, "")
+		form, err := flags.Decide(cmd, o, plan, "", "")
 		if err != nil {
 			return result, err
 		}
@@ -56,7 +56,7 @@ func BucketRole(o *cli.Operator, cmd *cobra.Command, flags *Flags, share, group,
 			return result, err
 		}
 		if plan.Needs != "" {
-			fmt.Fprintf(flags.Talk(o), "\n  %s\n", plan.Needs)
+			fmt.Fprintf(o.Err, "\n  %s\n", plan.Needs)
 		}
 	}
 	if result.Role = facts.Role().ARN; role.Group == "" {

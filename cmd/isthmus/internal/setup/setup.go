@@ -34,7 +34,7 @@ type Flags struct {
 	Print string
 	Role  string // of the bucket
 
-	answers *bufio.Reader // of standard input
+	answers *bufio.Reader // the only reader of standard input, so that no answer is lost in a buffer
 	printed cloudsetup.Blocks
 	warned  string // the last warning of a missing key
 }
@@ -95,20 +95,13 @@ func (f *Flags) Check() error {
 	return nil
 }
 
-// Talk returns where a command explains itself. That is standard error if standard output is for a program.
+// Talk returns where a command says what it has done. That is standard error if standard output is for a program. Notes, questions and
+// what a question is about never go here, but to o.Err: the person must see them when standard output is a file.
 func (f *Flags) Talk(o *cli.Operator) io.Writer {
 	if o.JSON || f.Print != "" || (play.Current() != nil && cli.ConsoleClient(o.Life) != nil) {
 		return o.Err
 	}
 	return o.Out
-}
-
-// Input returns the one reader of standard input, so that no answer is lost in a buffer.
-func (f *Flags) Input(cmd *cobra.Command) *bufio.Reader {
-	if f.answers == nil {
-		f.answers = bufio.NewReader(cmd.InOrStdin())
-	}
-	return f.answers
 }
 
 // ReadLine returns the next line of standard input, or io.EOF.
@@ -117,7 +110,10 @@ func (f *Flags) ReadLine(cmd *cobra.Command) (string, error) {
 		line string
 		err  error
 	}
-	done, in := make(chan result, 1), f.Input(cmd)
+	if f.answers == nil {
+		f.answers = bufio.NewReader(cmd.InOrStdin())
+	}
+	done, in := make(chan result, 1), f.answers
 	go func() {
 		line, err := in.ReadSlice('\n')
 		done <- result{string(line), err}
@@ -136,10 +132,13 @@ func (f *Flags) ReadLine(cmd *cobra.Command) (string, error) {
 // ErrDeclined means that the user did not agree to a plan.
 var ErrDeclined = errors.New("nothing was changed")
 
-// Decide says what a plan creates, and asks whether to go on. It returns the form in which to print the plan, or "" to apply it.
-func (f *Flags) Decide(cmd *cobra.Command, o *cli.Operator, p *cloudsetup.Plan, question string) (form string, err error) {
-	w := f.Talk(o)
-	choices := "yes / no"
+// ErrMirror means that the user has chosen a mirror instead of a plan.
+var ErrMirror = errors.New("a mirror was chosen")
+
+// Decide says what a plan creates, and asks whether to go on. It returns the form in which to print the plan, or "" to apply it. Unless
+// mirror is empty, a person at a terminal gets that text, and a mirror as the first choice.
+func (f *Flags) Decide(cmd *cobra.Command, o *cli.Operator, p *cloudsetup.Plan, question, mirror string) (form string, err error) {
+	w, choices := o.Err, "yes / no"
 	if !p.Empty() {
 		fmt.Fprintf(w, "\n  In %s this creates\n    %s\n", p.Where, strings.Join(p.Creates, "\n    "))
 		if question = "Create it now?"; play.Current() == nil {
@@ -158,6 +157,11 @@ func (f *Flags) Decide(cmd *cobra.Command, o *cli.Operator, p *cloudsetup.Plan, 
 	case f.Yes:
 		return "", nil
 	}
+	offered := mirror != "" && cli.CanAsk(cmd)
+	if offered {
+		fmt.Fprintf(w, "\n  %s\n", mirror)
+		choices = "mirror / " + choices
+	}
 	for range 3 {
 		fmt.Fprintf(w, "\n  %s [%s] ", question, choices)
 		line, err := f.ReadLine(cmd)
@@ -174,6 +178,11 @@ func (f *Flags) Decide(cmd *cobra.Command, o *cli.Operator, p *cloudsetup.Plan, 
 			line = string(text)
 		}
 		switch strings.ToLower(strings.TrimSpace(line)) {
+		case "m", "mirror":
+			if !offered {
+				continue
+			}
+			return "", ErrMirror
 		case "y", "yes":
 			return "", nil
 		case "n", "no", "":
@@ -207,7 +216,7 @@ func (f *Flags) ShowPlan(o *cli.Operator, p *cloudsetup.Plan, form string) {
 		return
 	}
 	if f.Print == "" {
-		fmt.Fprintf(o.Out, "\n  Run this in %s (--print terraform shows it for Terraform):\n\n", p.Where)
+		fmt.Fprintf(o.Err, "\n  Run this in %s (--print terraform shows it for Terraform):\n\n", p.Where)
 	}
 	fmt.Fprint(o.Out, Printed(p, form))
 }

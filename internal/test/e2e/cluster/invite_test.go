@@ -53,6 +53,9 @@ func (d *desk) types(typed, line string, code int, words ...string) string {
 	if got != code || slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(said, word) }) {
 		d.t.Fatalf("exit code %d, want %d and the words %q", got, code, words)
 	}
+	if found := dialogue.FindString(p.stdout.String()); found != "" {
+		d.t.Errorf("%q belongs on standard error", found)
+	}
 	return p.stdout.String()
 }
 

@@ -141,6 +141,11 @@ func isRisky(p *reconcile.Plan) bool {
 
 // confirm asks, and returns a fresh plan with the same changes. The answer may take hours.
 func confirm(cmd *cobra.Command, o *cli.Operator, shown *reconcile.Plan, newPlan planner) (*reconcile.Plan, error) {
+	if o.JSON || !cli.IsTerminal(cmd.OutOrStdout()) { // the person has not seen the plan in words
+		if err := printPlan(&cli.Operator{Out: o.Err}, shown); err != nil {
+			return nil, err
+		}
+	}
 	if err := o.ConfirmOnTerminal(cmd, false, "make "+words.CountOf(int64(len(shown.Changes)), "change")); err != nil {
 		return nil, err
 	}

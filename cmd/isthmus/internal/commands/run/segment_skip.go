@@ -53,7 +53,7 @@ intact, isthmus status drops the report. On a terminal, skip shows what it has f
 		if f.dryRun {
 			return printSkip(o, report)
 		}
-		if report.Records > 0 && !f.yes && cli.IsTerminal(cmd.InOrStdin()) && cli.IsTerminal(cmd.ErrOrStderr()) {
+		if report.Records > 0 && !f.yes && cli.CanAsk(cmd) {
 			if err := (&cli.Operator{Out: o.Err}).Print(nil, skipHeading, report.rows()); err != nil {
 				return err
 			}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -31,6 +32,7 @@ type inviteFlags struct {
 	grants.Flags
 	name, account, accountName string
 	addresses                  []string
+	lineTo                     io.Writer // gets the line for the partner
 }
 
 // defaultInvitedAccess is how long an invited account has access, unless its invitation says otherwise.
@@ -42,6 +44,7 @@ func newInviteCreate() *cobra.Command {
 		Use: "create GROUP", Short: "Invite an account, and print the line with which it joins", Args: cobra.ExactArgs(1), ValidArgsFunction: cli.Freely,
 		Long: `create lets another account read or write a share, or query its tables. It says what that opens and asks. Then it creates the group, its grant and its
 role at the bucket, and prints a line for isthmus join. The line works for 7 days, and only for that account.
+Without --print, standard output gets only the line. If named topics would open others of their share, a terminal offers --mirror first.
 
 It creates the role with this machine's credentials: those of AWS, or gcloud or az. With --print it prints commands or Terraform instead.
 For agents at Google or Azure, and buckets there, the role may have to wait until the account has joined. isthmus invite list then shows
@@ -69,52 +72,67 @@ Run it again to get a new line. The old one stops working. It needs admin, or ow
 	flags.StringSliceVar(&f.addresses, "address", nil, "HOST:PORT at which the other account reaches the control plane (default: as you do, or as its nodes advertise)")
 	cloud, instead := setup.AddFlags(cmd), mirrors.AddInstead(cmd)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		request, all, err := f.request(flags, args[0])
-		if err = cmp.Or(err, cloud.Check()); err != nil {
+		// People send standard output to the partner, so it gets only the line. Whatever else is created is the sender's business.
+		if f.lineTo = cloud.Talk(o); cloud.Print == "" && !o.JSON {
+			o.Out = o.Err
+		}
+		if err := f.run(ctx, o, cmd, cloud, instead, args[0]); !errors.Is(err, setup.ErrMirror) {
 			return err
 		}
-		if err := f.place(ctx, o, all); err != nil {
-			return err
-		}
-		var made mirrors.Made
-		if instead.Wanted() {
-			if made, err = f.mirror(ctx, o, cmd, cloud, instead, request, all); err != nil {
-				return err
-			}
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(o.Life, cli.Timeout) // questions have come in between
-			defer cancel()
-		}
-		w, err := o.Client.AccessConfig(ctx)
-		if err != nil {
-			return err
-		}
-		grants.Number(w, all)
-		request.Grant = all[0]
-		draft, err := invite.Preview(ctx, o.Client, request)
-		if o.Answered(); err != nil {
-			return err
-		}
-		route, err := f.route(cmd, draft)
-		if err != nil {
-			return err
-		}
-		// A corrected invitation must not seem to take back the further topics of the earlier one.
-		for _, g := range otherGrants(w, all...) {
-			if g.Access == request.Grant.Access {
-				o.Note("group %s keeps its grant to %s: isthmus grant delete %s ends it", g.Group, invite.Allows(g), g.Name)
-			}
-		}
-		noteClosedRole(o, w, draft.Bucket)
-		if !instead.Wanted() {
-			schemas.SuggestContract(ctx, o, all...)
-		}
-		err = createInvitation(ctx, o, cmd, cloud, draft, route, all[1:], made)
-		if errors.Is(err, setup.ErrDeclined) && instead.Wanted() {
-			return fmt.Errorf("nobody was invited without a yes, and the mirrors in share %s stay (in a script, give --yes or --print)", all[0].Share)
-		}
-		return err
+		instead.Choose()
+		ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // a question has come in between
+		defer cancel()
+		return f.run(ctx, o, cmd, cloud, instead, args[0])
 	})
+}
+
+// run invites a group. It has changed nothing if it returns setup.ErrMirror.
+func (f *inviteFlags) run(ctx context.Context, o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, instead *mirrors.Instead, group string) error {
+	request, all, err := f.request(cmd.Flags(), group)
+	if err = cmp.Or(err, cloud.Check()); err != nil {
+		return err
+	}
+	if err := f.place(ctx, o, all); err != nil {
+		return err
+	}
+	var made mirrors.Made
+	if instead.Wanted() {
+		if made, err = f.mirror(ctx, o, cmd, cloud, instead, request, all); err != nil {
+			return err
+		}
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(o.Life, cli.Timeout) // questions have come in between
+		defer cancel()
+	}
+	w, err := o.Client.AccessConfig(ctx)
+	if err != nil {
+		return err
+	}
+	grants.Number(w, all)
+	request.Grant = all[0]
+	draft, err := invite.Preview(ctx, o.Client, request)
+	if o.Answered(); err != nil {
+		return err
+	}
+	route, err := f.route(cmd, draft)
+	if err != nil {
+		return err
+	}
+	// A corrected invitation must not seem to take back the further topics of the earlier one.
+	for _, g := range otherGrants(w, all...) {
+		if g.Access == request.Grant.Access {
+			o.Note("group %s keeps its grant to %s: isthmus grant delete %s ends it", g.Group, invite.Allows(g), g.Name)
+		}
+	}
+	noteClosedRole(o, w, draft.Bucket)
+	if !instead.Wanted() {
+		schemas.SuggestContract(ctx, o, all...)
+	}
+	err = f.create(ctx, o, cmd, cloud, draft, route, all[1:], made, instead.Choice(all, draft.Topics))
+	if errors.Is(err, setup.ErrDeclined) && instead.Wanted() {
+		return fmt.Errorf("nobody was invited without a yes, and the mirrors in share %s stay (in a script, give --yes or --print)", all[0].Share)
+	}
+	return err
 }
 
 // mirror creates mirrors of an invitation's topics, and changes its grants to be for them.
@@ -239,8 +257,8 @@ func noteClosedRole(o *cli.Operator, w client.AccessConfig, b client.BucketRoleF
 	}
 }
 
-// createInvitation asks, and creates an invitation with its role at the bucket.
-func createInvitation(ctx context.Context, o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, draft *invite.Draft, route invite.Line, more []client.AccessGrant, made mirrors.Made) error {
+// create asks, and creates an invitation with its role at the bucket. mirror is the text that offers a mirror instead, or "".
+func (f *inviteFlags) create(ctx context.Context, o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, draft *invite.Draft, route invite.Line, more []client.AccessGrant, made mirrors.Made, mirror string) error {
 	opens := append(draft.Opens(), mirrors.Offer(ctx, o, draft.Invitation.Grant)...)
 	for i, g := range more {
 		opens = slices.Insert(opens, 1+i, fmt.Sprintf("It may also %s, by the grant %s.", invite.Allows(g), g.Name))
@@ -252,9 +270,9 @@ func createInvitation(ctx context.Context, o *cli.Operator, cmd *cobra.Command, 
 	if err != nil {
 		return err
 	}
-	w := cloud.Talk(o)
+	w := o.Err
 	fmt.Fprintf(w, "\n  %s\n", strings.Join(opens, "\n  "))
-	form, err := cloud.Decide(cmd, o, plan, "Invite it now?")
+	form, err := cloud.Decide(cmd, o, plan, "Invite it now?", mirror)
 	if err != nil {
 		return err
 	}
@@ -283,8 +301,11 @@ func createInvitation(ctx context.Context, o *cli.Operator, cmd *cobra.Command, 
 	if !i.Binds {
 		can += ", and is a member of " + i.Grant.Group + ","
 	}
-	fmt.Fprintf(w, "\n  Send this line to somebody who may %s in %s. It works for that account only, until %s.\n\n    %s\n",
-		can, i.Account.ID, i.Expires.UTC().Format("2 January"), play.As(line.Plays, "isthmus join "+line.String()))
+	fmt.Fprintf(w, "\n  Send the invitation's line to somebody who may %s in %s. It works for that account only, until %s.\n\n",
+		can, i.Account.ID, i.Expires.UTC().Format("2 January"))
+	if _, err := fmt.Fprintf(f.lineTo, "    %s\n", play.As(line.Plays, "isthmus join "+line.String())); err != nil {
+		return fmt.Errorf("invitation %s exists, but its line was not written, so run the command again: %w", i.Name, err)
+	}
 	if line.Plays == "" && invite.IsLocal(line.Addresses[0]) {
 		fmt.Fprintf(w, "\n  The line names the control plane as %s, which works only on this machine. For others, invite again with --address HOST:PORT.\n", line.Addresses[0])
 	}

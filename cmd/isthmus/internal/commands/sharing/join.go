@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"strings"
 	"time"
@@ -35,6 +36,7 @@ type joining struct {
 
 	cmd   *cobra.Command
 	o     *cli.Operator
+	to    io.Writer // of say: the person until the answer, and then the result
 	log   *slog.Logger
 	line  invite.Line
 	offer client.Offer
@@ -72,11 +74,11 @@ You become a member of the group, and get a context for isthmus find and isthmus
 join then prints the role for your query engines, and writes no agent.yaml.
 
 It uses this machine's credentials: those of AWS, or gcloud or az. You can run it again while the line is valid. Without a line, or with -, it
-reads one from standard input, even if a mail program has wrapped or quoted it.
+reads one from standard input, even if a mail program has wrapped or quoted it. It then asks on the terminal.
 
 Exit codes: 0 the account has joined, or the command has printed or created what must come first; 1 it has not, or the bucket refused.`,
 		Example: `  isthmus join isthmusinvite1.eyJjIjpbImNvbnRyb2wuZXhhbXBsZS5jb206NzQwMCJd...
-  isthmus join - --yes < invitation.txt
+  isthmus join < invitation.txt
   isthmus join - --print terraform < invitation.txt > role.tf
   isthmus join - --print terraform --module ./terraform/modules/agent-group < invitation.txt > agents.tf`,
 	}
@@ -101,6 +103,7 @@ Exit codes: 0 the account has joined, or the command has printed or created what
 			return usage.Error{Err: errors.New("--module needs the source of the module agent-group and --print terraform, and excludes --no-create")}
 		}
 		j.cmd, j.o = cmd, cli.OperatorOf(cmd, out.JSON())
+		j.to = j.o.Err
 		err = j.run(cmd.Context(), args)
 		if j.o.JSON && (err == nil || j.report.Joined) {
 			err = errors.Join(err, j.o.Print(j.report, "", nil))
@@ -137,7 +140,7 @@ func (j *joining) run(ctx context.Context, args []string) (err error) {
 	if plan.Waits {
 		return usage.Error{Err: errors.New(plan.Note)}
 	}
-	form, err := j.Decide(j.cmd, j.o, plan, "Join now?")
+	form, err := j.Decide(j.cmd, j.o, plan, "Join now?", "")
 	if err != nil {
 		return err
 	}
@@ -148,6 +151,7 @@ func (j *joining) run(ctx context.Context, args []string) (err error) {
 		return nil
 	}
 	j.say("\n")
+	j.to = j.Talk(j.o)
 	accepted, err := j.accept(ctx, plan)
 	if err != nil || !j.report.Joined {
 		return err
@@ -159,7 +163,7 @@ func (j *joining) say(format string, args ...any) {
 	for i, a := range args {
 		args[i] = printable.Line(fmt.Sprint(a)) // the other account chose much of it, and must not be able to add lines
 	}
-	fmt.Fprintf(j.Talk(j.o), format, args...)
+	fmt.Fprintf(j.to, format, args...)
 }
 
 // inviter returns the share's contact, which anybody can choose, with the identity that the cluster has verified.

@@ -24,10 +24,11 @@ func (j *joining) readInvitation(args []string) (invite.Line, error) {
 		return invite.Parse([]byte(strings.Join(args, " ")))
 	}
 	if !cli.IsTerminal(j.cmd.InOrStdin()) {
-		text, err := io.ReadAll(io.LimitReader(j.Input(j.cmd), invite.MaxText+1))
+		text, err := io.ReadAll(io.LimitReader(j.cmd.InOrStdin(), invite.MaxText+1))
 		if err != nil {
 			return invite.Line{}, fmt.Errorf("read the invitation: %w", err)
 		}
+		cli.AnswerOnTerminal(j.cmd)
 		return invite.Parse(text)
 	}
 	fmt.Fprintln(j.o.Err, "Paste the invitation:")

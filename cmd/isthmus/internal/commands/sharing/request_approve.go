@@ -142,7 +142,7 @@ func (a *approval) confirm(ctx context.Context, cmd *cobra.Command, o *cli.Opera
 		lines = append(lines, mirrors.Offer(ctx, o, asked[0])...)
 	}
 	for _, line := range lines {
-		fmt.Fprintln(a.setup.Talk(o), "  "+printable.Line(line))
+		fmt.Fprintln(o.Err, "  "+printable.Line(line))
 	}
 	if err := o.ConfirmOnTerminal(cmd, a.setup.Yes, fmt.Sprintf("approve request %d", r.Number)); err != nil || plan == nil {
 		return made, err

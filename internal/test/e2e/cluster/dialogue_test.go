@@ -1,0 +1,120 @@
+//go:build e2e
+
+package cluster
+
+import (
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/creack/pty"
+)
+
+// dialogue matches questions, and what they are about. No command that a desk runs may write that to standard output.
+var dialogue = regexp.MustCompile(`\[y/N\]|yes / no|In .* this creates|Run this in |You have not joined| invites .* of the cluster `)
+
+// onTerminal runs a shell command on a controlling terminal, on which answers are typed. It checks the exit code, and that the terminal
+// shows all the words, except those that begin with "!".
+func (d *desk) onTerminal(typed, line string, code int, words ...string) {
+	d.t.Helper()
+	cmd := exec.Command("sh", "-c", line)
+	cmd.Dir, cmd.Env = d.dir, slices.Concat(os.Environ(), d.env)
+	screen, err := pty.Start(cmd)
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	defer screen.Close()
+	defer time.AfterFunc(time.Minute, func() { d.t.Error("it still waits for an answer", cmd.Process.Kill()) }).Stop()
+	if _, err := io.WriteString(screen, typed); err != nil {
+		d.t.Fatal(err)
+	}
+	shown, _ := io.ReadAll(screen) // a closed terminal is an error
+	err = cmd.Wait()
+	d.t.Logf("$ %s\n%s", line, shown)
+	if cmd.ProcessState.ExitCode() != code {
+		d.t.Fatalf("%v, want exit code %d", err, code)
+	}
+	for _, word := range words {
+		if plain, absent := strings.CutPrefix(word, "!"); strings.Contains(string(shown), plain) == absent {
+			d.t.Errorf("%s: want %q", line, word)
+		}
+	}
+}
+
+// holds checks the whole text of a file.
+func (d *desk) holds(file, pattern string) {
+	d.t.Helper()
+	text, err := os.ReadFile(filepath.Join(d.dir, file))
+	if err != nil || !regexp.MustCompile(`^(?:`+pattern+`)$`).Match(text) {
+		d.t.Errorf("%s: %v; want %s, and it has:\n%s", file, err, pattern, text)
+	}
+}
+
+// TestThePersonGetsTheDialogue redirects standard output and input of commands that ask.
+func TestThePersonGetsTheDialogue(t *testing.T) {
+	t.Parallel()
+	d := deskWithRealAccount(t)
+	startAccounts(d, "playground --accounts shop,analytics,ads,lab")
+	d = d.playing("shop")
+	const (
+		invite   = "isthmus invite create analytics --account analytics --topic orders"
+		onlyLine = `    ISTHMUS_PLAY=\w+ isthmus join isthmusinvite1\.\S+\n`
+		offer    = "[mirror / yes / no]"
+	)
+	d.types("order 1\n", "produce orders --create", 0)
+	d.onTerminal("no\n", invite+" > file", 1, "may read the topic orders", "[yes / no]")
+	d.holds("file", "")
+
+	// Only a person gets the choice, and only if the named topics open others.
+	d.types("secret\n", "produce salaries --create", 0)
+	d.onTerminal("\n", invite, 1, offer, "all 2 topics of default", "nothing was changed")
+	d.onTerminal("m\nno\n", invite+" --topic salaries", 1, "[yes / no]", "!This creates")
+	d.onTerminal("no\n", invite+" --access write", 1, "[yes / no]")
+	d.onTerminal("no\n", "isthmus invite create analytics --account analytics --share default --prefix ord", 1, "[yes / no]")
+	d.onTerminal("", "echo mirror | "+invite, 1, "[yes / no]", "no answer came")
+	for _, script := range []string{"echo yes | isthmus invite create ads", "isthmus invite create --yes ads"} {
+		d.onTerminal("", script+" --account ads --topic orders > ads.txt", 0, "could read all 2 topics", "Send the", "!"+offer, "!isthmusinvite")
+		d.holds("ads.txt", onlyLine)
+	}
+	d.onTerminal("yes\n", "isthmus invite create ads --account ads --topic orders > ads.txt", 0, offer)
+	if said := d.runs("mirror list"); strings.Contains(said, "orders") {
+		t.Errorf("nobody has chosen a mirror:\n%s", said)
+	}
+	d.onTerminal(" Mirror\ny\nyes\n", invite+" > file", 0, offer, "This creates", "created mirror orders-for-analytics", "may read the topic orders-for-analytics")
+	d.holds("file", onlyLine)
+	if said := d.runs("grant list --group analytics"); strings.Contains(said, "default") {
+		t.Errorf("the mirror's reader has a grant for the source's share:\n%s", said)
+	}
+
+	guest := d.playing("analytics")
+	guest.onTerminal("yes\n", "isthmus join < file 2> log", 1)
+	guest.holds("log", `(?s).*no answer came.*`)
+	guest.onTerminal("no\n", "isthmus join < file > result", 1, "invites", "[yes / no]", "!no answer came")
+	guest.holds("result", "")
+	guest.onTerminal("yes\n", "isthmus join < file > result", 0, "invites", "[yes / no]")
+	guest.holds("result", `(?s)  role +created.*can read for-analytics, and nothing else.*`)
+	guest.runs("consume orders-for-analytics -n 1", "order 1")
+
+	// Released versions wrote the dialogue into the file.
+	d.onTerminal("", "echo yes | isthmus invite create lab --account lab --topic orders > lab.txt 2>&1", 0)
+	d.playing("lab").onTerminal("yes\n", "cat lab.txt | isthmus join", 0, "can read default")
+
+	d.playing("lab").runs("request create --topic salaries --share default --reason audit")
+	d.onTerminal("n\n", "isthmus request approve 1 > file", 1, "could read all 2 topics", "[y/N]")
+	d.holds("file", "")
+	d.onTerminal("no\n", "isthmus share role default --group lab > file", 1, "this creates", "[yes / no]")
+	d.holds("file", "")
+
+	// A mirror's share opens its other mirrors too, but a group's own share needs no further copy.
+	d.onTerminal("y\nyes\n", "isthmus invite create analytics --account analytics --topic salaries --mirror --name second", 0, "[yes / no]", "!"+offer)
+	d.onTerminal("no\n", invite+"-for-analytics", 1, "[yes / no]")
+	d.onTerminal("no\n", "isthmus invite create ads --account ads --topic orders-for-analytics", 1, offer)
+
+	d.onTerminal("n\n", "echo 'topics: [{name: orders, config: {retention.ms: 0}}]' > c.yaml; isthmus apply --delete-records -f c.yaml > file", 1, "~ alter topic orders", "[y/N]")
+}
