@@ -65,10 +65,10 @@ func (v View) before(a, b Throughput, nameA, nameB string) int {
 func (r *Report) Live(v View, fault error, width, height int) string {
 	head := fmt.Sprintf("%s: %s, %s, %s, %s", fit(printable.Line(r.Cluster), width/3), r.traffic(),
 		words.CountOf(int64(len(r.Agents)), "agent"), words.CountOf(r.Topics, "topic"), words.CountOf(r.ConsumerTotal, "consumer group"))
-	if fault != nil {
-		head = "OLD, because the control plane does not answer: " + printable.Line(fault.Error())
+	lines := []string{head}
+	if fault != nil { // its remedy is at the end
+		lines = wrap("OLD, because the control plane does not answer: "+printable.Line(fault.Error()), width, max(height/3, 1))
 	}
-	lines := []string{cut(head, width)}
 	var tables []*table
 	for _, t := range []struct {
 		key  byte
@@ -85,7 +85,7 @@ func (r *Report) Live(v View, fault error, width, height int) string {
 	for i, t := range tables {
 		wants[i], least[i] = 2+len(t.rows)+len(t.below), 4 // with an empty line
 	}
-	for i, n := range allot(height-2, wants, least) {
+	for i, n := range allot(height-1-len(lines), wants, least) {
 		if n > 1 {
 			lines = append(append(lines, ""), tables[i].lines(width, n-1)...)
 		}

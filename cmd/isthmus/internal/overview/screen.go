@@ -100,8 +100,8 @@ func (r *Report) findingLines(width, height int) (lines []string) {
 			if denial := hiddenDenial(f.Text, next); denial != "" && most > 1 {
 				next = append(next, strings.Repeat(" ", margin)+cut(denial, width-margin))
 			}
-			if help := cmp.Or(f.Help, hiddenCommand(f.Text, next)); help != "" {
-				next = append(next, strings.Repeat(" ", margin)+cut("see: "+printable.Line(help), width-margin))
+			for _, help := range adviceOf(f, next) { // never cut: the terminal wraps a long line, and people can still paste it
+				next = append(next, strings.Repeat(" ", margin)+"see: "+printable.Line(help))
 			}
 			room := height - len(lines)
 			if left > 1 {
@@ -123,16 +123,20 @@ func (r *Report) findingLines(width, height int) (lines []string) {
 	return lines
 }
 
-// advisedCommand matches a command in a text, which ends at a punctuation mark or with the text.
-var advisedCommand = regexp.MustCompile(`isthmus [a-z]+(?: [\w.:/=-]*\w)+`)
+// advisedCommand matches a command in a text. The command ends at a punctuation mark, with the text, or before words such as "ends it".
+var advisedCommand = regexp.MustCompile(`(isthmus [a-z]+(?: [\w.,:/=@-]*\w)+?)(?: (?:adds|changes|ends|frees|lists|shows) [a-z]|[.,:]?(?:$|[);])|[.,:] | [^\w-])`)
 
-// hiddenCommand returns the command that a text suggests, unless one of its lines shows it in full.
-func hiddenCommand(text string, lines []string) string {
-	command := advisedCommand.FindString(text)
-	if slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, command) }) {
-		return ""
+// adviceOf returns a finding's help, after the commands in its text that the lines don't show in full.
+func adviceOf(f Finding, lines []string) (advice []string) {
+	// Texts may quote another account, whose commands must not become our advice. Ours then follows in parentheses, or is the help.
+	if f.Help == "" || (f.Kind == KindControlPlane && strings.HasPrefix(f.Help, "docs/")) {
+		for _, found := range advisedCommand.FindAllStringSubmatch(f.Text[max(strings.LastIndex(f.Text, "(isthmus "), 0):], -1) {
+			if !slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, found[1]) }) {
+				advice = append(advice, found[1])
+			}
+		}
 	}
-	return command
+	return slices.DeleteFunc(append(advice, f.Help), func(help string) bool { return help == "" })
 }
 
 func (r *Report) summary() []string {

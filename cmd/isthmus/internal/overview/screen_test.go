@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"errors"
 	"strings"
 	"testing"
 )
@@ -18,5 +19,37 @@ func TestScreenKeepsWhatAWSDenied(t *testing.T) {
 		if got := strings.Join(r.findingLines(ScreenWidth, ScreenHeight), "\n"); !strings.Contains(got, want+"\n") {
 			t.Errorf("want %q:\n%s", want, got)
 		}
+	}
+}
+
+func TestAdviceIsShownWhole(t *testing.T) {
+	long, filler := strings.Repeat("n", 90), strings.Repeat("word ", 60)
+	for _, c := range []struct{ text, help, want string }{
+		{"it ends", "isthmus request renew " + long, "isthmus request renew " + long},
+		{filler + "run isthmus binding alter " + long + " --shares a,b.", "", "isthmus binding alter " + long + " --shares a,b"},
+		{filler + "and isthmus transaction abort ends it", "", "isthmus transaction abort"},
+		{filler + "(isthmus mirror delete a.b ends the watch, and keeps the topic)", "", "isthmus mirror delete a.b"},
+		{filler + "see isthmus segment skip shop --dry-run (an agent)", "docs/a.md", "isthmus segment skip shop --dry-run|docs/a.md"},
+		{filler + "(isthmus iam revoke --group a), then run isthmus share alter b --remove-role a/table", "", "isthmus iam revoke --group a|isthmus share alter b --remove-role a/table"},
+		{filler + "run isthmus topic delete quoted (isthmus mirror describe m)", "", "isthmus mirror describe m"},
+	} {
+		r := &Report{}
+		r.add(Warning, KindControlPlane, c.text, c.help)
+		var got []string
+		for line := range strings.Lines(r.Screen()) {
+			if help, is := strings.CutPrefix(strings.TrimSpace(line), "see: "); is {
+				got = append(got, help)
+			}
+		}
+		if strings.Join(got, "|") != c.want {
+			t.Errorf("want %q:\n%s", c.want, r.Screen())
+		}
+	}
+}
+
+func TestTopShowsTheRemedyOfAFault(t *testing.T) {
+	got := healthy().report(t).Live(View{}, errors.New(strings.Repeat("word ", 30)+"run isthmus login"), ScreenWidth, ScreenHeight)
+	if !strings.Contains(fits(t, got), "run isthmus login\n") {
+		t.Error(got)
 	}
 }
