@@ -9,6 +9,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
@@ -63,4 +67,16 @@ func WritePassword(path, password string) error {
 		return errors.Join(err, os.Remove(path))
 	}
 	return nil
+}
+
+// ExplainEmptied is for a command that prints a secret once. If the command is refused as a repetition, the shell may have emptied the
+// file of its first run. renew says how to get another secret.
+func ExplainEmptied(cmd *cobra.Command, err error, renew string) error {
+	refused, is := errors.AsType[*client.Refused](err)
+	if out, isFile := cmd.OutOrStdout().(*os.File); is && isFile && refused.Code == kafka.DuplicateResource {
+		if info, statErr := out.Stat(); statErr == nil && info.Mode().IsRegular() && info.Size() == 0 {
+			return fmt.Errorf("%w\nThe file after > is empty now. The old secret still works, but can't be shown again. If you have no other copy, %s", err, renew)
+		}
+	}
+	return err
 }

@@ -55,7 +55,7 @@ func TestFromATopicToSQL(t *testing.T) {
 	}
 	var settings string
 	for _, step := range steps[:4] {
-		settings = w.admin.runs(strings.TrimSuffix(strings.TrimPrefix(step.Text, "isthmus "), " > lake.sql"))
+		settings = w.admin.runs(strings.TrimSuffix(strings.TrimPrefix(step.Text, "isthmus "), " --out lake.sql"))
 	}
 	setting := func(name string) string {
 		return regexp.MustCompile(name + ` '([^']*)'`).FindStringSubmatch(settings)[1]

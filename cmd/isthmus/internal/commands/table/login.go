@@ -2,7 +2,9 @@ package table
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -37,22 +39,24 @@ func tableLoginID(arg, name string) (string, error) {
 }
 
 func newTableLogin() *cobra.Command {
-	var name, engine, url string
+	var name, engine, url, out string
 	var rotate bool
 	cmd := &cobra.Command{
 		Use: "login GROUP", Short: "Create a secret for a group's SQL engines, and print their settings", Args: cobra.ExactArgs(1),
 		Long: `login creates a client id and a secret, with which query engines read the tables that a group was granted. It shows the secret only once.
 The engines log in at isthmus catalog. With --engine, the output is just the settings of that engine, ready for a file.
+--out writes a new file that only you can read. Unlike the shell's >, it never empties the file with an earlier secret.
 
 To replace a secret without a pause, create a second login with --name, move the engines to it, and delete the first with isthmus table logout.`,
 		Example: `  isthmus table login analytics
-  isthmus table login analytics --name notebooks --engine duckdb
+  isthmus table login analytics --name notebooks --engine duckdb --out lake.sql
   isthmus table login analytics --rotate`,
 		ValidArgsFunction: cli.Positional(cli.Asked(cli.AgentGroups)),
 	}
 	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
 		f.StringVar(&name, "name", "", "name of a further login of the group, such as one for each engine or team")
 		f.StringVar(&engine, "engine", "", "print only the settings for this engine: "+strings.Join(engineNames(), ", "))
+		f.StringVar(&out, "out", "", "write the output to this new file instead of printing it")
 		f.BoolVar(&rotate, "rotate", false, "replace the secret of an existing login; the old one and its tokens end at once")
 		f.StringVar(&url, "catalog", "", "URL of the catalog for the settings; default: that of the running one")
 	})
@@ -78,10 +82,13 @@ To replace a secret without a pause, create a second login with --name, move the
 		if err != nil {
 			return err
 		}
-		if l.Secret, err = o.Client.PutTableLogin(ctx, l.ID, rotate); err != nil {
-			return err
-		}
-		if err := printTableLogin(o, l, engine); err != nil {
+		err = intoNewFile(ctx, o, out, func(o *cli.Operator) (err error) {
+			if l.Secret, err = o.Client.PutTableLogin(ctx, l.ID, rotate); err != nil {
+				return cli.ExplainEmptied(cmd, err, "run the same command with --rotate, which ends the old secret")
+			}
+			return printTableLogin(o, l, engine)
+		})
+		if err != nil {
 			return err
 		}
 		for _, note := range append(notes, "the secret isn't shown again; --rotate replaces it") {
@@ -89,6 +96,26 @@ To replace a secret without a pause, create a second login with --name, move the
 		}
 		return nil
 	})
+}
+
+// intoNewFile runs work with its output in a new file, and removes the file if work fails. Without a path, the output stays as it is.
+func intoNewFile(ctx context.Context, o *cli.Operator, path string, work func(*cli.Operator) error) error {
+	if path == "" || path == "-" {
+		return work(o)
+	}
+	if cli.ConsoleClient(ctx) != nil {
+		return errors.New("the console can't use files: run this command in a terminal")
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return fmt.Errorf("--out needs a new file, so nothing was changed: %w", err)
+	}
+	toFile := *o
+	toFile.Out = f
+	if err := errors.Join(work(&toFile), f.Close()); err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	return nil
 }
 
 // prepareTableLogin finds the catalog's URL, unless the login has one, and returns what the engines will lack.

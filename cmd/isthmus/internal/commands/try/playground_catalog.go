@@ -54,7 +54,7 @@ func printTables(w io.Writer, catalogURL, brokers, option string) {
 SQL, through the Iceberg catalog at %[1]s
   echo '{"item": "tea", "price": 3.5}' | isthmus produce sales --create --brokers %[2]s
   isthmus table create sales --format json --freshness 1s%[3]s
-  isthmus table login playground --engine duckdb%[3]s > lake.sql
+  isthmus table login playground --engine duckdb --out lake.sql%[3]s
   duckdb -init lake.sql -c 'SELECT item, price FROM lake.default.sales'
 `, catalogURL, brokers, option)
 }

@@ -180,7 +180,7 @@ you name a file. The control plane gets only hashes of it.`,
 			return err
 		}
 		if err := changeUser(ctx, o, change, password, "created"); err != nil {
-			return err
+			return cli.ExplainEmptied(cmd, err, "replace it: isthmus user password "+shell.Quote(change.Name)+" --group "+change.Groups[0]+" --out NEW-FILE")
 		}
 		noteLoginGroups(ctx, o, &groups)
 		return nil
