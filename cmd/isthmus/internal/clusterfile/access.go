@@ -1,6 +1,7 @@
 package clusterfile
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,6 +31,7 @@ func ParseAccess(text []byte, cluster string) (*controlpb.AccessFile, error) {
 	if err := faults.Err(); err != nil {
 		return nil, err
 	}
+	faults.Add(cmp.Or(f.Warnings...)) // nobody reads a warning here, and Terraform writes no empty fields
 	issued, err := time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(f.Issued)))
 	if err != nil {
 		faults.Add(fmt.Errorf("issued is %.80q: write a time such as 2027-01-31T12:00:00Z", f.Issued))

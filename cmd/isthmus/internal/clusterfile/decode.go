@@ -23,7 +23,8 @@ import (
 type decoder struct {
 	source *Source
 	faults *Faults
-	left   int // values that may still be visited
+	left   int     // values that may still be visited
+	wide   []error // for File.Warnings
 }
 
 // Aliases can repeat each other, so these bound the work for a small file.
@@ -56,6 +57,7 @@ func (d *decoder) file(raw []byte, into *File) {
 			d.source.Label = label
 		}
 	}
+	into.Warnings = append(into.Warnings, d.wide...)
 	if d.left < 0 {
 		err = errors.New("its aliases repeat too many values, or refer to themselves")
 	}
@@ -190,6 +192,7 @@ func (d *decoder) entry(n *yaml.Node, v reflect.Value, path string) {
 	d.pairs(n, path, 0, func(key, value *yaml.Node) {
 		if i := slices.IndexFunc(fields, func(f field) bool { return f.name == key.Value }); i >= 0 {
 			d.value(value, v.FieldByIndex(fields[i].Index), joinPath(path, key.Value), fields[i].enum)
+			d.checkEmpty(Place{d.source, joinPath(path, key.Value), key}, fields[i].Tag.Get("wide"), value, v.FieldByIndex(fields[i].Index))
 			return
 		}
 		var names []string
@@ -208,6 +211,21 @@ func (d *decoder) entry(n *yaml.Node, v reflect.Value, path string) {
 	}
 	if t, ok := v.Addr().Interface().(tidier); ok && d.faults.count() == before {
 		d.faults.Add(t.tidy())
+	}
+}
+
+// checkEmpty reports a field that opens more because it has no value, as a template leaves it for a variable that isn't set. Released
+// versions have written and accepted such files, so most fields get only a warning.
+func (d *decoder) checkEmpty(at Place, wide string, n *yaml.Node, got reflect.Value) {
+	blank := func(n *yaml.Node) bool {
+		n = resolved(n)
+		return isNull(n) || (len(n.Content) == 0 && slices.Contains(splitItems(n.Value), ""))
+	}
+	switch {
+	case wide == "refuse" && (blank(n) || (n.Kind == yaml.SequenceNode && slices.ContainsFunc(n.Content, blank))):
+		d.faults.Add(at.Faultf("", "it is empty, or has an empty item: give it a value, or remove the field"))
+	case wide != "" && isEmpty(got) && (blank(n) || n.Kind == yaml.SequenceNode): // false, 0 and never are choices
+		d.wide = append(d.wide, at.Faultf("", "it is empty, and the default is %s: give it a value, or remove the field", wide))
 	}
 }
 

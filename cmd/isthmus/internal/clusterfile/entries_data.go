@@ -96,7 +96,7 @@ func ShareOf(s client.Share, l Listing) Share {
 type Topic struct {
 	Place
 	Name       string `yaml:"name,required" doc:"The name of the topic."`
-	Share      string `yaml:"share" doc:"The topic's share, which can't change. Default for a new topic: the share named default."`
+	Share      string `yaml:"share" wide:"the share named default for a new topic" doc:"The topic's share, which can't change. Default for a new topic: the share named default."`
 	Partitions *Count `yaml:"partitions" doc:"The number of partitions, which can only grow. Default for a new topic: 1."`
 	Listing
 	Mirror *Mirror           `yaml:"mirror" doc:"Makes the topic a read-only copy of another, at the same offsets."`

@@ -5,6 +5,7 @@
 //
 //	yaml   the field's name; with ",required", an entry must have the field
 //	enum   the field's values, which are read in any letter case
+//	wide   the default of a field that opens more if it is missing. An empty value then gets a warning, or with "refuse" a fault
 //	doc    what editors show
 //
 // A fault names the file, the line and the field.
@@ -39,6 +40,8 @@ type File struct {
 	Authorizers    []Authorizer    `yaml:"authorizers" doc:"Whether a group's ACLs apply, and who skips them."`
 	ACLs           []ACL           `yaml:"acls" doc:"What Kafka users may do at the agents of a group."`
 	Quotas         []ClientQuota   `yaml:"quotas" doc:"Quotas of Kafka users and client ids."`
+
+	Warnings []error // of fields that are empty, and so open more
 }
 
 // Sections returns the names of the lists that have entries.

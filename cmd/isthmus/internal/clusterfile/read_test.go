@@ -193,3 +193,38 @@ func TestWhatIsWrittenReadsTheSame(t *testing.T) {
 		}
 	})
 }
+
+func TestEmptyFieldsThatOpenMoreGetAWarning(t *testing.T) {
+	const grant, binding = "grants: [{name: a, group: g, access: read,\n ", "bindings: [{name: a, match: {uri: 'spiffe://x/y'}, grant: {group: g, roles: fetch,\n "
+	const rule = "acls: [{group: g, user: a, operation: read, topic: t,\n "
+	for text, want := range map[string]string{
+		grant + "topic: }]":                 "grants[a].topic: it is empty, and the default is all topics of the share",
+		grant + "topic: '', prefix: true}]": "all topics",
+		grant + "<<: {topic: null}}]":       "all topics",
+		grant + "until:    }]":              "no end",
+		binding + "shares: []}}]":           "bindings[a].grant.shares: it is empty, and the default is all shares",
+		binding + "shares: [~]}}]":          "all shares",
+		binding + "cluster: }}]":            "any cluster",
+		rule + "deny: }]":                   "to allow",
+		rule + "host: ''}]":                 "any address",
+		"groups: [{name: a,\n roles: }]":    "all roles",
+		"topics: [{name: a,\n share: ''}]":  "the share named default",
+		"topics: [{name: a, share: s, mirror: {from: b, group: g,\n retention: }}]":                                    "as long as the source",
+		"user_issuers: [{name: a, groups: g, url: u,\n claims: {}}]":                                                   "any claims",
+		"user_rules: [{name: a, groups: g, authorities: x,\n pattern: }]":                                              "any subject",
+		"bindings: [{name: a, grant: {admin: true}, match: {arn: 'arn:aws:iam::111111111111:role/a',\n unique_id: }}]": "any identity",
+
+		grant + "}]":                         "",
+		grant + "topic: t, until: never}]":   "",
+		grant + "topic: t, <<: {topic: ~}}]": "",
+		rule + "deny: false}]":               "",
+	} {
+		got := mustRead(t, text).Warnings
+		if want == "" && len(got) == 0 {
+			continue
+		}
+		if want == "" || len(got) != 1 || !strings.Contains(got[0].Error(), want) || !strings.HasPrefix(got[0].Error(), Stdin+":2: ") {
+			t.Errorf("%s: %v, want %q", text, got, want)
+		}
+	}
+}

@@ -35,6 +35,8 @@ type Cluster struct {
 	file      clusterfile.File
 	objects   world
 	instances map[id]string // see instanceOf
+
+	LeftOut []string // what Export and ExportSchemas have left out, in ASCII
 }
 
 // Read reads a cluster.
@@ -240,15 +242,25 @@ func (x *Cluster) Export(only []string) (*clusterfile.File, error) {
 		}
 	}
 	f.Tables = those(x.file.Tables, func(t clusterfile.Table) bool { return wanted(x.objects.shareOf(t.Topic)) })
-	f.Grants = those(x.file.Grants, func(g clusterfile.Grant) bool { return wanted(g.Share) && !grants.HasEnded(g.Grant()) })
+	f.Grants = those(x.file.Grants, func(g clusterfile.Grant) bool {
+		return wanted(g.Share) && !x.leaveOut(grants.HasEnded(g.Grant()), "grant", g.Name, "it has ended")
+	})
 	f.Bindings = those(f.Bindings, func(b clusterfile.Binding) bool {
 		_, joined := slices.BinarySearch(x.facts.GetJoinedBindings(), b.Name)
-		return !joined
+		return !x.leaveOut(joined, "binding", b.Name, "a join token has made it")
 	})
 	if i := slices.IndexFunc(f.Shares, func(s clusterfile.Share) bool { return s.Name == topic.DefaultShare }); i >= 0 {
 		f.Shares[i].Bucket = ""
 	}
 	return &f, nil
+}
+
+// leaveOut notes an object in LeftOut if out is true, and returns out.
+func (x *Cluster) leaveOut(out bool, kind, name, why string) bool {
+	if out {
+		x.LeftOut = append(x.LeftOut, fmt.Sprintf("%s %+q, because %s", kind, name, why))
+	}
+	return out
 }
 
 func those[T any](all []T, keep func(T) bool) []T {

@@ -125,7 +125,7 @@ func (x *Cluster) ExportSchemas(ctx context.Context, c *client.Client, f *cluste
 		holder := [2]string{s.name.Group, s.ties(x.objects).share}
 		room[holder] = cmp.Or(room[holder], new(most))
 		switch h, err := x.historyOf(ctx, c, s, room[holder]); {
-		case errors.Is(err, errNoRoom):
+		case x.leaveOut(errors.Is(err, errNoRoom), "subject", s.name.String(), "the schemas of its share or group exceed --max-schemas"):
 			leftOut = append(leftOut, s.name.String())
 		case err != nil:
 			return nil, err
@@ -150,10 +150,10 @@ func (x *Cluster) historyOf(ctx context.Context, c *client.Client, s *subject, r
 	}
 	name, key := s.topic()
 	t, judge := x.registry.topics[name], x.objects.trialOf(s)
-	for _, stored := range schemas.Live(s.stored) {
-		if isCopied(t) && stored.GetOutsideId() != 0 { // another cluster copies it again, with that id
-			continue
-		}
+	live := schemas.Live(s.stored)
+	own := those(live, func(v *controlpb.SubjectVersion) bool { return !isCopied(t) || v.GetOutsideId() == 0 })
+	x.leaveOut(len(own) < len(live), "versions of subject", s.name.String(), "a cluster copies them from an outside registry, with their ids")
+	for _, stored := range own {
 		if *room <= 0 {
 			return h, errNoRoom
 		}

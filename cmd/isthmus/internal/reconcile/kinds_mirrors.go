@@ -120,6 +120,10 @@ func (x *topicObject) checkMirror(p *Plan, c *Change) error {
 			p.warn(x.Mirror.Faultf("group", "%s", text))
 		}
 	}
+	runs := slices.ContainsFunc(p.cluster.mirrors.groups, func(g *controlpb.MirrorGroup) bool { return g.GetName() == x.Mirror.Group })
+	if !runs && c.old == nil && x.Mirror.Inside() && !p.actsFor(x.Mirror.Group) {
+		p.warn(x.Mirror.Faultf("group", "you see no running agent of group %s with the role mirror: unless a binding gives it that role, the cluster refuses the mirror", x.Mirror.Group))
+	}
 	switch {
 	case p.cluster.mirrors.tooOld != nil || !x.Mirror.Inside():
 		return x.Fault("mirror", p.cluster.mirrors.tooOld)

@@ -91,6 +91,9 @@ func NewPlan(ctx context.Context, o *cli.Operator, file *clusterfile.File, sourc
 	if p.labels, err = newLabels(p.cluster, sources, options); err != nil {
 		return nil, err
 	}
+	for _, wide := range file.Warnings {
+		p.warn(wide)
+	}
 	wanted := objectsOf(file)
 	if err := p.cluster.readTextsFor(ctx, o.Client, wanted); err != nil {
 		return nil, err

@@ -73,7 +73,7 @@ func (p *Plan) rehearse(ctx context.Context, o *cli.Operator) error {
 	steps = those(steps, func(s *step) bool { return s.command != nil })
 	var faults clusterfile.Faults
 	for _, s := range steps {
-		p.sign(s.command)
+		p.sign(s)
 		r := state.Apply(s.command)
 		if r.Code != 0 && !slices.ContainsFunc(append(s.of[0].ties(p.after).needs, s.of[0].id()), func(i id) bool { return lacks[i] }) {
 			faults.Add(s.fault(&client.Refused{Code: r.Code, Reason: r.Reason}))
@@ -92,13 +92,16 @@ func (p *Plan) rehearse(ctx context.Context, o *cli.Operator) error {
 }
 
 // sign adds to a command what the leader would add about the caller.
-func (p *Plan) sign(c *controlpb.Command) {
-	r := p.cluster.rights
+func (p *Plan) sign(s *step) {
+	c, r := s.command, p.cluster.rights
 	if w := c.GetChangeWalls(); w != nil && !r.Admin && !p.onlyViews() {
 		w.Own, w.Member = r.Own, r.Member
 	}
 	if m := c.GetMirrors(); m != nil && !r.Admin && !p.onlyViews() {
 		m.Limited, m.Own, m.Member = true, r.Own, r.Member
+		if x, is := s.of[0].(*topicObject); is && x.Mirror.Inside() { // an owner's copy has no bindings, so only the leader knows whether the group may copy
+			m.Member = []string{x.Mirror.Group}
+		}
 	}
 	if a := c.GetAcls(); a != nil && len(r.Bindings) > 0 {
 		a.Binding = r.Bindings[0]

@@ -54,6 +54,9 @@ People are also matched by issuer and claim, and can have view, own and member:
 		if err != nil {
 			return err
 		}
+		for _, wide := range file.Warnings {
+			fmt.Fprintln(o.Err, "warning:", wide)
+		}
 		status, err := o.Client.Status(ctx)
 		if err != nil {
 			return err

@@ -276,3 +276,30 @@ user_issuers: [{name: sso, groups: lab, url: 'https://127.0.0.1:1', shared_names
 	c.byHand(func(ctx context.Context, o *cli.Operator) error { return o.Client.RemoveBinding(ctx, "lab") })
 	c.exits(3, "diff -f "+c.file("a.yaml", all), "somebody has deleted this binding")
 }
+
+func TestAnUnsetVariableOpensNothingUnseen(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t)
+	grant := func(fields string) string {
+		return " -f " + c.file("a.yaml", orders+"grants:\n- {name: a, group: lab, access: read, share: default, "+fields+"}\n")
+	}
+	c.exits(3, "diff"+grant("topic: , until: "), "warning: "+c.dir, "grants[a].topic: it is empty", "grants[a].until: it is empty")
+	c.exits(1, "apply"+grant("topic: ' '"), "nothing was changed")
+	c.exits(1, "apply"+grant("topic: ' ', prefix: true"), "nothing was changed")
+	c.exits(1, "apply -f "+c.file("b.yaml", adminBinding+"- {name: b, match: {uri: 'spiffe://lab/b'}, grant: {group: lab, roles: fetch, shares: ['']}}"), "nothing was changed")
+	c.exits(2, "apply"+grant("until: ' '"), "grants[a].until")
+	c.says("apply"+grant("topic: ''"), "the default is all topics of the share", "+ create grant a")
+	c.says("diff -f "+c.file("b.yaml", c.says("export")), "!warning")
+}
+
+func TestExportMarksAGrantThatHasEnded(t *testing.T) {
+	t.Parallel()
+	past := time.Now().Add(-time.Hour) // so the cluster accepts an end that has passed for the command
+	c := startCluster(t, func(_ *node.Config, deps *node.Deps) { deps.Wall = func() time.Time { return past } })
+	c.says("apply -f " + c.file("a.yaml", orders))
+	c.says("export", "# An export has no passwords", "!Left out")
+	c.byHand(func(ctx context.Context, o *cli.Operator) error {
+		return o.Client.PutGrant(ctx, client.AccessGrant{Name: "trial", Group: "lab", Share: "default", Access: "fetch", Until: past.Add(time.Minute)})
+	})
+	c.says("diff -f " + c.file("b.yaml", c.says("export", `# Left out: grant "trial", because it has ended`, "!name: trial")))
+}

@@ -24,7 +24,7 @@ func newExport() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "export", Short: "Print all that people have configured, as a file for apply",
 		Long: `export prints YAML with the shares, groups, topics, mirrors, schemas, tables, descriptions, grants, bindings, users, ACLs, quotas and budgets of the
-cluster. It has no passwords and no records. An owner gets the objects of the owned shares. What Terraform owns follows as a comment.`,
+cluster. It has no passwords and no records. An owner gets the objects of the owned shares. Comments say what is left out, and what Terraform owns.`,
 		Example: "  isthmus export > cluster.yaml\n  isthmus export --share orders > orders.yaml\n  isthmus export --schema > isthmus.schema.json",
 	}
 	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
@@ -54,7 +54,7 @@ cluster. It has no passwords and no records. An owner gets the objects of the ow
 				most, printable.Line(schemas.Few(leftOut)))
 		}
 		terraforms := cluster.TakeTerraforms(file)
-		if err := printFile(o, file); err != nil {
+		if err := printFile(o, file, cluster.LeftOut); err != nil {
 			return err
 		}
 		return printAsComment(o, terraforms)
@@ -72,13 +72,22 @@ cluster. It has no passwords and no records. An owner gets the objects of the ow
 	return cmd
 }
 
-func printFile(o *cli.Operator, file *clusterfile.File) error {
+// neverExported begins every file. These things are not listed one by one, so that the file doesn't change with them.
+const neverExported = `# An export has no passwords, records, offsets, invitations, requests, logins for tables or configs of consumer groups.
+# It lacks the bucket of the default share, deleted versions and read-only modes of schemas, and subjects that no group or topic here can name.
+`
+
+func printFile(o *cli.Operator, file *clusterfile.File, leftOut []string) error {
 	text, err := file.YAML()
 	if err != nil {
 		return err
 	}
 	if !o.JSON {
-		_, err = o.Out.Write(text)
+		marks := []byte(neverExported)
+		for _, what := range leftOut {
+			marks = fmt.Appendf(marks, "# Left out: %s\n", what)
+		}
+		_, err = o.Out.Write(append(marks, text...))
 		return err
 	}
 	var values any

@@ -39,7 +39,7 @@ topics:
 
 	c.says("apply"+with(), "mirror.from: (not set) -> orders")
 	c.says("diff"+with(), "nothing to change")
-	c.says("export --share near", "from: orders", "retention: 7d", "!partitions", "!config", "!value_schema")
+	c.says("export --share near", "from: orders", "retention: 7d", "!partitions", "!config:", "!value_schema")
 	exported, other := c.says("export"), startCluster(t)
 	if other.says("apply -f " + other.file("all.yaml", exported)); other.says("export") != exported {
 		t.Errorf("another cluster exports\n%s\nwant\n%s", other.says("export"), exported)
@@ -110,4 +110,31 @@ topics: [{name: orders}, {name: copy, share: far, mirror: {from: orders, group: 
 	c.says("apply"+with("eu,uk", "eu", secret, ""), "!WIDENS")
 	c.says("apply --widen-filters" + with(filter, ""))
 	c.says("export", "!filter")
+}
+
+// An owner sees no bindings, so the leader decides whether a group may copy, as it does for isthmus mirror create.
+func TestAnOwnerAppliesAMirror(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t)
+	c.says("apply -f " + c.file("platform.yaml", `shares: [{name: far, bucket: s3://far}]
+topics: [{name: orders}]
+grants:
+- {name: a, group: export, access: read, topic: orders}
+- {name: b, group: export, access: write, share: far}
+- {name: c, group: lab, access: read, topic: orders}
+- {name: d, group: lab, access: write, share: far}
+`+adminBinding+`- {name: owner, match: {uri: 'spiffe://lab/owner'}, grant: {own: [default, far]}}
+- {name: half, match: {uri: 'spiffe://lab/half'}, grant: {own: far}}
+- {name: export, match: {uri: 'spiffe://lab/export'}, grant: {group: export, roles: mirror}}
+- {name: lab, match: {uri: 'spiffe://lab/lab'}, grant: {group: lab, roles: fetch}}
+`))
+	mirror := func(group string) string {
+		return " -f " + c.file("a.yaml", "topics: [{name: copy, share: far, mirror: {from: orders, group: "+group+"}}]")
+	}
+	owner := c.as("owner")
+	c.as("half").exits(1, "apply"+mirror("export"), "nothing was changed")
+	owner.exits(1, "apply"+mirror("lab"), "unless a binding gives it that role", "no binding gives group lab the role mirror")
+	owner.says("apply"+mirror("export"), "made 1 change")
+	owner.says("diff"+mirror("export"), "nothing to change", "!warning")
+	owner.exits(1, "apply"+mirror("lab"), "no binding gives group lab the role mirror")
 }
