@@ -261,7 +261,7 @@ func (c *Client) loginAt(ctx context.Context, n node, trailer *metadata.MD) (*to
 	if status.Code(why) != codes.Unauthenticated {
 		return t, why
 	}
-	return nil, fmt.Errorf("%w; it says: %s", err, strings.TrimPrefix(status.Convert(why).Message(), "not logged in: "))
+	return nil, fmt.Errorf("%w; it says: %s", err, strings.TrimPrefix(status.Convert(why).Message(), "not logged in: log in: "))
 }
 
 // tokenFollows reports whether the next method is a join token. It can help an agent whose identity is

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"google.golang.org/grpc"
@@ -31,13 +30,13 @@ func (c *Client) Call(ctx context.Context, r TunnelCall) ([]byte, error) {
 	if got.GetTicketRefusal().GetAgain() {
 		renewal := []Renewal{{Conn: ClientConn{ID: r.Connection, Address: r.ClientHost}, Ticket: r.Ticket}}
 		if c.RenewTickets(ctx, renewal); renewal[0].Err != nil {
-			return nil, notForwarded(r, renewal[0].Err)
+			return nil, renewal[0].Err
 		}
 		r.Ticket = renewal[0].Login.Ticket
 		got, err = c.forward(ctx, r)
 	}
 	if refusal := got.GetTicketRefusal(); refusal != nil {
-		return nil, notForwarded(r, refusalError(refusal))
+		return nil, refusalError(refusal)
 	}
 	return got.GetBody(), err
 }
@@ -65,7 +64,7 @@ func (c *Client) forward(ctx context.Context, r TunnelCall) (*controlpb.CallResp
 			return err
 		})
 		if err != nil {
-			return nil, notForwarded(r, err)
+			return nil, err
 		}
 		if replaces = got.GetReplaces(); replaces == nil {
 			return got, nil
@@ -87,14 +86,7 @@ func (c *Client) callBatched(ctx context.Context, r TunnelCall) (*controlpb.Call
 		got, err = controlpb.NewTunnelServiceClient(n.conn).Call(ctx, c.request(r), grpc.Trailer(trailer))
 		return err
 	})
-	if err != nil {
-		return nil, notForwarded(r, err)
-	}
-	return got, nil
-}
-
-func notForwarded(r TunnelCall, err error) error {
-	return fmt.Errorf("forward request with API key %d version %d: %w", r.Key, r.Version, err)
+	return got, err
 }
 
 // maxCheckedInits is how often a starting transactional producer tries to replace exactly its predecessor. Without a limit, it could never

@@ -164,7 +164,7 @@ func (c *Client) doAs(ctx context.Context, x *change, method string, r retryPoli
 	}
 	for again := false; ; again = true {
 		if err := c.ensure(ctx); err != nil {
-			return fmt.Errorf("%s: %w", method, err)
+			return err
 		}
 		used := c.login.token.Load()
 		err := c.try(ctx, x, method, r, func(ctx context.Context, n node, trailer *metadata.MD) error {
@@ -177,7 +177,7 @@ func (c *Client) doAs(ctx context.Context, x *change, method string, r retryPoli
 	}
 }
 
-// try makes a call, with retries.
+// try makes a call, with retries. The method is for metrics and the debug log: people read the errors, so those leave it out.
 func (c *Client) try(ctx context.Context, x *change, method string, r retryPolicy, try call) error {
 	start, code := time.Now(), codes.OK
 	defer func() { c.m.answered(method, code, time.Since(start)) }()
@@ -194,10 +194,10 @@ func (c *Client) try(ctx context.Context, x *change, method string, r retryPolic
 		}
 		code = f.code
 		if ctx.Err() != nil {
-			return fmt.Errorf("%s: %w: %w", method, context.Cause(ctx), f.err)
+			return gaveUp(context.Cause(ctx), f.err)
 		}
 		if !f.mayRetry(r) {
-			return fmt.Errorf("%s: %w", method, f.err)
+			return f.err
 		}
 		c.m.retries.WithLabelValues(method).Inc()
 		c.log.Debug("retrying call", "method", method, "error", f.err)
@@ -210,7 +210,7 @@ func (c *Client) try(ctx context.Context, x *change, method string, r retryPolic
 		}
 		atOnce = true
 		if err := sleep(ctx, pause); err != nil {
-			return fmt.Errorf("%s: %w: %w", method, err, f.err)
+			return gaveUp(err, f.err)
 		}
 	}
 }

@@ -68,9 +68,17 @@ func classify(addr string, err error, trailer metadata.MD) *fault {
 	case codes.InvalidArgument, codes.Unimplemented, codes.OutOfRange:
 		kind = ErrInvalid
 	}
-	f.err = fmt.Errorf("%w: %s says: %s", kind, addr, printable.Line(s.Message()))
-	if reason, ok := strings.CutPrefix(s.Message(), ErrDenied.Error()+": "); ok && s.Code() == codes.PermissionDenied {
-		f.err = denial{f.err, printable.Line(reason)}
+	text := printable.Line(s.Message())
+	// The control plane begins its own refusals with the words of their kind. All its nodes would say the same.
+	switch reason, own := strings.CutPrefix(text, strings.TrimPrefix(kind.Error(), ErrDenied.Error()+": ")+": "); {
+	case own && s.Code() == codes.PermissionDenied:
+		f.err = denial(reason)
+	case own:
+		f.err = fmt.Errorf("%w: %s", kind, strings.TrimPrefix(reason, "log in: "))
+	case text == kind.Error(): // from gRPC, when the context has ended
+		f.err = fmt.Errorf("%w: no answer from %s", kind, addr)
+	default:
+		f.err = fmt.Errorf("%w: %s says: %s", kind, addr, text)
 	}
 	if unknownCall(s) {
 		f.err = olderError{addr}
@@ -78,18 +86,25 @@ func classify(addr string, err error, trailer metadata.MD) *fault {
 	return f
 }
 
-// denial is an ErrDenied for which the control plane has given a reason.
-type denial struct {
-	error
-	reason string
+// gaveUp wraps why a call ended and the error of its last attempt. It says only once what both begin with.
+func gaveUp(cause, last error) error {
+	kind, rest, ok := strings.Cut(last.Error(), ": ")
+	if ok && strings.HasPrefix(cause.Error(), kind) {
+		return fmt.Errorf("%w: %s%.0w", cause, rest, last) // %.0w wraps without printing
+	}
+	return fmt.Errorf("%w: %w", cause, last)
 }
 
-func (d denial) Unwrap() error { return d.error }
+// denial is an ErrDenied for which the control plane has given a reason.
+type denial string
 
-// DenialReason returns why the control plane has denied a call, without the names of the call and the node.
+func (d denial) Error() string { return ErrDenied.Error() + ": " + string(d) }
+func (denial) Unwrap() error   { return ErrDenied }
+
+// DenialReason returns why the control plane has denied a call, without the words around the reason.
 func DenialReason(err error) (reason string, ok bool) {
 	d, ok := errors.AsType[denial](err)
-	return d.reason, ok
+	return string(d), ok
 }
 
 // unknownCall reports whether a control node lacks the service, the method or the Kafka request of a call. gRPC also gives the code

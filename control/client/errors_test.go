@@ -1,8 +1,10 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -55,10 +57,43 @@ func TestDenialReason(t *testing.T) {
 	if reason, ok := DenialReason(err); reason != "the line has expired" || !ok || !errors.Is(err, ErrDenied) {
 		t.Errorf("the reason of %v is %q, %t", err, reason, ok)
 	}
-	if want := "read: not allowed: node says: not allowed: the line has expired"; err.Error() != want {
+	if want := "read: not allowed: the line has expired"; err.Error() != want {
 		t.Errorf("got %q, want %q", err, want)
 	}
 	if reason, ok := DenialReason(classify("node", status.Error(codes.Internal, "not allowed: by the disk"), nil).err); ok {
 		t.Errorf("a failure is taken for the denial %q", reason)
+	}
+}
+
+func TestErrorsSayEachThingOnce(t *testing.T) {
+	from := func(code codes.Code, text string) error { return classify("node", status.Error(code, text), nil).err }
+	late := from(codes.DeadlineExceeded, "context deadline exceeded")
+	for _, c := range []struct {
+		err, kind error
+		want      string
+	}{
+		{from(codes.Unauthenticated, "not logged in: log in: this cluster has bindings"), errToken, "not allowed: not logged in: this cluster has bindings"},
+		{from(codes.InvalidArgument, "invalid request: no name"), ErrInvalid, "invalid request: no name"},
+		{from(codes.PermissionDenied, "403 of a proxy"), ErrDenied, "not allowed: node says: 403 of a proxy"},
+		{gaveUp(context.DeadlineExceeded, late), late, "context deadline exceeded: no answer from node"},
+		{gaveUp(fmt.Errorf("%w within 1s", ErrUnavailable), from(codes.Unavailable, "no leader")), ErrUnavailable, "control plane does not answer within 1s: node says: no leader"},
+		{gaveUp(context.Canceled, from(codes.Unavailable, "no leader")), ErrUnavailable, "context canceled: control plane does not answer: node says: no leader"},
+	} {
+		if c.err.Error() != c.want || !errors.Is(c.err, c.kind) {
+			t.Errorf("got %q, want %q of the kind %q", c.err, c.want, c.kind)
+		}
+	}
+}
+
+func TestErrorsNameNoMethod(t *testing.T) {
+	c := serve(t, &script{})
+	_, users := c.Users(t.Context(), "")
+	ended, end := context.WithCancel(t.Context())
+	end()
+	_, tunnelled := c.Call(ended, TunnelCall{Key: 77})
+	for _, err := range []error{users, tunnelled} {
+		if err == nil || regexp.MustCompile(`[A-Z]\w+: |API key`).MatchString(err.Error()) {
+			t.Errorf("%v", err)
+		}
 	}
 }

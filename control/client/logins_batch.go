@@ -107,7 +107,7 @@ func (c *Client) checkLogins(ctx context.Context, steps []*controlpb.LoginStep) 
 		return err
 	})
 	if err == nil && len(got.GetAnswers()) != len(steps) {
-		err = fmt.Errorf("CheckLogins: %d answers to %d steps", len(got.GetAnswers()), len(steps))
+		err = fmt.Errorf("the control plane gave %d answers to %d steps of logins", len(got.GetAnswers()), len(steps))
 	}
 	return got.GetAnswers(), err
 }
