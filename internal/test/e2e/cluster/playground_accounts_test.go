@@ -36,7 +36,7 @@ func TestReadmeSharesATopic(t *testing.T) {
 	t.Parallel()
 	d := deskWithRealAccount(t)
 	steps := docpage.Commands(docpage.Section(readPage(t, "README.md"), readmeExample))
-	end := slices.IndexFunc(steps, func(c docpage.Command) bool { return strings.HasPrefix(c.Text, "isthmus iam revoke") })
+	end := slices.IndexFunc(steps, func(c docpage.Command) bool { return strings.Contains(c.Text, "isthmus iam revoke") })
 	if end < 0 || !steps[len(steps)-1].Refused() {
 		t.Fatalf("the example doesn't end the access: %v", steps)
 	}
@@ -45,6 +45,9 @@ func TestReadmeSharesATopic(t *testing.T) {
 	for _, line := range regexp.MustCompile(`(?m)^  (?:export|echo|isthmus|ISTHMUS).*`).FindAllString(p.stdout.String(), -1) {
 		if !strings.Contains(readPage(t, "README.md"), strings.TrimSpace(line)) {
 			t.Errorf("the playground suggests a command that the README lacks: %s", line)
+		}
+		if !strings.Contains(line, "ISTHMUS_PLAY=") {
+			t.Errorf("pasted alone, this would reach a real cluster: %s", line)
 		}
 	}
 	d.types("", starts, 1, "another playground with accounts")

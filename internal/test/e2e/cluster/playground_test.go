@@ -117,7 +117,7 @@ func TestAPlaygroundWithoutAFolderLeavesNothing(t *testing.T) {
 	if err := p.client(kgo.AllowAutoTopicCreation()).ProduceSync(t.Context(), texts("passing", "hello")...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"isthmus consume greetings --brokers " + p.kafka, `p.put("bootstrap.servers", "` + p.kafka, `kgo.SeedBrokers("` + p.kafka, "isthmus topic list"} {
+	for _, want := range []string{"isthmus consume greetings --brokers " + p.kafka, `p.put("bootstrap.servers", "` + p.kafka, `kgo.SeedBrokers("` + p.kafka, "isthmus topic list --control " + p.control} {
 		if !strings.Contains(p.stdout.String(), want) {
 			t.Errorf("it does not tell %q:\n%s", want, p.stdout.String())
 		}

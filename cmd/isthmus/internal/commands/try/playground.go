@@ -235,25 +235,13 @@ func listenAtDefaultAddress() net.Listener {
 	return listener
 }
 
-// usesDefaults reports whether commands without options connect to the default addresses.
-func usesDefaults() bool {
-	if os.Getenv(cli.EnvName("control"))+os.Getenv(cli.EnvName("context")) != "" {
-		return false
-	}
-	contexts, err := cli.ReadContexts()
-	return err == nil && contexts.Current() == ""
-}
-
 func printPlayground(w io.Writer, c *local.Cluster, p playground, dir, bucket, catalogURL string) {
 	address := c.States()[0].Kafka
 	data := "deleted when the playground stops (keep it with --dir DIR)"
 	if p.dir != "" {
 		data = "kept in " + dir
 	}
-	option := "" // with which commands find the control plane
-	if c.ControlAddress() != login.Default().Addresses[0] || !usesDefaults() {
-		option = " --control " + c.ControlAddress()
-	}
+	option := " --control " + c.ControlAddress() // also the default address, because another terminal may have a context for a real cluster
 	fmt.Fprintf(w, `bootstrap.servers=%[1]s
 schema.registry.url=http://%[1]s
 bucket             %[2]s

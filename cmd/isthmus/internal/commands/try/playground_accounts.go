@@ -265,7 +265,7 @@ func (s *stage) StartAgent(ctx context.Context, a play.Agent) (string, error) {
 	return s.Accounts()[i].Kafka, nil
 }
 
-// greet prints the accounts, and how to be one of them.
+// greet prints the accounts, and how to be one of them. Each command names its account, because it would reach a real cluster otherwise.
 func (s *stage) greet(w io.Writer, catalogURL string) {
 	owner, guest, agents := s.accounts[0], s.accounts[1], s.cluster.States()
 	fmt.Fprintf(w, `bootstrap.servers=%s
@@ -287,13 +287,13 @@ Make another terminal one of them. There isthmus ignores your own AWS credential
   export %[1]s=%[2]s
 
 Invite, join, read, end
-  echo 'order 1' | isthmus produce orders --create
-  isthmus invite create %[3]s --account %[4]s --access read --topic orders --yes > invitation.txt
+  echo 'order 1' | %[1]s=%[2]s isthmus produce orders --create
+  %[1]s=%[2]s isthmus invite create %[3]s --account %[4]s --access read --topic orders --yes > invitation.txt
   %[1]s=%[3]s isthmus join --yes < invitation.txt
   %[1]s=%[3]s isthmus consume orders
-  isthmus iam revoke --group %[3]s --apply --yes
+  %[1]s=%[2]s isthmus iam revoke --group %[3]s --apply --yes
 
 Or invite in a browser
-  isthmus console
+  %[1]s=%[2]s isthmus console
 `, play.Variable, owner.Name, guest.Name, guest.ID)
 }
