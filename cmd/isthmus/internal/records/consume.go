@@ -19,6 +19,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // Consume prints the records of topics. It stops at the end that the log had when the command started.
@@ -92,7 +93,7 @@ type pass struct {
 	follow bool
 	each   func(*kgo.FetchPartition, *kgo.Record) error
 	client *kgo.Client
-	silent time.Time // when a broker first failed to respond; zero while it responds
+	silent time.Time // when a broker first failed to respond or to read; zero while all is well
 }
 
 // Run prints records until the end, or with Follow until ctx ends or the reader of out is gone.
@@ -105,7 +106,7 @@ func (c *Consume) Run(ctx context.Context, out io.Writer) (err error) {
 	if c.Topics, err = expand(ctx, admin, c.Topics); err != nil {
 		return err
 	}
-	topics, err := describe(ctx, admin, c.Topics...)
+	topics, err := describe(ctx, admin, fetching, c.Topics...)
 	if err != nil {
 		return err
 	}
@@ -364,11 +365,16 @@ func (r *reading) write(line []byte) error {
 	return err
 }
 
-// fetchFault adds a remedy to an error that persists however often the client retries.
+// fetchFault adds a remedy to the error of a partition. The answer to Fetch has no room for the broker's reason.
 func fetchFault(topic string, partition int32, err error) error {
-	if errors.Is(err, kerr.TopicAuthorizationFailed) {
-		return fmt.Errorf("read %[1]s/%[2]d: %[3]s: the agents there may not read topic %[1]s. Their group needs a grant (isthmus why %[1]s --group GROUP says what is missing); "+
-			"if they only produce, name agents with the role fetch with --brokers. %[4]s", topic, partition, kerr.TopicAuthorizationFailed.Message, aclHint)
+	switch {
+	case topic == "": // of the consumer group
+		return err
+	case errors.Is(err, kerr.TopicAuthorizationFailed):
+		return refused(topic, "", fetching, kerr.TopicAuthorizationFailed)
+	case errors.Is(err, kerr.KafkaStorageError):
+		return fmt.Errorf("the brokers can't read the records of %s/%d (%s). Their role at the bucket may be missing or denied: %s checks that, and their log has the cause",
+			topic, partition, kerr.KafkaStorageError.Message, why(topic, "", fetching))
 	}
 	return fmt.Errorf("read %s/%d: %w", topic, partition, err)
 }
@@ -378,28 +384,38 @@ func fetchFault(topic string, partition int32, err error) error {
 func (r *reading) groupRefusal(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, silence/3)
 	defer cancel()
-	why := "its name must begin with an id prefix of the agents' group, and they need the role fetch. " + aclHint
+	reason := "its name must begin with an id prefix of the agents' group, they need the role fetch, and ACLs must allow it"
 	request := kmsg.ConsumerGroupDescribeRequest{Groups: []string{r.Group}}
 	if answer, err := request.RequestWith(ctx, r.admin); err == nil && len(answer.Groups) == 1 {
 		if g := answer.Groups[0]; g.ErrorCode == kerr.GroupAuthorizationFailed.Code && g.ErrorMessage != nil {
-			why = printable.Line(*g.ErrorMessage)
+			reason = printable.Line(*g.ErrorMessage)
 		}
 	}
-	return fmt.Errorf("consumer group %s is refused: %s (%s)", r.Group, why, kerr.GroupAuthorizationFailed.Message)
+	return fmt.Errorf("consumer group %s is refused: %s (%s). %s --consumer-group %s says more",
+		r.Group, reason, kerr.GroupAuthorizationFailed.Message, why(r.Topics[0], "", fetching), shell.Quote(r.Group))
 }
 
-// silence is how long a command without --follow waits for unresponsive brokers.
+// silence is how long a command without --follow waits for brokers that don't respond, or can't read the records.
 const silence = 15 * time.Second
 
-// idle finds out why no record arrives: either the rest of the log has none, or the brokers are not responding.
+// idle finds out why no record arrives: the rest of the log has none, or the brokers are not responding, or they can't read it.
 func (r *pass) idle(ctx context.Context) error {
 	bounded, cancel := context.WithTimeout(ctx, silence/3)
 	defer cancel()
 	var err error
+	var ends kadm.ListedOffsets
 	if r.follow {
-		err = r.admin.Ping(bounded)
-	} else {
-		err = r.part.skipGaps(bounded, r.admin, !r.Uncommitted)
+		if err = r.admin.Ping(bounded); err == nil {
+			ends, err = kadm.NewClient(r.admin.Client).ListEndOffsets(bounded, r.Topics...)
+		}
+	}
+	if err == nil {
+		err = r.part.skipGaps(bounded, r.admin, !r.Uncommitted, ends)
+	}
+	if stuck, ok := errors.AsType[unreadable](err); ok {
+		err = fetchFault(stuck.topic, stuck.index, stuck.error)
+	} else if err != nil {
+		err = r.Brokers.Explain(err)
 	}
 	switch {
 	case err == nil || ctx.Err() != nil:
@@ -407,9 +423,9 @@ func (r *pass) idle(ctx context.Context) error {
 	case r.silent.IsZero():
 		r.silent = time.Now()
 		r.search.clear()
-		fmt.Fprintf(r.Notes, "waiting: %v\n", r.Brokers.Explain(err))
+		fmt.Fprintf(r.Notes, "waiting: %v\n", err)
 	case !r.follow && time.Since(r.silent) > silence:
-		return r.Brokers.Explain(err)
+		return err
 	}
 	return nil
 }
@@ -450,6 +466,9 @@ func (c *Consume) look(ctx context.Context, client *brokers.Client, topics kadm.
 		found, err := f(ctx, c.Topics...)
 		if err == nil {
 			err = found.Error()
+		}
+		if errors.Is(err, kerr.TopicAuthorizationFailed) {
+			return nil, refused(strings.Join(c.Topics, " or "), "", fetching, kerr.TopicAuthorizationFailed)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("look up offsets of %s: %w", strings.Join(c.Topics, ", "), err)

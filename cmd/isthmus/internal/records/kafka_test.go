@@ -13,11 +13,13 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // These tests use franz-go's simulation of Apache Kafka. Those of the command use isthmus.
@@ -279,6 +281,120 @@ func TestUsers(t *testing.T) {
 		k.config.User = ""
 		if _, err := k.consume(whole("one")); err == nil || !strings.Contains(err.Error(), "--sasl-user") {
 			t.Errorf("%s: no user: %v", mechanism, err)
+		}
+	}
+}
+
+// failFetches answers every Fetch with an error for each partition.
+func (k kafka) failFetches(fault *kerr.Error) {
+	k.ControlKey(int16(kmsg.Fetch), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		k.KeepControl()
+		answer := request.ResponseKind().(*kmsg.FetchResponse)
+		for _, asked := range request.(*kmsg.FetchRequest).Topics {
+			topic, partition := kmsg.NewFetchResponseTopic(), kmsg.NewFetchResponseTopicPartition()
+			topic.Topic, topic.TopicID, partition.ErrorCode = asked.Topic, asked.TopicID, fault.Code
+			topic.Partitions = append(topic.Partitions, partition)
+			answer.Topics = append(answer.Topics, topic)
+		}
+		return answer, nil, true
+	})
+}
+
+// firstNote keeps a note, and ends the command.
+type firstNote struct {
+	strings.Builder
+	end context.CancelFunc
+}
+
+func (n *firstNote) Write(p []byte) (int, error) {
+	defer n.end()
+	return n.Builder.Write(p)
+}
+
+// TestRecordsThatBrokersCannotRead: clients retry that error for ever, and don't report it.
+func TestRecordsThatBrokersCannotRead(t *testing.T) {
+	t.Parallel()
+	k := startKafka(t)
+	k.must(k.produce(Produce{Topic: "one", Partition: AnyPartition}, "a\n"))
+	k.failFetches(kerr.KafkaStorageError)
+	const want = "role at the bucket may be missing or denied: isthmus why one --group GROUP"
+	t.Run("consume gives up", func(t *testing.T) {
+		t.Parallel()
+		if _, err := k.consume(whole("one")); err == nil || !strings.Contains(err.Error(), want) {
+			t.Error(err)
+		}
+	})
+	t.Run("with follow it says what it waits for", func(t *testing.T) {
+		t.Parallel()
+		ctx, cancel := context.WithCancel(k.context())
+		defer cancel()
+		c, note := whole("one"), &firstNote{end: cancel}
+		c.Brokers, c.Follow, c.Notes = k.config, true, note
+		if err := c.Run(ctx, t.Output()); err != nil || !strings.Contains(note.String(), want) {
+			t.Errorf("%v, %q", err, note.String())
+		}
+	})
+}
+
+func TestProduceSaysWhyItWaits(t *testing.T) {
+	t.Parallel()
+	k := startKafka(t)
+	ctx, cancel := context.WithCancel(k.context())
+	defer cancel()
+	k.ControlKey(int16(kmsg.Produce), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		if ctx.Err() != nil {
+			return nil, nil, false
+		}
+		k.KeepControl()
+		asked, answer := request.(*kmsg.ProduceRequest).Topics[0], request.ResponseKind().(*kmsg.ProduceResponse)
+		answer.Topics = []kmsg.ProduceResponseTopic{{Topic: asked.Topic, TopicID: asked.TopicID, Partitions: []kmsg.ProduceResponseTopicPartition{
+			{ErrorCode: kerr.NotEnoughReplicas.Code, ErrorMessage: new("the bucket denies")},
+		}}}
+		return answer, nil, true
+	})
+	note := &firstNote{end: cancel}
+	k.must(k.produce(Produce{Topic: "one", Partition: AnyPartition, Notes: note}, "a\n"))
+	if want := "the bucket denies. isthmus why one --group GROUP --access write"; !strings.Contains(note.String(), want) {
+		t.Errorf("%q lacks %q", note.String(), want)
+	}
+}
+
+// TestARefusedConsumeHasOneText: whichever request is refused first.
+func TestARefusedConsumeHasOneText(t *testing.T) {
+	t.Parallel()
+	code := kerr.TopicAuthorizationFailed
+	for _, key := range []kmsg.Key{kmsg.Metadata, kmsg.ListOffsets, kmsg.Fetch, kmsg.DescribeConfigs} {
+		k, name := startKafka(t), "one"
+		k.must(k.produce(Produce{Topic: name, Partition: AnyPartition}, "a\n"))
+		want := refused(name, "", fetching, code)
+		if key == kmsg.DescribeConfigs {
+			name = "hidden"
+			want = refused(name, "lab", fetching, kerr.UnknownTopicOrPartition)
+		}
+		if key == kmsg.Fetch {
+			k.failFetches(code)
+		} else {
+			k.ControlKey(int16(key), func(request kmsg.Request) (kmsg.Response, error, bool) {
+				k.KeepControl()
+				answer := request.ResponseKind()
+				switch a := answer.(type) {
+				case *kmsg.MetadataResponse:
+					if len(request.(*kmsg.MetadataRequest).Topics) == 0 {
+						return nil, nil, false
+					}
+					a.Topics = []kmsg.MetadataResponseTopic{{Topic: &name, ErrorCode: code.Code}}
+				case *kmsg.ListOffsetsResponse:
+					a.Topics = []kmsg.ListOffsetsResponseTopic{{Topic: name, Partitions: []kmsg.ListOffsetsResponseTopicPartition{{ErrorCode: code.Code}}}}
+				case *kmsg.DescribeConfigsResponse:
+					a.Resources = []kmsg.DescribeConfigsResponseResource{
+						{ResourceName: name, ErrorCode: kerr.UnknownTopicOrPartition.Code, ErrorMessage: new(topic.Hidden("lab", name))},
+					}
+				}
+				return answer, nil, true
+			})
+		}
+		if _, err := k.consume(whole(name)); err == nil || err.Error() != want.Error() {
+			t.Errorf("%s: %v, want %v", key.Name(), err, want)
 		}
 	}
 }

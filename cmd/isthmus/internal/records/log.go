@@ -3,6 +3,7 @@ package records
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -180,12 +181,13 @@ func (l *log) begin(all map[string]map[int32]kgo.Offset) map[string]map[int32]kg
 }
 
 // skipGaps advances over offsets without records. Compaction leaves such gaps, also at the end of a partition, and a client
-// returns nothing for them.
-func (l *log) skipGaps(ctx context.Context, client *brokers.Client, committed bool) error {
+// returns nothing for them. It leaves out partitions that have reached their offset in ends, which may be nil.
+func (l *log) skipGaps(ctx context.Context, client *brokers.Client, committed bool, ends kadm.ListedOffsets) error {
 	l.mu.Lock()
 	var behind []partition
 	for _, p := range l.partitions {
-		if p.mine && p.next != unknown && p.next < p.until {
+		end, listed := ends.Lookup(p.topic, p.index)
+		if p.mine && p.next != unknown && p.next < p.until && (!listed || p.next < end.Offset) {
 			behind = append(behind, *p)
 		}
 	}
@@ -202,6 +204,12 @@ func (l *log) skipGaps(ctx context.Context, client *brokers.Client, committed bo
 		l.mu.Unlock()
 	}
 	return nil
+}
+
+// unreadable is a broker's error for a partition. The consuming client retries most such errors for ever, without a word.
+type unreadable struct {
+	error
+	partitionID
 }
 
 // afterGap returns the offset of the next record, or the end of the log.
@@ -232,10 +240,10 @@ func (p partition) afterGap(ctx context.Context, client *brokers.Client, committ
 		}
 		found, after := kgo.ProcessFetchPartition(o, &answer.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)
 		switch {
-		case kerr.IsRetriable(found.Err):
-			return next, nil // such as a new leader: the consuming client handles it
+		case errors.Is(found.Err, kerr.NotLeaderForPartition) && p.until == endless:
+			return next, nil // leaders move while a command follows, and the consuming client finds them
 		case found.Err != nil:
-			return next, found.Err
+			return next, unreadable{found.Err, p.partitionID}
 		case len(found.Records) > 0:
 			return found.Records[0].Offset, nil
 		case after <= next:

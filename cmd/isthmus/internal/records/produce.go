@@ -18,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
@@ -63,7 +64,7 @@ func (p *Produce) Run(ctx context.Context, in io.Reader) error {
 		return err
 	}
 	defer admin.Close()
-	topics, err := describe(ctx, admin, p.Topic)
+	topics, err := describe(ctx, admin, producing, p.Topic)
 	if errors.As(err, new(unknownTopic)) {
 		if p.Create {
 			topics, err = create(ctx, admin, p.Topic)
@@ -295,21 +296,21 @@ func (w *writing) explain(r *kgo.Record, err error) error {
 		name, _, _ := strings.Cut(err.Error(), ":")
 		return fmt.Errorf("the broker refuses the record: %s (%s)", text, name)
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
-		return fmt.Errorf("%w These agents may lack the role produce, or the client the right to write: isthmus why %s --access write --group GROUP says which", err, w.Topic)
+		return fmt.Errorf("%w These agents may lack the role produce, or the client the right to write: %s says which", err, why(w.Topic, "", producing))
 	}
 	return err
 }
 
 var errMirror = errors.New(mirroring.NotPromoted)
 
-// isMirror reports whether a broker has refused records because the topic is a mirror. Clients would retry until it is promoted.
-func (w *writing) isMirror() bool {
+// refusal tells why brokers last refused records, which the client then sends again.
+func (w *writing) refusal() string {
 	for i := range w.partitions {
-		if strings.Contains(w.client.Refusal(i), mirroring.NotPromoted) {
-			return true
+		if text := w.client.Refusal(i); text != "" {
+			return "they last said: " + printable.Line(text)
 		}
 	}
-	return false
+	return "they have given no reason"
 }
 
 // watchSilence warns the user while no broker acknowledges records, and gives up after deliverIn.
@@ -329,12 +330,13 @@ func (w *writing) watchSilence(giveUp context.CancelCauseFunc) (stop func()) {
 			switch {
 			case written != last || waiting == 0:
 				last, since = written, time.Now()
-			case written == 0 && w.isMirror():
+			case written == 0 && strings.Contains(w.refusal(), mirroring.NotPromoted): // clients would retry until it is promoted
 				giveUp(errMirror)
 			case time.Since(since) > deliverIn:
-				giveUp(fmt.Errorf("no broker has acknowledged a record for %v", deliverIn))
+				giveUp(fmt.Errorf("no broker has acknowledged a record for %v (%s)", deliverIn, w.refusal()))
 			default:
-				fmt.Fprintf(w.Notes, "waiting for the brokers to acknowledge %s\n", words.Plural(waiting, "record"))
+				fmt.Fprintf(w.Notes, "waiting for the brokers to acknowledge %s: %s. %s checks their role at the bucket\n",
+					words.Plural(waiting, "record"), w.refusal(), why(w.Topic, "", producing))
 			}
 		}
 	}()

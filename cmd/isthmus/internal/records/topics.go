@@ -9,23 +9,27 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // describe returns the partitions of topics. For a topic that does not exist, the error names a similar one.
-func describe(ctx context.Context, client *brokers.Client, names ...string) (kadm.TopicDetails, error) {
+func describe(ctx context.Context, client *brokers.Client, role string, names ...string) (kadm.TopicDetails, error) {
 	admin := kadm.NewClient(client.Client)
 	found, err := admin.ListTopics(ctx, names...)
+	if errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return nil, refused(strings.Join(names, " or "), "", role, kerr.TopicAuthorizationFailed)
+	}
 	if err != nil {
-		return nil, fmt.Errorf("look up topic %s: %w", strings.Join(names, ", "), withACLHint(err))
+		return nil, fmt.Errorf("look up topic %s: %w", strings.Join(names, ", "), err)
 	}
 	for _, name := range names {
 		t := found[name]
@@ -39,19 +43,29 @@ func describe(ctx context.Context, client *brokers.Client, names ...string) (kad
 		if err != nil {
 			return nil, fmt.Errorf("look up all topics: %w", err)
 		}
-		return nil, unknownTopic{name, units.Nearest(name, all.Names()), whyUnknown(ctx, client, name)}
+		return nil, unknownTopic{name, units.Nearest(name, all.Names()), whyUnknown(ctx, client, name, role)}
 	}
 	return found, nil
 }
 
-const aclHint = "The access may have ended: the topic's owner can check that with isthmus why. If the group has ACLs, isthmus acl denied shows an operator which one is missing"
-
-// withACLHint adds what to try to an error from Metadata, which has no room for the reason.
-func withACLHint(err error) error {
-	if errors.Is(err, kerr.TopicAuthorizationFailed) {
-		return fmt.Errorf("%w %s", err, aclHint)
+// why returns the command that explains a refusal. Only the answer about an unknown topic tells the agents' group.
+func why(topic, group, role string) string {
+	first, _, _ := strings.Cut(topic, " ") // of several, if the answer doesn't tell which is refused
+	command := "isthmus why " + first + " --group " + cmp.Or(group, "GROUP")
+	if role == producing {
+		command += " --access write"
 	}
-	return err
+	return play.Pasted(command)
+}
+
+// Roles that agents need.
+const producing, fetching = "produce", "fetch"
+
+// refused is the only text for a topic that agents hide or refuse. The code depends on the request and on what the agent has cached, so it
+// doesn't tell the cause.
+func refused(topic, group, role string, code *kerr.Error) error {
+	return fmt.Errorf("no topic %s, or this client has no access to it (%s). A grant or an ACL may be missing or have ended, or these agents may lack the role %s: %s says which",
+		topic, code.Message, role, why(topic, group, role))
 }
 
 // expand replaces the names that begin with ^, which are regular expressions as in librdkafka, by the topics that match them now.
@@ -103,19 +117,16 @@ func (u unknownTopic) Error() string {
 	return text
 }
 
-// whyUnknown returns an agent's explanation of which grant may be missing, or "" for other brokers. Metadata responses have no room
-// for it, so whyUnknown requests the topic's configs.
-func whyUnknown(ctx context.Context, client *brokers.Client, name string) string {
+// whyUnknown says that access may be missing, or returns "" if the brokers are no agents. Metadata responses have no room for the agents'
+// group, so whyUnknown requests the topic's configs.
+func whyUnknown(ctx context.Context, client *brokers.Client, name, role string) string {
 	configs, err := kadm.NewClient(client.Client).DescribeTopicConfigs(ctx, name)
 	if err != nil || len(configs) != 1 || !topic.IsHidden(name, configs[0].ErrMessage) {
 		return ""
 	}
-	return strings.Map(func(r rune) rune { // it goes to a terminal
-		if unicode.IsControl(r) {
-			return -1
-		}
-		return r
-	}, configs[0].ErrMessage)
+	_, rest, _ := strings.Cut(configs[0].ErrMessage, `"`)
+	group, _, _ := strings.Cut(rest, `"`)
+	return refused(name, printable.Line(group), role, kerr.UnknownTopicOrPartition).Error()
 }
 
 // checkPartitions returns an error for partitions that a topic does not have.
@@ -149,14 +160,16 @@ func create(ctx context.Context, client *brokers.Client, name string) (kadm.Topi
 		}
 		switch err := kerr.ErrorForCode(code); {
 		case err == nil:
-			return describe(ctx, client, name)
+			return describe(ctx, client, producing, name)
+		case errors.Is(err, kerr.TopicAuthorizationFailed):
+			return nil, refused(name, "", producing, kerr.TopicAuthorizationFailed)
 		case !kerr.IsRetriable(err):
-			return nil, fmt.Errorf("create topic %s: %w", name, withACLHint(err))
+			return nil, fmt.Errorf("create topic %s: %w", name, err)
 		}
 		if time.Since(began) > creationTimeout {
 			err := fmt.Errorf("the cluster does not create topic %s automatically: create it first (isthmus topic create %s)", name, name)
-			if why := whyUnknown(ctx, client, name); why != "" {
-				err = fmt.Errorf("%w, or let the group create it (isthmus grant create --create-topics). There is %s", err, why)
+			if hidden := whyUnknown(ctx, client, name, producing); hidden != "" {
+				err = fmt.Errorf("%w, or let the group create it (isthmus grant create --create-topics). There is %s", err, hidden)
 			}
 			return nil, err
 		}

@@ -138,8 +138,7 @@ func TestAccessOfATopic(t *testing.T) {
 
 	// Clients get the same answer about a topic without a grant as about one that doesn't exist.
 	for _, name := range []string{"secret", "absent"} {
-		words := "no topic " + name + `, or group "analytics" has no grant to fetch or produce to it: isthmus access ` + name + " --group analytics"
-		refusal(t, 1, []string{"consume", name, "--brokers", w.address("analytics-1")}, words)
+		refusal(t, 1, []string{"consume", name, "--brokers", w.address("analytics-1")}, "no topic "+name+", or ", "isthmus why "+name+" --group analytics")
 	}
 	w.prints("access secret --group analytics"+login, "isthmus grant create --group analytics --access fetch --share default --topic secret",
 		`binding "analytics" does not have the role produce`)

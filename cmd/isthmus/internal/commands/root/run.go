@@ -12,8 +12,10 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
@@ -55,6 +57,9 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	err := suggestPlaying(ctx, root.ExecuteContext(ctx))
 	if err == nil {
 		return 0
+	}
+	if errors.Is(err, kerr.InvalidGroupID) { // most answers have no room for the reason
+		err = fmt.Errorf("%w\nThe name of a consumer group must be UTF-8 of 1 to %d bytes", err, coordinator.MaxGroupName)
 	}
 	fmt.Fprintf(stderr, "isthmus: %s\n", userfile.HideKeys(printable.Error(err).Error()))
 	var ended cli.ExitError
