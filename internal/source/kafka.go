@@ -8,24 +8,37 @@ import (
 	"slices"
 	"strings"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // Kafka is a cluster that speaks Kafka's protocol.
 type Kafka struct {
-	Brokers      []string `yaml:"brokers"`
-	Topics       []string `yaml:"topics"` // names and patterns of those that may leave
-	Mechanism    string   `yaml:"mechanism"`
-	User         string   `yaml:"user"`
-	Password     string   `yaml:"password"`
-	PasswordFile string   `yaml:"password-file"`
-	Region       string   `yaml:"region"` // for MSKIAM
-	UseTLS       *bool    `yaml:"tls"`    // nil: if other keys need it
-	CA           string   `yaml:"tls-ca"`
-	Cert         string   `yaml:"tls-cert"`
-	Key          string   `yaml:"tls-key"`
-	Insecure     bool     `yaml:"insecure"` // the password may cross the network in plain text
+	Brokers      list   `yaml:"brokers"`
+	Topics       list   `yaml:"topics"` // names and patterns of those that may leave
+	Mechanism    string `yaml:"mechanism"`
+	User         string `yaml:"user"`
+	Password     string `yaml:"password"`
+	PasswordFile string `yaml:"password-file"`
+	Region       string `yaml:"region"` // for MSKIAM
+	UseTLS       *bool  `yaml:"tls"`    // nil: if other keys need it
+	CA           string `yaml:"tls-ca"`
+	Cert         string `yaml:"tls-cert"`
+	Key          string `yaml:"tls-key"`
+	Insecure     bool   `yaml:"insecure"` // the password may cross the network in plain text
+}
+
+// list is a list that may also be written as a single value.
+type list []string
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (l *list) UnmarshalYAML(n *yaml.Node) error {
+	if n.Kind == yaml.ScalarNode {
+		n = &yaml.Node{Kind: yaml.SequenceNode, Content: []*yaml.Node{n}}
+	}
+	return n.Decode((*[]string)(l))
 }
 
 // Values of Kafka.Mechanism. A user without one gets SCRAM512.
@@ -41,7 +54,8 @@ const kafkaKeys = "brokers, topics, mechanism, user, password, password-file, re
 var errReadable = errors.New("the password would cross the network readable: add tls: true, or insecure: true")
 
 func (k *Kafka) check() error {
-	k.Brokers, k.Topics = items(k.Brokers), items(k.Topics)
+	bare, ssl := units.KafkaAddresses(items(k.Brokers))
+	k.Brokers, k.Topics = bare, items(k.Topics)
 	if len(k.Brokers) == 0 {
 		return errors.New("brokers: list at least one, such as [kafka.example.com:9092]")
 	}
@@ -49,7 +63,7 @@ func (k *Kafka) check() error {
 	for i, address := range k.Brokers {
 		here, err := units.Loopback(address)
 		if err != nil || strings.ContainsAny(address, "@/ ") || strings.HasPrefix(address, ":") {
-			return fmt.Errorf("brokers: write number %d as HOST:PORT, without a protocol or login", i+1)
+			return fmt.Errorf("brokers: write number %d as HOST:PORT, without a login or the name of a listener", i+1)
 		}
 		local = local && here
 	}
@@ -61,7 +75,7 @@ func (k *Kafka) check() error {
 			return fmt.Errorf("topics: %.80q can match no topic: write a name, in which * is any text", pattern)
 		}
 	}
-	return k.checkLogin(local)
+	return k.checkLogin(local, ssl)
 }
 
 // items tidies a list. Kafka's own settings separate by commas, and people paste them.
@@ -74,13 +88,13 @@ func items(list []string) (all []string) {
 	return all
 }
 
-func (k *Kafka) checkLogin(local bool) error {
+func (k *Kafka) checkLogin(local, ssl bool) error {
 	k.Mechanism = strings.ReplaceAll(strings.ToLower(strings.TrimSpace(k.Mechanism)), "_", "-")
 	if k.Mechanism == "" && k.User != "" {
 		k.Mechanism = SCRAM512
 	}
 	iam := k.Mechanism == MSKIAM
-	needsTLS := iam || k.CA+k.Cert != ""
+	needsTLS := ssl || iam || k.CA+k.Cert != ""
 	if k.UseTLS == nil {
 		k.UseTLS = &needsTLS
 	}
@@ -97,7 +111,7 @@ func (k *Kafka) checkLogin(local bool) error {
 	case (k.Cert == "") != (k.Key == ""):
 		return errors.New("tls-cert and tls-key: give both or neither")
 	case needsTLS && !*k.UseTLS:
-		return errors.New("tls-ca, tls-cert and aws-msk-iam need TLS: leave out tls: false")
+		return errors.New("SSL://, SASL_SSL://, tls-ca, tls-cert and aws-msk-iam need TLS: leave out tls: false")
 	case iam && k.User != "":
 		return errors.New("aws-msk-iam logs in with the agent's AWS credentials: leave out user and password")
 	case iam && k.Region == "":

@@ -13,10 +13,14 @@ func TestErrorsOfKafkaNameTheCauseAndNoSecret(t *testing.T) {
 	const user = kafkaStart + "user: u\n  password: hunter2\n  "
 	for _, c := range [][2]string{
 		{"kafka: {topics: [a]}", "kafka: brokers"},
-		{"kafka: {brokers: 'k:1'}", "as lists"},
+		{"kafka: {brokers: {k: hunter2}}", "line 1 is not as expected"},
+		{"kafka: {brokers: 'SSL://k:1', topics: a, tls: false}", "need TLS"},
+		{kafkaStart + "username: hunter2", "did you mean user?"},
+		{"registry: {username: hunter2}", "did you mean user?"},
+		{"kafka: {bootstrap.servers: 'k:1'}", "did you mean brokers?"},
 		{"kafka: {brokers: [k]}", "HOST:PORT"},
 		{"kafka: {brokers: ['k:1', 'u:hunter2@k:1']}", "number 2"},
-		{"kafka: {brokers: ['SASL_SSL://k:1']}", "without a protocol"},
+		{"kafka: {brokers: ['EXTERNAL://k:1']}", "the name of a listener"},
 		{"kafka: {brokers: ['k:1']}", "may leave"},
 		{"kafka: {brokers: ['k:1'], topics: ['^a+']}", "can match no topic"},
 		{kafkaStart + "sasl: hunter2", "unknown key sasl"},
@@ -59,5 +63,18 @@ func TestAPlainPasswordStaysOnThisMachine(t *testing.T) {
 	}
 	if _, err := s.Kafka.TLS("advertised.example.com:9092"); !errors.Is(err, errReadable) {
 		t.Error(err)
+	}
+}
+
+func TestTheProtocolOfAnAddressDecidesAboutTLS(t *testing.T) {
+	for protocol, want := range map[string]bool{"": false, "PLAINTEXT://": false, "SASL_PLAINTEXT://": false, "ssl://": true, "SASL_SSL://": true} {
+		s, err := parse([]byte("kafka:\n  brokers: a:1, " + protocol + "b:2\n  topics: orders\n"))
+		if err != nil {
+			t.Fatal(protocol, err)
+		}
+		config, err := s.Kafka.TLS("a:1")
+		if err != nil || (config != nil) != want || !slices.Equal(s.Kafka.Brokers, []string{"a:1", "b:2"}) || !s.Kafka.MayLeave("orders") {
+			t.Errorf("%s: %+v, %v", protocol, s.Kafka, err)
+		}
 	}
 }

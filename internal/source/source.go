@@ -145,6 +145,10 @@ var (
 // withoutValues rewords an error of the YAML parser, which may quote a password.
 func withoutValues(err error) error {
 	if m := unknownKey.FindStringSubmatch(err.Error()); m != nil {
+		known := strings.Fields(strings.NewReplacer(",", "", " and ", " ").Replace(kafkaKeys + " " + registryKeys))
+		if near := units.Nearest(m[2], known); near != "" && near != m[2] {
+			m[2] += " (did you mean " + near + "?)"
+		}
 		return fmt.Errorf("%s: unknown key %s: the file has the section registry, with %s; the section kafka, with %s; and the section filters, with %s",
 			m[1], m[2], registryKeys, kafkaKeys, filtersKeys)
 	}
@@ -152,5 +156,5 @@ func withoutValues(err error) error {
 	if m := faultyLine.FindStringSubmatch(err.Error()); m != nil {
 		place = m[0]
 	}
-	return fmt.Errorf("%s is not as expected: write each key once as KEY: VALUE, indent with spaces, write brokers, topics, subjects, allow, where, keep and hash as lists, and put quotes around passwords, patterns and names with @", place)
+	return fmt.Errorf("%s is not as expected: write each key once as KEY: VALUE, indent with spaces, write subjects, allow, where, keep and hash as lists, and put quotes around passwords, patterns and names with @", place)
 }

@@ -73,3 +73,16 @@ func Loopback(address string) (bool, error) {
 	}
 	return isLocalhost(host) || net.ParseIP(host).IsLoopback(), nil
 }
+
+// KafkaAddresses takes the protocols off addresses as Kafka's own settings have them, such as SASL_SSL://HOST:PORT. The caller must use TLS
+// if tls is true. Other prefixes stay, because the name of a listener doesn't tell whether it has TLS.
+func KafkaAddresses(addresses []string) (bare []string, tls bool) {
+	for _, address := range addresses {
+		scheme, rest, ok := strings.Cut(address, "://")
+		if protocol := strings.TrimPrefix(strings.ToUpper(scheme), "SASL_"); ok && (protocol == "SSL" || protocol == "PLAINTEXT") {
+			address, tls = TidyAddress(rest), tls || protocol == "SSL"
+		}
+		bare = append(bare, address)
+	}
+	return bare, tls
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -102,6 +103,11 @@ func (b *Bytes) UnmarshalText(text []byte) error { return b.Set(string(text)) }
 
 // Nearest returns the known name that is most similar to name by edit distance, or "" if none is similar enough.
 func Nearest(name string, known []string) string {
+	for _, other := range otherNames[strings.TrimPrefix(strings.NewReplacer(".", "-", "_", "-").Replace(strings.ToLower(name)), "sasl-")] {
+		if slices.Contains(known, other) {
+			return other
+		}
+	}
 	best, bestDistance := "", len(name)/3+2
 	for _, k := range known {
 		if d := distance(strings.ToLower(name), strings.ToLower(k)); d < bestDistance {
@@ -109,6 +115,12 @@ func Nearest(name string, known []string) string {
 		}
 	}
 	return best
+}
+
+// otherNames maps what Kafka's clients call an option, without sasl., to its names here. Nearest prefers those.
+var otherNames = map[string][]string{
+	"username": {"sasl-user", "user"}, "user": {"sasl-user", "user"}, "password": {"sasl-password-file", "password-file"},
+	"bootstrap-servers": {"brokers"}, "bootstrap-server": {"brokers"},
 }
 
 // distance is the Levenshtein distance of two short names.

@@ -46,6 +46,9 @@ func (c *Config) Validate() error {
 	if len(c.addresses()) == 0 {
 		faults = append(faults, errors.New("--brokers: name an address, HOST:PORT"))
 	}
+	if scheme, _, ok := strings.Cut(strings.Join(c.Addresses, ","), "://"); ok {
+		faults = append(faults, fmt.Errorf("--brokers: leave out %s://, and add --tls if the brokers have TLS", scheme[strings.LastIndex(scheme, ",")+1:]))
+	}
 	if (c.Cert == "") != (c.Key == "") {
 		faults = append(faults, errors.New("--tls-cert and --tls-key: give both or neither"))
 	}
@@ -238,7 +241,7 @@ func (c *Config) Explain(err error) error {
 	case errors.Is(err, io.EOF) && c.User != "":
 		return fmt.Errorf("the broker at %s closes the connection: are the user %s, the password and --sasl-mechanism right?", at, c.User)
 	case errors.As(err, &noTLS), c.usesTLS() && errors.As(err, &firstEOF):
-		return fmt.Errorf("the broker at %s closes the connection: if it has no TLS, leave out --tls and the options that begin with it; if it needs a user, add --sasl-user", at)
+		return fmt.Errorf("the broker at %s closes the connection: if it has no TLS, leave out --tls and the options that begin with it, and SSL:// in its address; if it needs a user, add --sasl-user", at)
 	case errors.As(err, &untrusted):
 		cause, remedy := certs.Distrust(err, "connect with a name that it has", "name the PEM file of its authority with --tls-ca")
 		return fmt.Errorf("the certificate of the broker at %s %s: %w (%s)", at, cause, untrusted.Err, remedy)

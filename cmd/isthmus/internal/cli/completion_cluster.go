@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -17,10 +16,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
-	"github.com/isthmusdata/isthmus/internal/text/userfile"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -107,26 +106,12 @@ func (n NamesOf) askBrokers(ctx context.Context, flags *pflag.FlagSet) ([]string
 		}
 		return ""
 	}
-	options := []kgo.Opt{kgo.SeedBrokers(strings.Split(value("brokers"), ",")...), kgo.RequestRetries(0)}
-	if ca, cert := value("tls-ca"), value("tls-cert"); value("tls") == "true" || ca != "" || cert != "" {
-		var c tls.Config
-		if ca != "" {
-			authorities, err := login.ReadAuthorities("--tls-ca", ca)
-			if err != nil {
-				return nil, err
-			}
-			c.RootCAs = authorities
-		}
-		if cert != "" {
-			pair, err := userfile.KeyPair(cert, value("tls-key"))
-			if err != nil {
-				return nil, err
-			}
-			c.Certificates = []tls.Certificate{pair}
-		}
-		options = append(options, kgo.DialTLSConfig(&c))
+	config := brokers.Config{Addresses: strings.Split(value("brokers"), ","), TLS: value("tls") == "true", CA: value("tls-ca"), Cert: value("tls-cert"), Key: value("tls-key")}
+	options, err := config.Options()
+	if err != nil {
+		return nil, err
 	}
-	c, err := kgo.NewClient(options...)
+	c, err := kgo.NewClient(append(options, kgo.RequestRetries(0))...)
 	if err != nil {
 		return nil, err
 	}

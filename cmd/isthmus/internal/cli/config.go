@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
@@ -44,7 +45,8 @@ func AddPrintConfigFlag(cmd *cobra.Command) {
 // origin records where each option was set.
 type origin map[string]string
 
-// Resolve sets the flags that are not on the command line from the environment, the file and the context.
+// Resolve sets the flags that are not on the command line from the environment, the file and the context. It then takes Kafka's
+// protocols off the brokers' addresses, wherever those were set.
 func Resolve(flags *pflag.FlagSet) (origin, error) {
 	file, err := readFile(flags)
 	if err != nil {
@@ -77,6 +79,16 @@ func Resolve(flags *pflag.FlagSet) (origin, error) {
 			from[f.Name] = "default"
 		}
 	})
+	for _, name := range []string{"brokers", "consume-brokers"} {
+		if f := flags.Lookup(name); f != nil {
+			list := f.Value.(pflag.SliceValue)
+			bare, tls := units.KafkaAddresses(list.GetSlice())
+			faults = append(faults, list.Replace(TidyItems(bare, units.DialAddress)))
+			if tls {
+				from["tls"], faults = "protocol in "+name, append(faults, flags.Set("tls", "true"))
+			}
+		}
+	}
 	if err := errors.Join(faults...); err != nil {
 		return nil, usage.Error{Err: err}
 	}

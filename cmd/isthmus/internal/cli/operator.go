@@ -82,7 +82,8 @@ func AsOperatorWithin(cmd *cobra.Command, timeout *time.Duration, work func(ctx 
 				}
 			}()
 			notice := time.AfterFunc(operatorNotice, func() {
-				fmt.Fprintf(cmd.ErrOrStderr(), "waiting for the control plane at %s, up to %v\n", strings.Join(login.Addresses, ", "), *timeout)
+				fmt.Fprintf(cmd.ErrOrStderr(), "waiting for the control plane at %s, up to %v (%v if it refuses connections)\n",
+					strings.Join(login.Addresses, ", "), *timeout, min(*timeout, refusedTimeout))
 			})
 			defer notice.Stop()
 			o := OperatorOf(cmd, out.JSON())

@@ -93,7 +93,7 @@ func TestACommandSaysWhatItWaitsFor(t *testing.T) {
 	nobody := faultnet.Closed(t)
 	p := startProcess(t, "topic", "list", "--control", nobody)
 	eventually.True(t, "it says what it is waiting for", func() bool {
-		return strings.Contains(p.stderr.String(), "waiting for the control plane at "+nobody)
+		return strings.Contains(p.stderr.String(), "waiting for the control plane at "+nobody+", up to 30s (3s if it refuses connections)")
 	})
 	p.interrupt()
 	if code := p.wait(); code != 1 || p.stdout.String() != "" {

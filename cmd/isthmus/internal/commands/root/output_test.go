@@ -72,6 +72,6 @@ func (s silence) Read([]byte) (int, error) {
 // TestOtherVerbs: verbs of other tools lead to those of isthmus.
 func TestOtherVerbs(t *testing.T) {
 	t.Parallel()
-	refusal(t, 2, strings.Fields("topic rm orders --control 127.0.0.1:1"), "did you mean delete?")
+	refusal(t, 2, strings.Fields("topic drop orders --control 127.0.0.1:1"), "did you mean delete?")
 	refusal(t, 2, strings.Fields("group show etl"), "did you mean describe?")
 }

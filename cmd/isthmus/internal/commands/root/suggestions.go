@@ -29,15 +29,19 @@ var synonyms = map[string]string{
 
 // verbs maps verbs that people try to the verbs that isthmus uses.
 var verbs = map[string]string{
-	"ls": "list", "show": "describe", "get": "describe", "info": "describe", "add": "create", "new": "create", "set": "alter", "update": "alter", "edit": "alter",
+	"show": "describe", "get": "describe", "info": "describe", "add": "create", "new": "create", "set": "alter", "update": "alter", "edit": "alter",
 	"add-partitions": "alter", "config": "alter", "alter-config": "alter", "trim-prefix": "trim", "delete-records": "trim", "seek": "reset", "lag": "describe",
 	"accept": "approve", "deny": "refuse", "reject": "refuse", "cancel": "withdraw", "extend": "renew",
-	"rm": "delete", "remove": "delete", "drop": "delete", "revoke": "delete", "restore": "undelete", "select": "use", "switch": "use",
+	"remove": "delete", "drop": "delete", "revoke": "delete", "restore": "undelete", "select": "use", "switch": "use",
 }
+
+// shortVerbs are so common that they work without a suggestion.
+var shortVerbs = map[string][]string{"list": {"ls"}, "delete": {"rm"}}
 
 // refuseStrayArguments turns an extra argument or an unknown subcommand into a usage error that says what to type instead.
 func refuseStrayArguments(cmd *cobra.Command) {
 	for _, child := range cmd.Commands() {
+		child.Aliases = append(child.Aliases, shortVerbs[child.Name()]...)
 		refuseStrayArguments(child)
 	}
 	if cmd.HasSubCommands() && !cmd.Runnable() {
