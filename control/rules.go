@@ -68,4 +68,7 @@ package control
 //	   A mirror of Kafka notes the checksum of its last batch, and whether offsets may be missing at its source.
 //	   A promotion needs the records that Kafka still has, and takes Kafka's present configs.
 //	   Agents rely on the leader to accept or refuse each offset commit that they have combined into one request.
-const Rules = 12
+//	13 Snapshots have version 18.
+//	   The state keeps what the revocation of a group has removed, and which bucket roles were closed.
+//	   A review lists the open bucket roles of its share. A group with such a role counts as a reader of the share's mirrors.
+const Rules = 13

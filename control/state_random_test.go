@@ -244,6 +244,9 @@ func (c *generator) access(s *State, cmd *controlpb.Command) {
 			{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: group, Role: c.one("produce", "fetch")}}},
 			{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: group}}, {Change: &controlpb.WallChange_RemoveShare{RemoveShare: "other"}}, {}, nil,
 		}[c.n(7)]
+		if s.rules >= 13 && c.n(3) == 0 {
+			ch = c.roleMark(s, group)
+		}
 	}
 	w := &controlpb.ChangeWallsCommand{Change: ch, Identity: "root", GossipKey: []byte("key2")}
 	if c.n(8) == 0 {
@@ -561,4 +564,18 @@ func (c *generator) metered(s *State) *controlpb.MeterCommand {
 		m.Metered = append(m.Metered, x)
 	}
 	return m
+}
+
+// roleMark closes or opens a bucket role, or ends a revocation.
+func (c *generator) roleMark(s *State, group string) *controlpb.WallChange {
+	mark := &controlpb.ClosedRole{Share: "other", Group: group, Role: "fetch", RoleArn: "unknown"}
+	for _, sh := range s.DescribeAccessConfig().GetShares() {
+		for _, r := range sh.GetRoles() {
+			mark = &controlpb.ClosedRole{Share: sh.GetName(), Group: r.GetGroup(), Role: r.GetRole(), RoleArn: r.GetRoleArn()}
+		}
+	}
+	return []*controlpb.WallChange{
+		{Change: &controlpb.WallChange_CloseRole{CloseRole: mark}}, {Change: &controlpb.WallChange_OpenRole{OpenRole: mark}},
+		{Change: &controlpb.WallChange_RestoreGroup{RestoreGroup: &controlpb.RevokeRole{Group: group}}},
+	}[c.n(3)]
 }

@@ -25,6 +25,10 @@ type AccessConfig struct {
 	Open bool `json:"open"`
 	// Logins are the login methods of the control plane. Older versions do not report them.
 	Logins []Login `json:"logins,omitempty"`
+	// Unenforced: every group may use the share default without a grant.
+	Unenforced  bool         `json:"-"`
+	Revocations []Revocation `json:"-"`
+	ClosedRoles []ClosedRole `json:"-"`
 }
 
 // Login is a login method.
@@ -181,7 +185,7 @@ func (c *Client) AccessConfig(ctx context.Context) (AccessConfig, error) {
 	if err != nil {
 		return AccessConfig{}, err
 	}
-	w := AccessConfig{Shares: shares(got.GetShares()), Open: got.GetOpen()}
+	w := AccessConfig{Shares: shares(got.GetShares()), Open: got.GetOpen(), Unenforced: got.GetUnenforced()}
 	for _, l := range got.GetLogins() {
 		w.Logins = append(w.Logins, Login{l.GetMethod(), l.GetOf()})
 	}
@@ -201,14 +205,20 @@ func (c *Client) AccessConfig(ctx context.Context) (AccessConfig, error) {
 		offer.Waits = true
 		w.Offers = append(w.Offers, offer)
 	}
-	for _, b := range got.GetBindings() {
-		w.Bindings = append(w.Bindings, Binding{
+	w.Bindings = bindingsOf(got.GetBindings())
+	w.addRevocations(got)
+	return w, nil
+}
+
+func bindingsOf(in []*controlpb.Binding) (out []Binding) {
+	for _, b := range in {
+		out = append(out, Binding{
 			Name: b.GetName(), Group: b.GetGroup(), Roles: b.GetRoles(), Shares: b.GetShares(), IDPrefixes: b.GetIdPrefixes(),
 			Admin: b.GetAdmin(), MaxAgents: b.GetMaxAgents(), View: b.GetView(), Own: b.GetOwn(), Member: b.GetMember(), Catalog: b.GetCatalog(),
 			Match: matchOf(b.GetMatch()),
 		})
 	}
-	return w, nil
+	return out
 }
 
 // agentShares is shares for an agent.

@@ -4,9 +4,12 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"slices"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // conn returns a connection to the leader, for the generated clients of package controlpb. Its calls log in, retry as the policy allows,
@@ -20,8 +23,24 @@ type leaderConn struct {
 	again  retryPolicy
 }
 
+// changesAccess are the calls that can change who reaches the records of a topic.
+var changesAccess = []string{
+	controlpb.WallsService_Change_FullMethodName, controlpb.SharingService_ChangeSharing_FullMethodName, controlpb.MirrorsService_ChangeMirror_FullMethodName,
+	controlpb.InvitationsService_InviteAccount_FullMethodName, controlpb.InvitationsService_ChangeInvitations_FullMethodName,
+}
+
+type beforeAccessChangeKey struct{}
+
+// BeforeAccessChange returns a context in which a client calls before ahead of each request that can change who reaches a topic's records.
+func BeforeAccessChange(ctx context.Context, before func(context.Context)) context.Context {
+	return context.WithValue(ctx, beforeAccessChangeKey{}, before)
+}
+
 // Invoke makes a call. Errors and metrics name the method without its service.
 func (l leaderConn) Invoke(ctx context.Context, method string, request, answer any, options ...grpc.CallOption) error {
+	if before, ok := ctx.Value(beforeAccessChangeKey{}).(func(context.Context)); ok && slices.Contains(changesAccess, method) {
+		before(ctx)
+	}
 	return l.client.do(ctx, path.Base(method), l.again, func(ctx context.Context, n node, trailer *metadata.MD) error {
 		return n.conn.Invoke(ctx, method, request, answer, append([]grpc.CallOption{grpc.Trailer(trailer)}, options...)...)
 	})

@@ -35,5 +35,5 @@
 //	isthmus_control_client_retries_total{method}      attempts after the first
 //	isthmus_control_client_logins_total{method,result}   proofs of identity: ok, failed
 //	isthmus_control_client_seconds{method}            histogram, including all attempts
-//	isthmus_grant_end_timestamp_seconds{grant,share}  of an agent: when a grant of its group ends, if within 14 days
+//	isthmus_grant_end_timestamp_seconds{grant,share}  of an agent: when a grant of its group ends or has ended, if within 14 days
 package client

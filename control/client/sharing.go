@@ -42,6 +42,7 @@ type Reminders struct {
 	TotalEnds       int32       `json:"total_ends"`
 	WaitingRequests int32       `json:"waiting_requests"`
 	Reviews         []DueReview `json:"reviews,omitempty"` // due within 14 days or missed, soonest first
+	Ended           []GrantEnd  `json:"ended,omitempty"`   // expired within the last 14 days, with nothing in their place; at most 200
 }
 
 // GrantEnd is a grant that ends soon.
@@ -69,6 +70,9 @@ func (c *Client) Reminders(ctx context.Context) (Reminders, error) {
 		g.Unasked = e.GetUnasked()
 		r.Ends = append(r.Ends, GrantEnd{g, e.GetDays(), e.GetRenewal()})
 	}
+	for _, e := range got.GetEnded() {
+		r.Ended = append(r.Ended, GrantEnd{Grant: accessGrantOf(e.GetGrant()), Renewal: e.GetRenewal()})
+	}
 	for _, d := range got.GetReviews() {
 		r.Reviews = append(r.Reviews, DueReview{d.GetShare(), timeOrZero(d.GetDue())})
 	}
@@ -81,7 +85,7 @@ type grantEnds struct {
 }
 
 var grantEndDesc = prometheus.NewDesc("isthmus_grant_end_timestamp_seconds",
-	"When a grant of this agent's group ends, for the 10 that end first within 14 days.", []string{"grant", "share"}, nil)
+	"When a grant of this agent's group ends: for the 10 that end first within 14 days, and for 10 that have expired in the last 14 days.", []string{"grant", "share"}, nil)
 
 // Describe implements prometheus.Collector.
 func (*grantEnds) Describe(ch chan<- *prometheus.Desc) { ch <- grantEndDesc }

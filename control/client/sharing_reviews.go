@@ -44,6 +44,7 @@ type Review struct {
 	Changes    []ReviewChange `json:"changes"`           // since the previous review
 	Unenforced bool           `json:"unenforced,omitempty"`
 	Mirrors    []ReviewMirror `json:"mirrors,omitempty"`
+	OpenRoles  []ShareRole    `json:"open_roles,omitempty"` // the share's bucket roles that were not closed
 }
 
 // ReviewMirror is a mirror that has records of a reviewed share.
@@ -54,6 +55,7 @@ type ReviewMirror struct {
 	Readers []string `json:"readers"` // groups
 
 	Filter *mirrorpb.Filter `json:"filter,omitempty"` // nil: everything passes
+	Copier string           `json:"-"`                // the group that copies the mirror. Signed reviews have the hash of the JSON
 }
 
 // ReviewLine is one grant in a review.
@@ -118,6 +120,7 @@ func reviewOf(r *controlpb.Review) Review {
 		Number: r.GetNumber(), Share: r.GetShare(), Listing: listingOf(r.GetListing()), Bucket: r.GetBucket(), Topics: r.GetTopics(),
 		At: timeOrZero(r.GetAt()), By: r.GetBy(), Previous: timeOrZero(r.GetPrevious()), Due: timeOrZero(r.GetDue()),
 		Lines: []ReviewLine{}, Changes: []ReviewChange{}, Unenforced: r.GetUnenforced(),
+		OpenRoles: shareOf(&controlpb.Share{Roles: r.GetOpenRoles()}).Roles,
 	}
 	for _, l := range r.GetLines() {
 		record := l.GetRecord()
@@ -137,6 +140,7 @@ func reviewOf(r *controlpb.Review) Review {
 	for _, m := range r.GetMirrors() {
 		review.Mirrors = append(review.Mirrors, ReviewMirror{
 			m.GetTopic(), m.GetShare(), m.GetMirror().GetSource().GetTopic(), append([]string{}, m.GetReaders()...), m.GetMirror().GetSettings().GetFilter(),
+			m.GetMirror().GetSettings().GetGroup(),
 		})
 	}
 	for _, c := range r.GetChanges() {

@@ -3116,6 +3116,8 @@ type WallChange struct {
 	//	*WallChange_RestoreGrant
 	//	*WallChange_RestoreBinding
 	//	*WallChange_RestoreGroup
+	//	*WallChange_CloseRole
+	//	*WallChange_OpenRole
 	Change        isWallChange_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3302,6 +3304,24 @@ func (x *WallChange) GetRestoreGroup() *RevokeRole {
 	return nil
 }
 
+func (x *WallChange) GetCloseRole() *ClosedRole {
+	if x != nil {
+		if x, ok := x.Change.(*WallChange_CloseRole); ok {
+			return x.CloseRole
+		}
+	}
+	return nil
+}
+
+func (x *WallChange) GetOpenRole() *ClosedRole {
+	if x != nil {
+		if x, ok := x.Change.(*WallChange_OpenRole); ok {
+			return x.OpenRole
+		}
+	}
+	return nil
+}
+
 type isWallChange_Change interface {
 	isWallChange_Change()
 }
@@ -3374,6 +3394,15 @@ type WallChange_RestoreGroup struct {
 	RestoreGroup *RevokeRole `protobuf:"bytes,16,opt,name=restore_group,json=restoreGroup,proto3,oneof"` // ends the revocation of a role or, without one, all revocations of the group
 }
 
+type WallChange_CloseRole struct {
+	// These only note what a command has done at the cloud. They ignore the field at. From rules 13 on.
+	CloseRole *ClosedRole `protobuf:"bytes,17,opt,name=close_role,json=closeRole,proto3,oneof"`
+}
+
+type WallChange_OpenRole struct {
+	OpenRole *ClosedRole `protobuf:"bytes,18,opt,name=open_role,json=openRole,proto3,oneof"`
+}
+
 func (*WallChange_PutShare) isWallChange_Change() {}
 
 func (*WallChange_PutGroup) isWallChange_Change() {}
@@ -3406,6 +3435,156 @@ func (*WallChange_RestoreBinding) isWallChange_Change() {}
 
 func (*WallChange_RestoreGroup) isWallChange_Change() {}
 
+func (*WallChange_CloseRole) isWallChange_Change() {}
+
+func (*WallChange_OpenRole) isWallChange_Change() {}
+
+// ClosedRole says that a bucket role of a share was given a policy that denies everything.
+type ClosedRole struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Share         string                 `protobuf:"bytes,1,opt,name=share,proto3" json:"share,omitempty"`
+	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	Role          string                 `protobuf:"bytes,3,opt,name=role,proto3" json:"role,omitempty"`
+	RoleArn       string                 `protobuf:"bytes,4,opt,name=role_arn,json=roleArn,proto3" json:"role_arn,omitempty"`
+	At            int64                  `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClosedRole) Reset() {
+	*x = ClosedRole{}
+	mi := &file_control_controlpb_control_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClosedRole) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClosedRole) ProtoMessage() {}
+
+func (x *ClosedRole) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClosedRole.ProtoReflect.Descriptor instead.
+func (*ClosedRole) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *ClosedRole) GetShare() string {
+	if x != nil {
+		return x.Share
+	}
+	return ""
+}
+
+func (x *ClosedRole) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *ClosedRole) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
+func (x *ClosedRole) GetRoleArn() string {
+	if x != nil {
+		return x.RoleArn
+	}
+	return ""
+}
+
+func (x *ClosedRole) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+// Revocation is what revoke_group has taken from a group. From rules 13 on.
+type Revocation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds
+	Grants        []*Grant               `protobuf:"bytes,3,rep,name=grants,proto3" json:"grants,omitempty"`
+	Bindings      []*Binding             `protobuf:"bytes,4,rep,name=bindings,proto3" json:"bindings,omitempty"` // those of its agents, and those that made people its members
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Revocation) Reset() {
+	*x = Revocation{}
+	mi := &file_control_controlpb_control_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Revocation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Revocation) ProtoMessage() {}
+
+func (x *Revocation) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Revocation.ProtoReflect.Descriptor instead.
+func (*Revocation) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *Revocation) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *Revocation) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *Revocation) GetGrants() []*Grant {
+	if x != nil {
+		return x.Grants
+	}
+	return nil
+}
+
+func (x *Revocation) GetBindings() []*Binding {
+	if x != nil {
+		return x.Bindings
+	}
+	return nil
+}
+
 // RevokeRole removes a role from the bindings of a group, and the grants for that role.
 type RevokeRole struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3417,7 +3596,7 @@ type RevokeRole struct {
 
 func (x *RevokeRole) Reset() {
 	*x = RevokeRole{}
-	mi := &file_control_controlpb_control_proto_msgTypes[38]
+	mi := &file_control_controlpb_control_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3429,7 +3608,7 @@ func (x *RevokeRole) String() string {
 func (*RevokeRole) ProtoMessage() {}
 
 func (x *RevokeRole) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[38]
+	mi := &file_control_controlpb_control_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3442,7 +3621,7 @@ func (x *RevokeRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeRole.ProtoReflect.Descriptor instead.
 func (*RevokeRole) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{38}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RevokeRole) GetGroup() string {
@@ -3473,7 +3652,7 @@ type JoinToken struct {
 
 func (x *JoinToken) Reset() {
 	*x = JoinToken{}
-	mi := &file_control_controlpb_control_proto_msgTypes[39]
+	mi := &file_control_controlpb_control_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3485,7 +3664,7 @@ func (x *JoinToken) String() string {
 func (*JoinToken) ProtoMessage() {}
 
 func (x *JoinToken) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[39]
+	mi := &file_control_controlpb_control_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3498,7 +3677,7 @@ func (x *JoinToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinToken.ProtoReflect.Descriptor instead.
 func (*JoinToken) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{39}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *JoinToken) GetHash() []byte {
@@ -3546,7 +3725,7 @@ type ChangeRequest struct {
 
 func (x *ChangeRequest) Reset() {
 	*x = ChangeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[40]
+	mi := &file_control_controlpb_control_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3558,7 +3737,7 @@ func (x *ChangeRequest) String() string {
 func (*ChangeRequest) ProtoMessage() {}
 
 func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[40]
+	mi := &file_control_controlpb_control_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3571,7 +3750,7 @@ func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeRequest.ProtoReflect.Descriptor instead.
 func (*ChangeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{40}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ChangeRequest) GetChange() *WallChange {
@@ -3600,7 +3779,7 @@ type ChangeResponse struct {
 
 func (x *ChangeResponse) Reset() {
 	*x = ChangeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[41]
+	mi := &file_control_controlpb_control_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3612,7 +3791,7 @@ func (x *ChangeResponse) String() string {
 func (*ChangeResponse) ProtoMessage() {}
 
 func (x *ChangeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[41]
+	mi := &file_control_controlpb_control_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3625,7 +3804,7 @@ func (x *ChangeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeResponse.ProtoReflect.Descriptor instead.
 func (*ChangeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{41}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ChangeResponse) GetError() int32 {
@@ -3657,7 +3836,7 @@ type WallsRequest struct {
 
 func (x *WallsRequest) Reset() {
 	*x = WallsRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[42]
+	mi := &file_control_controlpb_control_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3848,7 @@ func (x *WallsRequest) String() string {
 func (*WallsRequest) ProtoMessage() {}
 
 func (x *WallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[42]
+	mi := &file_control_controlpb_control_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3861,7 @@ func (x *WallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WallsRequest.ProtoReflect.Descriptor instead.
 func (*WallsRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{42}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{44}
 }
 
 type WallsResponse struct {
@@ -3697,13 +3876,15 @@ type WallsResponse struct {
 	EnforcesFirstGrant bool                   `protobuf:"varint,8,opt,name=enforces_first_grant,json=enforcesFirstGrant,proto3" json:"enforces_first_grant,omitempty"` // with unenforced: the first grant ends that
 	Offers             []*Grant               `protobuf:"bytes,9,rep,name=offers,proto3" json:"offers,omitempty"`                                                      // grants of owners that wait for their groups. A grant with the same name has what is in effect
 	Unasked            []string               `protobuf:"bytes,10,rep,name=unasked,proto3" json:"unasked,omitempty"`                                                   // names of grants to read that their groups have not accepted
+	Revocations        []*Revocation          `protobuf:"bytes,11,rep,name=revocations,proto3" json:"revocations,omitempty"`                                           // an owner gets only group and time
+	ClosedRoles        []*ClosedRole          `protobuf:"bytes,12,rep,name=closed_roles,json=closedRoles,proto3" json:"closed_roles,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
 
 func (x *WallsResponse) Reset() {
 	*x = WallsResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[43]
+	mi := &file_control_controlpb_control_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3715,7 +3896,7 @@ func (x *WallsResponse) String() string {
 func (*WallsResponse) ProtoMessage() {}
 
 func (x *WallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[43]
+	mi := &file_control_controlpb_control_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3728,7 +3909,7 @@ func (x *WallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WallsResponse.ProtoReflect.Descriptor instead.
 func (*WallsResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{43}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *WallsResponse) GetShares() []*Share {
@@ -3801,6 +3982,20 @@ func (x *WallsResponse) GetUnasked() []string {
 	return nil
 }
 
+func (x *WallsResponse) GetRevocations() []*Revocation {
+	if x != nil {
+		return x.Revocations
+	}
+	return nil
+}
+
+func (x *WallsResponse) GetClosedRoles() []*ClosedRole {
+	if x != nil {
+		return x.ClosedRoles
+	}
+	return nil
+}
+
 type Login struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Method        string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"`
@@ -3811,7 +4006,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_control_controlpb_control_proto_msgTypes[44]
+	mi := &file_control_controlpb_control_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3823,7 +4018,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[44]
+	mi := &file_control_controlpb_control_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3836,7 +4031,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{44}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Login) GetMethod() string {
@@ -3873,7 +4068,7 @@ type AuditRequest struct {
 
 func (x *AuditRequest) Reset() {
 	*x = AuditRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[45]
+	mi := &file_control_controlpb_control_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3885,7 +4080,7 @@ func (x *AuditRequest) String() string {
 func (*AuditRequest) ProtoMessage() {}
 
 func (x *AuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[45]
+	mi := &file_control_controlpb_control_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3898,7 +4093,7 @@ func (x *AuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRequest.ProtoReflect.Descriptor instead.
 func (*AuditRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{45}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *AuditRequest) GetGroup() string {
@@ -3997,7 +4192,7 @@ type AuditResponse struct {
 
 func (x *AuditResponse) Reset() {
 	*x = AuditResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[46]
+	mi := &file_control_controlpb_control_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4009,7 +4204,7 @@ func (x *AuditResponse) String() string {
 func (*AuditResponse) ProtoMessage() {}
 
 func (x *AuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[46]
+	mi := &file_control_controlpb_control_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4022,7 +4217,7 @@ func (x *AuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditResponse.ProtoReflect.Descriptor instead.
 func (*AuditResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{46}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *AuditResponse) GetEvents() []*AuditEvent {
@@ -4075,7 +4270,7 @@ type AuditEvent struct {
 
 func (x *AuditEvent) Reset() {
 	*x = AuditEvent{}
-	mi := &file_control_controlpb_control_proto_msgTypes[47]
+	mi := &file_control_controlpb_control_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4087,7 +4282,7 @@ func (x *AuditEvent) String() string {
 func (*AuditEvent) ProtoMessage() {}
 
 func (x *AuditEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[47]
+	mi := &file_control_controlpb_control_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4100,7 +4295,7 @@ func (x *AuditEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEvent.ProtoReflect.Descriptor instead.
 func (*AuditEvent) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{47}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *AuditEvent) GetNumber() uint64 {
@@ -4202,7 +4397,7 @@ type BeginRequest struct {
 
 func (x *BeginRequest) Reset() {
 	*x = BeginRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[48]
+	mi := &file_control_controlpb_control_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4214,7 +4409,7 @@ func (x *BeginRequest) String() string {
 func (*BeginRequest) ProtoMessage() {}
 
 func (x *BeginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[48]
+	mi := &file_control_controlpb_control_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4227,7 +4422,7 @@ func (x *BeginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRequest.ProtoReflect.Descriptor instead.
 func (*BeginRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{48}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{50}
 }
 
 type BeginResponse struct {
@@ -4243,7 +4438,7 @@ type BeginResponse struct {
 
 func (x *BeginResponse) Reset() {
 	*x = BeginResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[49]
+	mi := &file_control_controlpb_control_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4255,7 +4450,7 @@ func (x *BeginResponse) String() string {
 func (*BeginResponse) ProtoMessage() {}
 
 func (x *BeginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[49]
+	mi := &file_control_controlpb_control_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4268,7 +4463,7 @@ func (x *BeginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginResponse.ProtoReflect.Descriptor instead.
 func (*BeginResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{49}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *BeginResponse) GetCluster() string {
@@ -4321,7 +4516,7 @@ type AuthenticateRequest struct {
 
 func (x *AuthenticateRequest) Reset() {
 	*x = AuthenticateRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[50]
+	mi := &file_control_controlpb_control_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4333,7 +4528,7 @@ func (x *AuthenticateRequest) String() string {
 func (*AuthenticateRequest) ProtoMessage() {}
 
 func (x *AuthenticateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[50]
+	mi := &file_control_controlpb_control_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4346,7 +4541,7 @@ func (x *AuthenticateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthenticateRequest.ProtoReflect.Descriptor instead.
 func (*AuthenticateRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{50}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AuthenticateRequest) GetMethod() string {
@@ -4414,7 +4609,7 @@ type AuthenticateResponse struct {
 
 func (x *AuthenticateResponse) Reset() {
 	*x = AuthenticateResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[51]
+	mi := &file_control_controlpb_control_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4426,7 +4621,7 @@ func (x *AuthenticateResponse) String() string {
 func (*AuthenticateResponse) ProtoMessage() {}
 
 func (x *AuthenticateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[51]
+	mi := &file_control_controlpb_control_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4439,7 +4634,7 @@ func (x *AuthenticateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthenticateResponse.ProtoReflect.Descriptor instead.
 func (*AuthenticateResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{51}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *AuthenticateResponse) GetToken() string {
@@ -4510,7 +4705,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_control_controlpb_control_proto_msgTypes[52]
+	mi := &file_control_controlpb_control_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4522,7 +4717,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[52]
+	mi := &file_control_controlpb_control_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4535,7 +4730,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{52}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Usage) GetTopicId() []byte {
@@ -4578,7 +4773,7 @@ type HeartbeatRequest struct {
 
 func (x *HeartbeatRequest) Reset() {
 	*x = HeartbeatRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[53]
+	mi := &file_control_controlpb_control_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4590,7 +4785,7 @@ func (x *HeartbeatRequest) String() string {
 func (*HeartbeatRequest) ProtoMessage() {}
 
 func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[53]
+	mi := &file_control_controlpb_control_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4603,7 +4798,7 @@ func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatRequest.ProtoReflect.Descriptor instead.
 func (*HeartbeatRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{53}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *HeartbeatRequest) GetSession() uint64 {
@@ -4694,7 +4889,7 @@ type TopicsVersion struct {
 
 func (x *TopicsVersion) Reset() {
 	*x = TopicsVersion{}
-	mi := &file_control_controlpb_control_proto_msgTypes[54]
+	mi := &file_control_controlpb_control_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4706,7 +4901,7 @@ func (x *TopicsVersion) String() string {
 func (*TopicsVersion) ProtoMessage() {}
 
 func (x *TopicsVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[54]
+	mi := &file_control_controlpb_control_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4719,7 +4914,7 @@ func (x *TopicsVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicsVersion.ProtoReflect.Descriptor instead.
 func (*TopicsVersion) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{54}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *TopicsVersion) GetTerm() uint64 {
@@ -4748,7 +4943,7 @@ type TopicsUpdate struct {
 
 func (x *TopicsUpdate) Reset() {
 	*x = TopicsUpdate{}
-	mi := &file_control_controlpb_control_proto_msgTypes[55]
+	mi := &file_control_controlpb_control_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4760,7 +4955,7 @@ func (x *TopicsUpdate) String() string {
 func (*TopicsUpdate) ProtoMessage() {}
 
 func (x *TopicsUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[55]
+	mi := &file_control_controlpb_control_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4773,7 +4968,7 @@ func (x *TopicsUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicsUpdate.ProtoReflect.Descriptor instead.
 func (*TopicsUpdate) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{55}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *TopicsUpdate) GetVersion() *TopicsVersion {
@@ -4808,7 +5003,7 @@ type QuotaWants struct {
 
 func (x *QuotaWants) Reset() {
 	*x = QuotaWants{}
-	mi := &file_control_controlpb_control_proto_msgTypes[56]
+	mi := &file_control_controlpb_control_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4820,7 +5015,7 @@ func (x *QuotaWants) String() string {
 func (*QuotaWants) ProtoMessage() {}
 
 func (x *QuotaWants) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[56]
+	mi := &file_control_controlpb_control_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4833,7 +5028,7 @@ func (x *QuotaWants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuotaWants.ProtoReflect.Descriptor instead.
 func (*QuotaWants) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{56}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *QuotaWants) GetAccounts() []uint64 {
@@ -4862,7 +5057,7 @@ type ShareFault struct {
 
 func (x *ShareFault) Reset() {
 	*x = ShareFault{}
-	mi := &file_control_controlpb_control_proto_msgTypes[57]
+	mi := &file_control_controlpb_control_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4874,7 +5069,7 @@ func (x *ShareFault) String() string {
 func (*ShareFault) ProtoMessage() {}
 
 func (x *ShareFault) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[57]
+	mi := &file_control_controlpb_control_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4887,7 +5082,7 @@ func (x *ShareFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareFault.ProtoReflect.Descriptor instead.
 func (*ShareFault) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{57}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ShareFault) GetShare() string {
@@ -4926,7 +5121,7 @@ type HeldProducer struct {
 
 func (x *HeldProducer) Reset() {
 	*x = HeldProducer{}
-	mi := &file_control_controlpb_control_proto_msgTypes[58]
+	mi := &file_control_controlpb_control_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4938,7 +5133,7 @@ func (x *HeldProducer) String() string {
 func (*HeldProducer) ProtoMessage() {}
 
 func (x *HeldProducer) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[58]
+	mi := &file_control_controlpb_control_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4951,7 +5146,7 @@ func (x *HeldProducer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldProducer.ProtoReflect.Descriptor instead.
 func (*HeldProducer) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{58}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *HeldProducer) GetClientId() string {
@@ -5008,7 +5203,7 @@ type ShareMeter struct {
 
 func (x *ShareMeter) Reset() {
 	*x = ShareMeter{}
-	mi := &file_control_controlpb_control_proto_msgTypes[59]
+	mi := &file_control_controlpb_control_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5020,7 +5215,7 @@ func (x *ShareMeter) String() string {
 func (*ShareMeter) ProtoMessage() {}
 
 func (x *ShareMeter) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[59]
+	mi := &file_control_controlpb_control_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5033,7 +5228,7 @@ func (x *ShareMeter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareMeter.ProtoReflect.Descriptor instead.
 func (*ShareMeter) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{59}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ShareMeter) GetShare() string {
@@ -5059,7 +5254,7 @@ type MeterRequest struct {
 
 func (x *MeterRequest) Reset() {
 	*x = MeterRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[60]
+	mi := &file_control_controlpb_control_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5071,7 +5266,7 @@ func (x *MeterRequest) String() string {
 func (*MeterRequest) ProtoMessage() {}
 
 func (x *MeterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[60]
+	mi := &file_control_controlpb_control_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5084,7 +5279,7 @@ func (x *MeterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRequest.ProtoReflect.Descriptor instead.
 func (*MeterRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{60}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *MeterRequest) GetSpanMs() int64 {
@@ -5106,7 +5301,7 @@ type MeterResponse struct {
 
 func (x *MeterResponse) Reset() {
 	*x = MeterResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[61]
+	mi := &file_control_controlpb_control_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5118,7 +5313,7 @@ func (x *MeterResponse) String() string {
 func (*MeterResponse) ProtoMessage() {}
 
 func (x *MeterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[61]
+	mi := &file_control_controlpb_control_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5131,7 +5326,7 @@ func (x *MeterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterResponse.ProtoReflect.Descriptor instead.
 func (*MeterResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{61}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *MeterResponse) GetFrom() int64 {
@@ -5175,7 +5370,7 @@ type MeterRow struct {
 
 func (x *MeterRow) Reset() {
 	*x = MeterRow{}
-	mi := &file_control_controlpb_control_proto_msgTypes[62]
+	mi := &file_control_controlpb_control_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5187,7 +5382,7 @@ func (x *MeterRow) String() string {
 func (*MeterRow) ProtoMessage() {}
 
 func (x *MeterRow) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[62]
+	mi := &file_control_controlpb_control_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5200,7 +5395,7 @@ func (x *MeterRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRow.ProtoReflect.Descriptor instead.
 func (*MeterRow) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{62}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *MeterRow) GetGroup() string {
@@ -5245,7 +5440,7 @@ type ShareStored struct {
 
 func (x *ShareStored) Reset() {
 	*x = ShareStored{}
-	mi := &file_control_controlpb_control_proto_msgTypes[63]
+	mi := &file_control_controlpb_control_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5257,7 +5452,7 @@ func (x *ShareStored) String() string {
 func (*ShareStored) ProtoMessage() {}
 
 func (x *ShareStored) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[63]
+	mi := &file_control_controlpb_control_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5270,7 +5465,7 @@ func (x *ShareStored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareStored.ProtoReflect.Descriptor instead.
 func (*ShareStored) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{63}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ShareStored) GetShare() string {
@@ -5333,7 +5528,7 @@ type HeartbeatResponse struct {
 
 func (x *HeartbeatResponse) Reset() {
 	*x = HeartbeatResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[64]
+	mi := &file_control_controlpb_control_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5345,7 +5540,7 @@ func (x *HeartbeatResponse) String() string {
 func (*HeartbeatResponse) ProtoMessage() {}
 
 func (x *HeartbeatResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[64]
+	mi := &file_control_controlpb_control_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5358,7 +5553,7 @@ func (x *HeartbeatResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatResponse.ProtoReflect.Descriptor instead.
 func (*HeartbeatResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{64}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *HeartbeatResponse) GetEnded() bool {
@@ -5489,7 +5684,7 @@ type EndSessionRequest struct {
 
 func (x *EndSessionRequest) Reset() {
 	*x = EndSessionRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[65]
+	mi := &file_control_controlpb_control_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5501,7 +5696,7 @@ func (x *EndSessionRequest) String() string {
 func (*EndSessionRequest) ProtoMessage() {}
 
 func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[65]
+	mi := &file_control_controlpb_control_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5514,7 +5709,7 @@ func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{65}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *EndSessionRequest) GetSession() uint64 {
@@ -5532,7 +5727,7 @@ type EndSessionResponse struct {
 
 func (x *EndSessionResponse) Reset() {
 	*x = EndSessionResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[66]
+	mi := &file_control_controlpb_control_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5544,7 +5739,7 @@ func (x *EndSessionResponse) String() string {
 func (*EndSessionResponse) ProtoMessage() {}
 
 func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[66]
+	mi := &file_control_controlpb_control_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5557,7 +5752,7 @@ func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{66}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{68}
 }
 
 type BucketTokenRequest struct {
@@ -5571,7 +5766,7 @@ type BucketTokenRequest struct {
 
 func (x *BucketTokenRequest) Reset() {
 	*x = BucketTokenRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[67]
+	mi := &file_control_controlpb_control_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5583,7 +5778,7 @@ func (x *BucketTokenRequest) String() string {
 func (*BucketTokenRequest) ProtoMessage() {}
 
 func (x *BucketTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[67]
+	mi := &file_control_controlpb_control_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5596,7 +5791,7 @@ func (x *BucketTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTokenRequest.ProtoReflect.Descriptor instead.
 func (*BucketTokenRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{67}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *BucketTokenRequest) GetSession() uint64 {
@@ -5630,7 +5825,7 @@ type BucketTokenResponse struct {
 
 func (x *BucketTokenResponse) Reset() {
 	*x = BucketTokenResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[68]
+	mi := &file_control_controlpb_control_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5642,7 +5837,7 @@ func (x *BucketTokenResponse) String() string {
 func (*BucketTokenResponse) ProtoMessage() {}
 
 func (x *BucketTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[68]
+	mi := &file_control_controlpb_control_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5655,7 +5850,7 @@ func (x *BucketTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTokenResponse.ProtoReflect.Descriptor instead.
 func (*BucketTokenResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{68}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *BucketTokenResponse) GetToken() string {
@@ -5693,7 +5888,7 @@ type CallRequest struct {
 
 func (x *CallRequest) Reset() {
 	*x = CallRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[69]
+	mi := &file_control_controlpb_control_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5705,7 +5900,7 @@ func (x *CallRequest) String() string {
 func (*CallRequest) ProtoMessage() {}
 
 func (x *CallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[69]
+	mi := &file_control_controlpb_control_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5718,7 +5913,7 @@ func (x *CallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
 func (*CallRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{69}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *CallRequest) GetSession() uint64 {
@@ -5827,7 +6022,7 @@ type CallId struct {
 
 func (x *CallId) Reset() {
 	*x = CallId{}
-	mi := &file_control_controlpb_control_proto_msgTypes[70]
+	mi := &file_control_controlpb_control_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5839,7 +6034,7 @@ func (x *CallId) String() string {
 func (*CallId) ProtoMessage() {}
 
 func (x *CallId) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[70]
+	mi := &file_control_controlpb_control_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5852,7 +6047,7 @@ func (x *CallId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallId.ProtoReflect.Descriptor instead.
 func (*CallId) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{70}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *CallId) GetCaller() uint64 {
@@ -5901,7 +6096,7 @@ type Moment struct {
 
 func (x *Moment) Reset() {
 	*x = Moment{}
-	mi := &file_control_controlpb_control_proto_msgTypes[71]
+	mi := &file_control_controlpb_control_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5913,7 +6108,7 @@ func (x *Moment) String() string {
 func (*Moment) ProtoMessage() {}
 
 func (x *Moment) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[71]
+	mi := &file_control_controlpb_control_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5926,7 +6121,7 @@ func (x *Moment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Moment.ProtoReflect.Descriptor instead.
 func (*Moment) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{71}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Moment) GetTerm() uint64 {
@@ -5954,7 +6149,7 @@ type CallResponse struct {
 
 func (x *CallResponse) Reset() {
 	*x = CallResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[72]
+	mi := &file_control_controlpb_control_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5966,7 +6161,7 @@ func (x *CallResponse) String() string {
 func (*CallResponse) ProtoMessage() {}
 
 func (x *CallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[72]
+	mi := &file_control_controlpb_control_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5979,7 +6174,7 @@ func (x *CallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
 func (*CallResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{72}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *CallResponse) GetBody() []byte {
@@ -6014,7 +6209,7 @@ type ProducerEpoch struct {
 
 func (x *ProducerEpoch) Reset() {
 	*x = ProducerEpoch{}
-	mi := &file_control_controlpb_control_proto_msgTypes[73]
+	mi := &file_control_controlpb_control_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6026,7 +6221,7 @@ func (x *ProducerEpoch) String() string {
 func (*ProducerEpoch) ProtoMessage() {}
 
 func (x *ProducerEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[73]
+	mi := &file_control_controlpb_control_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6039,7 +6234,7 @@ func (x *ProducerEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerEpoch.ProtoReflect.Descriptor instead.
 func (*ProducerEpoch) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{73}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ProducerEpoch) GetProducerId() int64 {
@@ -6065,7 +6260,7 @@ type CallAllRequest struct {
 
 func (x *CallAllRequest) Reset() {
 	*x = CallAllRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[74]
+	mi := &file_control_controlpb_control_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6077,7 +6272,7 @@ func (x *CallAllRequest) String() string {
 func (*CallAllRequest) ProtoMessage() {}
 
 func (x *CallAllRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[74]
+	mi := &file_control_controlpb_control_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6090,7 +6285,7 @@ func (x *CallAllRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallAllRequest.ProtoReflect.Descriptor instead.
 func (*CallAllRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{74}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CallAllRequest) GetCalls() []*CallRequest {
@@ -6109,7 +6304,7 @@ type CallAllResponse struct {
 
 func (x *CallAllResponse) Reset() {
 	*x = CallAllResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[75]
+	mi := &file_control_controlpb_control_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6121,7 +6316,7 @@ func (x *CallAllResponse) String() string {
 func (*CallAllResponse) ProtoMessage() {}
 
 func (x *CallAllResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[75]
+	mi := &file_control_controlpb_control_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6134,7 +6329,7 @@ func (x *CallAllResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallAllResponse.ProtoReflect.Descriptor instead.
 func (*CallAllResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{75}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *CallAllResponse) GetAnswers() []*CallResponse {
@@ -6152,7 +6347,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[76]
+	mi := &file_control_controlpb_control_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6164,7 +6359,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[76]
+	mi := &file_control_controlpb_control_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6177,7 +6372,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{76}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{78}
 }
 
 type StatusResponse struct {
@@ -6212,7 +6407,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[77]
+	mi := &file_control_controlpb_control_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6224,7 +6419,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[77]
+	mi := &file_control_controlpb_control_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6237,7 +6432,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{77}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -6421,7 +6616,7 @@ type Throughput struct {
 
 func (x *Throughput) Reset() {
 	*x = Throughput{}
-	mi := &file_control_controlpb_control_proto_msgTypes[78]
+	mi := &file_control_controlpb_control_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6433,7 +6628,7 @@ func (x *Throughput) String() string {
 func (*Throughput) ProtoMessage() {}
 
 func (x *Throughput) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[78]
+	mi := &file_control_controlpb_control_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6446,7 +6641,7 @@ func (x *Throughput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Throughput.ProtoReflect.Descriptor instead.
 func (*Throughput) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{78}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Throughput) GetBytesIn() int64 {
@@ -6487,7 +6682,7 @@ type ActivityRequest struct {
 
 func (x *ActivityRequest) Reset() {
 	*x = ActivityRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[79]
+	mi := &file_control_controlpb_control_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6499,7 +6694,7 @@ func (x *ActivityRequest) String() string {
 func (*ActivityRequest) ProtoMessage() {}
 
 func (x *ActivityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[79]
+	mi := &file_control_controlpb_control_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6512,7 +6707,7 @@ func (x *ActivityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityRequest.ProtoReflect.Descriptor instead.
 func (*ActivityRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{79}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ActivityRequest) GetTopics() int32 {
@@ -6540,7 +6735,7 @@ type ActivityResponse struct {
 
 func (x *ActivityResponse) Reset() {
 	*x = ActivityResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[80]
+	mi := &file_control_controlpb_control_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6552,7 +6747,7 @@ func (x *ActivityResponse) String() string {
 func (*ActivityResponse) ProtoMessage() {}
 
 func (x *ActivityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[80]
+	mi := &file_control_controlpb_control_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6565,7 +6760,7 @@ func (x *ActivityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityResponse.ProtoReflect.Descriptor instead.
 func (*ActivityResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{80}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ActivityResponse) GetTopics() []*TopicActivity {
@@ -6602,7 +6797,7 @@ type TopicActivity struct {
 
 func (x *TopicActivity) Reset() {
 	*x = TopicActivity{}
-	mi := &file_control_controlpb_control_proto_msgTypes[81]
+	mi := &file_control_controlpb_control_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6614,7 +6809,7 @@ func (x *TopicActivity) String() string {
 func (*TopicActivity) ProtoMessage() {}
 
 func (x *TopicActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[81]
+	mi := &file_control_controlpb_control_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6627,7 +6822,7 @@ func (x *TopicActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicActivity.ProtoReflect.Descriptor instead.
 func (*TopicActivity) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{81}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *TopicActivity) GetName() string {
@@ -6679,7 +6874,7 @@ type ConsumerGroupLag struct {
 
 func (x *ConsumerGroupLag) Reset() {
 	*x = ConsumerGroupLag{}
-	mi := &file_control_controlpb_control_proto_msgTypes[82]
+	mi := &file_control_controlpb_control_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6691,7 +6886,7 @@ func (x *ConsumerGroupLag) String() string {
 func (*ConsumerGroupLag) ProtoMessage() {}
 
 func (x *ConsumerGroupLag) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[82]
+	mi := &file_control_controlpb_control_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6704,7 +6899,7 @@ func (x *ConsumerGroupLag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumerGroupLag.ProtoReflect.Descriptor instead.
 func (*ConsumerGroupLag) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{82}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ConsumerGroupLag) GetName() string {
@@ -6756,7 +6951,7 @@ type ControlNode struct {
 
 func (x *ControlNode) Reset() {
 	*x = ControlNode{}
-	mi := &file_control_controlpb_control_proto_msgTypes[83]
+	mi := &file_control_controlpb_control_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6768,7 +6963,7 @@ func (x *ControlNode) String() string {
 func (*ControlNode) ProtoMessage() {}
 
 func (x *ControlNode) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[83]
+	mi := &file_control_controlpb_control_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6781,7 +6976,7 @@ func (x *ControlNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlNode.ProtoReflect.Descriptor instead.
 func (*ControlNode) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{83}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ControlNode) GetId() string {
@@ -6831,7 +7026,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[84]
+	mi := &file_control_controlpb_control_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6843,7 +7038,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[84]
+	mi := &file_control_controlpb_control_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6856,7 +7051,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{84}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *JoinRequest) GetNode() string {
@@ -6899,7 +7094,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[85]
+	mi := &file_control_controlpb_control_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6911,7 +7106,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[85]
+	mi := &file_control_controlpb_control_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6924,7 +7119,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{85}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *JoinResponse) GetClusterId() string {
@@ -6970,7 +7165,7 @@ type MeetRequest struct {
 
 func (x *MeetRequest) Reset() {
 	*x = MeetRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[86]
+	mi := &file_control_controlpb_control_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6982,7 +7177,7 @@ func (x *MeetRequest) String() string {
 func (*MeetRequest) ProtoMessage() {}
 
 func (x *MeetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[86]
+	mi := &file_control_controlpb_control_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6995,7 +7190,7 @@ func (x *MeetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetRequest.ProtoReflect.Descriptor instead.
 func (*MeetRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{86}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *MeetRequest) GetRaftId() string {
@@ -7058,7 +7253,7 @@ type MeetResponse struct {
 
 func (x *MeetResponse) Reset() {
 	*x = MeetResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[87]
+	mi := &file_control_controlpb_control_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7070,7 +7265,7 @@ func (x *MeetResponse) String() string {
 func (*MeetResponse) ProtoMessage() {}
 
 func (x *MeetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[87]
+	mi := &file_control_controlpb_control_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7083,7 +7278,7 @@ func (x *MeetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetResponse.ProtoReflect.Descriptor instead.
 func (*MeetResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{87}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *MeetResponse) GetHighest() uint64 {
@@ -7115,7 +7310,7 @@ type ConfirmRequest struct {
 
 func (x *ConfirmRequest) Reset() {
 	*x = ConfirmRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[88]
+	mi := &file_control_controlpb_control_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7127,7 +7322,7 @@ func (x *ConfirmRequest) String() string {
 func (*ConfirmRequest) ProtoMessage() {}
 
 func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[88]
+	mi := &file_control_controlpb_control_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7140,7 +7335,7 @@ func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{88}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{90}
 }
 
 type ConfirmResponse struct {
@@ -7152,7 +7347,7 @@ type ConfirmResponse struct {
 
 func (x *ConfirmResponse) Reset() {
 	*x = ConfirmResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[89]
+	mi := &file_control_controlpb_control_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7164,7 +7359,7 @@ func (x *ConfirmResponse) String() string {
 func (*ConfirmResponse) ProtoMessage() {}
 
 func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[89]
+	mi := &file_control_controlpb_control_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7177,7 +7372,7 @@ func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{89}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ConfirmResponse) GetIndex() uint64 {
@@ -7197,7 +7392,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[90]
+	mi := &file_control_controlpb_control_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7209,7 +7404,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[90]
+	mi := &file_control_controlpb_control_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7222,7 +7417,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{90}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *InviteRequest) GetNode() string {
@@ -7249,7 +7444,7 @@ type InviteResponse struct {
 
 func (x *InviteResponse) Reset() {
 	*x = InviteResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[91]
+	mi := &file_control_controlpb_control_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7261,7 +7456,7 @@ func (x *InviteResponse) String() string {
 func (*InviteResponse) ProtoMessage() {}
 
 func (x *InviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[91]
+	mi := &file_control_controlpb_control_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7274,7 +7469,7 @@ func (x *InviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteResponse.ProtoReflect.Descriptor instead.
 func (*InviteResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{91}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *InviteResponse) GetToken() string {
@@ -7300,7 +7495,7 @@ type RemoveNodeRequest struct {
 
 func (x *RemoveNodeRequest) Reset() {
 	*x = RemoveNodeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	mi := &file_control_controlpb_control_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7312,7 +7507,7 @@ func (x *RemoveNodeRequest) String() string {
 func (*RemoveNodeRequest) ProtoMessage() {}
 
 func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	mi := &file_control_controlpb_control_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7325,7 +7520,7 @@ func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{92}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *RemoveNodeRequest) GetNode() string {
@@ -7343,7 +7538,7 @@ type RemoveNodeResponse struct {
 
 func (x *RemoveNodeResponse) Reset() {
 	*x = RemoveNodeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	mi := &file_control_controlpb_control_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7355,7 +7550,7 @@ func (x *RemoveNodeResponse) String() string {
 func (*RemoveNodeResponse) ProtoMessage() {}
 
 func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	mi := &file_control_controlpb_control_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7368,7 +7563,7 @@ func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{93}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{95}
 }
 
 type TransferRequest struct {
@@ -7380,7 +7575,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[94]
+	mi := &file_control_controlpb_control_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7392,7 +7587,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[94]
+	mi := &file_control_controlpb_control_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7405,7 +7600,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{94}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *TransferRequest) GetNode() string {
@@ -7424,7 +7619,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[95]
+	mi := &file_control_controlpb_control_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7436,7 +7631,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[95]
+	mi := &file_control_controlpb_control_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7449,7 +7644,7 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{95}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *TransferResponse) GetLeader() string {
@@ -7472,7 +7667,7 @@ type ShareGarbage struct {
 
 func (x *ShareGarbage) Reset() {
 	*x = ShareGarbage{}
-	mi := &file_control_controlpb_control_proto_msgTypes[96]
+	mi := &file_control_controlpb_control_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7484,7 +7679,7 @@ func (x *ShareGarbage) String() string {
 func (*ShareGarbage) ProtoMessage() {}
 
 func (x *ShareGarbage) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[96]
+	mi := &file_control_controlpb_control_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7497,7 +7692,7 @@ func (x *ShareGarbage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareGarbage.ProtoReflect.Descriptor instead.
 func (*ShareGarbage) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{96}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ShareGarbage) GetShare() string {
@@ -7537,7 +7732,7 @@ type ObjectsRequest struct {
 
 func (x *ObjectsRequest) Reset() {
 	*x = ObjectsRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[97]
+	mi := &file_control_controlpb_control_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7549,7 +7744,7 @@ func (x *ObjectsRequest) String() string {
 func (*ObjectsRequest) ProtoMessage() {}
 
 func (x *ObjectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[97]
+	mi := &file_control_controlpb_control_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7562,7 +7757,7 @@ func (x *ObjectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectsRequest.ProtoReflect.Descriptor instead.
 func (*ObjectsRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{97}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ObjectsRequest) GetShare() string {
@@ -7583,7 +7778,7 @@ type ObjectsResponse struct {
 
 func (x *ObjectsResponse) Reset() {
 	*x = ObjectsResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[98]
+	mi := &file_control_controlpb_control_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7595,7 +7790,7 @@ func (x *ObjectsResponse) String() string {
 func (*ObjectsResponse) ProtoMessage() {}
 
 func (x *ObjectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[98]
+	mi := &file_control_controlpb_control_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7608,7 +7803,7 @@ func (x *ObjectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectsResponse.ProtoReflect.Descriptor instead.
 func (*ObjectsResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{98}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ObjectsResponse) GetLive() []string {
@@ -7633,7 +7828,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[99]
+	mi := &file_control_controlpb_control_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7645,7 +7840,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[99]
+	mi := &file_control_controlpb_control_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7658,7 +7853,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{99}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{101}
 }
 
 // BackupResponse has the next part of a backup.
@@ -7671,7 +7866,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[100]
+	mi := &file_control_controlpb_control_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7683,7 +7878,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[100]
+	mi := &file_control_controlpb_control_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7696,7 +7891,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{100}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -7715,7 +7910,7 @@ type ConfirmClockRequest struct {
 
 func (x *ConfirmClockRequest) Reset() {
 	*x = ConfirmClockRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[101]
+	mi := &file_control_controlpb_control_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7727,7 +7922,7 @@ func (x *ConfirmClockRequest) String() string {
 func (*ConfirmClockRequest) ProtoMessage() {}
 
 func (x *ConfirmClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[101]
+	mi := &file_control_controlpb_control_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7740,7 +7935,7 @@ func (x *ConfirmClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmClockRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{101}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ConfirmClockRequest) GetSession() uint64 {
@@ -7759,7 +7954,7 @@ type ConfirmClockResponse struct {
 
 func (x *ConfirmClockResponse) Reset() {
 	*x = ConfirmClockResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[102]
+	mi := &file_control_controlpb_control_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7771,7 +7966,7 @@ func (x *ConfirmClockResponse) String() string {
 func (*ConfirmClockResponse) ProtoMessage() {}
 
 func (x *ConfirmClockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[102]
+	mi := &file_control_controlpb_control_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7784,7 +7979,7 @@ func (x *ConfirmClockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmClockResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{102}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ConfirmClockResponse) GetTime() int64 {
@@ -7813,7 +8008,7 @@ type AgentStatus struct {
 
 func (x *AgentStatus) Reset() {
 	*x = AgentStatus{}
-	mi := &file_control_controlpb_control_proto_msgTypes[103]
+	mi := &file_control_controlpb_control_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7825,7 +8020,7 @@ func (x *AgentStatus) String() string {
 func (*AgentStatus) ProtoMessage() {}
 
 func (x *AgentStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[103]
+	mi := &file_control_controlpb_control_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7838,7 +8033,7 @@ func (x *AgentStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentStatus.ProtoReflect.Descriptor instead.
 func (*AgentStatus) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{103}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *AgentStatus) GetAgent() string {
@@ -7931,7 +8126,7 @@ type LeaseRequest struct {
 
 func (x *LeaseRequest) Reset() {
 	*x = LeaseRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[104]
+	mi := &file_control_controlpb_control_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7943,7 +8138,7 @@ func (x *LeaseRequest) String() string {
 func (*LeaseRequest) ProtoMessage() {}
 
 func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[104]
+	mi := &file_control_controlpb_control_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7956,7 +8151,7 @@ func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequest.ProtoReflect.Descriptor instead.
 func (*LeaseRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{104}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *LeaseRequest) GetSession() uint64 {
@@ -8009,7 +8204,7 @@ type LeaseResponse struct {
 
 func (x *LeaseResponse) Reset() {
 	*x = LeaseResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[105]
+	mi := &file_control_controlpb_control_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8021,7 +8216,7 @@ func (x *LeaseResponse) String() string {
 func (*LeaseResponse) ProtoMessage() {}
 
 func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[105]
+	mi := &file_control_controlpb_control_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8034,7 +8229,7 @@ func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseResponse.ProtoReflect.Descriptor instead.
 func (*LeaseResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{105}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *LeaseResponse) GetTask() uint64 {
@@ -8103,7 +8298,7 @@ type CompactionRun struct {
 
 func (x *CompactionRun) Reset() {
 	*x = CompactionRun{}
-	mi := &file_control_controlpb_control_proto_msgTypes[106]
+	mi := &file_control_controlpb_control_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8115,7 +8310,7 @@ func (x *CompactionRun) String() string {
 func (*CompactionRun) ProtoMessage() {}
 
 func (x *CompactionRun) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[106]
+	mi := &file_control_controlpb_control_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8128,7 +8323,7 @@ func (x *CompactionRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactionRun.ProtoReflect.Descriptor instead.
 func (*CompactionRun) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{106}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *CompactionRun) GetPartition() *Partition {
@@ -8185,7 +8380,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[107]
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8197,7 +8392,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[107]
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8210,7 +8405,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{107}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -8251,7 +8446,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[108]
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8263,7 +8458,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[108]
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8276,7 +8471,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{108}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *ReportResponse) GetOver() bool {
@@ -8311,7 +8506,7 @@ type FinishRequest struct {
 
 func (x *FinishRequest) Reset() {
 	*x = FinishRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8323,7 +8518,7 @@ func (x *FinishRequest) String() string {
 func (*FinishRequest) ProtoMessage() {}
 
 func (x *FinishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8336,7 +8531,7 @@ func (x *FinishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishRequest.ProtoReflect.Descriptor instead.
 func (*FinishRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *FinishRequest) GetSession() uint64 {
@@ -8423,7 +8618,7 @@ type CompactedPartition struct {
 
 func (x *CompactedPartition) Reset() {
 	*x = CompactedPartition{}
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8435,7 +8630,7 @@ func (x *CompactedPartition) String() string {
 func (*CompactedPartition) ProtoMessage() {}
 
 func (x *CompactedPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8448,7 +8643,7 @@ func (x *CompactedPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedPartition.ProtoReflect.Descriptor instead.
 func (*CompactedPartition) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *CompactedPartition) GetPartition() *Partition {
@@ -8490,7 +8685,7 @@ type CompactedObject struct {
 
 func (x *CompactedObject) Reset() {
 	*x = CompactedObject{}
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8502,7 +8697,7 @@ func (x *CompactedObject) String() string {
 func (*CompactedObject) ProtoMessage() {}
 
 func (x *CompactedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8515,7 +8710,7 @@ func (x *CompactedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedObject.ProtoReflect.Descriptor instead.
 func (*CompactedObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *CompactedObject) GetNonce() []byte {
@@ -8551,7 +8746,7 @@ type CompactedRange struct {
 
 func (x *CompactedRange) Reset() {
 	*x = CompactedRange{}
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8563,7 +8758,7 @@ func (x *CompactedRange) String() string {
 func (*CompactedRange) ProtoMessage() {}
 
 func (x *CompactedRange) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8576,7 +8771,7 @@ func (x *CompactedRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedRange.ProtoReflect.Descriptor instead.
 func (*CompactedRange) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *CompactedRange) GetPartition() *Partition {
@@ -8661,7 +8856,7 @@ type DamagedExtent struct {
 
 func (x *DamagedExtent) Reset() {
 	*x = DamagedExtent{}
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8673,7 +8868,7 @@ func (x *DamagedExtent) String() string {
 func (*DamagedExtent) ProtoMessage() {}
 
 func (x *DamagedExtent) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8686,7 +8881,7 @@ func (x *DamagedExtent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedExtent.ProtoReflect.Descriptor instead.
 func (*DamagedExtent) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *DamagedExtent) GetPartition() *Partition {
@@ -8720,7 +8915,7 @@ type FinishResponse struct {
 
 func (x *FinishResponse) Reset() {
 	*x = FinishResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8732,7 +8927,7 @@ func (x *FinishResponse) String() string {
 func (*FinishResponse) ProtoMessage() {}
 
 func (x *FinishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8745,7 +8940,7 @@ func (x *FinishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishResponse.ProtoReflect.Descriptor instead.
 func (*FinishResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *FinishResponse) GetOver() bool {
@@ -8774,7 +8969,7 @@ type IndexEntry struct {
 
 func (x *IndexEntry) Reset() {
 	*x = IndexEntry{}
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8786,7 +8981,7 @@ func (x *IndexEntry) String() string {
 func (*IndexEntry) ProtoMessage() {}
 
 func (x *IndexEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8799,7 +8994,7 @@ func (x *IndexEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexEntry.ProtoReflect.Descriptor instead.
 func (*IndexEntry) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *IndexEntry) GetPartition() *Partition {
@@ -8834,7 +9029,7 @@ type UnreadableRequest struct {
 
 func (x *UnreadableRequest) Reset() {
 	*x = UnreadableRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8846,7 +9041,7 @@ func (x *UnreadableRequest) String() string {
 func (*UnreadableRequest) ProtoMessage() {}
 
 func (x *UnreadableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8859,7 +9054,7 @@ func (x *UnreadableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadableRequest.ProtoReflect.Descriptor instead.
 func (*UnreadableRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{116}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *UnreadableRequest) GetSession() uint64 {
@@ -8891,7 +9086,7 @@ type UnreadableResponse struct {
 
 func (x *UnreadableResponse) Reset() {
 	*x = UnreadableResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8903,7 +9098,7 @@ func (x *UnreadableResponse) String() string {
 func (*UnreadableResponse) ProtoMessage() {}
 
 func (x *UnreadableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8916,7 +9111,7 @@ func (x *UnreadableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadableResponse.ProtoReflect.Descriptor instead.
 func (*UnreadableResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{117}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{119}
 }
 
 type UncheckedRequest struct {
@@ -8929,7 +9124,7 @@ type UncheckedRequest struct {
 
 func (x *UncheckedRequest) Reset() {
 	*x = UncheckedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8941,7 +9136,7 @@ func (x *UncheckedRequest) String() string {
 func (*UncheckedRequest) ProtoMessage() {}
 
 func (x *UncheckedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8954,7 +9149,7 @@ func (x *UncheckedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncheckedRequest.ProtoReflect.Descriptor instead.
 func (*UncheckedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{118}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *UncheckedRequest) GetSession() uint64 {
@@ -8981,7 +9176,7 @@ type UncheckedResponse struct {
 
 func (x *UncheckedResponse) Reset() {
 	*x = UncheckedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8993,7 +9188,7 @@ func (x *UncheckedResponse) String() string {
 func (*UncheckedResponse) ProtoMessage() {}
 
 func (x *UncheckedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9006,7 +9201,7 @@ func (x *UncheckedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncheckedResponse.ProtoReflect.Descriptor instead.
 func (*UncheckedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{119}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *UncheckedResponse) GetObjects() []*Object {
@@ -9035,7 +9230,7 @@ type CheckedRequest struct {
 
 func (x *CheckedRequest) Reset() {
 	*x = CheckedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9047,7 +9242,7 @@ func (x *CheckedRequest) String() string {
 func (*CheckedRequest) ProtoMessage() {}
 
 func (x *CheckedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9060,7 +9255,7 @@ func (x *CheckedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedRequest.ProtoReflect.Descriptor instead.
 func (*CheckedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{120}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *CheckedRequest) GetSession() uint64 {
@@ -9103,7 +9298,7 @@ type CheckedObject struct {
 
 func (x *CheckedObject) Reset() {
 	*x = CheckedObject{}
-	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9115,7 +9310,7 @@ func (x *CheckedObject) String() string {
 func (*CheckedObject) ProtoMessage() {}
 
 func (x *CheckedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9128,7 +9323,7 @@ func (x *CheckedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedObject.ProtoReflect.Descriptor instead.
 func (*CheckedObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{121}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *CheckedObject) GetSlot() uint32 {
@@ -9160,7 +9355,7 @@ type CheckedResponse struct {
 
 func (x *CheckedResponse) Reset() {
 	*x = CheckedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9172,7 +9367,7 @@ func (x *CheckedResponse) String() string {
 func (*CheckedResponse) ProtoMessage() {}
 
 func (x *CheckedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9185,7 +9380,7 @@ func (x *CheckedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedResponse.ProtoReflect.Descriptor instead.
 func (*CheckedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{122}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{124}
 }
 
 type EntriesRequest struct {
@@ -9198,7 +9393,7 @@ type EntriesRequest struct {
 
 func (x *EntriesRequest) Reset() {
 	*x = EntriesRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[123]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9210,7 +9405,7 @@ func (x *EntriesRequest) String() string {
 func (*EntriesRequest) ProtoMessage() {}
 
 func (x *EntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[123]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9223,7 +9418,7 @@ func (x *EntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntriesRequest.ProtoReflect.Descriptor instead.
 func (*EntriesRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{123}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *EntriesRequest) GetShare() string {
@@ -9250,7 +9445,7 @@ type EntriesResponse struct {
 
 func (x *EntriesResponse) Reset() {
 	*x = EntriesResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[124]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9262,7 +9457,7 @@ func (x *EntriesResponse) String() string {
 func (*EntriesResponse) ProtoMessage() {}
 
 func (x *EntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[124]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9275,7 +9470,7 @@ func (x *EntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntriesResponse.ProtoReflect.Descriptor instead.
 func (*EntriesResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{124}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *EntriesResponse) GetObjects() []*Object {
@@ -9308,7 +9503,7 @@ type EntryRun struct {
 
 func (x *EntryRun) Reset() {
 	*x = EntryRun{}
-	mi := &file_control_controlpb_control_proto_msgTypes[125]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9320,7 +9515,7 @@ func (x *EntryRun) String() string {
 func (*EntryRun) ProtoMessage() {}
 
 func (x *EntryRun) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[125]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9333,7 +9528,7 @@ func (x *EntryRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRun.ProtoReflect.Descriptor instead.
 func (*EntryRun) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{125}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *EntryRun) GetTopic() string {
@@ -9397,7 +9592,7 @@ type SkipRequest struct {
 
 func (x *SkipRequest) Reset() {
 	*x = SkipRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[126]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9409,7 +9604,7 @@ func (x *SkipRequest) String() string {
 func (*SkipRequest) ProtoMessage() {}
 
 func (x *SkipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[126]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9422,7 +9617,7 @@ func (x *SkipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipRequest.ProtoReflect.Descriptor instead.
 func (*SkipRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{126}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *SkipRequest) GetShare() string {
@@ -9464,7 +9659,7 @@ type SkipResponse struct {
 
 func (x *SkipResponse) Reset() {
 	*x = SkipResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[127]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9476,7 +9671,7 @@ func (x *SkipResponse) String() string {
 func (*SkipResponse) ProtoMessage() {}
 
 func (x *SkipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[127]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9489,7 +9684,7 @@ func (x *SkipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipResponse.ProtoReflect.Descriptor instead.
 func (*SkipResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{127}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *SkipResponse) GetError() int32 {
@@ -9524,7 +9719,7 @@ type SkippedRecords struct {
 
 func (x *SkippedRecords) Reset() {
 	*x = SkippedRecords{}
-	mi := &file_control_controlpb_control_proto_msgTypes[128]
+	mi := &file_control_controlpb_control_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9536,7 +9731,7 @@ func (x *SkippedRecords) String() string {
 func (*SkippedRecords) ProtoMessage() {}
 
 func (x *SkippedRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[128]
+	mi := &file_control_controlpb_control_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9549,7 +9744,7 @@ func (x *SkippedRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedRecords.ProtoReflect.Descriptor instead.
 func (*SkippedRecords) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{128}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *SkippedRecords) GetTopicId() []byte {
@@ -9574,7 +9769,7 @@ type ListDeletedRequest struct {
 
 func (x *ListDeletedRequest) Reset() {
 	*x = ListDeletedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[129]
+	mi := &file_control_controlpb_control_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9586,7 +9781,7 @@ func (x *ListDeletedRequest) String() string {
 func (*ListDeletedRequest) ProtoMessage() {}
 
 func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[129]
+	mi := &file_control_controlpb_control_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9599,7 +9794,7 @@ func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ListDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{129}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{131}
 }
 
 type ListDeletedResponse struct {
@@ -9611,7 +9806,7 @@ type ListDeletedResponse struct {
 
 func (x *ListDeletedResponse) Reset() {
 	*x = ListDeletedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[130]
+	mi := &file_control_controlpb_control_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9623,7 +9818,7 @@ func (x *ListDeletedResponse) String() string {
 func (*ListDeletedResponse) ProtoMessage() {}
 
 func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[130]
+	mi := &file_control_controlpb_control_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9636,7 +9831,7 @@ func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ListDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{130}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *ListDeletedResponse) GetTopics() []*DeletedTopic {
@@ -9661,7 +9856,7 @@ type DeletedTopic struct {
 
 func (x *DeletedTopic) Reset() {
 	*x = DeletedTopic{}
-	mi := &file_control_controlpb_control_proto_msgTypes[131]
+	mi := &file_control_controlpb_control_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9673,7 +9868,7 @@ func (x *DeletedTopic) String() string {
 func (*DeletedTopic) ProtoMessage() {}
 
 func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[131]
+	mi := &file_control_controlpb_control_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9686,7 +9881,7 @@ func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedTopic.ProtoReflect.Descriptor instead.
 func (*DeletedTopic) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{131}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *DeletedTopic) GetName() string {
@@ -9748,7 +9943,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[132]
+	mi := &file_control_controlpb_control_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9760,7 +9955,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[132]
+	mi := &file_control_controlpb_control_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9773,7 +9968,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{132}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *RestoreRequest) GetId() []byte {
@@ -9800,7 +9995,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[133]
+	mi := &file_control_controlpb_control_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9812,7 +10007,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[133]
+	mi := &file_control_controlpb_control_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9825,7 +10020,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{133}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *RestoreResponse) GetError() int32 {
@@ -9851,7 +10046,7 @@ type PurgeRequest struct {
 
 func (x *PurgeRequest) Reset() {
 	*x = PurgeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[134]
+	mi := &file_control_controlpb_control_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9863,7 +10058,7 @@ func (x *PurgeRequest) String() string {
 func (*PurgeRequest) ProtoMessage() {}
 
 func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[134]
+	mi := &file_control_controlpb_control_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9876,7 +10071,7 @@ func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeRequest.ProtoReflect.Descriptor instead.
 func (*PurgeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{134}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *PurgeRequest) GetId() []byte {
@@ -9896,7 +10091,7 @@ type PurgeResponse struct {
 
 func (x *PurgeResponse) Reset() {
 	*x = PurgeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[135]
+	mi := &file_control_controlpb_control_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9908,7 +10103,7 @@ func (x *PurgeResponse) String() string {
 func (*PurgeResponse) ProtoMessage() {}
 
 func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[135]
+	mi := &file_control_controlpb_control_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9921,7 +10116,7 @@ func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeResponse.ProtoReflect.Descriptor instead.
 func (*PurgeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{135}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *PurgeResponse) GetError() int32 {
@@ -10211,7 +10406,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06issuer\x18\x04 \x01(\tR\x06issuer\x12\x18\n" +
 	"\asubject\x18\x05 \x01(\tR\asubject\x12\x10\n" +
 	"\x03uri\x18\x06 \x01(\tR\x03uri\x12\x14\n" +
-	"\x05claim\x18\a \x01(\tR\x05claim\"\xb7\x06\n" +
+	"\x05claim\x18\a \x01(\tR\x05claim\"\xb7\a\n" +
 	"\n" +
 	"WallChange\x128\n" +
 	"\tput_share\x18\x01 \x01(\v2\x19.isthmus.control.v1.ShareH\x00R\bputShare\x12=\n" +
@@ -10232,8 +10427,24 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x0eenforce_grants\x18\r \x01(\bH\x00R\renforceGrants\x12%\n" +
 	"\rrestore_grant\x18\x0e \x01(\tH\x00R\frestoreGrant\x12)\n" +
 	"\x0frestore_binding\x18\x0f \x01(\tH\x00R\x0erestoreBinding\x12E\n" +
-	"\rrestore_group\x18\x10 \x01(\v2\x1e.isthmus.control.v1.RevokeRoleH\x00R\frestoreGroupB\b\n" +
-	"\x06change\"6\n" +
+	"\rrestore_group\x18\x10 \x01(\v2\x1e.isthmus.control.v1.RevokeRoleH\x00R\frestoreGroup\x12?\n" +
+	"\n" +
+	"close_role\x18\x11 \x01(\v2\x1e.isthmus.control.v1.ClosedRoleH\x00R\tcloseRole\x12=\n" +
+	"\topen_role\x18\x12 \x01(\v2\x1e.isthmus.control.v1.ClosedRoleH\x00R\bopenRoleB\b\n" +
+	"\x06change\"w\n" +
+	"\n" +
+	"ClosedRole\x12\x14\n" +
+	"\x05share\x18\x01 \x01(\tR\x05share\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
+	"\x04role\x18\x03 \x01(\tR\x04role\x12\x19\n" +
+	"\brole_arn\x18\x04 \x01(\tR\aroleArn\x12\x0e\n" +
+	"\x02at\x18\x05 \x01(\x03R\x02at\"\x9e\x01\n" +
+	"\n" +
+	"Revocation\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
+	"\x02at\x18\x02 \x01(\x03R\x02at\x121\n" +
+	"\x06grants\x18\x03 \x03(\v2\x19.isthmus.control.v1.GrantR\x06grants\x127\n" +
+	"\bbindings\x18\x04 \x03(\v2\x1b.isthmus.control.v1.BindingR\bbindings\"6\n" +
 	"\n" +
 	"RevokeRole\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
@@ -10252,7 +10463,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x126\n" +
 	"\x04more\x18\x03 \x03(\v2\".isthmus.control.v1.ChangeResponseR\x04more\"\x0e\n" +
-	"\fWallsRequest\"\xcc\x03\n" +
+	"\fWallsRequest\"\xd1\x04\n" +
 	"\rWallsResponse\x121\n" +
 	"\x06shares\x18\x01 \x03(\v2\x19.isthmus.control.v1.ShareR\x06shares\x126\n" +
 	"\x06groups\x18\x02 \x03(\v2\x1e.isthmus.control.v1.AgentGroupR\x06groups\x121\n" +
@@ -10266,7 +10477,9 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x14enforces_first_grant\x18\b \x01(\bR\x12enforcesFirstGrant\x121\n" +
 	"\x06offers\x18\t \x03(\v2\x19.isthmus.control.v1.GrantR\x06offers\x12\x18\n" +
 	"\aunasked\x18\n" +
-	" \x03(\tR\aunasked\"/\n" +
+	" \x03(\tR\aunasked\x12@\n" +
+	"\vrevocations\x18\v \x03(\v2\x1e.isthmus.control.v1.RevocationR\vrevocations\x12A\n" +
+	"\fclosed_roles\x18\f \x03(\v2\x1e.isthmus.control.v1.ClosedRoleR\vclosedRoles\"/\n" +
 	"\x05Login\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x0e\n" +
 	"\x02of\x18\x02 \x03(\tR\x02of\"\xb3\x02\n" +
@@ -10842,7 +11055,7 @@ func file_control_controlpb_control_proto_rawDescGZIP() []byte {
 }
 
 var file_control_controlpb_control_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 139)
+var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 141)
 var file_control_controlpb_control_proto_goTypes = []any{
 	(TaskKind)(0),                // 0: isthmus.control.v1.TaskKind
 	(Fault)(0),                   // 1: isthmus.control.v1.Fault
@@ -10884,125 +11097,127 @@ var file_control_controlpb_control_proto_goTypes = []any{
 	(*Binding)(nil),              // 37: isthmus.control.v1.Binding
 	(*Match)(nil),                // 38: isthmus.control.v1.Match
 	(*WallChange)(nil),           // 39: isthmus.control.v1.WallChange
-	(*RevokeRole)(nil),           // 40: isthmus.control.v1.RevokeRole
-	(*JoinToken)(nil),            // 41: isthmus.control.v1.JoinToken
-	(*ChangeRequest)(nil),        // 42: isthmus.control.v1.ChangeRequest
-	(*ChangeResponse)(nil),       // 43: isthmus.control.v1.ChangeResponse
-	(*WallsRequest)(nil),         // 44: isthmus.control.v1.WallsRequest
-	(*WallsResponse)(nil),        // 45: isthmus.control.v1.WallsResponse
-	(*Login)(nil),                // 46: isthmus.control.v1.Login
-	(*AuditRequest)(nil),         // 47: isthmus.control.v1.AuditRequest
-	(*AuditResponse)(nil),        // 48: isthmus.control.v1.AuditResponse
-	(*AuditEvent)(nil),           // 49: isthmus.control.v1.AuditEvent
-	(*BeginRequest)(nil),         // 50: isthmus.control.v1.BeginRequest
-	(*BeginResponse)(nil),        // 51: isthmus.control.v1.BeginResponse
-	(*AuthenticateRequest)(nil),  // 52: isthmus.control.v1.AuthenticateRequest
-	(*AuthenticateResponse)(nil), // 53: isthmus.control.v1.AuthenticateResponse
-	(*Usage)(nil),                // 54: isthmus.control.v1.Usage
-	(*HeartbeatRequest)(nil),     // 55: isthmus.control.v1.HeartbeatRequest
-	(*TopicsVersion)(nil),        // 56: isthmus.control.v1.TopicsVersion
-	(*TopicsUpdate)(nil),         // 57: isthmus.control.v1.TopicsUpdate
-	(*QuotaWants)(nil),           // 58: isthmus.control.v1.QuotaWants
-	(*ShareFault)(nil),           // 59: isthmus.control.v1.ShareFault
-	(*HeldProducer)(nil),         // 60: isthmus.control.v1.HeldProducer
-	(*ShareMeter)(nil),           // 61: isthmus.control.v1.ShareMeter
-	(*MeterRequest)(nil),         // 62: isthmus.control.v1.MeterRequest
-	(*MeterResponse)(nil),        // 63: isthmus.control.v1.MeterResponse
-	(*MeterRow)(nil),             // 64: isthmus.control.v1.MeterRow
-	(*ShareStored)(nil),          // 65: isthmus.control.v1.ShareStored
-	(*HeartbeatResponse)(nil),    // 66: isthmus.control.v1.HeartbeatResponse
-	(*EndSessionRequest)(nil),    // 67: isthmus.control.v1.EndSessionRequest
-	(*EndSessionResponse)(nil),   // 68: isthmus.control.v1.EndSessionResponse
-	(*BucketTokenRequest)(nil),   // 69: isthmus.control.v1.BucketTokenRequest
-	(*BucketTokenResponse)(nil),  // 70: isthmus.control.v1.BucketTokenResponse
-	(*CallRequest)(nil),          // 71: isthmus.control.v1.CallRequest
-	(*CallId)(nil),               // 72: isthmus.control.v1.CallId
-	(*Moment)(nil),               // 73: isthmus.control.v1.Moment
-	(*CallResponse)(nil),         // 74: isthmus.control.v1.CallResponse
-	(*ProducerEpoch)(nil),        // 75: isthmus.control.v1.ProducerEpoch
-	(*CallAllRequest)(nil),       // 76: isthmus.control.v1.CallAllRequest
-	(*CallAllResponse)(nil),      // 77: isthmus.control.v1.CallAllResponse
-	(*StatusRequest)(nil),        // 78: isthmus.control.v1.StatusRequest
-	(*StatusResponse)(nil),       // 79: isthmus.control.v1.StatusResponse
-	(*Throughput)(nil),           // 80: isthmus.control.v1.Throughput
-	(*ActivityRequest)(nil),      // 81: isthmus.control.v1.ActivityRequest
-	(*ActivityResponse)(nil),     // 82: isthmus.control.v1.ActivityResponse
-	(*TopicActivity)(nil),        // 83: isthmus.control.v1.TopicActivity
-	(*ConsumerGroupLag)(nil),     // 84: isthmus.control.v1.ConsumerGroupLag
-	(*ControlNode)(nil),          // 85: isthmus.control.v1.ControlNode
-	(*JoinRequest)(nil),          // 86: isthmus.control.v1.JoinRequest
-	(*JoinResponse)(nil),         // 87: isthmus.control.v1.JoinResponse
-	(*MeetRequest)(nil),          // 88: isthmus.control.v1.MeetRequest
-	(*MeetResponse)(nil),         // 89: isthmus.control.v1.MeetResponse
-	(*ConfirmRequest)(nil),       // 90: isthmus.control.v1.ConfirmRequest
-	(*ConfirmResponse)(nil),      // 91: isthmus.control.v1.ConfirmResponse
-	(*InviteRequest)(nil),        // 92: isthmus.control.v1.InviteRequest
-	(*InviteResponse)(nil),       // 93: isthmus.control.v1.InviteResponse
-	(*RemoveNodeRequest)(nil),    // 94: isthmus.control.v1.RemoveNodeRequest
-	(*RemoveNodeResponse)(nil),   // 95: isthmus.control.v1.RemoveNodeResponse
-	(*TransferRequest)(nil),      // 96: isthmus.control.v1.TransferRequest
-	(*TransferResponse)(nil),     // 97: isthmus.control.v1.TransferResponse
-	(*ShareGarbage)(nil),         // 98: isthmus.control.v1.ShareGarbage
-	(*ObjectsRequest)(nil),       // 99: isthmus.control.v1.ObjectsRequest
-	(*ObjectsResponse)(nil),      // 100: isthmus.control.v1.ObjectsResponse
-	(*BackupRequest)(nil),        // 101: isthmus.control.v1.BackupRequest
-	(*BackupResponse)(nil),       // 102: isthmus.control.v1.BackupResponse
-	(*ConfirmClockRequest)(nil),  // 103: isthmus.control.v1.ConfirmClockRequest
-	(*ConfirmClockResponse)(nil), // 104: isthmus.control.v1.ConfirmClockResponse
-	(*AgentStatus)(nil),          // 105: isthmus.control.v1.AgentStatus
-	(*LeaseRequest)(nil),         // 106: isthmus.control.v1.LeaseRequest
-	(*LeaseResponse)(nil),        // 107: isthmus.control.v1.LeaseResponse
-	(*CompactionRun)(nil),        // 108: isthmus.control.v1.CompactionRun
-	(*ReportRequest)(nil),        // 109: isthmus.control.v1.ReportRequest
-	(*ReportResponse)(nil),       // 110: isthmus.control.v1.ReportResponse
-	(*FinishRequest)(nil),        // 111: isthmus.control.v1.FinishRequest
-	(*CompactedPartition)(nil),   // 112: isthmus.control.v1.CompactedPartition
-	(*CompactedObject)(nil),      // 113: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),       // 114: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),        // 115: isthmus.control.v1.DamagedExtent
-	(*FinishResponse)(nil),       // 116: isthmus.control.v1.FinishResponse
-	(*IndexEntry)(nil),           // 117: isthmus.control.v1.IndexEntry
-	(*UnreadableRequest)(nil),    // 118: isthmus.control.v1.UnreadableRequest
-	(*UnreadableResponse)(nil),   // 119: isthmus.control.v1.UnreadableResponse
-	(*UncheckedRequest)(nil),     // 120: isthmus.control.v1.UncheckedRequest
-	(*UncheckedResponse)(nil),    // 121: isthmus.control.v1.UncheckedResponse
-	(*CheckedRequest)(nil),       // 122: isthmus.control.v1.CheckedRequest
-	(*CheckedObject)(nil),        // 123: isthmus.control.v1.CheckedObject
-	(*CheckedResponse)(nil),      // 124: isthmus.control.v1.CheckedResponse
-	(*EntriesRequest)(nil),       // 125: isthmus.control.v1.EntriesRequest
-	(*EntriesResponse)(nil),      // 126: isthmus.control.v1.EntriesResponse
-	(*EntryRun)(nil),             // 127: isthmus.control.v1.EntryRun
-	(*SkipRequest)(nil),          // 128: isthmus.control.v1.SkipRequest
-	(*SkipResponse)(nil),         // 129: isthmus.control.v1.SkipResponse
-	(*SkippedRecords)(nil),       // 130: isthmus.control.v1.SkippedRecords
-	(*ListDeletedRequest)(nil),   // 131: isthmus.control.v1.ListDeletedRequest
-	(*ListDeletedResponse)(nil),  // 132: isthmus.control.v1.ListDeletedResponse
-	(*DeletedTopic)(nil),         // 133: isthmus.control.v1.DeletedTopic
-	(*RestoreRequest)(nil),       // 134: isthmus.control.v1.RestoreRequest
-	(*RestoreResponse)(nil),      // 135: isthmus.control.v1.RestoreResponse
-	(*PurgeRequest)(nil),         // 136: isthmus.control.v1.PurgeRequest
-	(*PurgeResponse)(nil),        // 137: isthmus.control.v1.PurgeResponse
-	nil,                          // 138: isthmus.control.v1.Topic.ConfigEntry
-	nil,                          // 139: isthmus.control.v1.StatusResponse.StoppedMsEntry
-	nil,                          // 140: isthmus.control.v1.MeetRequest.PlacesEntry
-	(*schemapb.Noted)(nil),       // 141: isthmus.schema.v1.Noted
-	(*mirrorpb.Span)(nil),        // 142: isthmus.mirror.v1.Span
-	(*Budgets)(nil),              // 143: isthmus.control.v1.Budgets
-	(*UsersReport)(nil),          // 144: isthmus.control.v1.UsersReport
-	(*AclsReport)(nil),           // 145: isthmus.control.v1.AclsReport
-	(*UsersUpdate)(nil),          // 146: isthmus.control.v1.UsersUpdate
-	(*AclsUpdate)(nil),           // 147: isthmus.control.v1.AclsUpdate
-	(*MetricsSubscriptions)(nil), // 148: isthmus.control.v1.MetricsSubscriptions
-	(*ClientConnection)(nil),     // 149: isthmus.control.v1.ClientConnection
-	(*LoginRefusal)(nil),         // 150: isthmus.control.v1.LoginRefusal
-	(*BudgetsRequest)(nil),       // 151: isthmus.control.v1.BudgetsRequest
-	(*AccessRequest)(nil),        // 152: isthmus.control.v1.AccessRequest
-	(*BudgetsResponse)(nil),      // 153: isthmus.control.v1.BudgetsResponse
-	(*AccessResponse)(nil),       // 154: isthmus.control.v1.AccessResponse
+	(*ClosedRole)(nil),           // 40: isthmus.control.v1.ClosedRole
+	(*Revocation)(nil),           // 41: isthmus.control.v1.Revocation
+	(*RevokeRole)(nil),           // 42: isthmus.control.v1.RevokeRole
+	(*JoinToken)(nil),            // 43: isthmus.control.v1.JoinToken
+	(*ChangeRequest)(nil),        // 44: isthmus.control.v1.ChangeRequest
+	(*ChangeResponse)(nil),       // 45: isthmus.control.v1.ChangeResponse
+	(*WallsRequest)(nil),         // 46: isthmus.control.v1.WallsRequest
+	(*WallsResponse)(nil),        // 47: isthmus.control.v1.WallsResponse
+	(*Login)(nil),                // 48: isthmus.control.v1.Login
+	(*AuditRequest)(nil),         // 49: isthmus.control.v1.AuditRequest
+	(*AuditResponse)(nil),        // 50: isthmus.control.v1.AuditResponse
+	(*AuditEvent)(nil),           // 51: isthmus.control.v1.AuditEvent
+	(*BeginRequest)(nil),         // 52: isthmus.control.v1.BeginRequest
+	(*BeginResponse)(nil),        // 53: isthmus.control.v1.BeginResponse
+	(*AuthenticateRequest)(nil),  // 54: isthmus.control.v1.AuthenticateRequest
+	(*AuthenticateResponse)(nil), // 55: isthmus.control.v1.AuthenticateResponse
+	(*Usage)(nil),                // 56: isthmus.control.v1.Usage
+	(*HeartbeatRequest)(nil),     // 57: isthmus.control.v1.HeartbeatRequest
+	(*TopicsVersion)(nil),        // 58: isthmus.control.v1.TopicsVersion
+	(*TopicsUpdate)(nil),         // 59: isthmus.control.v1.TopicsUpdate
+	(*QuotaWants)(nil),           // 60: isthmus.control.v1.QuotaWants
+	(*ShareFault)(nil),           // 61: isthmus.control.v1.ShareFault
+	(*HeldProducer)(nil),         // 62: isthmus.control.v1.HeldProducer
+	(*ShareMeter)(nil),           // 63: isthmus.control.v1.ShareMeter
+	(*MeterRequest)(nil),         // 64: isthmus.control.v1.MeterRequest
+	(*MeterResponse)(nil),        // 65: isthmus.control.v1.MeterResponse
+	(*MeterRow)(nil),             // 66: isthmus.control.v1.MeterRow
+	(*ShareStored)(nil),          // 67: isthmus.control.v1.ShareStored
+	(*HeartbeatResponse)(nil),    // 68: isthmus.control.v1.HeartbeatResponse
+	(*EndSessionRequest)(nil),    // 69: isthmus.control.v1.EndSessionRequest
+	(*EndSessionResponse)(nil),   // 70: isthmus.control.v1.EndSessionResponse
+	(*BucketTokenRequest)(nil),   // 71: isthmus.control.v1.BucketTokenRequest
+	(*BucketTokenResponse)(nil),  // 72: isthmus.control.v1.BucketTokenResponse
+	(*CallRequest)(nil),          // 73: isthmus.control.v1.CallRequest
+	(*CallId)(nil),               // 74: isthmus.control.v1.CallId
+	(*Moment)(nil),               // 75: isthmus.control.v1.Moment
+	(*CallResponse)(nil),         // 76: isthmus.control.v1.CallResponse
+	(*ProducerEpoch)(nil),        // 77: isthmus.control.v1.ProducerEpoch
+	(*CallAllRequest)(nil),       // 78: isthmus.control.v1.CallAllRequest
+	(*CallAllResponse)(nil),      // 79: isthmus.control.v1.CallAllResponse
+	(*StatusRequest)(nil),        // 80: isthmus.control.v1.StatusRequest
+	(*StatusResponse)(nil),       // 81: isthmus.control.v1.StatusResponse
+	(*Throughput)(nil),           // 82: isthmus.control.v1.Throughput
+	(*ActivityRequest)(nil),      // 83: isthmus.control.v1.ActivityRequest
+	(*ActivityResponse)(nil),     // 84: isthmus.control.v1.ActivityResponse
+	(*TopicActivity)(nil),        // 85: isthmus.control.v1.TopicActivity
+	(*ConsumerGroupLag)(nil),     // 86: isthmus.control.v1.ConsumerGroupLag
+	(*ControlNode)(nil),          // 87: isthmus.control.v1.ControlNode
+	(*JoinRequest)(nil),          // 88: isthmus.control.v1.JoinRequest
+	(*JoinResponse)(nil),         // 89: isthmus.control.v1.JoinResponse
+	(*MeetRequest)(nil),          // 90: isthmus.control.v1.MeetRequest
+	(*MeetResponse)(nil),         // 91: isthmus.control.v1.MeetResponse
+	(*ConfirmRequest)(nil),       // 92: isthmus.control.v1.ConfirmRequest
+	(*ConfirmResponse)(nil),      // 93: isthmus.control.v1.ConfirmResponse
+	(*InviteRequest)(nil),        // 94: isthmus.control.v1.InviteRequest
+	(*InviteResponse)(nil),       // 95: isthmus.control.v1.InviteResponse
+	(*RemoveNodeRequest)(nil),    // 96: isthmus.control.v1.RemoveNodeRequest
+	(*RemoveNodeResponse)(nil),   // 97: isthmus.control.v1.RemoveNodeResponse
+	(*TransferRequest)(nil),      // 98: isthmus.control.v1.TransferRequest
+	(*TransferResponse)(nil),     // 99: isthmus.control.v1.TransferResponse
+	(*ShareGarbage)(nil),         // 100: isthmus.control.v1.ShareGarbage
+	(*ObjectsRequest)(nil),       // 101: isthmus.control.v1.ObjectsRequest
+	(*ObjectsResponse)(nil),      // 102: isthmus.control.v1.ObjectsResponse
+	(*BackupRequest)(nil),        // 103: isthmus.control.v1.BackupRequest
+	(*BackupResponse)(nil),       // 104: isthmus.control.v1.BackupResponse
+	(*ConfirmClockRequest)(nil),  // 105: isthmus.control.v1.ConfirmClockRequest
+	(*ConfirmClockResponse)(nil), // 106: isthmus.control.v1.ConfirmClockResponse
+	(*AgentStatus)(nil),          // 107: isthmus.control.v1.AgentStatus
+	(*LeaseRequest)(nil),         // 108: isthmus.control.v1.LeaseRequest
+	(*LeaseResponse)(nil),        // 109: isthmus.control.v1.LeaseResponse
+	(*CompactionRun)(nil),        // 110: isthmus.control.v1.CompactionRun
+	(*ReportRequest)(nil),        // 111: isthmus.control.v1.ReportRequest
+	(*ReportResponse)(nil),       // 112: isthmus.control.v1.ReportResponse
+	(*FinishRequest)(nil),        // 113: isthmus.control.v1.FinishRequest
+	(*CompactedPartition)(nil),   // 114: isthmus.control.v1.CompactedPartition
+	(*CompactedObject)(nil),      // 115: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),       // 116: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),        // 117: isthmus.control.v1.DamagedExtent
+	(*FinishResponse)(nil),       // 118: isthmus.control.v1.FinishResponse
+	(*IndexEntry)(nil),           // 119: isthmus.control.v1.IndexEntry
+	(*UnreadableRequest)(nil),    // 120: isthmus.control.v1.UnreadableRequest
+	(*UnreadableResponse)(nil),   // 121: isthmus.control.v1.UnreadableResponse
+	(*UncheckedRequest)(nil),     // 122: isthmus.control.v1.UncheckedRequest
+	(*UncheckedResponse)(nil),    // 123: isthmus.control.v1.UncheckedResponse
+	(*CheckedRequest)(nil),       // 124: isthmus.control.v1.CheckedRequest
+	(*CheckedObject)(nil),        // 125: isthmus.control.v1.CheckedObject
+	(*CheckedResponse)(nil),      // 126: isthmus.control.v1.CheckedResponse
+	(*EntriesRequest)(nil),       // 127: isthmus.control.v1.EntriesRequest
+	(*EntriesResponse)(nil),      // 128: isthmus.control.v1.EntriesResponse
+	(*EntryRun)(nil),             // 129: isthmus.control.v1.EntryRun
+	(*SkipRequest)(nil),          // 130: isthmus.control.v1.SkipRequest
+	(*SkipResponse)(nil),         // 131: isthmus.control.v1.SkipResponse
+	(*SkippedRecords)(nil),       // 132: isthmus.control.v1.SkippedRecords
+	(*ListDeletedRequest)(nil),   // 133: isthmus.control.v1.ListDeletedRequest
+	(*ListDeletedResponse)(nil),  // 134: isthmus.control.v1.ListDeletedResponse
+	(*DeletedTopic)(nil),         // 135: isthmus.control.v1.DeletedTopic
+	(*RestoreRequest)(nil),       // 136: isthmus.control.v1.RestoreRequest
+	(*RestoreResponse)(nil),      // 137: isthmus.control.v1.RestoreResponse
+	(*PurgeRequest)(nil),         // 138: isthmus.control.v1.PurgeRequest
+	(*PurgeResponse)(nil),        // 139: isthmus.control.v1.PurgeResponse
+	nil,                          // 140: isthmus.control.v1.Topic.ConfigEntry
+	nil,                          // 141: isthmus.control.v1.StatusResponse.StoppedMsEntry
+	nil,                          // 142: isthmus.control.v1.MeetRequest.PlacesEntry
+	(*schemapb.Noted)(nil),       // 143: isthmus.schema.v1.Noted
+	(*mirrorpb.Span)(nil),        // 144: isthmus.mirror.v1.Span
+	(*Budgets)(nil),              // 145: isthmus.control.v1.Budgets
+	(*UsersReport)(nil),          // 146: isthmus.control.v1.UsersReport
+	(*AclsReport)(nil),           // 147: isthmus.control.v1.AclsReport
+	(*UsersUpdate)(nil),          // 148: isthmus.control.v1.UsersUpdate
+	(*AclsUpdate)(nil),           // 149: isthmus.control.v1.AclsUpdate
+	(*MetricsSubscriptions)(nil), // 150: isthmus.control.v1.MetricsSubscriptions
+	(*ClientConnection)(nil),     // 151: isthmus.control.v1.ClientConnection
+	(*LoginRefusal)(nil),         // 152: isthmus.control.v1.LoginRefusal
+	(*BudgetsRequest)(nil),       // 153: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 154: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 155: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 156: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
-	141, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
-	142, // 1: isthmus.control.v1.CommitRequest.spans:type_name -> isthmus.mirror.v1.Span
+	143, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
+	144, // 1: isthmus.control.v1.CommitRequest.spans:type_name -> isthmus.mirror.v1.Span
 	5,   // 2: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
 	10,  // 3: isthmus.control.v1.Extent.marker:type_name -> isthmus.control.v1.Marker
 	13,  // 4: isthmus.control.v1.PlanRequest.partitions:type_name -> isthmus.control.v1.PlanPartition
@@ -11025,7 +11240,7 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	9,   // 21: isthmus.control.v1.OffsetFound.extent:type_name -> isthmus.control.v1.Extent
 	24,  // 22: isthmus.control.v1.TopicsRequest.expiring:type_name -> isthmus.control.v1.Retention
 	27,  // 23: isthmus.control.v1.TopicsResponse.topics:type_name -> isthmus.control.v1.Topic
-	138, // 24: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
+	140, // 24: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
 	25,  // 25: isthmus.control.v1.Topic.expiring:type_name -> isthmus.control.v1.Expiring
 	32,  // 26: isthmus.control.v1.LoginResponse.shares:type_name -> isthmus.control.v1.Share
 	31,  // 27: isthmus.control.v1.LoginResponse.keys:type_name -> isthmus.control.v1.GossipKeys
@@ -11033,184 +11248,190 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	30,  // 29: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
 	33,  // 30: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
 	35,  // 31: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
-	143, // 32: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
+	145, // 32: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
 	38,  // 33: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
 	32,  // 34: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
 	34,  // 35: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
 	36,  // 36: isthmus.control.v1.WallChange.put_grant:type_name -> isthmus.control.v1.Grant
 	37,  // 37: isthmus.control.v1.WallChange.put_binding:type_name -> isthmus.control.v1.Binding
-	41,  // 38: isthmus.control.v1.WallChange.put_join_token:type_name -> isthmus.control.v1.JoinToken
-	40,  // 39: isthmus.control.v1.WallChange.revoke_role:type_name -> isthmus.control.v1.RevokeRole
-	40,  // 40: isthmus.control.v1.WallChange.restore_group:type_name -> isthmus.control.v1.RevokeRole
-	39,  // 41: isthmus.control.v1.ChangeRequest.change:type_name -> isthmus.control.v1.WallChange
-	39,  // 42: isthmus.control.v1.ChangeRequest.more:type_name -> isthmus.control.v1.WallChange
-	43,  // 43: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
-	32,  // 44: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
-	34,  // 45: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
-	36,  // 46: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
-	37,  // 47: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
-	46,  // 48: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
-	36,  // 49: isthmus.control.v1.WallsResponse.offers:type_name -> isthmus.control.v1.Grant
-	49,  // 50: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
-	54,  // 51: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
-	61,  // 52: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
-	59,  // 53: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	144, // 54: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
-	145, // 55: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
-	56,  // 56: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
-	58,  // 57: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
-	60,  // 58: isthmus.control.v1.HeartbeatRequest.held_producers:type_name -> isthmus.control.v1.HeldProducer
-	56,  // 59: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
-	27,  // 60: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
-	64,  // 61: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
-	65,  // 62: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
-	31,  // 63: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	35,  // 64: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
-	32,  // 65: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
-	30,  // 66: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	146, // 67: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
-	147, // 68: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
-	36,  // 69: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
-	148, // 70: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
-	57,  // 71: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
-	75,  // 72: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	72,  // 73: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	149, // 74: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
-	75,  // 75: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	150, // 76: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
-	71,  // 77: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
-	74,  // 78: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	105, // 79: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	98,  // 80: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
-	85,  // 81: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
-	80,  // 82: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	139, // 83: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
-	83,  // 84: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	84,  // 85: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	80,  // 86: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	140, // 87: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	80,  // 88: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	59,  // 89: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
-	60,  // 90: isthmus.control.v1.AgentStatus.held_producers:type_name -> isthmus.control.v1.HeldProducer
-	0,   // 91: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	8,   // 92: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	108, // 93: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	7,   // 94: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 95: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 96: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	113, // 97: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	114, // 98: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	115, // 99: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	113, // 100: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	112, // 101: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	7,   // 102: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 103: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 104: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 105: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
-	117, // 106: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 107: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 108: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
-	123, // 109: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
-	117, // 110: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 111: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 112: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
-	127, // 113: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
-	7,   // 114: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 115: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
-	1,   // 116: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
-	117, // 117: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
-	117, // 118: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
-	130, // 119: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
-	133, // 120: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	2,   // 121: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	4,   // 122: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	12,  // 123: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	16,  // 124: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	19,  // 125: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	23,  // 126: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	118, // 127: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
-	28,  // 128: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	55,  // 129: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	67,  // 130: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	69,  // 131: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	71,  // 132: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	76,  // 133: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	50,  // 134: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	52,  // 135: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	42,  // 136: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	44,  // 137: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	47,  // 138: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	151, // 139: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	152, // 140: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	128, // 141: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	106, // 142: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	109, // 143: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	111, // 144: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	120, // 145: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	122, // 146: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	131, // 147: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	134, // 148: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	136, // 149: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	86,  // 150: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	88,  // 151: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	90,  // 152: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	92,  // 153: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	94,  // 154: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	96,  // 155: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	78,  // 156: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	103, // 157: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	62,  // 158: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	99,  // 159: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	125, // 160: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	81,  // 161: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	101, // 162: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 163: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 164: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 165: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 166: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 167: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	26,  // 168: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	119, // 169: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	29,  // 170: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	66,  // 171: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	68,  // 172: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	70,  // 173: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	74,  // 174: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	77,  // 175: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	51,  // 176: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	53,  // 177: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	43,  // 178: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	45,  // 179: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	48,  // 180: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	153, // 181: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	154, // 182: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	129, // 183: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	107, // 184: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	110, // 185: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	116, // 186: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	121, // 187: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	124, // 188: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	132, // 189: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	135, // 190: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	137, // 191: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	87,  // 192: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	89,  // 193: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	91,  // 194: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	93,  // 195: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	95,  // 196: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	97,  // 197: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	79,  // 198: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	104, // 199: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	63,  // 200: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	100, // 201: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	126, // 202: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	82,  // 203: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	102, // 204: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	163, // [163:205] is the sub-list for method output_type
-	121, // [121:163] is the sub-list for method input_type
-	121, // [121:121] is the sub-list for extension type_name
-	121, // [121:121] is the sub-list for extension extendee
-	0,   // [0:121] is the sub-list for field type_name
+	43,  // 38: isthmus.control.v1.WallChange.put_join_token:type_name -> isthmus.control.v1.JoinToken
+	42,  // 39: isthmus.control.v1.WallChange.revoke_role:type_name -> isthmus.control.v1.RevokeRole
+	42,  // 40: isthmus.control.v1.WallChange.restore_group:type_name -> isthmus.control.v1.RevokeRole
+	40,  // 41: isthmus.control.v1.WallChange.close_role:type_name -> isthmus.control.v1.ClosedRole
+	40,  // 42: isthmus.control.v1.WallChange.open_role:type_name -> isthmus.control.v1.ClosedRole
+	36,  // 43: isthmus.control.v1.Revocation.grants:type_name -> isthmus.control.v1.Grant
+	37,  // 44: isthmus.control.v1.Revocation.bindings:type_name -> isthmus.control.v1.Binding
+	39,  // 45: isthmus.control.v1.ChangeRequest.change:type_name -> isthmus.control.v1.WallChange
+	39,  // 46: isthmus.control.v1.ChangeRequest.more:type_name -> isthmus.control.v1.WallChange
+	45,  // 47: isthmus.control.v1.ChangeResponse.more:type_name -> isthmus.control.v1.ChangeResponse
+	32,  // 48: isthmus.control.v1.WallsResponse.shares:type_name -> isthmus.control.v1.Share
+	34,  // 49: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
+	36,  // 50: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
+	37,  // 51: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
+	48,  // 52: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
+	36,  // 53: isthmus.control.v1.WallsResponse.offers:type_name -> isthmus.control.v1.Grant
+	41,  // 54: isthmus.control.v1.WallsResponse.revocations:type_name -> isthmus.control.v1.Revocation
+	40,  // 55: isthmus.control.v1.WallsResponse.closed_roles:type_name -> isthmus.control.v1.ClosedRole
+	51,  // 56: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
+	56,  // 57: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
+	63,  // 58: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
+	61,  // 59: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
+	146, // 60: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
+	147, // 61: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
+	58,  // 62: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
+	60,  // 63: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
+	62,  // 64: isthmus.control.v1.HeartbeatRequest.held_producers:type_name -> isthmus.control.v1.HeldProducer
+	58,  // 65: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
+	27,  // 66: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
+	66,  // 67: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
+	67,  // 68: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
+	31,  // 69: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	35,  // 70: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
+	32,  // 71: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
+	30,  // 72: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	148, // 73: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
+	149, // 74: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
+	36,  // 75: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
+	150, // 76: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
+	59,  // 77: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
+	77,  // 78: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	74,  // 79: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
+	151, // 80: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
+	77,  // 81: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	152, // 82: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
+	73,  // 83: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
+	76,  // 84: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
+	107, // 85: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	100, // 86: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	87,  // 87: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
+	82,  // 88: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
+	141, // 89: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
+	85,  // 90: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	86,  // 91: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	82,  // 92: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	142, // 93: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	82,  // 94: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	61,  // 95: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	62,  // 96: isthmus.control.v1.AgentStatus.held_producers:type_name -> isthmus.control.v1.HeldProducer
+	0,   // 97: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
+	8,   // 98: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	110, // 99: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	7,   // 100: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 101: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 102: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	115, // 103: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	116, // 104: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	117, // 105: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	115, // 106: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	114, // 107: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	7,   // 108: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 109: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 110: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 111: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
+	119, // 112: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 113: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 114: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
+	125, // 115: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	119, // 116: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 117: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 118: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
+	129, // 119: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	7,   // 120: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 121: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
+	1,   // 122: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
+	119, // 123: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	119, // 124: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	132, // 125: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	135, // 126: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	2,   // 127: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 128: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 129: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 130: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 131: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 132: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	120, // 133: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	28,  // 134: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	57,  // 135: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	69,  // 136: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	71,  // 137: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	73,  // 138: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	78,  // 139: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	52,  // 140: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	54,  // 141: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	44,  // 142: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	46,  // 143: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	49,  // 144: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	153, // 145: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	154, // 146: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	130, // 147: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	108, // 148: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	111, // 149: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	113, // 150: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	122, // 151: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	124, // 152: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	133, // 153: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	136, // 154: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	138, // 155: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	88,  // 156: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	90,  // 157: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	92,  // 158: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	94,  // 159: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	96,  // 160: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	98,  // 161: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	80,  // 162: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	105, // 163: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	64,  // 164: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	101, // 165: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	127, // 166: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	83,  // 167: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	103, // 168: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 169: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 170: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 171: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 172: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 173: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	26,  // 174: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	121, // 175: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	29,  // 176: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	68,  // 177: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	70,  // 178: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	72,  // 179: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	76,  // 180: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	79,  // 181: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	53,  // 182: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	55,  // 183: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	45,  // 184: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	47,  // 185: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	50,  // 186: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	155, // 187: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	156, // 188: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	131, // 189: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	109, // 190: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	112, // 191: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	118, // 192: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	123, // 193: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	126, // 194: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	134, // 195: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	137, // 196: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	139, // 197: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	89,  // 198: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	91,  // 199: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	93,  // 200: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	95,  // 201: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	97,  // 202: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	99,  // 203: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	81,  // 204: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	106, // 205: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	65,  // 206: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	102, // 207: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	128, // 208: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	84,  // 209: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	104, // 210: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	169, // [169:211] is the sub-list for method output_type
+	127, // [127:169] is the sub-list for method input_type
+	127, // [127:127] is the sub-list for extension type_name
+	127, // [127:127] is the sub-list for extension extendee
+	0,   // [0:127] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }
@@ -11241,6 +11462,8 @@ func file_control_controlpb_control_proto_init() {
 		(*WallChange_RestoreGrant)(nil),
 		(*WallChange_RestoreBinding)(nil),
 		(*WallChange_RestoreGroup)(nil),
+		(*WallChange_CloseRole)(nil),
+		(*WallChange_OpenRole)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -11248,7 +11471,7 @@ func file_control_controlpb_control_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_control_proto_rawDesc), len(file_control_controlpb_control_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   139,
+			NumMessages:   141,
 			NumExtensions: 0,
 			NumServices:   10,
 		},

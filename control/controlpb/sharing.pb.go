@@ -1699,6 +1699,7 @@ type RemindersResponse struct {
 	TotalEnds       int32                  `protobuf:"varint,2,opt,name=total_ends,json=totalEnds,proto3" json:"total_ends,omitempty"`
 	WaitingRequests int32                  `protobuf:"varint,3,opt,name=waiting_requests,json=waitingRequests,proto3" json:"waiting_requests,omitempty"` // that the caller may see
 	Reviews         []*DueReview           `protobuf:"bytes,4,rep,name=reviews,proto3" json:"reviews,omitempty"`                                         // within 14 days or missed, soonest first
+	Ended           []*GrantEnd            `protobuf:"bytes,5,rep,name=ended,proto3" json:"ended,omitempty"`                                             // within the last 14 days, with nothing in their place; at most 200, and without days
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1757,6 +1758,13 @@ func (x *RemindersResponse) GetWaitingRequests() int32 {
 func (x *RemindersResponse) GetReviews() []*DueReview {
 	if x != nil {
 		return x.Reviews
+	}
+	return nil
+}
+
+func (x *RemindersResponse) GetEnded() []*GrantEnd {
+	if x != nil {
+		return x.Ended
 	}
 	return nil
 }
@@ -2164,6 +2172,7 @@ type Review struct {
 	Unenforced    bool                   `protobuf:"varint,12,opt,name=unenforced,proto3" json:"unenforced,omitempty"`                         // every group may use the share without a grant
 	ShareDeleted  bool                   `protobuf:"varint,13,opt,name=share_deleted,json=shareDeleted,proto3" json:"share_deleted,omitempty"` // a share that has its name now is another one
 	Mirrors       []*mirrorpb.Status     `protobuf:"bytes,14,rep,name=mirrors,proto3" json:"mirrors,omitempty"`                                // that have records of its topics; only mirror, topic, share and readers
+	OpenRoles     []*ShareRole           `protobuf:"bytes,15,rep,name=open_roles,json=openRoles,proto3" json:"open_roles,omitempty"`           // its bucket roles that were not closed, without external ids. From rules 13 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2292,6 +2301,13 @@ func (x *Review) GetShareDeleted() bool {
 func (x *Review) GetMirrors() []*mirrorpb.Status {
 	if x != nil {
 		return x.Mirrors
+	}
+	return nil
+}
+
+func (x *Review) GetOpenRoles() []*ShareRole {
+	if x != nil {
+		return x.OpenRoles
 	}
 	return nil
 }
@@ -2607,13 +2623,14 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x12\n" +
 	"\x04days\x18\x03 \x01(\x05R\x04days\"\x12\n" +
-	"\x10RemindersRequest\"\xc8\x01\n" +
+	"\x10RemindersRequest\"\xfc\x01\n" +
 	"\x11RemindersResponse\x120\n" +
 	"\x04ends\x18\x01 \x03(\v2\x1c.isthmus.control.v1.GrantEndR\x04ends\x12\x1d\n" +
 	"\n" +
 	"total_ends\x18\x02 \x01(\x05R\ttotalEnds\x12)\n" +
 	"\x10waiting_requests\x18\x03 \x01(\x05R\x0fwaitingRequests\x127\n" +
-	"\areviews\x18\x04 \x03(\v2\x1d.isthmus.control.v1.DueReviewR\areviews\"\x83\x01\n" +
+	"\areviews\x18\x04 \x03(\v2\x1d.isthmus.control.v1.DueReviewR\areviews\x122\n" +
+	"\x05ended\x18\x05 \x03(\v2\x1c.isthmus.control.v1.GrantEndR\x05ended\"\x83\x01\n" +
 	"\bGrantEnd\x12/\n" +
 	"\x05grant\x18\x01 \x01(\v2\x19.isthmus.control.v1.GrantR\x05grant\x12\x12\n" +
 	"\x04days\x18\x02 \x01(\x05R\x04days\x12\x18\n" +
@@ -2640,7 +2657,7 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\x05after\x18\x04 \x01(\tR\x05after\"[\n" +
 	"\x0fReviewsResponse\x124\n" +
 	"\areviews\x18\x01 \x03(\v2\x1a.isthmus.control.v1.ReviewR\areviews\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\xd7\x03\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\x95\x04\n" +
 	"\x06Review\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x125\n" +
@@ -2658,7 +2675,9 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"unenforced\x18\f \x01(\bR\n" +
 	"unenforced\x12#\n" +
 	"\rshare_deleted\x18\r \x01(\bR\fshareDeleted\x123\n" +
-	"\amirrors\x18\x0e \x03(\v2\x19.isthmus.mirror.v1.StatusR\amirrors\"\xfe\x01\n" +
+	"\amirrors\x18\x0e \x03(\v2\x19.isthmus.mirror.v1.StatusR\amirrors\x12<\n" +
+	"\n" +
+	"open_roles\x18\x0f \x03(\v2\x1d.isthmus.control.v1.ShareRoleR\topenRoles\"\xfe\x01\n" +
 	"\n" +
 	"ReviewLine\x12/\n" +
 	"\x05grant\x18\x01 \x01(\v2\x19.isthmus.control.v1.GrantR\x05grant\x12\x14\n" +
@@ -2729,6 +2748,7 @@ var file_control_controlpb_sharing_proto_goTypes = []any{
 	(*Share)(nil),                 // 30: isthmus.control.v1.Share
 	(*Binding)(nil),               // 31: isthmus.control.v1.Binding
 	(*mirrorpb.Status)(nil),       // 32: isthmus.mirror.v1.Status
+	(*ShareRole)(nil),             // 33: isthmus.control.v1.ShareRole
 }
 var file_control_controlpb_sharing_proto_depIdxs = []int32{
 	1,  // 0: isthmus.control.v1.SharingCommand.change:type_name -> isthmus.control.v1.ChangeSharingRequest
@@ -2751,31 +2771,33 @@ var file_control_controlpb_sharing_proto_depIdxs = []int32{
 	22, // 17: isthmus.control.v1.GrantRecord.decision:type_name -> isthmus.control.v1.ReviewDecision
 	20, // 18: isthmus.control.v1.RemindersResponse.ends:type_name -> isthmus.control.v1.GrantEnd
 	21, // 19: isthmus.control.v1.RemindersResponse.reviews:type_name -> isthmus.control.v1.DueReview
-	29, // 20: isthmus.control.v1.GrantEnd.grant:type_name -> isthmus.control.v1.Grant
-	22, // 21: isthmus.control.v1.Decide.decisions:type_name -> isthmus.control.v1.ReviewDecision
-	26, // 22: isthmus.control.v1.ReviewsResponse.reviews:type_name -> isthmus.control.v1.Review
-	3,  // 23: isthmus.control.v1.Review.listing:type_name -> isthmus.control.v1.Listing
-	27, // 24: isthmus.control.v1.Review.lines:type_name -> isthmus.control.v1.ReviewLine
-	28, // 25: isthmus.control.v1.Review.changes:type_name -> isthmus.control.v1.ReviewChange
-	32, // 26: isthmus.control.v1.Review.mirrors:type_name -> isthmus.mirror.v1.Status
-	29, // 27: isthmus.control.v1.ReviewLine.grant:type_name -> isthmus.control.v1.Grant
-	16, // 28: isthmus.control.v1.ReviewLine.record:type_name -> isthmus.control.v1.GrantRecord
-	15, // 29: isthmus.control.v1.ReviewLine.proof:type_name -> isthmus.control.v1.Proof
-	5,  // 30: isthmus.control.v1.SharingService.Find:input_type -> isthmus.control.v1.FindRequest
-	12, // 31: isthmus.control.v1.SharingService.ListRequests:input_type -> isthmus.control.v1.ListRequestsRequest
-	18, // 32: isthmus.control.v1.SharingService.Reminders:input_type -> isthmus.control.v1.RemindersRequest
-	24, // 33: isthmus.control.v1.SharingService.Reviews:input_type -> isthmus.control.v1.ReviewsRequest
-	1,  // 34: isthmus.control.v1.SharingService.ChangeSharing:input_type -> isthmus.control.v1.ChangeSharingRequest
-	6,  // 35: isthmus.control.v1.SharingService.Find:output_type -> isthmus.control.v1.FindResponse
-	13, // 36: isthmus.control.v1.SharingService.ListRequests:output_type -> isthmus.control.v1.ListRequestsResponse
-	19, // 37: isthmus.control.v1.SharingService.Reminders:output_type -> isthmus.control.v1.RemindersResponse
-	25, // 38: isthmus.control.v1.SharingService.Reviews:output_type -> isthmus.control.v1.ReviewsResponse
-	2,  // 39: isthmus.control.v1.SharingService.ChangeSharing:output_type -> isthmus.control.v1.ChangeSharingResponse
-	35, // [35:40] is the sub-list for method output_type
-	30, // [30:35] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	20, // 20: isthmus.control.v1.RemindersResponse.ended:type_name -> isthmus.control.v1.GrantEnd
+	29, // 21: isthmus.control.v1.GrantEnd.grant:type_name -> isthmus.control.v1.Grant
+	22, // 22: isthmus.control.v1.Decide.decisions:type_name -> isthmus.control.v1.ReviewDecision
+	26, // 23: isthmus.control.v1.ReviewsResponse.reviews:type_name -> isthmus.control.v1.Review
+	3,  // 24: isthmus.control.v1.Review.listing:type_name -> isthmus.control.v1.Listing
+	27, // 25: isthmus.control.v1.Review.lines:type_name -> isthmus.control.v1.ReviewLine
+	28, // 26: isthmus.control.v1.Review.changes:type_name -> isthmus.control.v1.ReviewChange
+	32, // 27: isthmus.control.v1.Review.mirrors:type_name -> isthmus.mirror.v1.Status
+	33, // 28: isthmus.control.v1.Review.open_roles:type_name -> isthmus.control.v1.ShareRole
+	29, // 29: isthmus.control.v1.ReviewLine.grant:type_name -> isthmus.control.v1.Grant
+	16, // 30: isthmus.control.v1.ReviewLine.record:type_name -> isthmus.control.v1.GrantRecord
+	15, // 31: isthmus.control.v1.ReviewLine.proof:type_name -> isthmus.control.v1.Proof
+	5,  // 32: isthmus.control.v1.SharingService.Find:input_type -> isthmus.control.v1.FindRequest
+	12, // 33: isthmus.control.v1.SharingService.ListRequests:input_type -> isthmus.control.v1.ListRequestsRequest
+	18, // 34: isthmus.control.v1.SharingService.Reminders:input_type -> isthmus.control.v1.RemindersRequest
+	24, // 35: isthmus.control.v1.SharingService.Reviews:input_type -> isthmus.control.v1.ReviewsRequest
+	1,  // 36: isthmus.control.v1.SharingService.ChangeSharing:input_type -> isthmus.control.v1.ChangeSharingRequest
+	6,  // 37: isthmus.control.v1.SharingService.Find:output_type -> isthmus.control.v1.FindResponse
+	13, // 38: isthmus.control.v1.SharingService.ListRequests:output_type -> isthmus.control.v1.ListRequestsResponse
+	19, // 39: isthmus.control.v1.SharingService.Reminders:output_type -> isthmus.control.v1.RemindersResponse
+	25, // 40: isthmus.control.v1.SharingService.Reviews:output_type -> isthmus.control.v1.ReviewsResponse
+	2,  // 41: isthmus.control.v1.SharingService.ChangeSharing:output_type -> isthmus.control.v1.ChangeSharingResponse
+	37, // [37:42] is the sub-list for method output_type
+	32, // [32:37] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_sharing_proto_init() }

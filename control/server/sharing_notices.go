@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -137,15 +138,19 @@ func (s *service) noticeOf(n control.Notice) noticeMessage {
 	}
 }
 
-// maxAgentEnds is how many ends of grants a heartbeat carries.
+// maxAgentEnds is how many past ends of grants a heartbeat carries, and how many future ones.
 const maxAgentEnds = 10
 
 // endingGrants returns what an agent needs for its metric. That is how a group learns of an end without access to the control node's metrics.
 func endingGrants(st *control.State, group string, now int64) (grants []*controlpb.Grant) {
+	all := st.EndedGrantsOf(group, now, maxAgentEnds)
 	for _, e := range st.GrantEndsOf(group, now, maxAgentEnds) {
 		if !e.GetUnasked() {
-			grants = append(grants, &controlpb.Grant{Name: e.GetGrant().GetName(), Share: e.GetGrant().GetShare(), Until: e.GetGrant().GetUntil()})
+			all = append(all, e.GetGrant())
 		}
+	}
+	for _, g := range all {
+		grants = append(grants, &controlpb.Grant{Name: g.GetName(), Share: g.GetShare(), Until: g.GetUntil()})
 	}
 	return grants
 }
@@ -163,7 +168,7 @@ type sharingMetrics struct{ s *service }
 
 var (
 	grantEndDesc = prometheus.NewDesc("isthmus_control_grant_end_timestamp_seconds",
-		"When a grant ends, for the 200 that end first within 14 days.", []string{"grant", "group", "share"}, nil)
+		"When a grant ends: for the 200 that end first within 14 days, and for 200 that have expired in the last 14 days.", []string{"grant", "group", "share"}, nil)
 	grantsEndingDesc = prometheus.NewDesc("isthmus_control_grants_ending", "Grants that end within this number of days.", []string{"days"}, nil)
 	requestsDesc     = prometheus.NewDesc("isthmus_control_access_requests_waiting", "Requests for access that wait for a decision.", nil, nil)
 	reviewsDesc      = prometheus.NewDesc("isthmus_control_access_reviews_missed", "Shares whose access review is overdue.", nil, nil)
@@ -194,7 +199,7 @@ func (m sharingMetrics) Collect(ch chan<- prometheus.Metric) {
 	s.read(func(st *control.State, visited func(int)) {
 		r, ends = st.Reminders(v, visited), st.GrantEnds(v.Now, visited)
 	})
-	for _, e := range r.GetEnds() {
+	for _, e := range slices.Concat(r.GetEnded(), r.GetEnds()) {
 		g := e.GetGrant()
 		gauge(grantEndDesc, float64(g.GetUntil())/1000, g.GetName(), g.GetGroup(), g.GetShare())
 	}

@@ -67,6 +67,10 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) base.Status {
 		return s.restoreBinding(ch.RestoreBinding, key)
 	case *controlpb.WallChange_RestoreGroup:
 		return s.restoreGroup(ch.RestoreGroup, key)
+	case *controlpb.WallChange_CloseRole, *controlpb.WallChange_OpenRole:
+		if s.rules() >= base.RevocationRules {
+			return s.markRole(markedRole(c.GetChange()), c.GetChange().GetCloseRole() != nil)
+		}
 	case *controlpb.WallChange_EnforceGrants:
 		if ch.EnforceGrants {
 			s.config.enforcement = enforced
@@ -74,6 +78,11 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) base.Status {
 		}
 	}
 	return base.Refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
+}
+
+// markedRole returns the bucket role that a change closes or opens, or nil.
+func markedRole(c *controlpb.WallChange) *controlpb.ClosedRole {
+	return cmp.Or(c.GetCloseRole(), c.GetOpenRole())
 }
 
 // rotateGroup starts a rotation of a group's gossip keys and certificates.
@@ -124,7 +133,7 @@ func (ac *accessConfig) groupOf(c *controlpb.WallChange, rules uint32) string {
 	case *controlpb.WallChange_RotateGroup:
 		return ch.RotateGroup
 	}
-	return ""
+	return markedRole(c).GetGroup()
 }
 
 // shareOf returns the share that a change is about, or "". The share's owners see the change in the audit. Call shareOf before the change.
@@ -132,7 +141,7 @@ func (ac *accessConfig) shareOf(c *controlpb.WallChange, rules uint32) string {
 	if rules < base.PeopleRules {
 		return ""
 	}
-	return cmp.Or(ac.grantNamed(c.GetRemoveGrant()).GetShare(), c.GetPutGrant().GetShare(), c.GetPutShare().GetName(), c.GetRemoveShare())
+	return cmp.Or(ac.grantNamed(c.GetRemoveGrant()).GetShare(), c.GetPutGrant().GetShare(), c.GetPutShare().GetName(), c.GetRemoveShare(), markedRole(c).GetShare())
 }
 
 // describeChange describes a change for the audit. Its text is part of the replicated state and must not
@@ -174,6 +183,10 @@ func describeChange(c *controlpb.WallChange) string {
 		return "restore group " + ch.RestoreGroup.GetGroup()
 	case *controlpb.WallChange_EnforceGrants:
 		return "enforce grants"
+	case *controlpb.WallChange_CloseRole:
+		return fmt.Sprintf("close the role of share %s for group %s to %s", ch.CloseRole.GetShare(), ch.CloseRole.GetGroup(), ch.CloseRole.GetRole())
+	case *controlpb.WallChange_OpenRole:
+		return fmt.Sprintf("open the role of share %s for group %s to %s", ch.OpenRole.GetShare(), ch.OpenRole.GetGroup(), ch.OpenRole.GetRole())
 	}
 	return ""
 }
@@ -238,6 +251,10 @@ func (s *Reader) CheckChange(c *controlpb.WallChange) error {
 	case *controlpb.WallChange_RestoreGrant, *controlpb.WallChange_RestoreBinding, *controlpb.WallChange_RestoreGroup:
 		if s.rules() < base.AccessFileRules {
 			return errors.New("restoring access " + base.NeedsUpgrade)
+		}
+	case *controlpb.WallChange_CloseRole, *controlpb.WallChange_OpenRole:
+		if s.rules() < base.RevocationRules {
+			return errors.New("noting a closed role " + base.NeedsUpgrade)
 		}
 	}
 	return nil

@@ -83,6 +83,8 @@ func (s *Reader) statusOf(i *invitation, issues bool) *controlpb.InvitationStatu
 	needsRole := st.BucketRole == nil && usesRoles
 	proof := s.proofOf(i.group(), i.share(), access)
 	switch {
+	case g == nil && stored != nil && stored.lives(s.clock.Now()) && sameUse(stored.pb, i.pb.GetGrant()):
+		st.Stage, st.Detail = stageEnded, "the group has a newer grant with its name"
 	case g == nil || !g.lives(s.clock.Now()):
 		st.Stage = stageEnded
 	case !joined && i.pb.GetExpires() <= s.clock.Now():

@@ -66,8 +66,9 @@ func (s *State) MayFetch(group string, t *topic.Topic) bool {
 	return s.clock.Now() < s.config.grantsOf[group].until(t.Share, t.Name, RoleFetch)
 }
 
-// Readers returns a function that lists the groups that can read a topic's records, through its table or by a grant to fetch any topic of
-// its share. The parameter most limits the names; a longer list ends with "and N more". The function scans all groups once per share.
+// Readers returns a function that lists the groups that can read a topic's records: through its table, by a grant to fetch any topic of
+// its share, or by an open bucket role to fetch. The parameter most limits the names; a longer list ends with "and N more". The function
+// scans all groups once per share.
 func (s *Reader) Readers(most int, visited func(int)) func(*topic.Topic) []string {
 	type reader struct {
 		group   string
@@ -82,7 +83,14 @@ func (s *Reader) Readers(most int, visited func(int)) func(*topic.Topic) []strin
 					all = append(all, reader{group, fetches})
 				}
 			}
-			slices.SortFunc(all, func(a, b reader) int { return cmp.Compare(a.group, b.group) })
+			sh, _ := s.config.shares.Get(t.Share)
+			for _, r := range s.openRoles(sh.PB) {
+				if r.GetRole() == RoleFetch {
+					all = slices.Insert(all, 0, reader{r.GetGroup(), true}) // first, so that it outlasts the group's other entry below
+				}
+			}
+			slices.SortStableFunc(all, func(a, b reader) int { return cmp.Compare(a.group, b.group) })
+			all = slices.CompactFunc(all, func(a, b reader) bool { return a.group == b.group })
 			ofShare[t.Share] = all
 			visited(len(s.config.grantsOf))
 		}
@@ -104,13 +112,13 @@ func (s *Reader) Readers(most int, visited func(int)) func(*topic.Topic) []strin
 	}
 }
 
-// mirrorLines returns how much the mirrors listed in a review add to its size, in lines. A mirror with a long filter takes several lines.
-func mirrorLines(r *controlpb.Review) (lines int) {
+// extraLines returns how much the mirrors and bucket roles of a review add to its size. A mirror with a long filter takes several lines.
+func extraLines(r *controlpb.Review) (lines int) {
 	const lineBytes = 256
 	for _, x := range r.GetMirrors() {
 		lines += 1 + proto.Size(x.GetMirror().GetSettings().GetFilter())/lineBytes
 	}
-	return lines
+	return lines + len(r.GetOpenRoles())
 }
 
 // AgreedTo reports whether one of a person's groups has agreed to a grant in a share.

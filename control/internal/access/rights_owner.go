@@ -28,6 +28,11 @@ func (s *Reader) CheckOwner(own []string, c *controlpb.WallChange) (reason strin
 		return ""
 	case *controlpb.WallChange_PutShare:
 		return s.config.checkOwnersShare(r, ch.PutShare)
+	case *controlpb.WallChange_CloseRole, *controlpb.WallChange_OpenRole:
+		if share := markedRole(c).GetShare(); !r.Decides(share) {
+			return notOwned(share)
+		}
+		return ""
 	}
 	return "it needs a binding with admin: an owner changes only the grants, topics and bucket roles of a share"
 }

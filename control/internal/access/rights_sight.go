@@ -64,6 +64,7 @@ func (s *Reader) AccessConfigFor(r Rights, visited func(int)) *controlpb.WallsRe
 		}
 		visited(1 + len(r.Own))
 	}
+	s.listRevocations(out, r, visited)
 	return out
 }
 

@@ -25,13 +25,17 @@ const (
 )
 
 // endKey returns a key that sorts grants by group, then by end time.
-func endKey(g *grant) string {
-	return g.pb.GetGroup() + "/" + string(binary.BigEndian.AppendUint64(nil, uint64(g.pb.GetUntil()))) + g.name()
+func endKey(g *grant) string { return endsFrom(g.pb.GetGroup(), g.pb.GetUntil()) + g.name() }
+
+// endsFrom returns the lowest key of a group's grants that end at a time.
+func endsFrom(group string, until int64) string {
+	return group + "/" + string(binary.BigEndian.AppendUint64(nil, uint64(until)))
 }
 
 // grantEnded removes an expired or deleted grant from the index of end times, and protects its group's committed offsets.
 func (s *State) grantEnded(g *grant) {
 	s.sharing.ends.Delete(endKey(g))
+	s.sharing.ended.Delete(endKey(g))
 	s.keepOffsetsAfter(g)
 }
 
@@ -97,6 +101,27 @@ func (s *Reader) GrantEndsOf(group string, now int64, most int) (ends []*control
 	return ends
 }
 
+// EndedGrantsOf returns a group's grants that have expired within the last 14 days, and so may have cut its clients off. It leaves out
+// unasked grants, grants that a valid grant has replaced, and grants whose end an owner has decided or seen in a review. The parameter most
+// limits how many grants it looks at.
+func (s *Reader) EndedGrantsOf(group string, now int64, most int) (ended []*controlpb.Grant) {
+	now = s.clock.At(now)
+	s.sharing.ended.Ascend(endsFrom(group, max(now-firstNoticeDays*oneDay, 0)), func(key, name string) bool {
+		if !strings.HasPrefix(key, group+"/") {
+			return false
+		}
+		g, _ := s.config.grants.Get(name)
+		record, _ := s.sharing.records.Get(name)
+		reviewed := record.GetDecision().GetAction() == ReviewEnd || s.lastReviewOf(g.pb.GetShare()).GetAt() >= g.pb.GetUntil()
+		if !g.unasked && !reviewed && s.config.grantsOf[group].find(g.pb.GetShare(), g.pb.GetTopic(), g.pb.GetAccess(), false, now) == nil {
+			ended = append(ended, g.pb)
+		}
+		most--
+		return most > 0
+	})
+	return ended
+}
+
 // GrantEnds returns all grants that end within 14 days of the leader's time, soonest first. It reports its progress to visited,
 // which may release the state's lock for a moment.
 func (s *Reader) GrantEnds(now int64, visited func(entries int)) (all []*controlpb.GrantEnd) {
@@ -134,6 +159,15 @@ func (s *Reader) Reminders(v *Viewer, visited func(entries int)) *controlpb.Remi
 			}
 		}
 		visited(1)
+	}
+	for _, group := range slices.Sorted(maps.Keys(s.config.grantsOf)) {
+		ended := s.EndedGrantsOf(group, v.Now, MaxEnds)
+		for _, g := range ended {
+			if v.sees(group, g.GetShare()) && len(answer.GetEnded()) < MaxEnds {
+				answer.Ended = append(answer.Ended, &controlpb.GrantEnd{Grant: g, Renewal: s.renewalOf(g)})
+			}
+		}
+		visited(1 + len(ended))
 	}
 	for _, r := range base.Each(&s.sharing.requests, 0) {
 		if r.GetState() == RequestAsked && v.sees(r.GetAsk().GetGroup(), r.GetAsk().GetShare()) {

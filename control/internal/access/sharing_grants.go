@@ -38,6 +38,7 @@ func (s *State) grantPut(have, g *grant) {
 	s.file.noteEnd(g.name(), g.pb.GetUntil())
 	if have != nil {
 		s.sharing.ends.Delete(endKey(have))
+		s.sharing.ended.Delete(endKey(have))
 	}
 	if g.pb.GetUntil() != 0 {
 		s.sharing.ends.Set(endKey(g), g)
@@ -198,6 +199,7 @@ func (s *State) putProof(in *controlpb.Proof, by string) base.Status {
 	result := "failed"
 	if p.GetOk() {
 		result = "passed"
+		s.revocations.closed.Delete(closedKey(share, group, role)) // somebody has opened the role, or created it again
 	}
 	detail := withReason(fmt.Sprintf("doctor %s for the role %s", result, role), p.GetDetail())
 	s.Record(&controlpb.AuditEvent{Kind: AuditProof, Identity: by, Group: group, Share: share, Detail: clipText(detail, maxAuditText)})

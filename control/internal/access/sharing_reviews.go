@@ -158,11 +158,11 @@ func (t *sharingTable) trimReviews(share string) {
 	lines := 0
 	for _, number := range t.reviewsOf[share] {
 		r, _ := t.reviews.Get(number)
-		lines += len(r.GetLines()) + mirrorLines(r)
+		lines += len(r.GetLines()) + extraLines(r)
 	}
 	for n := len(t.reviewsOf[share]); n > 1 && (n > maxKeptReviews || lines > maxKeptLines); n-- {
 		oldest, _ := t.reviews.Delete(t.reviewsOf[share][0])
-		lines -= len(oldest.GetLines()) + mirrorLines(oldest)
+		lines -= len(oldest.GetLines()) + extraLines(oldest)
 		base.RemoveID(t.reviewsOf, share, oldest.GetNumber())
 	}
 }

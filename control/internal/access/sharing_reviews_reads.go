@@ -45,7 +45,7 @@ func (s *Reader) Reviews(v *Viewer, q *controlpb.ReviewsRequest, visited func(en
 			break
 		}
 		answer.Reviews = append(answer.Reviews, x.review(share))
-		lines += 1 + len(x.grants[share]) + mirrorLines(answer.GetReviews()[len(answer.GetReviews())-1])
+		lines += 1 + len(x.grants[share]) + extraLines(answer.GetReviews()[len(answer.GetReviews())-1])
 	}
 	return answer
 }
@@ -99,14 +99,10 @@ func (x *reviewer) review(share string) *controlpb.Review {
 	sh, _ := s.config.shares.Get(share)
 	r := &controlpb.Review{
 		Share: share, Listing: s.listingOfShare(share), Bucket: sh.PB.GetBucket(), Topics: x.topics[share], At: s.clock.At(x.v.Now),
-		Unenforced: s.config.needsNoGrant(share), Mirrors: s.rest.MirrorsFrom(share, x.readers, x.visited),
+		Unenforced: s.config.needsNoGrant(share), Mirrors: s.rest.MirrorsFrom(share, x.readers, x.visited), OpenRoles: s.openRoles(sh.PB),
 	}
 	r.Due, _ = s.sharing.reviewDue.Get(share)
-	var previous *controlpb.Review
-	if numbers := s.sharing.reviewsOf[share]; len(numbers) > 0 {
-		previous, _ = s.sharing.reviews.Get(numbers[len(numbers)-1])
-	}
-	grants := x.grants[share]
+	previous, grants := s.lastReviewOf(share), x.grants[share]
 	slices.SortStableFunc(grants, func(a, b *grant) int { return cmp.Compare(a.pb.GetGroup(), b.pb.GetGroup()) })
 	for _, g := range grants {
 		r.Lines = append(r.Lines, x.line(g, sh.PB, r.GetAt()))
@@ -116,6 +112,14 @@ func (x *reviewer) review(share string) *controlpb.Review {
 		r.Previous, r.Changes = previous.GetAt(), reviewChanges(previous.GetLines(), r.GetLines())
 	}
 	return r
+}
+
+// lastReviewOf returns the last finished review of a share, or nil.
+func (s *Reader) lastReviewOf(share string) (last *controlpb.Review) {
+	if numbers := s.sharing.reviewsOf[share]; len(numbers) > 0 {
+		last, _ = s.sharing.reviews.Get(numbers[len(numbers)-1])
+	}
+	return last
 }
 
 func (x *reviewer) line(g *grant, sh *controlpb.Share, now int64) *controlpb.ReviewLine {

@@ -73,10 +73,12 @@ func (t *sharingTable) Read(d *base.Decoder) {
 	}
 }
 
-// IndexEnds derives sharingTable.ends from the grants, after a snapshot has been read.
+// IndexEnds derives sharingTable.ends and sharingTable.ended from the grants, after a snapshot has been read.
 func (s *State) IndexEnds() {
 	s.config.grants.Scan(func(_ string, g *grant) bool {
-		if g.pb.GetUntil() != 0 && !g.expired {
+		if g.expired {
+			s.sharing.ended.Set(endKey(g), g.name())
+		} else if g.pb.GetUntil() != 0 {
 			s.sharing.ends.Set(endKey(g), g)
 		}
 		return true

@@ -20,6 +20,7 @@ type Reader struct {
 	tableLogins tableLogins     // table_logins.go
 	labels      labelTable      // labels.go
 	file        accessFile      // access_file.go
+	revocations revocationTable // revocations.go
 
 	// The following fields are shared with the rest of the control plane's state.
 	limits        *base.Limits
@@ -64,11 +65,11 @@ func New(h Host) *State {
 }
 
 // Parts are this package's tables that have their own section in a snapshot. Package control decides the order of the sections.
-type Parts struct{ Users, ACLs, Sharing, Invitations, TableLogins, Labels, File base.Part }
+type Parts struct{ Users, ACLs, Sharing, Invitations, TableLogins, Labels, File, Revocations base.Part }
 
 // Parts returns the tables of this state that have their own section in a snapshot.
 func (s *State) Parts() Parts {
-	return Parts{&s.users, &s.acls, &s.sharing, &s.invitations, &s.tableLogins, &s.labels, &s.file}
+	return Parts{&s.users, &s.acls, &s.sharing, &s.invitations, &s.tableLogins, &s.labels, &s.file, &s.revocations}
 }
 
 // ScheduleAll adds the timers of grants and join tokens to a schedule that has been cleared.

@@ -56,6 +56,8 @@ const (
 	AccessFileRules = 11 // the access file, and snapshots of version 17
 
 	SourceHistoryRules = 12 // mirrors leave retention to their sources, and notice when Kafka's history changes
+
+	RevocationRules = 13 // revocations and closed bucket roles, and snapshots of version 18
 )
 
 // SchemaSnapshot is the first version of snapshots with the schema registry and its budget.

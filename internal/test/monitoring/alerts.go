@@ -264,6 +264,12 @@ func Alerts() []Alert {
 			"Grant {{grant}} ends within 3 days. Group {{isthmus_group}} then loses its access to share {{share}}.",
 		},
 		{
+			// The two alerts above stop at the end, which is when clients are refused. Agents have the metric too, with another name.
+			"IsthmusGrantHasEnded", warning, "1m",
+			"min by (isthmus_cluster, share, grant) (isthmus_control_grant_end_timestamp_seconds or isthmus_grant_end_timestamp_seconds) <= time()",
+			"Grant {{grant}} has ended, so its group has lost that access to share {{share}}.",
+		},
+		{
 			"IsthmusNoticesNotDelivered", warning, "10m", finding("notice_webhook"),
 			"The webhook of cluster {{isthmus_cluster}} doesn't accept notices of requests and of grants that end.",
 		},

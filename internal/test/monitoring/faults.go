@@ -168,6 +168,8 @@ func faults() []fault {
 		found("IsthmusSchemasNotCopied", "outside_registry"),
 		found("IsthmusClientRulesAtRisk", "client_rules"),
 		{"IsthmusGrantEndsSoon", ofCluster + ` grant="auditors" group="audit" share="orders"`, func(w world) { w[leader][grantEnd], w[worker][ownGrantEnd] = 2*day, 2*day }},
+		{"IsthmusGrantHasEnded", ofCluster + ` grant="auditors" share="orders"`, func(w world) { w[leader][grantEnd], w[worker][ownGrantEnd] = -day, -day }},
+		{"IsthmusGrantHasEnded", `isthmus_cluster="remote" grant="auditors" share="orders"`, set(remote, ownGrantEnd, -day)},
 		{"IsthmusOwnGrantEndsSoon", `isthmus_cluster="remote" isthmus_group="prod" grant="auditors" share="orders"`, set(remote, ownGrantEnd, 2*day)},
 		found("IsthmusNoticesNotDelivered", "notice_webhook"),
 		found("IsthmusAuditNotArchived", "audit_archive"),

@@ -54,6 +54,8 @@ var rules = map[string][]rule{
 		{"group {name} belongs to {name} account {word}, named {literal}", "noted that {1} belongs to the {2} account {3}, named {4}", ""},
 		{"put the role of share {name} for group {name} to {name}: none", "removed the {3} role of {2} at the bucket of the share {1}", ""},
 		{"put the role of share {name} for group {name} to {name}: {typed}", "set the {3} role of {2} at the bucket of the share {1} to {4}", ""},
+		{"close the role of share {name} for group {name} to {name}", "closed the {3} role of {2} at the bucket of the share {1}", ""},
+		{"open the role of share {name} for group {name} to {name}", "opened the {3} role of {2} at the bucket of the share {1} again", ""},
 		{"put issuer {word} with {rest}", "trusted the issuer {1} for logins of agents, with {2}", ""},
 		{"remove issuer {typed}", "stopped trusting the issuer {1} for logins of agents", ""},
 		{"remove share {name}", "removed the share {1}", ""},

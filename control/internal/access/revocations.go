@@ -1,0 +1,124 @@
+package access
+
+import (
+	"slices"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+)
+
+// revocationTable remembers what was taken from groups, so that commands can show it and give it back. No decision on access reads it.
+type revocationTable struct {
+	byGroup cow.Map[string, *controlpb.Revocation]
+	closed  cow.Map[string, *controlpb.ClosedRole] // by closedKey. An entry counts only while its share names that role
+}
+
+func closedKey(share, group, role string) string { return share + "/" + group + "/" + role }
+
+// noteRevocation remembers what a revocation is about to remove. A repeated revocation finds nothing to remove, and keeps the first record.
+func (s *State) noteRevocation(group string, grants []*grant, bindings []*Binding) {
+	_, revoked := s.revocations.byGroup.Get(group)
+	if s.rules() < base.RevocationRules || (revoked && len(grants)+len(bindings) == 0) {
+		return
+	}
+	r := &controlpb.Revocation{Group: group, At: s.clock.StateTime}
+	for _, g := range grants {
+		r.Grants = append(r.Grants, g.pb)
+	}
+	for _, b := range bindings {
+		r.Bindings = append(r.Bindings, b.pb)
+	}
+	s.revocations.byGroup.Set(group, r)
+}
+
+// markRole notes that a bucket role was closed at its cloud, or is about to be opened again.
+func (s *State) markRole(in *controlpb.ClosedRole, closed bool) base.Status {
+	if !s.namesRole(in) {
+		return base.Refuse(kafka.ResourceNotFound, "share %.80q doesn't name that role for group %.80q", in.GetShare(), in.GetGroup())
+	}
+	key := closedKey(in.GetShare(), in.GetGroup(), in.GetRole())
+	if !closed {
+		s.revocations.closed.Delete(key)
+		return base.Status{}
+	}
+	// This keeps a share's entries within its limit of roles.
+	s.revocations.forgetRoles(func(c *controlpb.ClosedRole) bool { return c.GetShare() == in.GetShare() && !s.namesRole(c) })
+	s.revocations.closed.Set(key, &controlpb.ClosedRole{Share: in.GetShare(), Group: in.GetGroup(), Role: in.GetRole(), RoleArn: in.GetRoleArn(), At: s.clock.StateTime})
+	return base.Status{}
+}
+
+func (s *Reader) namesRole(c *controlpb.ClosedRole) bool {
+	return c.GetRoleArn() != "" && s.bucketRoleOf(c.GetShare(), c.GetGroup(), c.GetRole()).GetRoleArn() == c.GetRoleArn()
+}
+
+// openRoles returns the bucket roles of a share that were not closed.
+func (s *Reader) openRoles(share *controlpb.Share) (open []*controlpb.ShareRole) {
+	if s.rules() < base.RevocationRules { // finished reviews are stored
+		return nil
+	}
+	for _, r := range share.GetRoles() {
+		c, _ := s.revocations.closed.Get(closedKey(share.GetName(), r.GetGroup(), r.GetRole()))
+		if r.GetRoleArn() != "" && r.GetRoleArn() != c.GetRoleArn() {
+			open = append(open, &controlpb.ShareRole{Group: r.GetGroup(), Role: r.GetRole(), RoleArn: r.GetRoleArn()})
+		}
+	}
+	return open
+}
+
+// listRevocations adds the revocations and closed roles that a person may see.
+func (s *Reader) listRevocations(out *controlpb.WallsResponse, r Rights, visited func(int)) {
+	for group, x := range base.Each(&s.revocations.byGroup, "") {
+		if r.SeesAll() {
+			out.Revocations = append(out.Revocations, x)
+		} else if slices.ContainsFunc(x.GetGrants(), func(g *controlpb.Grant) bool { return r.SeesShare(g.GetShare()) }) {
+			out.Revocations = append(out.Revocations, &controlpb.Revocation{Group: group, At: x.GetAt()})
+		}
+		visited(1 + len(x.GetGrants()))
+	}
+	for _, c := range base.Each(&s.revocations.closed, "") {
+		member := r.SeesGroup(c.GetGroup()) && s.config.hasGrantIn(c.GetGroup(), c.GetShare())
+		if visited(1); (member || r.SeesShare(c.GetShare())) && s.namesRole(c) {
+			out.ClosedRoles = append(out.ClosedRoles, c)
+		}
+	}
+}
+
+// forgetShare removes a deleted share, so that no undo gives a group a later share with its name.
+func (t *revocationTable) forgetShare(name string) {
+	t.forgetRoles(func(c *controlpb.ClosedRole) bool { return c.GetShare() == name })
+	for _, r := range t.byGroup.Values() {
+		kept := base.Those(r.GetGrants(), func(g *controlpb.Grant) bool { return g.GetShare() != name })
+		t.byGroup.Set(r.GetGroup(), &controlpb.Revocation{Group: r.GetGroup(), At: r.GetAt(), Grants: kept, Bindings: r.GetBindings()})
+	}
+}
+
+func (t *revocationTable) forgetRoles(gone func(*controlpb.ClosedRole) bool) {
+	for _, c := range t.closed.Values() {
+		if gone(c) {
+			t.closed.Delete(closedKey(c.GetShare(), c.GetGroup(), c.GetRole()))
+		}
+	}
+}
+
+// ForgetGroup, Since, Snapshot and Read implement base.Part.
+func (t *revocationTable) ForgetGroup(group string) {
+	t.byGroup.Delete(group)
+	t.forgetRoles(func(c *controlpb.ClosedRole) bool { return c.GetGroup() == group })
+}
+
+func (*revocationTable) Since() uint64 { return 18 }
+
+func (t *revocationTable) Snapshot() func(*base.Encoder) {
+	byGroup, closed := t.byGroup.Copy(), t.closed.Copy()
+	return func(e *base.Encoder) {
+		base.WriteMessages(e, byGroup, e.String)
+		base.WriteMessages(e, closed, e.String)
+	}
+}
+
+func (t *revocationTable) Read(d *base.Decoder) {
+	base.ReadMessages(d, &t.byGroup, func() string { return d.String("revoked group") })
+	base.ReadMessages(d, &t.closed, func() string { return d.String("closed role") })
+}
