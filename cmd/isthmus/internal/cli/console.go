@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
 type consoleClientKey struct{}
@@ -29,5 +28,5 @@ func inConsole(cmd *cobra.Command, asJSON bool, args []string, work func(ctx con
 	defer cancel()
 	o := OperatorOf(cmd, asJSON)
 	o.Client, o.Answered = ConsoleClient(ctx), func() {}
-	return printable.Error(work(ctx, o, args))
+	return o.watching(ctx, args, work)
 }

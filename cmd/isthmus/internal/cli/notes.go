@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
@@ -58,4 +59,13 @@ func (o *Operator) NoteAll(notes []func() string) {
 	if more := len(notes) - MaxNotes; more > 0 {
 		o.Note("and %d more like these", more)
 	}
+}
+
+// NoteTexts is NoteAll for texts that are ready.
+func (o *Operator) NoteTexts(texts []string) {
+	notes := make([]func() string, len(texts))
+	for i, text := range texts {
+		notes[i] = func() string { return printable.Line(text) }
+	}
+	o.NoteAll(notes)
 }

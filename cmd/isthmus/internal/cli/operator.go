@@ -34,6 +34,8 @@ type Operator struct {
 	Sees   *Sight          // what Sight returns; nil: not asked yet
 
 	Answered func() // called on the first response, to cancel the note about waiting
+
+	access accessWatch
 }
 
 // OperatorOf returns an operator without a connection. Much of what it prints was chosen by agents and clients of other accounts, so
@@ -88,7 +90,7 @@ func AsOperatorWithin(cmd *cobra.Command, timeout *time.Duration, work func(ctx 
 			defer notice.Stop()
 			o := OperatorOf(cmd, out.JSON())
 			o.Client, o.Answered = c, func() { notice.Stop() }
-			err = printable.Error(work(ctx, o, args))
+			err = o.watching(ctx, args, work)
 			if cause := context.Cause(ctx); err != nil && errors.Is(cause, ErrRefused) {
 				return cause
 			}

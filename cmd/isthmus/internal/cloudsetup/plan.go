@@ -163,11 +163,6 @@ func RoleCommand(share, group, access string) string {
 	return fmt.Sprintf("isthmus share role %s --group %s --access %s", shell.Quote(share), shell.Quote(group), shell.Quote(access))
 }
 
-// RestoreCommand returns the command that opens a group's role in one share after isthmus iam revoke. Neither an invitation nor RoleCommand does.
-func RestoreCommand(share, group, access string) string {
-	return fmt.Sprintf("isthmus iam revoke --group %s --role %s --restore --share %s --apply", shell.Quote(group), shell.Quote(access), shell.Quote(share))
-}
-
 // LooksRevoked reports whether a bucket's refusal may come from isthmus iam revoke, which adds a policy to the role itself.
 func LooksRevoked(refusal string) bool {
 	_, where, denied := strings.Cut(refusal, "with an explicit deny")

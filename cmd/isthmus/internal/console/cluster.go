@@ -12,6 +12,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -108,28 +109,18 @@ func (u use) Access() string {
 	return produce
 }
 
-// keepConfig remembers the access config that overview.Gather reads.
-type keepConfig struct {
-	source
-	config *client.AccessConfig
-}
-
-func (k keepConfig) AccessConfig(ctx context.Context) (_ client.AccessConfig, err error) {
-	*k.config, err = k.source.AccessConfig(ctx)
-	return *k.config, err
-}
-
 func gather(ctx context.Context, from source, now time.Time) (*cluster, error) {
 	c := &cluster{groups: map[string]*group{}, shares: map[string]*share{}, accounts: map[string]account{}}
 	var accounts map[string]client.Account
 	var flows []client.Flow
 	ask, ctx := errgroup.WithContext(ctx)
-	ask.Go(func() (err error) { c.Report, err = overview.Gather(ctx, keepConfig{from, &c.config}, 0); return err })
+	ask.Go(func() (err error) { c.Report, err = overview.Gather(ctx, from, 0); return err })
 	ask.Go(func() (err error) { accounts, err = from.GroupAccounts(ctx); return err })
 	ask.Go(func() (err error) { flows, err = from.Flows(ctx, ""); return err })
 	if err := ask.Wait(); err != nil {
 		return nil, err
 	}
+	c.config = c.Reach().AccessConfig
 	c.Judge(maxLag)
 	c.addShares()
 	c.addGroups(accounts)
@@ -227,17 +218,7 @@ func (c *cluster) addGroups(accounts map[string]client.Account) {
 	}
 }
 
-func ended(g client.AccessGrant, now time.Time) bool { return !g.Until.IsZero() && !g.Until.After(now) }
-
 func endsSoon(until, now time.Time) bool { return until.After(now) && until.Sub(now) <= soon }
-
-// later returns the later of two ends, where zero means never.
-func later(a, b time.Time) time.Time {
-	if a.IsZero() || (!b.IsZero() && a.After(b)) {
-		return a
-	}
-	return b
-}
 
 // addUses finds who writes to and reads each share: by grants, by traffic, and by agents that would like to.
 func (c *cluster) addUses(flows []client.Flow, now time.Time) {
@@ -252,9 +233,10 @@ func (c *cluster) addUses(flows []client.Flow, now time.Time) {
 		return all[k]
 	}
 	for _, g := range c.config.Grants {
-		if (g.Access == fetch || g.Access == produce) && !ended(g, now.Add(-soon)) {
-			u := of(key{g.Group, g.Share, g.Access}, g.Until)
-			u.Until = later(u.Until, g.Until)
+		if (g.Access == fetch || g.Access == produce) && !reach.Ended(g, now.Add(-soon)) {
+			if u := of(key{g.Group, g.Share, g.Access}, g.Until); reach.EndsBefore(u.Until, g.Until) {
+				u.Until = g.Until
+			}
 		}
 	}
 	for _, f := range flows {
@@ -271,7 +253,7 @@ func (c *cluster) addUses(flows []client.Flow, now time.Time) {
 			case !g.runs(access):
 			case c.config.Open && len(c.config.Grants) == 0:
 				of(key{g.Name, topic.DefaultShare, access}, time.Time{})
-			case !granted[key{g.Name, "", access}] && !slices.ContainsFunc(c.config.Grants, func(x client.AccessGrant) bool { return x.Group == g.Name && !ended(x, now) }):
+			case !granted[key{g.Name, "", access}] && !slices.ContainsFunc(c.config.Grants, func(x client.AccessGrant) bool { return x.Group == g.Name && !reach.Ended(x, now) }):
 				of(key{g.Name, "", access}, time.Time{})
 			}
 		}

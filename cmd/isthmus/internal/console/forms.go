@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
@@ -39,23 +40,16 @@ type form struct {
 	Fields        []*field
 	Filter        *filterForm // nil: the form has none
 	Doubts        []doubt
-	Remains       *remainder // nil: the command does all
-	Back          string     // where the person goes afterwards
-	Next          string     // replaces Back after the change; it may be empty
-	Fault         string     // why the change wasn't made
-	Result        *result    // nil: the change hasn't been made
-	Full          string     // the address of an embedded form's own page, if that has more fields
-	embedded      bool       // in another page
-	words         []string   // of the command
-	refusal       *page      // shown in place of the form
-	outdated      bool       // the values have other terms than the form
+	Back          string   // where the person goes afterwards
+	Next          string   // replaces Back after the change; it may be empty
+	Fault         string   // why the change wasn't made
+	Result        *result  // nil: the change hasn't been made
+	Full          string   // the address of an embedded form's own page, if that has more fields
+	embedded      bool     // in another page
+	words         []string // of the command
+	refusal       *page    // shown in place of the form
+	outdated      bool     // the values have other terms than the form
 	values        url.Values
-}
-
-// remainder is what a form leaves for a terminal to do.
-type remainder struct {
-	Text string
-	Args []string // nil: the person may not
 }
 
 // result is what a command printed.
@@ -263,12 +257,21 @@ func (v *visit) submitForm() *page {
 		return f.page(http.StatusOK)
 	}
 	// A command may make several calls. It finishes them even if the browser leaves, and has its own timeout.
-	out, err := v.console.Run(context.WithoutCancel(v.ctx), v.person.Client, f.Args())
+	args, undo := f.Args(), doubt{Label: "Undo the filter", Answer: "undo:" + sumOf(fmt.Sprintf("%q", f.Args()))}
+	if slices.Contains(f.values["sure"], undo.Answer) {
+		args = slices.Insert(args, len(f.words), "--yes")
+	}
+	out, err := v.console.Run(context.WithoutCancel(v.ctx), v.person.Client, args)
 	v.console.readings.forget()
 	if err == nil {
 		f.Result = resultOf(out)
 		v.cluster = v.clusterAfterChange()
 		return f.page(http.StatusOK)
+	}
+	if voids, asks := errors.AsType[cli.UndoesFilter](err); asks {
+		undo.Text = sentence(strings.Join(first(voids.Warnings, partRows), "; "))
+		f.Doubts = append(f.Doubts, undo)
+		return f.page(http.StatusUnprocessableEntity)
 	}
 	f.Fault = strings.TrimSpace(out.Notes + err.Error())
 	for _, denied := range []error{client.ErrDenied, kerr.TopicAuthorizationFailed, kerr.GroupAuthorizationFailed, kerr.ClusterAuthorizationFailed} {

@@ -12,11 +12,11 @@ import (
 // maxName is the length of the longest name, that of a topic.
 const maxName = 249
 
-// doubt is a name that may be misspelt. A command asks about one only in a terminal, so the form asks before it runs the command.
+// doubt is a name that may be misspelt, or a change that undoes a filter. A command asks only in a terminal, so the form asks instead.
 type doubt struct {
-	Text, Typed string
+	Text, Label string
 	Meant, Link string // a similar name, and the form with it; they may be empty
-	Answer      string // the value of the parameter sure that accepts this name, and no other
+	Answer      string // the value of the parameter sure that accepts this doubt, and no other
 	Sure        bool
 }
 
@@ -30,7 +30,7 @@ func (v *visit) raiseDoubts(f *form) (open bool) {
 		if slices.Contains(known, x.Value) {
 			continue
 		}
-		d := doubt{Typed: x.Value, Meant: units.Nearest(x.Value, known), Answer: x.Name + ":" + x.Value}
+		d := doubt{Label: "Use " + short(x.Value) + " anyway", Meant: units.Nearest(x.Value, known), Answer: x.Name + ":" + x.Value}
 		if d.Meant == "" && x.oftenNew {
 			continue
 		}

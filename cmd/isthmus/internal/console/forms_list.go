@@ -11,6 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -182,7 +183,7 @@ func (v *visit) chosenGrant(f *form) (client.AccessGrant, bool) {
 		return g, false
 	}
 	end := "It has no end."
-	if ended(g, v.now) {
+	if reach.Ended(g, v.now) {
 		end = "It ended on " + words.ShortDay(g.Until) + "."
 	} else if !g.Until.IsZero() {
 		end = "It ends on " + words.ShortDay(g.Until) + "."
@@ -207,32 +208,11 @@ func (v *visit) endForm(f *form) {
 		f.Warnings = []string{"The group loses this access at once."}
 		if g.Access == tableAccess {
 			f.Warnings = []string{"The catalog refuses at once, and its sessions end within an hour. The result says what holds for the role at the bucket."}
-		} else if f.Remains = v.remainingRole(g); f.Remains != nil {
+		} else if known := v.cluster.Reach(); len(reach.Cautions(known, known.WithoutGrant(g.Name).Map())) > 0 {
 			f.Warnings = []string{"The cluster refuses this access at once. The group's role at the bucket stays usable: the result says how to close it."}
 		}
 		f.confirm("grant", g.Name)
 	}
-}
-
-// remainingRole says how to close the role at the bucket that only this grant needs. It returns nil if there is none.
-func (v *visit) remainingRole(g client.AccessGrant) *remainder {
-	if slices.ContainsFunc(v.liveGrants(g.Group, g.Access), func(x client.AccessGrant) bool { return x.Share == g.Share && x.Name != g.Name }) {
-		return nil
-	}
-	for _, s := range v.cluster.config.Shares {
-		for _, role := range s.Roles {
-			if s.Name != g.Share || role.Group != g.Group || role.Role != g.Access || role.ARN == "" {
-				continue
-			}
-			r := &remainder{Text: fmt.Sprintf("%s can still use the bucket directly, as %s. Remove that access in the bucket's account.", g.Group, role.ARN)}
-			if v.rights.Admin && strings.HasPrefix(role.ARN, "arn:") {
-				r.Text += " This command does so. It also ends the group's grants of this kind in all other shares."
-				r.Args = []string{"iam", "revoke", "--group", g.Group, "--role", g.Access, "--apply"}
-			}
-			return r
-		}
-	}
-	return nil
 }
 
 func (v *visit) acceptForm(f *form) {
@@ -341,7 +321,7 @@ func (v *visit) reviewForm(f *form) {
 	var lines []client.ReviewLine
 	for _, r := range v.readReviews(client.ReviewQuery{Share: share}) {
 		lines = where(r.Lines, func(l client.ReviewLine) bool { return !l.Ended })
-		f.Warnings = first(sharingtext.Mirrors(r), partRows)
+		f.Warnings = slices.Concat(first(sharingtext.Cautions(r), partRows), first(sharingtext.Mirrors(r), partRows))
 		if more := len(r.Mirrors) - partRows; more > 0 {
 			f.Warnings = append(f.Warnings, fmt.Sprintf("The page to sign has %s.", plural(more, "more mirror")))
 		}

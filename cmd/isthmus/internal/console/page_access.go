@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -98,7 +99,7 @@ func (v *visit) grantRows(keep func(client.AccessGrant) bool) (rows []grantRow) 
 		}
 	}
 	for _, g := range where(slices.Concat(v.cluster.config.Offers, v.cluster.config.Grants), keep) {
-		row := grantRow{AccessGrant: g, Of: v.cluster.group(g.Group), Ended: ended(g, v.now), Ending: endsSoon(g.Until, v.now), Line: lines[g.Name]}
+		row := grantRow{AccessGrant: g, Of: v.cluster.group(g.Group), Ended: reach.Ended(g, v.now), Ending: endsSoon(g.Until, v.now), Line: lines[g.Name]}
 		row.Filters = v.filtersOf(g)
 		switch {
 		case g.Waits && !row.Ended:
@@ -326,7 +327,7 @@ func (v *visit) reviews() *page {
 				row.Open++
 			}
 		}
-		if row.Grants > 0 {
+		if row.Grants+len(r.OpenRoles) > 0 {
 			rows = append(rows, row)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/settings"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -124,7 +125,9 @@ func (v *visit) idPrefixes(group, role string) (prefixes []string, anyName bool)
 }
 
 func (v *visit) liveGrants(group, access string) []client.AccessGrant {
-	return where(v.cluster.config.Grants, func(g client.AccessGrant) bool { return g.Group == group && g.Access == access && !ended(g, v.now) })
+	return where(v.cluster.config.Grants, func(g client.AccessGrant) bool {
+		return g.Group == group && g.Access == access && !reach.Ended(g, v.now)
+	})
 }
 
 // exampleTopic returns the topic that the address names, or else one that the group may use.
@@ -134,7 +137,7 @@ func (v *visit) exampleTopic(group, access string) string {
 	}
 	for _, g := range first(v.liveGrants(group, access), partRows) {
 		for _, t := range v.cluster.TopicList {
-			if t.Share == g.Share && grantCovers(g, t.Name) {
+			if t.Share == g.Share && reach.Covers(g, t.Name) {
 				return t.Name
 			}
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -166,7 +167,7 @@ func (v *visit) addRequests(h *homePage) {
 
 // addOffers adds the offers that the person may accept. An unasked grant has no card, because it works already.
 func (v *visit) addOffers(h *homePage) {
-	waiting := where(v.cluster.config.Offers, func(g client.AccessGrant) bool { return v.rights.ActsFor(g.Group) && !ended(g, v.now) })
+	waiting := where(v.cluster.config.Offers, func(g client.AccessGrant) bool { return v.rights.ActsFor(g.Group) && !reach.Ended(g, v.now) })
 	for _, g := range first(waiting, maxCards) {
 		h.Cards = append(h.Cards, card{
 			ID: "offer-" + g.Name, Class: "request", Label: "Offer", Title: fmt.Sprintf("Should %s %s %s?", g.Group, words.ShortVerb(g.Access), g.Share),

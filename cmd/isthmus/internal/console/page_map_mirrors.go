@@ -8,6 +8,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -42,7 +43,7 @@ func (v *visit) filtersOf(g client.AccessGrant) []string {
 	var lines []string
 	found := 0
 	for _, m := range v.cluster.Mirrors {
-		if m.Filter == nil || m.Share != g.Share || (g.Access != fetch && g.Access != tableAccess) || !grantCovers(g, m.Topic) {
+		if m.Filter == nil || m.Share != g.Share || (g.Access != fetch && g.Access != tableAccess) || !reach.Covers(g, m.Topic) {
 			continue
 		}
 		if found++; found <= most {

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -34,6 +34,7 @@ type topicPage struct {
 	Withheld          table[mirrortext.Partition]
 	Mirrors           table[mirrorRow]
 	Queriers          table[userRow]
+	Others            table[wayRow]
 	Outsiders         table[outsiderRow]
 	Consumers         table[readerRow]
 	Groups            []string // that the person can ask about
@@ -57,6 +58,12 @@ var userColumns = columns[userRow]{
 	"Account": byText(func(r userRow) string { return r.Of.Account.Name }),
 	"Until":   byNumber(func(r userRow) int64 { return endOrder(r.Until) }),
 	"Now":     byNumber(func(r userRow) int64 { return r.Rate }),
+}
+
+// wayRow is a group that gets a topic's records without a grant for the topic.
+type wayRow struct {
+	Of *group
+	reach.Way
 }
 
 // outsiderRow is a group that can't read a topic.
@@ -133,6 +140,11 @@ func (v *visit) addUsers(p *topicPage) {
 	}
 	users, allowed := map[string][]userRow{}, map[[2]string]bool{}
 	var outsiders []outsiderRow
+	var others []wayRow
+	known, reaches := v.cluster.Reach(), map[string]bool{}
+	for _, w := range reach.Indirect(known.Ways("", p.Share, p.Topic)) {
+		others, reaches[w.Group] = append(others, wayRow{v.cluster.group(w.Group), w}), true
+	}
 	for _, a := range v.access(client.AccessQuery{Topic: p.Topic}).Groups {
 		if !a.Allowed {
 			continue
@@ -143,7 +155,7 @@ func (v *visit) addUsers(p *topicPage) {
 		}
 		row := v.userRow(p, a)
 		row.Rate, allowed[[2]string{a.Group, a.Role}] = rates[[2]string{a.Group, a.Role}], true
-		if _, refused := row.Of.fault(p.Share, a.Role); refused && a.Role == fetch {
+		if row.Level == mesh.Problem && a.Role == fetch {
 			outsiders = append(outsiders, outsiderRow{row.Of, "It has a grant, but " + row.Note + ".", row.Link, 4})
 		} else {
 			users[a.Role] = append(users[a.Role], row)
@@ -154,7 +166,7 @@ func (v *visit) addUsers(p *topicPage) {
 		grants[g.Group] = append(grants[g.Group], g)
 	}
 	for _, g := range v.cluster.sortedGroups() {
-		if !allowed[[2]string{g.Name, fetch}] {
+		if !allowed[[2]string{g.Name, fetch}] && !reaches[g.Name] {
 			if row := v.outsiderRow(p, g, grants[g.Name]); row.rank > 0 {
 				outsiders = append(outsiders, row)
 			}
@@ -169,7 +181,7 @@ func (v *visit) addUsers(p *topicPage) {
 		})
 	}
 	p.Readers, p.Writers = userColumns.top(v, "readers", users[fetch], all), userColumns.top(v, "writers", users[produce], all)
-	p.Outsiders = top(outsiders, partRows, "")
+	p.Others, p.Outsiders = top(others, partRows, ""), top(outsiders, partRows, "")
 	p.Queriers = userColumns.top(v, "queriers", users[tableAccess], link("/access", "q", p.Share))
 	p.Groups = suggestions(p.Groups)
 }
@@ -182,29 +194,30 @@ func (v *visit) userRow(p *topicPage, a client.GroupAccess) userRow {
 			used = id.LastUsed
 		}
 	}
-	row.Used, row.Until = v.lastUse(used, "not recently"), lastEnd(a.Grants)
+	row.Used, row.Until = v.lastUse(used, "not recently"), v.lastEnd(p, a)
 	fault, faulty := row.Of.fault(p.Share, a.Role)
+	obstacle := v.cluster.Reach().Obstacle(a.Group, p.Share, a.Role)
 	switch {
+	case obstacle == reach.Closed:
+		row.Level, row.Note = mesh.Problem, "its role at the bucket is closed"
 	case faulty && fault.Role == "":
 		row.Level, row.Note = mesh.Problem, "its agents can't reach the bucket"
 	case faulty:
 		row.Level, row.Note = mesh.Problem, "the bucket refuses its agents"
 	case a.Agents == 0:
 		row.Level, row.Note = mesh.Warning, "no agent is running"
+	case obstacle == reach.NoRole && used.IsZero():
+		row.Level, row.Note = mesh.Warning, "the bucket has no role for it"
 	case endsSoon(row.Until, v.now):
 		row.Level, row.Note = mesh.Warning, "ends "+ago(v.now, row.Until)
 	}
 	return row
 }
 
-// lastEnd returns when the last of some grants ends. Zero means never.
-func lastEnd(grants []client.CoveringGrant) (last time.Time) {
-	for i, g := range grants {
-		if last = later(last, g.Until); i == 0 {
-			last = g.Until
-		}
-	}
-	return last
+// lastEnd returns when a group's access to a topic ends. Zero means never.
+func (v *visit) lastEnd(p *topicPage, a client.GroupAccess) time.Time {
+	g, _ := v.cluster.Reach().Longest(client.AccessGrant{Group: a.Group, Share: p.Share, Access: a.Role, Topic: p.Topic})
+	return g.Until
 }
 
 // outsiderRow explains from a group's grants why it can't read a topic. The rank is 0 for a group that shows no sign of reading at all.
@@ -213,16 +226,19 @@ func (v *visit) outsiderRow(p *topicPage, g *group, grants []client.AccessGrant)
 	if g.runs(fetch) || len(grants) == 0 {
 		row.rank = 1
 	}
+	if at, revoked := v.cluster.Reach().Revoked(g.Name); revoked {
+		row.Why = "It was revoked on " + words.ShortDay(at) + "."
+	}
 	for _, x := range grants {
 		switch {
 		case x.Access != fetch:
 		case x.Share != p.Share:
 			row.rank = max(row.rank, 1)
-		case !grantCovers(x, p.Topic):
+		case !reach.Covers(x, p.Topic):
 			if row.rank < 2 {
 				row.rank, row.Why = 2, fmt.Sprintf("Its grant covers only %s.", covers(x.Topic, x.Prefix))
 			}
-		case ended(x, v.now):
+		case reach.Ended(x, v.now):
 			if row.rank < 3 {
 				row.rank, row.Why = 3, fmt.Sprintf("Its grant ended on %s.", words.ShortDay(x.Until))
 			}
@@ -233,8 +249,4 @@ func (v *visit) outsiderRow(p *topicPage, g *group, grants []client.AccessGrant)
 		}
 	}
 	return row
-}
-
-func grantCovers(g client.AccessGrant, name string) bool {
-	return g.Topic == "" || g.Topic == name || (g.Prefix && strings.HasPrefix(name, g.Topic))
 }

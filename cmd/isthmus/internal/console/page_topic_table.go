@@ -3,6 +3,7 @@ package console
 import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -40,11 +41,13 @@ func (v *visit) topicTable(e client.CatalogueEntry) *topicTable {
 
 // tableReaderRow is a group that may query a topic's table. It has no agents that could be missing.
 func (v *visit) tableReaderRow(p *topicPage, a client.GroupAccess) userRow {
-	row := userRow{Of: v.cluster.group(a.Group), Link: pathTo("group", a.Group), Until: lastEnd(a.Grants), Used: "not through the catalog"}
+	row := userRow{Of: v.cluster.group(a.Group), Link: pathTo("group", a.Group), Until: v.lastEnd(p, a), Used: "not through the catalog"}
 	for _, id := range a.Identities {
 		row.Used = v.lastUse(id.LastUsed, row.Used)
 	}
-	if endsSoon(row.Until, v.now) {
+	if v.cluster.Reach().Obstacle(a.Group, p.Share, a.Role) == reach.Closed {
+		row.Level, row.Note = mesh.Problem, "its role at the bucket is closed"
+	} else if endsSoon(row.Until, v.now) {
 		row.Level, row.Note = mesh.Warning, "ends "+ago(v.now, row.Until)
 	}
 	return row

@@ -32,7 +32,7 @@ type step struct {
 var resultClasses = map[why.Result]string{why.Yes: "ok", why.No: "problem", why.Warning: "warning"}
 
 func (v *visit) why() *page {
-	q := why.Question{Topic: v.param("topic"), Group: v.param("group"), Access: fetch, User: cli.TypedUser(v.param("user"))}
+	q := why.Question{Topic: v.param("topic"), Group: v.param("group"), Access: fetch, User: cli.TypedUser(v.param("user")), ConsumerGroup: v.param("consumer-group")}
 	if grants.ParseAccess(v.param("access")) == produce {
 		q.Access = produce
 	}
@@ -46,7 +46,7 @@ func (v *visit) why() *page {
 		return v.missing("group", q.Group)
 	}
 	a := read(v, fresh, "why", q, func() (why.Answer, error) {
-		return why.Ask(v.ctx, v.source, why.Cluster{Rights: v.rights, Config: v.cluster.config, Report: v.cluster.Report, Now: v.now}, q)
+		return why.Ask(v.ctx, v.source, why.Cluster{Rights: v.rights, Report: v.cluster.Report}, q)
 	})
 	switch {
 	case errors.Is(v.err, topic.ErrUnknown):

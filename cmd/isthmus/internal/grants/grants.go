@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -22,7 +23,7 @@ var Names = cli.InAccessConfig(WithOffers, func(g client.AccessGrant) string { r
 func TopicsOf(g client.AccessGrant) string { return words.Pattern(g.Topic, g.Prefix) }
 
 // HasEnded reports whether a grant's end has passed.
-func HasEnded(g client.AccessGrant) bool { return !g.Until.IsZero() && !g.Until.After(time.Now()) }
+func HasEnded(g client.AccessGrant) bool { return reach.Ended(g, time.Now()) }
 
 // UntilOf returns a grant's end for a table.
 func UntilOf(g client.AccessGrant) string {

@@ -103,8 +103,3 @@ func Number(w client.AccessConfig, all []client.AccessGrant) {
 		have[g.Name] = *g
 	}
 }
-
-// Covers reports whether a grant is for a topic of its share.
-func Covers(g client.AccessGrant, name string) bool {
-	return g.Topic == "" || g.Topic == name || (g.Prefix && strings.HasPrefix(name, g.Topic))
-}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/identity"
@@ -207,10 +208,13 @@ func Progress(i client.Invitation) (text, command string) {
 		if strings.Contains(i.Detail, "policy must admit the role") { // that of the key or the bucket, which that command doesn't change
 			role = ""
 		} else if cloudsetup.LooksRevoked(i.Detail) {
-			role = cloudsetup.RestoreCommand(g.Share, g.Group, g.Access)
+			role = reach.OpenCommand(g.Share, g.Group, g.Access)
 		}
 		return "joined, but the check of the bucket failed: " + i.Detail, role
 	case client.StageEnded:
+		if i.Detail != "" {
+			return "its line no longer works: " + i.Detail, "isthmus invite delete " + i.Name
+		}
 		return "its grant has ended", "isthmus invite delete " + i.Name
 	case client.StageReady:
 		if g.Access == "table" {

@@ -9,6 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -42,15 +44,15 @@ func PrepareFilters(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status
 		}
 		p.addTrial(c, m, s.GetMirror().GetSource().GetClusterId())
 	}
-	for i, s := range all { // each is compared with what the others will be
-		c.mirrors[s.GetTopic()].GetMirror().Settings = changes[i].GetSettings()
-	}
-	for i, s := range all {
-		if r.Asked() {
-			p.mirrors = []planned{existing(s, changes[i].GetSettings())}
-			p.share, _ = c.share(s.GetShare())
-			p.noteReaders(c)
+	after := c.reach.Facts
+	after.Mirrors = slices.Clone(after.Mirrors)
+	for i, m := range after.Mirrors {
+		if at := slices.IndexFunc(changes, func(x *controlpb.AlterMirror) bool { return x.GetTopic() == m.Topic }); at >= 0 {
+			after.Mirrors[i].Filter = mirrortext.FilterOf(changes[at].GetSettings().GetFilter())
 		}
+	}
+	for _, v := range reach.NewVoids(c.reach, after.Map()) {
+		p.note("%s", v)
 	}
 	return p, nil
 }

@@ -56,7 +56,7 @@ func (p *Plan) lines() (all []string) {
 func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (made Made, err error) {
 	lines := p.lines()
 	if len(lines) > 0 {
-		fmt.Fprintf(cloud.Talk(o), "\n  This creates\n    %s\n\n", strings.Join(lines, "\n    "))
+		fmt.Fprintf(o.Err, "\n  This creates\n    %s\n\n", strings.Join(lines, "\n    "))
 	}
 	for _, m := range p.mirrors {
 		// Not to standard output: people pass that on with an invitation, and readers must not see the conditions.
@@ -65,6 +65,9 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 		}
 	}
 	p.Note(o)
+	if err := o.ConfirmAccess(cmd, cloud.Yes, p.change); err != nil {
+		return made, err
+	}
 	if err := o.ConfirmOnTerminal(cmd, cloud.Yes || len(lines) == 0, "create this"); err != nil {
 		return made, err
 	}

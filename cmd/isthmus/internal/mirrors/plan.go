@@ -7,12 +7,15 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -44,6 +47,7 @@ type Plan struct {
 	mirrors  []planned
 	share    client.Share
 	newShare bool
+	enforces bool                 // it makes the cluster's first grant, after which every group needs one
 	kept     []client.AccessGrant // what groups may do until the cluster's first grant
 	grants   []client.AccessGrant
 	roles    []Role
@@ -71,6 +75,7 @@ type cluster struct {
 	shareOf     map[string]string // by topic
 	compacted   map[string]bool
 	mirrors     map[string]*mirrorpb.Status
+	reach       *reach.Map
 }
 
 func look(ctx context.Context, o *cli.Operator) (*cluster, error) {
@@ -85,6 +90,7 @@ func look(ctx context.Context, o *cli.Operator) (*cluster, error) {
 	if c.AccessConfig, err = o.Client.AccessConfig(ctx); err != nil {
 		return nil, err
 	}
+	c.reach = reach.From(c.AccessConfig, mirrortext.OfAll(listed.GetMirrors()), time.Now()).Map()
 	if c.rights, err = o.Client.Rights(ctx); err != nil {
 		return nil, err
 	}

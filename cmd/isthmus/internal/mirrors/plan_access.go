@@ -10,6 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -114,7 +115,7 @@ func (p *Plan) need(c *cluster, group, access, share, name string) {
 		return
 	}
 	covers := func(g client.AccessGrant) bool {
-		return g.Group == group && g.Access == access && g.Share == share && grants.Covers(g, name) && !g.Unasked && !grants.HasEnded(g)
+		return g.Group == group && g.Access == access && g.Share == share && reach.Covers(g, name) && !g.Unasked && !grants.HasEnded(g)
 	}
 	at := slices.IndexFunc(c.Grants, covers)
 	switch {
@@ -168,7 +169,8 @@ func (p *Plan) keepAccess(c *cluster, lost []grants.LostAccess) {
 		}
 	}
 	p.note("after the cluster's first grant every group needs one: running groups get grants for what they may do in the share default now, and others get none")
-	c.enforcement = client.Enforcement{}
+	c.enforcement, p.enforces = client.Enforcement{}, true
+	c.reach.Unenforced = false
 	for _, m := range p.mirrors {
 		p.needToCopy(c, m)
 	}

@@ -1,11 +1,9 @@
 package mirrors
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -13,7 +11,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
@@ -133,63 +130,6 @@ func otherFilter(name string, have, asked *mirrorpb.Filter, remedy string) error
 	}
 	return fmt.Errorf("mirror %s exists with another filter.\n  it passes:   %s\n  you ask for: %s\nRepeat its filter, change that with isthmus mirror alter %[1]s, or %[4]s",
 		name, printable.Line(passes(have)), printable.Line(passes(asked)), remedy)
-}
-
-// origin returns the first source of which a topic has all records, by way of mirrors without a filter.
-func (c *cluster) origin(name string) string {
-	for range mirroring.MaxChain {
-		m := c.mirrors[name].GetMirror()
-		if m.GetSettings().GetFilter() != nil || m.GetSource().GetTopic() == "" {
-			break
-		}
-		name = mirroring.Name(m.GetSource())
-	}
-	return name
-}
-
-// noteUndone warns of topics that show a mirror's readers what its filter hides, and of filters that the mirror undoes in that way.
-func (p *Plan) noteUndone(c *cluster) {
-	for _, m := range p.mirrors {
-		own, origin := m.GetSettings().GetFilter(), c.origin(m.source())
-		readers := append([]string{p.order.Reader}, c.mirrors[m.GetTopic()].GetReaders()...)
-		for _, g := range c.Grants {
-			if m.readBy(g) {
-				readers = append(readers, g.Group)
-			}
-		}
-		for _, name := range slices.Sorted(maps.Keys(c.shareOf)) {
-			other := c.mirrors[name]
-			theirs, from := other.GetMirror().GetSettings().GetFilter(), name
-			if theirs != nil {
-				from = mirroring.Name(other.GetMirror().GetSource())
-			}
-			if name == m.GetTopic() || c.origin(from) != origin {
-				continue
-			}
-			both := slices.IndexFunc(other.GetReaders(), func(group string) bool { return group != m.GetSettings().GetGroup() && slices.Contains(readers, group) })
-			switch beside := c.shareOf[name] == m.GetShare(); {
-			case beside && Widens(own, theirs) != nil:
-				p.note("share %s also has %s, which shows more of %s. That undoes the filter of %s for the share's readers: use another share", m.GetShare(), name, m.source(), m.GetTopic())
-			case beside && Widens(theirs, own) != nil:
-				p.note("%s shows more of %s than %s in the same share. That undoes its filter for the share's readers: use another share", m.GetTopic(), m.source(), name)
-			case both >= 0 && Widens(own, theirs) != nil:
-				p.note("group %s also reads %s, which shows more of %s. That undoes the filter of %s for it", other.GetReaders()[both], name, m.source(), m.GetTopic())
-			}
-		}
-	}
-}
-
-// Widens says how a filter tells readers more than another one did, or may. It is nil if it doesn't.
-func Widens(was, next *mirrorpb.Filter) error {
-	if was == nil {
-		return nil
-	}
-	limit, wasErr := filter.Parse(was)
-	rules, err := filter.Parse(next)
-	if err = cmp.Or(err, wasErr); err != nil {
-		return fmt.Errorf("it can't be compared: %w", err)
-	}
-	return rules.Within(limit)
 }
 
 // Trial is a filter to try on the records of a source.

@@ -6,14 +6,15 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
 // hasRecords reports whether a group's agents can read a share already.
 func (c *cluster) hasRecords(group, share string) bool {
-	return c.needsNoGrant(share) || slices.ContainsFunc(c.Grants, func(g client.AccessGrant) bool {
-		return g.Group == group && g.Share == share && (g.Access == grants.Fetch || g.Access == grants.Jobs) && !grants.HasEnded(g)
-	})
+	_, can := c.reach.AtBucket(group, share)
+	return can
 }
 
 // checkDefaults refuses to open records through a group or share that the user hasn't named. A note would come too late in scripts and
@@ -71,39 +72,48 @@ func (p *Plan) otherTopic(c *cluster) string {
 
 // readBy reports whether a grant opens the mirror to agents or query engines.
 func (m planned) readBy(g client.AccessGrant) bool {
-	return g.Share == m.GetShare() && !grants.HasEnded(g) && (g.Access == grants.Fetch || (g.Access == grants.Table && grants.Covers(g, m.GetTopic())))
+	return g.Share == m.GetShare() && !grants.HasEnded(g) && (g.Access == grants.Fetch || (g.Access == grants.Table && reach.Covers(g, m.GetTopic())))
 }
 
-// noteReaders says who gets the records at once, and from whom the mirror hides nothing.
+// noteReaders says who gets the records at once.
 func (p *Plan) noteReaders(c *cluster) {
-	reads := func(g client.AccessGrant, share string) bool {
-		return g.Share == share && g.Access == grants.Fetch && !grants.HasEnded(g)
-	}
-	p.noteUndone(c)
-	all, readers := slices.Concat(c.Grants, p.kept), []string{p.order.Reader}
-	for _, g := range all {
-		if slices.ContainsFunc(p.mirrors, func(m planned) bool { return m.readBy(g) }) {
-			readers = append(readers, g.Group)
-		}
-	}
 	if name := p.otherTopic(c); p.order.Reader != "" && name != "" {
 		p.note("the agents of group %s can also read the other topics of share %s, such as %s", p.order.Reader, p.share.Name, name)
 	}
 	if c.needsNoGrant(p.share.Name) {
 		p.note("access is not enforced, so every group can read mirrors in share %s (isthmus grant enforce changes that)", p.share.Name)
 	}
+	after, maintainer := p.change(c.reach.Facts).Map(), p.maintainer(c)
 	for _, m := range p.mirrors {
 		if c.needsNoGrant(m.sourceShare) {
 			p.note("access is not enforced, so every group can read the sources too (isthmus grant enforce changes that)")
 		}
-		for _, group := range readers {
-			switch at := slices.IndexFunc(all, func(g client.AccessGrant) bool { return g.Group == group && reads(g, m.sourceShare) }); {
-			case group == m.GetSettings().GetGroup():
-			case at >= 0:
-				p.note("group %s can read both shares, so the mirror hides nothing of %s from it (isthmus grant delete %s changes that)", group, m.sourceShare, all[at].Name)
-			case group != p.order.Reader && !m.exists:
-				p.note("group %s reads share %s, so it gets the mirrored records", group, p.share.Name)
+		for _, w := range after.Ways("", m.GetShare(), m.GetTopic()) {
+			switch source, both := after.AtBucket(w.Group, m.sourceShare); {
+			case w.Mirrored || w.Group == m.GetSettings().GetGroup() || (w.Group == maintainer && w.By == reach.Bucket):
+			case both && m.GetSettings().GetFilter() == nil: // a void filter has its own warning
+				p.note("group %s can read both shares, so the mirror hides nothing of %s from it: it reads that share %s", w.Group, m.sourceShare, source)
+			case w.Group != p.order.Reader && !m.exists:
+				p.note("group %s reads share %s, so it gets the mirrored records", w.Group, p.share.Name)
 			}
 		}
 	}
+}
+
+// change returns the facts about access after the plan, and after its reader has got the mirrors.
+func (p *Plan) change(f reach.Facts) reach.Facts {
+	put := slices.Concat(p.kept, p.grants)
+	f.Unenforced = f.Unenforced && !p.enforces
+	for _, m := range p.mirrors {
+		if p.order.Reader != "" {
+			put = append(put, client.AccessGrant{Group: p.order.Reader, Access: grants.Fetch, Share: m.GetShare(), Topic: m.GetTopic()})
+		}
+		if !m.exists {
+			f.Mirrors = append(slices.Clip(f.Mirrors), mirrortext.Mirror{
+				Topic: m.GetTopic(), Share: m.GetShare(), Source: m.source(), SourceShare: m.sourceShare, Group: m.GetSettings().GetGroup(),
+				Filter: mirrortext.FilterOf(m.GetSettings().GetFilter()),
+			})
+		}
+	}
+	return f.WithGrants(put...)
 }

@@ -25,6 +25,14 @@ func FilterOf(f *mirrorpb.Filter) *Filter {
 	return &Filter{f.GetFormat(), f.GetWhere(), f.GetKeep(), f.GetHash(), f.GetSecretFingerprint()}
 }
 
+// Proto is the inverse of FilterOf.
+func (f *Filter) Proto() *mirrorpb.Filter {
+	if f == nil {
+		return nil
+	}
+	return &mirrorpb.Filter{Format: f.Format, Where: f.Where, Keep: f.Keep, Hash: f.Hash, SecretFingerprint: f.SecretFingerprint}
+}
+
 // String says in one line what passes.
 func (f *Filter) String() string {
 	if f == nil {

@@ -64,6 +64,7 @@ func (r *Report) Judge(maxLag time.Duration) {
 	r.judgeShares()
 	r.judgeConsumers(maxLag)
 	r.judgeReminders()
+	r.judgeFilters()
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return cmp.Compare(b.Severity.rank(), a.Severity.rank()) })
 	r.State = OK
 	if len(r.Findings) > 0 {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/meter"
 )
@@ -51,6 +52,7 @@ type Report struct {
 	Reminders   client.Reminders    `json:"reminders"`
 	Invitations []client.Invitation `json:"invitations"` // those that are new, or lack something
 
+	reach    *reach.Map
 	offers   int      // that wait for their groups
 	older    bool     // the control plane doesn't report topics and consumer groups
 	open     bool     // see Open
@@ -65,6 +67,9 @@ type Report struct {
 
 // Open reports whether the cluster has no bindings. The report must come from Gather.
 func (r *Report) Open() bool { return r.open }
+
+// Reach returns who reaches which records, and the access config. It is empty unless the report comes from Gather.
+func (r *Report) Reach() *reach.Map { return cmp.Or(r.reach, &reach.Map{}) }
 
 // Throughput is a per-second average over the last 10 seconds.
 type Throughput struct {
@@ -203,7 +208,7 @@ func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
 	}
 	r := newReport(&status, &activity)
 	r.older, r.open, r.Reminders, r.Invitations, r.TableList, r.Mirrors = older, access.Open, reminders, invited, tables, mirrors
-	r.offers = len(access.Offers)
+	r.offers, r.reach = len(access.Offers), reach.From(access, mirrors, time.Now()).Map()
 	r.addGroups(cli.GroupsOf(access))
 	r.addShares(access.Shares, &used)
 	return r, nil

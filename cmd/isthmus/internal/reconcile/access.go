@@ -1,28 +1,25 @@
 package reconcile
 
 import (
-	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// AccessChange says that somebody gains or loses an access.
-type AccessChange struct {
-	Who    string `json:"who"`
-	Change string `json:"change"` // gains or loses
-	Access string `json:"access"`
-}
-
-const gains, loses = "gains", "loses"
+const gains, loses = reach.Gains, reach.Loses
 
 func (p *Plan) report(who, change, format string, args ...any) {
-	p.Access = append(p.Access, AccessChange{who, change, fmt.Sprintf(format, args...)})
+	p.Access = append(p.Access, reach.Change{Who: who, Change: change, Access: fmt.Sprintf(format, args...)})
 }
 
 // compareAccess finds who gains or loses access. state is the copy, with all changes. What another grant or binding also gives is no
@@ -39,15 +36,55 @@ func (p *Plan) compareAccess(state Copy) {
 	}
 	p.takeOffers(state, after)
 	p.compareOpenness(after)
-	had, has := grantsIn(before), grantsIn(after)
-	p.compareGrants(had, has)
+	had, has := p.factsOf(before).Map(), p.factsOf(after).Map()
+	p.Access = append(p.Access, reach.Changes(had, has)...)
+	for _, v := range reach.NewVoids(had, has) {
+		p.warn(errors.New(v.String()))
+	}
+	for _, text := range reach.Cautions(had, has) {
+		p.warn(errors.New(text))
+	}
+	p.compareNewTopics(had, has)
 	p.warnOfIdleMirrors(after, had, has)
 	p.compareACLs(state)
 	p.comparePermits(before, after)
-	slices.SortFunc(p.Access, func(a, b AccessChange) int {
-		return cmp.Or(cmp.Compare(a.Who, b.Who), cmp.Compare(a.Change, b.Change), cmp.Compare(a.Access, b.Access))
-	})
-	p.Access = slices.Compact(p.Access)
+	p.Access = reach.Sorted(p.Access)
+}
+
+// factsOf returns the facts about access in a world. Mirrors in shares that the caller doesn't see stay as they are.
+func (p *Plan) factsOf(w world) reach.Facts {
+	f := p.cluster.reach
+	f.Grants, f.Shares, f.Mirrors = nil, nil, those(f.Mirrors, func(m mirrortext.Mirror) bool { return !isMirror(p.cluster.objects[id{topicKind, m.Topic}]) })
+	for _, g := range allOf[*grant](w) {
+		if !g.Waits {
+			f.Grants = append(f.Grants, g.Grant.Grant())
+		}
+	}
+	f.Unenforced = f.Unenforced && (len(f.Grants) == 0 || !p.cluster.enforcement.UntilFirstGrant)
+	for _, r := range allOf[*role](w) {
+		f.Shares = append(f.Shares, client.Share{Name: r.share, Roles: []client.ShareRole{{Group: r.Group, Role: r.Role.Role, ARN: r.ARN}}})
+	}
+	for _, t := range those(allOf[*topicObject](w), func(t *topicObject) bool { return t.Mirror != nil }) {
+		f.Mirrors = append(f.Mirrors, mirrortext.Mirror{
+			Topic: t.Name, Share: t.Share, Source: t.Mirror.From, SourceShare: w.shareOf(t.Mirror.From), Group: t.Mirror.Group, Filter: mirrortext.FilterOf(t.Mirror.Filter.Proto()),
+		})
+	}
+	return f
+}
+
+// compareNewTopics reports who gets a new topic without any change of grants, because a grant is for a prefix or a share.
+func (p *Plan) compareNewTopics(before, after *reach.Map) {
+	for _, c := range p.Changes {
+		t, is := c.wanted.(*topicObject)
+		if !is || c.Action != Create {
+			continue
+		}
+		for _, g := range after.GrantsFor(t.Share, t.Name) {
+			if _, had := before.Longest(client.AccessGrant{Group: g.Group, Share: g.Share, Access: g.Access, Topic: g.Topic, Prefix: g.Prefix}); had {
+				p.report("group "+g.Group, gains, "%s %s, by grant %s", words.Verb(g.Access), words.Topics(t.Share, t.Name, false), g.Name)
+			}
+		}
+	}
 }
 
 // takeOffers replaces the grants that will wait for their groups by the parts that are in effect until then.
@@ -57,7 +94,7 @@ func (p *Plan) takeOffers(state Copy, after world) {
 		if g, is := after[id{grantKind, o.GetName()}].(*grant); is && g.Source != nil {
 			offered[g.Name], p.offers = g, append(p.offers, g.Grant.Grant())
 			delete(after, g.id())
-			p.report("group "+g.Group, gains, "%s, once the group accepts it", g.describe())
+			p.report("group "+g.Group, gains, "%s%s, once the group accepts it", reach.Allows(g.Grant.Grant()), reach.Until(g.Until.Time))
 		}
 	}
 	for _, part := range config.GetGrants() {

@@ -10,6 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
@@ -17,6 +18,7 @@ import (
 
 // Apply makes the changes of a plan. If it fails, the changes so far stay, and a new plan has the rest.
 func (p *Plan) Apply(ctx context.Context, o *cli.Operator) error {
+	o.ShowsAccessItself()
 	done := map[id]bool{}
 	err := p.apply(ctx, o, done)
 	if made := len(those(p.Changes, func(c *Change) bool { return done[c.object().id()] })); err != nil {
@@ -137,7 +139,7 @@ func (p *Plan) Note(o *cli.Operator) {
 	}
 	for _, g := range p.renewed {
 		note("grant %s lasts%s, because %s has approved more than the file says; isthmus grant alter %[1]s --until ends it earlier",
-			g.Name, cmp.Or(g.end(), " forever"), p.cluster.facts.GetGrantOrigins()[g.Name])
+			g.Name, cmp.Or(reach.Until(g.Until.Time), " forever"), p.cluster.facts.GetGrantOrigins()[g.Name])
 	}
 	for _, g := range p.offers {
 		note("%s", grants.DescribeOffer(g))

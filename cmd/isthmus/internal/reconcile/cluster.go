@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
@@ -22,6 +23,7 @@ type Cluster struct {
 	rights      client.Rights
 	facts       *controlpb.FileFactsResponse
 	access      client.AccessConfig
+	reach       reach.Facts
 	enforcement client.Enforcement
 	agentGroups []string // that have running agents
 	listeners   []client.GroupListener

@@ -10,6 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
@@ -77,6 +78,12 @@ func (x *grant) ties(world) ties {
 
 func (x *grant) hasEnded() bool { return grants.HasEnded(x.Grant.Grant()) }
 
+func sameUse(a, b *grant) bool {
+	return a.Group == b.Group && a.Share == b.Share && a.Access == b.Access && a.ConsumerGroup == b.ConsumerGroup
+}
+
+func endsBefore(a, b *grant) bool { return reach.EndsBefore(a.Until.Time, b.Until.Time) }
+
 func (x *grant) complete(p *Plan, old object) error {
 	if !x.Prefix {
 		x.Share = cmp.Or(x.Share, p.after.shareOf(x.Topic))
@@ -88,10 +95,10 @@ func (x *grant) complete(p *Plan, old object) error {
 		return x.Faultf("share", "a grant for a prefix or for all topics needs this field")
 	}
 	was, _ := old.(*grant)
-	if was = cmp.Or(p.cluster.offers[x.Name], was); was == nil || was.use() != x.use() {
+	if was = cmp.Or(p.cluster.offers[x.Name], was); was == nil || !sameUse(was, x) {
 		return nil
 	}
-	approved := p.cluster.facts.GetGrantOrigins()[x.Name] != "" && was.scope() == x.scope() && was.Create == x.Create
+	approved := p.cluster.facts.GetGrantOrigins()[x.Name] != "" && grants.TopicsOf(was.Grant.Grant()) == grants.TopicsOf(x.Grant.Grant()) && was.Create == x.Create
 	switch {
 	case p.cluster.terraforms[x.id()] && x.Omits("until"):
 		x.Until = was.Until
@@ -111,7 +118,7 @@ func (x *grant) isIdle(p *Plan, old object) bool {
 }
 
 func (x *grant) check(p *Plan, c *Change) error {
-	if was, exists := c.old.(*grant); exists && x.Omits("until") && was.use() == x.use() && endsBefore(was, x) {
+	if was, exists := c.old.(*grant); exists && x.Omits("until") && sameUse(was, x) && endsBefore(was, x) {
 		p.warn(x.Faultf("", "this removes the grant's end, because the entry has no until; for a file of Terraform, use isthmus binding apply"))
 	}
 	if err := p.need(id{shareKind, x.Share}); err != nil {

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -32,6 +34,7 @@ type knownMirrors struct {
 
 func (x *Cluster) readMirrors(ctx context.Context, c *client.Client) error {
 	all, err := c.ListMirrors(ctx, "")
+	x.reach = reach.From(x.access, mirrortext.OfAll(all.GetMirrors()), time.Now())
 	if errors.Is(err, client.ErrOlder) {
 		x.mirrors.tooOld = err
 		return nil
@@ -111,7 +114,7 @@ func (x *topicObject) checkMirror(p *Plan, c *Change) error {
 		return x.Faultf("mirror", "the mirror has stopped, and can't be changed: isthmus mirror describe %s", x.Name)
 	default:
 		c.lose(topics.LossOfMirror(x.Name, int64(was.Mirror.Retention), int64(x.Mirror.Retention)))
-		if why := mirrors.Widens(was.Mirror.Filter.Proto(), x.Mirror.Filter.Proto()); why != nil {
+		if why := reach.Widens(was.Mirror.Filter.Proto(), x.Mirror.Filter.Proto()); why != nil {
 			if c.Widens = why.Error(); !p.options.WidenFilters && !p.options.OnlyShow {
 				return x.Mirror.Faultf("filter", "the mirror would tell its readers more than now, because %w: take its filter from isthmus export, or allow that with --widen-filters", why)
 			}
@@ -177,12 +180,13 @@ func (x *topicObject) putMirror(s *script) {
 }
 
 // warnOfIdleMirrors warns of mirrors that lose a grant. They don't keep it, because access must end when a file says so.
-func (p *Plan) warnOfIdleMirrors(w world, before, after grantIndex) {
+func (p *Plan) warnOfIdleMirrors(w world, before, after *reach.Map) {
 	for _, x := range slices.DeleteFunc(allOf[*topicObject](w), func(x *topicObject) bool { return x.Mirror == nil }) {
 		for _, need := range [][2]string{{"produce", x.Name}, {grants.Fetch, x.Mirror.From}} {
-			g := &grant{clusterfile.Grant{Group: x.Mirror.Group, Access: need[0], Share: w.shareOf(need[1]), Topic: need[1]}}
-			if before.longest(g, false) != nil && after.longest(g, false) == nil {
-				p.warn(fmt.Errorf("mirror %s will get no more records, because group %s may no longer %s", x.Name, g.Group, g.access()))
+			g := client.AccessGrant{Group: x.Mirror.Group, Access: need[0], Share: w.shareOf(need[1]), Topic: need[1]}
+			_, had := before.Longest(g)
+			if _, has := after.Longest(g); had && !has {
+				p.warn(fmt.Errorf("mirror %s will get no more records, because group %s may no longer %s", x.Name, g.Group, reach.Allows(g)))
 			}
 		}
 	}

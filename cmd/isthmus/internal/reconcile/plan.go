@@ -10,6 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
@@ -27,7 +28,7 @@ type Options struct {
 // Plan is what applying files would do.
 type Plan struct {
 	Changes   []*Change      `json:"changes"` // in the order in which they are made
-	Access    []AccessChange `json:"access"`
+	Access    []reach.Change `json:"access"`
 	Kept      []Kept         `json:"kept"`
 	Warnings  []string       `json:"warnings"` // the first few
 	Unchanged int            `json:"unchanged"`
@@ -84,7 +85,7 @@ func (c *Change) object() object { return cmp.Or(c.wanted, c.old) }
 
 // NewPlan compares files with the cluster, and checks all changes.
 func NewPlan(ctx context.Context, o *cli.Operator, file *clusterfile.File, sources []*clusterfile.Source, options Options) (_ *Plan, err error) {
-	p := &Plan{options: options, Changes: []*Change{}, Access: []AccessChange{}, Kept: []Kept{}, Warnings: []string{}}
+	p := &Plan{options: options, Changes: []*Change{}, Access: []reach.Change{}, Kept: []Kept{}, Warnings: []string{}}
 	if p.cluster, err = Read(ctx, o.Client); err != nil {
 		return nil, err
 	}

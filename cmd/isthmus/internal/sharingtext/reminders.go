@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -11,6 +12,7 @@ import (
 // Kinds of reminders.
 const (
 	GrantEnds      = "grant_ends"
+	GrantEnded     = "grant_ended"
 	ReviewMissed   = "review_missed"
 	ReviewDue      = "review_due"
 	RequestWaiting = "request_waiting"
@@ -29,6 +31,7 @@ const maxNamed = 5
 
 // Reminders puts reminders into words, the most urgent of each kind first.
 func Reminders(r client.Reminders, now time.Time) (all []Reminder) {
+	all = endedReminders(r.Ended, now)
 	for _, e := range r.Ends[:min(len(r.Ends), maxNamed)] {
 		g := e.Grant
 		x := Reminder{
@@ -50,6 +53,24 @@ func Reminders(r client.Reminders, now time.Time) (all []Reminder) {
 	all = append(all, reviewReminders(r.Reviews, now)...)
 	if n := int64(r.WaitingRequests); n > 0 {
 		all = append(all, Reminder{Kind: RequestWaiting, Text: words.Plural(n, "request") + " for access without a decision", Command: "isthmus request list --waiting"})
+	}
+	return all
+}
+
+func endedReminders(ended []client.GrantEnd, now time.Time) (all []Reminder) {
+	for i, e := range ended {
+		g := e.Grant
+		x := Reminder{
+			Kind: GrantEnded, About: []string{g.Name}, Command: "isthmus request renew " + g.Name,
+			Text: fmt.Sprintf("grant %s ended %s ago: %s can no longer %s. If that is intended, an owner deletes the grant", g.Name, span(now.Sub(g.Until)), g.Group, reach.Allows(g)),
+		}
+		if e.Renewal != 0 {
+			x.Command = fmt.Sprintf("isthmus request approve %d", e.Renewal)
+		}
+		if i == maxNamed {
+			return append(all, Reminder{Kind: GrantEnded, Text: "more grants have ended in the last 14 days", Command: "isthmus grant list"})
+		}
+		all = append(all, x)
 	}
 	return all
 }

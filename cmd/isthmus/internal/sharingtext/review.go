@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -117,8 +118,23 @@ func Facts(r client.Review) string {
 	return strings.Join(facts, "; ")
 }
 
-// Caution says what the lines of a review don't show, or is empty.
-func Caution(r client.Review) string {
+// Cautions says what the lines of a review don't show.
+func Cautions(r client.Review) []string {
+	known := reach.OfReview(r).Map()
+	all := known.Leftovers()
+	for _, v := range known.Voids() {
+		all = append(all, v.String())
+	}
+	for i, text := range all {
+		all[i] = strings.ToUpper(text[:1]) + text[1:]
+	}
+	if text := generalCaution(r); text != "" {
+		all = append(all, text)
+	}
+	return all
+}
+
+func generalCaution(r client.Review) string {
 	if r.Unenforced {
 		return "Grants are not enforced: every group can read and write this share."
 	}
@@ -162,7 +178,7 @@ func ChangesHeading(r client.Review) string {
 var pageText string
 
 var page = template.Must(template.New("").Funcs(template.FuncMap{
-	"rows": Rows, "facts": Facts, "caution": Caution, "mirrors": Mirrors, "changes": ChangesHeading, "day": words.Day, "text": printable.Line,
+	"rows": Rows, "facts": Facts, "cautions": Cautions, "mirrors": Mirrors, "changes": ChangesHeading, "day": words.Day, "text": printable.Line,
 }).Parse(pageText))
 
 // WritePage writes reviews as a page to print and sign. It loads nothing and runs no script. The page names the SHA-256 of the reviews as

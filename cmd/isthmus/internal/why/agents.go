@@ -7,6 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -77,12 +78,18 @@ func (in *inquiry) bucket() Check {
 	refused := slices.IndexFunc(in.Report.Invitations, func(i client.Invitation) bool {
 		return i.Stage == client.StageRefused && i.Grant.Group == in.Group && i.Grant.Share == in.share && i.Grant.Access == in.Access
 	})
-	hasRoles := slices.ContainsFunc(in.Config.Shares, func(s client.Share) bool { return s.Name == in.share && len(s.Roles) > 0 })
+	obstacle := in.known.Obstacle(in.Group, in.share, in.Access)
+	used := slices.ContainsFunc(in.access.Identities, func(id client.AccessIdentity) bool { return !id.LastUsed.IsZero() })
 	createRole := command("share role %s --group %s --access %s", in.share, in.Group, in.Access)
 	switch a := in.access; {
+	case obstacle == reach.Closed:
+		return Check{
+			Result: No, Title: "Its role at the bucket is closed", Command: reach.OpenCommand(in.share, in.Group, in.Access),
+			Text: "A revocation has denied the role everything. This command, with credentials of the bucket's account, opens the role.",
+		}
 	case faulty && fault.Role == "":
 		return Check{Result: No, Title: "Its agents can't reach the bucket", Detail: fault.Reason, Command: command("doctor")}
-	case a.Allowed && a.BucketRole == "" && hasRoles:
+	case a.Allowed && obstacle == reach.NoRole && (faulty || !used):
 		result := Warning
 		if faulty {
 			result = No
@@ -93,7 +100,7 @@ func (in *inquiry) bucket() Check {
 		}
 	case faulty && cloudsetup.LooksRevoked(fault.Reason):
 		return Check{
-			Result: No, Title: "The bucket refuses its agents", Detail: fault.Reason, Command: cloudsetup.RestoreCommand(in.share, in.Group, in.Access),
+			Result: No, Title: "The bucket refuses its agents", Detail: fault.Reason, Command: reach.OpenCommand(in.share, in.Group, in.Access),
 			Text: "A policy denies the request. If the group was revoked, this command opens its role again. Otherwise run isthmus doctor with an agent's options.",
 		}
 	case faulty:
@@ -101,7 +108,7 @@ func (in *inquiry) bucket() Check {
 			Result: No, Title: "The bucket refuses its agents", Detail: fault.Reason, Command: createRole,
 			Text: "This command, with credentials of the bucket's account, repairs the group's role. isthmus doctor, with an agent's options, says what is missing.",
 		}
-	case refused >= 0:
+	case refused >= 0 && !used:
 		// Only a warning: the role may have been repaired since, or may allow too much.
 		_, repair := invite.Progress(in.Report.Invitations[refused])
 		return Check{

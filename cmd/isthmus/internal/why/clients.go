@@ -86,10 +86,13 @@ func (in *inquiry) acls(policy *acl.Policy, principal string) Check {
 	if hosts := who.Exceptions(in.operation(), resource); len(hosts) > 0 {
 		c.Text += " The answer differs at the hosts " + strings.Join(hosts, ", ") + "."
 	}
-	switch {
+	switch joins := who.Permits(acl.Read, acl.Resource{Type: acl.ConsumerGroup, Name: in.ConsumerGroup}); {
+	case d.Allowed && in.ConsumerGroup != "" && !joins.Allowed:
+		c.Text = fmt.Sprintf("For %s and the consumer group, %s.", principal, joins)
+		c.Command = command("acl create --group %s --user %s --operation read --consumer-group %s", in.Group, strings.TrimPrefix(principal, acl.UserPrefix), in.ConsumerGroup)
 	case d.Allowed:
 		c.Result, c.Title = Yes, "Its ACLs let the user in"
-		if !d.SuperUser && in.operation() == acl.Read {
+		if !d.SuperUser && in.operation() == acl.Read && in.ConsumerGroup == "" {
 			c.Text += " A consumer group needs an ACL of its own."
 		}
 	case d.By != nil:
@@ -134,5 +137,29 @@ func (in *inquiry) anyClient(ctx context.Context, from Source, policy *acl.Polic
 	case len(allowed) > most:
 		allowed = append(allowed[:most], fmt.Sprintf("and %d more", len(allowed)-most))
 	}
+	if in.ConsumerGroup != "" {
+		return Check{Result: Unknown, Title: "Its ACLs must allow the consumer group too", Text: "Name a user to check that."}, nil
+	}
 	return Check{Result: Yes, Title: some, Text: "They allow " + strings.Join(allowed, ", ") + "."}, nil
+}
+
+// consumerGroup checks the name of a consumer group against the prefixes in the bindings of the group's agents.
+func (in *inquiry) consumerGroup() []Check {
+	const name = "consumer_group"
+	var prefixes []string
+	for _, b := range in.known.Bindings {
+		if b.Group == in.Group && slices.Contains(b.Roles, in.Access) {
+			prefixes = append(prefixes, b.IDPrefixes...)
+		}
+	}
+	switch fits := func(prefix string) bool { return prefix == "*" || strings.HasPrefix(in.ConsumerGroup, prefix) }; {
+	case in.ConsumerGroup == "":
+		return nil
+	case in.known.Open || slices.ContainsFunc(prefixes, fits):
+		return []Check{{Name: name, Result: Yes, Title: "It may use the consumer group's name"}}
+	case len(prefixes) == 0:
+		return []Check{{Name: name, Result: Unknown, Title: "The consumer group needs its prefix", Text: "You see no binding that names one. The usual prefix is " + in.Group + "-."}}
+	}
+	text := fmt.Sprintf("The name must begin with %s. Set group.id to %s%s, for example.", strings.Join(slices.Compact(prefixes), " or "), prefixes[0], in.ConsumerGroup)
+	return []Check{{Name: name, Result: No, Title: "It may not use the consumer group's name", Text: text}}
 }

@@ -2,27 +2,25 @@ package why
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
 func (in *inquiry) grant() Check {
-	if live := slices.DeleteFunc(slices.Clone(in.access.Grants), func(g client.CoveringGrant) bool { return g.Ended }); len(live) > 0 {
-		if i := slices.IndexFunc(live, func(g client.CoveringGrant) bool { return g.Until.IsZero() }); i >= 0 {
-			return Check{Result: Yes, Title: "It has a grant", Text: fmt.Sprintf("The grant %s has no end.", live[i].Name)}
-		}
-		last := slices.MaxFunc(live, func(a, b client.CoveringGrant) int { return a.Until.Compare(b.Until) })
-		return Check{Result: Yes, Title: "It has a grant", Text: fmt.Sprintf("The grant %s ends on %s.", last.Name, words.ShortDay(last.Until))}
+	switch g, found := in.known.Longest(client.AccessGrant{Group: in.Group, Share: in.share, Access: in.Access, Topic: in.Topic}); {
+	case found && g.Until.IsZero():
+		return Check{Result: Yes, Title: "It has a grant", Text: fmt.Sprintf("The grant %s has no end.", g.Name)}
+	case found:
+		return Check{Result: Yes, Title: "It has a grant", Text: fmt.Sprintf("The grant %s ends on %s.", g.Name, words.ShortDay(g.Until))}
 	}
-	if in.access.Allowed {
+	if in.access.Allowed && in.known.Unenforced {
 		return Check{Result: Yes, Title: "It needs no grant", Text: "This cluster doesn't enforce grants yet."}
 	}
-	for _, g := range in.Config.Offers {
-		if in.concerns(g) && in.coveredBy(g.Topic, g.Prefix) && !in.ended(g) {
+	for _, g := range in.known.Offers {
+		if in.concerns(g) && reach.Covers(g, in.Topic) && !reach.Ended(g, in.known.Now) {
 			return Check{
 				Result: No, Title: "It hasn't accepted its grant", Text: fmt.Sprintf("The grant %s waits for a member of the group, or an admin.", g.Name),
 				Command: grants.AcceptCommand(g), Form: formIf(in.Rights.ActsFor(in.Group), "accept", "Accept the grant", "grant", g.Name),
@@ -35,11 +33,11 @@ func (in *inquiry) grant() Check {
 func (in *inquiry) missingGrant() Check {
 	c := Check{Result: No, Title: "It has no grant", Text: fmt.Sprintf("No grant lets it %s this topic of the share %s.", words.ShortVerb(in.Access), in.share)}
 	var ended client.AccessGrant
-	for _, g := range in.Config.Grants {
-		switch covers := in.coveredBy(g.Topic, g.Prefix); {
-		case in.concerns(g) && covers && in.ended(g) && g.Until.After(ended.Until):
+	for _, g := range in.known.Grants {
+		switch covers := reach.Covers(g, in.Topic); {
+		case in.concerns(g) && covers && reach.Ended(g, in.known.Now) && g.Until.After(ended.Until):
 			ended = g
-		case in.ended(g):
+		case reach.Ended(g, in.known.Now):
 		case in.concerns(g) && !covers:
 			c.Title, c.Text = "Its grant doesn't cover this topic", fmt.Sprintf("The grant %s covers only %s.", g.Name, grants.TopicsOf(g))
 		case g.Group == in.Group && g.Access == in.Access && g.Topic == in.Topic && g.Share != in.share:
@@ -50,7 +48,7 @@ func (in *inquiry) missingGrant() Check {
 		c.Title, c.Text = "Its grant has ended", fmt.Sprintf("The grant %s ended on %s.", ended.Name, words.ShortDay(ended.Until))
 	}
 	for _, r := range in.waiting {
-		if r.Access == in.Access && in.coveredBy(r.Topic, r.Prefix) {
+		if r.Access == in.Access && reach.Covers(client.AccessGrant{Topic: r.Topic, Prefix: r.Prefix}, in.Topic) {
 			c.Text += fmt.Sprintf(" Request %d waits for an owner of the share.", r.Number)
 			if c.Command = command("request describe %s", r.Number); r.MayDecide {
 				c.Command, c.Form = command("request approve %s", r.Number), &Form{"approve", "Approve the request", []string{"number", fmt.Sprint(r.Number)}}
@@ -88,14 +86,6 @@ func (in *inquiry) withTerms(start string) string {
 
 func (in *inquiry) concerns(g client.AccessGrant) bool {
 	return g.Group == in.Group && g.Share == in.share && g.Access == in.Access
-}
-
-func (in *inquiry) coveredBy(pattern string, prefix bool) bool {
-	return pattern == "" || pattern == in.Topic || (prefix && strings.HasPrefix(in.Topic, pattern))
-}
-
-func (in *inquiry) ended(g client.AccessGrant) bool {
-	return !g.Until.IsZero() && !g.Until.After(in.Now)
 }
 
 func formIf(may bool, name, label string, values ...string) *Form {

@@ -9,14 +9,17 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -34,9 +37,7 @@ type Source interface {
 // Cluster is what the person sees of the cluster, whatever the question.
 type Cluster struct {
 	Rights client.Rights
-	Config client.AccessConfig
 	Report *overview.Report
-	Now    time.Time
 }
 
 // Question asks about one group and one topic.
@@ -46,6 +47,8 @@ type Question struct {
 	Access string `json:"access"`         // fetch or produce
 	User   string `json:"user,omitempty"` // empty: any client
 	Host   string `json:"host,omitempty"` // of the user; empty: one that no ACL names
+
+	ConsumerGroup string `json:"consumer_group,omitempty"` // that the client joins; empty: none
 }
 
 // Result says whether a condition is met.
@@ -66,11 +69,23 @@ type Answer struct {
 	Result  Result  `json:"result"`
 	Summary string  `json:"summary"`
 	Checks  []Check `json:"checks"`
+	// Reach has every way in which the group gets the topic's records. It is empty for a question about writing.
+	Reach []reach.Way `json:"reach,omitempty"`
+}
+
+// Besides describes how the group gets the records without a grant for the topic.
+func (a Answer) Besides() (all []string) {
+	for _, w := range reach.Indirect(a.Reach) {
+		if all = append(all, fmt.Sprintf("%s gets its records %s", w.Group, w)); w.Command != "" {
+			all = append(all, w.Advice())
+		}
+	}
+	return all
 }
 
 // Check is one condition. Other accounts choose parts of its texts.
 type Check struct {
-	Name    string `json:"check"` // binding, grant, agents, bucket, login or acls
+	Name    string `json:"check"` // group, topic, binding, grant, agents, bucket, login, acls or consumer_group
 	Result  Result `json:"result"`
 	Title   string `json:"title"`
 	Text    string `json:"text,omitempty"`
@@ -92,6 +107,7 @@ var ErrNoRight = errors.New("only a member of the group, an owner of the topic's
 type inquiry struct {
 	Cluster
 	Question
+	known   *reach.Map
 	share   string
 	access  client.GroupAccess // without identities if the person can only find the topic
 	waiting []client.Request
@@ -99,12 +115,16 @@ type inquiry struct {
 
 // Ask answers a question. It returns topic.ErrUnknown for a topic that doesn't exist, or that the person may not see.
 func Ask(ctx context.Context, from Source, c Cluster, q Question) (Answer, error) {
-	in := &inquiry{Cluster: c, Question: q}
+	in := &inquiry{Cluster: c, Question: q, known: c.Report.Reach()}
 	if err := in.read(ctx, from); err != nil {
 		return Answer{}, err
 	}
+	a := Answer{Question: q, Share: in.share, Result: Yes}
+	if q.Access == grants.Fetch {
+		a.Reach = in.known.Ways(q.Group, in.share, q.Topic)
+	}
 	grant := in.grant()
-	binding, agents := in.binding(grant.Result == Yes), in.agents()
+	binding, agents, bucket := in.binding(grant.Result == Yes), in.agents(), in.bucket()
 	if binding.Form != nil { // an invitation brings its own grant
 		grant.Command, grant.Form = "", nil
 	}
@@ -112,8 +132,14 @@ func Ask(ctx context.Context, from Source, c Cluster, q Question) (Answer, error
 	if err != nil {
 		return Answer{}, err
 	}
-	a := Answer{Question: q, Share: in.share, Result: Yes}
-	a.Checks = append([]Check{binding.named("binding"), grant.named("grant"), agents.named("agents"), in.bucket().named("bucket")}, clients...)
+	ids := in.consumerGroup()
+	a.Checks = slices.Concat([]Check{binding.named("binding"), grant.named("grant"), agents.named("agents"), bucket.named("bucket")}, clients, ids)
+	if first, found := in.overruling(a.Reach, grant); found {
+		for i := range a.Checks {
+			a.Checks[i].Command, a.Checks[i].Form = "", nil
+		}
+		a.Checks = slices.Insert(a.Checks, 0, first)
+	}
 	who, can := q.Group, "can"
 	if q.User != "" {
 		who = fmt.Sprintf("user %s of %s", q.User, q.Group)
@@ -121,11 +147,35 @@ func Ask(ctx context.Context, from Source, c Cluster, q Question) (Answer, error
 	switch {
 	case has(a.Checks, No):
 		a.Result, can = No, "can't"
-	case agents.Result == Unknown || (q.User != "" && has(clients, Unknown)):
+	case agents.Result == Unknown, bucket.Result == Warning, has(ids, Unknown), q.User+q.ConsumerGroup != "" && has(clients, Unknown):
 		a.Result, can = Unknown, "may be able to"
 	}
 	a.Summary = fmt.Sprintf("%s %s %s %s", who, can, words.ShortVerb(q.Access), q.Topic)
 	return a, nil
+}
+
+// overruling returns a reason for a no that makes the advice of the other checks useless or harmful.
+func (in *inquiry) overruling(ways []reach.Way, grant Check) (Check, bool) {
+	groups := slices.Clone(in.Rights.Member)
+	for _, g := range in.Report.Groups {
+		groups = append(groups, g.Name)
+	}
+	self, _ := mirrortext.Around(in.known.Mirrors, in.Topic)
+	mirrored := slices.IndexFunc(ways, func(w reach.Way) bool { return w.Mirrored && w.By != reach.Bucket })
+	switch at, revoked := in.known.Revoked(in.Group); {
+	case in.Access != grants.Fetch && self != nil && self.State != mirrortext.Promoted:
+		return Check{Name: "topic", Result: No, Title: "The topic is a mirror", Text: "No client can write to a mirror, whatever grants say. Write to its source."}, true
+	case revoked:
+		return Check{
+			Name: "group", Result: No, Title: "The group was revoked", Text: "That was on " + words.ShortDay(at) + ". An admin can undo it.", Command: command("revoke %s --undo", in.Group),
+		}, true
+	case in.Rights.SeesAll() && !slices.Contains(groups, in.Group) && units.Nearest(in.Group, groups) != "":
+		return Check{Name: "group", Result: No, Title: "There is no such group", Text: "Did you mean " + units.Nearest(in.Group, groups) + "?"}, true
+	case grant.Result == No && mirrored >= 0:
+		text := "A grant for this topic would give it all records and fields, and the whole share at the bucket. Let its clients read the mirror."
+		return Check{Name: "topic", Result: No, Title: "It has a mirror of this topic instead", Text: text, Command: command("why %s --group %s", ways[mirrored].Topic, in.Group)}, true
+	}
+	return Check{}, false
 }
 
 func (in *inquiry) read(ctx context.Context, from Source) error {

@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -33,7 +34,7 @@ may be up to a minute later than the actual use.
 
 With --group, access also explains why that group has no access, and how to grant it. isthmus why checks its agents and users too. A client has at most the access of the group whose agents
 it connects to. If groups have users or ACLs, a second table shows which users can write and read the topic, and by which ACL.
-A last table shows the mirrors that have its records, the groups that can read those, and what their filters let pass.
+Further tables show its mirrors with their filters, and the groups that get its records without a grant for it: at the bucket, or in a mirror.
 
 access does not contact the bucket. isthmus doctor checks what a role may do there.
 
@@ -51,7 +52,7 @@ For a topic named review, write isthmus access -- review, with any flags before 
 			return usage.Error{Err: fmt.Errorf("--group: %w", err)}
 		}
 		waits := func(g client.AccessGrant) bool {
-			return (q.Group == "" || g.Group == q.Group) && grants.Covers(g, q.Topic)
+			return (q.Group == "" || g.Group == q.Group) && reach.Covers(g, q.Topic)
 		}
 		answer, err := o.Client.Access(ctx, q)
 		if errors.Is(err, topic.ErrUnknown) {
@@ -61,10 +62,11 @@ For a topic named review, write isthmus access -- review, with any flags before 
 		if err != nil {
 			return err
 		}
-		w, err := o.Client.AccessConfig(ctx)
+		facts, err := reach.Read(ctx, o.Client)
 		if err != nil {
 			return err
 		}
+		w, known := facts.AccessConfig, facts.Map()
 		if q.Group != "" {
 			groups, err := o.Groups(ctx, w)
 			if err != nil {
@@ -72,19 +74,17 @@ For a topic named review, write isthmus access -- review, with any flags before 
 			}
 			o.NoteMissing(ctx, "group", q.Group, groups)
 		}
-		report := newAccessReport(q, answer, w)
+		report := newAccessReport(q, answer, known)
 		users, err := o.Client.TopicUsers(ctx, q.Topic, q.Group)
 		if err != nil && !errors.Is(err, client.ErrOlder) { // an older control plane has no users
 			return err
 		}
 		report.Users = append([]client.TopicUser{}, users...)
-		if err := report.addMirrors(ctx, o, q.Group); err != nil {
-			return err
-		}
+		report.addReach(known, q.Group)
 		if err := printAccess(o, report); err != nil {
 			return err
 		}
-		noteAccess(o, report, q, w)
+		noteAccess(o, report, q, known)
 		if len(w.Offers) > 0 {
 			grants.NoteWaiting(ctx, o, func(g client.AccessGrant) bool { return g.Share == answer.Share && waits(g) })
 		}
@@ -105,18 +105,37 @@ type accessReport struct {
 	Mirrors  []mirrortext.Mirror `json:"mirrors,omitempty"`
 	ReadOnly bool                `json:"read_only,omitempty"` // the topic is a mirror
 	Filter   *mirrortext.Filter  `json:"filter,omitempty"`    // of that mirror
+	// Reach has every way in which a group gets the topic's records.
+	Reach   []reach.Way  `json:"reach"`
+	Voids   []reach.Void `json:"void_filters,omitempty"`
+	Revoked time.Time    `json:"revoked,omitzero"` // when the group of --group was revoked
 }
 
-// addMirrors adds the mirrors of the topic: all, or those that a group reads.
-func (r *accessReport) addMirrors(ctx context.Context, o *cli.Operator, group string) error {
-	all, err := mirrortext.Seen(ctx, o.Client)
-	self, copies := mirrortext.Around(all, r.Topic)
-	r.ReadOnly = self != nil && self.State != mirrortext.Promoted
-	if self != nil {
-		r.Filter = self.Filter
+// addReach adds the ways to the topic's records, its mirrors and their void filters: of all groups, or of one.
+func (r *accessReport) addReach(known *reach.Map, group string) {
+	r.Reach = append([]reach.Way{}, known.Ways(group, r.Share, r.Topic)...)
+	r.Revoked, _ = known.Revoked(group)
+	readers := map[string][]string{}
+	for _, w := range r.Reach {
+		if !w.Maintains {
+			readers[w.Topic] = slices.Compact(append(readers[w.Topic], w.Group))
+		}
 	}
-	r.Mirrors = slices.DeleteFunc(copies, func(m mirrortext.Mirror) bool { return group != "" && !slices.Contains(m.Readers, group) })
-	return err
+	for _, w := range reach.Indirect(r.Reach) {
+		if w.By == reach.Bucket && !w.Mirrored {
+			r.ShareReaders = append(r.ShareReaders, w.Group)
+		}
+	}
+	self, copies := mirrortext.Around(known.Mirrors, r.Topic)
+	if self != nil {
+		r.ReadOnly, r.Filter = self.State != mirrortext.Promoted, self.Filter
+	}
+	for _, m := range copies {
+		if m.Readers = readers[m.Topic]; group == "" || len(m.Readers) > 0 {
+			r.Mirrors = append(r.Mirrors, m)
+		}
+	}
+	r.Voids = slices.DeleteFunc(known.Voids(), func(v reach.Void) bool { return !slices.Contains(readers[v.Mirror], v.Way.Group) })
 }
 
 // accessRow is the access of one identity in one role.
@@ -130,11 +149,12 @@ type accessRow struct {
 	Grants     []client.CoveringGrant `json:"grants"`
 	Until      time.Time              `json:"until,omitzero"` // when the last grant ends; zero: never, or there is none
 	BucketRole string                 `json:"bucket_role,omitempty"`
+	Obstacle   string                 `json:"obstacle,omitempty"` // at the bucket: reach.Closed or reach.NoRole
 	LastUsed   time.Time              `json:"last_used,omitzero"`
 	Agents     int32                  `json:"agents"` // of the group that run with this role
 }
 
-func newAccessReport(q client.AccessQuery, answer client.TopicAccess, w client.AccessConfig) accessReport {
+func newAccessReport(q client.AccessQuery, answer client.TopicAccess, w *reach.Map) accessReport {
 	identities := map[string]string{}
 	if w.Open {
 		identities[""] = "anybody local"
@@ -144,9 +164,6 @@ func newAccessReport(q client.AccessQuery, answer client.TopicAccess, w client.A
 	}
 	r := accessReport{Topic: q.Topic, Share: answer.Share, Access: []accessRow{}, ShareReaders: []string{}}
 	for _, a := range answer.Groups {
-		if a.Role == grants.Fetch && a.ReachesShare && !a.Allowed {
-			r.ShareReaders = append(r.ShareReaders, a.Group)
-		}
 		for _, id := range a.Identities {
 			identity := identities[id.Binding]
 			if a.Role == grants.Table {
@@ -156,6 +173,7 @@ func newAccessReport(q client.AccessQuery, answer client.TopicAccess, w client.A
 				r.Access = append(r.Access, accessRow{
 					Group: a.Group, Access: a.Role, Allowed: id.Allowed, Reason: id.Reason, Binding: id.Binding, Identity: identity,
 					Grants: append([]client.CoveringGrant{}, a.Grants...), Until: lastEnd(a.Grants), BucketRole: a.BucketRole, LastUsed: id.LastUsed, Agents: a.Agents,
+					Obstacle: w.Obstacle(a.Group, answer.Share, a.Role),
 				})
 			}
 		}
@@ -192,7 +210,8 @@ func (r *accessRow) cells() []any {
 	if !r.LastUsed.IsZero() {
 		used = r.LastUsed.Format(time.RFC3339)
 	}
-	return []any{r.Group, r.Access, words.OrDash(r.Identity), words.List(grants), until, used, words.OrDash(r.BucketRole)}
+	role := map[string]string{"": words.OrDash(r.BucketRole), reach.Closed: r.BucketRole + " (closed)", reach.NoRole: "missing"}[r.Obstacle]
+	return []any{r.Group, r.Access, words.OrDash(r.Identity), words.List(grants), until, used, role}
 }
 
 // whyNot returns a line that explains a denial.
@@ -223,7 +242,10 @@ func printAccess(o *cli.Operator, r accessReport) error {
 			return err
 		}
 	} else if len(denials) == 0 {
-		denials = append(denials, fmt.Sprintf("no group has access to topic %s of share %s", r.Topic, r.Share))
+		denials = append(denials, fmt.Sprintf("no group has a grant for topic %s of share %s", r.Topic, r.Share))
+	}
+	if !r.Revoked.IsZero() {
+		denials = []string{"the group was revoked on " + words.Day(r.Revoked)}
 	}
 	lines := make([][]any, len(denials))
 	for i, text := range denials {
@@ -232,20 +254,26 @@ func printAccess(o *cli.Operator, r accessReport) error {
 	if err := o.Print(nil, "", lines); err != nil {
 		return err
 	}
-	if err := printTopicUsers(o, r.Users); err != nil || len(r.Mirrors) == 0 {
-		return err
-	}
-	rows = nil
+	var mirrors, others [][]any
 	for _, m := range r.Mirrors {
-		rows = append(rows, []any{m.Topic, m.Share, m.State, words.List(m.Readers), m.Filter})
+		mirrors = append(mirrors, []any{m.Topic, m.Share, m.State, words.List(m.Readers), m.Filter})
 	}
-	return o.Print(nil, "\nMIRROR\tSHARE\tSTATE\tREAD BY\tGETS", rows)
+	for _, w := range reach.Indirect(r.Reach) {
+		if !w.Mirrored {
+			others = append(others, []any{w.Group, w})
+		}
+	}
+	return errors.Join(printTopicUsers(o, r.Users), printIfAny(o, "\nALSO READ BY\tHOW", others), printIfAny(o, "\nMIRROR\tSHARE\tSTATE\tREAD BY\tGETS", mirrors))
+}
+
+func printIfAny(o *cli.Operator, heading string, rows [][]any) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	return o.Print(nil, heading, rows)
 }
 
 func printTopicUsers(o *cli.Operator, users []client.TopicUser) error {
-	if len(users) == 0 {
-		return nil
-	}
 	rows := make([][]any, len(users))
 	for i, u := range users {
 		hosts := "all"
@@ -256,12 +284,11 @@ func printTopicUsers(o *cli.Operator, users []client.TopicUser) error {
 		}
 		rows[i] = []any{u.Group, cli.UserOf(u.Principal), u.Access, hosts, u.Reason}
 	}
-	fmt.Fprintln(o.Out)
-	return o.Print(nil, "GROUP\tUSER\tACCESS\tHOSTS\tWHY", rows)
+	return printIfAny(o, "\nGROUP\tUSER\tACCESS\tHOSTS\tWHY", rows)
 }
 
 // noteAccess prints notes about access that the rows don't show.
-func noteAccess(o *cli.Operator, r accessReport, q client.AccessQuery, w client.AccessConfig) {
+func noteAccess(o *cli.Operator, r accessReport, q client.AccessQuery, w *reach.Map) {
 	var idle []string
 	for _, row := range r.Access {
 		if q.Group != "" && row.Allowed && len(row.Grants) > 0 && row.Agents == 0 && row.Access != grants.Table && !slices.Contains(idle, row.Access) {
@@ -275,9 +302,16 @@ func noteAccess(o *cli.Operator, r accessReport, q client.AccessQuery, w client.
 	if r.Filter != nil {
 		o.Note("its readers get only this of its source: %s", r.Filter)
 	}
-	if len(r.ShareReaders) > 0 {
-		o.Note("objects of share %s hold records of all its topics, so a compromised agent of these groups can read this one, too: %s", r.Share, strings.Join(r.ShareReaders, ", "))
+	var notes []string
+	for _, v := range r.Voids {
+		notes = append(notes, v.String())
 	}
+	for _, way := range reach.Besides(r.Reach) {
+		if way.Command != "" {
+			notes = append(notes, way.Advice())
+		}
+	}
+	o.NoteTexts(notes)
 	if w.Open {
 		grants.NoteUnenforced(o)
 	}

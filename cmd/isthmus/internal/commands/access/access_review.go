@@ -154,7 +154,9 @@ func openReviews(ctx context.Context, o *cli.Operator, share string) ([]client.R
 	case share != "":
 		return reviews, nil
 	}
-	return slices.DeleteFunc(reviews, func(r client.Review) bool { return len(r.Lines)+len(r.Changes)+len(r.Mirrors) == 0 && !r.Unenforced }), nil
+	return slices.DeleteFunc(reviews, func(r client.Review) bool {
+		return len(r.Lines)+len(r.Changes)+len(r.Mirrors)+len(r.OpenRoles) == 0 && !r.Unenforced
+	}), nil
 }
 
 func finishedReviews(ctx context.Context, o *cli.Operator, numbers []string) (all []client.Review, err error) {
@@ -285,8 +287,6 @@ func noteDecided(o *cli.Operator, s shareDecisions, number uint64) {
 		l := s.review.Lines[slices.IndexFunc(s.review.Lines, func(l client.ReviewLine) bool { return l.Grant.Name == d.Grant })]
 		if l.BucketRole != "" && l.Grant.Access == grants.Table {
 			grants.NoteEnginesLose(o, l.Grant.Group, printable.Line(l.BucketRole))
-		} else if l.BucketRole != "" {
-			o.Note("grant %s has ended, but the role %s can still use the bucket: isthmus iam revoke --help shows how to stop that", d.Grant, printable.Line(l.BucketRole))
 		}
 	}
 	if number != 0 {
@@ -328,7 +328,7 @@ func printReviews(ctx context.Context, o *cli.Operator, reviews []client.Review,
 func printReview(o *cli.Operator, r client.Review) (open int, err error) {
 	fmt.Fprintf(o.Out, "share %s: %s\n", r.Share, printable.Line(sharingtext.Facts(r)))
 	var rows, after [][]any
-	if caution := sharingtext.Caution(r); caution != "" {
+	for _, caution := range sharingtext.Cautions(r) {
 		after = append(after, []any{caution})
 	}
 	for _, line := range sharingtext.Mirrors(r) {

@@ -63,7 +63,9 @@ func newBinding() *cobra.Command {
 		newBindingCreate(), bindingObject.listCommand(cli.ByAny("group", func(b client.Binding) []string { return append([]string{b.Group}, b.Member...) })),
 		bindingObject.describeCommand("prod-agents"), newBindingAlter(),
 		bindingObject.deleteCommand("Delete a binding, and end the sessions that depend on it", "prod-agents"),
-		bindingObject.restoreCommand("prod-agents", (*client.Client).RestoreBinding), newBindingApply(), newBindingIssuer())
+		bindingObject.restoreCommand("prod-agents", func(ctx context.Context, o *cli.Operator, _ *cobra.Command, name string) error {
+			return o.Client.RestoreBinding(ctx, name)
+		}), newBindingApply(), newBindingIssuer())
 }
 
 // bindingFlags holds the flags of a binding.

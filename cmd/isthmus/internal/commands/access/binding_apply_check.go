@@ -72,6 +72,17 @@ func terraformsObjects(ctx context.Context, o *cli.Operator) (*controlpb.AccessF
 	return facts.GetAccessFile(), err
 }
 
+// terraformsGrants returns some grants of the cluster's access file, without their ends.
+func terraformsGrants(ctx context.Context, o *cli.Operator, wanted func(client.AccessGrant) bool) (some []client.AccessGrant, err error) {
+	owned, err := terraformsObjects(ctx, o)
+	for _, x := range owned.GetGrants() {
+		if g := (client.AccessGrant{Name: x.GetName(), Group: x.GetGroup(), Share: x.GetShare(), Access: x.GetAccess(), Topic: x.GetTopic(), Prefix: x.GetPrefix()}); wanted(g) {
+			some = append(some, g)
+		}
+	}
+	return some, err
+}
+
 // checkWithTerraform reports the changes that the control plane would refuse because Terraform owns their objects.
 func checkWithTerraform(ctx context.Context, o *cli.Operator, changes []*controlpb.WallChange) error {
 	owned, err := terraformsObjects(ctx, o)

@@ -17,6 +17,7 @@ var Completions = cli.Completions{
 		"create NAME":  cli.Freely,
 		"grant NAME":   cli.Asked(grants.Names),
 		"group NAME":   cli.Asked(cli.AgentGroups),
+		"revoke GROUP": cli.Asked(cli.AgentGroups),
 		"share NAME":   cli.Asked(cli.ShareNames),
 	},
 	Flags: map[string]cobra.CompletionFunc{

@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -43,18 +44,31 @@ var grantObject = object[client.AccessGrant]{
 }
 
 func newGrant() *cobra.Command {
+	restore := grantObject.restoreCommand("analytics-fetch-orders", restoreGrant)
+	cli.AddYesFlag(restore)
 	return cli.Parent("grant", "Control which topics a group of agents may produce to or fetch from",
 		"  isthmus grant create --group analytics --access fetch --share orders --until 30d\n  isthmus grant list",
 		newGrantCreate(), newGrantList(), grantObject.describeCommand("analytics-fetch-orders"), newGrantAlter(), newGrantAccept(),
 		grantObject.deleteCommand("Delete a grant; agents lose that access at once, and for tables a note says when query engines do", "analytics-fetch-orders"),
-		grantObject.restoreCommand("analytics-fetch-orders", (*client.Client).RestoreGrant), newGrantEnforce())
+		restore, newGrantEnforce())
+}
+
+func restoreGrant(ctx context.Context, o *cli.Operator, cmd *cobra.Command, name string) error {
+	back, err := terraformsGrants(ctx, o, func(g client.AccessGrant) bool { return g.Name == name })
+	if err != nil {
+		return err
+	}
+	if err := o.ConfirmGrants(cmd, cmd.Flags().Changed("yes"), back...); err != nil {
+		return err
+	}
+	return o.Client.RestoreGrant(o.Life, name)
 }
 
 func newGrantList() *cobra.Command {
 	byTopic := func(ctx context.Context, o *cli.Operator, name string) (func(client.AccessGrant) bool, error) {
 		share, err := grants.ShareOf(ctx, o, name)
 		return func(g client.AccessGrant) bool {
-			return grants.Covers(g, name) && (g.Share == share || (share == "" && g.Topic != ""))
+			return reach.Covers(g, name) && (g.Share == share || (share == "" && g.Topic != ""))
 		}, err
 	}
 	return grantObject.listCommand(
@@ -143,7 +157,7 @@ such an agent can read all of them. Use separate shares for data that must stay 
 		if err := nameGrants(w, all, args); err != nil {
 			return err
 		}
-		noteWholeShare(ctx, o, w, all)
+		offerMirrors(ctx, o, w, all)
 		if err := confirmGrants(ctx, o, cmd, cloud.Yes, w, all); err != nil {
 			return err
 		}

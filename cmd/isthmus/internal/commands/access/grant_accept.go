@@ -11,6 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
@@ -39,7 +40,7 @@ func noteAltered(o *cli.Operator, g client.AccessGrant, before, offers []client.
 	}
 	if i := slices.IndexFunc(before, named); i >= 0 && g.Waits && !grants.HasEnded(before[i]) {
 		old := before[i]
-		if g.Topic != "" && (old.Topic == "" || (old.Prefix && !g.Prefix) || !grants.Covers(g, old.Topic)) {
+		if g.Topic != "" && (old.Topic == "" || (old.Prefix && !g.Prefix) || !reach.Covers(g, old.Topic)) {
 			o.Note("group %s had these topics: %s. It loses at once those that the new terms leave out", g.Group, grants.TopicsOf(old))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -55,17 +57,16 @@ func grantMirrors(ctx context.Context, o *cli.Operator, cmd *cobra.Command, clou
 	}{put[0], put[1:], made}, "", nil)
 }
 
-// noteWholeShare warns if a grant for some topics is the first to open a share to the group's agents.
-func noteWholeShare(ctx context.Context, o *cli.Operator, w client.AccessConfig, all []client.AccessGrant) {
+// offerMirrors offers a mirror if a grant for some topics is the first to open a share to the group's agents.
+func offerMirrors(ctx context.Context, o *cli.Operator, w client.AccessConfig, all []client.AccessGrant) {
+	known := reach.From(w, nil, time.Now()).Map()
 	for i, g := range all {
-		opens := func(x client.AccessGrant) bool {
-			return x.Group == g.Group && x.Share == g.Share && x.Access == grants.Fetch && !grants.HasEnded(x)
-		}
-		if g.Topic == "" || slices.ContainsFunc(w.Grants, opens) || slices.ContainsFunc(all[:i], opens) {
+		_, opened := known.AtBucket(g.Group, g.Share)
+		if g.Topic == "" || (opened && !w.Unenforced) || slices.ContainsFunc(all[:i], func(x client.AccessGrant) bool { return x.Share == g.Share }) {
 			continue
 		}
 		for _, offer := range mirrors.Offer(ctx, o, g) {
-			o.Note("the agents of group %s could read the whole share %s, because topics share objects in the bucket. %s", g.Group, g.Share, offer)
+			o.Note("this opens the whole share %s to the agents of group %s. %s", g.Share, g.Group, offer)
 		}
 	}
 }

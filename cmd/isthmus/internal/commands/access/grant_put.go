@@ -59,7 +59,7 @@ func nameGrants(w client.AccessConfig, all []client.AccessGrant, args []string) 
 	return nil
 }
 
-// confirmGrants notes the names that don't exist yet, and asks if one looks like a mistake.
+// confirmGrants notes the names that don't exist yet, and asks if one looks like a mistake or a grant undoes a filter.
 func confirmGrants(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes bool, w client.AccessConfig, all []client.AccessGrant) error {
 	if err := noteGrants(ctx, o, w, all...); err != nil {
 		return err
@@ -73,10 +73,15 @@ func confirmGrants(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes
 		o.Note("an empty --topic or --prefix opens all topics of share %s", all[0].Share)
 	}
 	groups, err := o.Groups(ctx, w)
-	if err != nil || (!wrong && !o.Sight(ctx).Misspelt("group", all[0].Group, groups)) {
+	if err != nil {
 		return err
 	}
-	return o.ConfirmOnTerminal(cmd, yes, "grant it anyway")
+	if wrong || o.Sight(ctx).Misspelt("group", all[0].Group, groups) {
+		if err := o.ConfirmOnTerminal(cmd, yes, "grant it anyway"); err != nil {
+			return err
+		}
+	}
+	return o.ConfirmGrants(cmd, yes, all...)
 }
 
 // putGrants stores grants, and calls done for each with the one that it replaces. It has its own timeout, because a question may have come

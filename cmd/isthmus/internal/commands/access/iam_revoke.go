@@ -17,9 +17,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/policy"
@@ -52,6 +51,12 @@ type revocation struct {
 	Retag []string `json:"undo_commands,omitempty"`
 	// Unchecked has the names of roles that no share names, and of which it is unknown whether they exist.
 	Unchecked []string `json:"unchecked_roles,omitempty"`
+	// Members are the bindings of people who stop being members of the group.
+	Members []string `json:"members,omitempty"`
+
+	share string // the only share whose roles change; empty: all, and the control plane's half too
+	// mark tells the control plane that a role is closed, or about to be opened. nil: nothing is noted.
+	mark func(arn string, closed bool) error
 }
 
 // IAMRevoke returns isthmus iam revoke. It belongs to this family because it removes grants and bindings, and writes an access file
@@ -61,9 +66,12 @@ func IAMRevoke() *cobra.Command {
 	var apply, restore bool
 	cmd := &cobra.Command{
 		Use: "revoke", Short: "Revoke a group's access at the bucket and at the control plane",
-		Long: `revoke ends a group's access in two places. The control plane deletes its bindings and grants, which ends streams and sessions at
+		Long: `isthmus revoke GROUP is the short way. This command also shows the changes first, and can be limited to a role or a share.
+
+revoke ends a group's access in two places. The control plane deletes its bindings and grants, which ends streams and sessions at
 once. Its IAM roles get a policy that denies everything, so that stolen credentials are useless, too. Without --apply the command only
 prints these changes. It also prints a file for isthmus binding apply that restores the bindings and grants: save it.
+With --share, it only closes the roles in that share, which must have no valid grant of the group left.
 It covers the roles that shares name. With --apply it also looks at AWS for the other roles that isthmus or Terraform would have created.
 
 --restore removes the policy from the roles, and gives back the bindings and grants that Terraform owns. The credentials of this machine
@@ -77,14 +85,11 @@ need iam:GetRole, iam:PutRolePolicy and iam:DeleteRolePolicy on the roles.`,
 	f.BoolVar(&apply, "apply", false, "make the changes instead of only printing them")
 	f.BoolVar(&restore, "restore", false, "remove the policy that denies everything from the roles")
 	cli.AddOnlyTyped(f, func(f *pflag.FlagSet) {
-		f.StringVar(&share, "share", "", "with --restore: only the roles of this share (default: those of all shares)")
+		f.StringVar(&share, "share", "", "only the bucket roles of this share (default: those of all shares)")
 	})
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
 		if group == "" {
 			return usage.Error{Err: errors.New("--group is missing: name the group whose access to revoke (isthmus group list shows all groups)")}
-		}
-		if f.Changed("share") && !restore {
-			return usage.Error{Err: errors.New("--share goes only with --restore, because a group is revoked in all shares")}
 		}
 		if role == control.RoleMirror {
 			defer o.Note("the role mirror uses the group's grants and bucket roles of fetch and produce, which stay as they are: leave out --role to include them")
@@ -106,6 +111,9 @@ need iam:GetRole, iam:PutRolePolicy and iam:DeleteRolePolicy on the roles.`,
 			}
 		}
 		r, incomplete := planRevocation(w, group, role, share)
+		if share != "" && !restore && len(r.Grants) > 0 {
+			return fmt.Errorf("--share closes only roles that have no valid grant: first run isthmus grant delete %s", strings.Join(r.Grants, " "))
+		}
 		if incomplete == nil && len(r.Roles)+len(r.Manual)+len(r.Bindings)+len(r.Grants) == 0 {
 			known, err := o.Groups(ctx, w)
 			if err != nil {
@@ -134,14 +142,57 @@ need iam:GetRole, iam:PutRolePolicy and iam:DeleteRolePolicy on the roles.`,
 			}
 			return errors.Join(incomplete, printRevocation(o, r, restore, "to do (--apply does it)"))
 		}
-		err = errors.Join(incomplete, r.apply(ctx, o, o.Client, unnamed, endpoint, share, restore))
+		if restore {
+			if err := confirmRestoring(ctx, o, cmd, r); err != nil {
+				return err
+			}
+		}
+		r.mark = marker(o, w)
+		err = errors.Join(incomplete, r.apply(o.Life, o, o.Client, unnamed, endpoint, restore))
 		r.Applied = err == nil
 		return errors.Join(err, printRevocation(o, r, restore, "tried (the error says what is left)")) // even after an error, because the user may need to undo part of it
 	})
 }
 
+// confirmRestoring asks if the roles that --restore opens, or the grants that Terraform gets back, undo a filter.
+func confirmRestoring(ctx context.Context, o *cli.Operator, cmd *cobra.Command, r revocation) error {
+	back, err := terraformsGrants(ctx, o, func(g client.AccessGrant) bool {
+		return r.share == "" && g.Group == r.Group && (r.Role == "" || g.Access == r.Role)
+	})
+	if err != nil {
+		return err
+	}
+	return o.ConfirmAccess(cmd, cmd.Flags().Changed("yes"), func(f reach.Facts) reach.Facts { return f.WithOpened(r.Roles).WithGrants(back...) })
+}
+
+// marker returns the function for revocation.mark. A role that is closed without a mark only looks open, so that failure is just a note.
+func marker(o *cli.Operator, w client.AccessConfig) func(string, bool) error {
+	return func(arn string, closed bool) error {
+		if !closed {
+			var faults []error
+			for _, c := range w.ClosedRoles {
+				if c.ARN == arn {
+					faults = append(faults, o.Client.MarkRole(o.Life, c, false))
+				}
+			}
+			return errors.Join(faults...)
+		}
+		for _, s := range w.Shares {
+			for _, x := range s.Roles {
+				if x.ARN != arn {
+					continue
+				}
+				if err := o.Client.MarkRole(o.Life, client.ClosedRole{Share: s.Name, Group: x.Group, Role: x.Role, ARN: arn}, true); err != nil {
+					o.Note("the role is closed, but commands will still list it as open: %v", err)
+				}
+			}
+		}
+		return nil
+	}
+}
+
 // apply revokes or restores, and adds the unnamed roles to the revocation.
-func (r *revocation) apply(ctx context.Context, o *cli.Operator, plane revoker, unnamed []cloudsetup.UsualRole, endpoint, share string, restore bool) error {
+func (r *revocation) apply(ctx context.Context, o *cli.Operator, plane revoker, unnamed []cloudsetup.UsualRole, endpoint string, restore bool) error {
 	c, err := iamConfig(ctx, partitionsOf(r.Roles, unnamed))
 	if err != nil {
 		return err
@@ -152,13 +203,19 @@ func (r *revocation) apply(ctx context.Context, o *cli.Operator, plane revoker, 
 	if len(r.Roles)+len(unnamed) > 0 {
 		account, unknown = callersAccount(ctx, c, endpoint)
 	}
+	if unknown != nil && !restore { // a role of the same name in another account may be the one that gets closed
+		r.mark = nil
+	}
 	own, foreign := r.within(account)
 	unnamed, elsewhere := unnamedWithin(account, unnamed, r.Roles)
 	api, change := newIAM(c, endpoint), denyRoles
-	if restore {
+	switch {
+	case restore:
 		change = removeDenial
-		err = errors.Join(change(ctx, api, own), endRevocation(ctx, o, own, share))
-	} else {
+		err = errors.Join(change(ctx, api, own), endRevocation(ctx, o, own))
+	case r.share != "":
+		err = change(ctx, api, own)
+	default:
 		err = revoke(ctx, plane, api, own)
 	}
 	err = errors.Join(foreign, err, r.alsoUnnamed(o, api, unnamed, change))
@@ -175,88 +232,6 @@ func (r *revocation) apply(ctx context.Context, o *cli.Operator, plane revoker, 
 func hasTableLogins(ctx context.Context, o *cli.Operator, group string) bool {
 	logins, _, err := o.Client.TableLogins(ctx, group)
 	return err == nil && len(logins) > 0
-}
-
-// planRevocation lists what to revoke. It leaves out a role that another group uses, which would lose access too, and returns an error for
-// it. The rest of the plan still holds: an owner who names one role twice must not prevent a revocation.
-func planRevocation(w client.AccessConfig, group, role, share string) (revocation, error) {
-	r := revocation{Group: group, Role: role, Name: revokedPolicy, Deny: policy.DenyAll(), Roles: []string{}, Bindings: []string{}, Grants: []string{}}
-	others := rolesOfOthers(w, group, role, share)
-	for _, s := range w.Shares {
-		for _, x := range s.Roles {
-			switch {
-			case x.ARN == "" || x.Group != group || (role != "" && x.Role != role) || (share != "" && s.Name != share):
-			case x.Role != grants.Table:
-				r.Roles = append(r.Roles, x.ARN)
-			case strings.HasPrefix(x.ARN, "arn:"):
-				r.Roles, r.Retag = append(r.Roles, x.ARN), append(r.Retag, cloudsetup.RoleCommand(s.Name, group, grants.Table))
-			case share != "" && others[x.ARN] != "": // enabling it would open the other share too, so it is refused below
-				r.Roles = append(r.Roles, x.ARN)
-			default:
-				r.Manual = append(r.Manual, cloudsetup.CloseCommand(s.Bucket, x.ARN))
-				r.Retag = append(r.Retag, cloudsetup.RoleCommand(s.Name, group, grants.Table))
-				if command, needed := cloudsetup.ReopenCommand(x.ARN); needed { // last, so that it brings back no old access
-					r.Retag = append(r.Retag, command)
-				}
-			}
-		}
-	}
-	slices.Sort(r.Roles)
-	r.Roles = slices.Compact(r.Roles)
-	var faults []error
-	r.Roles = slices.DeleteFunc(r.Roles, func(arn string) bool {
-		who, shared := others[arn]
-		if shared {
-			faults = append(faults, fmt.Errorf("role %s is left as it is, because it is also used by %s", arn, who))
-		}
-		return shared
-	})
-	var undo clusterfile.File
-	for _, g := range w.Grants {
-		if g.Group == group && (role == "" || g.Access == role) {
-			r.Grants = append(r.Grants, g.Name)
-			undo.Grants = append(undo.Grants, clusterfile.GrantOf(g))
-		}
-	}
-	for _, g := range w.Offers { // not in the file to undo this, because an admin's grant would need no acceptance
-		if g.Group == group && (role == "" || g.Access == role) && !slices.Contains(r.Grants, g.Name) {
-			r.Grants = append(r.Grants, g.Name)
-		}
-	}
-	for _, b := range w.Bindings {
-		if b.Group == group && (role == "" || slices.Contains(b.Roles, role)) {
-			r.Bindings = append(r.Bindings, b.Name)
-			undo.Bindings = append(undo.Bindings, clusterfile.BindingOf(b))
-		}
-	}
-	if len(undo.Grants)+len(undo.Bindings) > 0 {
-		text, err := undo.YAML()
-		if err != nil {
-			faults = append(faults, fmt.Errorf("write the file to undo this: %w", err))
-		}
-		r.Undo = string(text)
-	}
-	return r, errors.Join(faults...)
-}
-
-// rolesOfOthers returns the roles that are used outside the selection. For each it says by whom, and what to do about it.
-func rolesOfOthers(w client.AccessConfig, group, role, share string) map[string]string {
-	others := map[string]string{}
-	for _, s := range w.Shares {
-		for _, x := range s.Roles {
-			who := x.Group + "/" + x.Role + " of share " + s.Name
-			switch {
-			case x.Group != group:
-				others[x.ARN] = who + ": give each group its own role (isthmus iam policy), or change the role yourself"
-			case others[x.ARN] != "": // no option helps if another group uses it
-			case role != "" && x.Role != role:
-				others[x.ARN] = who + ": give each its own role (isthmus iam policy), or leave out --role to change all roles of the group"
-			case share != "" && s.Name != share:
-				others[x.ARN] = who + ": give each its own role (isthmus iam policy), or leave out --share to open the group's roles in all shares"
-			}
-		}
-	}
-	return others
 }
 
 // iamConfig returns the configuration for calls to IAM, which has one endpoint for all regions of a partition.
@@ -306,9 +281,9 @@ func revoke(ctx context.Context, c revoker, api *iamapi.Client, r revocation) er
 }
 
 // endRevocation gives a group the bindings and grants that Terraform owns. A revocation holds for all shares, so --share doesn't end it.
-func endRevocation(ctx context.Context, o *cli.Operator, r revocation, share string) error {
+func endRevocation(ctx context.Context, o *cli.Operator, r revocation) error {
 	owned, err := terraformsObjects(ctx, o)
-	if err != nil || owned == nil || share != "" {
+	if err != nil || owned == nil || r.share != "" {
 		return err
 	}
 	err = o.Client.RestoreGroup(ctx, r.Group, r.Role)
@@ -327,6 +302,8 @@ func denyRoles(ctx context.Context, api *iamapi.Client, r revocation) error {
 		_, err := api.PutRolePolicy(ctx, &awsiam.PutRolePolicyInput{RoleName: aws.String(cloudsetup.RoleName(arn)), PolicyName: aws.String(r.Name), PolicyDocument: aws.String(r.Deny.JSON())})
 		if err != nil {
 			faults = append(faults, fmt.Errorf("deny %s everything: %w (its sessions keep their access until they expire: try again, or detach its policies)", arn, err))
+		} else if r.mark != nil {
+			faults = append(faults, r.mark(arn, true))
 		}
 	}
 	return errors.Join(faults...)
@@ -335,6 +312,12 @@ func denyRoles(ctx context.Context, api *iamapi.Client, r revocation) error {
 func removeDenial(ctx context.Context, api *iamapi.Client, r revocation) error {
 	var faults []error
 	for _, arn := range r.Roles {
+		if r.mark != nil { // first, so that no open role is ever listed as closed
+			if err := r.mark(arn, false); err != nil {
+				faults = append(faults, err)
+				continue
+			}
+		}
 		_, err := api.DeleteRolePolicy(ctx, &awsiam.DeleteRolePolicyInput{RoleName: aws.String(cloudsetup.RoleName(arn)), PolicyName: aws.String(r.Name)})
 		var none *types.NoSuchEntityException
 		if err != nil && !errors.As(err, &none) {
@@ -342,65 +325,4 @@ func removeDenial(ctx context.Context, api *iamapi.Client, r revocation) error {
 		}
 	}
 	return errors.Join(faults...)
-}
-
-// printRevocation prints the changes. did describes them, unless all were applied.
-func printRevocation(o *cli.Operator, r revocation, restore bool, did string) error {
-	if o.JSON {
-		return o.Print(r, "", nil)
-	}
-	if r.Applied {
-		did = "done"
-	}
-	deny, err := cli.IndentedJSON(r.Deny)
-	if err != nil {
-		return err
-	}
-	var b strings.Builder
-	if len(r.Unchecked) > 0 {
-		fmt.Fprintf(&b, "not checked: whether AWS has the roles %s, which no share names (--apply looks for them)\n", words.List(r.Unchecked))
-	}
-	switch {
-	case restore:
-		if len(r.Roles) == 0 {
-			fmt.Fprintf(&b, "no role at AWS is opened: isthmus share describe SHARE shows the roles of a share\n")
-		} else {
-			fmt.Fprintf(&b, "%s: remove the policy %s from\n", did, r.Name)
-		}
-		for _, arn := range r.Roles {
-			fmt.Fprintf(&b, "  %s\n", arn)
-		}
-		fmt.Fprintf(&b, "to restore all bindings and grants too: isthmus binding apply with the file that revoke printed, if any\n")
-		for _, command := range r.Retag {
-			fmt.Fprintf(&b, "then let its engines read tables again: %s\n", command)
-		}
-	case r.Role == control.RoleMirror: // it has no grants and bucket roles of its own
-		fmt.Fprintf(&b, "control plane, %s: take the role mirror from bindings %s\n", did, words.List(r.Bindings))
-		if r.Undo != "" {
-			fmt.Fprintf(&b, "to undo this: isthmus binding apply with\n%s", r.Undo)
-		}
-	default:
-		fmt.Fprintf(&b, "control plane, %s: delete bindings %s, grants %s\n", did, words.List(r.Bindings), words.List(r.Grants))
-		fmt.Fprintf(&b, "bucket, %s: add the policy %s to\n", did, r.Name)
-		for _, arn := range r.Roles {
-			fmt.Fprintf(&b, "  %s\n", arn)
-		}
-		fmt.Fprintf(&b, "%s\n", deny)
-		for _, command := range r.Manual {
-			fmt.Fprintf(&b, "engines keep reading tables until you run: %s\n", command)
-		}
-		if len(r.Roles)+len(r.Manual) == 0 {
-			fmt.Fprintf(&b, "  no share names a role of the group: revoke the access of its agents where you gave it to them\n")
-		}
-		rest := "\n"
-		if r.Undo != "" {
-			rest = ", and isthmus binding apply with\n" + r.Undo
-		}
-		if r.Role != "" {
-			rest = " --role " + r.Role + rest
-		}
-		fmt.Fprintf(&b, "to undo this: isthmus iam revoke --group %s --restore --apply%s", r.Group, rest)
-	}
-	_, err = fmt.Fprint(o.Out, b.String())
-	return err
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/netip"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -14,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/why"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -30,25 +30,27 @@ func newWhy() *cobra.Command {
 		ValidArgsFunction: cli.Positional(cli.Asked(cli.ShownTopics)),
 		Long: `why checks what a client needs to read or write a topic: that the agents of its group may log in, have a grant, run and
 reach the bucket, and that the user can log in and has an ACL. Below a "no" it says what to do. It exits with 0 only if the answer is yes.
+It also says if the group gets the records in another way: at the bucket, or in a mirror.
 
 An owner of a share can ask about any group, and a member about their own. What your rights hide is "unknown".
 
 why doesn't try the bucket: it shows what agents and invited accounts have reported. To try the bucket, run isthmus doctor.
-For consumer groups and other operations, use isthmus acl check.`,
-		Example: "  isthmus why orders --group analytics\n  isthmus why orders --group shop --user checkout --access write",
+For other operations, use isthmus acl check.`,
+		Example: "  isthmus why orders --group analytics --consumer-group analytics-etl\n  isthmus why orders --group shop --user checkout --access write",
 	}
 	f := cmd.Flags()
 	f.StringVar(&q.Group, "group", "", "group of the agents that the client connects to; default: yours, if you are a member of only one")
 	f.StringVar(&q.Access, "access", "read", "read or write")
 	f.StringVar(&q.User, "user", "", "Kafka user of the client; default: any client")
 	f.StringVar(&q.Host, "host", "", "IP address of that user's client; default: one that no ACL names")
+	f.StringVar(&q.ConsumerGroup, "consumer-group", "", "consumer group that the client joins, its group.id")
 	cli.CompleteWith(cmd, "access", cli.OneOf("read", "write"))
 	cli.CompleteWith(cmd, "user", cli.Freely)
 	cli.CompleteWith(cmd, "host", cli.Freely)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		q := why.Question{
 			Topic: strings.TrimSpace(args[0]), Group: strings.TrimSpace(q.Group), Access: grants.ParseAccess(q.Access),
-			User: cli.TypedUser(q.User), Host: strings.TrimSpace(q.Host),
+			User: cli.TypedUser(q.User), Host: strings.TrimSpace(q.Host), ConsumerGroup: q.ConsumerGroup,
 		}
 		if err := checkQuestion(q); err != nil {
 			return cli.UsageError(err)
@@ -61,7 +63,7 @@ For consumer groups and other operations, use isthmus acl check.`,
 			return err
 		}
 		if a.Result == why.Unknown {
-			return fmt.Errorf("%s: your rights don't show enough to be sure", a.Summary)
+			return fmt.Errorf("%s: the checks that are unknown or warn don't show enough to be sure", a.Summary)
 		}
 		return errors.New(a.Summary)
 	})
@@ -77,6 +79,8 @@ func checkQuestion(q why.Question) error {
 	switch {
 	case q.Access != grants.Fetch && q.Access != "produce":
 		return fmt.Errorf("--access %q: use read or write (isthmus access shows the other kinds)", q.Access)
+	case q.Access != grants.Fetch && q.ConsumerGroup != "":
+		return errors.New("--consumer-group is for reading: leave it out to ask about writing")
 	case q.User == acl.Wildcard:
 		return errors.New("--user takes one user: leave it out to ask about any client")
 	case q.User == "" && q.Host != "":
@@ -86,7 +90,7 @@ func checkQuestion(q why.Question) error {
 }
 
 func askWhy(ctx context.Context, o *cli.Operator, q why.Question) (a why.Answer, err error) {
-	c := why.Cluster{Now: time.Now()}
+	var c why.Cluster
 	if c.Rights, err = o.Client.Rights(ctx); errors.Is(err, client.ErrOlder) || c.Rights.Open {
 		c.Rights.Admin = true // an older control plane answers only admins
 	} else if err != nil {
@@ -98,14 +102,11 @@ func askWhy(ctx context.Context, o *cli.Operator, q why.Question) (a why.Answer,
 		}
 		q.Group = c.Rights.Member[0]
 	}
-	if c.Config, err = o.Client.AccessConfig(ctx); err != nil {
-		return a, err
-	}
 	if c.Report, err = overview.Gather(ctx, o.Client, 1); err != nil {
 		return a, err
 	}
 	if a, err = why.Ask(ctx, o.Client, c, q); errors.Is(err, topic.ErrUnknown) {
-		grants.NoteWaiting(ctx, o, func(g client.AccessGrant) bool { return g.Group == q.Group && grants.Covers(g, q.Topic) })
+		grants.NoteWaiting(ctx, o, func(g client.AccessGrant) bool { return g.Group == q.Group && reach.Covers(g, q.Topic) })
 		if !c.Rights.SeesAll() && c.Rights.ActsFor(q.Group) {
 			o.Note("if the topic exists, group %s has no grant for it, and it isn't listed: ask its owner for a grant", q.Group)
 		}
@@ -113,7 +114,7 @@ func askWhy(ctx context.Context, o *cli.Operator, q why.Question) (a why.Answer,
 	} else if err != nil {
 		return a, err
 	}
-	groups, err := o.Groups(ctx, c.Config)
+	groups, err := o.Groups(ctx, c.Report.Reach().AccessConfig)
 	if err == nil {
 		o.NoteMissing(ctx, "group", q.Group, groups)
 	}
@@ -134,6 +135,9 @@ func printWhy(o *cli.Operator, a why.Answer) error {
 		if c.Command != "" {
 			rows = append(rows, []any{"", "  " + c.Command})
 		}
+	}
+	for _, text := range a.Besides() {
+		rows = append(rows, []any{"also", text})
 	}
 	return o.Print(a, printable.Line(a.Summary)+"\n", rows)
 }

@@ -48,7 +48,7 @@ func linesOf(p *reconcile.Plan) (lines []string) {
 		lines = append(lines, "", "Access:")
 	}
 	for _, a := range p.Access {
-		lines = append(lines, fmt.Sprintf("  %s %s: %s", a.Who, a.Change, a.Access))
+		lines = append(lines, "  "+a.String())
 	}
 	if len(p.Kept) > 0 {
 		lines = append(lines, "", "No longer in the files, but kept:")

@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -26,7 +26,7 @@ func tellFilters(o *cli.Operator, changes []*controlpb.AlterMirror) (wider []str
 			continue
 		}
 		fmt.Fprintf(o.Err, "\n  The filter of %s\n    was      %s\n    will be  %s\n", c.GetTopic(), inFull(was), inFull(next))
-		if why := mirrors.Widens(was, next); why != nil {
+		if why := reach.Widens(was, next); why != nil {
 			wider = append(wider, c.GetTopic())
 			fmt.Fprintf(o.Err, "  The new one is wider: %s.\n", printable.Line(why.Error()))
 		}
@@ -54,7 +54,7 @@ func inFull(f *mirrorpb.Filter) string {
 func confirmChanges(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes bool, wider []string, changes []*controlpb.AlterMirror) error {
 	var what, trimmed, shortened []string
 	if len(wider) > 0 {
-		if !yes && (!cli.IsTerminal(cmd.InOrStdin()) || !cli.IsTerminal(cmd.ErrOrStderr())) {
+		if !yes && !cli.CanAsk(cmd) {
 			return errors.New("nothing was changed: a wider filter needs a yes (in a script, give --yes)")
 		}
 		what = append(what, "widen the filter of "+strings.Join(wider, ", "))

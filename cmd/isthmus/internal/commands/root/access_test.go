@@ -99,8 +99,6 @@ func TestAKeyIsOfTheBucketsRegion(t *testing.T) {
 
 func TestRevokeGetsASuggestion(t *testing.T) {
 	t.Parallel()
-	for _, line := range []string{"revoke", "revoke analytics", "revoke --group analytics"} {
-		refusal(t, 2, strings.Fields(line), "isthmus grant delete", "isthmus iam revoke")
-	}
+	refusal(t, 2, []string{"revoke"}, "GROUP")
 	refusal(t, 2, strings.Fields("grant revoke analytics-fetch-default"), "did you mean delete?")
 }

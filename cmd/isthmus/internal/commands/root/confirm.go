@@ -19,7 +19,7 @@ func askFirst(cmd *cobra.Command) {
 	for _, child := range cmd.Commands() {
 		askFirst(child)
 	}
-	if !slices.Contains(destructive, cmd.Name()) || cmd.HasSubCommands() {
+	if !slices.Contains(destructive, cmd.Name()) || cmd.HasSubCommands() || cmd.Flags().Lookup("yes") != nil { // such a command asks by itself
 		return
 	}
 	var yes bool
@@ -27,7 +27,7 @@ func askFirst(cmd *cobra.Command) {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		what := question(cmd, args)
-		if what == "" || yes || !cli.IsTerminal(cmd.InOrStdin()) || !cli.IsTerminal(cmd.ErrOrStderr()) {
+		if what == "" || yes || !cli.CanAsk(cmd) {
 			return run(cmd, args)
 		}
 		if _, err := cli.Resolve(cmd.Flags()); err != nil {

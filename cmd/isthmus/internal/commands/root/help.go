@@ -29,6 +29,7 @@ Share   isthmus topic        create and list topics
         isthmus consume      read records
         isthmus why          find out why an account can't read or write
         isthmus grant        list, give and end access
+        isthmus revoke       shut an account out, at the bucket too
 
 Watch   isthmus console      see and decide everything in a browser
         isthmus status       see what is wrong
@@ -55,7 +56,7 @@ var purposes = []struct {
 	{"Watch a cluster:", []string{"console", "status", "health", "top", "audit", "cost"}},
 	{"Run a cluster:", []string{"control", "agent", "catalog", "session", "doctor", "segment", "bench"}},
 	{"Share between accounts:", []string{"invite", "join", "find", "request", "mirror"}},
-	{"Control access:", []string{"share", "group", "grant", "binding", "whoami", "user", "acl", "quota", "access", "why", "iam"}},
+	{"Control access:", []string{"share", "group", "grant", "binding", "whoami", "user", "acl", "quota", "access", "why", "revoke", "iam"}},
 	{"Keep a cluster in files:", []string{"export", "diff", "apply"}},
 	{"Other commands:", []string{"completion", "help", "version"}},
 }

@@ -24,7 +24,7 @@ var synonyms = map[string]string{
 	"who": "access", "permissions": "access", "enforce": "grant enforce", "unshare": "grant delete",
 	"acls": "acl", "quotas": "quota", "authorizer": "acl mode", "permission": "grant", "users": "user", "sasl": "user", "scram": "user", "password": "user password", "identity": "binding", "explain": "why",
 	"write": "produce", "read": "consume", "fetch": "consume", "tail": "consume", "perf": "bench", "benchmark": "bench",
-	"check": "doctor", "diagnose": "doctor", "verify": "segment verify", "dump": "segment dump", "policy": "iam policy", "revoke": "grant delete (ends one grant) or isthmus iam revoke (shuts out a group)", "price": "cost", "logs": "audit",
+	"check": "doctor", "diagnose": "doctor", "verify": "segment verify", "dump": "segment dump", "policy": "iam policy", "price": "cost", "logs": "audit",
 }
 
 // verbs maps verbs that people try to the verbs that isthmus uses.

@@ -147,8 +147,6 @@ that has joined keeps its access: end that with isthmus grant delete. The role a
 		}
 		if !i.Joined.IsZero() && i.Stage != client.StageEnded {
 			fmt.Fprintf(o.Err, "%s has joined and keeps its access: isthmus grant delete %s ends it\n", i.Grant.Group, i.Name)
-		} else if i.BucketRole != "" {
-			fmt.Fprintf(o.Err, "%s can still use the bucket as %s: delete that role\n", i.Account, i.BucketRole)
 		}
 		noteOtherGrants(ctx, o, i)
 		return o.Print(map[string]string{"name": i.Name}, "", [][]any{{"deleted invitation " + i.Name}})

@@ -124,7 +124,6 @@ func (f *inviteFlags) run(ctx context.Context, o *cli.Operator, cmd *cobra.Comma
 			o.Note("group %s keeps its grant to %s: isthmus grant delete %s ends it", g.Group, invite.Allows(g), g.Name)
 		}
 	}
-	noteClosedRole(o, w, draft.Bucket)
 	if !instead.Wanted() {
 		schemas.SuggestContract(ctx, o, all...)
 	}
@@ -247,16 +246,6 @@ type invited struct {
 	Created    mirrors.Made         `json:"created,omitzero"`      // by --mirror
 }
 
-// noteClosedRole warns of what isthmus iam revoke leaves: a role without a grant. Only IAM knows whether it still denies everything.
-func noteClosedRole(o *cli.Operator, w client.AccessConfig, b client.BucketRoleFacts) {
-	granted := func(g client.AccessGrant) bool {
-		return g.Group == b.Group && g.Share == b.Share.Name && g.Access == b.Access
-	}
-	if strings.HasPrefix(b.Role().ARN, "arn:") && !slices.ContainsFunc(w.Grants, granted) {
-		o.Note("if group %s was revoked, its role at the bucket stays closed until you run: %s", b.Group, cloudsetup.RestoreCommand(b.Share.Name, b.Group, b.Access))
-	}
-}
-
 // create asks, and creates an invitation with its role at the bucket. mirror is the text that offers a mirror instead, or "".
 func (f *inviteFlags) create(ctx context.Context, o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, draft *invite.Draft, route invite.Line, more []client.AccessGrant, made mirrors.Made, mirror string) error {
 	opens := append(draft.Opens(), mirrors.Offer(ctx, o, draft.Invitation.Grant)...)
@@ -272,6 +261,9 @@ func (f *inviteFlags) create(ctx context.Context, o *cli.Operator, cmd *cobra.Co
 	}
 	w := o.Err
 	fmt.Fprintf(w, "\n  %s\n", strings.Join(opens, "\n  "))
+	if err := o.ConfirmGrants(cmd, cloud.Yes, append(slices.Clip(more), draft.Invitation.Grant)...); err != nil {
+		return err
+	}
 	form, err := cloud.Decide(cmd, o, plan, "Invite it now?", mirror)
 	if err != nil {
 		return err

@@ -144,6 +144,11 @@ func (a *approval) confirm(ctx context.Context, cmd *cobra.Command, o *cli.Opera
 	for _, line := range lines {
 		fmt.Fprintln(o.Err, "  "+printable.Line(line))
 	}
+	if plan == nil { // a plan asks by itself
+		if err := o.ConfirmGrants(cmd, a.setup.Yes, asked...); err != nil {
+			return made, err
+		}
+	}
 	if err := o.ConfirmOnTerminal(cmd, a.setup.Yes, fmt.Sprintf("approve request %d", r.Number)); err != nil || plan == nil {
 		return made, err
 	}

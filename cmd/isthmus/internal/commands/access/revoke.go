@@ -1,0 +1,210 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/kafka"
+)
+
+// revokeCommand is one run of isthmus revoke.
+type revokeCommand struct {
+	cmd       *cobra.Command
+	yes, undo bool
+	endpoint  string
+}
+
+func newRevoke() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "revoke GROUP", Short: "End all access of a group, at the control plane and at the bucket", Args: cobra.ExactArgs(1),
+		Long: `revoke deletes a group's grants, the bindings of its agents, its members and its logins for tables, and closes its roles at the bucket.
+Its records, users and committed offsets stay. It asks once, on a terminal. You can run it again if a part has failed.
+
+--undo gives back the grants, bindings and members, and opens the roles that those grants need. Logins for tables must be created again.
+
+It needs admin, and AWS credentials with iam:GetRole, iam:PutRolePolicy and iam:DeleteRolePolicy in the bucket's account. To end one grant,
+use isthmus grant delete. To revoke one role, or to see the changes first, use isthmus iam revoke.`,
+		Example: "  isthmus revoke analytics\n  isthmus revoke analytics --undo",
+	}
+	c := &revokeCommand{cmd: cmd}
+	cmd.Flags().BoolVar(&c.undo, "undo", false, "give back what the group's last revocation has taken")
+	cmd.Flags().BoolVarP(&c.yes, "yes", "y", false, "do not ask for confirmation, as when there is no terminal")
+	cmd.Flags().StringVar(&c.endpoint, "iam-endpoint", "", "URL of IAM, if it is not AWS's")
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
+		group := strings.TrimSpace(args[0])
+		rights, err := o.Client.Rights(ctx)
+		if err != nil && !errors.Is(err, client.ErrOlder) { // an older control plane answers only admins
+			return err
+		}
+		if err == nil && !rights.Admin && !rights.Open {
+			return errors.New("revoking a group needs a binding with admin, because it ends access in all shares. An owner ends access with isthmus grant delete")
+		}
+		w, err := o.Client.AccessConfig(ctx)
+		if err != nil {
+			return err
+		}
+		if w.Open {
+			defer grants.NoteUnenforced(o)
+		}
+		if c.undo {
+			return c.giveBack(ctx, o, w, group)
+		}
+		return c.revoke(ctx, o, w, group)
+	})
+}
+
+func (c *revokeCommand) revoke(ctx context.Context, o *cli.Operator, w client.AccessConfig, group string) error {
+	r, incomplete := planRevocation(w, group, "", "")
+	known, err := o.Groups(ctx, w)
+	if err != nil {
+		return err
+	}
+	_, again := revocationOf(w, group)
+	if !again && len(r.Roles)+len(r.Manual)+len(r.Members) == 0 && !slices.Contains(known, group) && !hasTableLogins(ctx, o, group) {
+		return errors.New("nothing was revoked: " + o.Sight(ctx).Missing("group", group, known))
+	}
+	status, err := o.Client.Status(ctx)
+	if err != nil {
+		return err
+	}
+	question := fmt.Sprintf("delete %s and %s of group %s, and close %s at the bucket, for the cluster",
+		plural(len(r.Grants), "grant"), plural(len(r.Bindings)+len(r.Members), "binding"), group, plural(len(r.Roles), "role"))
+	if err := o.ConfirmOnTerminal(c.cmd, c.yes, question); err != nil {
+		return err
+	}
+	r.mark = marker(o, w)
+	err = errors.Join(incomplete, r.apply(o.Life, o, o.Client, unnamedRoles(w, status.Cluster, r, ""), c.endpoint, false))
+	for _, command := range r.Manual {
+		err = errors.Join(err, fmt.Errorf("a role outside AWS stays open until you run: %s", command))
+	}
+	if err != nil {
+		return fmt.Errorf("%w\ngroup %s is not wholly revoked: isthmus revoke %[2]s tries the rest again", err, group)
+	}
+	if len(r.Roles) == 0 {
+		o.Note("no share names a role of the group: if its agents have credentials of their own for a bucket, end that access where you gave it")
+	}
+	r.Applied = true
+	return o.Print(r, "", summaryOf("revoked group "+group, r, "closed roles", "to undo this: isthmus revoke "+group+" --undo"))
+}
+
+func plural(n int, what string) string { return words.Plural(int64(n), what) }
+
+func summaryOf(first string, r revocation, roles string, last ...string) (rows [][]any) {
+	lines := []string{first}
+	for i, names := range [][]string{r.Grants, r.Bindings, r.Members, r.Roles} {
+		if len(names) > 0 {
+			lines = append(lines, fmt.Sprintf("  %s: %s", []string{"grants", "bindings", "members", roles}[i], words.List(names)))
+		}
+	}
+	for _, line := range append(lines, last...) {
+		rows = append(rows, []any{line})
+	}
+	return rows
+}
+
+func revocationOf(w client.AccessConfig, group string) (client.Revocation, bool) {
+	i := slices.IndexFunc(w.Revocations, func(r client.Revocation) bool { return r.Group == group })
+	if i < 0 {
+		return client.Revocation{}, false
+	}
+	return w.Revocations[i], true
+}
+
+// giveBack undoes a revocation. The control plane forgets the revocation last, so that a second run can finish the first.
+func (c *revokeCommand) giveBack(ctx context.Context, o *cli.Operator, w client.AccessConfig, group string) error {
+	taken, found := revocationOf(w, group)
+	if !found {
+		return fmt.Errorf("the cluster knows no revocation of group %s. For one of an earlier version, or of a single role, see --restore in isthmus iam revoke --help", group)
+	}
+	owned, err := terraformsObjects(ctx, o)
+	if err != nil {
+		return err
+	}
+	taken.Grants = slices.DeleteFunc(taken.Grants, grants.HasEnded)
+	r, incomplete := planRevocation(withNeededRoles(w, taken), group, "", "")
+	changes := r.takeBack(o, w, taken, owned)
+	if err := o.ConfirmAccess(c.cmd, c.yes, func(f reach.Facts) reach.Facts { return f.WithOpened(r.Roles).WithGrants(taken.Grants...) }); err != nil {
+		return err
+	}
+	question := fmt.Sprintf("give group %s back %s and %s, as of %s, for the cluster", group, plural(len(r.Grants), "grant"), plural(len(r.Bindings)+len(r.Members), "binding"), words.Day(taken.At))
+	if err := o.ConfirmOnTerminal(c.cmd, c.yes, question); err != nil {
+		return err
+	}
+	refusals, err := o.Client.PutAll(o.Life, changes)
+	if r.mark = marker(o, w); errors.Join(append(refusals, err, incomplete)...) == nil {
+		err = r.apply(o.Life, o, o.Client, nil, c.endpoint, true)
+	}
+	if err = errors.Join(append(refusals, err, incomplete)...); err != nil {
+		return fmt.Errorf("%w\ngroup %s is not wholly restored: isthmus revoke %[2]s --undo tries the rest again", err, group)
+	}
+	err = o.Client.RestoreGroup(o.Life, group, "")
+	if refused, is := errors.AsType[*client.Refused](err); err != nil && (!is || refused.Code != kafka.ResourceNotFound) { // apply may have done that
+		return err
+	}
+	for _, command := range r.Retag {
+		o.Note("to let its engines read tables again, run: %s", command)
+	}
+	r.Applied = true
+	return o.Print(r, "", summaryOf("restored group "+group, r, "opened roles"))
+}
+
+// withNeededRoles returns the shares with those roles of a revoked group that its grants need. Others may have been closed for good.
+func withNeededRoles(w client.AccessConfig, taken client.Revocation) (needed client.AccessConfig) {
+	for _, s := range w.Shares {
+		s.Roles = slices.DeleteFunc(slices.Clone(s.Roles), func(x client.ShareRole) bool {
+			return x.Group == taken.Group && !slices.ContainsFunc(taken.Grants, func(g client.AccessGrant) bool { return g.Share == s.Name && g.Access == x.Role })
+		})
+		needed.Shares = append(needed.Shares, s)
+	}
+	return needed
+}
+
+// takeBack returns the changes that restore a group's grants and bindings, and lists their names. What has been created under such a name
+// since stays as it is. The control plane restores Terraform's objects itself.
+func (r *revocation) takeBack(o *cli.Operator, w client.AccessConfig, taken client.Revocation, owned *controlpb.AccessFile) (changes []*controlpb.WallChange) {
+	have := grants.ByName(w)
+	for _, g := range taken.Grants {
+		if _, exists := have[g.Name]; exists {
+			o.Note("there is a grant %s already, which stays as it is", g.Name)
+			continue
+		}
+		if r.Grants = append(r.Grants, g.Name); !slices.ContainsFunc(owned.GetGrants(), func(x *controlpb.Grant) bool { return x.GetName() == g.Name }) {
+			changes = append(changes, g.Put())
+		}
+	}
+	for _, b := range taken.Bindings {
+		now := slices.IndexFunc(w.Bindings, func(x client.Binding) bool { return x.Name == b.Name })
+		hadMore := b.Group == "" && (b.Admin || b.View || len(b.Own) > 0 || len(b.Member) > 1)
+		switch {
+		case now >= 0 && b.Group == "" && w.Bindings[now].Match == b.Match:
+			b = w.Bindings[now]
+			b.Member = append(slices.DeleteFunc(slices.Clone(b.Member), func(group string) bool { return group == r.Group }), r.Group)
+		case now >= 0:
+			o.Note("there is a binding %s already, which stays as it is", b.Name)
+			continue
+		case hadMore: // the revocation has left that binding, so somebody else has deleted it
+			o.Note("binding %s was deleted since, and stays away", b.Name)
+			continue
+		}
+		if b.Group == "" {
+			r.Members = append(r.Members, b.Name)
+		} else {
+			r.Bindings = append(r.Bindings, b.Name)
+		}
+		if !slices.ContainsFunc(owned.GetBindings(), func(x *controlpb.Binding) bool { return x.GetName() == b.Name }) {
+			changes = append(changes, b.Put())
+		}
+	}
+	return changes
+}

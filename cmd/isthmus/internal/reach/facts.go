@@ -1,0 +1,98 @@
+// Package reach computes how groups reach the records of topics: through their agents, at the bucket, by a table, or in a mirror. Every
+// command and page that says who can read, or how a change alters that, shows this answer.
+//
+// It computes from what the caller may see, so it reveals nothing new. Whether a group's agents may log in is for the control plane to say.
+package reach
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+// Facts are what decides the answer: as it is, or as a change would leave it.
+type Facts struct {
+	client.AccessConfig
+	// Mirrors have as Readers only the groups whose grants the caller can't see.
+	Mirrors []mirrortext.Mirror
+	Now     time.Time
+}
+
+// Source is the control plane. *client.Client is one.
+type Source interface {
+	mirrortext.Source
+	AccessConfig(context.Context) (client.AccessConfig, error)
+}
+
+// Read asks for the facts.
+func Read(ctx context.Context, from Source) (Facts, error) {
+	config, err := from.AccessConfig(ctx)
+	if err != nil {
+		return Facts{}, err
+	}
+	mirrors, err := mirrortext.Seen(ctx, from)
+	return From(config, mirrors, time.Now()), err
+}
+
+// From returns the facts in answers of the control plane.
+func From(config client.AccessConfig, mirrors []mirrortext.Mirror, now time.Time) Facts {
+	f := Facts{config, slices.Clone(mirrors), now}
+	if len(mirrors) == 0 {
+		return f
+	}
+	m := f.Map()
+	for i, x := range f.Mirrors {
+		f.Mirrors[i].Readers = slices.DeleteFunc(slices.Clone(x.Readers), func(group string) bool { return len(m.direct(group, x.Share, x.Topic)) > 0 })
+	}
+	return f
+}
+
+// OfReview returns the facts about a share at the time of its review.
+func OfReview(r client.Review) Facts {
+	f := Facts{Now: r.At}
+	f.Shares, f.Unenforced = []client.Share{{Name: r.Share, Bucket: r.Bucket, Roles: r.OpenRoles}}, r.Unenforced
+	for _, l := range r.Lines {
+		f.Grants = append(f.Grants, l.Grant)
+	}
+	for _, m := range r.Mirrors {
+		// In a chain, SourceShare is right only for the first mirror, which is the only one whose SourceShare counts.
+		f.Mirrors = append(f.Mirrors, mirrortext.Mirror{
+			Topic: m.Topic, Share: m.Share, Source: m.Source, SourceShare: r.Share, Group: m.Copier, Filter: mirrortext.FilterOf(m.Filter), Readers: m.Readers,
+		})
+	}
+	return f
+}
+
+// WithGrants returns the facts after grants were created or replaced.
+func (f Facts) WithGrants(put ...client.AccessGrant) Facts {
+	replaced := map[string]bool{}
+	for _, g := range put {
+		replaced[g.Name] = g.Name != ""
+	}
+	f.Grants = append(slices.DeleteFunc(slices.Clone(f.Grants), func(g client.AccessGrant) bool { return replaced[g.Name] }), put...)
+	return f
+}
+
+// WithoutGrant returns the facts after a grant was deleted.
+func (f Facts) WithoutGrant(name string) Facts {
+	f.Grants = slices.DeleteFunc(slices.Clone(f.Grants), func(g client.AccessGrant) bool { return g.Name == name })
+	return f
+}
+
+// WithShares returns the facts after shares were created or replaced.
+func (f Facts) WithShares(put ...client.Share) Facts {
+	kept := slices.DeleteFunc(slices.Clone(f.Shares), func(have client.Share) bool {
+		return slices.ContainsFunc(put, func(s client.Share) bool { return s.Name == have.Name })
+	})
+	f.Shares = append(kept, put...)
+	return f
+}
+
+// WithOpened returns the facts after bucket roles were opened again.
+func (f Facts) WithOpened(roles []string) Facts {
+	f.ClosedRoles = slices.DeleteFunc(slices.Clone(f.ClosedRoles), func(c client.ClosedRole) bool { return slices.Contains(roles, c.ARN) })
+	return f
+}
