@@ -140,11 +140,6 @@ func (v *visit) addUsers(p *topicPage) {
 	}
 	users, allowed := map[string][]userRow{}, map[[2]string]bool{}
 	var outsiders []outsiderRow
-	var others []wayRow
-	known, reaches := v.cluster.Reach(), map[string]bool{}
-	for _, w := range reach.Indirect(known.Ways("", p.Share, p.Topic)) {
-		others, reaches[w.Group] = append(others, wayRow{v.cluster.group(w.Group), w}), true
-	}
 	for _, a := range v.access(client.AccessQuery{Topic: p.Topic}).Groups {
 		if !a.Allowed {
 			continue
@@ -160,6 +155,12 @@ func (v *visit) addUsers(p *topicPage) {
 		} else {
 			users[a.Role] = append(users[a.Role], row)
 		}
+	}
+	var others []wayRow
+	reaches := map[string]bool{}
+	ways := reach.WithoutRefusedAgents(v.cluster.Reach().Ways("", p.Share, p.Topic), func(group string) bool { return allowed[[2]string{group, fetch}] })
+	for _, w := range reach.Indirect(ways) {
+		others, reaches[w.Group] = append(others, wayRow{v.cluster.group(w.Group), w}), true
 	}
 	grants := map[string][]client.AccessGrant{}
 	for _, g := range v.cluster.config.Grants {

@@ -46,7 +46,8 @@ func (m *Map) Voids() (all []Void) {
 	return all
 }
 
-// voidsOf compares the ways of one group to the records of a source.
+// voidsOf compares the ways of one group to the records of a source. A closed role is no way around a filter, so the command that opens the
+// role is the one that must ask.
 func (m *Map) voidsOf(source string, ways []Way) (all []Void) {
 	if share := m.copies[source][0].SourceShare; m.needsNoGrant(share) { // then the group need not be among the share's users
 		ways = append(ways, m.direct(ways[0].Group, share, source)[0])
@@ -59,7 +60,7 @@ func (m *Map) voidsOf(source string, ways []Way) (all []Void) {
 		limit := meant.Filters[len(meant.Filters)-1]
 		within := func(f *mirrortext.Filter) bool { return f == limit || Widens(limit.Proto(), f.Proto()) == nil }
 		for _, other := range ways {
-			if key := [3]string{meant.Topic, other.Topic, other.By}; !found[key] && !slices.ContainsFunc(other.Filters, within) {
+			if key := [3]string{meant.Topic, other.Topic, other.By}; !found[key] && other.Obstacle != Closed && !slices.ContainsFunc(other.Filters, within) {
 				found[key], all = true, append(all, Void{meant.Topic, source, other})
 			}
 		}

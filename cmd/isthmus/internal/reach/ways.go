@@ -235,6 +235,12 @@ func Besides(ways []Way) (rest []Way) {
 	return rest
 }
 
+// WithoutRefusedAgents leaves out the ways through agents that may not read the topic itself, such as those without a binding. Such a way
+// would hide that the group's role still opens the bucket.
+func WithoutRefusedAgents(ways []Way, allowed func(group string) bool) []Way {
+	return slices.DeleteFunc(slices.Clone(ways), func(w Way) bool { return w.By == Agents && !w.Mirrored && !allowed(w.Group) })
+}
+
 // Indirect returns the ways that need no grant for the topic itself: at the bucket, in mirrors, and by roles that outlast their grants.
 func Indirect(ways []Way) []Way {
 	return slices.DeleteFunc(Besides(ways), func(w Way) bool { return !w.Mirrored && (w.By == Agents || (w.By == Table && w.Grant != "")) })

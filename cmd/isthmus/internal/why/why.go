@@ -73,9 +73,9 @@ type Answer struct {
 	Reach []reach.Way `json:"reach,omitempty"`
 }
 
-// Besides describes how the group gets the records without a grant for the topic.
+// Besides describes how the group gets the records in other ways than the one that was checked.
 func (a Answer) Besides() (all []string) {
-	for _, w := range reach.Indirect(a.Reach) {
+	for _, w := range reach.Indirect(reach.WithoutRefusedAgents(a.Reach, func(string) bool { return a.Result != No })) {
 		if all = append(all, fmt.Sprintf("%s gets its records %s", w.Group, w)); w.Command != "" {
 			all = append(all, w.Advice())
 		}

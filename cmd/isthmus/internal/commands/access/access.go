@@ -121,7 +121,7 @@ func (r *accessReport) addReach(known *reach.Map, group string) {
 			readers[w.Topic] = slices.Compact(append(readers[w.Topic], w.Group))
 		}
 	}
-	for _, w := range reach.Indirect(r.Reach) {
+	for _, w := range r.indirect() {
 		if w.By == reach.Bucket && !w.Mirrored {
 			r.ShareReaders = append(r.ShareReaders, w.Group)
 		}
@@ -136,6 +136,15 @@ func (r *accessReport) addReach(known *reach.Map, group string) {
 		}
 	}
 	r.Voids = slices.DeleteFunc(known.Voids(), func(v reach.Void) bool { return !slices.Contains(readers[v.Mirror], v.Way.Group) })
+}
+
+// indirect returns the ways that the rows of the report don't show.
+func (r *accessReport) indirect() []reach.Way {
+	allowed := map[string]bool{}
+	for _, row := range r.Access {
+		allowed[row.Group] = allowed[row.Group] || (row.Allowed && row.Access == grants.Fetch)
+	}
+	return reach.Indirect(reach.WithoutRefusedAgents(r.Reach, func(group string) bool { return allowed[group] }))
 }
 
 // accessRow is the access of one identity in one role.
@@ -258,7 +267,7 @@ func printAccess(o *cli.Operator, r accessReport) error {
 	for _, m := range r.Mirrors {
 		mirrors = append(mirrors, []any{m.Topic, m.Share, m.State, words.List(m.Readers), m.Filter})
 	}
-	for _, w := range reach.Indirect(r.Reach) {
+	for _, w := range r.indirect() {
 		if !w.Mirrored {
 			others = append(others, []any{w.Group, w})
 		}

@@ -1,0 +1,38 @@
+package reach
+
+import (
+	"testing"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+// mirrorAndSource has a group with grants for a filtered mirror and for its source, and a role in the source's share.
+func mirrorAndSource() (f Facts) {
+	f.Mirrors = []mirrortext.Mirror{{Topic: "ids", Share: "out", Source: "orders", SourceShare: "shop", Group: "shop", Filter: &mirrortext.Filter{Format: "json", Keep: []string{"id"}}}}
+	f.Shares = []client.Share{{Name: "shop", Roles: []client.ShareRole{{Group: "acme", Role: "fetch", ARN: "arn:a"}}}}
+	return f.WithGrants(
+		client.AccessGrant{Name: "part", Group: "acme", Access: "fetch", Share: "out"},
+		client.AccessGrant{Name: "whole", Group: "acme", Access: "fetch", Share: "shop", Topic: "orders"})
+}
+
+func TestOpeningTheRoleOfAGrantUndoesAFilter(t *testing.T) {
+	closed := mirrorAndSource()
+	closed.ClosedRoles = []client.ClosedRole{{Share: "shop", Group: "acme", Role: "fetch", ARN: "arn:a"}}
+	if voids := closed.Map().Voids(); len(voids) != 0 {
+		t.Errorf("while the role is closed: %v", voids)
+	}
+	if voids := NewVoids(closed.Map(), closed.WithOpened([]string{"arn:a"}).Map()); len(voids) != 1 || voids[0].Way.Grant != "whole" {
+		t.Errorf("opening the role: %v", voids)
+	}
+}
+
+func TestRefusedAgentsDoNotHideTheBucket(t *testing.T) {
+	ways := mirrorAndSource().Map().Ways("acme", "shop", "orders")
+	for _, allowed := range []bool{true, false} {
+		shown := Indirect(WithoutRefusedAgents(ways, func(string) bool { return allowed }))
+		if atBucket := shown[0].By == Bucket && !shown[0].Mirrored; atBucket == allowed {
+			t.Errorf("the agents are allowed: %t, but the other ways are %v", allowed, shown)
+		}
+	}
+}
