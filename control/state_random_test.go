@@ -576,6 +576,6 @@ func (c *generator) roleMark(s *State, group string) *controlpb.WallChange {
 	}
 	return []*controlpb.WallChange{
 		{Change: &controlpb.WallChange_CloseRole{CloseRole: mark}}, {Change: &controlpb.WallChange_OpenRole{OpenRole: mark}},
-		{Change: &controlpb.WallChange_RestoreGroup{RestoreGroup: &controlpb.RevokeRole{Group: group}}},
+		{Change: &controlpb.WallChange_ForgetRevocation{ForgetRevocation: group}},
 	}[c.n(3)]
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// Revocation is what RevokeGroup has taken from a group. RestoreGroup deletes this record. An owner sees only the group and the time.
+// Revocation is what RevokeGroup has taken from a group. An owner sees only the group and the time.
 type Revocation struct {
 	Group    string
 	At       time.Time
@@ -43,4 +43,9 @@ func (c *Client) MarkRole(ctx context.Context, r ClosedRole, closed bool) error 
 		change.Change = &controlpb.WallChange_CloseRole{CloseRole: role}
 	}
 	return c.change(ctx, "note the state of the role "+r.ARN, onceATerm, change)
+}
+
+// ForgetRevocation deletes the record of a group's revocation. It changes no access.
+func (c *Client) ForgetRevocation(ctx context.Context, group string) error {
+	return c.change(ctx, "end the revocation of group "+group, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_ForgetRevocation{ForgetRevocation: group}})
 }

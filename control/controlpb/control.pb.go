@@ -3118,6 +3118,7 @@ type WallChange struct {
 	//	*WallChange_RestoreGroup
 	//	*WallChange_CloseRole
 	//	*WallChange_OpenRole
+	//	*WallChange_ForgetRevocation
 	Change        isWallChange_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3322,6 +3323,15 @@ func (x *WallChange) GetOpenRole() *ClosedRole {
 	return nil
 }
 
+func (x *WallChange) GetForgetRevocation() string {
+	if x != nil {
+		if x, ok := x.Change.(*WallChange_ForgetRevocation); ok {
+			return x.ForgetRevocation
+		}
+	}
+	return ""
+}
+
 type isWallChange_Change interface {
 	isWallChange_Change()
 }
@@ -3403,6 +3413,10 @@ type WallChange_OpenRole struct {
 	OpenRole *ClosedRole `protobuf:"bytes,18,opt,name=open_role,json=openRole,proto3,oneof"`
 }
 
+type WallChange_ForgetRevocation struct {
+	ForgetRevocation string `protobuf:"bytes,19,opt,name=forget_revocation,json=forgetRevocation,proto3,oneof"` // of a group, after a command has undone it. From rules 13 on
+}
+
 func (*WallChange_PutShare) isWallChange_Change() {}
 
 func (*WallChange_PutGroup) isWallChange_Change() {}
@@ -3438,6 +3452,8 @@ func (*WallChange_RestoreGroup) isWallChange_Change() {}
 func (*WallChange_CloseRole) isWallChange_Change() {}
 
 func (*WallChange_OpenRole) isWallChange_Change() {}
+
+func (*WallChange_ForgetRevocation) isWallChange_Change() {}
 
 // ClosedRole says that a bucket role of a share was given a policy that denies everything.
 type ClosedRole struct {
@@ -10406,7 +10422,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06issuer\x18\x04 \x01(\tR\x06issuer\x12\x18\n" +
 	"\asubject\x18\x05 \x01(\tR\asubject\x12\x10\n" +
 	"\x03uri\x18\x06 \x01(\tR\x03uri\x12\x14\n" +
-	"\x05claim\x18\a \x01(\tR\x05claim\"\xb7\a\n" +
+	"\x05claim\x18\a \x01(\tR\x05claim\"\xe6\a\n" +
 	"\n" +
 	"WallChange\x128\n" +
 	"\tput_share\x18\x01 \x01(\v2\x19.isthmus.control.v1.ShareH\x00R\bputShare\x12=\n" +
@@ -10430,7 +10446,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\rrestore_group\x18\x10 \x01(\v2\x1e.isthmus.control.v1.RevokeRoleH\x00R\frestoreGroup\x12?\n" +
 	"\n" +
 	"close_role\x18\x11 \x01(\v2\x1e.isthmus.control.v1.ClosedRoleH\x00R\tcloseRole\x12=\n" +
-	"\topen_role\x18\x12 \x01(\v2\x1e.isthmus.control.v1.ClosedRoleH\x00R\bopenRoleB\b\n" +
+	"\topen_role\x18\x12 \x01(\v2\x1e.isthmus.control.v1.ClosedRoleH\x00R\bopenRole\x12-\n" +
+	"\x11forget_revocation\x18\x13 \x01(\tH\x00R\x10forgetRevocationB\b\n" +
 	"\x06change\"w\n" +
 	"\n" +
 	"ClosedRole\x12\x14\n" +
@@ -11464,6 +11481,7 @@ func file_control_controlpb_control_proto_init() {
 		(*WallChange_RestoreGroup)(nil),
 		(*WallChange_CloseRole)(nil),
 		(*WallChange_OpenRole)(nil),
+		(*WallChange_ForgetRevocation)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -112,14 +112,7 @@ func (s *State) restoreGroup(c *controlpb.RevokeRole, seed []byte) base.Status {
 	if revoked := s.file.revocationOf(c.GetGroup()); revoked != "" && c.GetRole() != "" {
 		return stillRevoked(revoked)
 	}
-	why := s.restore(revokedKey(c.GetGroup(), c.GetRole()), seed)
-	if c.GetRole() != "" || why.Code == kafka.PolicyViolation {
-		return why
-	}
-	if _, revoked := s.revocations.byGroup.Delete(c.GetGroup()); revoked {
-		return base.Status{}
-	}
-	return why
+	return s.restore(revokedKey(c.GetGroup(), c.GetRole()), seed)
 }
 
 func notInFile(kind, name string) base.Status {

@@ -71,6 +71,10 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) base.Status {
 		if s.rules() >= base.RevocationRules {
 			return s.markRole(markedRole(c.GetChange()), c.GetChange().GetCloseRole() != nil)
 		}
+	case *controlpb.WallChange_ForgetRevocation:
+		if s.rules() >= base.RevocationRules {
+			return s.forgetRevocation(ch.ForgetRevocation)
+		}
 	case *controlpb.WallChange_EnforceGrants:
 		if ch.EnforceGrants {
 			s.config.enforcement = enforced
@@ -133,7 +137,7 @@ func (ac *accessConfig) groupOf(c *controlpb.WallChange, rules uint32) string {
 	case *controlpb.WallChange_RotateGroup:
 		return ch.RotateGroup
 	}
-	return markedRole(c).GetGroup()
+	return cmp.Or(markedRole(c).GetGroup(), c.GetForgetRevocation())
 }
 
 // shareOf returns the share that a change is about, or "". The share's owners see the change in the audit. Call shareOf before the change.
@@ -183,6 +187,8 @@ func describeChange(c *controlpb.WallChange) string {
 		return "restore group " + ch.RestoreGroup.GetGroup()
 	case *controlpb.WallChange_EnforceGrants:
 		return "enforce grants"
+	case *controlpb.WallChange_ForgetRevocation:
+		return "undo the revocation of group " + ch.ForgetRevocation
 	case *controlpb.WallChange_CloseRole:
 		return fmt.Sprintf("close the role of share %s for group %s to %s", ch.CloseRole.GetShare(), ch.CloseRole.GetGroup(), ch.CloseRole.GetRole())
 	case *controlpb.WallChange_OpenRole:
@@ -252,9 +258,9 @@ func (s *Reader) CheckChange(c *controlpb.WallChange) error {
 		if s.rules() < base.AccessFileRules {
 			return errors.New("restoring access " + base.NeedsUpgrade)
 		}
-	case *controlpb.WallChange_CloseRole, *controlpb.WallChange_OpenRole:
+	case *controlpb.WallChange_CloseRole, *controlpb.WallChange_OpenRole, *controlpb.WallChange_ForgetRevocation:
 		if s.rules() < base.RevocationRules {
-			return errors.New("noting a closed role " + base.NeedsUpgrade)
+			return errors.New("noting what was revoked " + base.NeedsUpgrade)
 		}
 	}
 	return nil

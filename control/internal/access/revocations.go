@@ -33,6 +33,13 @@ func (s *State) noteRevocation(group string, grants []*grant, bindings []*Bindin
 	s.revocations.byGroup.Set(group, r)
 }
 
+func (s *State) forgetRevocation(group string) base.Status {
+	if _, revoked := s.revocations.byGroup.Delete(group); !revoked {
+		return base.Refuse(kafka.ResourceNotFound, "there is no revocation of group %.80q", group)
+	}
+	return base.Status{}
+}
+
 // markRole notes that a bucket role was closed at its cloud, or is about to be opened again.
 func (s *State) markRole(in *controlpb.ClosedRole, closed bool) base.Status {
 	if !s.namesRole(in) {

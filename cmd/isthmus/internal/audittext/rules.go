@@ -25,6 +25,7 @@ var rules = map[string][]rule{
 		{"revoke role {name} of group {name}", "revoked the role {1} of {2}", ""},
 		{"restore role {name} of group {name}", "ended the revocation of the role {1} of {2}", ""},
 		{"restore group {name}", "ended the revocation of {1}", ""},
+		{"undo the revocation of group {name}", "undid the revocation of {1}", ""},
 		{"restore {noun} {name}", "restored the {1} {2} as Terraform names it", ""},
 		{"apply access file {word} issued at {time}", "applied the access file {1}, issued at {2}", ""},
 		{"rotate the keys of group {name}", "rotated the keys of {1}", ""},

@@ -99,7 +99,7 @@ func (v *visit) group() *page {
 		p.HeldBack = first(where(v.cluster.HeldBack, func(h overview.HeldProducer) bool { return h.Group == name }), glanceRows)
 	}
 	if v.rights.Admin {
-		p.Revoke = commandLine([]string{"iam", "revoke"}, nil, []string{"--group", name, "--apply"})
+		p.Revoke = commandLine([]string{"revoke"}, []string{name}, nil)
 	}
 	return &page{Template: "group", Title: name, Tab: "groups", Data: p}
 }

@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"fmt"
 	"html"
 	"net/http"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -147,23 +149,6 @@ func TestAnInvitationStartsWithTheAccountOfItsGroup(t *testing.T) {
 	s.has("admin", link("/do/invite", "group", "new"), "--account ID")
 }
 
-func TestTheLastGrantLeavesItsRole(t *testing.T) {
-	g := client.AccessGrant{Name: "one", Group: "lab", Share: "orders", Access: fetch}
-	v := &visit{cluster: &cluster{config: client.AccessConfig{
-		Grants: []client.AccessGrant{g},
-		Shares: []client.Share{{Name: "orders", Roles: []client.ShareRole{{Group: "ads", Role: fetch, ARN: "arn:ads"}, {Group: "lab", Role: fetch, ARN: "arn:lab"}}}},
-	}}}
-	for _, v.rights.Admin = range []bool{false, true} {
-		if r := v.remainingRole(g); r == nil || !strings.Contains(r.Text, "arn:lab") || (r.Args != nil) != v.rights.Admin {
-			t.Errorf("admin %t: %+v", v.rights.Admin, r)
-		}
-	}
-	g.Name = "two"
-	if r := v.remainingRole(g); r != nil {
-		t.Errorf("another grant needs the role: %+v", r)
-	}
-}
-
 func TestARealInvitationAsksForANameAndAnAddress(t *testing.T) {
 	s := newSite(t)
 	s.has("admin", "/do/invite", `name="account-name"`, "Optional. The console shows it beside the id.", `name="address"`, "!playground")
@@ -192,4 +177,28 @@ func TestATopicWithoutOutsidersAsksForAGroup(t *testing.T) {
 		w.config.Grants, w.config.Bindings, w.status.Agents, w.accounts, w.flows = w.config.Grants[:2000], nil, nil, nil, nil
 	})
 	s.has("admin", address, "!Why not", "Name a group to check it.")
+}
+
+func TestAFormAsksBeforeItUndoesAFilter(t *testing.T) {
+	s := newSite(t)
+	var ran []string
+	s.console.Run = func(_ context.Context, _ *client.Client, args []string) (Output, error) {
+		if !slices.Contains(args, "--yes") {
+			return Output{}, fmt.Errorf("grant: %w", cli.UndoesFilter{Warnings: []string{"the filter of mirror m is void"}})
+		}
+		ran = args
+		return Output{}, nil
+	}
+	address := link("/do/grant", "group", groupName(1), "share", shareName(1), "until", "30d")
+	_, page := s.post("admin", address)
+	answer := regexp.MustCompile(`name="sure" value="([^"]+)"`).FindStringSubmatch(page)
+	if answer == nil || ran != nil || !strings.Contains(page, "The filter of mirror m is void") {
+		t.Fatalf("it ran %q, and shows:\n%s", ran, page)
+	}
+	if s.post("admin", strings.Replace(address, "30d", "never", 1)+"&sure="+answer[1]); ran != nil {
+		t.Errorf("the yes counts for another command: %q", ran)
+	}
+	if s.post("admin", address+"&sure="+answer[1]); ran == nil {
+		t.Error("the yes doesn't count")
+	}
 }

@@ -213,7 +213,7 @@ func Progress(i client.Invitation) (text, command string) {
 		return "joined, but the check of the bucket failed: " + i.Detail, role
 	case client.StageEnded:
 		if i.Detail != "" {
-			return "its line no longer works: " + i.Detail, "isthmus invite delete " + i.Name
+			return "its line no longer works: " + i.Detail, ""
 		}
 		return "its grant has ended", "isthmus invite delete " + i.Name
 	case client.StageReady:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -86,6 +87,7 @@ func TestDefaultsOpenNothingElse(t *testing.T) {
 		c := &cluster{shareOf: map[string]string{"orders": "shop"}}
 		c.Grants = []client.AccessGrant{{Group: "export", Access: "fetch", Share: "shop"}}
 		change(c)
+		c.reach = reach.From(c.AccessConfig, nil, time.Now()).Map()
 		share := client.Share{Name: "for-lab"}
 		p := &Plan{order: Order{Share: share, Reader: "lab", unnamedShare: true}, share: share}
 		p.add("export", "shop", &controlpb.CreateMirror{Topic: "orders-for-lab", Source: "orders"})

@@ -13,8 +13,8 @@ import (
 
 // hasRecords reports whether a group's agents can read a share already.
 func (c *cluster) hasRecords(group, share string) bool {
-	_, can := c.reach.AtBucket(group, share)
-	return can
+	w, can := c.reach.AtBucket(group, share)
+	return can && w.Command == "" // a role that has outlasted its grants is no reason to give more
 }
 
 // checkDefaults refuses to open records through a group or share that the user hasn't named. A note would come too late in scripts and

@@ -77,7 +77,7 @@ func As(account, command string) string {
 
 // Pasted returns a command for another terminal, where it could otherwise act on a real cluster.
 func Pasted(command string) string {
-	if current == nil {
+	if current == nil || strings.HasPrefix(command, Variable+"=") {
 		return command
 	}
 	return As(current.Name, command)

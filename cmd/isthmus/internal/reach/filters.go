@@ -20,6 +20,9 @@ type Void struct {
 
 func (v Void) String() string {
 	gets := "more of"
+	if v.Way.Obstacle == NoRole { // the command that warns may be about to create the role
+		v.Way.Obstacle = ""
+	}
 	if len(v.Way.Filters) == 0 {
 		gets = "all of"
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -279,10 +280,10 @@ func (w Way) Advice() string {
 
 // CloseCommand returns the command that closes a group's role in one share.
 func CloseCommand(share, group, access string) string {
-	return fmt.Sprintf("isthmus iam revoke --group %s --role %s --share %s --apply", shell.Quote(group), shell.Quote(access), shell.Quote(share))
+	return play.Pasted(fmt.Sprintf("isthmus iam revoke --group %s --role %s --share %s --apply", shell.Quote(group), shell.Quote(access), shell.Quote(share)))
 }
 
 // OpenCommand returns the command that opens a group's role in one share again. Neither an invitation nor isthmus share role does.
 func OpenCommand(share, group, access string) string {
-	return fmt.Sprintf("isthmus iam revoke --group %s --role %s --restore --share %s --apply", shell.Quote(group), shell.Quote(access), shell.Quote(share))
+	return play.Pasted(fmt.Sprintf("isthmus iam revoke --group %s --role %s --restore --share %s --apply", shell.Quote(group), shell.Quote(access), shell.Quote(share)))
 }

@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
 func TestARevokedRoleIsRestoredAndAnotherRepaired(t *testing.T) {
 	for reason, want := range map[string]string{"AccessDenied with an explicit deny": "--group lab --role fetch --restore", "AccessDenied": "share role orders"} {
 		agent := overview.Agent{Group: "lab", Roles: []string{"fetch"}, Faults: []overview.Fault{{Share: "orders", Role: "fetch", Reason: reason}}}
-		in := inquiry{Cluster: Cluster{Report: &overview.Report{Agents: []overview.Agent{agent}}}, Question: Question{Group: "lab", Access: "fetch"}, share: "orders"}
+		in := inquiry{Cluster: Cluster{Report: &overview.Report{Agents: []overview.Agent{agent}}}, Question: Question{Group: "lab", Access: "fetch"}, share: "orders", known: &reach.Map{}}
 		if c := in.bucket(); c.Result != No || !strings.Contains(c.Command, want) {
 			t.Errorf("%s: %+v", reason, c)
 		}
@@ -24,7 +25,7 @@ func TestAFailedCheckOfAnInvitationIsNamedWithItsRepair(t *testing.T) {
 	}
 	in := inquiry{
 		Cluster:  Cluster{Report: &overview.Report{Invitations: []client.Invitation{refused}}},
-		Question: Question{Group: "lab", Access: "fetch"}, share: "orders", access: client.GroupAccess{Allowed: true},
+		Question: Question{Group: "lab", Access: "fetch"}, share: "orders", access: client.GroupAccess{Allowed: true}, known: &reach.Map{},
 	}
 	if c := in.bucket(); c.Result != Warning || !strings.Contains(c.Command, "--restore") || !strings.Contains(c.Text, "doctor --report with the group's --role-arn") {
 		t.Errorf("without agents: %+v", c)

@@ -44,8 +44,8 @@ func TestThePageAboutFilters(t *testing.T) {
 	d.types("", create, 1, "another filter", "you ask for: everything")
 	d.types("", create+filter+" --keep tenant", 1, "another filter")
 	d.types("", "grant create --group acme --access read --topic orders --mirror --yes", 1, "another filter", "--mirror-share")
-	d.runs("mirror create whole --from orders --share for-acme --wait 0", "undoes its filter")
-	d.runs(create+filter, "also has whole")
+	d.runs("mirror create whole --from orders --share for-acme --wait 0", "filter of mirror orders-for-acme is void for group acme, which gets all of orders in the mirror whole")
+	d.runs("status", "void for group acme")
 	d.runs("mirror delete whole")
 
 	partner.runs("request create --topic orders")

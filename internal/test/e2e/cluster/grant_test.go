@@ -145,8 +145,10 @@ func TestRestoringOneShareLeavesTheOthersClosed(t *testing.T) {
 	if said := l.operate("iam", "revoke", "--group", "lab"); strings.Contains(said, "binding apply") {
 		t.Errorf("there is no file to apply:\n%s", said)
 	}
-	refusal(t, 2, []string{"iam", "revoke", "--group", "lab", "--share", "a", "--control", l.controlAddr()}, "only with --restore")
-	refusal(t, 2, []string{"iam", "revoke", "--group", "lab", "--share", "", "--control", l.controlAddr()}, "only with --restore")
+	if said := l.operate("iam", "revoke", "--group", "lab", "--share", "a"); !strings.Contains(said, "role/a") || strings.Contains(said, "role/b") || strings.Contains(said, "control plane") {
+		t.Errorf("closing share a:\n%s", said)
+	}
+	refusal(t, 1, []string{"iam", "revoke", "--group", "lab", "--share", "", "--control", l.controlAddr()}, "there is no share")
 	restore := []string{"iam", "revoke", "--group", "lab", "--restore", "--control", l.controlAddr(), "--share"}
 	refusal(t, 1, append(restore, ""), "there is no share")
 	if said := l.operate("iam", "revoke", "--group", "lab", "--role", "fetch"); !strings.Contains(said, "--restore --apply --role fetch") {

@@ -36,7 +36,7 @@ func TestReadmeSharesATopic(t *testing.T) {
 	t.Parallel()
 	d := deskWithRealAccount(t)
 	steps := docpage.Commands(docpage.Section(readPage(t, "README.md"), readmeExample))
-	end := slices.IndexFunc(steps, func(c docpage.Command) bool { return strings.Contains(c.Text, "isthmus iam revoke") })
+	end := slices.IndexFunc(steps, func(c docpage.Command) bool { return strings.Contains(c.Text, "isthmus revoke") })
 	if end < 0 || !steps[len(steps)-1].Refused() {
 		t.Fatalf("the example doesn't end the access: %v", steps)
 	}
@@ -81,8 +81,8 @@ func TestReadmeSharesATopic(t *testing.T) {
 	}
 	d.playing("ads").runs("consume orders", "order 1")
 	d.playing("ads").types("x\n", "produce orders", 1, "role produce")
-	const closes = "iam revoke --group ads --role fetch --apply"
-	submit("end", url.Values{"grant": {"ads-fetch-default"}, "confirm": {"ads-fetch-default"}}, "can still use the bucket", "ISTHMUS_PLAY=shop isthmus "+closes)
+	const closes = "iam revoke --group ads --role fetch --share default --apply"
+	submit("end", url.Values{"grant": {"ads-fetch-default"}, "confirm": {"ads-fetch-default"}}, "still opens the bucket", "ISTHMUS_PLAY=shop isthmus "+closes)
 	d.runs(closes, "bucket, done", "isthmus-playground-default-ads-fetch")
 	d.runs("share describe default", "isthmus-playground-default-shop-table")
 	d.playing("adds").types("", "status", 1, "ads (444444444444)")

@@ -223,7 +223,7 @@ func newGroupDelete() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Delete a group that has no bindings and no grants, with all that is stored under its name",
 		Long: `delete deletes a group with its users, ACLs, logins for tables, members, invitations and waiting requests, and its consumer groups
-with their offsets. A later group with the same name starts with nothing, and sees none of its history. Run isthmus iam revoke first: it
+with their offsets. A later group with the same name starts with nothing, and sees none of its history. Run isthmus revoke first: it
 removes the bindings and grants, and closes the roles at the buckets.
 
 A consumer group stays if the binding of another group allows its name, and in a cluster without bindings.`,

@@ -45,16 +45,17 @@ type revocation struct {
 	Undo     string          `json:"undo"` // YAML for isthmus binding apply
 	Applied  bool            `json:"applied"`
 
-	// Manual has the commands that close the group's table roles at Google and Azure. The user must run them.
+	// Manual has the commands that close the group's roles at Google and Azure. The user must run them.
 	Manual []string `json:"manual_commands,omitempty"`
-	// Retag has the commands that open its table roles again, after the grants are restored.
+	// Retag has the commands that open those roles and its table roles again, after the grants are restored.
 	Retag []string `json:"undo_commands,omitempty"`
 	// Unchecked has the names of roles that no share names, and of which it is unknown whether they exist.
 	Unchecked []string `json:"unchecked_roles,omitempty"`
 	// Members are the bindings of people who stop being members of the group.
 	Members []string `json:"members,omitempty"`
 
-	share string // the only share whose roles change; empty: all, and the control plane's half too
+	share  string // the only share whose roles change; empty: all, and the control plane's half too
+	byHand bool   // Manual has a role of agents
 	// mark tells the control plane that a role is closed, or about to be opened. nil: nothing is noted.
 	mark func(arn string, closed bool) error
 }
@@ -149,9 +150,20 @@ need iam:GetRole, iam:PutRolePolicy and iam:DeleteRolePolicy on the roles.`,
 		}
 		r.mark = marker(o, w)
 		err = errors.Join(incomplete, r.apply(o.Life, o, o.Client, unnamed, endpoint, restore))
+		if r.byHand && !restore {
+			err = errors.Join(err, r.leftByHand())
+		}
 		r.Applied = err == nil
 		return errors.Join(err, printRevocation(o, r, restore, "tried (the error says what is left)")) // even after an error, because the user may need to undo part of it
 	})
+}
+
+// leftByHand returns an error that says how to close the roles at Google and Azure, or nil if there are none.
+func (r *revocation) leftByHand() error {
+	if len(r.Manual) == 0 {
+		return nil
+	}
+	return fmt.Errorf("roles at Google and Azure stay open until you run the following. Then take them from their shares, with isthmus share alter --remove-role:\n  %s", strings.Join(r.Manual, "\n  "))
 }
 
 // confirmRestoring asks if the roles that --restore opens, or the grants that Terraform gets back, undo a filter.

@@ -22,7 +22,7 @@ func planRevocation(w client.AccessConfig, group, role, share string) (revocatio
 		for _, x := range s.Roles {
 			switch {
 			case x.ARN == "" || x.Group != group || (role != "" && x.Role != role) || (share != "" && s.Name != share):
-			case x.Role != grants.Table:
+			case x.Role != grants.Table && strings.HasPrefix(x.ARN, "arn:"):
 				r.Roles = append(r.Roles, x.ARN)
 			case strings.HasPrefix(x.ARN, "arn:"):
 				r.Roles, r.Retag = append(r.Roles, x.ARN), append(r.Retag, cloudsetup.RoleCommand(s.Name, group, grants.Table))
@@ -30,7 +30,7 @@ func planRevocation(w client.AccessConfig, group, role, share string) (revocatio
 				r.Roles = append(r.Roles, x.ARN)
 			default:
 				r.Manual = append(r.Manual, cloudsetup.CloseCommand(s.Bucket, x.ARN))
-				r.Retag = append(r.Retag, cloudsetup.RoleCommand(s.Name, group, grants.Table))
+				r.Retag, r.byHand = append(r.Retag, cloudsetup.RoleCommand(s.Name, group, x.Role)), r.byHand || x.Role != grants.Table
 				if command, needed := cloudsetup.ReopenCommand(x.ARN); needed { // last, so that it brings back no old access
 					r.Retag = append(r.Retag, command)
 				}

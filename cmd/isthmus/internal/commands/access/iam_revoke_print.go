@@ -37,7 +37,7 @@ func printRevocation(o *cli.Operator, r revocation, restore bool, did string) er
 		}
 		fmt.Fprintf(&b, "to restore all bindings and grants too: isthmus binding apply with the file that revoke printed, if any\n")
 		for _, command := range r.Retag {
-			fmt.Fprintf(&b, "then let its engines read tables again: %s\n", command)
+			fmt.Fprintf(&b, "then give its roles their access again: %s\n", command)
 		}
 	case r.Role == control.RoleMirror: // it has no grants and bucket roles of its own
 		fmt.Fprintf(&b, "control plane, %s: take the role mirror from bindings %s\n", did, words.List(r.Bindings))
@@ -55,9 +55,11 @@ func printRevocation(o *cli.Operator, r revocation, restore bool, did string) er
 		for _, arn := range r.Roles {
 			fmt.Fprintf(&b, "  %s\n", arn)
 		}
-		fmt.Fprintf(&b, "%s\n", deny)
+		if r.share == "" || !r.Applied {
+			fmt.Fprintf(&b, "%s\n", deny)
+		}
 		for _, command := range r.Manual {
-			fmt.Fprintf(&b, "engines keep reading tables until you run: %s\n", command)
+			fmt.Fprintf(&b, "a role stays open until you run: %s\n", command)
 		}
 		if len(r.Roles)+len(r.Manual) == 0 {
 			fmt.Fprintf(&b, "  no share names a role of the group: revoke the access of its agents where you gave it to them\n")

@@ -11,11 +11,11 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
 // revokeCommand is one run of isthmus revoke.
@@ -78,16 +78,14 @@ func (c *revokeCommand) revoke(ctx context.Context, o *cli.Operator, w client.Ac
 	if err != nil {
 		return err
 	}
-	question := fmt.Sprintf("delete %s and %s of group %s, and close %s at the bucket, for the cluster",
-		plural(len(r.Grants), "grant"), plural(len(r.Bindings)+len(r.Members), "binding"), group, plural(len(r.Roles), "role"))
+	question := fmt.Sprintf("revoke group %s, with %s, %s and %s at the bucket,",
+		group, plural(len(r.Grants), "grant"), plural(len(r.Bindings)+len(r.Members), "binding"), plural(len(r.Roles), "role"))
 	if err := o.ConfirmOnTerminal(c.cmd, c.yes, question); err != nil {
 		return err
 	}
 	r.mark = marker(o, w)
 	err = errors.Join(incomplete, r.apply(o.Life, o, o.Client, unnamedRoles(w, status.Cluster, r, ""), c.endpoint, false))
-	for _, command := range r.Manual {
-		err = errors.Join(err, fmt.Errorf("a role outside AWS stays open until you run: %s", command))
-	}
+	err = errors.Join(err, r.leftByHand())
 	if err != nil {
 		return fmt.Errorf("%w\ngroup %s is not wholly revoked: isthmus revoke %[2]s tries the rest again", err, group)
 	}
@@ -95,7 +93,7 @@ func (c *revokeCommand) revoke(ctx context.Context, o *cli.Operator, w client.Ac
 		o.Note("no share names a role of the group: if its agents have credentials of their own for a bucket, end that access where you gave it")
 	}
 	r.Applied = true
-	return o.Print(r, "", summaryOf("revoked group "+group, r, "closed roles", "to undo this: isthmus revoke "+group+" --undo"))
+	return o.Print(r, "", summaryOf("revoked group "+group, r, "closed roles", "to undo this: "+play.Pasted("isthmus revoke "+group+" --undo")))
 }
 
 func plural(n int, what string) string { return words.Plural(int64(n), what) }
@@ -124,8 +122,8 @@ func revocationOf(w client.AccessConfig, group string) (client.Revocation, bool)
 // giveBack undoes a revocation. The control plane forgets the revocation last, so that a second run can finish the first.
 func (c *revokeCommand) giveBack(ctx context.Context, o *cli.Operator, w client.AccessConfig, group string) error {
 	taken, found := revocationOf(w, group)
-	if !found {
-		return fmt.Errorf("the cluster knows no revocation of group %s. For one of an earlier version, or of a single role, see --restore in isthmus iam revoke --help", group)
+	if !found || len(taken.Grants)+len(taken.Bindings) == 0 {
+		return fmt.Errorf("the cluster knows nothing that a revocation has taken from group %s. For a revocation by an earlier version, or of a single role, see --restore in isthmus iam revoke --help", group)
 	}
 	owned, err := terraformsObjects(ctx, o)
 	if err != nil {
@@ -137,7 +135,7 @@ func (c *revokeCommand) giveBack(ctx context.Context, o *cli.Operator, w client.
 	if err := o.ConfirmAccess(c.cmd, c.yes, func(f reach.Facts) reach.Facts { return f.WithOpened(r.Roles).WithGrants(taken.Grants...) }); err != nil {
 		return err
 	}
-	question := fmt.Sprintf("give group %s back %s and %s, as of %s, for the cluster", group, plural(len(r.Grants), "grant"), plural(len(r.Bindings)+len(r.Members), "binding"), words.Day(taken.At))
+	question := fmt.Sprintf("give group %s back the %s and %s that it lost on %s,", group, plural(len(r.Grants), "grant"), plural(len(r.Bindings)+len(r.Members), "binding"), words.Day(taken.At))
 	if err := o.ConfirmOnTerminal(c.cmd, c.yes, question); err != nil {
 		return err
 	}
@@ -148,12 +146,11 @@ func (c *revokeCommand) giveBack(ctx context.Context, o *cli.Operator, w client.
 	if err = errors.Join(append(refusals, err, incomplete)...); err != nil {
 		return fmt.Errorf("%w\ngroup %s is not wholly restored: isthmus revoke %[2]s --undo tries the rest again", err, group)
 	}
-	err = o.Client.RestoreGroup(o.Life, group, "")
-	if refused, is := errors.AsType[*client.Refused](err); err != nil && (!is || refused.Code != kafka.ResourceNotFound) { // apply may have done that
+	if err := o.Client.ForgetRevocation(o.Life, group); err != nil {
 		return err
 	}
 	for _, command := range r.Retag {
-		o.Note("to let its engines read tables again, run: %s", command)
+		o.Note("a role gets its access again when you run: %s", command)
 	}
 	r.Applied = true
 	return o.Print(r, "", summaryOf("restored group "+group, r, "opened roles"))

@@ -28,8 +28,7 @@ Share   isthmus topic        create and list topics
         isthmus produce      write records
         isthmus consume      read records
         isthmus why          find out why an account can't read or write
-        isthmus grant        list, give and end access
-        isthmus revoke       shut an account out, at the bucket too
+        isthmus grant        give and end access; isthmus revoke ends all
 
 Watch   isthmus console      see and decide everything in a browser
         isthmus status       see what is wrong

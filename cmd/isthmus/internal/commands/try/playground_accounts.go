@@ -291,7 +291,7 @@ Invite, join, read, end
   %[1]s=%[2]s isthmus invite create %[3]s --account %[4]s --access read --topic orders --yes > invitation.txt
   %[1]s=%[3]s isthmus join --yes < invitation.txt
   %[1]s=%[3]s isthmus consume orders
-  %[1]s=%[2]s isthmus iam revoke --group %[3]s --apply --yes
+  %[1]s=%[2]s isthmus revoke %[3]s --yes
 
 Or invite in a browser
   %[1]s=%[2]s isthmus console

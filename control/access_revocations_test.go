@@ -1,0 +1,127 @@
+package control
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+)
+
+const prodRole = "arn:aws:iam::111111111111:role/prod"
+
+func (w *inviting) nameRole(arn string) {
+	w.t.Helper()
+	share := &controlpb.Share{Name: "payroll", Bucket: "s3://payroll", Roles: []*controlpb.ShareRole{{Group: "prod", Role: RoleFetch, RoleArn: arn}}}
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: share}})
+}
+
+func closing(arn string) *controlpb.WallChange {
+	return &controlpb.WallChange{Change: &controlpb.WallChange_CloseRole{CloseRole: &controlpb.ClosedRole{Share: "payroll", Group: "prod", Role: RoleFetch, RoleArn: arn}}}
+}
+
+func (w *inviting) revoke(group string) {
+	w.t.Helper()
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: group}})
+}
+
+// revocations lists what a person sees: for each revocation the group and how many grants and bindings it has, and then the closed roles.
+func (w *inviting) revocations(r Rights) (text string) {
+	seen := w.s.AccessConfigFor(r, func(int) {})
+	for _, x := range seen.GetRevocations() {
+		text += fmt.Sprintf("%s %d %d;", x.GetGroup(), len(x.GetGrants()), len(x.GetBindings()))
+	}
+	for _, c := range seen.GetClosedRoles() {
+		text += " closed " + c.GetGroup()
+	}
+	return text
+}
+
+func TestARevocationIsKeptForThoseWhoMaySeeIt(t *testing.T) {
+	w, admin := newInviting(t), Rights{Admin: true}
+	w.bind("", &controlpb.Binding{Name: "pat", Member: []string{"prod"}, Match: awsUser(2, "pat")})
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "prod"}}})
+	w.nameRole(prodRole)
+	w.revoke("prod")
+	w.change("", closing(prodRole))
+	for want, r := range map[string]Rights{
+		"prod 1 2; closed prod": admin, "prod 0 0; closed prod": {Own: []string{"payroll"}}, "": {Own: []string{"orders"}, Member: []string{"lab"}},
+	} {
+		if got := w.revocations(r); got != want {
+			t.Errorf("%+v sees %q, want %q", r, got, want)
+		}
+	}
+	if w.s.CheckOwner([]string{"orders"}, closing(prodRole)) == "" || w.s.CheckOwner([]string{"payroll"}, closing(prodRole)) != "" {
+		t.Error("only the owner of its share may say that a role is closed")
+	}
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveShare{RemoveShare: "payroll"}})
+	if got := w.revocations(admin); got != "prod 0 2;" {
+		t.Errorf("an undo would open a later share with the same name: %q", got)
+	}
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "prod"}})
+	if got := w.revocations(admin); got != "" {
+		t.Errorf("a later group would inherit %q", got)
+	}
+}
+
+func TestAClosedRoleIsOneThatItsShareNames(t *testing.T) {
+	w := newInviting(t)
+	open := func() int {
+		return len(w.s.Reviews(&Viewer{Rights: Rights{Admin: true}}, &controlpb.ReviewsRequest{Share: "payroll"}, func(int) {}).GetReviews()[0].GetOpenRoles())
+	}
+	w.change("doesn't name that role", closing(prodRole))
+	w.nameRole(prodRole)
+	if open() != 1 {
+		t.Error("the review lacks an open role")
+	}
+	if w.change("", closing(prodRole)); open() != 0 {
+		t.Error("the review lists a closed role")
+	}
+	if w.nameRole(prodRole + "2"); open() != 1 || w.revocations(Rights{Admin: true}) != "" {
+		t.Error("another role counts as closed")
+	}
+	w.nameRole(prodRole)
+	proof := &controlpb.Proof{Group: "prod", Share: "payroll", Role: RoleFetch, Ok: true}
+	if w.apply("", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Proof{Proof: proof}})); open() != 1 {
+		t.Error("a role that has passed its check counts as closed")
+	}
+}
+
+func TestEarlierRulesKeepNoRevocations(t *testing.T) {
+	w := newInviting(t)
+	w.s.rules = 12
+	w.nameRole(prodRole)
+	w.revoke("prod")
+	if w.s.CheckChange(closing(prodRole)) == nil || w.revocations(Rights{Admin: true}) != "" {
+		t.Error("a node of an earlier version would differ")
+	}
+}
+
+func TestAnExpiredGrantIsReportedUntilSomebodyActs(t *testing.T) {
+	const day = 24 * 60 * 60 * 1000
+	review := func(w *inviting) {
+		w.apply("", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Decide{Decide: &controlpb.Decide{Share: "orders", Finish: true}}}))
+	}
+	for name, act := range map[string]func(*inviting){
+		"a new grant": func(w *inviting) { w.grant("prod", "orders") },
+		"a renewal": func(w *inviting) {
+			w.putGrant("", &controlpb.Grant{Name: "trial", Group: "prod", Share: "orders", Access: RoleFetch})
+		},
+		"its deletion": func(w *inviting) {
+			w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "trial"}})
+		},
+		"a review": review,
+		"15 days":  func(w *inviting) { w.now += 15 * day },
+	} {
+		w := newInviting(t)
+		ended := func(r Rights) int { return len(w.s.Reminders(&Viewer{Rights: r, Now: w.now}, func(int) {}).GetEnded()) }
+		w.putGrant("", &controlpb.Grant{Name: "trial", Group: "prod", Share: "orders", Access: RoleFetch, Until: w.now + 1000})
+		w.now += 2000
+		w.apply("", &controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}})
+		if ended(Rights{Member: []string{"prod"}}) != 1 || ended(Rights{Own: []string{"orders"}}) != 1 || ended(Rights{Own: []string{"payroll"}}) != 0 {
+			t.Fatal("the group and the share's owner must learn of the end, and nobody else")
+		}
+		if act(w); ended(Rights{Admin: true}) != 0 {
+			t.Errorf("the end is still reported after %s", name)
+		}
+	}
+}

@@ -1,0 +1,101 @@
+//go:build e2e
+
+package cluster
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/internal/test/docpage"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+)
+
+// withFilteredPartner starts a playground in which acme reads only the ids of orders.
+func withFilteredPartner(t *testing.T) (shop, acme *desk) {
+	d := deskWithRealAccount(t)
+	startAccounts(d, "playground --accounts shop,acme")
+	shop, acme = d.playing("shop"), d.playing("acme")
+	shop.types(`{"id":1,"email":"ada@example.com"}`+"\n", "produce orders --create", 0)
+	shop.runs("topic create prices")
+	acme.runs("join --yes " + invitationText.FindString(shop.runs("invite create acme --account acme --topic orders --keep id --yes")))
+	return shop, acme
+}
+
+func TestEveryWayToUndoAFilterAsks(t *testing.T) {
+	t.Parallel()
+	shop, acme := withFilteredPartner(t)
+	file := "grants:\n- {name: all, group: acme, access: read, share: default}\n"
+	if err := os.WriteFile(filepath.Join(shop.dir, "all.yaml"), []byte(file), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	acme.runs("request create --topic orders")
+	shop.runs("grant create lake --group acme --access table --topic prices")
+	before := shop.runs("export")
+	const role = "arn:aws:iam::222222222222:role/acme"
+	for _, line := range []string{
+		"grant create --group acme --access read --topic orders",
+		"grant create --group acme --access read --topic prices",
+		"grant alter lake --topic orders",
+		"invite create acme --account acme --topic orders",
+		"request approve 1",
+		"mirror create whole --from orders --share for-acme",
+		"share alter default --role acme/fetch=" + role,
+		"binding apply -f all.yaml",
+		"apply -f all.yaml",
+	} {
+		shop.onTerminal("no\n", "isthmus "+line, 1, "filter of mirror orders-for-acme is void for group acme", "[y/N]", "nothing was changed")
+	}
+	if after := shop.runs("export"); after != before {
+		t.Errorf("a no has changed the cluster from\n%s\nto\n%s", before, after)
+	}
+	shop.types("", "why orders --group acme", 1, "It has a mirror of this topic instead")
+
+	shop.onTerminal("yes\n", "isthmus invite create acme --account acme --topic orders --yes", 0, "is void", "![y/N]")
+	shop.runs("status -o json", `"kind":"void_filter"`)
+	shop.runs("grant delete acme-fetch-default", "still opens the bucket")
+	shop.runs("status -o json", `"kind":"void_filter"`)
+	const closes = "iam revoke --group acme --role fetch --share default --apply"
+	shop.runs(closes)
+	if said := shop.runs("status"); strings.Contains(said, "void") {
+		t.Errorf("the role is closed:\n%s", said)
+	}
+	shop.onTerminal("no\n", "isthmus "+closes+" --restore", 1, "is void", "nothing was changed")
+	shop.types("", "iam revoke --group acme --share for-acme --apply", 1, "grant delete acme-fetch-for-acme")
+}
+
+func TestRevokeAndItsUndo(t *testing.T) {
+	t.Parallel()
+	shop, acme := withFilteredPartner(t)
+	acme.runs("join --yes " + invitationText.FindString(shop.runs("invite create acme --account acme --topic prices --yes")))
+	shop.runs("grant delete acme-fetch-default")
+	before := shop.runs("grant list") + shop.runs("binding list")
+
+	acme.types("", "revoke shop", 1, "needs a binding with admin")
+	shop.types("", "revoke acmee", 1, "did you mean acme?")
+	shop.types("", "revoke acme --undo", 1, "knows nothing")
+	shop.onTerminal("no\n", "isthmus revoke acme", 1, "with 1 grant, 2 bindings and 2 roles at the bucket", "nothing was changed")
+	shop.onTerminal("yes\n", "isthmus revoke acme", 0, "revoked group acme", "isthmus revoke acme --undo")
+	shop.runs("revoke acme") // must not forget what the first run has taken
+	shop.types("", "why orders-for-acme --group acme", 1, "was revoked", "revoke acme --undo")
+	acme.types("", "whoami", 1)
+
+	shop.runs("revoke acme --undo", "restored group acme")
+	if after := shop.runs("grant list") + shop.runs("binding list"); after != before {
+		t.Errorf("the undo leads from\n%s\nto\n%s", before, after)
+	}
+	if said := shop.runs("access prices"); strings.Contains(said, "acme") {
+		t.Errorf("the undo has opened a role that no grant needs:\n%s", said)
+	}
+	acme.runs("whoami", "member acme")
+	shop.runs("invite list", "a newer grant")
+	shop.types("", "revoke acme --undo", 1, "knows nothing")
+	eventually.Succeeds(t, "acme reads again", func() error {
+		return acme.check(docpage.Command{Text: "isthmus consume orders-for-acme", Comment: `prints: {"id":1}`})
+	})
+	shop.runs("why orders-for-acme --group acme --consumer-group acme-etl", "acme can read")
+	shop.types("", "why orders-for-acme --group acme --consumer-group etl", 1, "must begin with acme-")
+	shop.types("", "why orders-for-acme --group shop --access write", 1, "is a mirror")
+	shop.types("", "why orders --group acmee", 1, "Did you mean acme?")
+}
