@@ -114,7 +114,7 @@ func gather(ctx context.Context, from source, now time.Time) (*cluster, error) {
 	var accounts map[string]client.Account
 	var flows []client.Flow
 	ask, ctx := errgroup.WithContext(ctx)
-	ask.Go(func() (err error) { c.Report, err = overview.Gather(ctx, from, 0); return err })
+	ask.Go(func() (err error) { c.Report, err = overview.GatherAt(ctx, from, 0, now); return err })
 	ask.Go(func() (err error) { accounts, err = from.GroupAccounts(ctx); return err })
 	ask.Go(func() (err error) { flows, err = from.Flows(ctx, ""); return err })
 	if err := ask.Wait(); err != nil {

@@ -45,7 +45,11 @@ const maxAccessTexts = 5
 func (r *Report) judgeFilters() {
 	voids := slices.DeleteFunc(r.Reach().Voids(), reach.Void.Intended)
 	for _, v := range voids[:min(len(voids), maxAccessTexts)] {
-		r.add(Warning, KindVoidFilter, v.String(), "isthmus access "+v.Way.Topic+" --group "+v.Way.Group, v.Mirror, v.Way.Group)
+		if v.Unchecked {
+			r.add(Warning, KindVoidFilter, v.String(), "", v.Source)
+		} else {
+			r.add(Warning, KindVoidFilter, v.String(), "isthmus access "+v.Way.Topic+" --group "+v.Way.Group, v.Mirror, v.Way.Group)
+		}
 	}
 	if more := len(voids) - maxAccessTexts; more > 0 {
 		r.add(Warning, KindVoidFilter, fmt.Sprintf("filters are void in %d more ways", more), "isthmus access review")

@@ -175,6 +175,11 @@ const recent = 3 * time.Minute
 
 // Gather asks for the state of a cluster. most limits the numbers of topics and of consumer groups; 0 is no limit.
 func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
+	return GatherAt(ctx, from, most, time.Now())
+}
+
+// GatherAt is Gather for a caller with its own clock, by which grants end.
+func GatherAt(ctx context.Context, from Source, most int32, now time.Time) (*Report, error) {
 	status, err := from.Status(ctx) // first, so that a login error is reported clearly
 	if err != nil {
 		return nil, err
@@ -208,7 +213,7 @@ func Gather(ctx context.Context, from Source, most int32) (*Report, error) {
 	}
 	r := newReport(&status, &activity)
 	r.older, r.open, r.Reminders, r.Invitations, r.TableList, r.Mirrors = older, access.Open, reminders, invited, tables, mirrors
-	r.offers, r.reach = len(access.Offers), reach.From(access, mirrors, time.Now()).Map()
+	r.offers, r.reach = len(access.Offers), reach.From(access, mirrors, now).Map()
 	r.addGroups(cli.GroupsOf(access))
 	r.addShares(access.Shares, &used)
 	return r, nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -33,9 +34,12 @@ func Sorted(all []Change) []Change {
 
 // Changes returns who gains or loses access. What another grant also gives is no gain and no loss, so a new name changes nothing.
 func Changes(before, after *Map) []Change {
-	return Sorted(slices.Concat(
-		after.grantsBeyond(before, Gains), before.grantsBeyond(after, Loses), after.mirrorsBeyond(before, Gains), before.mirrorsBeyond(after, Loses),
-		bucketChanges(before, after)))
+	all := slices.Concat(after.grantsBeyond(before, Gains), before.grantsBeyond(after, Loses), bucketChanges(before, after))
+	groups := map[string]bool{}
+	for _, c := range all {
+		groups[strings.TrimPrefix(c.Who, "group ")] = true
+	}
+	return Sorted(slices.Concat(all, after.mirrorsBeyond(before, Gains, groups), before.mirrorsBeyond(after, Loses, groups)))
 }
 
 func changeOf(group, change, format string, args ...any) Change {
@@ -62,13 +66,20 @@ func (m *Map) grantsBeyond(others *Map, change string) (all []Change) {
 	return all
 }
 
-// mirrorsBeyond returns the readers of mirrors who have no way to them in the other map.
-func (m *Map) mirrorsBeyond(other *Map, change string) (all []Change) {
+// mirrorsBeyond returns the readers of mirrors who have no way to them in the other map. Of a mirror that both maps have, it looks only
+// at the groups whose access has changed.
+func (m *Map) mirrorsBeyond(other *Map, change string, changed map[string]bool) (all []Change) {
 	for _, x := range m.Mirrors {
 		_, exists := other.mirrors[x.Topic]
-		for _, w := range m.readers("", x.Share, x.Topic) {
-			if x.Source != "" && w.Group != x.Group && (!exists || len(other.readers(w.Group, x.Share, x.Topic)) == 0) {
-				all = append(all, changeOf(w.Group, change, "get %s in the mirror %s: %s", x.Source, x.Topic, x.Filter))
+		groups := changed
+		if !exists {
+			groups = map[string]bool{"": true}
+		}
+		for group := range groups {
+			for _, w := range m.readers(group, x.Share, x.Topic) {
+				if x.Source != "" && w.Group != x.Group && (!exists || len(other.readers(w.Group, x.Share, x.Topic)) == 0) {
+					all = append(all, changeOf(w.Group, change, "get %s in the mirror %s: %s", x.Source, x.Topic, x.Filter))
+				}
 			}
 		}
 	}

@@ -143,3 +143,15 @@ func TestACircleOfMirrorsEnds(t *testing.T) {
 		t.Errorf("got %v", ways)
 	}
 }
+
+func TestOneShareCannotUseUpTheSearchOfAnother(t *testing.T) {
+	f := filtered().WithGrants(grant("acme", "fetch", "shop", "orders"))
+	for i := range 400 {
+		m := mirror(fmt.Sprint("m", i), "crowd", "a-big", "id")
+		m.SourceShare = "big"
+		f.Mirrors, f.Grants = append(f.Mirrors, m), append(f.Grants, grant(fmt.Sprint("g", i), "fetch", "crowd", ""))
+	}
+	if voids := f.Map().Voids(); len(voids) != 2 || !voids[0].Unchecked || voids[1].Mirror != "ids" {
+		t.Errorf("got %v", voids)
+	}
+}

@@ -135,7 +135,7 @@ func (r *accessReport) addReach(known *reach.Map, group string) {
 			r.Mirrors = append(r.Mirrors, m)
 		}
 	}
-	r.Voids = slices.DeleteFunc(known.Voids(), func(v reach.Void) bool { return !slices.Contains(readers[v.Mirror], v.Way.Group) })
+	r.Voids = slices.DeleteFunc(known.Voids(), func(v reach.Void) bool { return !v.Unchecked && !slices.Contains(readers[v.Mirror], v.Way.Group) })
 }
 
 // indirect returns the ways that the rows of the report don't show.
