@@ -14,6 +14,7 @@ ROOMY := -toolexec 'env GOGC=400 GOMEMLIMIT=2GiB'
 
 BIN := $(CURDIR)/.cache/tools/bin
 SEEDS ?= 300
+REACH_SEEDS ?= 2,3,100,101,102,103,104,105,106,107
 QUICK ?= 0
 COVERAGE ?= true
 FUZZTIME ?= 10s
@@ -173,6 +174,10 @@ transactions: build ## kill control nodes and agents for FOR while clients use t
 
 flips: ## change FLIPS single bits in each large file of a control node, which must detect each change
 	go test ./control/raft -count=1 -timeout 30m -run '^TestNoChangedBitIsServed$$' -flips $(FLIPS)
+
+reach: build ## random changes of access in a playground: accounts must get what each command and page says. REACH_SEEDS=7,100 runs others
+	ISTHMUS_BIN=$(CURDIR)/isthmus ISTHMUS_REACH_SEEDS=$(REACH_SEEDS) \
+		go test -tags e2e -count=1 -timeout 1h -run '^TestAccountsGetWhatWasSaid$$' ./internal/test/e2e/cluster
 
 full-requests: ## fill each list of each Kafka request to its limit, and check what that costs. Needs 8 GiB. RUN=pattern runs some requests
 	go test -tags e2e -count=1 -timeout 1h -v -run 'TestFullLists/$(RUN)' ./internal/test/requestcost | grep -v '^=== '

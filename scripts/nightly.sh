@@ -7,7 +7,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 alone=(flakes) # it needs an idle machine
-waiting=(race bench helm moto rehearsal trino nfs stores clients kafkadiff requests transactions soak)
+waiting=(race bench helm moto rehearsal trino nfs stores clients kafkadiff requests reach transactions soak)
 computing=(terraform sim fuzz flips cloud-tools)
 declare -A command=(
   [sim]='make sim SEEDS=2500'      # seeds of the simulation, and its mutants
@@ -27,6 +27,7 @@ declare -A command=(
   [clients]='make e2e-long'        # whole suites of clients and programs
   [kafkadiff]='make kafkadiff'     # the answers of Apache Kafka and of isthmus
   [requests]='make full-requests'  # Kafka requests with the longest lists
+  [reach]='make reach'             # accounts get what commands and pages say
   [transactions]='make transactions FOR=10m'  # what clients see of transactions during faults
   [soak]='make soak FOR=10m'       # every kind of fault, under load
 )

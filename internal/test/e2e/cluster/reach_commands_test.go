@@ -1,0 +1,240 @@
+//go:build e2e
+
+package cluster
+
+import (
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/client"
+)
+
+// This file has the random commands.
+
+// reachMove is a kind of command for one partner.
+type reachMove struct {
+	name  string
+	suits func(w *reachWorld, group string) bool // nil: always
+	run   func(w *reachWorld, group string) moveResult
+}
+
+type moveResult struct {
+	succeeded bool
+	told      []telling
+}
+
+// reachDeck is in an order in which each command finds something to act on.
+var reachDeck = []reachMove{
+	{"invite to a mirror", nil, (*reachWorld).inviteToMirror},
+	{"invite", (*reachWorld).lacksSources, func(w *reachWorld, group string) moveResult {
+		return w.invite(group, "--topic "+drawn(w, reachSources...))
+	}},
+	{"a console form", (*reachWorld).readsMirror, (*reachWorld).submitForm},
+	{"share role", (*reachWorld).lacksRole, (*reachWorld).createRole},
+	{"grant delete", (*reachWorld).readsByKafka, func(w *reachWorld, group string) moveResult {
+		return w.change("grant delete %s", w.someGrant(group).Name)
+	}},
+	{"iam revoke --share", (*reachWorld).hasLeftover, (*reachWorld).closeRole},
+	{"apply", (*reachWorld).lacksSources, (*reachWorld).applyFile},
+	{"iam revoke --restore", (*reachWorld).hasClosedRole, func(w *reachWorld, group string) moveResult {
+		return w.change("iam revoke --group %s --restore --apply %s", group, drawn(w, "", "--role fetch", "--share default"))
+	}},
+	{"invite to a table", nil, func(w *reachWorld, group string) moveResult {
+		return w.invite(group, "--access table --topic "+drawn(w, w.topics...).name)
+	}},
+	{"grant alter", (*reachWorld).hasGrant, func(w *reachWorld, group string) moveResult {
+		return w.change("grant alter %s %s", w.someGrant(group).Name, drawn(w, "--topic orders", "--topic prices", "--prefix ord", "--until 7d"))
+	}},
+	{"revoke", (*reachWorld).readsByKafka, func(w *reachWorld, group string) moveResult {
+		result := w.change("revoke %s", group)
+		w.revoked[group] = result.succeeded
+		return result
+	}},
+	{"revoke --undo", func(w *reachWorld, group string) bool { return w.revoked[group] }, func(w *reachWorld, group string) moveResult {
+		return w.change("revoke %s --undo", group)
+	}},
+	{"grant create for a table", nil, func(w *reachWorld, group string) moveResult {
+		return w.change("grant create --group %s --access table %s", group, w.someTopics())
+	}},
+	{"review --end", (*reachWorld).hasGrant, func(w *reachWorld, group string) moveResult {
+		g := w.someGrant(group)
+		return w.change("access review --share %s --end %s", g.Share, g.Name)
+	}},
+	{"iam revoke --role", (*reachWorld).hasGrant, func(w *reachWorld, group string) moveResult {
+		return w.change("iam revoke --group %s --role %s --apply", group, w.someGrant(group).Access)
+	}},
+	{"grant create to read", nil, func(w *reachWorld, group string) moveResult {
+		return w.change("grant create --group %s --access read %s", group, w.someTopics())
+	}},
+}
+
+// findAttempt returns the first attempt of a group that meets a condition.
+func (w *reachWorld) findAttempt(group string, meets func(attempt) bool) (attempt, bool) {
+	for _, a := range w.attempts() {
+		if a.group == group && meets(a) {
+			return a, true
+		}
+	}
+	return attempt{}, false
+}
+
+func (w *reachWorld) hasAttempt(group string, meets func(attempt) bool) bool {
+	_, found := w.findAttempt(group, meets)
+	return found
+}
+
+func (w *reachWorld) lacksSources(group string) bool {
+	return !w.now.mayGet(attempt{group, w.topics[0], byBucket})
+}
+
+func (w *reachWorld) readsMirror(group string) bool {
+	return w.hasAttempt(group, func(a attempt) bool { return a.topic.isMirror() && w.now.got.has(a) })
+}
+
+func (w *reachWorld) readsByKafka(group string) bool {
+	return w.hasAttempt(group, func(a attempt) bool { return a.by == byAgents && w.now.got.has(a) })
+}
+
+func (w *reachWorld) isLeftover(a attempt) bool {
+	return slices.Contains(w.realLeftovers(w.now), a.role())
+}
+
+func (w *reachWorld) hasGrant(group string) bool { return len(w.now.grantsOf(group)) > 0 }
+
+func (w *reachWorld) hasLeftover(group string) bool {
+	return w.hasAttempt(group, w.isLeftover)
+}
+
+func (w *reachWorld) lacksRole(group string) bool {
+	return w.hasAttempt(group, w.needsRole)
+}
+
+func (w *reachWorld) needsRole(a attempt) bool {
+	return w.now.obstacle(a) == noRole && (a.by == byTable || w.now.hasAgent[a.group])
+}
+
+func (w *reachWorld) hasClosedRole(group string) bool {
+	return w.hasAttempt(group, func(a attempt) bool { return w.now.obstacle(a) == roleClosed })
+}
+
+// someGrant returns one of the group's grants, or a grant that doesn't exist.
+func (w *reachWorld) someGrant(group string) client.AccessGrant {
+	if !w.hasGrant(group) {
+		return client.AccessGrant{Name: "missing", Share: "default", Access: "fetch"}
+	}
+	return drawn(w, w.now.grantsOf(group)...)
+}
+
+func (w *reachWorld) someTopics() string {
+	return drawn(w, "--topic "+drawn(w, reachSources...), "--topic "+drawn(w, w.topics...).name, "--share default --prefix ord", "--share default")
+}
+
+// attemptLine runs a command that may be refused.
+func attemptLine(d *desk, typed, line string) (code int, output string) {
+	p := d.begin(nil, typed, strings.Fields(line)...)
+	code = p.wait()
+	output = p.stdout.String() + p.stderr.String()
+	d.t.Logf("$ isthmus %s\n%s[exit code %d]", line, output, code)
+	return code, output
+}
+
+// change runs a command as shop.
+func (w *reachWorld) change(format string, args ...any) moveResult {
+	line := fmt.Sprintf(format, args...)
+	code, output := attemptLine(w.shop, "", line)
+	w.updateTableRoles(output)
+	return moveResult{code == 0, []telling{{by: line, text: output}}}
+}
+
+var tableRoleAdvice = regexp.MustCompile(`isthmus (share role \S+ --group \S+ --access table)`)
+
+// updateTableRoles follows a command's advice. A role's policy names its tables, so a new grant works only after that.
+func (w *reachWorld) updateTableRoles(output string) {
+	var lines []string
+	for _, match := range tableRoleAdvice.FindAllStringSubmatch(output, -1) {
+		lines = append(lines, match[1])
+	}
+	for _, line := range sortedSet(lines) {
+		attemptLine(w.shop, "", line+" --yes")
+	}
+}
+
+// invite invites a partner, who joins at once.
+func (w *reachWorld) invite(group, terms string) moveResult {
+	result := w.change("invite create %s --account %[1]s --yes %s", group, terms)
+	if result.succeeded {
+		code, _ := attemptLine(w.shop.playing(group), invitationText.FindString(result.told[0].text), "join --yes")
+		result.succeeded = code == 0
+	}
+	return result
+}
+
+func (w *reachWorld) inviteToMirror(group string) moveResult {
+	result, mirror := w.invite(group, "--topic orders --where tenant=acme --keep id"), reachTopic{"orders-for-" + group, "for-" + group, "orders"}
+	if strings.Contains(result.told[0].text, "created mirror "+mirror.name) {
+		w.addTopic(mirror)
+	}
+	return result
+}
+
+// createRole creates a role that a grant lacks, or else repairs a role.
+func (w *reachWorld) createRole(group string) moveResult {
+	g := w.someGrant(group)
+	if a, found := w.findAttempt(group, w.needsRole); found {
+		g.Share, g.Access = a.topic.share, a.access()
+	} else if !w.now.hasAgent[group] { // a role for fetch trusts the identity that joining creates, so nobody could try it
+		g.Access = "table"
+	}
+	return w.change("share role %s --group %s --access %s --yes", g.Share, group, g.Access)
+}
+
+// closeRole closes a role that has outlasted its grants. If there is none, the command must be refused or change nothing.
+func (w *reachWorld) closeRole(group string) moveResult {
+	share := "default"
+	if a, found := w.findAttempt(group, w.isLeftover); found {
+		share = a.topic.share
+	}
+	return w.change("iam revoke --group %s --role fetch --share %s --apply", group, share)
+}
+
+// applyFile applies a file with one grant. Its diff must have said all that then happens.
+func (w *reachWorld) applyFile(group string) moveResult {
+	x := w.topics[w.random.IntN(len(reachSources))]
+	file := fmt.Sprintf("grants:\n- {name: %s-filed, group: %[1]s, access: %s, share: %s, topic: %s}\n", group, drawn(w, "table", "read", "read", "read"), x.share, x.name)
+	if err := os.WriteFile(filepath.Join(w.shop.dir, "grants.yaml"), []byte(file), 0o600); err != nil {
+		w.t.Fatal(err)
+	}
+	w.t.Log(file)
+	_, diff := attemptLine(w.shop, "", "diff -f grants.yaml")
+	result := w.change("apply -f grants.yaml --yes")
+	result.told = append([]telling{{by: "diff", text: diff}}, result.told...)
+	return result
+}
+
+// submitForm creates or ends a grant in the console. If the form asks whether to undo a filter, it answers yes.
+func (w *reachWorld) submitForm(group string) moveResult {
+	form, values := "grant", url.Values{"group": {group}, "topic": {drawn(w, reachSources...)}, "access": {drawn(w, "fetch", "table")}, "until": {"30d"}}
+	if w.random.IntN(4) == 0 {
+		name := w.someGrant(group).Name
+		form, values = "end", url.Values{"grant": {name}, "confirm": {name}}
+	}
+	c := openReachConsole(w.shop)
+	defer c.stops()
+	question := ""
+	page, done := c.post(form, values)
+	if answer := undoAnswer.FindStringSubmatch(page); answer != nil {
+		values.Set("sure", answer[1])
+		question = page
+		page, done = c.post(form, values)
+	}
+	w.t.Logf("the form %s with %v\n%s\n%s", form, values, textOfPage(question), textOfPage(page))
+	w.updateTableRoles(textOfPage(page))
+	return moveResult{done, []telling{
+		{by: "the form's question", text: textOfPage(question), onlyVoids: true}, {by: "the form's result", text: textOfPage(page)},
+	}}
+}
