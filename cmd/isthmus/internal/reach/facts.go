@@ -53,9 +53,18 @@ func From(config client.AccessConfig, mirrors []mirrortext.Mirror, now time.Time
 // OfReview returns the facts about a share at the time of its review.
 func OfReview(r client.Review) Facts {
 	f := Facts{Now: r.At}
-	f.Shares, f.Unenforced = []client.Share{{Name: r.Share, Bucket: r.Bucket, Roles: r.OpenRoles}}, r.Unenforced
+	f.Shares, f.Unenforced = []client.Share{{Name: r.Share, Bucket: r.Bucket, Roles: slices.Clone(r.OpenRoles)}}, r.Unenforced
+	open := map[string]bool{}
+	for _, role := range r.OpenRoles {
+		open[role.ARN] = true
+	}
 	for _, l := range r.Lines {
 		f.Grants = append(f.Grants, l.Grant)
+		// A line's role that isn't open is closed. A review without any open role may be of a version that didn't record them.
+		if g := l.Grant; l.BucketRole != "" && len(open) > 0 && !open[l.BucketRole] {
+			f.Shares[0].Roles = append(f.Shares[0].Roles, client.ShareRole{Group: g.Group, Role: g.Access, ARN: l.BucketRole})
+			f.ClosedRoles = append(f.ClosedRoles, client.ClosedRole{Share: r.Share, Group: g.Group, Role: g.Access, ARN: l.BucketRole})
+		}
 	}
 	for _, m := range r.Mirrors {
 		// In a chain, SourceShare is right only for the first mirror, which is the only one whose SourceShare counts.

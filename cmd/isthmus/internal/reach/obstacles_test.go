@@ -36,3 +36,17 @@ func TestRefusedAgentsDoNotHideTheBucket(t *testing.T) {
 		}
 	}
 }
+
+func TestAReviewKnowsClosedRoles(t *testing.T) {
+	line := client.ReviewLine{Grant: client.AccessGrant{Name: "whole", Group: "acme", Access: "fetch", Share: "shop"}, BucketRole: "arn:a"}
+	own, other := client.ShareRole{Group: "acme", Role: "fetch", ARN: "arn:a"}, client.ShareRole{Group: "shop", Role: "fetch", ARN: "arn:s"}
+	for name, c := range map[string]struct {
+		open []client.ShareRole
+		want string
+	}{"open": {[]client.ShareRole{own, other}, ""}, "closed": {[]client.ShareRole{other}, Closed}, "not recorded": {nil, ""}} {
+		known := OfReview(client.Review{Share: "shop", Lines: []client.ReviewLine{line}, OpenRoles: c.open}).Map()
+		if got := known.Obstacle("acme", "shop", "fetch"); got != c.want {
+			t.Errorf("%s: the obstacle is %q, want %q", name, got, c.want)
+		}
+	}
+}
