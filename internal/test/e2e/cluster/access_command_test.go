@@ -60,7 +60,7 @@ func TestFirstGrantBeginsEnforcement(t *testing.T) {
 	l.prints("access events --group prod", `no produce: group "prod" has no grant to produce to topic "events"`)
 	_, advice, _ := strings.Cut(said, "this grants it: isthmus ")
 	advice, _, _ = strings.Cut(advice, "\n")
-	if said := l.prints(advice); strings.Contains(said, "note:") {
+	if said := l.prints(advice); strings.Count(said, "note:") != strings.Count(said, "note: group prod gains:") {
 		t.Errorf("the second grant:\n%s", said)
 	}
 	l.produce(l.client("prod"), texts("events", "b")...)
@@ -75,7 +75,7 @@ func TestFirstGrantBeginsEnforcement(t *testing.T) {
 			t.Errorf("isthmus %s without grants:\n%s", line, said)
 		}
 	}
-	l.prints("access events", "no group has access")
+	l.prints("access events", "no group has a grant")
 	l.prints("grant enforce", "already")
 	eventually.True(t, "the consumer is denied", func() bool {
 		code, _, stderr := command(t, "consume", "events", "--brokers", l.address("analytics-1"))

@@ -99,7 +99,7 @@ func TestFiltersAreCheckedBeforeAnythingIsMade(t *testing.T) {
 	d.types("", "mirror alter orders-x --hash email --yes", 1, "no secret for hashes")
 	d.types("", "mirror alter orders-x --new-secret", 1, "hashes nothing")
 	d.runs("grant create --group g --access read --topic orders")
-	d.runs("grant create --group g --access read --topic orders --keep id --yes", "can read both shares")
+	d.runs("grant create --group g --access read --topic orders --keep id --yes", "orders-for-g is void for group g")
 	d.runs("mirror create --from users --share x --where @key=1 --wait 0")
 	d.types("", "mirror alter users-x --where @key=2 --yes", 1, "--trim")
 }

@@ -5,6 +5,7 @@ package cluster
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -22,7 +23,7 @@ func TestTyposArePointedOut(t *testing.T) {
 	for _, c := range []struct {
 		line string
 		code int
-		want string // on standard error; empty: no note
+		want string // on standard error; empty: no note but those on who gains and loses access
 	}{
 		{"topic create orders", 0, ""},
 		{"grant create --group playground --access fetch --topic orders", 0, ""},
@@ -53,6 +54,7 @@ func TestTyposArePointedOut(t *testing.T) {
 		{"binding create me --arn arn:aws:iam::111111111111:user/me --admin", 0, "isthmus control admin-cert"},
 	} {
 		code, _, stderr := command(t, append(strings.Fields(c.line), at...)...)
+		stderr = regexp.MustCompile(`note: group \S+ (gains|loses): .*`).ReplaceAllString(stderr, "")
 		if code != c.code || !strings.Contains(stderr, c.want) || (c.want == "" && strings.Contains(stderr, "note: ")) {
 			t.Errorf("isthmus %s: code %d, want %d and %q:\n%s", c.line, code, c.code, c.want, stderr)
 		}
