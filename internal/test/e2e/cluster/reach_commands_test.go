@@ -177,6 +177,7 @@ func (w *reachWorld) invite(group, terms string) moveResult {
 func (w *reachWorld) inviteToMirror(group string) moveResult {
 	result, mirror := w.invite(group, "--topic orders --where tenant=acme --keep id"), reachTopic{"orders-for-" + group, "for-" + group, "orders"}
 	if strings.Contains(result.told[0].text, "created mirror "+mirror.name) {
+		w.shop.runs("mirror alter --freshness 100ms " + mirror.name) // each step waits for a new record there
 		w.addTopic(mirror)
 	}
 	return result

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -151,18 +152,23 @@ func (p *prober) writeRecords() {
 
 // try makes attempts. Only a refusal counts as getting nothing. Any other failure is an error, after which the caller tries again.
 func (p *prober) try(attempts []attempt) (tried, error) {
-	accounts, got := p.accounts(), tried{}
-	for _, a := range attempts {
-		read := p.readObject
-		if a.by == byAgents {
-			read = p.fetch
+	accounts, data, faults := p.accounts(), make([][]byte, len(attempts)), make([]error, len(attempts))
+	var fetches sync.WaitGroup
+	for i, a := range attempts {
+		if a.by == byAgents { // at once, because an agent delays each refusal
+			fetches.Go(func() { data[i], faults[i] = p.fetch(accounts, a) })
+		} else {
+			data[i], faults[i] = p.readObject(accounts, a)
 		}
-		data, err := read(accounts, a)
-		if err != nil {
-			return nil, fmt.Errorf("try %s: %w", a, err)
+	}
+	fetches.Wait()
+	got := tried{}
+	for i, a := range attempts {
+		if faults[i] != nil {
+			return nil, fmt.Errorf("try %s: %w", a, faults[i])
 		}
-		if data != nil {
-			got[a] = bytes.Contains(data, []byte(secretField))
+		if data[i] != nil {
+			got[a] = bytes.Contains(data[i], []byte(secretField))
 		}
 	}
 	return got, nil
