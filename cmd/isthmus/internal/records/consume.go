@@ -395,7 +395,8 @@ func (r *reading) groupRefusal(ctx context.Context) error {
 		r.Group, reason, kerr.GroupAuthorizationFailed.Message, why(r.Topics[0], "", fetching), shell.Quote(r.Group))
 }
 
-// silence is how long a command without --follow waits for brokers that don't respond, or can't read the records.
+// silence is how long a command without --follow waits for brokers that don't respond. On a terminal, it is also the limit for
+// brokers that can't read the records.
 const silence = 15 * time.Second
 
 // idle finds out why no record arrives: the rest of the log has none, or the brokers are not responding, or they can't read it.
@@ -412,7 +413,8 @@ func (r *pass) idle(ctx context.Context) error {
 	if err == nil {
 		err = r.part.skipGaps(bounded, r.admin, !r.Uncommitted, ends)
 	}
-	if stuck, ok := errors.AsType[unreadable](err); ok {
+	stuck, answered := errors.AsType[unreadable](err)
+	if answered {
 		err = fetchFault(stuck.topic, stuck.index, stuck.error)
 	} else if err != nil {
 		err = r.Brokers.Explain(err)
@@ -424,6 +426,8 @@ func (r *pass) idle(ctx context.Context) error {
 		r.silent = time.Now()
 		r.search.clear()
 		fmt.Fprintf(r.Notes, "waiting: %v\n", err)
+	case answered && kerr.IsRetriable(stuck.error) && !r.NotesTerminal: // scripts rely on waiting through an outage of the bucket
+		r.silent = time.Now()
 	case !r.follow && time.Since(r.silent) > silence:
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"hash/crc32"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -285,9 +286,13 @@ func TestUsers(t *testing.T) {
 	}
 }
 
-// failFetches answers every Fetch with an error for each partition.
-func (k kafka) failFetches(fault *kerr.Error) {
+// failFetches answers every Fetch with an error for each partition, until end is called.
+func (k kafka) failFetches(fault *kerr.Error) (end func()) {
+	outage, end := context.WithCancel(k.t.Context())
 	k.ControlKey(int16(kmsg.Fetch), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		if outage.Err() != nil {
+			return nil, nil, false
+		}
 		k.KeepControl()
 		answer := request.ResponseKind().(*kmsg.FetchResponse)
 		for _, asked := range request.(*kmsg.FetchRequest).Topics {
@@ -298,9 +303,10 @@ func (k kafka) failFetches(fault *kerr.Error) {
 		}
 		return answer, nil, true
 	})
+	return end
 }
 
-// firstNote keeps a note, and ends the command.
+// firstNote keeps a note, and calls end.
 type firstNote struct {
 	strings.Builder
 	end context.CancelFunc
@@ -316,24 +322,38 @@ func TestRecordsThatBrokersCannotRead(t *testing.T) {
 	t.Parallel()
 	k := startKafka(t)
 	k.must(k.produce(Produce{Topic: "one", Partition: AnyPartition}, "a\n"))
-	k.failFetches(kerr.KafkaStorageError)
+	endOutage := k.failFetches(kerr.KafkaStorageError)
 	const want = "role at the bucket may be missing or denied: isthmus why one --group GROUP"
-	t.Run("consume gives up", func(t *testing.T) {
-		t.Parallel()
-		if _, err := k.consume(whole("one")); err == nil || !strings.Contains(err.Error(), want) {
-			t.Error(err)
-		}
-	})
-	t.Run("with follow it says what it waits for", func(t *testing.T) {
-		t.Parallel()
-		ctx, cancel := context.WithCancel(k.context())
-		defer cancel()
-		c, note := whole("one"), &firstNote{end: cancel}
-		c.Brokers, c.Follow, c.Notes = k.config, true, note
-		if err := c.Run(ctx, t.Output()); err != nil || !strings.Contains(note.String(), want) {
-			t.Errorf("%v, %q", err, note.String())
-		}
-	})
+
+	ctx, cancel := context.WithCancel(k.context())
+	defer cancel()
+	follower, note := whole("one"), &firstNote{end: cancel}
+	follower.Brokers, follower.Follow, follower.Notes = k.config, true, note
+	followed := make(chan error, 1)
+	go func() { followed <- follower.Run(ctx, io.Discard) }()
+
+	waits, told := context.WithCancel(k.context())
+	defer told()
+	script, scriptNote := whole("one"), &firstNote{end: told}
+	script.Brokers, script.Notes = k.config, scriptNote
+	var out bytes.Buffer
+	ended := make(chan error, 1)
+	go func() { ended <- script.Run(k.context(), &out) }()
+	<-waits.Done()
+
+	// The person begins after the script, so the script has waited longer when the person's command gives up.
+	person := whole("one")
+	person.NotesTerminal = true
+	if _, err := k.consume(person); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("on a terminal: %v", err)
+	}
+	if err := <-followed; err != nil || !strings.Contains(note.String(), want) {
+		t.Errorf("with --follow: %v, %q", err, note.String())
+	}
+	endOutage()
+	if err := <-ended; err != nil || out.String() != "a\n" || strings.Count(scriptNote.String(), want) != 1 {
+		t.Errorf("in a script: %v, %q, %q", err, out.String(), scriptNote.String())
+	}
 }
 
 func TestProduceSaysWhyItWaits(t *testing.T) {
