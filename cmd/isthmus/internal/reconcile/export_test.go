@@ -1,0 +1,35 @@
+package reconcile
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+)
+
+func TestExportMarksTheBindingOfAJoinToken(t *testing.T) {
+	x := &Cluster{
+		facts: &controlpb.FileFactsResponse{JoinedBindings: []string{"joined"}},
+		file:  clusterfile.File{Bindings: []clusterfile.Binding{{Name: "joined"}, {Name: "typed"}}},
+	}
+	f, err := x.Export(nil)
+	if err != nil || len(f.Bindings) != 1 || f.Bindings[0].Name != "typed" {
+		t.Fatalf("%+v, %v", f, err)
+	}
+	if want := []string{`binding "joined", because a join token has made it`}; !slices.Equal(x.LeftOut, want) {
+		t.Errorf("%q, want %q", x.LeftOut, want)
+	}
+}
+
+func TestExportMarksVersionsOfAnOutsideRegistry(t *testing.T) {
+	x := &Cluster{registry: registry{topics: map[string]*controlpb.TopicSchemas{"orders": {Registry: "old"}}}}
+	s := &subject{name: schemas.Subject{Name: "orders-value"}, stored: &controlpb.Subject{Versions: []*controlpb.SubjectVersion{{Id: 1, OutsideId: 7}}}}
+	if h, err := x.historyOf(t.Context(), nil, s, new(int64(1<<20))); err != nil || len(h.Versions) > 0 {
+		t.Fatalf("%+v, %v", h, err)
+	}
+	if want := []string{`versions of subject "orders-value", because a cluster copies them from an outside registry, with their ids`}; !slices.Equal(x.LeftOut, want) {
+		t.Errorf("%q, want %q", x.LeftOut, want)
+	}
+}
