@@ -45,7 +45,11 @@ func TestEveryWayToUndoAFilterAsks(t *testing.T) {
 		"binding apply -f all.yaml",
 		"apply -f all.yaml",
 	} {
-		shop.onTerminal("no\n", "isthmus "+line, 1, "filter of mirror orders-for-acme is void for group acme", "[y/N]", "nothing was changed")
+		typed := "no\n"
+		if strings.HasPrefix(line, "invite") { // its own question comes first
+			typed = "yes\nno\n"
+		}
+		shop.onTerminal(typed, "isthmus "+line, 1, "filter of mirror orders-for-acme is void for group acme", "[y/N]", "nothing was changed")
 	}
 	if after := shop.runs("export"); after != before {
 		t.Errorf("a no has changed the cluster from\n%s\nto\n%s", before, after)

@@ -68,10 +68,7 @@ func confirmGrants(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes
 	if err != nil {
 		return err
 	}
-	if all[0].Topic == "" && (cmd.Flags().Changed("topic") || cmd.Flags().Changed("prefix")) { // often a shell variable that isn't set
-		wrong = true
-		o.Note("an empty --topic or --prefix opens all topics of share %s", all[0].Share)
-	}
+	wrong = grants.NoteEmpty(o, cmd.Flags(), all[0]) || wrong
 	groups, err := o.Groups(ctx, w)
 	if err != nil {
 		return err

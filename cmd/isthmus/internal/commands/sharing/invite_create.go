@@ -95,6 +95,7 @@ func (f *inviteFlags) run(ctx context.Context, o *cli.Operator, cmd *cobra.Comma
 	if err := f.place(ctx, o, all); err != nil {
 		return err
 	}
+	grants.NoteEmpty(o, cmd.Flags(), all[0])
 	var made mirrors.Made
 	if instead.Wanted() {
 		if made, err = f.mirror(ctx, o, cmd, cloud, instead, request, all); err != nil {
@@ -261,11 +262,12 @@ func (f *inviteFlags) create(ctx context.Context, o *cli.Operator, cmd *cobra.Co
 	}
 	w := o.Err
 	fmt.Fprintf(w, "\n  %s\n", strings.Join(opens, "\n  "))
-	if err := o.ConfirmGrants(cmd, cloud.Yes, append(slices.Clip(more), draft.Invitation.Grant)...); err != nil {
-		return err
-	}
 	form, err := cloud.Decide(cmd, o, plan, "Invite it now?", mirror)
 	if err != nil {
+		return err
+	}
+	// This question comes second, because a mirror may keep the filter.
+	if err := o.ConfirmGrants(cmd, cloud.Yes, append(slices.Clip(more), draft.Invitation.Grant)...); err != nil {
 		return err
 	}
 	role, result, err := cloud.CarryOut(o, plan, form, draft.Bucket)
