@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
@@ -101,7 +102,7 @@ func (r *Report) findingLines(width, height int) (lines []string) {
 				next = append(next, strings.Repeat(" ", margin)+cut(denial, width-margin))
 			}
 			for _, help := range adviceOf(f, next) { // never cut: the terminal wraps a long line, and people can still paste it
-				next = append(next, strings.Repeat(" ", margin)+"see: "+printable.Line(help))
+				next = append(next, strings.Repeat(" ", margin)+play.Advice("see: "+printable.Line(help)))
 			}
 			room := height - len(lines)
 			if left > 1 {

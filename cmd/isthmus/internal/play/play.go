@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -31,8 +32,9 @@ type Account struct {
 // Player is an account of a running playground.
 type Player struct {
 	Account
-	All []Account // the first owns the cluster and the bucket
-	url string
+	All      []Account // the first owns the cluster and the bucket
+	Commands []string  // the first words of the commands that use an account
+	url      string
 }
 
 // current is set before a command runs. Like the environment, it belongs to the whole process.
@@ -81,6 +83,22 @@ func Pasted(command string) string {
 		return command
 	}
 	return As(current.Name, command)
+}
+
+var advised = regexp.MustCompile(`(` + Variable + `=\S+ |[\s(])isthmus ([a-z-]+)`)
+
+// Advice is Pasted for each command within a text.
+func Advice(text string) string {
+	if current == nil {
+		return text
+	}
+	return advised.ReplaceAllStringFunc(text, func(found string) string {
+		parts := advised.FindStringSubmatch(found)
+		if strings.HasPrefix(found, Variable) || !slices.Contains(current.Commands, parts[2]) {
+			return found
+		}
+		return parts[1] + Pasted("isthmus "+parts[2])
+	})
 }
 
 // List returns the names and ids of accounts.

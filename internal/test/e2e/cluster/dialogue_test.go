@@ -77,6 +77,7 @@ func TestThePersonGetsTheDialogue(t *testing.T) {
 	d.onTerminal("m\nno\n", invite+" --topic salaries", 1, "[yes / no]", "!This creates")
 	d.onTerminal("no\n", invite+" --access write", 1, "[yes / no]")
 	d.onTerminal("no\n", "isthmus invite create analytics --account analytics --share default --prefix ord", 1, "[yes / no]")
+	d.onTerminal("no\n", `isthmus invite create analytics --account analytics --share default --topic "$UNSET"`, 1, "an empty --topic or --prefix opens all topics")
 	d.onTerminal("", "echo mirror | "+invite, 1, "[yes / no]", "no answer came")
 	for _, script := range []string{"echo yes | isthmus invite create ads", "isthmus invite create --yes ads"} {
 		d.onTerminal("", script+" --account ads --topic orders > ads.txt", 0, "could read all 2 topics", "Send the", "!"+offer, "!isthmusinvite")
@@ -117,4 +118,35 @@ func TestThePersonGetsTheDialogue(t *testing.T) {
 	d.onTerminal("no\n", "isthmus invite create ads --account ads --topic orders-for-analytics", 1, offer)
 
 	d.onTerminal("n\n", "echo 'topics: [{name: orders, config: {retention.ms: 0}}]' > c.yaml; isthmus apply --delete-records -f c.yaml > file", 1, "~ alter topic orders", "[y/N]")
+}
+
+// TestAMirrorIsOfferedBeforeAFilterIsUndone: the second topic's objects hold the topic that the partner gets filtered.
+func TestAMirrorIsOfferedBeforeAFilterIsUndone(t *testing.T) {
+	t.Parallel()
+	d := deskWithRealAccount(t)
+	startAccounts(d, "playground --accounts shop,analytics")
+	d = d.playing("shop")
+	d.types(`{"id":1}`+"\n", "produce orders --create", 0)
+	d.runs("topic create prices")
+	const invite = "invite create analytics --account analytics --topic "
+	d.playing("analytics").runs("join --yes " + invitationText.FindString(d.runs(invite+"orders --keep id --yes")))
+	d.onTerminal("yes\nn\n", "isthmus "+invite+"prices", 1, "[mirror / yes / no]", "is void", "undo the filter")
+	d.onTerminal("mirror\ny\nyes\n", "isthmus "+invite+"prices --name second", 0, "created mirror prices-for-analytics", "!undo the filter")
+	if said := d.runs("grant list --group analytics"); strings.Contains(said, "default") {
+		t.Errorf("the filter is void:\n%s", said)
+	}
+}
+
+// TestAdviceNamesThePlayground: pasted into another terminal, the advice would otherwise reach a real cluster.
+func TestAdviceNamesThePlayground(t *testing.T) {
+	t.Parallel()
+	d := deskWithRealAccount(t)
+	startAccounts(d, "playground --accounts shop,ads")
+	d = d.playing("shop")
+	d.runs("topic create orders")
+	d.types("", "topic describe prices", 1, "(ISTHMUS_PLAY=shop isthmus topic list")
+	d.types("", "why orders --group ads", 1, "ISTHMUS_PLAY=shop isthmus invite create ads")
+	d.runs("invite create ads --account ads --topic orders --yes")
+	d.runs("invite create ads --account ads --share default --name all --yes", "ISTHMUS_PLAY=shop isthmus grant delete ads-fetch-default")
+	d.playing("ads").types("", "consume orders", 1, "run ISTHMUS_PLAY=ads isthmus join", "  ISTHMUS_PLAY=shop isthmus invite create")
 }

@@ -31,7 +31,13 @@ func playAccount(cmd *cobra.Command) error {
 	if err := play.Become(cmd.Context(), name); err != nil {
 		return err
 	}
-	if p := play.Current(); p.Kafka == "" && f.Lookup("brokers") != nil && !f.Changed("brokers") && f.Lookup("control") == nil {
+	p := play.Current()
+	for _, c := range cmd.Root().Commands() {
+		if !slices.Contains(withoutAccount, c.Name()) && c.Name() != "context" {
+			p.Commands = append(p.Commands, c.Name())
+		}
+	}
+	if p.Kafka == "" && f.Lookup("brokers") != nil && !f.Changed("brokers") && f.Lookup("control") == nil {
 		return fmt.Errorf("the account %s has no agent, because it has not joined to read or write.\n%s", p.Name, howToJoin(p))
 	}
 	return nil

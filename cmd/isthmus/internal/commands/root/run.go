@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -61,7 +62,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if errors.Is(err, kerr.InvalidGroupID) { // most answers have no room for the reason
 		err = fmt.Errorf("%w\nThe name of a consumer group must be UTF-8 of 1 to %d bytes", err, coordinator.MaxGroupName)
 	}
-	fmt.Fprintf(stderr, "isthmus: %s\n", userfile.HideKeys(printable.Error(err).Error()))
+	fmt.Fprintf(stderr, "isthmus: %s\n", play.Advice(userfile.HideKeys(printable.Error(err).Error())))
 	var ended cli.ExitError
 	if errors.As(err, &ended) {
 		return ended.Code
