@@ -395,8 +395,7 @@ func (r *reading) groupRefusal(ctx context.Context) error {
 		r.Group, reason, kerr.GroupAuthorizationFailed.Message, why(r.Topics[0], "", fetching), shell.Quote(r.Group))
 }
 
-// silence is how long a command without --follow waits for brokers that don't respond. On a terminal, it is also the limit for
-// brokers that can't read the records.
+// silence is how long a command without --follow waits for brokers that don't respond, or on a terminal, that can't read the records.
 const silence = 15 * time.Second
 
 // idle finds out why no record arrives: the rest of the log has none, or the brokers are not responding, or they can't read it.
