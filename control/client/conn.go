@@ -27,6 +27,7 @@ type leaderConn struct {
 var changesAccess = []string{
 	controlpb.WallsService_Change_FullMethodName, controlpb.SharingService_ChangeSharing_FullMethodName, controlpb.MirrorsService_ChangeMirror_FullMethodName,
 	controlpb.InvitationsService_InviteAccount_FullMethodName, controlpb.InvitationsService_ChangeInvitations_FullMethodName,
+	controlpb.DeletedTopicsService_Restore_FullMethodName, // the topic may be a mirror
 }
 
 type beforeAccessChangeKey struct{}

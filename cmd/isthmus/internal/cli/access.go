@@ -40,7 +40,7 @@ func (o *Operator) watching(ctx context.Context, args []string, work func(contex
 		}
 		o.NoteTexts(notes)
 		o.NoteTexts(reach.Cautions(before, after))
-		o.noteVoids(reach.NewVoids(before, after))
+		o.NoteVoids(reach.NewVoids(before, after))
 	}
 	return printable.Error(err)
 }
@@ -62,8 +62,8 @@ func (o *Operator) readAccess() *reach.Facts {
 	return nil
 }
 
-// noteVoids warns of void filters, and returns the warnings that the command hasn't given before.
-func (o *Operator) noteVoids(voids []reach.Void) (texts []string) {
+// NoteVoids warns of void filters, and returns the warnings that the command hasn't given before.
+func (o *Operator) NoteVoids(voids []reach.Void) (texts []string) {
 	if o.access.warned == nil {
 		o.access.warned = map[[3]string]bool{}
 	}
@@ -90,7 +90,7 @@ func (o *Operator) ConfirmAccess(cmd *cobra.Command, yes bool, change func(reach
 	if err != nil {
 		return err
 	}
-	warnings := o.noteVoids(reach.NewVoids(f.Map(), change(f).Map()))
+	warnings := o.NoteVoids(reach.NewVoids(f.Map(), change(f).Map()))
 	if len(warnings) > 0 && !yes && ConsoleClient(o.Life) != nil {
 		return UndoesFilter{warnings}
 	}

@@ -51,9 +51,7 @@ func PrepareFilters(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status
 			after.Mirrors[i].Filter = mirrortext.FilterOf(changes[at].GetSettings().GetFilter())
 		}
 	}
-	for _, v := range reach.NewVoids(c.reach, after.Map()) {
-		p.note("%s", v)
-	}
+	o.NoteVoids(reach.NewVoids(c.reach, after.Map()))
 	return p, nil
 }
 

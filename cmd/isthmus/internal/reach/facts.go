@@ -91,6 +91,12 @@ func (f Facts) WithoutGrant(name string) Facts {
 	return f
 }
 
+// WithEnded returns the facts as if no grant had ended.
+func (f Facts) WithEnded() Facts {
+	f.Now = time.Time{}
+	return f
+}
+
 // WithShares returns the facts after shares were created or replaced.
 func (f Facts) WithShares(put ...client.Share) Facts {
 	kept := slices.DeleteFunc(slices.Clone(f.Shares), func(have client.Share) bool {

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
@@ -44,21 +46,34 @@ const stepsOfShare = 100_000
 // voidSearch finds void filters.
 type voidSearch struct {
 	*Map
+	meant *Map           // says for whom the filters are meant
 	steps map[string]int // by the share of the source
 	rules map[*mirrortext.Filter]*filter.Rules
 	found []Void
 }
 
 // Voids returns the void filters, sorted by source and group. A filter is not meant for the group that copies its mirror.
-func (m *Map) Voids() []Void {
-	s := &voidSearch{Map: m, steps: map[string]int{}, rules: map[*mirrortext.Filter]*filter.Rules{}}
+func (m *Map) Voids() []Void { return m.voids(m) }
+
+// foreseenVoids also counts the grants that wait for their groups, because a group accepts without asking the owner again. A filter is
+// still meant for a reader whose grant has ended, or is among the earlier grants.
+func (m *Map) foreseenVoids(earlier []client.AccessGrant) []Void {
+	accepted := m.Facts
+	accepted.Grants = slices.Concat(m.Grants, m.Offers)
+	meant := accepted.WithEnded()
+	meant.Grants = slices.Concat(meant.Grants, earlier)
+	return accepted.Map().voids(meant.Map())
+}
+
+func (m *Map) voids(meant *Map) []Void {
+	s := &voidSearch{Map: m, meant: meant, steps: map[string]int{}, rules: map[*mirrortext.Filter]*filter.Rules{}}
 	for _, source := range slices.Sorted(maps.Keys(m.copies)) {
 		share := m.copies[source][0].SourceShare
 		if m.mirrors[source].Source != "" || s.steps[share] > stepsOfShare { // the ways to a mirror's own source include those to the mirror
 			continue
 		}
-		if readers, filtered := m.below(source); filtered {
-			s.steps[share] += readers + len(m.users[share])
+		if readers, filtered := meant.below(source); filtered {
+			s.steps[share] += readers + len(meant.users[share])
 			s.search(share, source)
 		}
 	}
@@ -75,27 +90,32 @@ func (m *Map) below(source string) (readers int, filtered bool) {
 }
 
 func (s *voidSearch) search(share, source string) {
-	byGroup := map[string][]Way{}
+	limits, ways, cut := map[string][]Way{}, map[string][]Way{}, false
 	if s.steps[share] <= stepsOfShare {
-		for _, w := range Besides(s.Ways("", share, source)) {
-			byGroup[w.Group] = append(byGroup[w.Group], w)
+		for _, w := range s.meant.Ways("", share, source) {
+			if strings.HasPrefix(w.Group, "and ") { // a review ends a long list of readers with "and N more"
+				cut = true
+			} else if len(w.Filters) > 0 && w.By != Bucket && s.mirrors[w.Topic].Group != w.Group {
+				limits[w.Group] = append(limits[w.Group], w)
+			}
+		}
+		for _, w := range s.Ways("", share, source) {
+			ways[w.Group] = append(ways[w.Group], w)
 		}
 	}
-	for _, group := range slices.Sorted(maps.Keys(byGroup)) {
-		ways := byGroup[group]
-		if s.needsNoGrant(share) { // then the group need not be among the share's users
-			ways = append(ways, s.direct(group, share, source)[0])
+	for _, group := range slices.Sorted(maps.Keys(limits)) {
+		if s.Unenforced { // then the group need not be among the users of the share default
+			ways[group] = s.Ways(group, share, source)
 		}
-		s.compare(share, source, ways)
+		s.compare(share, source, limits[group], Besides(ways[group]))
 	}
-	if s.steps[share] > stepsOfShare {
+	if cut || s.steps[share] > stepsOfShare {
 		s.found = append(s.found, Void{Source: source, Unchecked: true})
 	}
 }
 
 // compare finds void filters among the ways of one group. It names each filter and each wider way at least once, but not every pair.
-func (s *voidSearch) compare(share, source string, ways []Way) {
-	meant := slices.DeleteFunc(slices.Clone(ways), func(w Way) bool { return len(w.Filters) == 0 || w.By == Bucket || s.mirrors[w.Topic].Group == w.Group })
+func (s *voidSearch) compare(share, source string, meant, ways []Way) {
 	// A closed role is no way around a filter, so the command that opens the role is the one that must ask.
 	ways = slices.DeleteFunc(ways, func(w Way) bool { return w.Obstacle == Closed })
 	slices.SortStableFunc(ways, func(a, b Way) int { return cmp.Compare(len(a.Filters), len(b.Filters)) }) // the widest first
@@ -104,7 +124,7 @@ func (s *voidSearch) compare(share, source string, ways []Way) {
 		if s.steps[share]++; s.steps[share] > stepsOfShare {
 			return true
 		}
-		if slices.ContainsFunc(other.Filters, func(f *mirrortext.Filter) bool { return s.within(f, limit.Filters[len(limit.Filters)-1]) }) {
+		if !slices.ContainsFunc(limit.Filters, func(f *mirrortext.Filter) bool { return s.evades(other, f) }) { // a chain has several
 			return false
 		}
 		if key := [3]string{limit.Topic, other.Topic, other.By}; !known[key] {
@@ -128,6 +148,11 @@ func (s *voidSearch) compare(share, source string, ways []Way) {
 	}
 }
 
+// evades reports whether a way passes no filter that is as narrow as the limit.
+func (s *voidSearch) evades(w Way, limit *mirrortext.Filter) bool {
+	return !slices.ContainsFunc(w.Filters, func(f *mirrortext.Filter) bool { return s.within(f, limit) })
+}
+
 // within is the opposite of Widens, and parses each filter once.
 func (s *voidSearch) within(f, limit *mirrortext.Filter) bool {
 	for _, x := range []*mirrortext.Filter{f, limit} {
@@ -144,12 +169,17 @@ func (s *voidSearch) within(f, limit *mirrortext.Filter) bool {
 
 // NewVoids returns the filters that a change makes void, or void in another way.
 func NewVoids(before, after *Map) []Void {
+	now := without(after.Voids(), before.Voids())
+	return append(now, without(after.foreseenVoids(before.Grants), append(before.foreseenVoids(nil), now...))...)
+}
+
+func without(all, old []Void) []Void {
 	key := func(v Void) [5]string { return [5]string{v.Source, v.Mirror, v.Way.Group, v.Way.Topic, v.Way.By} }
 	known := map[[5]string]bool{}
-	for _, v := range before.Voids() {
+	for _, v := range old {
 		known[key(v)] = true
 	}
-	return slices.DeleteFunc(after.Voids(), func(v Void) bool { return known[key(v)] })
+	return slices.DeleteFunc(all, func(v Void) bool { return known[key(v)] })
 }
 
 // Widens says how a filter tells readers more than another one did, or may. It is nil if it doesn't.

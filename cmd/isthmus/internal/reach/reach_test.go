@@ -155,3 +155,56 @@ func TestOneShareCannotUseUpTheSearchOfAnother(t *testing.T) {
 		t.Errorf("got %v", voids)
 	}
 }
+
+func TestAFilterIsVoidInAnyOrder(t *testing.T) {
+	part, source, jobs := grant("acme", "fetch", "for-acme", "ids"), grant("acme", "fetch", "shop", "orders"), grant("acme", "jobs", "shop", "")
+	part.Until = now
+	ended, replacing := filtered().WithGrants(part), source
+	replacing.Name = part.Name
+	offered, onlyOffered := filtered(), Facts{Now: now}
+	offered.Offers, onlyOffered.Offers = []client.AccessGrant{jobs}, []client.AccessGrant{jobs}
+	open := adding(mirror("whole", "default", "orders"))
+	unenforced := open
+	unenforced.Unenforced = true
+	for name, c := range map[string]struct {
+		before, after Facts
+		want          int
+	}{
+		"the source after the mirror's grant has ended": {ended, ended.WithGrants(source), 1},
+		"a renewal after that":                          {ended.WithGrants(source), filtered().WithGrants(source), 1},
+		"another grant after that":                      {ended.WithGrants(source), ended.WithGrants(source, grant("ads", "fetch", "shop", "")), 0},
+		"the source after that grant was deleted":       {ended.WithoutGrant(part.Name), ended.WithoutGrant(part.Name).WithGrants(source), 0},
+		"the source in place of the mirror":             {filtered(), filtered().WithGrants(replacing), 1},
+		"deleting the mirror's grant":                   {filtered().WithGrants(source), filtered().WithGrants(source).WithoutGrant(part.Name), 0},
+		"an offer":                                      {filtered(), offered, 1},
+		"the mirror while an offer waits":               {onlyOffered, offered, 1},
+		"a whole mirror in the share default":           {filtered(), open, 0},
+		"the same if grants aren't enforced":            {filtered(), unenforced, 1},
+	} {
+		if voids := NewVoids(c.before.Map(), c.after.Map()); len(voids) != c.want {
+			t.Errorf("%s: got %v, want %d", name, voids, c.want)
+		}
+	}
+	if voids := ended.WithGrants(source).Map().Voids(); len(voids) != 0 {
+		t.Errorf("status would warn of a mirror that the group no longer reads: %v", voids)
+	}
+}
+
+func TestEveryFilterOfAChainCounts(t *testing.T) {
+	rows := mirror("rows", "inner", "orders")
+	rows.Filter = &mirrortext.Filter{Format: "json", Where: []string{"tenant=acme"}}
+	chain := Facts{Mirrors: []mirrortext.Mirror{rows, mirror("ids", "for-acme", "rows", "id"), mirror("all-ids", "other", "orders", "id")}}.
+		WithGrants(grant("acme", "fetch", "for-acme", ""))
+	voids := NewVoids(chain.Map(), chain.WithGrants(grant("acme", "fetch", "other", "")).Map())
+	if !slices.ContainsFunc(voids, func(v Void) bool { return v.Mirror == "ids" && v.Way.Topic == "all-ids" }) {
+		t.Errorf("the ids of all tenants give %v", voids)
+	}
+}
+
+func TestAReviewSaysThatItsReadersWereCut(t *testing.T) {
+	f := Facts{Mirrors: []mirrortext.Mirror{mirror("ids", "for-acme", "orders", "id"), mirror("whole", "other", "orders")}}
+	f.Mirrors[0].Readers, f.Mirrors[1].Readers = []string{"a", "and 3 more"}, []string{"b", "and 3 more"}
+	if voids := f.Map().Voids(); len(voids) != 1 || !voids[0].Unchecked {
+		t.Errorf("got %v", voids)
+	}
+}

@@ -37,6 +37,7 @@ func (p *Plan) compareAccess(state Copy) {
 	p.takeOffers(state, after)
 	p.compareOpenness(after)
 	had, has := p.factsOf(before).Map(), p.factsOf(after).Map()
+	has.Offers = append(has.Offers, p.offers...)
 	p.Access = append(p.Access, reach.Changes(had, has)...)
 	for _, v := range reach.NewVoids(had, has) {
 		p.warn(errors.New(v.String()))
@@ -54,9 +55,11 @@ func (p *Plan) compareAccess(state Copy) {
 // factsOf returns the facts about access in a world. Mirrors in shares that the caller doesn't see stay as they are.
 func (p *Plan) factsOf(w world) reach.Facts {
 	f := p.cluster.reach
-	f.Grants, f.Shares, f.Mirrors = nil, nil, those(f.Mirrors, func(m mirrortext.Mirror) bool { return !isMirror(p.cluster.objects[id{topicKind, m.Topic}]) })
+	f.Grants, f.Offers, f.Shares, f.Mirrors = nil, nil, nil, those(f.Mirrors, func(m mirrortext.Mirror) bool { return !isMirror(p.cluster.objects[id{topicKind, m.Topic}]) })
 	for _, g := range allOf[*grant](w) {
-		if !g.Waits {
+		if g.Waits {
+			f.Offers = append(f.Offers, g.Grant.Grant())
+		} else {
 			f.Grants = append(f.Grants, g.Grant.Grant())
 		}
 	}

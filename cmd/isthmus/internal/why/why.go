@@ -134,7 +134,7 @@ func Ask(ctx context.Context, from Source, c Cluster, q Question) (Answer, error
 	}
 	ids := in.consumerGroup()
 	a.Checks = slices.Concat([]Check{binding.named("binding"), grant.named("grant"), agents.named("agents"), bucket.named("bucket")}, clients, ids)
-	if first, found := in.overruling(a.Reach, grant); found {
+	if first, found := in.overruling(grant); found {
 		for i := range a.Checks {
 			a.Checks[i].Command, a.Checks[i].Form = "", nil
 		}
@@ -155,12 +155,13 @@ func Ask(ctx context.Context, from Source, c Cluster, q Question) (Answer, error
 }
 
 // overruling returns a reason for a no that makes the advice of the other checks useless or harmful.
-func (in *inquiry) overruling(ways []reach.Way, grant Check) (Check, bool) {
+func (in *inquiry) overruling(grant Check) (Check, bool) {
 	groups := slices.Clone(in.Rights.Member)
 	for _, g := range in.Report.Groups {
 		groups = append(groups, g.Name)
 	}
 	self, _ := mirrortext.Around(in.known.Mirrors, in.Topic)
+	ways := in.known.WithEnded().Map().Ways(in.Group, in.share, in.Topic) // a mirror's grant that has ended needs a renewal, not the source
 	mirrored := slices.IndexFunc(ways, func(w reach.Way) bool { return w.Mirrored && w.By != reach.Bucket })
 	switch at, revoked := in.known.Revoked(in.Group); {
 	case in.Access != grants.Fetch && self != nil && self.State != mirrortext.Promoted:
@@ -171,7 +172,7 @@ func (in *inquiry) overruling(ways []reach.Way, grant Check) (Check, bool) {
 		}, true
 	case in.Rights.SeesAll() && !slices.Contains(groups, in.Group) && units.Nearest(in.Group, groups) != "":
 		return Check{Name: "group", Result: No, Title: "There is no such group", Text: "Did you mean " + units.Nearest(in.Group, groups) + "?"}, true
-	case grant.Result == No && mirrored >= 0:
+	case in.Access == grants.Fetch && grant.Result == No && mirrored >= 0:
 		text := "A grant for this topic would give it all records and fields, and the whole share at the bucket. Let its clients read the mirror."
 		return Check{Name: "topic", Result: No, Title: "It has a mirror of this topic instead", Text: text, Command: command("why %s --group %s", ways[mirrored].Topic, in.Group)}, true
 	}
