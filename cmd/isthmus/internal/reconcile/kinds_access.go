@@ -82,8 +82,6 @@ func sameUse(a, b *grant) bool {
 	return a.Group == b.Group && a.Share == b.Share && a.Access == b.Access && a.ConsumerGroup == b.ConsumerGroup
 }
 
-func endsBefore(a, b *grant) bool { return reach.EndsBefore(a.Until.Time, b.Until.Time) }
-
 func (x *grant) complete(p *Plan, old object) error {
 	if !x.Prefix {
 		x.Share = cmp.Or(x.Share, p.after.shareOf(x.Topic))
@@ -102,9 +100,9 @@ func (x *grant) complete(p *Plan, old object) error {
 	switch {
 	case p.cluster.terraforms[x.id()] && x.Omits("until"):
 		x.Until = was.Until
-	case approved && p.labels.isOurs(was) && endsBefore(x, was): // an unchanged file must not undo a renewal
+	case approved && p.labels.isOurs(was) && reach.EndsBefore(x.Until.Time, was.Until.Time): // an unchanged file must not undo a renewal
 		x.Until, p.renewed = was.Until, append(p.renewed, x)
-	case x.Until.After > 0 && endsBefore(was, x): // otherwise every run would extend the grant
+	case x.Until.After > 0 && reach.EndsBefore(was.Until.Time, x.Until.Time): // otherwise every run would extend the grant
 		x.Until = was.Until
 	}
 	return nil
@@ -118,7 +116,7 @@ func (x *grant) isIdle(p *Plan, old object) bool {
 }
 
 func (x *grant) check(p *Plan, c *Change) error {
-	if was, exists := c.old.(*grant); exists && x.Omits("until") && sameUse(was, x) && endsBefore(was, x) {
+	if was, exists := c.old.(*grant); exists && x.Omits("until") && sameUse(was, x) && reach.EndsBefore(was.Until.Time, x.Until.Time) {
 		p.warn(x.Faultf("", "this removes the grant's end, because the entry has no until; for a file of Terraform, use isthmus binding apply"))
 	}
 	if err := p.need(id{shareKind, x.Share}); err != nil {
