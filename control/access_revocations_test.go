@@ -79,7 +79,10 @@ func TestAClosedRoleIsOneThatItsShareNames(t *testing.T) {
 	if w.nameRole(prodRole + "2"); open() != 1 || w.revocations(Rights{Admin: true}) != "" {
 		t.Error("another role counts as closed")
 	}
-	w.nameRole(prodRole)
+	if w.nameRole(prodRole); open() != 1 {
+		t.Error("the role may have been opened while no share named it")
+	}
+	w.change("", closing(prodRole))
 	proof := &controlpb.Proof{Group: "prod", Share: "payroll", Role: RoleFetch, Ok: true}
 	if w.apply("", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Proof{Proof: proof}})); open() != 1 {
 		t.Error("a role that has passed its check counts as closed")
@@ -122,6 +125,75 @@ func TestAnExpiredGrantIsReportedUntilSomebodyActs(t *testing.T) {
 		}
 		if act(w); ended(Rights{Admin: true}) != 0 {
 			t.Errorf("the end is still reported after %s", name)
+		}
+	}
+}
+
+func TestARoleOpensInAllItsShares(t *testing.T) {
+	w := newInviting(t)
+	w.nameRole(prodRole)
+	other := &controlpb.Share{Name: "orders", Bucket: "s3://orders", Roles: w.share("payroll").GetRoles()}
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: other}})
+	inOrders, first := closing(prodRole), w.now
+	inOrders.GetCloseRole().Share = "orders"
+	w.change("", inOrders)
+	w.change("", closing(prodRole))
+	w.now += 1000
+	if w.change("", inOrders); w.s.DescribeAccessConfig().GetClosedRoles()[0].GetAt() != first {
+		t.Error("an undo would open a role that was closed before the revocation")
+	}
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_OpenRole{OpenRole: inOrders.GetCloseRole()}})
+	if got := w.revocations(Rights{Admin: true}); got != "" {
+		t.Errorf("an open role is listed: %q", got)
+	}
+}
+
+func TestAnOwnersGrantChangesNoRevocation(t *testing.T) {
+	w := newInviting(t)
+	w.offer(false, &controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: RoleFetch})
+	w.revoke("prod")
+	w.offer(false, &controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: RoleFetch})
+	if w.revoke("prod"); w.revocations(Rights{Admin: true}) != "prod 1 1;" {
+		t.Errorf("an undo would give back %q", w.revocations(Rights{Admin: true}))
+	}
+}
+
+func TestAnotherAccountInheritsNoRevocation(t *testing.T) {
+	for account, want := range map[int]string{2: "prod 1 1;", 3: ""} {
+		w := newInviting(t)
+		w.nameRole(prodRole) // or the invitation would create the group anew
+		w.revoke("prod")
+		invitation := invitationOf("a", "prod", "orders", awsAccount(account))
+		invitation.Admin = true
+		if w.do("", invitation); w.revocations(Rights{Admin: true}) != want {
+			t.Errorf("account %d would get %q", account, w.revocations(Rights{Admin: true}))
+		}
+	}
+}
+
+func TestAnUndoGivesOnlyWhatTerraformStillGives(t *testing.T) {
+	w := newInviting(t)
+	w.issue(terraformsFile("bi"))
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "bi", Role: RoleProduce}}})
+	if w.revoke("bi"); w.revocations(Rights{Admin: true}) != "bi 0 0;" {
+		t.Errorf("an undo would create objects that a later file has dropped: %q", w.revocations(Rights{Admin: true}))
+	}
+	undo := restorationOfGroup("bi", "")
+	undo.GetRestoreGroup().KeepRoles = true
+	w.change("", undo)
+	w.allows("bi", "bi-agents[fetch] read", "--role produce")
+}
+
+func TestNoNarrowerOrUnaskedGrantHidesAnEnd(t *testing.T) {
+	w := newInviting(t)
+	w.offer(false, &controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: RoleFetch, Until: w.now + 500})
+	w.putGrant("", &controlpb.Grant{Name: "all", Group: "prod", Share: "orders", Access: RoleFetch, Until: w.now + 1000})
+	w.putGrant("", &controlpb.Grant{Name: "one", Group: "prod", Share: "orders", Access: RoleFetch, Topic: "a"})
+	w.now += 2000
+	w.apply("", &controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}})
+	for _, s := range []*State{w.s, restored(t, snapshotOf(t, w.s), testLimits())} {
+		if got := s.EndedGrantsOf("prod", w.now, 1); len(got) != 1 || got[0].GetName() != "all" {
+			t.Errorf("ended: %v", got)
 		}
 	}
 }

@@ -188,7 +188,7 @@ func (s *State) ExpireGrant(d base.Timer) int {
 	s.grantEnded(g)
 	g = g.with(g.pb)
 	g.expired = true
-	s.sharing.ended.Set(endKey(g), g.name())
+	s.sharing.indexEnded(g)
 	s.config.setGrant(g)
 	s.accessChanged()
 	return 1

@@ -34,7 +34,7 @@ type sharingTable struct {
 	requestsOf map[string][]uint64     // each group's request numbers, oldest first
 	reviewsOf  map[string][]uint64     // each share's review numbers, oldest first
 	ends       cow.Map[string, *grant] // grants that have an end and have not expired, by endKey
-	ended      cow.Map[string, string] // the names of expired grants, by endKey
+	ended      cow.Map[string, string] // the names of expired grants that were not unasked, by endKey
 }
 
 func newSharingTable() sharingTable {

@@ -199,7 +199,7 @@ func (s *State) putProof(in *controlpb.Proof, by string) base.Status {
 	result := "failed"
 	if p.GetOk() {
 		result = "passed"
-		s.revocations.closed.Delete(closedKey(share, group, role)) // somebody has opened the role, or created it again
+		s.revocations.open(closedKey(share, group, role)) // somebody has opened the role, or created it again
 	}
 	detail := withReason(fmt.Sprintf("doctor %s for the role %s", result, role), p.GetDetail())
 	s.Record(&controlpb.AuditEvent{Kind: AuditProof, Identity: by, Group: group, Share: share, Detail: clipText(detail, maxAuditText)})

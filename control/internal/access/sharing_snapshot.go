@@ -77,7 +77,7 @@ func (t *sharingTable) Read(d *base.Decoder) {
 func (s *State) IndexEnds() {
 	s.config.grants.Scan(func(_ string, g *grant) bool {
 		if g.expired {
-			s.sharing.ended.Set(endKey(g), g.name())
+			s.sharing.indexEnded(g)
 		} else if g.pb.GetUntil() != 0 {
 			s.sharing.ends.Set(endKey(g), g)
 		}

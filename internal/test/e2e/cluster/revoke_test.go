@@ -103,3 +103,15 @@ func TestRevokeAndItsUndo(t *testing.T) {
 	shop.types("", "why orders-for-acme --group shop --access write", 1, "is a mirror")
 	shop.types("", "why orders --group acmee", 1, "Did you mean acme?")
 }
+
+func TestRevokePromisesNothingThatItCannotDo(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	at := " --control " + startControl(t).controlAddr()
+	d.types("", "revoke analytics"+at, 1, "nothing was revoked", "grant enforce")
+	d.runs("grant create g --group analytics --access read --share default --yes" + at)
+	d.runs("group create idle" + at)
+	if said := d.runs("revoke idle"+at, "iam revoke --group idle --restore"); strings.Contains(said, "--undo") {
+		t.Errorf("the cluster has kept no revocation:\n%s", said)
+	}
+}

@@ -65,7 +65,9 @@ func (r *revocation) addRemovals(w client.AccessConfig) error {
 	for _, g := range w.Grants {
 		if g.Group == group && (role == "" || g.Access == role) {
 			r.Grants = append(r.Grants, g.Name)
-			undo.Grants = append(undo.Grants, clusterfile.GrantOf(g))
+			if !g.Unasked { // like the offers below
+				undo.Grants = append(undo.Grants, clusterfile.GrantOf(g))
+			}
 		}
 	}
 	for _, g := range w.Offers { // not in the file to undo this, because an admin's grant would need no acceptance
