@@ -134,10 +134,14 @@ func TestARoleOpensInAllItsShares(t *testing.T) {
 	w.nameRole(prodRole)
 	other := &controlpb.Share{Name: "orders", Bucket: "s3://orders", Roles: w.share("payroll").GetRoles()}
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: other}})
-	inOrders := closing(prodRole)
+	inOrders, first := closing(prodRole), w.now
 	inOrders.GetCloseRole().Share = "orders"
 	w.change("", inOrders)
 	w.change("", closing(prodRole))
+	w.now += 1000
+	if w.change("", inOrders); w.s.DescribeAccessConfig().GetClosedRoles()[0].GetAt() != first {
+		t.Error("an undo would open a role that was closed before the revocation")
+	}
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_OpenRole{OpenRole: inOrders.GetCloseRole()}})
 	if got := w.revocations(Rights{Admin: true}); got != "" {
 		t.Errorf("an open role is listed: %q", got)
@@ -154,14 +158,30 @@ func TestAnOwnersGrantChangesNoRevocation(t *testing.T) {
 	}
 }
 
-func TestAnUndoGivesNothingThatTerraformHasDropped(t *testing.T) {
-	w, file := newInviting(t), terraformsFile("bi")
-	w.issue(file)
-	w.revoke("bi")
-	file.Grants, file.Bindings = file.GetGrants()[:1], nil
-	if w.issue(file); w.revocations(Rights{Admin: true}) != "bi 1 0;" {
-		t.Errorf("an undo would give back %q", w.revocations(Rights{Admin: true}))
+func TestAnotherAccountInheritsNoRevocation(t *testing.T) {
+	for account, want := range map[int]string{2: "prod 1 1;", 3: ""} {
+		w := newInviting(t)
+		w.nameRole(prodRole) // or the invitation would create the group anew
+		w.revoke("prod")
+		invitation := invitationOf("a", "prod", "orders", awsAccount(account))
+		invitation.Admin = true
+		if w.do("", invitation); w.revocations(Rights{Admin: true}) != want {
+			t.Errorf("account %d would get %q", account, w.revocations(Rights{Admin: true}))
+		}
 	}
+}
+
+func TestAnUndoGivesOnlyWhatTerraformStillGives(t *testing.T) {
+	w := newInviting(t)
+	w.issue(terraformsFile("bi"))
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "bi", Role: RoleProduce}}})
+	if w.revoke("bi"); w.revocations(Rights{Admin: true}) != "bi 0 0;" {
+		t.Errorf("an undo would create objects that a later file has dropped: %q", w.revocations(Rights{Admin: true}))
+	}
+	undo := restorationOfGroup("bi", "")
+	undo.GetRestoreGroup().KeepRoles = true
+	w.change("", undo)
+	w.allows("bi", "bi-agents[fetch] read", "--role produce")
 }
 
 func TestNoNarrowerOrUnaskedGrantHidesAnEnd(t *testing.T) {

@@ -7,7 +7,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// Revocation is what RevokeGroup has taken from a group. An owner sees only the group and the time.
+// Revocation is what RevokeGroup has taken from a group, without unasked grants and Terraform's objects.
+// An owner sees only the group and the time.
 type Revocation struct {
 	Group    string
 	At       time.Time
@@ -43,6 +44,13 @@ func (c *Client) MarkRole(ctx context.Context, r ClosedRole, closed bool) error 
 		change.Change = &controlpb.WallChange_CloseRole{CloseRole: role}
 	}
 	return c.change(ctx, "note the state of the role "+r.ARN, onceATerm, change)
+}
+
+// RestoreGroupButRoles is RestoreGroup, except that what RevokeRole has taken stays away.
+func (c *Client) RestoreGroupButRoles(ctx context.Context, group string) error {
+	return c.change(ctx, "restore group "+group, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_RestoreGroup{
+		RestoreGroup: &controlpb.RevokeRole{Group: group, KeepRoles: true},
+	}})
 }
 
 // ForgetRevocation deletes the record of a group's revocation. It changes no access.

@@ -3532,7 +3532,7 @@ func (x *ClosedRole) GetAt() int64 {
 	return 0
 }
 
-// Revocation is what revoke_group has taken from a group. From rules 13 on.
+// Revocation is what revoke_group has taken from a group, without unasked grants and the access file's objects. From rules 13 on.
 type Revocation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
@@ -3606,6 +3606,7 @@ type RevokeRole struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	Role          string                 `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
+	KeepRoles     bool                   `protobuf:"varint,3,opt,name=keep_roles,json=keepRoles,proto3" json:"keep_roles,omitempty"` // in restore_group without a role: the revocations of single roles stay. From rules 13 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3652,6 +3653,13 @@ func (x *RevokeRole) GetRole() string {
 		return x.Role
 	}
 	return ""
+}
+
+func (x *RevokeRole) GetKeepRoles() bool {
+	if x != nil {
+		return x.KeepRoles
+	}
+	return false
 }
 
 // JoinToken admits one agent, once. The agent presents the token with this hash, and gets a certificate and a binding that matches it.
@@ -10461,11 +10469,13 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x121\n" +
 	"\x06grants\x18\x03 \x03(\v2\x19.isthmus.control.v1.GrantR\x06grants\x127\n" +
-	"\bbindings\x18\x04 \x03(\v2\x1b.isthmus.control.v1.BindingR\bbindings\"6\n" +
+	"\bbindings\x18\x04 \x03(\v2\x1b.isthmus.control.v1.BindingR\bbindings\"U\n" +
 	"\n" +
 	"RevokeRole\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
-	"\x04role\x18\x02 \x01(\tR\x04role\"\x82\x01\n" +
+	"\x04role\x18\x02 \x01(\tR\x04role\x12\x1d\n" +
+	"\n" +
+	"keep_roles\x18\x03 \x01(\bR\tkeepRoles\"\x82\x01\n" +
 	"\tJoinToken\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\fR\x04hash\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x14\n" +

@@ -307,12 +307,10 @@ func (r *fileRun) removeBinding(name string) bool {
 
 func (r *fileRun) dropGrant(entry *controlpb.Grant) {
 	r.file.grants.Delete(entry.GetName())
-	r.revocations.forgetObjects("", entry.GetName(), "")
 	r.removeGrant(entry.GetName())
 }
 
 func (r *fileRun) dropBinding(entry *controlpb.Binding) {
-	r.revocations.forgetObjects("", "", entry.GetName())
 	if r.file.bindings.Delete(entry.GetName()); !r.removeBinding(entry.GetName()) {
 		r.file.bindings.Set(entry.GetName(), entry)
 	}

@@ -112,7 +112,16 @@ func (s *State) restoreGroup(c *controlpb.RevokeRole, seed []byte) base.Status {
 	if revoked := s.file.revocationOf(c.GetGroup()); revoked != "" && c.GetRole() != "" {
 		return stillRevoked(revoked)
 	}
-	return s.restore(revokedKey(c.GetGroup(), c.GetRole()), seed)
+	prefix := revokedKey(c.GetGroup(), c.GetRole())
+	var kept []string
+	if c.GetKeepRoles() && s.rules() >= base.RevocationRules {
+		for _, key := range s.file.withheld.Keys() {
+			if key != prefix && strings.HasPrefix(key, prefix) && !strings.HasSuffix(key, reopened) {
+				kept = append(kept, key, key+reopened)
+			}
+		}
+	}
+	return s.restore(prefix, seed, kept...)
 }
 
 func notInFile(kind, name string) base.Status {
@@ -123,11 +132,11 @@ func stillRevoked(command string) base.Status {
 	return base.Refuse(kafka.PolicyViolation, "the group's access was revoked: end that first, with %s", command)
 }
 
-// restore gives back access that people have taken away. It deletes the keys of accessFile.withheld that begin with prefix, and applies the
-// affected entries of the access file again. If an entry is refused, it is recorded as withheld again, so isthmus status shows it.
-func (s *State) restore(prefix string, seed []byte) base.Status {
+// restore gives back access that people have taken away. It deletes the keys of accessFile.withheld that begin with prefix and aren't kept,
+// and applies the affected entries of the access file again. A refused entry is recorded as withheld again, so isthmus status shows it.
+func (s *State) restore(prefix string, seed []byte, kept ...string) base.Status {
 	f, before := &s.file, &accessFile{withheld: *s.file.withheld.Copy()}
-	for _, key := range slices.DeleteFunc(f.withheld.Keys(), func(key string) bool { return !strings.HasPrefix(key, prefix) }) {
+	for _, key := range slices.DeleteFunc(f.withheld.Keys(), func(key string) bool { return !strings.HasPrefix(key, prefix) || slices.Contains(kept, key) }) {
 		f.withheld.Delete(key)
 	}
 	if f.withheld.Len() == before.withheld.Len() {

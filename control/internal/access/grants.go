@@ -188,9 +188,7 @@ func (s *State) ExpireGrant(d base.Timer) int {
 	s.grantEnded(g)
 	g = g.with(g.pb)
 	g.expired = true
-	if !g.unasked { // with those, any owner could hide a group's own grants from EndedGrantsOf
-		s.sharing.ended.Set(endKey(g), g.name())
-	}
+	s.sharing.indexEnded(g)
 	s.config.setGrant(g)
 	s.accessChanged()
 	return 1

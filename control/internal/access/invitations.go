@@ -155,7 +155,7 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 	// Any other group stays unchanged until the invited account joins. Log rules before ConsentRules always store them now.
 	if s.rules() < base.ConsentRules || by.GetAdmin() || p.owner.founder == i.share() {
 		s.describeInvitedGroup(p, by.GetAdmin())
-		s.invitations.groups.Set(i.group(), p.owner)
+		s.setAccountOf(i.group(), p.owner)
 	}
 	s.invitations.set(i)
 	s.invitations.acceptIssuerOf(i.pb.GetAccount(), c.GetAzureAudience())

@@ -233,7 +233,7 @@ func (s *State) putGroupAccount(identity string, in *controlpb.GroupAccount) bas
 		owner = groupAccount{}
 	}
 	owner.account = a
-	s.invitations.groups.Set(group, owner)
+	s.setAccountOf(group, owner)
 	s.recordChange(identity, group, "", "group %s belongs to %s, named %q", group, describeAccount(a), a.GetName())
 	return base.Status{}
 }

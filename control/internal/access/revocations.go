@@ -18,19 +18,41 @@ type revocationTable struct {
 func closedKey(share, group, role string) string { return share + "/" + group + "/" + role }
 
 // noteRevocation remembers what a revocation is about to remove. A repeated revocation finds nothing to remove, and keeps the first record.
+// An unasked grant is left out, because it would come back as accepted. So are Terraform's objects, which a later file may drop.
 func (s *State) noteRevocation(group string, grants []*grant, bindings []*Binding) {
-	grants = base.Those(grants, func(g *grant) bool { return !g.unasked }) // an undo would accept them for the group
-	if s.rules() < base.RevocationRules || len(grants)+len(bindings) == 0 {
+	grants = base.Those(grants, func(g *grant) bool { return !g.unasked })
+	_, revoked := s.revocations.byGroup.Get(group)
+	takesNothing := len(grants)+len(bindings) == 0 && (revoked || !s.file.names(group))
+	if s.rules() < base.RevocationRules || takesNothing {
 		return
 	}
 	r := &controlpb.Revocation{Group: group, At: s.clock.StateTime}
 	for _, g := range grants {
-		r.Grants = append(r.Grants, g.pb)
+		if _, owned := s.file.grants.Get(g.name()); !owned {
+			r.Grants = append(r.Grants, g.pb)
+		}
 	}
 	for _, b := range bindings {
-		r.Bindings = append(r.Bindings, b.pb)
+		if _, owned := s.file.bindings.Get(b.pb.GetName()); !owned {
+			r.Bindings = append(r.Bindings, b.pb)
+		}
 	}
 	s.revocations.byGroup.Set(group, r)
+}
+
+// setAccountOf stores a group's account. Another account must not get the group's old grants by an undo, so it ends the record of those.
+func (s *State) setAccountOf(group string, next groupAccount) {
+	was, _ := s.invitations.groups.Get(group)
+	r, _ := s.revocations.byGroup.Get(group)
+	for _, b := range r.GetBindings() {
+		if was.account == nil && b.GetGroup() == group {
+			was.account = accountOfMatch(b.GetMatch())
+		}
+	}
+	if !sameAccount(was.account, next.account) {
+		s.revocations.byGroup.Delete(group)
+	}
+	s.invitations.groups.Set(group, next)
 }
 
 func (s *State) forgetRevocation(group string) base.Status {
@@ -48,9 +70,9 @@ func (s *State) markRole(in *controlpb.ClosedRole, closed bool) base.Status {
 	key := closedKey(in.GetShare(), in.GetGroup(), in.GetRole())
 	if !closed {
 		s.revocations.open(key)
-		return base.Status{}
+	} else if have, _ := s.revocations.closed.Get(key); have.GetRoleArn() != in.GetRoleArn() { // the first time stays
+		s.revocations.closed.Set(key, &controlpb.ClosedRole{Share: in.GetShare(), Group: in.GetGroup(), Role: in.GetRole(), RoleArn: in.GetRoleArn(), At: s.clock.StateTime})
 	}
-	s.revocations.closed.Set(key, &controlpb.ClosedRole{Share: in.GetShare(), Group: in.GetGroup(), Role: in.GetRole(), RoleArn: in.GetRoleArn(), At: s.clock.StateTime})
 	return base.Status{}
 }
 
@@ -58,6 +80,16 @@ func (s *State) markRole(in *controlpb.ClosedRole, closed bool) base.Status {
 func (t *revocationTable) open(key string) {
 	if opened, ok := t.closed.Get(key); ok {
 		t.forgetRoles(func(c *controlpb.ClosedRole) bool { return roleKey(c.GetRoleArn()) == roleKey(opened.GetRoleArn()) })
+	}
+}
+
+// forgetUnnamedRoles removes the entries of roles that a share has stopped naming. Nobody would note that such a role is opened again.
+func (s *State) forgetUnnamedRoles(before *controlpb.Share) {
+	for _, r := range before.GetRoles() {
+		key := closedKey(before.GetName(), r.GetGroup(), r.GetRole())
+		if c, ok := s.revocations.closed.Get(key); ok && !s.namesRole(c) {
+			s.revocations.closed.Delete(key)
+		}
 	}
 }
 
@@ -100,15 +132,9 @@ func (s *Reader) listRevocations(out *controlpb.WallsResponse, r Rights, visited
 // forgetShare removes a deleted share, so that no undo gives a group a later share with its name.
 func (t *revocationTable) forgetShare(name string) {
 	t.forgetRoles(func(c *controlpb.ClosedRole) bool { return c.GetShare() == name })
-	t.forgetObjects(name, "", "")
-}
-
-// forgetObjects keeps an undo from giving back the grants of a share, a grant, or a binding. An empty name stands for none.
-func (t *revocationTable) forgetObjects(share, grant, binding string) {
 	for _, r := range t.byGroup.Values() {
-		grants := base.Those(r.GetGrants(), func(g *controlpb.Grant) bool { return g.GetShare() != share && g.GetName() != grant })
-		bindings := base.Those(r.GetBindings(), func(b *controlpb.Binding) bool { return b.GetName() != binding })
-		t.byGroup.Set(r.GetGroup(), &controlpb.Revocation{Group: r.GetGroup(), At: r.GetAt(), Grants: grants, Bindings: bindings})
+		kept := base.Those(r.GetGrants(), func(g *controlpb.Grant) bool { return g.GetShare() != name })
+		t.byGroup.Set(r.GetGroup(), &controlpb.Revocation{Group: r.GetGroup(), At: r.GetAt(), Grants: kept, Bindings: r.GetBindings()})
 	}
 }
 

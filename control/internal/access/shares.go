@@ -104,12 +104,12 @@ func (s *State) putShare(in *controlpb.Share) base.Status {
 	if !known {
 		sh = s.newShare(nameID)
 	}
+	before := sh.PB
 	sh.PB = &controlpb.Share{
 		Name: name, Bucket: in.GetBucket(), Region: in.GetRegion(), KmsKey: in.GetKmsKey(), Account: in.GetAccount(), Roles: roles,
 	}
 	s.config.shares.Set(name, sh)
-	// Nobody would note that a role is opened again while no share names the role.
-	s.revocations.forgetRoles(func(c *controlpb.ClosedRole) bool { return c.GetShare() == name && !s.namesRole(c) })
+	s.forgetUnnamedRoles(before)
 	return base.Status{}
 }
 

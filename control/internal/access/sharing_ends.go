@@ -113,14 +113,30 @@ func (s *Reader) EndedGrantsOf(group string, now int64, most int) (ended []*cont
 		g, _ := s.config.grants.Get(name)
 		record, _ := s.sharing.records.Get(name)
 		reviewed := record.GetDecision().GetAction() == ReviewEnd || s.lastReviewOf(g.pb.GetShare()).GetAt() >= g.pb.GetUntil()
-		next := s.config.grantsOf[group].find(g.pb.GetShare(), g.pb.GetTopic(), g.pb.GetAccess(), false, now)
-		if !reviewed && (next == nil || !coversTopics(next.pb, g.pb)) {
+		if !reviewed && !s.isReplaced(g.pb, now) {
 			ended = append(ended, g.pb)
 		}
 		most--
 		return most > 0
 	})
 	return ended
+}
+
+// isReplaced reports whether a valid grant covers all topics of an expired grant.
+func (s *Reader) isReplaced(old *controlpb.Grant, now int64) bool {
+	for g := range s.grantsUsedBy(old.GetGroup(), old.GetAccess(), old.GetShare(), old.GetTopic()) {
+		if g.lives(now) && coversTopics(g.pb, old) && g.pb.GetConsumerGroup() == old.GetConsumerGroup() {
+			return true
+		}
+	}
+	return false
+}
+
+// indexEnded leaves out unasked grants, with which any owner could hide a group's own grants from EndedGrantsOf.
+func (t *sharingTable) indexEnded(g *grant) {
+	if !g.unasked {
+		t.ended.Set(endKey(g), g.name())
+	}
 }
 
 // GrantEnds returns all grants that end within 14 days of the leader's time, soonest first. It reports its progress to visited,

@@ -76,9 +76,9 @@ func (t *sharingTable) Read(d *base.Decoder) {
 // IndexEnds derives sharingTable.ends and sharingTable.ended from the grants, after a snapshot has been read.
 func (s *State) IndexEnds() {
 	s.config.grants.Scan(func(_ string, g *grant) bool {
-		if g.expired && !g.unasked {
-			s.sharing.ended.Set(endKey(g), g.name())
-		} else if !g.expired && g.pb.GetUntil() != 0 {
+		if g.expired {
+			s.sharing.indexEnded(g)
+		} else if g.pb.GetUntil() != 0 {
 			s.sharing.ends.Set(endKey(g), g)
 		}
 		return true

@@ -150,7 +150,9 @@ need iam:GetRole, iam:PutRolePolicy and iam:DeleteRolePolicy on the roles.`,
 		}
 		r.mark = marker(o, w)
 		err = errors.Join(incomplete, r.apply(o.Life, o, o.Client, unnamed, endpoint, restore))
-		if r.byHand && !restore {
+		if restore {
+			err = errors.Join(err, endRevocation(o, r))
+		} else if r.byHand {
 			err = errors.Join(err, r.leftByHand())
 		}
 		r.Applied = err == nil
@@ -180,11 +182,13 @@ func confirmRestoring(ctx context.Context, o *cli.Operator, cmd *cobra.Command, 
 // marker returns the function for revocation.mark. A role that is closed without a mark only looks open, so that failure is just a note.
 func marker(o *cli.Operator, w client.AccessConfig) func(string, bool) error {
 	return func(arn string, closed bool) error {
+		ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // the next role must not wait for the control plane
+		defer cancel()
 		if !closed {
 			var faults []error
 			for _, c := range w.ClosedRoles {
 				if c.ARN == arn {
-					faults = append(faults, o.Client.MarkRole(o.Life, c, false))
+					faults = append(faults, o.Client.MarkRole(ctx, c, false))
 				}
 			}
 			return errors.Join(faults...)
@@ -194,7 +198,7 @@ func marker(o *cli.Operator, w client.AccessConfig) func(string, bool) error {
 				if x.ARN != arn {
 					continue
 				}
-				if err := o.Client.MarkRole(o.Life, client.ClosedRole{Share: s.Name, Group: x.Group, Role: x.Role, ARN: arn}, true); err != nil {
+				if err := o.Client.MarkRole(ctx, client.ClosedRole{Share: s.Name, Group: x.Group, Role: x.Role, ARN: arn}, true); err != nil {
 					o.Note("the role is closed, but commands will still list it as open: %v", err)
 				}
 			}
@@ -205,9 +209,13 @@ func marker(o *cli.Operator, w client.AccessConfig) func(string, bool) error {
 
 // apply revokes or restores, and adds the unnamed roles to the revocation.
 func (r *revocation) apply(ctx context.Context, o *cli.Operator, plane revoker, unnamed []cloudsetup.UsualRole, endpoint string, restore bool) error {
+	var atPlane error
+	if !restore && r.share == "" { // first, because it is faster, and must not depend on AWS
+		atPlane = revokeAtPlane(ctx, plane, *r)
+	}
 	c, err := iamConfig(ctx, partitionsOf(r.Roles, unnamed))
 	if err != nil {
-		return err
+		return errors.Join(atPlane, err)
 	}
 	o.Answered()
 	var account string
@@ -221,16 +229,10 @@ func (r *revocation) apply(ctx context.Context, o *cli.Operator, plane revoker, 
 	own, foreign := r.within(account)
 	unnamed, elsewhere := unnamedWithin(account, unnamed, r.Roles)
 	api, change := newIAM(c, endpoint), denyRoles
-	switch {
-	case restore:
+	if restore {
 		change = removeDenial
-		err = errors.Join(change(ctx, api, own), endRevocation(ctx, o, own))
-	case r.share != "":
-		err = change(ctx, api, own)
-	default:
-		err = revoke(ctx, plane, api, own)
 	}
-	err = errors.Join(foreign, err, r.alsoUnnamed(o, api, unnamed, change))
+	err = errors.Join(atPlane, foreign, change(ctx, api, own), r.alsoUnnamed(o, api, unnamed, change))
 	if r.Unchecked = append(r.Unchecked, elsewhere...); len(elsewhere) > 0 {
 		o.Note("the group may have roles in another account than %s, which stay as they are: run this again with AWS_PROFILE for that account", account)
 	}
@@ -277,8 +279,10 @@ type revoker interface {
 	RevokeRole(ctx context.Context, group, role string) error
 }
 
-// revoke revokes access at the control plane, which is faster, and then at IAM. If one fails, it still tries the other.
-func revoke(ctx context.Context, c revoker, api *iamapi.Client, r revocation) error {
+// revokeAtPlane does the control plane's half. It gives up in time, so that the half at IAM still follows.
+func revokeAtPlane(ctx context.Context, c revoker, r revocation) error {
+	ctx, cancel := context.WithTimeout(ctx, cli.Timeout)
+	defer cancel()
 	// Also without bindings and grants: the group may have logins for tables, and Terraform may give it more later.
 	var err error
 	if r.Role == "" {
@@ -286,26 +290,29 @@ func revoke(ctx context.Context, c revoker, api *iamapi.Client, r revocation) er
 	} else if err = c.RevokeRole(ctx, r.Group, r.Role); errors.Is(err, client.ErrDenied) && len(r.Bindings)+len(r.Grants) == 0 {
 		err = nil // closing only bucket roles needs no admin
 	}
+	return unlessNotFound(err)
+}
+
+// unlessNotFound drops the refusal that says that there was nothing to change.
+func unlessNotFound(err error) error {
 	if nothing, refused := errors.AsType[*client.Refused](err); refused && nothing.Code == kafka.ResourceNotFound {
-		err = nil
+		return nil
 	}
-	return errors.Join(err, denyRoles(ctx, api, r))
+	return err
 }
 
 // endRevocation gives a group the bindings and grants that Terraform owns. A revocation holds for all shares, so --share doesn't end it.
-func endRevocation(ctx context.Context, o *cli.Operator, r revocation) error {
+func endRevocation(o *cli.Operator, r revocation) error {
+	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
+	defer cancel()
 	owned, err := terraformsObjects(ctx, o)
 	if err != nil || owned == nil || r.share != "" {
 		return err
 	}
-	err = o.Client.RestoreGroup(ctx, r.Group, r.Role)
-	if nothing, refused := errors.AsType[*client.Refused](err); refused && nothing.Code == kafka.ResourceNotFound {
-		return nil
-	}
-	if err == nil {
+	if err = o.Client.RestoreGroup(ctx, r.Group, r.Role); err == nil {
 		o.Note("this revocation no longer limits what Terraform gives group %s; isthmus status lists what else was taken away", r.Group)
 	}
-	return err
+	return unlessNotFound(err)
 }
 
 func denyRoles(ctx context.Context, api *iamapi.Client, r revocation) error {

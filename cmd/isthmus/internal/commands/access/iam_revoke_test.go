@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	awsiam "github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/iam/types"
@@ -14,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/clouds/iamapi"
 )
@@ -69,6 +71,10 @@ func (r *revoked) RevokeGroup(_ context.Context, name string) error { r.group = 
 func (r *revoked) RevokeRole(_ context.Context, group, role string) error {
 	r.group, r.role = group, role
 	return r.refusal
+}
+
+func revoke(ctx context.Context, c revoker, api *iamapi.Client, r revocation) error {
+	return errors.Join(revokeAtPlane(ctx, c, r), denyRoles(ctx, api, r))
 }
 
 func revocableAccess() client.AccessConfig {
@@ -202,9 +208,32 @@ func TestI6RevokeFindsRolesThatNoShareNames(t *testing.T) {
 	}
 }
 
-func TestTheFileToUndoAcceptsNoGrant(t *testing.T) {
+func TestABrokenAWSProfileLeavesTheGroupNoGrants(t *testing.T) {
+	t.Setenv("AWS_CONFIG_FILE", t.TempDir()+"/none")
+	t.Setenv("AWS_PROFILE", "misspelt")
+	var plane revoked
+	r := revocation{Group: "ana"}
+	if err := r.apply(t.Context(), &cli.Operator{Life: t.Context(), Answered: func() {}}, &plane, nil, "", false); err == nil || plane.group != "ana" {
+		t.Errorf("revoked %q: %v", plane.group, err)
+	}
+}
+
+func TestAnUndoGivesNoMoreThanWasTaken(t *testing.T) {
 	t.Parallel()
-	w := revocableAccess()
+	w, at := revocableAccess(), time.Unix(1000, 0)
+	taken, role := client.Revocation{Group: "ana", At: at}, w.Shares[0].Roles[0].ARN
+	for closed, want := range map[time.Time][]string{at: {role}, at.Add(-time.Second): {}} {
+		w.ClosedRoles = []client.ClosedRole{{ARN: role, At: closed}}
+		if r, err := planRestoring(w, taken); err != nil || !slices.Equal(r.Roles, want) {
+			t.Errorf("closed at %v: opens %q, %v", closed, r.Roles, err)
+		}
+	}
+	taken.Grants = []client.AccessGrant{{Name: "p"}, {Name: "terraforms"}, {Name: "expired", Until: at}, {Name: "free"}}
+	owned := &controlpb.AccessFile{Grants: []*controlpb.Grant{{Name: "terraforms"}}}
+	var notes strings.Builder
+	if changes, back := takeBack(&cli.Operator{Err: &notes}, w, taken, owned); len(changes) != 1 || back[0].Name != "free" || strings.Count(notes.String(), "\n") != 3 {
+		t.Errorf("%v, %s", changes, &notes)
+	}
 	w.Grants[0].Unasked = true
 	if r, _ := planRevocation(w, "ana", "", ""); len(r.Grants) != 1 || strings.Contains(r.Undo, "grants:") {
 		t.Errorf("the file would accept a grant for the group:\n%s", r.Undo)

@@ -139,86 +139,105 @@ func revocationOf(w client.AccessConfig, group string) (client.Revocation, bool)
 // giveBack undoes a revocation. The control plane forgets the revocation last, so that a second run can finish the first.
 func (c *revokeCommand) giveBack(ctx context.Context, o *cli.Operator, w client.AccessConfig, group string) error {
 	taken, found := revocationOf(w, group)
-	if !found || len(taken.Grants)+len(taken.Bindings) == 0 {
+	if !found {
 		return fmt.Errorf("the cluster knows nothing that a revocation has taken from group %s. For a revocation by an earlier version, or of a single role, see --restore in isthmus iam revoke --help", group)
 	}
 	owned, err := terraformsObjects(ctx, o)
 	if err != nil {
 		return err
 	}
-	taken.Grants = slices.DeleteFunc(taken.Grants, grants.HasEnded)
-	r, incomplete := planRevocation(withNeededRoles(w, taken), group, "", "")
-	changes := r.takeBack(o, w, taken, owned)
-	if err := o.ConfirmAccess(c.cmd, c.yes, func(f reach.Facts) reach.Facts { return f.WithOpened(r.Roles).WithGrants(taken.Grants...) }); err != nil {
+	back, err := terraformsGrants(ctx, o, func(g client.AccessGrant) bool { return g.Group == group })
+	if err != nil {
 		return err
 	}
-	question := fmt.Sprintf("give group %s back the %s and %s that it lost on %s,", group, plural(len(r.Grants), "grant"), plural(len(r.Bindings)+len(r.Members), "binding"), words.Day(taken.At))
-	if err := o.ConfirmOnTerminal(c.cmd, c.yes, question); err != nil {
+	changes, own := takeBack(o, w, taken, owned)
+	err = o.ConfirmAccess(c.cmd, c.yes, func(f reach.Facts) reach.Facts {
+		f = f.WithGrants(append(back, own...)...)
+		r, _ := planRestoring(f.AccessConfig, taken) // restore reports the error
+		return f.WithOpened(r.Roles)
+	})
+	if err != nil {
 		return err
 	}
-	refusals, err := o.Client.PutAll(o.Life, changes)
-	if r.mark = marker(o, w); errors.Join(append(refusals, err, incomplete)...) == nil {
-		err = r.apply(o.Life, o, o.Client, nil, c.endpoint, true)
+	if err := o.ConfirmOnTerminal(c.cmd, c.yes, fmt.Sprintf("give group %s back the access that it lost on %s,", group, words.Day(taken.At))); err != nil {
+		return err
 	}
-	if err = errors.Join(append(refusals, err, incomplete)...); err != nil {
+	r, err := c.restore(o, taken, changes)
+	if err != nil {
 		return fmt.Errorf("%w\ngroup %s is not wholly restored: isthmus revoke %[2]s --undo tries the rest again", err, group)
-	}
-	if err := o.Client.ForgetRevocation(o.Life, group); err != nil {
-		return err
 	}
 	for _, command := range r.Retag {
 		o.Note("a role gets its access again when you run: %s", command)
 	}
-	r.Applied = true
-	return o.Print(r, "", summaryOf("restored group "+group, r, "opened roles"))
+	r.Applied, r.Undo = true, ""
+	return o.Print(r, "", summaryOf("restored group "+group+", which now has", r, "open roles"))
 }
 
-// withNeededRoles returns the shares with those roles of a revoked group that its grants need. Others may have been closed for good.
-func withNeededRoles(w client.AccessConfig, taken client.Revocation) (needed client.AccessConfig) {
-	for _, s := range w.Shares {
-		s.Roles = slices.DeleteFunc(slices.Clone(s.Roles), func(x client.ShareRole) bool {
-			return x.Group == taken.Group && !slices.ContainsFunc(taken.Grants, func(g client.AccessGrant) bool { return g.Share == s.Name && g.Access == x.Role })
-		})
-		needed.Shares = append(needed.Shares, s)
+// restore changes the control plane first, because only the control plane knows which of Terraform's grants come back.
+func (c *revokeCommand) restore(o *cli.Operator, taken client.Revocation, changes []*controlpb.WallChange) (r revocation, err error) {
+	ctx, cancel := context.WithTimeout(o.Life, 4*cli.Timeout)
+	defer cancel()
+	refusals, err := o.Client.PutAll(ctx, changes)
+	if err := errors.Join(append(refusals, err, unlessNotFound(o.Client.RestoreGroupButRoles(ctx, taken.Group)))...); err != nil {
+		return r, err
 	}
-	return needed
+	w, err := o.Client.AccessConfig(ctx)
+	if err != nil {
+		return r, err
+	}
+	r, incomplete := planRestoring(w, taken)
+	r.mark = marker(o, w)
+	if err := errors.Join(incomplete, r.apply(ctx, o, o.Client, nil, c.endpoint, true)); err != nil {
+		return r, err
+	}
+	return r, o.Client.ForgetRevocation(ctx, taken.Group)
 }
 
-// takeBack returns the changes that restore a group's grants and bindings, and lists their names. What has been created under such a name
-// since stays as it is. The control plane restores Terraform's objects itself.
-func (r *revocation) takeBack(o *cli.Operator, w client.AccessConfig, taken client.Revocation, owned *controlpb.AccessFile) (changes []*controlpb.WallChange) {
+// planRestoring lists the roles that a group's valid grants need, except those that were closed before the revocation.
+func planRestoring(w client.AccessConfig, taken client.Revocation) (revocation, error) {
+	w.Shares = slices.Clone(w.Shares)
+	for i, s := range w.Shares {
+		w.Shares[i].Roles = slices.DeleteFunc(slices.Clone(s.Roles), func(x client.ShareRole) bool {
+			needed := slices.ContainsFunc(w.Grants, func(g client.AccessGrant) bool {
+				return g.Group == x.Group && g.Share == s.Name && g.Access == x.Role && !grants.HasEnded(g)
+			})
+			wasClosed := slices.ContainsFunc(w.ClosedRoles, func(c client.ClosedRole) bool { return c.ARN == x.ARN && c.At.Before(taken.At) })
+			return x.Group == taken.Group && (!needed || wasClosed)
+		})
+	}
+	return planRevocation(w, taken.Group, "", "")
+}
+
+// takeBack returns the changes that restore a group's bindings and grants, and those grants. What has taken one of the names since stays.
+func takeBack(o *cli.Operator, w client.AccessConfig, taken client.Revocation, owned *controlpb.AccessFile) (changes []*controlpb.WallChange, back []client.AccessGrant) {
 	have := grants.ByName(w)
 	for _, g := range taken.Grants {
-		if _, exists := have[g.Name]; exists {
+		switch _, exists := have[g.Name]; {
+		case exists || slices.ContainsFunc(owned.GetGrants(), func(x *controlpb.Grant) bool { return x.GetName() == g.Name }):
 			o.Note("there is a grant %s already, which stays as it is", g.Name)
-			continue
-		}
-		if r.Grants = append(r.Grants, g.Name); !slices.ContainsFunc(owned.GetGrants(), func(x *controlpb.Grant) bool { return x.GetName() == g.Name }) {
-			changes = append(changes, g.Put())
+		case grants.HasEnded(g):
+			o.Note("grant %s has expired, and stays away", g.Name)
+		default:
+			changes, back = append(changes, g.Put()), append(back, g)
 		}
 	}
 	for _, b := range taken.Bindings {
 		now := slices.IndexFunc(w.Bindings, func(x client.Binding) bool { return x.Name == b.Name })
 		hadMore := b.Group == "" && (b.Admin || b.View || len(b.Own) > 0 || len(b.Member) > 1)
 		switch {
-		case now >= 0 && b.Group == "" && w.Bindings[now].Match == b.Match:
+		case slices.ContainsFunc(owned.GetBindings(), func(x *controlpb.Binding) bool { return x.GetName() == b.Name }):
+			o.Note("Terraform now owns binding %s, which stays as Terraform says", b.Name)
+		case now >= 0 && b.Group == "" && w.Bindings[now].Group == "" && w.Bindings[now].Match == b.Match:
 			b = w.Bindings[now]
-			b.Member = append(slices.DeleteFunc(slices.Clone(b.Member), func(group string) bool { return group == r.Group }), r.Group)
+			b.Member = append(slices.DeleteFunc(slices.Clone(b.Member), func(group string) bool { return group == taken.Group }), taken.Group)
+			changes = append(changes, b.Put())
 		case now >= 0:
 			o.Note("there is a binding %s already, which stays as it is", b.Name)
-			continue
 		case hadMore: // the revocation has left that binding, so somebody else has deleted it
 			o.Note("binding %s was deleted since, and stays away", b.Name)
-			continue
-		}
-		if b.Group == "" {
-			r.Members = append(r.Members, b.Name)
-		} else {
-			r.Bindings = append(r.Bindings, b.Name)
-		}
-		if !slices.ContainsFunc(owned.GetBindings(), func(x *controlpb.Binding) bool { return x.GetName() == b.Name }) {
+		default:
 			changes = append(changes, b.Put())
 		}
 	}
-	return changes
+	return changes, back
 }
