@@ -101,6 +101,14 @@ func Advice(text string) string {
 	})
 }
 
+// ForOwner turns a result of Pasted into a command for the account that owns the cluster.
+func ForOwner(pasted string) string {
+	if current == nil {
+		return pasted
+	}
+	return As(current.All[0].Name, strings.TrimPrefix(pasted, Variable+"="+current.Name+" "))
+}
+
 // List returns the names and ids of accounts.
 func List(accounts []Account) string {
 	var all []string

@@ -208,3 +208,15 @@ func TestAReviewSaysThatItsReadersWereCut(t *testing.T) {
 		t.Errorf("got %v", voids)
 	}
 }
+
+func TestARevocationCountsWhileItKeepsTheGroupOut(t *testing.T) {
+	f := Facts{Now: now}
+	f.Revocations = []client.Revocation{{Group: "acme", At: now}}
+	unenforced := f
+	unenforced.Unenforced = true
+	for i, f := range []Facts{f, unenforced, f.WithGrants(grant("acme", "fetch", "shop", ""))} {
+		if _, revoked := f.Map().Revoked("acme"); revoked != (i == 0) {
+			t.Errorf("case %d: revoked is %t", i, revoked)
+		}
+	}
+}

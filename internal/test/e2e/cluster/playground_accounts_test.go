@@ -120,7 +120,7 @@ func inviteAfterTheEnd(d *desk) {
 	const opens = "iam revoke --group analytics --role fetch --restore --share default --apply"
 	guest := d.playing("analytics")
 	line := invitationText.FindString(d.runs("invite create analytics --account analytics --topic orders --yes", opens))
-	guest.types("", "join --yes "+line, 1, opens)
+	guest.types("", "join --yes "+line, 1, "the owner runs: ISTHMUS_PLAY=shop isthmus "+opens)
 	d.runs("invite describe analytics-fetch-default", opens)
 	d.runs(strings.Replace(opens, "fetch", "produce", 1), "no role at AWS is opened")
 	d.types("", strings.Replace(opens, "analytics", "analytcs", 1), 1, "nothing was restored")

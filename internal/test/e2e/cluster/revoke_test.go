@@ -61,7 +61,7 @@ func TestEveryWayToUndoAFilterAsks(t *testing.T) {
 	shop.runs("grant delete acme-fetch-default", "still opens the bucket")
 	shop.runs("status -o json", `"kind":"void_filter"`)
 	const closes = "iam revoke --group acme --role fetch --share default --apply"
-	shop.runs(closes)
+	shop.onTerminal("yes\n", "isthmus "+closes, 0, "close the roles of group acme in share default")
 	if said := shop.runs("status"); strings.Contains(said, "void") {
 		t.Errorf("the role is closed:\n%s", said)
 	}

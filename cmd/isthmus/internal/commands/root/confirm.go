@@ -50,6 +50,9 @@ func question(cmd *cobra.Command, args []string) string {
 		if !given("apply") || given("restore") || !given("group") {
 			return ""
 		}
+		if given("share") {
+			return "close the roles of group " + cli.FlagValue(cmd.Flags().Lookup("group")) + " in share " + cli.FlagValue(cmd.Flags().Lookup("share"))
+		}
 		return "revoke the access of group " + cli.FlagValue(cmd.Flags().Lookup("group"))
 	}
 	if cmd.Name() == "enforce" {

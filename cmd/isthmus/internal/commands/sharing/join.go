@@ -254,7 +254,7 @@ func (j *joining) reportBucket() error {
 	case client.StageRefused:
 		j.step("", "The owner sees this too, with the command that helps. Then run the same line again.")
 		if g := j.report.Grant; cloudsetup.LooksRevoked(j.report.Bucket) {
-			j.step("", "If the group was revoked, the owner runs: "+reach.OpenCommand(g.Share, g.Group, g.Access))
+			j.step("", "If the group was revoked, the owner runs: "+play.ForOwner(reach.OpenCommand(g.Share, g.Group, g.Access)))
 		}
 		return errors.New("the account has joined, but the check of the bucket failed")
 	case client.StageNeedsRole:
