@@ -290,10 +290,12 @@ func TestUsers(t *testing.T) {
 func (k kafka) failFetches(fault *kerr.Error) (end func()) {
 	outage, end := context.WithCancel(k.t.Context())
 	k.ControlKey(int16(kmsg.Fetch), func(request kmsg.Request) (kmsg.Response, error, bool) {
-		if outage.Err() != nil {
+		select {
+		case <-outage.Done():
 			return nil, nil, false
+		default:
+			k.KeepControl()
 		}
-		k.KeepControl()
 		answer := request.ResponseKind().(*kmsg.FetchResponse)
 		for _, asked := range request.(*kmsg.FetchRequest).Topics {
 			topic, partition := kmsg.NewFetchResponseTopic(), kmsg.NewFetchResponseTopicPartition()
@@ -362,10 +364,12 @@ func TestProduceSaysWhyItWaits(t *testing.T) {
 	ctx, cancel := context.WithCancel(k.context())
 	defer cancel()
 	k.ControlKey(int16(kmsg.Produce), func(request kmsg.Request) (kmsg.Response, error, bool) {
-		if ctx.Err() != nil {
+		select {
+		case <-ctx.Done():
 			return nil, nil, false
+		default:
+			k.KeepControl()
 		}
-		k.KeepControl()
 		asked, answer := request.(*kmsg.ProduceRequest).Topics[0], request.ResponseKind().(*kmsg.ProduceResponse)
 		answer.Topics = []kmsg.ProduceResponseTopic{{Topic: asked.Topic, TopicID: asked.TopicID, Partitions: []kmsg.ProduceResponseTopicPartition{
 			{ErrorCode: kerr.NotEnoughReplicas.Code, ErrorMessage: new("the bucket denies")},

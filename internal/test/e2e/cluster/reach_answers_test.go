@@ -346,8 +346,8 @@ func (w *reachWorld) checkVoids(s *reachState, said []voidFilter, about reachTop
 }
 
 func (w *reachWorld) checkLeftovers(s *reachState, text string) error {
-	if said, real := leftoversIn(text), w.realLeftovers(s); !slices.Equal(said, real) {
-		return fmt.Errorf("the roles %q read without a grant, but %q were named", real, said)
+	if said, tried := leftoversIn(text), w.realLeftovers(s); !slices.Equal(said, tried) {
+		return fmt.Errorf("the roles %q read without a grant, but %q were named", tried, said)
 	}
 	return nil
 }
