@@ -225,3 +225,31 @@ func TestWhatAFilterWritesIsBounded(t *testing.T) {
 		}
 	}
 }
+
+// TestAPositionBehindAMapIsAMisfit: Java names Private by the position 1, at which a descriptor has Public.
+func TestAPositionBehindAMapIsAMisfit(t *testing.T) {
+	const (
+		aMap    = "map<string, int32> m = 1; "
+		public  = "message Public { string city = 1; message Inner { string s = 1; } } "
+		private = "message Private { string email = 1; } "
+	)
+	for _, c := range []struct {
+		members, position string
+		withheld          bool
+	}{
+		{aMap + public + private, "\x04\x00\x02", true},
+		{aMap + public + private, "\x04\x00\x04", true},
+		{aMap + public + private, "\x06\x00\x02\x00", true},
+		{public + aMap + private, "\x04\x00\x00", false},
+		{public + private + aMap, "\x04\x00\x02", false},
+		{aMap + public, "\x04\x00\x02", false},
+		{public + private, "\x04\x00\x02", false},
+	} {
+		s, payload := parsed(t, schema.Protobuf, `syntax = "proto3"; message M { `+c.members+"}"), []byte(c.position+"\n\x01a")
+		must(0, s.Check(payload))
+		if err := s.Vet(payload); (err != nil) != c.withheld {
+			t.Errorf("%q in %s: %v", c.position, c.members, err)
+		}
+		must(0, s.Vet([]byte{0}))
+	}
+}

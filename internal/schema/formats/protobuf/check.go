@@ -59,6 +59,8 @@ type plan struct {
 	numbers  []protowire.Number // rising
 	slots    []slot
 	required []string
+
+	ambiguous bool // see markAmbiguous
 }
 
 type slot struct {

@@ -66,6 +66,7 @@ func Parse(files []*source.File, every bool) (*Schema, []source.Form, error) {
 	for _, m := range allMessages(root.file.Messages()) {
 		root.plans.of(m)
 	}
+	root.plans.markAmbiguous(root.file.Messages(), false)
 	return root, forms, nil
 }
 

@@ -8,9 +8,10 @@ import (
 )
 
 const (
-	errUnknown field.Misfit = "the value has a field or extension that its schema doesn't know"
-	errSymbol  field.Misfit = "the value has a number that its closed enum doesn't know"
-	errTwice   field.Misfit = "the value has a field twice that is not repeated, or two fields of one oneof"
+	errUnknown   field.Misfit = "the value has a field or extension that its schema doesn't know"
+	errSymbol    field.Misfit = "the value has a number that its closed enum doesn't know"
+	errTwice     field.Misfit = "the value has a field twice that is not repeated, or two fields of one oneof"
+	errAmbiguous field.Misfit = "the value's message is nested behind a map, where clients count positions in different ways"
 )
 
 // Vet is Check, and also refuses what readers merge, overwrite or pass on unseen.
@@ -22,7 +23,31 @@ func (s *Schema) Vet(payload []byte) error {
 	if err != nil {
 		return err
 	}
+	if s.plans[m].ambiguous {
+		return errAmbiguous
+	}
 	return s.plans[m].vet(body, new(int))
+}
+
+// markAmbiguous finds the messages whose position could mean another message to a writer. The hidden entry of a map takes a position in a
+// descriptor, but none for Confluent's Java client, and normalizing moves entries to the front. A filter that read the wrong message
+// would let fields pass under other fields' names.
+func (all plans) markAmbiguous(messages protoreflect.MessageDescriptors, parentIs bool) {
+	named := 0
+	for m := range each(messages) {
+		if !m.IsMapEntry() {
+			named++
+		}
+	}
+	behindEntry := false
+	for m := range each(messages) {
+		if m.IsMapEntry() {
+			behindEntry = true
+			continue
+		}
+		all[m].ambiguous = parentIs || (behindEntry && named > 1)
+		all.markAmbiguous(m.Messages(), all[m].ambiguous)
+	}
 }
 
 // mark is a key of one of a message's maps, or a field without the key.
