@@ -64,6 +64,7 @@ var userColumns = columns[userRow]{
 type wayRow struct {
 	Of *group
 	reach.Way
+	Link string
 }
 
 // outsiderRow is a group that can't read a topic.
@@ -160,7 +161,7 @@ func (v *visit) addUsers(p *topicPage) {
 	reaches := map[string]bool{}
 	ways := reach.WithoutRefusedAgents(v.cluster.Reach().Ways("", p.Share, p.Topic), func(group string) bool { return allowed[[2]string{group, fetch}] })
 	for _, w := range reach.Indirect(ways) {
-		others, reaches[w.Group] = append(others, wayRow{v.cluster.group(w.Group), w}), true
+		others, reaches[w.Group] = append(others, wayRow{v.cluster.group(w.Group), w, link("/why", "topic", p.Topic, "group", w.Group)}), true
 	}
 	grants := map[string][]client.AccessGrant{}
 	for _, g := range v.cluster.config.Grants {

@@ -144,8 +144,8 @@ func TestPages(t *testing.T) {
 		b.leaves(func() { b.do(chromedp.KeyEvent("placed\r")) })
 		b.enter("main", "orders.placed")
 		b.shows("#readers", "data-platform", "AWS 333333333333")
-		b.shows("#outsiders", "research", "It has no grant to read the share orders.")
-		b.enter(`#outsiders tr:has([href="/groups/lab"])`, "Let it in")
+		b.shows("#others", "research", "at the bucket", "until that role is closed") // lab has a role there, and no grant
+		b.enter(`#others tr:has([href="/groups/lab"])`, "Details")
 		b.shows("h1", "lab can't read orders.placed")
 		b.enter("main", "Let lab in")
 		b.tabTo(`document.querySelector("[name=until]")`)
