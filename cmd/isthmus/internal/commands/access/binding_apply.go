@@ -84,8 +84,6 @@ People are also matched by issuer and claim, and can have view, own and member:
 		if err := o.ConfirmAccess(cmd, *yes || dryRun, change); err != nil {
 			return err
 		}
-		ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // a question may have come in between
-		defer cancel()
 		return applyFile(ctx, o, have, wanted, dryRun)
 	})
 }
