@@ -226,8 +226,8 @@ func TestWhatAFilterWritesIsBounded(t *testing.T) {
 	}
 }
 
-// TestAPositionBehindAMapIsAMisfit: Java names Private by the position 1, at which a descriptor has Public.
-func TestAPositionBehindAMapIsAMisfit(t *testing.T) {
+// Java names Private by the position 1, at which a descriptor has Public. And texts that differ only in a map's place share one id.
+func TestAPositionBesideAMapIsAMisfit(t *testing.T) {
 	const (
 		aMap    = "map<string, int32> m = 1; "
 		public  = "message Public { string city = 1; message Inner { string s = 1; } } "
@@ -240,8 +240,8 @@ func TestAPositionBehindAMapIsAMisfit(t *testing.T) {
 		{aMap + public + private, "\x04\x00\x02", true},
 		{aMap + public + private, "\x04\x00\x04", true},
 		{aMap + public + private, "\x06\x00\x02\x00", true},
-		{public + aMap + private, "\x04\x00\x00", false},
-		{public + private + aMap, "\x04\x00\x02", false},
+		{public + aMap + private, "\x04\x00\x00", true},
+		{public + private + aMap, "\x04\x00\x02", true},
 		{aMap + public, "\x04\x00\x02", false},
 		{public + private, "\x04\x00\x02", false},
 	} {
@@ -251,5 +251,38 @@ func TestAPositionBehindAMapIsAMisfit(t *testing.T) {
 			t.Errorf("%q in %s: %v", c.position, c.members, err)
 		}
 		must(0, s.Vet([]byte{0}))
+	}
+}
+
+func TestAPositionBesideAGroupIsAMisfit(t *testing.T) {
+	const (
+		group   = "optional group G = 1 { optional string city = 1; } "
+		private = "message Private { optional string email = 1; } "
+		open    = "message Open { extensions 1 to 9; } "
+	)
+	for _, c := range []struct {
+		text, position string
+		withheld       bool
+	}{
+		{"message M { " + group + private + "}", "\x04\x00\x00", true},
+		{"message M { " + private + group + "}", "\x04\x00\x00", true},
+		{"message M { extend Open { " + group + "} " + private + "} " + open, "\x04\x00\x00", true},
+		{"extend Open { " + group + "} " + private + open, "\x00", true},
+		{"message M { " + group + "}", "\x04\x00\x00", false},
+		{private + "message M { " + group + "}", "\x00", false},
+	} {
+		s, payload := parsed(t, schema.Protobuf, `syntax = "proto2"; `+c.text), []byte(c.position+"\n\x01a")
+		must(0, s.Check(payload))
+		if err := s.Vet(payload); (err != nil) != c.withheld {
+			t.Errorf("%q in %s: %v", c.position, c.text, err)
+		}
+	}
+}
+
+// Java names the only nested message by the position 0, at which a descriptor has the map's entry.
+func TestAMapsEntryIsAMisfit(t *testing.T) {
+	s := parsed(t, schema.Protobuf, `syntax = "proto3"; message M { map<string, int32> m = 1; message Private { string email = 1; } }`)
+	if s.Vet([]byte("\x04\x00\x00\n\x01a")) == nil {
+		t.Error("the email passes as a key")
 	}
 }

@@ -66,7 +66,7 @@ func Parse(files []*source.File, every bool) (*Schema, []source.Form, error) {
 	for _, m := range allMessages(root.file.Messages()) {
 		root.plans.of(m)
 	}
-	root.plans.markAmbiguous(root.file.Messages(), false)
+	root.plans.markAmbiguous(root.file, false)
 	return root, forms, nil
 }
 

@@ -1,6 +1,8 @@
 package protobuf
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/isthmusdata/isthmus/internal/field"
@@ -11,7 +13,7 @@ const (
 	errUnknown   field.Misfit = "the value has a field or extension that its schema doesn't know"
 	errSymbol    field.Misfit = "the value has a number that its closed enum doesn't know"
 	errTwice     field.Misfit = "the value has a field twice that is not repeated, or two fields of one oneof"
-	errAmbiguous field.Misfit = "the value's message is nested behind a map, where clients count positions in different ways"
+	errAmbiguous field.Misfit = "the value's message is declared beside a map or a group, where clients count positions in different ways"
 )
 
 // Vet is Check, and also refuses what readers merge, overwrite or pass on unseen.
@@ -29,25 +31,40 @@ func (s *Schema) Vet(payload []byte) error {
 	return s.plans[m].vet(body, new(int))
 }
 
+// declarer is a file or a message.
+type declarer interface {
+	protoreflect.Descriptor
+	Messages() protoreflect.MessageDescriptors
+	Extensions() protoreflect.ExtensionDescriptors
+}
+
 // markAmbiguous finds the messages whose position could mean another message to a writer. The hidden entry of a map takes a position in a
-// descriptor, but none for Confluent's Java client, and normalizing moves entries to the front. A filter that read the wrong message
-// would let fields pass under other fields' names.
-func (all plans) markAmbiguous(messages protoreflect.MessageDescriptors, parentIs bool) {
+// descriptor, but none for Confluent's Java client. Normalizing moves entries and groups, so one id stands for texts with several orders,
+// and the stored order proves nothing. A filter that read the wrong message would let fields pass under other fields' names.
+func (all plans) markAmbiguous(parent declarer, parentIs bool) {
 	named := 0
-	for m := range each(messages) {
+	for m := range each(parent.Messages()) {
 		if !m.IsMapEntry() {
 			named++
 		}
 	}
-	behindEntry := false
-	for m := range each(messages) {
-		if m.IsMapEntry() {
-			behindEntry = true
-			continue
+	shifts := named < parent.Messages().Len() || declaresGroup(parent)
+	for m := range each(parent.Messages()) {
+		if !m.IsMapEntry() {
+			all[m].ambiguous = parentIs || (shifts && named > 1)
+			all.markAmbiguous(m, all[m].ambiguous)
 		}
-		all[m].ambiguous = parentIs || (behindEntry && named > 1)
-		all.markAmbiguous(m.Messages(), all[m].ambiguous)
 	}
+}
+
+// declaresGroup reports whether one of the parent's own fields or extensions is a group of proto2.
+func declaresGroup(parent declarer) bool {
+	fields := slices.Collect(each(parent.Extensions()))
+	if m, ok := parent.(protoreflect.MessageDescriptor); ok {
+		fields = slices.AppendSeq(fields, each(m.Fields()))
+	}
+	isGroup := func(f protoreflect.FieldDescriptor) bool { return f.Kind() == protoreflect.GroupKind }
+	return parent.Syntax() == protoreflect.Proto2 && slices.ContainsFunc(fields, isGroup)
 }
 
 // mark is a key of one of a message's maps, or a field without the key.
