@@ -58,10 +58,11 @@ func TestEveryWayToUndoAFilterAsks(t *testing.T) {
 
 	shop.onTerminal("yes\n", "isthmus invite create acme --account acme --topic orders --yes", 0, "is void", "![y/N]")
 	shop.runs("status -o json", `"kind":"void_filter"`)
+	shop.runs("status", "see: ISTHMUS_PLAY=shop isthmus access orders --group acme")
 	shop.runs("grant delete acme-fetch-default", "still opens the bucket")
 	shop.runs("status -o json", `"kind":"void_filter"`)
 	const closes = "iam revoke --group acme --role fetch --share default --apply"
-	shop.onTerminal("yes\n", "isthmus "+closes, 0, "close the roles of group acme in share default")
+	shop.onTerminal("yes\n", "isthmus "+closes, 0, "close the fetch role of group acme in share default")
 	if said := shop.runs("status"); strings.Contains(said, "void") {
 		t.Errorf("the role is closed:\n%s", said)
 	}

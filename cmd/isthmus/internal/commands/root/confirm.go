@@ -50,10 +50,14 @@ func question(cmd *cobra.Command, args []string) string {
 		if !given("apply") || given("restore") || !given("group") {
 			return ""
 		}
-		if given("share") {
-			return "close the roles of group " + cli.FlagValue(cmd.Flags().Lookup("group")) + " in share " + cli.FlagValue(cmd.Flags().Lookup("share"))
+		value := func(flag string) string { return cli.FlagValue(cmd.Flags().Lookup(flag)) }
+		switch {
+		case given("share") && given("role"):
+			return "close the " + value("role") + " role of group " + value("group") + " in share " + value("share")
+		case given("share"):
+			return "close the roles of group " + value("group") + " in share " + value("share")
 		}
-		return "revoke the access of group " + cli.FlagValue(cmd.Flags().Lookup("group"))
+		return "revoke the access of group " + value("group")
 	}
 	if cmd.Name() == "enforce" {
 		return "enforce grants permanently"
