@@ -135,6 +135,14 @@ func TestPages(t *testing.T) {
 		sees(b, "analytics-sessions", "shop-eu", "777777777777", "lena", "scorer", "bootstrap.servers")
 	})
 
+	t.Run("a group without a role or a grant gets a reason and a button", func(t *testing.T) {
+		b := operator.in(t)
+		b.open("/topics/clicks")
+		b.shows("#outsiders", "research", "It has no grant to read the share ")
+		b.enter(`#outsiders tr:has([href="/groups/lab"])`, "Let it in")
+		b.shows("h1", "lab can't read clicks")
+	})
+
 	t.Run("a newcomer lets an account in, with the keyboard and without the script", func(t *testing.T) {
 		b := openTab(t, browser, c.console(t, "operator"))
 		_, err := chromedp.Call(b.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
