@@ -56,6 +56,8 @@ func question(cmd *cobra.Command, args []string) string {
 			return "close the " + value("role") + " role of group " + value("group") + " in share " + value("share")
 		case given("share"):
 			return "close the roles of group " + value("group") + " in share " + value("share")
+		case given("role"):
+			return "revoke the " + value("role") + " access of group " + value("group")
 		}
 		return "revoke the access of group " + value("group")
 	}
