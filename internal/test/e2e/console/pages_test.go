@@ -135,14 +135,6 @@ func TestPages(t *testing.T) {
 		sees(b, "analytics-sessions", "shop-eu", "777777777777", "lena", "scorer", "bootstrap.servers")
 	})
 
-	t.Run("a group without a role or a grant gets a reason and a button", func(t *testing.T) {
-		b := operator.in(t)
-		b.open("/topics/clicks")
-		b.shows("#outsiders", "research", "It has no grant to read the share ")
-		b.enter(`#outsiders tr:has([href="/groups/lab"])`, "Let it in")
-		b.shows("h1", "lab can't read clicks")
-	})
-
 	t.Run("a newcomer lets an account in, with the keyboard and without the script", func(t *testing.T) {
 		b := openTab(t, browser, c.console(t, "operator"))
 		_, err := chromedp.Call(b.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
@@ -211,4 +203,16 @@ func TestPages(t *testing.T) {
 		b.shows("main", "doesn't answer", "leader")
 		b.await("the page is live", `document.getElementById("pulse").className === "ok" && window.loaded`)
 	})
+}
+
+func TestAGroupWithoutARoleOrAGrantGetsAReasonAndAButton(t *testing.T) {
+	t.Parallel()
+	browser := startBrowser(t)
+	c := startCompany(t, 1)
+	c.sh("isthmus topic create payroll --share default") // the only share without roles
+	b := openTab(t, browser, c.console(t, "operator"))
+	b.open("/topics/payroll")
+	b.shows("#outsiders", "Northwind Ltd", "It has no grant to read the share default.")
+	b.enter(`#outsiders tr:has([href="/groups/northwind"])`, "Let it in")
+	b.shows("h1", "northwind can't read payroll")
 }
