@@ -96,10 +96,17 @@ func (s *State) MirrorStatus(r Rights, name string, now int64) *mirrorpb.Status 
 // MirrorReaders returns the groups that can read a mirror. It returns nil unless the asking person may see the mirror's share, or a share
 // that the mirror's records come from.
 func (s *State) MirrorReaders(r Rights, name string, visited func(int)) []string {
-	if t, ok := s.topics.byName.Get(name); ok && slices.ContainsFunc(s.sharesOf(t), r.SeesShare) {
-		return s.access.Readers(math.MaxInt, visited)(&t.topic)
+	x := &mirrorpb.Status{Topic: name}
+	s.AddMirrorReaders(r, x, visited)
+	return x.GetReaders()
+}
+
+// AddMirrorReaders is MirrorReaders for a mirror's status. It also says which readers have only the bucket.
+func (s *State) AddMirrorReaders(r Rights, x *mirrorpb.Status, visited func(int)) {
+	if t, ok := s.topics.byName.Get(x.GetTopic()); ok && slices.ContainsFunc(s.sharesOf(t), r.SeesShare) {
+		x.Share = t.topic.Share
+		s.access.Readers(math.MaxInt, visited)(x)
 	}
-	return nil
 }
 
 // Mirror implements access.Lookups.
@@ -111,10 +118,12 @@ func (h accessHost) Mirror(name string) *mirrorpb.Mirror {
 }
 
 // MirrorsFrom implements access.Lookups.
-func (h accessHost) MirrorsFrom(share string, readers func(*topic.Topic) []string, visited func(int)) (all []*mirrorpb.Status) {
+func (h accessHost) MirrorsFrom(share string, addReaders func(*mirrorpb.Status), visited func(int)) (all []*mirrorpb.Status) {
 	for _, m := range base.Each(&h.s.mirrors.byID, "") {
 		if t := h.s.topics.byID[idOfMirror(m)]; t != nil && slices.Contains(h.s.sharesOf(t)[1:], share) {
-			all = append(all, &mirrorpb.Status{Mirror: m, Topic: t.topic.Name, Share: t.topic.Share, Readers: readers(&t.topic)})
+			x := &mirrorpb.Status{Mirror: m, Topic: t.topic.Name, Share: t.topic.Share}
+			addReaders(x)
+			all = append(all, x)
 		}
 		visited(1)
 	}

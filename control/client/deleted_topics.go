@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -17,7 +18,8 @@ type DeletedTopic struct {
 	Partitions int32
 	Bytes      int64
 	Deleted    time.Time
-	Until      time.Time // it can be restored until then
+	Until      time.Time        // it can be restored until then
+	Mirror     *mirrorpb.Mirror `json:"-"` // nil: the topic is no mirror
 }
 
 // DeletedTopics lists deleted topics, latest first. It needs admin.
@@ -33,7 +35,7 @@ func (c *Client) DeletedTopics(ctx context.Context) ([]DeletedTopic, error) {
 		}
 		deleted[i] = DeletedTopic{
 			Name: t.GetName(), ID: topic.ID(t.GetId()), Share: t.GetShare(), Partitions: t.GetPartitions(), Bytes: t.GetBytes(),
-			Deleted: time.UnixMilli(t.GetDeleted()).UTC(), Until: time.UnixMilli(t.GetUntil()).UTC(),
+			Deleted: time.UnixMilli(t.GetDeleted()).UTC(), Until: time.UnixMilli(t.GetUntil()).UTC(), Mirror: t.GetMirror(),
 		}
 	}
 	return deleted, nil

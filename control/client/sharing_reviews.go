@@ -56,6 +56,8 @@ type ReviewMirror struct {
 
 	Filter *mirrorpb.Filter `json:"filter,omitempty"` // nil: everything passes
 	Copier string           `json:"-"`                // the group that copies the mirror. Signed reviews have the hash of the JSON
+	// BucketReaders are the readers that have no grant for the mirror itself.
+	BucketReaders []string `json:"-"`
 }
 
 // ReviewLine is one grant in a review.
@@ -140,7 +142,7 @@ func reviewOf(r *controlpb.Review) Review {
 	for _, m := range r.GetMirrors() {
 		review.Mirrors = append(review.Mirrors, ReviewMirror{
 			m.GetTopic(), m.GetShare(), m.GetMirror().GetSource().GetTopic(), append([]string{}, m.GetReaders()...), m.GetMirror().GetSettings().GetFilter(),
-			m.GetMirror().GetSettings().GetGroup(),
+			m.GetMirror().GetSettings().GetGroup(), m.GetBucketReaders(),
 		})
 	}
 	for _, c := range r.GetChanges() {

@@ -9874,6 +9874,7 @@ type DeletedTopic struct {
 	Bytes         int64                  `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Deleted       int64                  `protobuf:"varint,6,opt,name=deleted,proto3" json:"deleted,omitempty"` // Unix milliseconds
 	Until         int64                  `protobuf:"varint,7,opt,name=until,proto3" json:"until,omitempty"`     // it can be restored until then
+	Mirror        *mirrorpb.Mirror       `protobuf:"bytes,8,opt,name=mirror,proto3" json:"mirror,omitempty"`    // absent: the topic is no mirror
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9955,6 +9956,13 @@ func (x *DeletedTopic) GetUntil() int64 {
 		return x.Until
 	}
 	return 0
+}
+
+func (x *DeletedTopic) GetMirror() *mirrorpb.Mirror {
+	if x != nil {
+		return x.Mirror
+	}
+	return nil
 }
 
 type RestoreRequest struct {
@@ -10979,7 +10987,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\arecords\x18\x02 \x01(\x03R\arecords\"\x14\n" +
 	"\x12ListDeletedRequest\"O\n" +
 	"\x13ListDeletedResponse\x128\n" +
-	"\x06topics\x18\x01 \x03(\v2 .isthmus.control.v1.DeletedTopicR\x06topics\"\xae\x01\n" +
+	"\x06topics\x18\x01 \x03(\v2 .isthmus.control.v1.DeletedTopicR\x06topics\"\xe1\x01\n" +
 	"\fDeletedTopic\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12\x14\n" +
@@ -10989,7 +10997,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"partitions\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12\x18\n" +
 	"\adeleted\x18\x06 \x01(\x03R\adeleted\x12\x14\n" +
-	"\x05until\x18\a \x01(\x03R\x05until\"4\n" +
+	"\x05until\x18\a \x01(\x03R\x05until\x121\n" +
+	"\x06mirror\x18\b \x01(\v2\x19.isthmus.mirror.v1.MirrorR\x06mirror\"4\n" +
 	"\x0eRestoreRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"?\n" +
@@ -11237,10 +11246,11 @@ var file_control_controlpb_control_proto_goTypes = []any{
 	(*MetricsSubscriptions)(nil), // 150: isthmus.control.v1.MetricsSubscriptions
 	(*ClientConnection)(nil),     // 151: isthmus.control.v1.ClientConnection
 	(*LoginRefusal)(nil),         // 152: isthmus.control.v1.LoginRefusal
-	(*BudgetsRequest)(nil),       // 153: isthmus.control.v1.BudgetsRequest
-	(*AccessRequest)(nil),        // 154: isthmus.control.v1.AccessRequest
-	(*BudgetsResponse)(nil),      // 155: isthmus.control.v1.BudgetsResponse
-	(*AccessResponse)(nil),       // 156: isthmus.control.v1.AccessResponse
+	(*mirrorpb.Mirror)(nil),      // 153: isthmus.mirror.v1.Mirror
+	(*BudgetsRequest)(nil),       // 154: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 155: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 156: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 157: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
 	143, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
@@ -11370,95 +11380,96 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	119, // 124: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
 	132, // 125: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
 	135, // 126: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	2,   // 127: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	4,   // 128: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	12,  // 129: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	16,  // 130: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	19,  // 131: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	23,  // 132: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	120, // 133: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
-	28,  // 134: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	57,  // 135: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	69,  // 136: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	71,  // 137: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	73,  // 138: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	78,  // 139: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	52,  // 140: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	54,  // 141: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	44,  // 142: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	46,  // 143: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	49,  // 144: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	153, // 145: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	154, // 146: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	130, // 147: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	108, // 148: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	111, // 149: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	113, // 150: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	122, // 151: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	124, // 152: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	133, // 153: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	136, // 154: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	138, // 155: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	88,  // 156: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	90,  // 157: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	92,  // 158: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	94,  // 159: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	96,  // 160: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	98,  // 161: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	80,  // 162: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	105, // 163: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	64,  // 164: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	101, // 165: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	127, // 166: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	83,  // 167: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	103, // 168: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 169: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 170: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 171: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 172: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 173: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	26,  // 174: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	121, // 175: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	29,  // 176: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	68,  // 177: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	70,  // 178: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	72,  // 179: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	76,  // 180: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	79,  // 181: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	53,  // 182: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	55,  // 183: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	45,  // 184: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	47,  // 185: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	50,  // 186: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	155, // 187: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	156, // 188: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	131, // 189: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	109, // 190: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	112, // 191: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	118, // 192: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	123, // 193: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	126, // 194: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	134, // 195: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	137, // 196: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	139, // 197: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	89,  // 198: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	91,  // 199: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	93,  // 200: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	95,  // 201: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	97,  // 202: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	99,  // 203: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	81,  // 204: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	106, // 205: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	65,  // 206: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	102, // 207: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	128, // 208: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	84,  // 209: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	104, // 210: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	169, // [169:211] is the sub-list for method output_type
-	127, // [127:169] is the sub-list for method input_type
-	127, // [127:127] is the sub-list for extension type_name
-	127, // [127:127] is the sub-list for extension extendee
-	0,   // [0:127] is the sub-list for field type_name
+	153, // 127: isthmus.control.v1.DeletedTopic.mirror:type_name -> isthmus.mirror.v1.Mirror
+	2,   // 128: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 129: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 130: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 131: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 132: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 133: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	120, // 134: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	28,  // 135: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	57,  // 136: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	69,  // 137: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	71,  // 138: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	73,  // 139: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	78,  // 140: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	52,  // 141: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	54,  // 142: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	44,  // 143: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	46,  // 144: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	49,  // 145: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	154, // 146: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	155, // 147: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	130, // 148: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	108, // 149: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	111, // 150: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	113, // 151: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	122, // 152: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	124, // 153: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	133, // 154: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	136, // 155: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	138, // 156: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	88,  // 157: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	90,  // 158: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	92,  // 159: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	94,  // 160: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	96,  // 161: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	98,  // 162: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	80,  // 163: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	105, // 164: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	64,  // 165: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	101, // 166: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	127, // 167: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	83,  // 168: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	103, // 169: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 170: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 171: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 172: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 173: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 174: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	26,  // 175: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	121, // 176: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	29,  // 177: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	68,  // 178: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	70,  // 179: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	72,  // 180: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	76,  // 181: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	79,  // 182: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	53,  // 183: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	55,  // 184: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	45,  // 185: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	47,  // 186: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	50,  // 187: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	156, // 188: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	157, // 189: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	131, // 190: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	109, // 191: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	112, // 192: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	118, // 193: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	123, // 194: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	126, // 195: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	134, // 196: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	137, // 197: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	139, // 198: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	89,  // 199: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	91,  // 200: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	93,  // 201: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	95,  // 202: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	97,  // 203: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	99,  // 204: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	81,  // 205: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	106, // 206: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	65,  // 207: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	102, // 208: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	128, // 209: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	84,  // 210: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	104, // 211: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	170, // [170:212] is the sub-list for method output_type
+	128, // [128:170] is the sub-list for method input_type
+	128, // [128:128] is the sub-list for extension type_name
+	128, // [128:128] is the sub-list for extension extendee
+	0,   // [0:128] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }

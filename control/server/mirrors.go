@@ -96,7 +96,7 @@ func (s *mirrorsService) ListMirrors(ctx context.Context, r *controlpb.ListMirro
 			names, answer.Next = names[:mirrorsPage], names[mirrorsPage-1]
 		}
 		for x := range s.mirrorStatuses(st, rights, names, visited) {
-			if x.Readers = st.MirrorReaders(rights, x.GetTopic(), visited); r.GetTopic() == "" {
+			if st.AddMirrorReaders(rights, x, visited); r.GetTopic() == "" {
 				x.Partitions = nil
 			}
 			answer.Mirrors = append(answer.Mirrors, x)

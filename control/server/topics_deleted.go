@@ -24,7 +24,7 @@ func (s *service) ListDeleted(ctx context.Context, _ *controlpb.ListDeletedReque
 			}
 			answer.Topics = append(answer.Topics, &controlpb.DeletedTopic{
 				Name: d.Topic.Name, Id: slices.Clone(d.Topic.ID[:]), Share: d.Topic.Share, Partitions: d.Topic.Partitions,
-				Bytes: d.Bytes, Deleted: d.Deleted, Until: d.Until,
+				Bytes: d.Bytes, Deleted: d.Deleted, Until: d.Until, Mirror: st.MirrorOf(d.Topic.ID),
 			})
 		}
 	})

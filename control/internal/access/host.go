@@ -24,7 +24,7 @@ type Lookups interface {
 	// Mirror returns the mirror with a topic's name, or nil if the topic is not a mirror. MirrorsFrom describes the mirrors that have records
 	// of a share, for the review of who can use that share.
 	Mirror(topic string) *mirrorpb.Mirror
-	MirrorsFrom(share string, readers func(*topic.Topic) []string, visited func(int)) []*mirrorpb.Status
+	MirrorsFrom(share string, addReaders func(*mirrorpb.Status), visited func(int)) []*mirrorpb.Status
 	// FieldWords returns the words by which a search finds the fields of a topic's schema, and whether people without a grant may search them.
 	FieldWords(id topic.ID) (words string, listed bool)
 

@@ -3,7 +3,9 @@ package access
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -66,49 +68,75 @@ func (s *State) MayFetch(group string, t *topic.Topic) bool {
 	return s.clock.Now() < s.config.grantsOf[group].until(t.Share, t.Name, RoleFetch)
 }
 
-// Readers returns a function that lists the groups that can read a topic's records: through its table, by a grant to fetch any topic of
-// its share, or by an open bucket role to fetch. The parameter most limits the names; a longer list ends with "and N more". The function
-// scans all groups once per share.
-func (s *Reader) Readers(most int, visited func(int)) func(*topic.Topic) []string {
-	type reader struct {
-		group   string
-		fetches bool
+// shareReader is a group that can read some topics of a share.
+type shareReader struct {
+	group  string
+	bucket bool // it can read all objects
+	all    bool // it has a grant for all topics, or a role for tables that has outlasted its grants
+}
+
+// readersOf returns the groups with a grant or an open role to read in a share, sorted.
+func (s *Reader) readersOf(share string, now int64) []shareReader {
+	sh, _ := s.config.shares.Get(share)
+	all := map[string]shareReader{}
+	for group, of := range s.config.grantsOf {
+		if g := of.find(share, "", RoleFetch, false, now); g != nil {
+			all[group] = shareReader{group: group, bucket: true, all: g.pb.GetTopic() == ""}
+		} else if of.find(share, "", AccessTable, false, now) != nil {
+			all[group] = shareReader{group: group}
+		}
 	}
-	now, ofShare := s.clock.Now(), map[string][]reader{}
-	return func(t *topic.Topic) (groups []string) {
-		all, known := ofShare[t.Share]
+	for _, r := range sh.PB.GetRoles() {
+		group, x := r.GetGroup(), all[r.GetGroup()]
+		switch open := s.isOpen(share, r); {
+		case r.GetRole() == RoleFetch && r.GetRoleArn() != "" && s.rules() >= base.RevocationRules: // finished reviews are stored
+			x.bucket = open
+		case r.GetRole() == AccessTable && open && !strings.HasPrefix(r.GetRoleArn(), "arn:"): // at AWS, workers take the tables from the role
+			x.all = x.all || s.config.grantsOf[group].find(share, "", AccessTable, false, now) == nil
+		default:
+			continue
+		}
+		x.group = group
+		all[group] = x
+	}
+	return slices.SortedFunc(maps.Values(all), func(a, b shareReader) int { return cmp.Compare(a.group, b.group) })
+}
+
+// Readers returns a function that fills in the groups that can read a mirror's records: by a grant for the mirror or its table, or at the
+// bucket. The parameter most limits the names; a longer list ends with "and N more". The function scans all groups once per share.
+func (s *Reader) Readers(most int, visited func(int)) func(*mirrorpb.Status) {
+	now, ofShare := s.clock.Now(), map[string][]shareReader{}
+	return func(x *mirrorpb.Status) {
+		all, known := ofShare[x.GetShare()]
 		if !known {
-			for group, of := range s.config.grantsOf {
-				if fetches := of.find(t.Share, "", RoleFetch, false, now) != nil; fetches || of.find(t.Share, "", AccessTable, false, now) != nil {
-					all = append(all, reader{group, fetches})
-				}
-			}
-			sh, _ := s.config.shares.Get(t.Share)
-			for _, r := range s.openRoles(sh.PB) {
-				if r.GetRole() == RoleFetch {
-					all = slices.Insert(all, 0, reader{r.GetGroup(), true}) // first, so that it outlasts the group's other entry below
-				}
-			}
-			slices.SortStableFunc(all, func(a, b reader) int { return cmp.Compare(a.group, b.group) })
-			all = slices.CompactFunc(all, func(a, b reader) bool { return a.group == b.group })
-			ofShare[t.Share] = all
+			all = s.readersOf(x.GetShare(), now)
+			ofShare[x.GetShare()] = all
 			visited(len(s.config.grantsOf))
 		}
 		n, lookups := 0, 0
-		for _, r := range all {
-			if !r.fetches {
-				if lookups++; s.config.grantsOf[r.group].find(t.Share, t.Name, AccessTable, false, now) == nil {
-					continue
-				}
+		granted := func(r shareReader) bool {
+			if r.all {
+				return true
 			}
-			if n++; n <= most {
-				groups = append(groups, r.group)
+			lookups++
+			of := s.config.grantsOf[r.group]
+			return of.find(x.GetShare(), x.GetTopic(), RoleFetch, false, now) != nil || of.find(x.GetShare(), x.GetTopic(), AccessTable, false, now) != nil
+		}
+		for _, r := range all {
+			if !r.bucket && !granted(r) {
+				continue
+			}
+			if n++; n > most {
+				continue
+			}
+			x.Readers = append(x.Readers, r.group)
+			if r.bucket && s.rules() >= base.RevocationRules && !granted(r) {
+				x.BucketReaders = append(x.BucketReaders, r.group)
 			}
 		}
 		if visited(lookups); n > most {
-			groups = append(groups, fmt.Sprintf("and %d more", n-most))
+			x.Readers = append(x.Readers, fmt.Sprintf("and %d more", n-most))
 		}
-		return groups
 	}
 }
 

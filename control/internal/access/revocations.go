@@ -99,16 +99,18 @@ func (s *Reader) namesRole(c *controlpb.ClosedRole) bool {
 
 // openRoles returns the bucket roles of a share that were not closed.
 func (s *Reader) openRoles(share *controlpb.Share) (open []*controlpb.ShareRole) {
-	if s.rules() < base.RevocationRules { // finished reviews are stored
-		return nil
-	}
 	for _, r := range share.GetRoles() {
-		c, _ := s.revocations.closed.Get(closedKey(share.GetName(), r.GetGroup(), r.GetRole()))
-		if r.GetRoleArn() != "" && r.GetRoleArn() != c.GetRoleArn() {
+		if s.isOpen(share.GetName(), r) {
 			open = append(open, &controlpb.ShareRole{Group: r.GetGroup(), Role: r.GetRole(), RoleArn: r.GetRoleArn()})
 		}
 	}
 	return open
+}
+
+// isOpen reports whether a share's role is open. It is false under earlier rules, because finished reviews are stored.
+func (s *Reader) isOpen(share string, r *controlpb.ShareRole) bool {
+	c, _ := s.revocations.closed.Get(closedKey(share, r.GetGroup(), r.GetRole()))
+	return s.rules() >= base.RevocationRules && r.GetRoleArn() != "" && r.GetRoleArn() != c.GetRoleArn()
 }
 
 // listRevocations adds the revocations and closed roles that a person may see.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
-	"github.com/isthmusdata/isthmus/internal/topic"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
 const (
@@ -78,7 +78,7 @@ type reviewer struct {
 	grants   map[string][]*grant // by share
 	bindings map[string][]*Binding
 	topics   map[string]int32
-	readers  func(*topic.Topic) []string
+	readers  func(*mirrorpb.Status)
 }
 
 func (s *Reader) newReviewer(v *Viewer, wanted func(share string) bool, visited func(int)) *reviewer {

@@ -1606,11 +1606,12 @@ type Status struct {
 	Late           int64              `protobuf:"varint,12,opt,name=late,proto3" json:"late,omitempty"`
 	Bytes          int64              `protobuf:"varint,13,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	PartitionCount int32              `protobuf:"varint,14,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
-	Partitions     []*PartitionStatus `protobuf:"bytes,15,rep,name=partitions,proto3" json:"partitions,omitempty"`                         // only if one mirror was asked for
-	Readers        []string           `protobuf:"bytes,16,rep,name=readers,proto3" json:"readers,omitempty"`                               // groups with a grant to fetch in its share, or for its table
-	SeenMsAgo      *int64             `protobuf:"varint,17,opt,name=seen_ms_ago,json=seenMsAgo,proto3,oneof" json:"seen_ms_ago,omitempty"` // the ends of all its source's partitions were read since then; absent: unknown
-	Delay          string             `protobuf:"bytes,18,opt,name=delay,proto3" json:"delay,omitempty"`                                   // why a mirror without a fault stands still
-	Recreated      int64              `protobuf:"varint,19,opt,name=recreated,proto3" json:"recreated,omitempty"`                          // of a promoted mirror: the offsets of a new topic at Kafka that has its source's name
+	Partitions     []*PartitionStatus `protobuf:"bytes,15,rep,name=partitions,proto3" json:"partitions,omitempty"`                            // only if one mirror was asked for
+	Readers        []string           `protobuf:"bytes,16,rep,name=readers,proto3" json:"readers,omitempty"`                                  // groups with a grant or an open role to fetch in its share, or for its table
+	BucketReaders  []string           `protobuf:"bytes,20,rep,name=bucket_readers,json=bucketReaders,proto3" json:"bucket_readers,omitempty"` // the readers that have no grant for the mirror itself, and can read only its objects
+	SeenMsAgo      *int64             `protobuf:"varint,17,opt,name=seen_ms_ago,json=seenMsAgo,proto3,oneof" json:"seen_ms_ago,omitempty"`    // the ends of all its source's partitions were read since then; absent: unknown
+	Delay          string             `protobuf:"bytes,18,opt,name=delay,proto3" json:"delay,omitempty"`                                      // why a mirror without a fault stands still
+	Recreated      int64              `protobuf:"varint,19,opt,name=recreated,proto3" json:"recreated,omitempty"`                             // of a promoted mirror: the offsets of a new topic at Kafka that has its source's name
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1753,6 +1754,13 @@ func (x *Status) GetPartitions() []*PartitionStatus {
 func (x *Status) GetReaders() []string {
 	if x != nil {
 		return x.Readers
+	}
+	return nil
+}
+
+func (x *Status) GetBucketReaders() []string {
+	if x != nil {
+		return x.BucketReaders
 	}
 	return nil
 }
@@ -2025,7 +2033,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x03end\x18\x03 \x01(\x03R\x03end\x12\x1f\n" +
 	"\bposition\x18\x04 \x01(\x03H\x00R\bposition\x88\x01\x01\x12\x1a\n" +
 	"\bmetadata\x18\x05 \x01(\tR\bmetadataB\v\n" +
-	"\t_position\"\xfa\x04\n" +
+	"\t_position\"\xa1\x05\n" +
 	"\x06Status\x121\n" +
 	"\x06mirror\x18\x01 \x01(\v2\x19.isthmus.mirror.v1.MirrorR\x06mirror\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -2046,7 +2054,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x0f \x03(\v2\".isthmus.mirror.v1.PartitionStatusR\n" +
 	"partitions\x12\x18\n" +
-	"\areaders\x18\x10 \x03(\tR\areaders\x12#\n" +
+	"\areaders\x18\x10 \x03(\tR\areaders\x12%\n" +
+	"\x0ebucket_readers\x18\x14 \x03(\tR\rbucketReaders\x12#\n" +
 	"\vseen_ms_ago\x18\x11 \x01(\x03H\x01R\tseenMsAgo\x88\x01\x01\x12\x14\n" +
 	"\x05delay\x18\x12 \x01(\tR\x05delay\x12\x1c\n" +
 	"\trecreated\x18\x13 \x01(\x03R\trecreatedB\t\n" +

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
@@ -16,7 +15,7 @@ import (
 
 // Note prints a note on standard error.
 func (o *Operator) Note(format string, args ...any) {
-	fmt.Fprintln(o.Err, play.Advice("note: "+fmt.Sprintf(format, args...)))
+	fmt.Fprintln(o.Err, "note: "+fmt.Sprintf(format, args...))
 }
 
 // NoteMissing prints a note if a name is not known.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/internal/proxydial"
@@ -41,7 +42,7 @@ type Operator struct {
 // OperatorOf returns an operator without a connection. Much of what it prints was chosen by agents and clients of other accounts, so
 // it escapes all terminal control sequences.
 func OperatorOf(cmd *cobra.Command, asJSON bool) *Operator {
-	return &Operator{Out: printable.Writer{To: cmd.OutOrStdout(), JSON: asJSON}, Err: printable.Writer{To: cmd.ErrOrStderr()}, JSON: asJSON, Life: cmd.Context()}
+	return &Operator{Out: printable.Writer{To: cmd.OutOrStdout(), JSON: asJSON}, Err: play.Advising(printable.Writer{To: cmd.ErrOrStderr()}), JSON: asJSON, Life: cmd.Context()}
 }
 
 // AsOperator adds the connection flags and --output to a command, which runs work with that connection.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -30,7 +31,7 @@ func (o *Operator) Print(data any, heading string, rows [][]any) error {
 			if i > 0 {
 				fmt.Fprint(t, "\t")
 			}
-			fmt.Fprint(t, printable.Line(fmt.Sprint(cell)))
+			fmt.Fprint(t, play.Advice(printable.Line(fmt.Sprint(cell))))
 		}
 		fmt.Fprintln(t)
 	}

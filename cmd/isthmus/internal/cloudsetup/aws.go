@@ -94,7 +94,7 @@ func (r awsRole) agentsNeed(f client.BucketRoleFacts) string {
 	if r.account = cmp.Or(r.account, "ACCOUNT"); strings.HasSuffix(r.name, "-"+f.Group+"-"+f.Access) { // a very long name ends with a digest
 		r.name = policy.GroupRoles(f.Cluster, f.Group, iam.Role(f.Access))
 	}
-	return "The agents' own role needs sts:AssumeRole for it. If neither isthmus join nor later_shares_of in Terraform has allowed that, add:\n" +
+	return "The agents' own role needs sts:AssumeRole for it. If neither joining nor later_shares_of in Terraform has allowed that, add:\n" +
 		"    isthmus iam source-policy --assume-role " + shell.Quote(r.arn())
 }
 

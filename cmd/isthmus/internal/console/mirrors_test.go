@@ -43,7 +43,7 @@ func TestMirrorsAreShownWhereTheyCanBeListed(t *testing.T) {
 		for address, want := range map[string]string{
 			"/map?share=" + shareName(1): ">mirror 2.5 s →<",
 			"/map?share=" + shareName(2): `class="mirror blocked"`,
-			"/topics/" + topicName(0):    `data-l="Read by">acme<`,
+			"/topics/" + topicName(0):    `data-l="Read by">acme, group-`,
 			"/topics/" + topicName(1):    "<dt>Lag<dd>2.5 s",
 		} {
 			if status, body := s.get("admin", address); status != http.StatusOK || strings.Contains(body, want) != (fault == nil) {

@@ -82,7 +82,13 @@ func TestDefaultsOpenNothingElse(t *testing.T) {
 		"the topic salaries":    func(c *cluster) { c.shareOf["salaries"] = "for-lab" },
 		"read by group ads":     func(c *cluster) { grant(c, "ads", "fetch") },
 		"read by group lake":    func(c *cluster) { grant(c, "lake", "table") },
-		"binding others":        func(c *cluster) { c.Bindings = []client.Binding{{Name: "others", Own: []string{"for-lab"}}} },
+		"read by group left": func(c *cluster) { // its grants are gone
+			c.Shares = []client.Share{{Name: "for-lab", Roles: []client.ShareRole{{Group: "left", Role: "fetch", ARN: "arn:aws:iam::1:role/left"}}}}
+		},
+		"read by group later": func(c *cluster) {
+			c.Offers = []client.AccessGrant{{Name: "o", Group: "later", Access: "fetch", Share: "for-lab"}}
+		},
+		"binding others": func(c *cluster) { c.Bindings = []client.Binding{{Name: "others", Own: []string{"for-lab"}}} },
 	} {
 		c := &cluster{shareOf: map[string]string{"orders": "shop"}}
 		c.Grants = []client.AccessGrant{{Group: "export", Access: "fetch", Share: "shop"}}

@@ -1,10 +1,13 @@
 package mirrors
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
@@ -41,13 +44,14 @@ func (p *Plan) otherUse(c *cluster) string {
 	if name := p.otherTopic(c); name != "" && !c.hasRecords(p.order.Reader, p.share.Name) {
 		return fmt.Sprintf("has the topic %s, which the agents of group %s could then read too", name, p.order.Reader)
 	}
+	offered := c.reach.WithGrants(c.Offers...).Map() // a group accepts an offer without asking the owner again
 	for _, m := range p.mirrors {
 		if m.exists {
 			continue
 		}
-		for _, g := range grants.WithOffers(c.AccessConfig) {
-			if m.readBy(g) && g.Group != p.order.Reader && g.Group != m.GetSettings().GetGroup() && !c.hasRecords(g.Group, m.sourceShare) {
-				return fmt.Sprintf("is read by group %s, which would get %s too", g.Group, m.source())
+		for _, group := range offered.Readers(m.GetShare(), m.GetTopic()) {
+			if group != p.order.Reader && group != m.GetSettings().GetGroup() && !c.hasRecords(group, m.sourceShare) {
+				return fmt.Sprintf("is read by group %s, which would get %s too", group, m.source())
 			}
 		}
 		for _, b := range c.Bindings {
@@ -70,9 +74,14 @@ func (p *Plan) otherTopic(c *cluster) string {
 	return ""
 }
 
-// readBy reports whether a grant opens the mirror to agents or query engines.
-func (m planned) readBy(g client.AccessGrant) bool {
-	return g.Share == m.GetShare() && !grants.HasEnded(g) && (g.Access == grants.Fetch || (g.Access == grants.Table && reach.Covers(g, m.GetTopic())))
+// WithReaders returns mirrors with the readers that isthmus access names too.
+func WithReaders(o *cli.Operator, all ...mirrortext.Mirror) ([]mirrortext.Mirror, error) {
+	err := step(o, func(ctx context.Context) error {
+		config, err := o.Client.AccessConfig(ctx)
+		all = reach.From(config, all, time.Now()).Map().WithReaders(all...)
+		return err
+	})
+	return all, err
 }
 
 // noteReaders says who gets the records at once.
@@ -109,7 +118,7 @@ func (p *Plan) change(f reach.Facts) reach.Facts {
 			put = append(put, client.AccessGrant{Group: p.order.Reader, Access: grants.Fetch, Share: m.GetShare(), Topic: m.GetTopic()})
 		}
 		if !m.exists {
-			f.Mirrors = append(slices.Clip(f.Mirrors), mirrortext.Mirror{
+			f = f.WithMirror(mirrortext.Mirror{
 				Topic: m.GetTopic(), Share: m.GetShare(), Source: m.source(), SourceShare: m.sourceShare, Group: m.GetSettings().GetGroup(),
 				Filter: mirrortext.FilterOf(m.GetSettings().GetFilter()),
 			})

@@ -48,8 +48,9 @@ type Mirror struct {
 	Misfits    int64  `json:"misfits,omitempty"`   // records that the filter has withheld, because it couldn't judge them
 	Bytes      int64  `json:"bytes"`
 
-	Readers    []string    `json:"readers,omitempty"`
-	Partitions []Partition `json:"partitions,omitempty"`
+	Readers       []string    `json:"readers,omitempty"`
+	BucketReaders []string    `json:"-"` // the readers that have no grant for the mirror itself
+	Partitions    []Partition `json:"partitions,omitempty"`
 }
 
 // Partition says how far a partition has been copied.
@@ -77,7 +78,7 @@ func Of(s *mirrorpb.Status) Mirror {
 		Created: timeOf(pb.GetCreated()), Ended: timeOf(pb.GetEnded()),
 		LagMs: s.LagMs, Behind: s.GetOffsetsBehind(), Copied: s.GetOffsetsCopied(), TimeLeftMs: s.GetTimeLeftMs(),
 		Delay: s.GetDelay(), SeenMsAgo: s.GetSeenMsAgo(), Recreated: s.GetRecreated(),
-		Missed: s.GetMissed(), Late: s.GetLate(), Bytes: s.GetBytes(), Readers: s.GetReaders(),
+		Missed: s.GetMissed(), Late: s.GetLate(), Bytes: s.GetBytes(), Readers: s.GetReaders(), BucketReaders: s.GetBucketReaders(),
 		Filter: FilterOf(pb.GetSettings().GetFilter()), Misfits: s.GetMisfits(),
 	}
 	for _, x := range s.GetPartitions() {

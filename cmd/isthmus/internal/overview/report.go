@@ -212,8 +212,9 @@ func GatherAt(ctx context.Context, from Source, most int32, now time.Time) (*Rep
 		return nil, err
 	}
 	r := newReport(&status, &activity)
-	r.older, r.open, r.Reminders, r.Invitations, r.TableList, r.Mirrors = older, access.Open, reminders, invited, tables, mirrors
+	r.older, r.open, r.Reminders, r.Invitations, r.TableList = older, access.Open, reminders, invited, tables
 	r.offers, r.reach = len(access.Offers), reach.From(access, mirrors, now).Map()
+	r.Mirrors = r.reach.WithReaders(mirrors...)
 	r.addGroups(cli.GroupsOf(access))
 	r.addShares(access.Shares, &used)
 	return r, nil

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"regexp"
@@ -85,7 +86,7 @@ func Pasted(command string) string {
 	return As(current.Name, command)
 }
 
-var advised = regexp.MustCompile(`(` + Variable + `=\S+ |[\s(])isthmus ([a-z-]+)`)
+var advised = regexp.MustCompile(`(` + Variable + `=\S+ |^|[\s(])isthmus ([a-z-]+)`)
 
 // Advice is Pasted for each command within a text.
 func Advice(text string) string {
@@ -99,6 +100,18 @@ func Advice(text string) string {
 		}
 		return parts[1] + Pasted("isthmus "+parts[2])
 	})
+}
+
+// Advising returns a writer that passes texts through Advice. It is not for data, which must stay as it is.
+func Advising(w io.Writer) io.Writer { return advising{w} }
+
+type advising struct{ to io.Writer }
+
+func (a advising) Write(text []byte) (int, error) {
+	if _, err := io.WriteString(a.to, Advice(string(text))); err != nil {
+		return 0, err
+	}
+	return len(text), nil
 }
 
 // ForOwner turns a result of Pasted into a command for the account that owns the cluster.

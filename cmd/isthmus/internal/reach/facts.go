@@ -69,7 +69,8 @@ func OfReview(r client.Review) Facts {
 	for _, m := range r.Mirrors {
 		// In a chain, SourceShare is right only for the first mirror, which is the only one whose SourceShare counts.
 		f.Mirrors = append(f.Mirrors, mirrortext.Mirror{
-			Topic: m.Topic, Share: m.Share, Source: m.Source, SourceShare: r.Share, Group: m.Copier, Filter: mirrortext.FilterOf(m.Filter), Readers: m.Readers,
+			Topic: m.Topic, Share: m.Share, Source: m.Source, SourceShare: r.Share, Group: m.Copier, Filter: mirrortext.FilterOf(m.Filter),
+			Readers: m.Readers, BucketReaders: m.BucketReaders,
 		})
 	}
 	return f
@@ -103,6 +104,23 @@ func (f Facts) WithShares(put ...client.Share) Facts {
 		return slices.ContainsFunc(put, func(s client.Share) bool { return s.Name == have.Name })
 	})
 	f.Shares = append(kept, put...)
+	return f
+}
+
+// WithRole returns the facts after a share has named a role.
+func (f Facts) WithRole(share string, role client.ShareRole) Facts {
+	i := slices.IndexFunc(f.Shares, func(s client.Share) bool { return s.Name == share })
+	if i < 0 || role.Group == "" {
+		return f
+	}
+	s := f.Shares[i]
+	s.Roles = append(slices.DeleteFunc(slices.Clone(s.Roles), func(r client.ShareRole) bool { return r.Group == role.Group && r.Role == role.Role }), role)
+	return f.WithShares(s)
+}
+
+// WithMirror returns the facts after a mirror was created or restored.
+func (f Facts) WithMirror(x mirrortext.Mirror) Facts {
+	f.Mirrors = append(slices.Clip(f.Mirrors), x)
 	return f
 }
 

@@ -140,10 +140,36 @@ func (m *Map) readers(group, share, name string) (all []Way) {
 	for _, g := range groups {
 		all = append(all, m.direct(g, share, name)...)
 	}
-	for _, g := range m.mirrors[name].Readers {
-		if group == "" || g == group {
-			all = append(all, Way{Group: g, By: Unseen, Topic: name, Share: share})
+	x := m.mirrors[name]
+	for _, g := range x.Readers {
+		if group != "" && g != group {
+			continue
 		}
+		w := Way{Group: g, By: Unseen, Topic: name, Share: share}
+		if _, found := slices.BinarySearch(x.BucketReaders, g); found {
+			w.By = Bucket
+		}
+		all = append(all, w)
+	}
+	return all
+}
+
+// Readers returns the sorted groups that can read a topic itself. Groups that only maintain its share are left out.
+func (m *Map) Readers(share, name string) (groups []string) {
+	for _, w := range m.readers("", share, name) {
+		if !w.Maintains {
+			groups = append(groups, w.Group)
+		}
+	}
+	slices.Sort(groups)
+	return slices.Compact(groups)
+}
+
+// WithReaders returns mirrors with all their readers, for showing them.
+func (m *Map) WithReaders(all ...mirrortext.Mirror) []mirrortext.Mirror {
+	all = slices.Clone(all)
+	for i, x := range all {
+		all[i].Readers = m.Readers(x.Share, x.Topic)
 	}
 	return all
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -39,6 +40,9 @@ func BucketRole(o *cli.Operator, cmd *cobra.Command, flags *Flags, share, group,
 		return result, err
 	}
 	role := plan.Role
+	if err := o.ConfirmAccess(cmd, flags.Yes, func(f reach.Facts) reach.Facts { return f.WithRole(share, role) }); err != nil { // it may replace a closed role
+		return result, err
+	}
 	switch {
 	case plan.Waits && flags.Repair:
 		result.Missing = plan.Note

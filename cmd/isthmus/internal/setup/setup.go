@@ -101,7 +101,7 @@ func (f *Flags) Talk(o *cli.Operator) io.Writer {
 	if o.JSON || f.Print != "" || (play.Current() != nil && cli.ConsoleClient(o.Life) != nil) {
 		return o.Err
 	}
-	return o.Out
+	return play.Advising(o.Out)
 }
 
 // ReadLine returns the next line of standard input, or io.EOF.

@@ -19,6 +19,25 @@ import (
 // dialogue matches questions, and what they are about. No command that a desk runs may write that to standard output.
 var dialogue = regexp.MustCompile(`\[y/N\]|yes / no|In .* this creates|Run this in |You have not joined| invites .* of the cluster `)
 
+// hint matches an advised command that uses an account, with the word before it.
+var hint = regexp.MustCompile(`(?m)(?:^|(\S+) +|[ (])isthmus (?:access|consume|produce|topic|grant|invite|iam|mirror|request|revoke|schema|share|why|binding|table|find|join)\b`)
+
+// checkHints fails if a command in the playground advises another that would go to a real cluster in a new terminal.
+func (d *desk) checkHints(line, stdout, stderr string) {
+	d.t.Helper()
+	if !slices.ContainsFunc(d.env, func(v string) bool { return strings.HasPrefix(v, "ISTHMUS_PLAY=") }) || strings.Contains(line, "--help") {
+		return
+	}
+	if strings.HasPrefix(stdout, "{") || strings.HasPrefix(stdout, "[") || strings.HasPrefix(line, "export") { // data stays as it is
+		stdout = ""
+	}
+	for _, found := range hint.FindAllStringSubmatch(stdout+stderr, -1) {
+		if !strings.Contains(found[1], "ISTHMUS_PLAY=") {
+			d.t.Errorf("isthmus %s advises %q without the account", line, found[0])
+		}
+	}
+}
+
 // onTerminal runs a shell command on a controlling terminal, on which answers are typed. It checks the exit code, and that the terminal
 // shows all the words, except those that begin with "!".
 func (d *desk) onTerminal(typed, line string, code int, words ...string) {

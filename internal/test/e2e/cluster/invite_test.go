@@ -56,6 +56,7 @@ func (d *desk) types(typed, line string, code int, words ...string) string {
 	if found := dialogue.FindString(p.stdout.String()); found != "" {
 		d.t.Errorf("%q belongs on standard error", found)
 	}
+	d.checkHints(line, p.stdout.String(), p.stderr.String())
 	return p.stdout.String()
 }
 

@@ -164,6 +164,7 @@ func (w *reachWorld) settle(s *reachState) {
 // checkAnswers compares all other answers. Only why and the console depend on what agents report, so only they get further chances.
 func (w *reachWorld) checkAnswers(s *reachState) {
 	review, status, texts, whys := w.ask("access review"), w.ask("status -o json"), map[reachTopic]asked{}, map[attempt]asked{}
+	mirrors := w.ask("mirror list -o json")
 	for _, x := range w.topics {
 		texts[x] = w.ask("access %s", x.name)
 	}
@@ -185,6 +186,7 @@ func (w *reachWorld) checkAnswers(s *reachState) {
 	}
 	must("access review", review, w.checkReview(s, review))
 	must("status", status, w.checkStatus(s, status))
+	must("mirror list", mirrors, w.checkMirrorList(s, mirrors))
 	for a, why := range whys {
 		eventually.Succeeds(w.t, "why", func() error {
 			err := w.checkWhy(s, a, why)
@@ -281,6 +283,18 @@ func (w *reachWorld) checkAccessText(s *reachState, x reachTopic, command asked)
 		readers[row["MIRROR"]] = row["READ BY"]
 	}
 	return errors.Join(append(faults, w.checkMirrorReaders(s, x.name, readers), w.checkVoids(s, voidsIn(withNotes), x))...)
+}
+
+func (w *reachWorld) checkMirrorList(s *reachState, command asked) error {
+	type mirror struct {
+		Topic   string
+		Readers []string
+	}
+	readers := map[string]string{}
+	for _, m := range decodeAnswer[[]mirror](command) {
+		readers[m.Topic] = strings.Join(m.Readers, ", ")
+	}
+	return w.checkMirrorReaders(s, "orders", readers)
 }
 
 // checkMirrorReaders compares who is said to read each mirror of a source.

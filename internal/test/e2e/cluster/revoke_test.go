@@ -68,6 +68,63 @@ func TestEveryWayToUndoAFilterAsks(t *testing.T) {
 	}
 	shop.onTerminal("no\n", "isthmus "+closes+" --restore", 1, "is void", "nothing was changed")
 	shop.types("", "iam revoke --group acme --share for-acme --apply", 1, "grant delete acme-fetch-for-acme")
+
+	// Another role takes the place of the closed one.
+	shop.runs("grant create --group acme --access read --topic prices")
+	before = shop.runs("export")
+	for line, typed := range map[string]string{
+		"share role default --group acme --bucket-role " + role:                  "no\n",
+		"share role default --group acme --bucket-role none":                     "no\n",
+		"invite create acme --account acme --topic prices --bucket-role " + role: "yes\nno\n",
+	} {
+		shop.onTerminal(typed, "isthmus "+line, 1, "is void for group acme", "nothing was changed")
+	}
+	if after := shop.runs("export"); after != before {
+		t.Errorf("a no has changed the cluster from\n%s\nto\n%s", before, after)
+	}
+	shop.onTerminal("yes\n", "isthmus share role default --group acme --bucket-role "+role, 0, "is void for group acme")
+	shop.runs("status -o json", `"kind":"void_filter"`)
+}
+
+func TestRestoringAMirrorAsksIfItUndoesAFilter(t *testing.T) {
+	t.Parallel()
+	shop, _ := withFilteredPartner(t)
+	shop.runs("mirror create whole --from orders --share for-acme --yes", "ISTHMUS_PLAY=shop isthmus grant create")
+	shop.runs("topic delete whole --yes", "ISTHMUS_PLAY=shop isthmus topic undelete whole")
+	for _, line := range []string{"topic undelete whole", "topic undelete whole --as other"} {
+		shop.onTerminal("no\n", "isthmus "+line, 1, "filter of mirror orders-for-acme is void for group acme", "nothing was changed")
+	}
+	shop.runs("topic list --deleted", "whole")
+	shop.onTerminal("yes\n", "isthmus topic undelete whole", 0, "restored topic whole")
+	shop.runs("topic delete prices --yes")
+	shop.onTerminal("", "isthmus topic undelete prices", 0, "![y/N]")
+}
+
+// A group that has only a leftover role at a mirror's bucket is a reader everywhere. No command says that the filter was meant for it.
+func TestAllAgreeOnALeftoverRoleAtAMirror(t *testing.T) {
+	t.Parallel()
+	shop, _ := withFilteredPartner(t)
+	shop.runs("grant delete acme-fetch-for-acme", "still opens the bucket")
+	shop.runs("invite create acme --account acme --topic orders --yes")
+	for _, line := range []string{"access orders", "access review --share default", "status"} {
+		if said := shop.runs(line); strings.Contains(said, "void") {
+			t.Errorf("%s:\n%s", line, said)
+		}
+	}
+	lists := []string{"access orders", "access review --share default", "status", "mirror list", "mirror describe orders-for-acme"}
+	for _, line := range lists {
+		shop.runs(line+" -o json", `"readers":["acme"]`)
+	}
+
+	// A grant for another topic opens the mirror's objects only while the role is open.
+	shop.runs("topic create news --share for-acme")
+	shop.runs("iam revoke --group acme --role fetch --share for-acme --apply --yes")
+	shop.runs("grant create --group acme --access read --topic news")
+	for _, line := range lists {
+		if said := shop.runs(line + " -o json"); strings.Contains(said, `"readers":["acme"]`) {
+			t.Errorf("%s counts a closed role:\n%s", line, said)
+		}
+	}
 }
 
 func TestRevokeAndItsUndo(t *testing.T) {

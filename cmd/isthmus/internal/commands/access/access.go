@@ -115,12 +115,6 @@ type accessReport struct {
 func (r *accessReport) addReach(known *reach.Map, group string) {
 	r.Reach = append([]reach.Way{}, known.Ways(group, r.Share, r.Topic)...)
 	r.Revoked, _ = known.Revoked(group)
-	readers := map[string][]string{}
-	for _, w := range r.Reach {
-		if !w.Maintains {
-			readers[w.Topic] = slices.Compact(append(readers[w.Topic], w.Group))
-		}
-	}
 	for _, w := range r.indirect() {
 		if w.By == reach.Bucket && !w.Mirrored {
 			r.ShareReaders = append(r.ShareReaders, w.Group)
@@ -130,12 +124,17 @@ func (r *accessReport) addReach(known *reach.Map, group string) {
 	if self != nil {
 		r.ReadOnly, r.Filter = self.State != mirrortext.Promoted, self.Filter
 	}
-	for _, m := range copies {
-		if m.Readers = readers[m.Topic]; group == "" || len(m.Readers) > 0 {
+	isOther := func(g string) bool { return group != "" && g != group }
+	readers := map[string][]string{r.Topic: known.Readers(r.Share, r.Topic)}
+	for _, m := range known.WithReaders(copies...) {
+		readers[m.Topic] = m.Readers
+		if m.Readers = slices.DeleteFunc(slices.Clone(m.Readers), isOther); group == "" || len(m.Readers) > 0 {
 			r.Mirrors = append(r.Mirrors, m)
 		}
 	}
-	r.Voids = slices.DeleteFunc(known.Voids(), func(v reach.Void) bool { return !v.Unchecked && !slices.Contains(readers[v.Mirror], v.Way.Group) })
+	r.Voids = slices.DeleteFunc(known.Voids(), func(v reach.Void) bool {
+		return !v.Unchecked && (isOther(v.Way.Group) || !slices.Contains(readers[v.Mirror], v.Way.Group))
+	})
 }
 
 // indirect returns the ways that the rows of the report don't show.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 )
@@ -76,6 +77,6 @@ func printRevocation(o *cli.Operator, r revocation, restore bool, did string) er
 		}
 		fmt.Fprintf(&b, "to undo this: isthmus iam revoke --group %s --restore --apply%s", r.Group, rest)
 	}
-	_, err = fmt.Fprint(o.Out, b.String())
+	_, err = fmt.Fprint(o.Out, play.Advice(b.String()))
 	return err
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/why"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -134,7 +133,7 @@ func printWhy(o *cli.Operator, a why.Answer) error {
 			rows = append(rows, []any{"", strings.TrimSpace(line)})
 		}
 		if c.Command != "" {
-			rows = append(rows, []any{"", play.Advice("  " + c.Command)})
+			rows = append(rows, []any{"", "  " + c.Command})
 		}
 	}
 	for _, text := range a.Besides() {

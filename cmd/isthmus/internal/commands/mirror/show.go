@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -29,7 +30,10 @@ func newList() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		all, err := filter(ctx, o, mirrortext.OfAll(listed.GetMirrors()))
+		all, err := mirrors.WithReaders(o, mirrortext.OfAll(listed.GetMirrors())...)
+		if err == nil {
+			all, err = filter(ctx, o, all)
+		}
 		if err != nil {
 			return err
 		}
@@ -74,7 +78,11 @@ still reached the source, with the commands that copy them.`,
 		if err != nil {
 			return err
 		}
-		m := mirrortext.Of(s)
+		shown, err := mirrors.WithReaders(o, mirrortext.Of(s))
+		if err != nil {
+			return err
+		}
+		m := shown[0]
 		if wait > 0 && m.State == mirrortext.Stopped {
 			err = fmt.Errorf("mirror %s has stopped, so it won't catch up", m.Topic)
 		}
@@ -131,7 +139,7 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 	if err := o.Print(nil, heading, rows); err != nil || len(late) == 0 {
 		return err
 	}
-	fmt.Fprintf(o.Out, "\nRecords have reached %s after the promotion. Stop their producer. Then run this once, with Kafka's\n"+
+	fmt.Fprintf(play.Advising(o.Out), "\nRecords have reached %s after the promotion. Stop their producer. Then run this once, with Kafka's\n"+
 		"address and login. It appends them here at new offsets.\n  %s\nThis then ends the report and the watch, and keeps the topic:\n  isthmus mirror delete %s\n",
 		m.Origin(), strings.Join(late, "\n  "), m.Topic)
 	return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -47,13 +48,13 @@ healthy, run isthmus status.`,
 		fmt.Fprintf(o.Out, "cluster        %s (%s), incarnation %d\nleader         %s\napplied        %d\ntopics         %d with %d partitions\nindex          %d entries, %d segments, %s live\nproducers      %d\n",
 			s.Cluster, s.ClusterID, s.Incarnation, s.Leader, s.Applied, s.Topics, s.Partitions, s.IndexEntries, s.Segments, overview.Size(s.LiveBytes), s.Producers)
 		if s.ClockFrozen {
-			fmt.Fprintln(o.Out, "clock          frozen: retention and expiry wait until you confirm the leader's clock (isthmus control confirm-clock)")
+			fmt.Fprintln(play.Advising(o.Out), "clock          frozen: retention and expiry wait until you confirm the leader's clock (isthmus control confirm-clock)")
 		}
 		for _, g := range s.Garbage {
 			fmt.Fprintf(o.Out, "garbage        share %s: %d objects with %s wait for deletion, the first may be deleted from %s on\n", g.Share, g.Objects, overview.Size(g.Bytes), g.Oldest.Format(time.RFC3339))
 		}
 		for _, warning := range s.Warnings {
-			fmt.Fprintln(o.Out, "warning       ", warning)
+			fmt.Fprintln(o.Out, "warning       ", play.Advice(warning))
 		}
 		if len(s.Nodes) > 1 {
 			for _, n := range s.Nodes {

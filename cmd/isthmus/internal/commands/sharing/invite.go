@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -65,7 +66,7 @@ func newInviteList() *cobra.Command {
 		if err := o.Print(views, "INVITATION\tACCOUNT\tACCESS\tSHARE\tUNTIL\tPROGRESS", rows); err != nil || o.JSON || help == "" {
 			return err
 		}
-		_, err = fmt.Fprintln(o.Out, help)
+		_, err = fmt.Fprintln(o.Out, play.Advice(help))
 		return err
 	})
 }

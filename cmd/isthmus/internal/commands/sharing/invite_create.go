@@ -18,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -267,7 +268,10 @@ func (f *inviteFlags) create(ctx context.Context, o *cli.Operator, cmd *cobra.Co
 		return err
 	}
 	// This question comes second, because a mirror may keep the filter.
-	if err := o.ConfirmGrants(cmd, cloud.Yes, append(slices.Clip(more), draft.Invitation.Grant)...); err != nil {
+	err = o.ConfirmAccess(cmd, cloud.Yes, func(f reach.Facts) reach.Facts {
+		return f.WithGrants(append(slices.Clip(more), draft.Invitation.Grant)...).WithRole(draft.Invitation.Grant.Share, plan.Role)
+	})
+	if err != nil {
 		return err
 	}
 	role, result, err := cloud.CarryOut(o, plan, form, draft.Bucket)

@@ -10,6 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
@@ -50,7 +51,7 @@ To see the control plane alone, run isthmus control status. For probes, see isth
 		if o.JSON {
 			err = o.Print(r, "", nil)
 		} else {
-			_, err = fmt.Fprint(o.Out, r.Screen())
+			_, err = fmt.Fprint(o.Out, play.Advice(r.Screen()))
 		}
 		if err != nil {
 			return err
