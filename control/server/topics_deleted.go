@@ -6,8 +6,12 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // ListDeleted lists the deleted topics that can be restored, latest first.
@@ -24,12 +28,23 @@ func (s *service) ListDeleted(ctx context.Context, _ *controlpb.ListDeletedReque
 			}
 			answer.Topics = append(answer.Topics, &controlpb.DeletedTopic{
 				Name: d.Topic.Name, Id: slices.Clone(d.Topic.ID[:]), Share: d.Topic.Share, Partitions: d.Topic.Partitions,
-				Bytes: d.Bytes, Deleted: d.Deleted, Until: d.Until, Mirror: st.MirrorOf(d.Topic.ID),
+				Bytes: d.Bytes, Deleted: d.Deleted, Until: d.Until, Mirror: restoredMirror(st, d.Topic.ID),
 			})
 		}
 	})
 	slices.SortStableFunc(answer.Topics, func(a, b *controlpb.DeletedTopic) int { return cmp.Compare(b.GetDeleted(), a.GetDeleted()) })
 	return answer, nil
+}
+
+// restoredMirror returns a deleted topic's mirror as a restore would leave it, or nil. The source may have another name by now.
+func restoredMirror(st *control.State, id topic.ID) *mirrorpb.Mirror {
+	m := proto.CloneOf(st.MirrorOf(id))
+	if from := m.GetSource(); from.GetKafka() == "" && len(from.GetTopicId()) == len(id) {
+		if source, ok := st.TopicByID(topic.ID(from.GetTopicId())); ok {
+			from.Topic = source.Name
+		}
+	}
+	return m
 }
 
 // Restore restores a deleted topic.

@@ -98,6 +98,27 @@ func TestRestoringAMirrorAsksIfItUndoesAFilter(t *testing.T) {
 	shop.onTerminal("yes\n", "isthmus topic undelete whole", 0, "restored topic whole")
 	shop.runs("topic delete prices --yes")
 	shop.onTerminal("", "isthmus topic undelete prices", 0, "![y/N]")
+
+	// The source of a deleted mirror has come back under another name.
+	shop.runs("topic delete whole --yes")
+	shop.runs("mirror create middle --from orders --share middle --yes")
+	shop.runs("mirror create last --from middle --share for-acme --yes")
+	shop.runs("topic delete last --yes")
+	shop.runs("topic delete middle --yes")
+	shop.runs("topic undelete middle --as renamed")
+	shop.onTerminal("no\n", "isthmus topic undelete last", 1, "gets all of orders in the mirror last", "nothing was changed")
+}
+
+func TestEveryDescriptionOfAMirrorNamesTheSameReaders(t *testing.T) {
+	t.Parallel()
+	shop, acme := withFilteredPartner(t)
+	for _, line := range []string{"mirror list", "mirror describe orders-for-acme", "topic describe orders-for-acme"} {
+		acme.runs(line+" -o json", `"readers":["acme"]`)
+	}
+	shop.runs("mirror create copy --from prices --share copies --yes -o json", `"readers":["shop"]`)
+	for _, line := range []string{"mirror alter copy --freshness 2s", "mirror describe copy", "topic describe prices"} {
+		shop.runs(line+" -o json", `"readers":["shop"]`)
+	}
 }
 
 // A group that has only a leftover role at a mirror's bucket is a reader everywhere. No command says that the filter was meant for it.
@@ -111,7 +132,7 @@ func TestAllAgreeOnALeftoverRoleAtAMirror(t *testing.T) {
 			t.Errorf("%s:\n%s", line, said)
 		}
 	}
-	lists := []string{"access orders", "access review --share default", "status", "mirror list", "mirror describe orders-for-acme"}
+	lists := []string{"access orders", "access review --share default", "status", "mirror list", "mirror describe orders-for-acme", "topic describe orders"}
 	for _, line := range lists {
 		shop.runs(line+" -o json", `"readers":["acme"]`)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
@@ -327,6 +328,9 @@ func parsePairs(args []string) (map[string]string, error) {
 // describeMirrors adds a topic's source and its mirrors to data, and returns them as lines.
 func describeMirrors(ctx context.Context, o *cli.Operator, name string, data map[string]any) (lines [][]any, err error) {
 	all, err := mirrortext.Seen(ctx, o.Client)
+	if err == nil && len(all) > 0 {
+		all, err = mirrors.WithReaders(o, all...)
+	}
 	self, copies := mirrortext.Around(all, name)
 	if self != nil {
 		data["mirror"], lines = self, [][]any{{"mirror", printable.Line("of " + self.Origin() + ": " + self.Progress())}}

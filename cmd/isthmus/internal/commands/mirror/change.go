@@ -95,7 +95,8 @@ it deletes, and asks on a terminal.`,
 				noteRegistry(o, m, s.group)
 			}
 		}
-		return o.Print(map[string]any{"mirrors": mirrortext.OfAll(all), "created": made}, "", nil)
+		shown, err := mirrors.WithReaders(o, mirrortext.OfAll(all)...)
+		return errors.Join(o.Print(map[string]any{"mirrors": shown, "created": made}, "", nil), err)
 	})
 }
 

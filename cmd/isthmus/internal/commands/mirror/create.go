@@ -90,6 +90,9 @@ It needs admin, or own for both shares. For Kafka, an owner must be a member of 
 		} else if err != nil {
 			return fmt.Errorf("the mirrors exist, but their progress is not known: %w", err)
 		}
+		if all, err = mirrors.WithReaders(o, all...); err != nil {
+			return fmt.Errorf("the mirrors exist, but their readers are not known: %w", err)
+		}
 		if o.JSON {
 			return errors.Join(o.Print(map[string]any{"mirrors": all, "created": made}, "", nil), checkStopped(all))
 		}
