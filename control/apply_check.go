@@ -20,7 +20,7 @@ func Check(c *controlpb.Command) error {
 			unknown += len(list.ProtoReflect().GetUnknown())
 		}
 		for _, span := range op.Commit.GetSpans() {
-			unknown += len(span.ProtoReflect().GetUnknown()) + len(span.GetMisfits().ProtoReflect().GetUnknown())
+			unknown += len(span.ProtoReflect().GetUnknown()) + len(span.GetMisfits().ProtoReflect().GetUnknown()) + len(span.GetCounts().ProtoReflect().GetUnknown())
 		}
 		if unknown == 0 {
 			return nil

@@ -278,6 +278,7 @@ func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, s
 func (c mirrorChange) begin(n *newMirror, t *topicEntry, registry bool) {
 	s, m := c.s, n.mirror
 	s.useLevel(mirrorLevel)
+	s.noteFilterSchema(m)
 	s.putMirror(m)
 	for i, x := range n.starts {
 		p := s.index.partitions.Mut(t.slots[i])
@@ -291,6 +292,14 @@ func (c mirrorChange) begin(n *newMirror, t *topicEntry, registry bool) {
 	s.recordMirror(c.by, m, "create mirror %s of %s in share %s: %s", t.topic.Name, mirroring.Name(m.GetSource()), t.topic.Share, describeSettings(m.GetSettings()))
 }
 
+// noteFilterSchema notes the schema whose names a new filter uses. By that schema, agents recognise a hashed field under another name.
+func (s *State) noteFilterSchema(m *mirrorpb.Mirror) {
+	m.FilterSchema = 0
+	if source := s.sourceOf(m); source != nil && len(m.GetSettings().GetFilter().GetHash()) > 0 && s.rules >= base.FilterRules {
+		m.FilterSchema = s.schemas.Latest(source.topic.ID)
+	}
+}
+
 func describeSettings(x *mirrorpb.Settings) string {
 	text := fmt.Sprintf("group %s, freshness %d ms", x.GetGroup(), x.GetFreshnessMs())
 	if x.GetRetentionMs() > 0 {
@@ -298,6 +307,9 @@ func describeSettings(x *mirrorpb.Settings) string {
 	}
 	if f := x.GetFilter(); f != nil {
 		text += fmt.Sprintf(", format %q, where %q, keep %q, hash %q", f.GetFormat(), f.GetWhere(), f.GetKeep(), f.GetHash())
+	}
+	if envelope := x.GetFilter().GetEnvelope(); envelope != "" {
+		text += ", envelope " + envelope
 	}
 	if secret := x.GetFilter().GetSecretFingerprint(); secret != "" {
 		text += ", secret with the fingerprint " + secret
@@ -331,6 +343,7 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 		refilters := !proto.Equal(was.GetFilter(), next.GetFilter())
 		if m.Settings = next; refilters {
 			m.Version++
+			s.noteFilterSchema(m)
 		}
 		if s.putMirror(m); !proto.Equal(was, next) {
 			s.recordMirror(c.by, m, "alter mirror %s: %s", t.topic.Name, describeSettings(next))

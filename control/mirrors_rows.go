@@ -43,7 +43,8 @@ const maxMirrorOffset = 1 << 62
 
 func validSpan(sp *mirrorpb.Span) bool {
 	misfits := sp.GetMisfits().GetCount()
-	return sp.GetFrom() >= 0 && sp.GetFrom() < sp.GetNext() && sp.GetNext() <= maxMirrorOffset && misfits >= 0 && misfits <= sp.GetNext()-sp.GetFrom()
+	return sp.GetFrom() >= 0 && sp.GetFrom() < sp.GetNext() && sp.GetNext() <= maxMirrorOffset && misfits >= 0 && misfits <= sp.GetNext()-sp.GetFrom() &&
+		mirroring.ValidCounts(sp.GetCounts(), sp.GetNext()-sp.GetFrom())
 }
 
 // checkSpan returns 0 if a span starts where a mirror's partition has left off, or else the error code that refuses the span.
@@ -243,6 +244,13 @@ func (s *State) advance(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span, reco
 		}
 		if records && at.GetCompleteAt() == 0 && fromKafka(m) {
 			at.CompleteAt = s.clock.StateTime
+		}
+		if sp.GetCounts() != nil && s.rules >= base.FilterRules {
+			if at.GetCounts().GetVersion() != m.GetVersion() {
+				at.Counts = nil
+			}
+			at.Counts = mirroring.AddCounts(at.GetCounts(), sp.GetCounts())
+			at.Counts.Version = m.GetVersion()
 		}
 		if x := sp.GetMisfits(); x.GetCount() > 0 {
 			at.Misfits = &mirrorpb.Misfits{

@@ -71,4 +71,5 @@ package control
 //	13 Snapshots have version 18.
 //	   The state keeps what the revocation of a group has removed, and which bucket roles were closed.
 //	   A review lists the open bucket roles of its share. A group with such a role counts as a reader of the share's mirrors.
-const Rules = 13
+//	14 A mirror counts what its filter does with records, and notes the schema for which the filter was set.
+const Rules = 14

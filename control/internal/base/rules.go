@@ -58,6 +58,8 @@ const (
 	SourceHistoryRules = 12 // mirrors leave retention to their sources, and notice when Kafka's history changes
 
 	RevocationRules = 13 // revocations and closed bucket roles, and snapshots of version 18
+
+	FilterRules = 14 // the counts of filters, and each owner's part of the group that copies
 )
 
 // SchemaSnapshot is the first version of snapshots with the schema registry and its budget.

@@ -77,6 +77,9 @@ func (v View) describeTopic(t *topic.Topic, schemas bool) *controlpb.TopicSchema
 	return x
 }
 
+// Latest returns the id of a topic's newest schema for values, or 0.
+func (r *Registry) Latest(id topic.ID) int32 { return r.latest(r.Of(id)) }
+
 // latest returns the id of a topic's newest schema for values, or 0. It prefers the versions of the topic's subject to other schemas.
 func (r *Registry) latest(x *controlpb.TopicSchemas) int32 {
 	if len(x.GetSchemas()) == 0 {

@@ -34,6 +34,9 @@ type Verdict struct {
 	Passed *record.Content
 	// Misfit says why the record could not be judged. Passed is then nil, or a tombstone.
 	Misfit field.Misfit
+
+	outcome         outcome
+	present, absent uint64 // the watched paths that the record has and lacks, as bits. Those that weren't looked for are in neither
 }
 
 // Apply judges the current record. It fails only if Schemas does.

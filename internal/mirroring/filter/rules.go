@@ -64,6 +64,7 @@ type Rules struct {
 	headers    field.Selection
 	key        *field.Selection
 	hashes     bool
+	watched    []field.Path // the paths whose occurrences are counted
 }
 
 // Normalize returns a filter as it is stored, from what people have typed. It is nil if it would let everything pass.

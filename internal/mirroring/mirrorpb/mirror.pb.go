@@ -87,6 +87,7 @@ type Mirror struct {
 	Created        int64                  `protobuf:"varint,7,opt,name=created,proto3" json:"created,omitempty"`
 	Ended          int64                  `protobuf:"varint,8,opt,name=ended,proto3" json:"ended,omitempty"`                                         // when it stopped or was promoted
 	CleanupChanged int64                  `protobuf:"varint,9,opt,name=cleanup_changed,json=cleanupChanged,proto3" json:"cleanup_changed,omitempty"` // of a mirror of Kafka: when it last got another cleanup.policy or delete.retention.ms
+	FilterSchema   int32                  `protobuf:"varint,10,opt,name=filter_schema,json=filterSchema,proto3" json:"filter_schema,omitempty"`      // the source's newest schema for values when the filter was set; 0: none. From rules 14 on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -180,6 +181,13 @@ func (x *Mirror) GetEnded() int64 {
 func (x *Mirror) GetCleanupChanged() int64 {
 	if x != nil {
 		return x.CleanupChanged
+	}
+	return 0
+}
+
+func (x *Mirror) GetFilterSchema() int32 {
+	if x != nil {
+		return x.FilterSchema
 	}
 	return 0
 }
@@ -336,6 +344,7 @@ type Filter struct {
 	Keep              []string               `protobuf:"bytes,3,rep,name=keep,proto3" json:"keep,omitempty"`
 	Hash              []string               `protobuf:"bytes,4,rep,name=hash,proto3" json:"hash,omitempty"`
 	SecretFingerprint string                 `protobuf:"bytes,5,opt,name=secret_fingerprint,json=secretFingerprint,proto3" json:"secret_fingerprint,omitempty"` // of the agents' secret, if hash isn't empty
+	Envelope          string                 `protobuf:"bytes,6,opt,name=envelope,proto3" json:"envelope,omitempty"`                                            // "debezium": values are changes of rows, and paths name columns
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -405,6 +414,13 @@ func (x *Filter) GetSecretFingerprint() string {
 	return ""
 }
 
+func (x *Filter) GetEnvelope() string {
+	if x != nil {
+		return x.Envelope
+	}
+	return ""
+}
+
 // Position says how far a partition has been copied.
 type Position struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -419,9 +435,10 @@ type Position struct {
 	Misfits    *Misfits `protobuf:"bytes,8,opt,name=misfits,proto3" json:"misfits,omitempty"`
 	Late       int64    `protobuf:"varint,9,opt,name=late,proto3" json:"late,omitempty"` // offsets that the source has got after a promotion, from next on
 	// Of a topic at Kafka, from rules 12 on.
-	Checksum      uint32 `protobuf:"fixed32,10,opt,name=checksum,proto3" json:"checksum,omitempty"` // Kafka's, of the batch with the offset before next; 0: unknown
-	Whole         bool   `protobuf:"varint,11,opt,name=whole,proto3" json:"whole,omitempty"`        // Kafka must have every offset from next on. A missing offset may have been a tombstone, and stops the mirror
-	Trimmed       int64  `protobuf:"varint,12,opt,name=trimmed,proto3" json:"trimmed,omitempty"`    // a person has deleted the mirror's records before this offset
+	Checksum      uint32  `protobuf:"fixed32,10,opt,name=checksum,proto3" json:"checksum,omitempty"` // Kafka's, of the batch with the offset before next; 0: unknown
+	Whole         bool    `protobuf:"varint,11,opt,name=whole,proto3" json:"whole,omitempty"`        // Kafka must have every offset from next on. A missing offset may have been a tombstone, and stops the mirror
+	Trimmed       int64   `protobuf:"varint,12,opt,name=trimmed,proto3" json:"trimmed,omitempty"`    // a person has deleted the mirror's records before this offset
+	Counts        *Counts `protobuf:"bytes,13,opt,name=counts,proto3" json:"counts,omitempty"`       // from rules 14 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -540,6 +557,107 @@ func (x *Position) GetTrimmed() int64 {
 	return 0
 }
 
+func (x *Position) GetCounts() *Counts {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
+// Counts says what one version of a filter has done with the records that it could judge.
+type Counts struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Version uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"` // of the filter; set by the control plane
+	Passed  int64                  `protobuf:"varint,2,opt,name=passed,proto3" json:"passed,omitempty"`
+	Failed  int64                  `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`   // a condition
+	Lacking int64                  `protobuf:"varint,4,opt,name=lacking,proto3" json:"lacking,omitempty"` // the field or header of a condition
+	Deletes int64                  `protobuf:"varint,5,opt,name=deletes,proto3" json:"deletes,omitempty"` // tombstones that were withheld
+	// For each path that the filter watches: the records that had it, and those that have lacked it since the last of them.
+	Seen          []int64 `protobuf:"varint,6,rep,packed,name=seen,proto3" json:"seen,omitempty"`
+	Since         []int64 `protobuf:"varint,7,rep,packed,name=since,proto3" json:"since,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Counts) Reset() {
+	*x = Counts{}
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Counts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Counts) ProtoMessage() {}
+
+func (x *Counts) ProtoReflect() protoreflect.Message {
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Counts.ProtoReflect.Descriptor instead.
+func (*Counts) Descriptor() ([]byte, []int) {
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Counts) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *Counts) GetPassed() int64 {
+	if x != nil {
+		return x.Passed
+	}
+	return 0
+}
+
+func (x *Counts) GetFailed() int64 {
+	if x != nil {
+		return x.Failed
+	}
+	return 0
+}
+
+func (x *Counts) GetLacking() int64 {
+	if x != nil {
+		return x.Lacking
+	}
+	return 0
+}
+
+func (x *Counts) GetDeletes() int64 {
+	if x != nil {
+		return x.Deletes
+	}
+	return 0
+}
+
+func (x *Counts) GetSeen() []int64 {
+	if x != nil {
+		return x.Seen
+	}
+	return nil
+}
+
+func (x *Counts) GetSince() []int64 {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
 // Misfits are records that a filter has withheld because it couldn't judge them.
 type Misfits struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -553,7 +671,7 @@ type Misfits struct {
 
 func (x *Misfits) Reset() {
 	*x = Misfits{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[5]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -565,7 +683,7 @@ func (x *Misfits) String() string {
 func (*Misfits) ProtoMessage() {}
 
 func (x *Misfits) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[5]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -578,7 +696,7 @@ func (x *Misfits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Misfits.ProtoReflect.Descriptor instead.
 func (*Misfits) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{5}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Misfits) GetCount() int64 {
@@ -626,13 +744,14 @@ type Span struct {
 	FromChecksum  uint32                 `protobuf:"fixed32,11,opt,name=from_checksum,json=fromChecksum,proto3" json:"from_checksum,omitempty"`
 	Checksum      uint32                 `protobuf:"fixed32,12,opt,name=checksum,proto3" json:"checksum,omitempty"`
 	Compacted     bool                   `protobuf:"varint,13,opt,name=compacted,proto3" json:"compacted,omitempty"` // Kafka has removed records between from and next
+	Counts        *Counts                `protobuf:"bytes,14,opt,name=counts,proto3" json:"counts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Span) Reset() {
 	*x = Span{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[6]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -644,7 +763,7 @@ func (x *Span) String() string {
 func (*Span) ProtoMessage() {}
 
 func (x *Span) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[6]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -657,7 +776,7 @@ func (x *Span) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Span.ProtoReflect.Descriptor instead.
 func (*Span) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{6}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Span) GetRow() uint32 {
@@ -751,6 +870,13 @@ func (x *Span) GetCompacted() bool {
 	return false
 }
 
+func (x *Span) GetCounts() *Counts {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
 // Report is what an agent tells the leader about twice a second. Repeating one is harmless.
 type Report struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
@@ -765,7 +891,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[7]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -777,7 +903,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[7]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -790,7 +916,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{7}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Report) GetSources() []string {
@@ -844,7 +970,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[8]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -856,7 +982,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[8]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -869,7 +995,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{8}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Progress) GetTopicId() []byte {
@@ -938,7 +1064,7 @@ type PartitionProgress struct {
 
 func (x *PartitionProgress) Reset() {
 	*x = PartitionProgress{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[9]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -950,7 +1076,7 @@ func (x *PartitionProgress) String() string {
 func (*PartitionProgress) ProtoMessage() {}
 
 func (x *PartitionProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[9]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -963,7 +1089,7 @@ func (x *PartitionProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionProgress.ProtoReflect.Descriptor instead.
 func (*PartitionProgress) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{9}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PartitionProgress) GetIndex() int32 {
@@ -1044,7 +1170,7 @@ type Work struct {
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[10]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1056,7 +1182,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[10]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1069,7 +1195,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{10}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Work) GetIncarnation() uint32 {
@@ -1130,7 +1256,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[11]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1268,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[11]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1281,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{11}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Assignment) GetMirror() *Mirror {
@@ -1218,7 +1344,7 @@ type Positions struct {
 
 func (x *Positions) Reset() {
 	*x = Positions{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[12]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1230,7 +1356,7 @@ func (x *Positions) String() string {
 func (*Positions) ProtoMessage() {}
 
 func (x *Positions) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[12]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1243,7 +1369,7 @@ func (x *Positions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Positions.ProtoReflect.Descriptor instead.
 func (*Positions) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{12}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Positions) GetTopicId() []byte {
@@ -1280,7 +1406,7 @@ type Question struct {
 
 func (x *Question) Reset() {
 	*x = Question{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[13]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1292,7 +1418,7 @@ func (x *Question) String() string {
 func (*Question) ProtoMessage() {}
 
 func (x *Question) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[13]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1305,7 +1431,7 @@ func (x *Question) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Question.ProtoReflect.Descriptor instead.
 func (*Question) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{13}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Question) GetNumber() uint64 {
@@ -1351,7 +1477,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[14]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1363,7 +1489,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[14]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1376,7 +1502,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{14}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Answer) GetNumber() uint64 {
@@ -1442,7 +1568,7 @@ type SourceTopic struct {
 
 func (x *SourceTopic) Reset() {
 	*x = SourceTopic{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[15]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1454,7 +1580,7 @@ func (x *SourceTopic) String() string {
 func (*SourceTopic) ProtoMessage() {}
 
 func (x *SourceTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[15]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1467,7 +1593,7 @@ func (x *SourceTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceTopic.ProtoReflect.Descriptor instead.
 func (*SourceTopic) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{15}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SourceTopic) GetName() string {
@@ -1525,7 +1651,7 @@ type SourcePartition struct {
 
 func (x *SourcePartition) Reset() {
 	*x = SourcePartition{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[16]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1537,7 +1663,7 @@ func (x *SourcePartition) String() string {
 func (*SourcePartition) ProtoMessage() {}
 
 func (x *SourcePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[16]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1550,7 +1676,7 @@ func (x *SourcePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourcePartition.ProtoReflect.Descriptor instead.
 func (*SourcePartition) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{16}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SourcePartition) GetStart() int64 {
@@ -1606,19 +1732,21 @@ type Status struct {
 	Late           int64              `protobuf:"varint,12,opt,name=late,proto3" json:"late,omitempty"`
 	Bytes          int64              `protobuf:"varint,13,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	PartitionCount int32              `protobuf:"varint,14,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
-	Partitions     []*PartitionStatus `protobuf:"bytes,15,rep,name=partitions,proto3" json:"partitions,omitempty"`                            // only if one mirror was asked for
-	Readers        []string           `protobuf:"bytes,16,rep,name=readers,proto3" json:"readers,omitempty"`                                  // groups with a grant or an open role to fetch in its share, or for its table
-	BucketReaders  []string           `protobuf:"bytes,20,rep,name=bucket_readers,json=bucketReaders,proto3" json:"bucket_readers,omitempty"` // the readers that have no grant for the mirror itself, and can read only its objects
-	SeenMsAgo      *int64             `protobuf:"varint,17,opt,name=seen_ms_ago,json=seenMsAgo,proto3,oneof" json:"seen_ms_ago,omitempty"`    // the ends of all its source's partitions were read since then; absent: unknown
-	Delay          string             `protobuf:"bytes,18,opt,name=delay,proto3" json:"delay,omitempty"`                                      // why a mirror without a fault stands still
-	Recreated      int64              `protobuf:"varint,19,opt,name=recreated,proto3" json:"recreated,omitempty"`                             // of a promoted mirror: the offsets of a new topic at Kafka that has its source's name
+	Partitions     []*PartitionStatus `protobuf:"bytes,15,rep,name=partitions,proto3" json:"partitions,omitempty"`                               // only if one mirror was asked for
+	Readers        []string           `protobuf:"bytes,16,rep,name=readers,proto3" json:"readers,omitempty"`                                     // groups with a grant or an open role to fetch in its share, or for its table
+	BucketReaders  []string           `protobuf:"bytes,20,rep,name=bucket_readers,json=bucketReaders,proto3" json:"bucket_readers,omitempty"`    // the readers that have no grant for the mirror itself, and can read only its objects
+	SeenMsAgo      *int64             `protobuf:"varint,17,opt,name=seen_ms_ago,json=seenMsAgo,proto3,oneof" json:"seen_ms_ago,omitempty"`       // the ends of all its source's partitions were read since then; absent: unknown
+	Delay          string             `protobuf:"bytes,18,opt,name=delay,proto3" json:"delay,omitempty"`                                         // why a mirror without a fault stands still
+	Recreated      int64              `protobuf:"varint,19,opt,name=recreated,proto3" json:"recreated,omitempty"`                                // of a promoted mirror: the offsets of a new topic at Kafka that has its source's name
+	Counts         *Counts            `protobuf:"bytes,21,opt,name=counts,proto3" json:"counts,omitempty"`                                       // of the present filter, without seen and since; absent: unknown
+	FilterProblems []string           `protobuf:"bytes,22,rep,name=filter_problems,json=filterProblems,proto3" json:"filter_problems,omitempty"` // why the filter doesn't do what its owner has meant
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Status) Reset() {
 	*x = Status{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1630,7 +1758,7 @@ func (x *Status) String() string {
 func (*Status) ProtoMessage() {}
 
 func (x *Status) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1643,7 +1771,7 @@ func (x *Status) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Status.ProtoReflect.Descriptor instead.
 func (*Status) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{17}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Status) GetMirror() *Mirror {
@@ -1786,6 +1914,20 @@ func (x *Status) GetRecreated() int64 {
 	return 0
 }
 
+func (x *Status) GetCounts() *Counts {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
+func (x *Status) GetFilterProblems() []string {
+	if x != nil {
+		return x.FilterProblems
+	}
+	return nil
+}
+
 type PartitionStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Position      *Position              `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
@@ -1800,7 +1942,7 @@ type PartitionStatus struct {
 
 func (x *PartitionStatus) Reset() {
 	*x = PartitionStatus{}
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1812,7 +1954,7 @@ func (x *PartitionStatus) String() string {
 func (*PartitionStatus) ProtoMessage() {}
 
 func (x *PartitionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18]
+	mi := &file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1825,7 +1967,7 @@ func (x *PartitionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionStatus.ProtoReflect.Descriptor instead.
 func (*PartitionStatus) Descriptor() ([]byte, []int) {
-	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{18}
+	return file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PartitionStatus) GetPosition() *Position {
@@ -1874,7 +2016,7 @@ var File_internal_mirroring_mirrorpb_mirror_proto protoreflect.FileDescriptor
 
 const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\n" +
-	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\xca\x02\n" +
+	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\xef\x02\n" +
 	"\x06Mirror\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x121\n" +
 	"\x06source\x18\x02 \x01(\v2\x19.isthmus.mirror.v1.SourceR\x06source\x127\n" +
@@ -1884,7 +2026,9 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x18\n" +
 	"\acreated\x18\a \x01(\x03R\acreated\x12\x14\n" +
 	"\x05ended\x18\b \x01(\x03R\x05ended\x12'\n" +
-	"\x0fcleanup_changed\x18\t \x01(\x03R\x0ecleanupChanged\"\x84\x01\n" +
+	"\x0fcleanup_changed\x18\t \x01(\x03R\x0ecleanupChanged\x12#\n" +
+	"\rfilter_schema\x18\n" +
+	" \x01(\x05R\ffilterSchema\"\x84\x01\n" +
 	"\x06Source\x12\x14\n" +
 	"\x05kafka\x18\x01 \x01(\tR\x05kafka\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x19\n" +
@@ -1896,13 +2040,14 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12!\n" +
 	"\ffreshness_ms\x18\x02 \x01(\x03R\vfreshnessMs\x12!\n" +
 	"\fretention_ms\x18\x03 \x01(\x03R\vretentionMs\x121\n" +
-	"\x06filter\x18\x04 \x01(\v2\x19.isthmus.mirror.v1.FilterR\x06filter\"\x8d\x01\n" +
+	"\x06filter\x18\x04 \x01(\v2\x19.isthmus.mirror.v1.FilterR\x06filter\"\xa9\x01\n" +
 	"\x06Filter\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\tR\x06format\x12\x14\n" +
 	"\x05where\x18\x02 \x03(\tR\x05where\x12\x12\n" +
 	"\x04keep\x18\x03 \x03(\tR\x04keep\x12\x12\n" +
 	"\x04hash\x18\x04 \x03(\tR\x04hash\x12-\n" +
-	"\x12secret_fingerprint\x18\x05 \x01(\tR\x11secretFingerprint\"\xd9\x02\n" +
+	"\x12secret_fingerprint\x18\x05 \x01(\tR\x11secretFingerprint\x12\x1a\n" +
+	"\benvelope\x18\x06 \x01(\tR\benvelope\"\x8c\x03\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x03R\x04next\x12\x14\n" +
@@ -1917,14 +2062,23 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\bchecksum\x18\n" +
 	" \x01(\aR\bchecksum\x12\x14\n" +
 	"\x05whole\x18\v \x01(\bR\x05whole\x12\x18\n" +
-	"\atrimmed\x18\f \x01(\x03R\atrimmed\"z\n" +
+	"\atrimmed\x18\f \x01(\x03R\atrimmed\x121\n" +
+	"\x06counts\x18\r \x01(\v2\x19.isthmus.mirror.v1.CountsR\x06counts\"\xb0\x01\n" +
+	"\x06Counts\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
+	"\x06passed\x18\x02 \x01(\x03R\x06passed\x12\x16\n" +
+	"\x06failed\x18\x03 \x01(\x03R\x06failed\x12\x18\n" +
+	"\alacking\x18\x04 \x01(\x03R\alacking\x12\x18\n" +
+	"\adeletes\x18\x05 \x01(\x03R\adeletes\x12\x12\n" +
+	"\x04seen\x18\x06 \x03(\x03R\x04seen\x12\x14\n" +
+	"\x05since\x18\a \x03(\x03R\x05since\"z\n" +
 	"\aMisfits\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x03R\x05count\x12\x1f\n" +
 	"\vlast_offset\x18\x02 \x01(\x03R\n" +
 	"lastOffset\x12\x1f\n" +
 	"\vlast_reason\x18\x03 \x01(\tR\n" +
 	"lastReason\x12\x17\n" +
-	"\alast_at\x18\x04 \x01(\x03R\x06lastAt\"\xf4\x02\n" +
+	"\alast_at\x18\x04 \x01(\x03R\x06lastAt\"\xa7\x03\n" +
 	"\x04Span\x12\x10\n" +
 	"\x03row\x18\x01 \x01(\rR\x03row\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x03R\x04from\x12\x12\n" +
@@ -1940,7 +2094,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	" \x01(\v2\x1a.isthmus.mirror.v1.MisfitsR\amisfits\x12#\n" +
 	"\rfrom_checksum\x18\v \x01(\aR\ffromChecksum\x12\x1a\n" +
 	"\bchecksum\x18\f \x01(\aR\bchecksum\x12\x1c\n" +
-	"\tcompacted\x18\r \x01(\bR\tcompacted\"\xd5\x01\n" +
+	"\tcompacted\x18\r \x01(\bR\tcompacted\x121\n" +
+	"\x06counts\x18\x0e \x01(\v2\x19.isthmus.mirror.v1.CountsR\x06counts\"\xd5\x01\n" +
 	"\x06Report\x12\x18\n" +
 	"\asources\x18\x01 \x03(\tR\asources\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\x125\n" +
@@ -2033,7 +2188,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x03end\x18\x03 \x01(\x03R\x03end\x12\x1f\n" +
 	"\bposition\x18\x04 \x01(\x03H\x00R\bposition\x88\x01\x01\x12\x1a\n" +
 	"\bmetadata\x18\x05 \x01(\tR\bmetadataB\v\n" +
-	"\t_position\"\xa1\x05\n" +
+	"\t_position\"\xfd\x05\n" +
 	"\x06Status\x121\n" +
 	"\x06mirror\x18\x01 \x01(\v2\x19.isthmus.mirror.v1.MirrorR\x06mirror\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -2058,7 +2213,9 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x0ebucket_readers\x18\x14 \x03(\tR\rbucketReaders\x12#\n" +
 	"\vseen_ms_ago\x18\x11 \x01(\x03H\x01R\tseenMsAgo\x88\x01\x01\x12\x14\n" +
 	"\x05delay\x18\x12 \x01(\tR\x05delay\x12\x1c\n" +
-	"\trecreated\x18\x13 \x01(\x03R\trecreatedB\t\n" +
+	"\trecreated\x18\x13 \x01(\x03R\trecreated\x121\n" +
+	"\x06counts\x18\x15 \x01(\v2\x19.isthmus.mirror.v1.CountsR\x06counts\x12'\n" +
+	"\x0ffilter_problems\x18\x16 \x03(\tR\x0efilterProblemsB\t\n" +
 	"\a_lag_msB\x0e\n" +
 	"\f_seen_ms_ago\"\xf8\x01\n" +
 	"\x0fPartitionStatus\x127\n" +
@@ -2090,7 +2247,7 @@ func file_internal_mirroring_mirrorpb_mirror_proto_rawDescGZIP() []byte {
 }
 
 var file_internal_mirroring_mirrorpb_mirror_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_internal_mirroring_mirrorpb_mirror_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_internal_mirroring_mirrorpb_mirror_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_internal_mirroring_mirrorpb_mirror_proto_goTypes = []any{
 	(State)(0),                // 0: isthmus.mirror.v1.State
 	(*Mirror)(nil),            // 1: isthmus.mirror.v1.Mirror
@@ -2098,53 +2255,57 @@ var file_internal_mirroring_mirrorpb_mirror_proto_goTypes = []any{
 	(*Settings)(nil),          // 3: isthmus.mirror.v1.Settings
 	(*Filter)(nil),            // 4: isthmus.mirror.v1.Filter
 	(*Position)(nil),          // 5: isthmus.mirror.v1.Position
-	(*Misfits)(nil),           // 6: isthmus.mirror.v1.Misfits
-	(*Span)(nil),              // 7: isthmus.mirror.v1.Span
-	(*Report)(nil),            // 8: isthmus.mirror.v1.Report
-	(*Progress)(nil),          // 9: isthmus.mirror.v1.Progress
-	(*PartitionProgress)(nil), // 10: isthmus.mirror.v1.PartitionProgress
-	(*Work)(nil),              // 11: isthmus.mirror.v1.Work
-	(*Assignment)(nil),        // 12: isthmus.mirror.v1.Assignment
-	(*Positions)(nil),         // 13: isthmus.mirror.v1.Positions
-	(*Question)(nil),          // 14: isthmus.mirror.v1.Question
-	(*Answer)(nil),            // 15: isthmus.mirror.v1.Answer
-	(*SourceTopic)(nil),       // 16: isthmus.mirror.v1.SourceTopic
-	(*SourcePartition)(nil),   // 17: isthmus.mirror.v1.SourcePartition
-	(*Status)(nil),            // 18: isthmus.mirror.v1.Status
-	(*PartitionStatus)(nil),   // 19: isthmus.mirror.v1.PartitionStatus
-	nil,                       // 20: isthmus.mirror.v1.Progress.SourceConfigEntry
-	nil,                       // 21: isthmus.mirror.v1.Assignment.ConfigEntry
-	nil,                       // 22: isthmus.mirror.v1.SourceTopic.ConfigEntry
+	(*Counts)(nil),            // 6: isthmus.mirror.v1.Counts
+	(*Misfits)(nil),           // 7: isthmus.mirror.v1.Misfits
+	(*Span)(nil),              // 8: isthmus.mirror.v1.Span
+	(*Report)(nil),            // 9: isthmus.mirror.v1.Report
+	(*Progress)(nil),          // 10: isthmus.mirror.v1.Progress
+	(*PartitionProgress)(nil), // 11: isthmus.mirror.v1.PartitionProgress
+	(*Work)(nil),              // 12: isthmus.mirror.v1.Work
+	(*Assignment)(nil),        // 13: isthmus.mirror.v1.Assignment
+	(*Positions)(nil),         // 14: isthmus.mirror.v1.Positions
+	(*Question)(nil),          // 15: isthmus.mirror.v1.Question
+	(*Answer)(nil),            // 16: isthmus.mirror.v1.Answer
+	(*SourceTopic)(nil),       // 17: isthmus.mirror.v1.SourceTopic
+	(*SourcePartition)(nil),   // 18: isthmus.mirror.v1.SourcePartition
+	(*Status)(nil),            // 19: isthmus.mirror.v1.Status
+	(*PartitionStatus)(nil),   // 20: isthmus.mirror.v1.PartitionStatus
+	nil,                       // 21: isthmus.mirror.v1.Progress.SourceConfigEntry
+	nil,                       // 22: isthmus.mirror.v1.Assignment.ConfigEntry
+	nil,                       // 23: isthmus.mirror.v1.SourceTopic.ConfigEntry
 }
 var file_internal_mirroring_mirrorpb_mirror_proto_depIdxs = []int32{
 	2,  // 0: isthmus.mirror.v1.Mirror.source:type_name -> isthmus.mirror.v1.Source
 	3,  // 1: isthmus.mirror.v1.Mirror.settings:type_name -> isthmus.mirror.v1.Settings
 	0,  // 2: isthmus.mirror.v1.Mirror.state:type_name -> isthmus.mirror.v1.State
 	4,  // 3: isthmus.mirror.v1.Settings.filter:type_name -> isthmus.mirror.v1.Filter
-	6,  // 4: isthmus.mirror.v1.Position.misfits:type_name -> isthmus.mirror.v1.Misfits
-	6,  // 5: isthmus.mirror.v1.Span.misfits:type_name -> isthmus.mirror.v1.Misfits
-	9,  // 6: isthmus.mirror.v1.Report.mirrors:type_name -> isthmus.mirror.v1.Progress
-	15, // 7: isthmus.mirror.v1.Report.answers:type_name -> isthmus.mirror.v1.Answer
-	10, // 8: isthmus.mirror.v1.Progress.partitions:type_name -> isthmus.mirror.v1.PartitionProgress
-	20, // 9: isthmus.mirror.v1.Progress.source_config:type_name -> isthmus.mirror.v1.Progress.SourceConfigEntry
-	7,  // 10: isthmus.mirror.v1.PartitionProgress.gap:type_name -> isthmus.mirror.v1.Span
-	12, // 11: isthmus.mirror.v1.Work.assignments:type_name -> isthmus.mirror.v1.Assignment
-	13, // 12: isthmus.mirror.v1.Work.positions:type_name -> isthmus.mirror.v1.Positions
-	14, // 13: isthmus.mirror.v1.Work.questions:type_name -> isthmus.mirror.v1.Question
-	1,  // 14: isthmus.mirror.v1.Assignment.mirror:type_name -> isthmus.mirror.v1.Mirror
-	21, // 15: isthmus.mirror.v1.Assignment.config:type_name -> isthmus.mirror.v1.Assignment.ConfigEntry
-	5,  // 16: isthmus.mirror.v1.Positions.partitions:type_name -> isthmus.mirror.v1.Position
-	16, // 17: isthmus.mirror.v1.Answer.topics:type_name -> isthmus.mirror.v1.SourceTopic
-	22, // 18: isthmus.mirror.v1.SourceTopic.config:type_name -> isthmus.mirror.v1.SourceTopic.ConfigEntry
-	17, // 19: isthmus.mirror.v1.SourceTopic.partitions:type_name -> isthmus.mirror.v1.SourcePartition
-	1,  // 20: isthmus.mirror.v1.Status.mirror:type_name -> isthmus.mirror.v1.Mirror
-	19, // 21: isthmus.mirror.v1.Status.partitions:type_name -> isthmus.mirror.v1.PartitionStatus
-	5,  // 22: isthmus.mirror.v1.PartitionStatus.position:type_name -> isthmus.mirror.v1.Position
-	23, // [23:23] is the sub-list for method output_type
-	23, // [23:23] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	7,  // 4: isthmus.mirror.v1.Position.misfits:type_name -> isthmus.mirror.v1.Misfits
+	6,  // 5: isthmus.mirror.v1.Position.counts:type_name -> isthmus.mirror.v1.Counts
+	7,  // 6: isthmus.mirror.v1.Span.misfits:type_name -> isthmus.mirror.v1.Misfits
+	6,  // 7: isthmus.mirror.v1.Span.counts:type_name -> isthmus.mirror.v1.Counts
+	10, // 8: isthmus.mirror.v1.Report.mirrors:type_name -> isthmus.mirror.v1.Progress
+	16, // 9: isthmus.mirror.v1.Report.answers:type_name -> isthmus.mirror.v1.Answer
+	11, // 10: isthmus.mirror.v1.Progress.partitions:type_name -> isthmus.mirror.v1.PartitionProgress
+	21, // 11: isthmus.mirror.v1.Progress.source_config:type_name -> isthmus.mirror.v1.Progress.SourceConfigEntry
+	8,  // 12: isthmus.mirror.v1.PartitionProgress.gap:type_name -> isthmus.mirror.v1.Span
+	13, // 13: isthmus.mirror.v1.Work.assignments:type_name -> isthmus.mirror.v1.Assignment
+	14, // 14: isthmus.mirror.v1.Work.positions:type_name -> isthmus.mirror.v1.Positions
+	15, // 15: isthmus.mirror.v1.Work.questions:type_name -> isthmus.mirror.v1.Question
+	1,  // 16: isthmus.mirror.v1.Assignment.mirror:type_name -> isthmus.mirror.v1.Mirror
+	22, // 17: isthmus.mirror.v1.Assignment.config:type_name -> isthmus.mirror.v1.Assignment.ConfigEntry
+	5,  // 18: isthmus.mirror.v1.Positions.partitions:type_name -> isthmus.mirror.v1.Position
+	17, // 19: isthmus.mirror.v1.Answer.topics:type_name -> isthmus.mirror.v1.SourceTopic
+	23, // 20: isthmus.mirror.v1.SourceTopic.config:type_name -> isthmus.mirror.v1.SourceTopic.ConfigEntry
+	18, // 21: isthmus.mirror.v1.SourceTopic.partitions:type_name -> isthmus.mirror.v1.SourcePartition
+	1,  // 22: isthmus.mirror.v1.Status.mirror:type_name -> isthmus.mirror.v1.Mirror
+	20, // 23: isthmus.mirror.v1.Status.partitions:type_name -> isthmus.mirror.v1.PartitionStatus
+	6,  // 24: isthmus.mirror.v1.Status.counts:type_name -> isthmus.mirror.v1.Counts
+	5,  // 25: isthmus.mirror.v1.PartitionStatus.position:type_name -> isthmus.mirror.v1.Position
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_internal_mirroring_mirrorpb_mirror_proto_init() }
@@ -2152,17 +2313,17 @@ func file_internal_mirroring_mirrorpb_mirror_proto_init() {
 	if File_internal_mirroring_mirrorpb_mirror_proto != nil {
 		return
 	}
-	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[9].OneofWrappers = []any{}
-	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[16].OneofWrappers = []any{}
+	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[10].OneofWrappers = []any{}
 	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[17].OneofWrappers = []any{}
 	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[18].OneofWrappers = []any{}
+	file_internal_mirroring_mirrorpb_mirror_proto_msgTypes[19].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_internal_mirroring_mirrorpb_mirror_proto_rawDesc), len(file_internal_mirroring_mirrorpb_mirror_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   22,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -61,6 +61,7 @@ type Builder struct {
 	bytes     int               // of all rows
 	lastBytes int               // of the last row
 	misfits   *mirrorpb.Misfits // that are in no row's span yet
+	counts    *mirrorpb.Counts  // likewise
 	compacted bool              // offsets that are in no row's span yet lack records
 	collector tagset.Collector
 }
@@ -155,6 +156,7 @@ type step struct {
 	base      int64
 	end       position
 	misfits   *mirrorpb.Misfits
+	counts    *mirrorpb.Counts
 	compacted bool
 }
 
@@ -170,6 +172,7 @@ func (b *Builder) advance(x step) error {
 		b.keep(x.batch, x.base, tags)
 	}
 	b.at, b.misfits, b.compacted = x.end, sum(b.misfits, x.misfits), b.compacted || x.compacted
+	b.counts = mirroring.AddCounts(b.counts, x.counts)
 	if len(b.rows) > 0 {
 		b.extend(b.rows[len(b.rows)-1].Span)
 	}
@@ -180,7 +183,8 @@ func (b *Builder) advance(x step) error {
 func (b *Builder) extend(span *mirrorpb.Span) {
 	span.Next, span.Epoch, span.Checksum = b.at.next, b.at.epoch, b.at.checksum
 	span.Misfits, span.Compacted = sum(span.GetMisfits(), b.misfits), span.GetCompacted() || b.compacted
-	b.misfits, b.compacted = nil, false
+	span.Counts = mirroring.AddCounts(span.GetCounts(), b.counts)
+	b.misfits, b.counts, b.compacted = nil, nil, false
 }
 
 func sum(earlier, later *mirrorpb.Misfits) *mirrorpb.Misfits {

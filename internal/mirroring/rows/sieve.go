@@ -27,6 +27,7 @@ type Sieve struct {
 
 	writer    record.Writer
 	misfits   *mirrorpb.Misfits // since the last step
+	counts    *mirrorpb.Counts  // likewise
 	steps     []step
 	compacted bool
 	full      bool
@@ -170,6 +171,7 @@ func (f *sifter) apply(s *Sieve, b record.Batch, r record.Record, offset int64) 
 		s.room -= int64(s.writer.Len())
 		f.room += s.room - before
 	}
+	s.counts = s.filter.Count(s.counts, verdict)
 	if verdict.Misfit != "" {
 		s.withhold(1, offset, verdict.Misfit)
 	}
@@ -198,7 +200,7 @@ func (s *Sieve) closeStep() {
 		s.err, s.at = err, s.from // no later step may stand for the lost records
 		s.steps = nil
 	} else if s.at != s.from {
-		s.steps = append(s.steps, step{batch, base, s.at, s.misfits, s.compacted})
+		s.steps = append(s.steps, step{batch, base, s.at, s.misfits, s.counts, s.compacted})
 	}
-	s.room, s.misfits = s.room-int64(len(batch)), nil
+	s.room, s.misfits, s.counts = s.room-int64(len(batch)), nil, nil
 }
