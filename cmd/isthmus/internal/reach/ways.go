@@ -169,7 +169,9 @@ func (m *Map) Readers(share, name string) (groups []string) {
 func (m *Map) WithReaders(all ...mirrortext.Mirror) []mirrortext.Mirror {
 	all = slices.Clone(all)
 	for i, x := range all {
-		all[i].Readers = m.Readers(x.Share, x.Topic)
+		if x.Source != "" { // somebody who only reads a mirror sees neither its source nor its other readers
+			all[i].Readers = m.Readers(x.Share, x.Topic)
+		}
 	}
 	return all
 }

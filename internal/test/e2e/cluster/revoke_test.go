@@ -124,7 +124,10 @@ func TestEveryDescriptionOfAMirrorNamesTheSameReaders(t *testing.T) {
 // A group that has only a leftover role at a mirror's bucket is a reader everywhere. No command says that the filter was meant for it.
 func TestAllAgreeOnALeftoverRoleAtAMirror(t *testing.T) {
 	t.Parallel()
-	shop, _ := withFilteredPartner(t)
+	shop, acme := withFilteredPartner(t)
+	if said := acme.runs("mirror list -o json", "orders-for-acme"); strings.Contains(said, "readers") {
+		t.Errorf("a reader gets a list of readers, which can't be complete: %s", said)
+	}
 	shop.runs("grant delete acme-fetch-for-acme", "still opens the bucket")
 	shop.runs("invite create acme --account acme --topic orders --yes")
 	for _, line := range []string{"access orders", "access review --share default", "status"} {
