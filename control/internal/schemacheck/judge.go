@@ -42,7 +42,20 @@ func Judge(q *controlpb.SubmitSchemaRequest, s *registry.Submission, person bool
 		return v, err
 	}
 	checks := q.GetAction() == controlpb.SchemaAction_SCHEMA_ACTION_CHECK
-	switch found := c.In(versions, q.GetNormalize() || (!person && c.parsed.Type() == schema.Protobuf)); {
+	loosely := q.GetNormalize() || (!person && c.parsed.Type() == schema.Protobuf)
+	found := c.In(versions, loosely)
+	if found != nil && found.GUID() != c.GUID() && c.parsed.Type() == schema.Protobuf && s.Only == nil {
+		switch alike, err := c.countedAlike(versions, loosely, step); {
+		case err != nil:
+			return v, err
+		case alike != nil:
+			found = alike
+		// The writer needs a spelling of its own. If that can't be added, or would bring back an old version, the writer keeps its id.
+		case !looksUp && !checks && s.Denied == nil && found == versions[len(versions)-1].Text:
+			return Verdict{GUID: c.GUID(), Command: c.command(q, s, &controlpb.SchemaBreak{})}, nil
+		}
+	}
+	switch {
 	case found != nil && s.Only == nil:
 		return Verdict{GUID: found.GUID()}, nil
 	case looksUp:
@@ -71,6 +84,18 @@ func Judge(q *controlpb.SubmitSchemaRequest, s *registry.Submission, person bool
 		return v, c.refusal(q.GetSubject(), v.Conflicts)
 	}
 	return Verdict{GUID: c.GUID(), Breaks: v.Breaks, Command: c.command(q, s, broken)}, nil
+}
+
+// countedAlike is In for the versions in which the candidate's Protobuf messages have the same positions. It parses at most 8.
+func (c *Candidate) countedAlike(versions []registry.Version, loosely bool, step Step) (*registry.Text, error) {
+	for tries := 8; tries > 0 && c.In(versions, loosely) != nil; tries-- {
+		found, alike := c.In(versions, loosely), false
+		if err := step(func() (err error) { alike, err = c.parsed.CountsLike(found.Bundle()); return err }); err != nil || alike {
+			return found, err
+		}
+		versions = base.Those(versions, func(v registry.Version) bool { return v.Text != found })
+	}
+	return nil, nil
 }
 
 func (c *Candidate) command(q *controlpb.SubmitSchemaRequest, s *registry.Submission, broken *controlpb.SchemaBreak) *controlpb.SchemasCommand {

@@ -137,6 +137,18 @@ func (s *Schema) Message(payload []byte) (protoreflect.MessageDescriptor, []byte
 	return nil, nil, fmt.Errorf("a schema of type %s has no messages", s.kind)
 }
 
+// Doubtful reports whether a payload's writer may have meant another Protobuf message than Message returns.
+func (s *Schema) Doubtful(payload []byte) bool {
+	p, ok := s.parsed.(*protobuf.Schema)
+	return ok && p.Doubtful(payload)
+}
+
+// CountsLike reports whether a writer of a Protobuf schema may use the id of another spelling: its records then name the same messages.
+func (s *Schema) CountsLike(spelling *schemapb.Bundle) (bool, error) {
+	stored, err := Parse(spelling)
+	return err == nil && s.parsed.(*protobuf.Schema).CountsLike(stored.parsed.(*protobuf.Schema)), err
+}
+
 // Check says why a payload, which is what follows the tag, doesn't fit the schema.
 func (s *Schema) Check(payload []byte) error { return bounded.At("", s.parsed.Check(payload)) }
 

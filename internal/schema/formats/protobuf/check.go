@@ -22,8 +22,28 @@ var (
 	errDeep    = fmt.Errorf("it is nested more than %d levels deep", maxDepth)
 )
 
-// Message returns the message that a payload's indexes name, and the bytes after them.
-func (s *Schema) Message(payload []byte) (m protoreflect.MessageDescriptor, body []byte, err error) {
+// Message returns the message that a payload's indexes name, and the bytes after them. In a descriptor, each map's entry takes a position.
+// Confluent's Java client doesn't count an entry that the text hides. Its count is taken only if the descriptor's count doesn't fit.
+func (s *Schema) Message(payload []byte) (protoreflect.MessageDescriptor, []byte, error) {
+	m, body, err := s.named(payload, false)
+	if other, rest, _ := s.named(payload, !s.spelled); other != m && s.fits(other, rest) && !s.fits(m, body) {
+		return other, rest, nil
+	}
+	return m, body, err
+}
+
+// Doubtful reports whether the two counts name different messages, and the payload fits both.
+func (s *Schema) Doubtful(payload []byte) bool {
+	m, body, _ := s.named(payload, false) // nil fits nothing
+	other, _, _ := s.named(payload, !s.spelled)
+	return other != m && s.fits(m, body) && s.fits(other, body)
+}
+
+func (s *Schema) fits(m protoreflect.MessageDescriptor, body []byte) bool {
+	return m != nil && new(walker).message(s.plans[m], body, 0) == nil
+}
+
+func (s *Schema) named(payload []byte, skipsEntries bool) (m protoreflect.MessageDescriptor, body []byte, err error) {
 	count, n := binary.Varint(payload)
 	if n <= 0 || count < 0 {
 		return nil, nil, errIndexes
@@ -34,6 +54,12 @@ func (s *Schema) Message(payload []byte) (m protoreflect.MessageDescriptor, body
 	messages := s.file.Messages()
 	for range max(count, 1) {
 		i, n := binary.Varint(payload)
+		if skipsEntries && m != nil && i >= 0 {
+			if i >= int64(len(s.plans[m].nested)) {
+				return nil, nil, errIndexes
+			}
+			i = int64(s.plans[m].nested[i].Index())
+		}
 		if n <= 0 || i < 0 || i >= int64(messages.Len()) || messages.Get(int(i)).IsMapEntry() {
 			return nil, nil, errIndexes
 		}
@@ -60,7 +86,9 @@ type plan struct {
 	slots    []slot
 	required []string
 
-	ambiguous bool // see markAmbiguous
+	nested    []protoreflect.MessageDescriptor // without the entries of maps
+	rank      int                              // the position among its parent's nested
+	ambiguous bool                             // see markAmbiguous
 }
 
 type slot struct {

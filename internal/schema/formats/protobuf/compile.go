@@ -120,7 +120,7 @@ func (l *loader) load(name string) error {
 		}
 	}
 	l.found[name] = &protocompile.SearchResult{AST: tree}
-	if strings.Contains(text, "map_entry") {
+	if spellsEntries(text) {
 		result, err := parser.ResultFromAST(tree, false, reporter.NewHandler(nil))
 		if err != nil {
 			return placed(err)
@@ -132,6 +132,8 @@ func (l *loader) load(name string) error {
 	}
 	return nil
 }
+
+func spellsEntries(text string) bool { return strings.Contains(text, "map_entry") }
 
 // markEntries interprets the option map_entry. Confluent's Java client spells maps with it, and the compiler allows that only in descriptors.
 func markEntries(messages []*descriptorpb.DescriptorProto) (found bool) {

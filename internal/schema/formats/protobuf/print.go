@@ -21,6 +21,9 @@ import (
 type printer struct {
 	types  protoregistry.ExtensionTypeResolver
 	normal bool // no comments, and one order for imports, fields and symbols
+	// These two make all readers count the messages beside a map as the schema's writer does.
+	spells   bool // the entries of maps are messages, as in the descriptor that was sent
+	mapsLast bool // maps follow the messages. Java sends a text with entries, and skips the entries if it normalizes
 
 	out         []byte
 	optionBytes int
@@ -161,14 +164,18 @@ func (p *printer) scope(name, path string, messages []*pb.DescriptorProto, field
 	for i, m := range messages {
 		places[m.GetName()] = i
 	}
+	// The first position means the same in all counts, so a map needs no entry unless a message has a later position.
+	spell := p.spells && slices.ContainsFunc(messages[min(1, len(messages)):], func(m *pb.DescriptorProto) bool { return !isEntry(m) })
 	for _, f := range fields {
 		i, ok := places[strings.TrimPrefix(f.GetTypeName(), name+".")]
-		if ok && !s.taken[i] && (p.isGroup(f) || (messages[i].GetOptions().GetMapEntry() && len(messages[i].Field) == 2)) {
+		if ok && !s.taken[i] && (p.isGroup(f) || (isEntry(messages[i]) && !spell)) {
 			s.inline[f], s.taken[i] = i, true
 		}
 	}
 	return s
 }
+
+func isEntry(m *pb.DescriptorProto) bool { return m.GetOptions().GetMapEntry() && len(m.Field) == 2 }
 
 func (p *printer) isGroup(f *pb.FieldDescriptorProto) bool {
 	return p.proto2 && f.GetType() == pb.FieldDescriptorProto_TYPE_GROUP
@@ -230,7 +237,9 @@ func (p *printer) fields(m *pb.DescriptorProto, s *scope, path string) {
 	}
 	for _, i := range indexes {
 		f := m.Field[i]
-		if !p.normal {
+		if _, inline := s.inline[f]; inline && p.mapsLast && !p.isGroup(f) {
+			p.messages(s, len(s.messages))
+		} else if !p.normal {
 			p.messages(s, s.inline[f])
 		}
 		switch oneof := int(f.GetOneofIndex()); {

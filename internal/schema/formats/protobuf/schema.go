@@ -25,6 +25,8 @@ type Schema struct {
 	file  protoreflect.FileDescriptor
 	types *dynamicpb.Types
 	plans plans
+
+	spelled bool // the text has the entries of maps as messages
 }
 
 // Parse compiles the last file. With every, it returns the form of each, and else only the last one's record.
@@ -50,10 +52,10 @@ func Parse(files []*source.File, every bool) (*Schema, []source.Form, error) {
 		for name, member := range names {
 			file, _ := compiled.FindFileByPath(name) // nil for a reference that nothing imports
 			if root == nil && name == rootName {
-				root = &Schema{file: file, types: types, plans: plans{}}
+				root = &Schema{file: file, types: types, plans: plans{}, spelled: spellsEntries(b.texts[f])}
 			}
 			if every && file != nil && (name == rootName || !ambiguous) {
-				if forms[slices.Index(files, member)], err = formOf(file, types, b.texts[member]); err != nil {
+				if forms[slices.Index(files, member)], err = b.formOf(member, file, types); err != nil {
 					return nil, nil, member.Blame(err)
 				}
 			}
@@ -120,7 +122,7 @@ func (b *bundle) readDescriptor(f *source.File, raw []byte) error {
 	if err != nil {
 		return fmt.Errorf("the text is neither Protobuf's language nor a descriptor: %w", err)
 	}
-	p := printer{types: new(protoregistry.Types)}
+	p := printer{types: new(protoregistry.Types), spells: true}
 	b.texts[f], err = p.file(d)
 	if p.unknown {
 		b.unfinished[f] = d
@@ -140,7 +142,7 @@ func (b *bundle) compile(names map[string]*source.File) (*protoregistry.Files, e
 	again, types := false, dynamicpb.NewTypes(compiled)
 	for name, f := range names {
 		if file, _ := compiled.FindFileByPath(name); file != nil && b.unfinished[f] != nil {
-			if b.texts[f], err = (&printer{types: types}).file(b.unfinished[f]); err != nil {
+			if b.texts[f], err = (&printer{types: types, spells: true}).file(b.unfinished[f]); err != nil {
 				return nil, err
 			}
 			texts[name], again = b.texts[f], true
@@ -152,10 +154,11 @@ func (b *bundle) compile(names map[string]*source.File) (*protoregistry.Files, e
 	return compiled, nil
 }
 
-func formOf(file protoreflect.FileDescriptor, types *dynamicpb.Types, text string) (form source.Form, err error) {
-	form = source.Form{Text: text, Record: recordOf(file)}
+func (b *bundle) formOf(f *source.File, file protoreflect.FileDescriptor, types *dynamicpb.Types) (form source.Form, err error) {
+	form = source.Form{Text: b.texts[f], Record: recordOf(file)}
 	d := protodesc.ToFileDescriptorProto(file)
-	if form.Normalized, err = (&printer{types: types}).file(d); err == nil {
+	p := printer{types: types, spells: form.Text != f.Text, mapsLast: spellsEntries(f.Text)} // only a descriptor differs from its text
+	if form.Normalized, err = p.file(d); err == nil {
 		form.Normal, err = (&printer{types: types, normal: true}).file(d)
 	}
 	return form, err
@@ -204,4 +207,12 @@ func (s *Schema) byName() map[protoreflect.FullName]protoreflect.MessageDescript
 		messages[m.FullName()] = m
 	}
 	return messages
+}
+
+// CountsLike reports whether the positions that a writer of s counts mean the same messages in another spelling of s.
+func (s *Schema) CountsLike(stored *Schema) bool {
+	return slices.EqualFunc(allMessages(s.file.Messages()), allMessages(stored.file.Messages()), func(a, b protoreflect.MessageDescriptor) bool {
+		hidden := s.spelled && !stored.spelled && stored.plans[b].rank != b.Index() // readers in Java wouldn't count an entry before b
+		return a.Index() == b.Index() && !hidden
+	})
 }

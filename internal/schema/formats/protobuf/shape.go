@@ -33,8 +33,9 @@ func Breaks(before, after *Schema) []string {
 			sayf("message %s is removed", m.FullName())
 			continue
 		}
-		// A nested message that is a field's type is taken for no record. Else adding a map field, with its entry, would be a break.
-		if _, top := m.Parent().(protoreflect.FileDescriptor); next.Index() != m.Index() && (top || !was.used[m]) {
+		// A nested message that is a field's type is taken for no record. Clients count the entries of maps or don't, so one count may change.
+		moves := next.Index() != m.Index() && after.plans[next].rank != before.plans[m].rank
+		if _, top := m.Parent().(protoreflect.FileDescriptor); moves && (top || !was.used[m]) {
 			sayf("message %s moves from index %d to %d, by which records name it", m.FullName(), m.Index(), next.Index())
 		}
 		if i > 0 {

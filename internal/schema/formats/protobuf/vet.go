@@ -21,11 +21,8 @@ func (s *Schema) Vet(payload []byte) error {
 	if err := s.Check(payload); err != nil {
 		return err
 	}
-	m, body, err := s.Message(payload)
-	if err != nil {
-		return err
-	}
-	if s.plans[m].ambiguous {
+	m, body, err := s.named(payload, false)
+	if err != nil || s.plans[m].ambiguous { // after an error here, Check has taken Java's count
 		return errAmbiguous
 	}
 	return s.plans[m].vet(body, new(int))
@@ -38,23 +35,19 @@ type declarer interface {
 	Extensions() protoreflect.ExtensionDescriptors
 }
 
-// markAmbiguous finds the messages whose position could mean another message to a writer. The hidden entry of a map takes a position in a
-// descriptor, but none for Confluent's Java client. Normalizing moves entries and groups, so one id stands for texts with several orders,
-// and the stored order proves nothing. A filter that read the wrong message would let fields pass under other fields' names.
-func (all plans) markAmbiguous(parent declarer, parentIs bool) {
-	named := 0
-	for m := range each(parent.Messages()) {
-		if !m.IsMapEntry() {
-			named++
-		}
+// markAmbiguous finds the messages whose position could mean another message to a writer, and returns the parent's messages without
+// entries. One id may have been given to texts with several orders of entries and groups, so the stored order proves nothing. Only the
+// first position beside a map is certain, since no record is an entry. A filter that read the wrong message would let fields pass under
+// other fields' names.
+func (all plans) markAmbiguous(parent declarer, parentIs bool) []protoreflect.MessageDescriptor {
+	named := slices.DeleteFunc(slices.Collect(each(parent.Messages())), protoreflect.MessageDescriptor.IsMapEntry)
+	hasMap, hasGroup := len(named) < parent.Messages().Len(), declaresGroup(parent)
+	for rank, m := range named {
+		shifts := hasGroup || (hasMap && m.Index() > 0)
+		all[m].rank, all[m].ambiguous = rank, parentIs || (shifts && len(named) > 1)
+		all[m].nested = all.markAmbiguous(m, all[m].ambiguous)
 	}
-	shifts := named < parent.Messages().Len() || declaresGroup(parent)
-	for m := range each(parent.Messages()) {
-		if !m.IsMapEntry() {
-			all[m].ambiguous = parentIs || (shifts && named > 1)
-			all.markAmbiguous(m, all[m].ambiguous)
-		}
-	}
+	return named
 }
 
 // declaresGroup reports whether one of the parent's own fields or extensions is a group of proto2.
