@@ -13,6 +13,7 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
+	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
@@ -34,7 +35,7 @@ func (c *Converter) fromAvro(s *registered, body []byte) {
 	case decoded == nil:
 		return
 	}
-	whole := avroValueOf(s.avro.root, decoded)
+	whole := avroValueOf(s.avro.root, decoded, c.keptOf(&c.row.Row, s, body))
 	event := whole.bare()
 	if event.kind == "record" {
 		c.set(c.owned.recordName, iceberg.Text(event.name))
@@ -53,12 +54,13 @@ func (c *Converter) fromAvro(s *registered, body []byte) {
 type avroValue struct {
 	*avroType
 	v      any
-	branch avroField // of a union
+	branch avroField        // of a union
+	kept   *field.Selection // the fields that are data; nil: all
 }
 
-func avroValueOf(t *avroType, v any) avroValue {
+func avroValueOf(t *avroType, v any, kept *field.Selection) avroValue {
 	if v == nil || len(t.branches) == 0 {
-		return avroValue{avroType: t, v: v}
+		return avroValue{avroType: t, v: v, kept: kept}
 	}
 	branch := t.branches[0]
 	if tagged, ok := v.(map[string]any); ok && t.kind == taggedUnion {
@@ -69,9 +71,9 @@ func avroValueOf(t *avroType, v any) avroValue {
 		}
 	}
 	if len(t.branches) == 1 {
-		return avroValue{avroType: branch.avroType, v: v}
+		return avroValue{avroType: branch.avroType, v: v, kept: kept}
 	}
-	return avroValue{t, v, branch}
+	return avroValue{t, v, branch, kept}
 }
 
 // bare returns a value without the union around it.
@@ -87,7 +89,10 @@ func (a avroValue) is(kind iceberg.Type) bool {
 }
 
 func (a avroValue) each(f func(key string, part avroValue, null bool) bool) {
-	call := func(key string, t *avroType, v any) bool { return f(key, avroValueOf(t, v), v == nil) }
+	call := func(key string, t *avroType, v any) bool {
+		kept, passed := a.avroType.shape.keptIn(a.kept, key)
+		return !passed || f(key, avroValueOf(t, v, kept), v == nil)
+	}
 	entries, _ := a.v.(map[string]any)
 	switch {
 	case a.branch.avroType != nil:

@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
 	"github.com/twmb/avro"
 
+	"github.com/isthmusdata/isthmus/internal/field"
+	spec "github.com/isthmusdata/isthmus/internal/schema/formats/avro"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
@@ -117,10 +118,11 @@ func strip(v any, checkDecimals bool) {
 func validDecimal(t map[string]any) bool {
 	precision, _ := t["precision"].(float64)
 	scale, number := t["scale"].(float64)
-	if size, sized := t["size"].(float64); sized && t["type"] == "fixed" && precision > (8*size-1)*math.Log10(2) {
-		return false
+	l := spec.Logical{Name: "decimal", Base: "bytes", Precision: int(precision), Scale: int(scale)} // t may be a field, whose type is elsewhere
+	if size, sized := t["size"].(float64); sized && t["type"] == "fixed" {
+		l.Base, l.Size = "fixed", int(min(size, maxPrecision))
 	}
-	return precision >= 1 && (number || t["scale"] == nil) && 0 <= scale && scale <= precision
+	return l.Valid() && (number || t["scale"] == nil)
 }
 
 // avroTypes resolves the types of one schema.
@@ -280,6 +282,8 @@ func (ts *avroTypes) union(t *avroType, branches []avro.SchemaNode) {
 	}
 	if t.shape = structOf(t.branches); len(t.branches) == 1 {
 		t.shape = t.branches[0].shape
+	} else if len(t.branches) > 1 {
+		t.shape.union = true
 	}
 	ts.unions, ts.tagged = append(ts.unions, t), ts.tagged || len(t.branches) > 1
 }
@@ -304,7 +308,7 @@ var avroPrimitives = map[string]iceberg.Type{
 // avroPrimitive returns String for what not all engines have a type for: enums, UUIDs, times of day, and decimals of more than 38 digits.
 func avroPrimitive(n *avro.SchemaNode) iceberg.Type {
 	switch decimal := iceberg.Decimal(n.Precision, n.Scale); {
-	case n.LogicalType == "" || !n.OkLogicalType():
+	case !spec.Logical{Name: n.LogicalType, Base: n.Type, Size: n.Size, Precision: n.Precision, Scale: n.Scale}.Valid():
 		return cmp.Or(avroPrimitives[n.Type], iceberg.String)
 	case n.LogicalType == "date":
 		return iceberg.Date
@@ -323,16 +327,17 @@ const wholeValue = "value"
 
 // members returns the fields of the schema's values. Several kinds of events may be the branches of a union. Each kind then has the
 // same columns as with a schema of its own, except in the classic layout.
-func (s *avroSchema) members(classic bool) (all []member) {
+func (s *avroSchema) members(classic bool, kept *field.Selection) (all []member) {
+	steps := maxSteps
 	kinds := []avroField{{avroType: s.root}}
 	if len(s.root.branches) > 0 && !classic {
 		kinds = s.root.branches
 	}
 	for _, t := range kinds {
-		if t.kind == "record" {
-			all = append(all, t.shape.members...)
+		if part := t.shape.only(kept, &steps); t.kind == "record" {
+			all = append(all, part.members...)
 		} else {
-			all = append(all, member{wholeValue, t.shape})
+			all = append(all, member{wholeValue, part})
 		}
 	}
 	return all

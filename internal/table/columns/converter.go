@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/parquet-go/parquet-go"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
@@ -28,8 +28,9 @@ type Converter struct {
 	schemaBytes int
 	avroWork    int
 	types       map[*registered]protoTypes
-	messages    map[protoreflect.MessageDescriptor]bool // that have columns
-	misses      int                                     // ids that the registry didn't know
+	needed      map[need]bool // that have columns
+	kept        formats.Kept
+	misses      int // ids that the registry didn't know
 	// WithoutRegistry makes records misfits if the registry doesn't answer. Otherwise Convert fails with ErrRegistry.
 	WithoutRegistry bool
 	unreachable     error // why the registry is no longer asked
@@ -50,7 +51,7 @@ type filling struct {
 func NewConverter(s *table.Settings, columns iceberg.Schema, registry *RegistryClient) *Converter {
 	c := &Converter{
 		format: s.Format, growth: newGrowth(s.Layout, columns), registry: registry,
-		schemas: map[schema.Tag]*registered{}, types: map[*registered]protoTypes{}, messages: map[protoreflect.MessageDescriptor]bool{},
+		schemas: map[schema.Tag]*registered{}, types: map[*registered]protoTypes{}, needed: map[need]bool{},
 	}
 	allowed := s.Layout != "" // an older control plane has no room for these columns
 	c.owned.tombstone = c.own(tombstoneName, iceberg.Boolean, allowed && s.Format != table.Raw)

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
 
+	"github.com/isthmusdata/isthmus/internal/schema/formats/jsontree"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
@@ -50,7 +51,9 @@ func (ts protoTypes) record(m protoreflect.MessageDescriptor) *avroType {
 		f := m.Fields().Get(i)
 		t.fields, t.text = append(t.fields, avroField{string(f.Name()), ts.field(f)}), t.text+int64(len(f.Name()))
 	}
-	t.shape = structOf(t.fields)
+	if t.shape = structOf(t.fields); m.ParentFile().Path() == "google/protobuf/struct.proto" && len(t.fields) > 0 {
+		t.shape.dynamic = true
+	}
 	return t
 }
 
@@ -97,19 +100,6 @@ func (ts protoTypes) item(f protoreflect.FieldDescriptor) *avroType {
 	return &avroType{name: f.Kind().String(), shape: &shape{kind: kind, bytes: kind == iceberg.Binary}}
 }
 
-// needMessage gives the fields of a value's message columns. A schema may have many messages that no record uses.
-func (c *Converter) needMessage(s *registered, body []byte) {
-	m, _, err := s.protobuf.Message(body)
-	if err != nil || c.messages[m] { // fromProtobuf reports the error
-		return
-	}
-	if c.types[s] == nil {
-		c.types[s] = protoTypes{}
-	}
-	c.messages[m] = true
-	c.needAll(&c.schema, c.types[s].record(m).shape.members, 0)
-}
-
 // fromProtobuf fills the row from a value without its schema's id.
 func (c *Converter) fromProtobuf(s *registered, payload []byte) {
 	d, body, err := s.protobuf.Message(payload)
@@ -131,8 +121,9 @@ func (c *Converter) fromProtobuf(s *registered, payload []byte) {
 		c.misfit("the value doesn't match schema %d: %v", s.id, err)
 		return
 	}
+	c.row.kept = s.protobuf.Doubtful(payload)
 	c.set(c.owned.recordName, iceberg.Text(string(d.FullName())))
-	placeMembers(c, c.root, avroValueOf(c.types[s].record(d), c.protoRecord(m)), c.row.Fields)
+	placeMembers(c, c.root, avroValueOf(c.types[s].record(d), c.protoRecord(m), c.keptOf(&c.row.Row, s, payload)), c.row.Fields)
 }
 
 // maxProtoDepth is as deep as Protobuf's libraries for Java and C++ go.
@@ -233,24 +224,13 @@ func (c *Converter) protoMessage(f protoreflect.FieldDescriptor, m protoreflect.
 		}
 	case protoDecimal:
 		if digits, scale := part(1).Bytes(), part(3).Int(); len(digits) <= maxSymbol/4 && max(scale, -scale) <= maxSymbol/4 {
-			return scaled(digits, scale)
+			text, _ := jsontree.AppendDecimal(nil, digits, int(scale)) // it fails only for far more digits
+			n, _ := new(big.Rat).SetString(string(text))
+			return n
 		}
 	default:
 		return c.protoRecord(m)
 	}
 	c.misfit("field %.40q is out of range", f.Name())
 	return nil
-}
-
-// scaled returns a decimal, given its digits in two's complement.
-func scaled(digits []byte, scale int64) *big.Rat {
-	n := new(big.Int).SetBytes(digits)
-	if len(digits) > 0 && digits[0] >= 0x80 {
-		n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(digits))))
-	}
-	power := new(big.Int).Exp(big.NewInt(10), big.NewInt(max(scale, -scale)), nil)
-	if scale < 0 {
-		return new(big.Rat).SetInt(n.Mul(n, power))
-	}
-	return new(big.Rat).SetFrac(n, power)
 }

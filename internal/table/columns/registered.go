@@ -8,11 +8,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/tidwall/gjson"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/source"
@@ -41,6 +44,7 @@ type registered struct {
 	fault    string
 	avro     *avroSchema
 	protobuf *formats.Schema
+	parsed   func() (*formats.Schema, error) // as filters read it
 
 	title      string // of a JSON Schema
 	properties []member
@@ -51,10 +55,11 @@ type document struct{ name, text string }
 
 func compile(id int32, b *schemapb.Bundle) *registered {
 	s, text := &registered{id: id}, b.GetSchema().GetText()
+	s.parsed = sync.OnceValues(func() (*formats.Schema, error) { return formats.Parse(b) })
 	var err error
 	switch b.GetSchema().GetType() {
 	case schema.Protobuf:
-		s.protobuf, err = formats.Parse(b)
+		s.protobuf, err = s.parsed()
 	case schema.JSON:
 		if err = json.Unmarshal([]byte(text), new(json.RawMessage)); err == nil {
 			s.title, s.properties = strings.ToValidUTF8(fmt.Sprintf("%.256s", gjson.Get(text, "title").Str), ""), compileJSONSchema(documentsOf(b))
@@ -124,14 +129,41 @@ func (c *Converter) schemasOf(ctx context.Context, rows []iceberg.Row) (all []*r
 		if all[i], err = c.schemaOf(ctx, tag); err != nil {
 			return nil, err
 		}
-		if all[i].protobuf != nil {
-			c.needMessage(all[i], body)
-		}
+		c.needColumns(all[i], body, c.keptOf(&rows[i], all[i], body))
 	}
 	if c.changes != changes {
 		c.reindex()
 	}
 	return all, nil
+}
+
+// need is a kind of value that asks for columns.
+type need struct {
+	schema  *registered
+	message protoreflect.MessageDescriptor // a schema may have many messages that no record uses
+	kept    *field.Selection
+}
+
+// needColumns gives columns to the fields of a value in Avro or Protobuf.
+func (c *Converter) needColumns(s *registered, body []byte, kept *field.Selection) {
+	n := need{schema: s, kept: kept}
+	if s.protobuf != nil {
+		n.message, _, _ = s.protobuf.Message(body) // fromProtobuf reports the error
+	}
+	if !c.needed[n] && len(c.needed) >= 2*maxSchemas { // producers choose the headers too
+		n.kept = nil
+	}
+	if c.needed[n] || (s.avro == nil && n.message == nil) {
+		return
+	}
+	if c.needed[n] = true; s.avro != nil {
+		c.needAll(&c.schema, s.avro.members(c.classic(), n.kept), 0)
+		return
+	}
+	if c.types[s] == nil {
+		c.types[s] = protoTypes{}
+	}
+	c.needAll(&c.schema, c.types[s].record(n.message).shape.only(n.kept, new(maxSteps)).members, 0)
 }
 
 // fromRegistered fills the row from a value that names a schema.
@@ -159,7 +191,7 @@ func (c *Converter) fromRegistered(s *registered) {
 	}
 }
 
-// schemaOf returns the schema with a tag, and gives its fields columns.
+// schemaOf returns the schema with a tag, and gives the properties of a JSON Schema columns.
 func (c *Converter) schemaOf(ctx context.Context, tag schema.Tag) (*registered, error) {
 	if s := c.schemas[tag]; s != nil {
 		return s, nil
@@ -185,11 +217,8 @@ func (c *Converter) schemaOf(ctx context.Context, tag schema.Tag) (*registered, 
 	if s.fault != "" {
 		c.misses++
 	}
-	if c.schemas[tag] = s; s.avro != nil {
-		c.needAll(&c.schema, s.avro.members(c.classic()), 0)
-	} else {
-		c.needAll(&c.schema, s.properties, 0)
-	}
+	c.schemas[tag] = s
+	c.needAll(&c.schema, s.properties, 0)
 	return s, nil
 }
 
@@ -228,4 +257,16 @@ func (c *Converter) ofRegistry(ctx context.Context, id int32) (*registered, erro
 		return nil, c.unreachable
 	}
 	return c.registry.fetch(ctx, id)
+}
+
+// keptOf returns the fields of a row's value that are data, or nil for all. A filter writes zeros in place of the fields that it drops.
+func (c *Converter) keptOf(r *iceberg.Row, s *registered, payload []byte) *field.Selection {
+	for _, h := range slices.Backward(r.Headers) {
+		if h.Key == field.KeptHeader && s.parsed != nil {
+			if parsed, err := s.parsed(); err == nil { // no filter has passed a record of a schema that doesn't parse
+				return c.kept.Of(h.Value, parsed, payload)
+			}
+		}
+	}
+	return nil
 }

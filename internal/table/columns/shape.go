@@ -3,6 +3,7 @@ package columns
 import (
 	"slices"
 
+	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
@@ -14,6 +15,8 @@ type shape struct {
 	item    *shape       // of a list or a map
 	bytes   bool         // Avro's bytes, which may or may not be text
 	large   bool         // a value was a whole number that is too large for a double
+	union   bool         // a struct whose members are the branches of a union
+	dynamic bool         // one of Protobuf's messages for JSON, whose own fields are in no path of a filter
 
 	// Only for structs that values suggest.
 	positions map[string]int // in members
@@ -151,4 +154,32 @@ func roomier(first, t iceberg.Type) iceberg.Type {
 		return iceberg.Double
 	}
 	return t
+}
+
+// keptIn returns what a filter has kept of a part of a value, and whether that is anything. A nil selection has all fields.
+func (s *shape) keptIn(kept *field.Selection, name string) (_ *field.Selection, passed bool) {
+	switch {
+	case kept == nil || kept.Rest || kept.Action != field.Open || s.dynamic:
+		return nil, true
+	case s.union || s.kind == iceberg.List: // paths name neither branches nor items
+		return kept, true
+	}
+	return kept.Fields[name], kept.Fields[name] != nil
+}
+
+// only returns a schema's shape without dropped fields. Inside a map, and if the steps run out, those get columns that stay null.
+func (s *shape) only(kept *field.Selection, steps *int) *shape {
+	if *steps -= 1 + len(s.members); *steps < 0 || kept == nil || s.kind == iceberg.Map {
+		return s
+	}
+	part := *s
+	if part.members = nil; s.item != nil {
+		part.item = s.item.only(kept, steps)
+	}
+	for _, m := range s.members {
+		if inner, passed := s.keptIn(kept, m.source); passed {
+			part.members = append(part.members, member{m.source, m.only(inner, steps)})
+		}
+	}
+	return &part
 }

@@ -9,11 +9,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/tidwall/gjson"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
+	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/formats/jsontree"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -39,10 +42,12 @@ type decoder struct {
 	note     func(text string)
 	now      func() time.Time
 
-	sides  map[side]*known
-	silent time.Time // until then, the brokers are not asked
-	fault  error     // why
-	told   bool
+	sides   map[side]*known
+	silent  time.Time // until then, the brokers are not asked
+	fault   error     // why
+	told    bool
+	doubted bool
+	kept    formats.Kept
 }
 
 // side is the keys or the values of a topic.
@@ -76,7 +81,33 @@ func (d *decoder) decode(ctx context.Context, r *kgo.Record, key bool) []byte {
 		d.tell(fmt.Errorf("the record at offset %d of %s/%d doesn't fit its schema: %w", r.Offset, r.Topic, r.Partition, err))
 		return nil
 	}
+	if !d.doubted && s.Doubtful(payload) {
+		d.doubted = true
+		d.note(fmt.Sprintf("note: the record at offset %d of %s/%d may be another message, because clients count the messages beside a map in different ways. "+
+			"Declare nested messages before maps", r.Offset, r.Topic, r.Partition))
+	}
+	for _, h := range slices.Backward(r.Headers) {
+		if h.Key == field.KeptHeader && !key {
+			return appendKept(nil, gjson.ParseBytes(text), d.kept.Of(h.Value, s, payload))
+		}
+	}
 	return text
+}
+
+// appendKept appends a value without the fields that a filter has dropped, whose zeros would look like data. A nil selection has all fields.
+func appendKept(b []byte, v gjson.Result, kept *field.Selection) []byte {
+	if kept == nil || kept.Rest || kept.Action != field.Open || v.Type != gjson.JSON {
+		return append(b, v.Raw...)
+	}
+	b = append(b, v.Raw[0])
+	for name, part := range v.ForEach {
+		if v.IsArray() {
+			b = appendKept(jsontree.Comma(b), part, kept)
+		} else if inner := kept.Of(name.Str); inner != nil || name.Str == "@type" { // Protobuf's message
+			b = appendKept(jsontree.AppendKey(b, name.Str), part, inner)
+		}
+	}
+	return append(b, v.Raw[len(v.Raw)-1])
 }
 
 // sideOf returns a record's key or value, and the header that may name its schema.

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
+	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
@@ -84,5 +85,54 @@ func TestAHeaderMayNameTheSchema(t *testing.T) {
 	}
 	if r.Value = []byte("\x7e"); d.decode(t.Context(), r, false) != nil || !strings.Contains(note, "doesn't fit its schema") {
 		t.Errorf("a damaged value: note %q", note)
+	}
+}
+
+// fixedSchema is a registry in which every id has one schema.
+type fixedSchema struct{ *schemapb.Schema }
+
+func (fixedSchema) IDs(context.Context, string) (brokers.TopicIDs, error) {
+	return brokers.TopicIDs{}, nil
+}
+
+func (r fixedSchema) ByTag(context.Context, string, schema.Tag) (*formats.Schema, error) {
+	return formats.Parse(&schemapb.Bundle{Schema: r.Schema})
+}
+
+func TestDroppedFieldsAreNotPrinted(t *testing.T) {
+	avro := &schemapb.Schema{Text: `{"type":"record","name":"R","fields":[{"name":"id","type":"int"},{"name":"paid","type":"boolean"},
+		{"name":"more","type":{"type":"array","items":["null","R"]}}]}`}
+	protobuf := &schemapb.Schema{Type: schema.Protobuf, Text: `syntax = "proto3"; message A {} message B { int32 id = 1; bool paid = 2; }`}
+	for _, c := range []struct {
+		*schemapb.Schema
+		header, payload, want string
+	}{
+		{avro, `["id"]`, "\x02\x00\x00", `{"id":1}`},
+		{avro, `[]`, "\x00\x00\x00", `{}`},
+		{avro, `["paid","more.*"]`, "\x00\x00\x02\x02\x04\x01\x00\x00", `{"paid":false,"more":[{"id":2,"paid":true,"more":[]}]}`},
+		{avro, `["more.id"]`, "\x00\x00\x04\x00\x02\x04\x00\x00\x00", `{"more":[null,{"id":2}]}`},
+		{avro, `["id"]`, "\x02\x01\x00", `{"id":1,"paid":true,"more":[]}`}, // no filter has written this value
+		{avro, `id`, "\x02\x00\x00", `{"id":1,"paid":false,"more":[]}`},
+		{protobuf, `["id"]`, "\x02\x02", `{"@type":"B","id":0}`},
+	} {
+		d := decoder{registry: fixedSchema{c.Schema}, note: func(text string) { t.Error(text) }, now: time.Now, sides: map[side]*known{}}
+		value := append(schema.AppendID(nil, schema.FirstID), c.payload...)
+		r := &kgo.Record{Key: value, Value: value, Headers: []kgo.RecordHeader{{Key: field.KeptHeader, Value: []byte(c.header)}}}
+		if got, key := d.decode(t.Context(), r, false), d.decode(t.Context(), r, true); string(got) != c.want || !strings.Contains(string(key), "paid") {
+			t.Errorf("%s: value %s, key %s", c.header, got, key)
+		}
+	}
+}
+
+func TestARecordThatMayBeAnotherMessageGetsANote(t *testing.T) {
+	var notes []string
+	text := `syntax = "proto3"; message M { map<string, int32> m = 1; message A {} message B {} }`
+	d := decoder{registry: fixedSchema{&schemapb.Schema{Type: schema.Protobuf, Text: text}}, now: time.Now, sides: map[side]*known{}}
+	d.note = func(text string) { notes = append(notes, text) }
+	for range 2 {
+		got := d.decode(t.Context(), &kgo.Record{Value: append(schema.AppendID(nil, schema.FirstID), 4, 0, 2)}, false)
+		if string(got) != `{"@type":"M.A"}` || len(notes) != 1 || !strings.Contains(notes[0], "may be another message") {
+			t.Errorf("%s with %q", got, notes)
+		}
 	}
 }

@@ -81,17 +81,14 @@ func (s *Schema) annotate(v jsontree.Value) {
 	if logical == "" {
 		return
 	}
-	if s.logical = logical; logical == "decimal" {
+	l := Logical{Name: logical, Base: kindNames[s.kind]}
+	if s.logical, s.clock = logical, l.clock(); logical == "decimal" {
 		precision, _ := v.Get("precision").Int(32) // 0 if it is missing
 		scale, _ := v.Get("scale").Int(32)
 		logical = fmt.Sprintf("decimal(%d,%d)", precision, scale)
-		if (s.kind == kindBytes || s.kind == kindFixed) && 0 <= scale && scale <= precision && precision <= jsontree.MaxDigits {
-			s.precision, s.scale = int(precision), int(scale)
-		}
-	}
-	for i, c := range clocks {
-		if c.name == logical && c.kind == s.kind {
-			s.clock = &clocks[i]
+		l.Precision, l.Scale, l.Size = int(precision), int(scale), jsontree.MaxDigits // existing filters compare a decimal whose fixed is too short
+		if l.Valid() && precision <= jsontree.MaxDigits {
+			s.precision, s.scale = l.Precision, l.Scale
 		}
 	}
 	s.shape.Name, s.shape.Rules = logical, append(s.shape.Rules, s.shape.Name)

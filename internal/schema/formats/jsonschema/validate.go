@@ -3,6 +3,7 @@ package jsonschema
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"unicode/utf8"
 
@@ -37,7 +38,7 @@ func (s *Schema) Check(payload []byte) error {
 
 // ToJSON returns the document on one line. It doesn't validate: serializers don't by default, and readers still want to see it.
 func (*Schema) ToJSON(payload []byte) ([]byte, error) {
-	v, err := jsontree.Parse(string(payload), nil)
+	v, err := jsontree.Parse(strings.TrimPrefix(string(payload), "\ufeff"), nil)
 	return v.Append(nil, false), err
 }
 

@@ -81,6 +81,8 @@ func (p *parser) value(key string, depth int) (ok bool) {
 		n.kind, n.text = Bool, "true"
 	case strings.HasPrefix(rest, "false"):
 		n.kind, n.text = Bool, "false"
+	case strings.HasPrefix(rest, "\ufeff"):
+		return p.fail("expected a JSON value, found a byte order mark (BOM)")
 	default:
 		return p.fail("expected a JSON value")
 	}

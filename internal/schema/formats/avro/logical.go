@@ -1,6 +1,8 @@
 package avro
 
 import (
+	"math"
+	"slices"
 	"strconv"
 	"time"
 
@@ -69,4 +71,34 @@ func (c *clock) parse(v jsontree.Value) (int64, error) {
 		return 0, v.Want("what a " + c.name + " can hold exactly")
 	}
 	return n, nil
+}
+
+// Logical is a logical type as a schema states it.
+type Logical struct {
+	Name, Base             string // such as date and int
+	Size, Precision, Scale int
+}
+
+// Valid reports whether Avro's specification gives the values a meaning. Otherwise they keep their plain form. All readers of Avro ask
+// here, and docs/use/schemas.md lists where a reader differs because existing filters or tables depend on that.
+func (l Logical) Valid() bool {
+	switch l.Name {
+	case "decimal":
+		holds := l.Base == "bytes" || (l.Base == "fixed" && float64(l.Precision) <= (8*float64(l.Size)-1)*math.Log10(2))
+		return holds && l.Precision >= 1 && 0 <= l.Scale && l.Scale <= l.Precision
+	case "big-decimal":
+		return l.Base == "bytes"
+	case "uuid":
+		return l.Base == "string" || (l.Base == "fixed" && l.Size == 16)
+	case "duration":
+		return l.Base == "fixed" && l.Size == 12
+	}
+	return l.clock() != nil
+}
+
+func (l Logical) clock() *clock {
+	if i := slices.IndexFunc(clocks, func(c clock) bool { return c.name == l.Name && kindNames[c.kind] == l.Base }); i >= 0 {
+		return &clocks[i]
+	}
+	return nil
 }

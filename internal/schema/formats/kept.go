@@ -1,0 +1,43 @@
+package formats
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/isthmusdata/isthmus/internal/field"
+)
+
+// Any producer can write the header. So Kept parses a limited amount, and no long path, whose cost grows with the square of its length.
+const (
+	maxKeptBytes = 256 << 10
+	keptOverhead = 256 // bytes that each header counts besides its own
+	maxKeptPath  = 1 << 10
+)
+
+// Kept reads the values of field.KeptHeader, and caches them. Only one goroutine may use it.
+type Kept struct {
+	parsed map[string]*field.Selection
+	bytes  int
+}
+
+// Of returns which fields of a payload are data, by its record's header. It returns nil if all are. Programs copy headers to the records
+// that they derive, so a header counts only if the fields that it excludes have what a filter writes there.
+func (k *Kept) Of(header []byte, s *Schema, payload []byte) *field.Selection {
+	passes, cached := k.parsed[string(header)]
+	if !cached && k.bytes < maxKeptBytes {
+		if k.parsed == nil {
+			k.parsed = map[string]*field.Selection{}
+		}
+		if !slices.ContainsFunc(bytes.Split(header, []byte(`","`)), func(path []byte) bool { return len(path) > maxKeptPath }) {
+			passes = field.ParseKept(header)
+		}
+		k.parsed[string(header)], k.bytes = passes, k.bytes+keptOverhead+len(header)
+	}
+	if passes == nil || s.Vet(payload) != nil {
+		return nil
+	}
+	if again, misfit := s.Select(nil, payload, passes, nil); misfit != nil || !bytes.Equal(again, payload) {
+		return nil
+	}
+	return passes
+}
