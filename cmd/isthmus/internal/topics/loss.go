@@ -24,6 +24,7 @@ type Loss struct {
 	name      string
 	ms, bytes int64 // the limits that get tighter; negative: none
 	compacts  bool
+	turnsOn   bool // compaction was off
 	table     bool // the topic's table loses rows, and the topic nothing
 	alone     bool // the topic's mirrors keep their records
 }
@@ -48,7 +49,8 @@ func LossByConfig(name string, before, after *topic.Config) *Loss {
 		l.bytes = after.RetentionBytes
 	}
 	sooner := after.MinCompactionLagMs < before.MinCompactionLagMs || after.DeleteRetentionMs < before.DeleteRetentionMs
-	l.compacts = after.Cleanup.Keyed() && (!before.Cleanup.Keyed() || sooner)
+	l.turnsOn = after.Cleanup.Keyed() && !before.Cleanup.Keyed()
+	l.compacts = l.turnsOn || (after.Cleanup.Keyed() && sooner)
 	if l.ms < 0 && l.bytes < 0 && !l.compacts {
 		return nil
 	}
@@ -108,12 +110,20 @@ func Explain(ctx context.Context, c *client.Client, losses ...*Loss) (texts []st
 	if err != nil {
 		return nil, err
 	}
+	stops, stopped, err := stoppedMirrors(ctx, c, mirrors, losses)
+	if err != nil {
+		return nil, err
+	}
 	for _, l := range losses[:min(len(losses), cli.MaxNotes)] {
 		text, err := l.explain(ctx, c)
 		if err != nil {
 			return nil, err
 		}
-		if _, copies := mirrortext.Around(mirrors, l.name); len(copies) > 0 && !l.table && !l.alone {
+		_, copies := mirrortext.Around(mirrors, l.name)
+		if l.ms < 0 && l.bytes < 0 { // compaction alone takes nothing from a mirror that it stops
+			copies = slices.DeleteFunc(copies, func(m mirrortext.Mirror) bool { return stopped[m.Topic] })
+		}
+		if len(copies) > 0 && !l.table && !l.alone {
 			text += fmt.Sprintf(". Its mirrors lose them too (%s, such as %s)", words.CountOf(int64(len(copies)), "mirror"), copies[0].Topic)
 		}
 		texts = append(texts, text)
@@ -121,7 +131,35 @@ func Explain(ctx context.Context, c *client.Client, losses ...*Loss) (texts []st
 	if more := len(losses) - len(texts); more > 0 {
 		texts = append(texts, fmt.Sprintf("the records that %s would delete were not counted", words.CountOf(int64(more), "further change")))
 	}
-	return texts, nil
+	return append(texts, stops...), nil
+}
+
+// stoppedMirrors returns a sentence for each loss that stops mirrors by turning compaction on. stopped has those mirrors, and their mirrors.
+func stoppedMirrors(ctx context.Context, c *client.Client, mirrors []mirrortext.Mirror, losses []*Loss) (texts []string, stopped map[string]bool, err error) {
+	if len(mirrors) == 0 || !slices.ContainsFunc(losses, func(l *Loss) bool { return l.turnsOn }) {
+		return nil, nil, nil
+	}
+	listed, err := c.ListMirrors(ctx, "")
+	filtered, stopped := map[string]bool{}, map[string]bool{}
+	for _, x := range listed.GetMirrors() { // a filter that was removed counts too
+		filtered[x.GetTopic()] = x.GetMirror().GetVersion() > 1 || x.GetMirror().GetSettings().GetFilter() != nil
+	}
+	for _, l := range losses {
+		var names []string
+		_, copies := mirrortext.Around(mirrors, l.name)
+		for _, m := range copies {
+			if !l.turnsOn || m.State != mirrortext.Following || stopped[m.Source] {
+				stopped[m.Topic] = l.turnsOn || stopped[m.Topic] // the change doesn't reach it
+			} else if filtered[m.Topic] {
+				stopped[m.Topic], names = true, append(names, m.Topic)
+			}
+		}
+		if len(names) > 0 {
+			texts = append(texts, fmt.Sprintf("compaction of topic %s would stop its filtered mirrors for good: %s. They would keep their records, and get "+
+				"no more records or deletions. Their readers would need new mirrors", l.name, strings.Join(names, ", ")))
+		}
+	}
+	return texts, stopped, err
 }
 
 func (l *Loss) explain(ctx context.Context, c *client.Client) (string, error) {

@@ -124,6 +124,15 @@ func Delete(ctx context.Context, o *cli.Operator, name string) (topic.ID, error)
 	return t.TopicID, cli.Refused("delete topic "+name, t.ErrorCode, t.ErrorMessage)
 }
 
+// NoteKeptKeys says that the table of a compacted topic keeps deleted keys.
+func NoteKeptKeys(ctx context.Context, o *cli.Operator, name string) {
+	if found, err := o.Client.Topics(ctx, topic.Query{Names: []string{name}}); err != nil {
+		o.Note("it is unknown whether topic %s is compacted: %v", name, err)
+	} else if found[0].Topic.Config.Cleanup.Keyed() {
+		o.Note("topic %s is compacted, but its table keeps the rows of deleted keys. To erase them: isthmus topic describe %[1]s --copies", name)
+	}
+}
+
 // PlainConfig converts a value with a unit, such as 7d, to the number that Kafka requests need.
 func PlainConfig(key, value string) (string, error) {
 	if _, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64); err == nil || value == "" {

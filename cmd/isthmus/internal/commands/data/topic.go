@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
@@ -126,9 +127,13 @@ func newTopicDescribe() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "describe NAME", Short: "Show a topic's configs and the offsets of its partitions", Args: cobra.ExactArgs(1),
 		Long: `describe shows a topic's share, the configs that differ from their defaults, and the offsets of each partition. RECORDS is the number of
-offsets. A partition has fewer records if it was compacted, or if transactions wrote to it: each one uses an offset for its end marker.`,
-		Example: "  isthmus topic describe events",
+offsets. A partition has fewer records if it was compacted, or if transactions wrote to it: each one uses an offset for its end marker.
+
+With --copies it shows instead which copies may still hold removed records, until when, and the step that erases them: the topic's objects,
+its mirrors, their tables and the tables' snapshots. See docs/use/topics.md#erase-records.`,
+		Example: "  isthmus topic describe events\n  isthmus topic describe events --copies",
 	}
+	copies := cmd.Flags().Bool("copies", false, "show which copies may still hold removed records, and how to erase them")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		t, err := findTopic(ctx, o, args[0])
 		if err != nil {
@@ -137,6 +142,9 @@ offsets. A partition has fewer records if it was compacted, or if transactions w
 		states, err := partitionStates(ctx, o, t)
 		if err != nil {
 			return err
+		}
+		if *copies {
+			return describeCopies(ctx, o, t, states)
 		}
 		listing, err := shares.ListingOf(ctx, o, "topic", t.Name)
 		if err != nil {
@@ -179,7 +187,7 @@ offsets. A partition has fewer records if it was compacted, or if transactions w
 				fmt.Fprintf(o.Out, "config %s=%s\n", key, t.Overrides[key])
 			}
 			if trimmed {
-				fmt.Fprintf(o.Out, "trim   %s\n", describeErasing(erasing))
+				fmt.Fprintf(play.Advising(o.Out), "trim   %s. For all copies: isthmus topic describe %s --copies\n", describeErasing(erasing), t.Name)
 			}
 		}
 		heading := "PARTITION\tLOG START\tLOG END\tRECORDS"

@@ -29,7 +29,8 @@ func newTopicTrim() *cobra.Command {
 last 10 of each partition.
 
 Consumers no longer get these records, but their bytes stay in the bucket until agents with the role jobs have rewritten the objects. That
-usually takes 15 minutes. isthmus topic describe shows when it is done. See docs/use/topics.md#erase-records.
+usually takes 15 minutes. isthmus topic describe --copies shows when it is done, and which other copies remain.
+See docs/use/topics.md#erase-records.
 
 --to takes ` + positionHelp + ` A time keeps the records from that time on, and those that are stored together with them.`,
 		Example: "  isthmus topic trim events --to 7d\n  isthmus topic trim events --partition 3 --to 1200",
@@ -50,7 +51,16 @@ func describeErasing(objects int64) string {
 		return "deleted records may still be in the bucket: up to " + words.Plural(objects, "object") + " left to delete"
 	}
 	return "no object is known to have deleted records. Copies may remain, as in tables, old versions of objects, objects that wait for a sweep, " +
-		"or objects from before an upgrade (docs/use/topics.md#erase-records)"
+		"or objects from before an upgrade"
+}
+
+// allowTrims says how to let a compacted topic be trimmed, without letting its records expire.
+func allowTrims(t topic.Topic) string {
+	const configs = " --config cleanup.policy=compact,delete --config retention.ms=-1 --config retention.bytes=-1"
+	if t.Mirror {
+		return "isthmus topic alter SOURCE" + configs + " (for a mirror that has stopped, alter the mirror)"
+	}
+	return "isthmus topic alter " + t.Name + configs
 }
 
 func trimTopic(ctx context.Context, o *cli.Operator, name string, partition int32, to string) error {
@@ -89,7 +99,8 @@ func trimTopic(ctx context.Context, o *cli.Operator, name string, partition int3
 	for _, rt := range answer.Topics {
 		for _, p := range rt.Partitions {
 			if p.ErrorCode == kerr.PolicyViolation.Code {
-				return fmt.Errorf("trim topic %s: only topics with cleanup.policy=delete can be trimmed; a compacted topic keeps the latest record of each key", name)
+				return fmt.Errorf("trim topic %s: it is a compacted topic whose cleanup.policy lacks delete. To erase one key, write a record with that key and "+
+					"a null value, and follow isthmus topic describe %[1]s --copies. To trim all keys, first run: %s", name, allowTrims(t))
 			}
 			if err := cli.Refused(fmt.Sprintf("trim %s/%d", name, p.Partition), p.ErrorCode, nil); err != nil {
 				return err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/table"
@@ -160,6 +161,7 @@ for each committed record from FIRST to before NEXT.`,
 		if err := o.Print(r, "PARTITION\tFIRST\tNEXT\tMISSED", rows); err != nil {
 			return err
 		}
+		topics.NoteKeptKeys(ctx, o, t.Topic)
 		noteTableFaults(o, t)
 		return nil
 	})

@@ -137,6 +137,7 @@ field as the records do.`,
 		if !cmd.Flags().Changed("format") && settings.Format == table.Raw {
 			o.Note("the values stay in the column kafka_value. If they are JSON objects: isthmus table delete %s, then create it with --format json", t.Topic)
 		}
+		topics.NoteKeptKeys(ctx, o, t.Topic)
 		noteTableFaults(o, t)
 		return nil
 	})
