@@ -103,11 +103,7 @@ func leavesRows(was, next *mirrorpb.Filter, rules *filter.Rules) string {
 	case len(next.GetWhere()) == 0:
 		return ""
 	}
-	conditions, err := filter.Parse(&mirrorpb.Filter{Where: next.GetWhere()})
-	if errors.Is(err, filter.ErrNoFormat) {
-		conditions, err = filter.Parse(&mirrorpb.Filter{Where: next.GetWhere(), Format: next.GetFormat()})
-	}
-	if err != nil || before.Within(conditions) != nil {
+	if !before.Implies(rules) {
 		return "the new conditions exclude records that the old ones let pass"
 	}
 	return ""

@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
@@ -23,6 +25,8 @@ func (s *service) mirrorStatuses(st *control.State, r control.Rights, names []st
 			}
 			if s.mirrors.Complete(x, s.node.Now()); x.GetLimited() {
 				forReader(x)
+			} else {
+				judgeFilter(st, x, s.node.Now(), visited)
 			}
 			if !yield(x) {
 				return
@@ -45,7 +49,7 @@ func forReader(x *mirrorpb.Status) {
 		Settings: &mirrorpb.Settings{FreshnessMs: m.GetSettings().GetFreshnessMs(), RetentionMs: m.GetSettings().GetRetentionMs()},
 	}
 	if f := m.GetSettings().GetFilter(); f != nil {
-		x.Mirror.Settings.Filter = &mirrorpb.Filter{Format: f.GetFormat(), Keep: f.GetKeep(), Hash: f.GetHash()}
+		x.Mirror.Settings.Filter = &mirrorpb.Filter{Format: f.GetFormat(), Keep: f.GetKeep(), Hash: f.GetHash(), Envelope: f.GetEnvelope()}
 	}
 	x.Fault, x.Delay, x.Misfits = hide(x.GetFault()), hide(x.GetDelay()), 0
 	for _, p := range x.GetPartitions() {
@@ -88,13 +92,49 @@ func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited fu
 		if slices.ContainsFunc(x.GetPartitions(), func(p *mirrorpb.PartitionStatus) bool { return p.GetPosition().GetMissedAt() > recently }) {
 			notable.add("mirror %s has missed %d offsets of its source (isthmus mirror describe %[1]s)", x.GetTopic(), x.GetMissed())
 		}
-		if at := lastMisfit(x); at.GetMisfits().GetLastAt() > recently {
+		for _, text := range x.GetFilterProblems() {
+			broken.add("the filter of mirror %s has a problem: %s", x.GetTopic(), printable.Line(text))
+		}
+		for _, text := range x.GetFilterWarnings() {
+			notable.add("the filter of mirror %s may be out of date: %s", x.GetTopic(), printable.Line(text))
+		}
+		if at := lastMisfit(x); at.GetMisfits().GetLastAt() > recently && at.GetMisfits().GetLastReason() != string(filter.OnlyKey) {
 			notable.add("the filter of mirror %s has withheld records that it can't judge: %d so far, the last in partition %d at offset %d: %s",
 				x.GetTopic(), x.GetMisfits(), at.GetIndex(), at.GetMisfits().GetLastOffset(), printable.Line(at.GetMisfits().GetLastReason()))
 		}
 	}
 	return broken.all("mirrors have problems: isthmus mirror list"), notable.all("warnings about mirrors: isthmus mirror list"),
 		delayed.all("mirrors wait: isthmus mirror list")
+}
+
+// judgeFilter adds up the counts of a mirror's present filter, and says what they reveal about that filter.
+func judgeFilter(st *control.State, x *mirrorpb.Status, now int64, visited func(int)) {
+	m := x.GetMirror()
+	if m.GetSettings().GetFilter() == nil {
+		return
+	}
+	var partitions []*mirrorpb.Counts
+	onlyKey := false
+	for _, p := range x.GetPartitions() {
+		if c := p.GetPosition().GetCounts(); c != nil && c.GetVersion() == m.GetVersion() {
+			partitions, x.Counts = append(partitions, c), mirroring.AddCounts(x.GetCounts(), c)
+			x.Counts.Seen, x.Counts.Since = nil, nil
+		}
+		last := p.GetPosition().GetMisfits()
+		onlyKey = onlyKey || (last.GetLastReason() == string(filter.OnlyKey) && last.GetLastAt() > now-missedFor.Milliseconds())
+	}
+	t, _ := st.TopicByName(x.GetTopic())
+	visited(proto.Size(m.GetSettings().GetFilter()) / 8)
+	rules, err := filter.Parse(m.GetSettings().GetFilter())
+	if err != nil { // agents report that as the mirror's fault
+		return
+	}
+	if x.WithholdsDeletes = rules.WithholdsDeletes() && !t.Config.Cleanup.Keyed(); m.GetState() != mirrorpb.State_STATE_FOLLOWING {
+		return
+	}
+	if x.FilterProblems, x.FilterWarnings = rules.Doubts(partitions); onlyKey {
+		x.FilterProblems = append(x.FilterProblems, string(filter.OnlyKey))
+	}
 }
 
 // lastMisfit returns the position with the latest misfit, or nil.

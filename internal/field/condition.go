@@ -92,6 +92,14 @@ func parseOperand(text string) operand {
 	return o
 }
 
+// Operator returns =, !=, <, <=, > or >=. That of a list is =.
+func (c Condition) Operator() string { return c.operator }
+
+// Numeric reports whether the condition compares with a number.
+func (c Condition) Numeric() bool {
+	return slices.ContainsFunc(c.operands, func(o operand) bool { return o.numeric })
+}
+
 func (c Condition) orders() bool { return c.operator[0] == '<' || c.operator[0] == '>' }
 
 var ambiguous = lazyregexp.New(`(?i)^$|[\s,=<>'"‘’“”*]|&&|\|\|`)

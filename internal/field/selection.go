@@ -3,6 +3,7 @@ package field
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -11,9 +12,10 @@ type Action uint8
 
 // The actions. A field without a Selection is dropped.
 const (
-	Open Action = iota // it is an object, whose fields have selections of their own
-	Keep               // it is a leaf, and passes as it is
-	Hash               // it is a leaf, and passes as its hash
+	Open    Action = iota // it is an object, whose fields have selections of their own
+	Keep                  // it is a leaf, and passes as it is
+	Hash                  // it is a leaf, and passes as its hash
+	Replace               // the selection's With is written in its place
 )
 
 // Selection says which parts of a value pass. It applies to each item of a list. A null passes wherever there is a selection.
@@ -25,6 +27,9 @@ type Selection struct {
 	Rest bool
 	// Numbered means that one of Fields is a number. A list here is a misfit, since the owner may have meant a position in it.
 	Numbered bool
+	// Guarded are those of Fields that lead to a hash, and that would pass with the rest if they had another name. See Guard.
+	Guarded []string
+	With    string // in JSON any value, and otherwise the content of a string
 }
 
 var whole = &Selection{Rest: true}
@@ -39,6 +44,37 @@ func (s *Selection) Of(name string) *Selection {
 	}
 	return whole
 }
+
+// OfRenamed is Of for a field that has had other names. A hash follows its field.
+func (s *Selection) OfRenamed(name string, former ...string) *Selection {
+	for _, was := range former {
+		if slices.Contains(s.Guarded, was) && !slices.Contains(s.Guarded, name) {
+			return s.Fields[was]
+		}
+	}
+	return s.Of(name)
+}
+
+// Guard fills Guarded at all levels, after the last Add. It reports whether anything is hashed.
+func (s *Selection) Guard() (hashes bool) {
+	for _, name := range slices.Sorted(maps.Keys(s.Fields)) {
+		if !s.Fields[name].Guard() {
+			continue
+		}
+		if hashes = true; s.Rest {
+			s.Guarded = append(s.Guarded, name)
+		}
+	}
+	return hashes || s.Action == Hash
+}
+
+// Lacks is the misfit for a record whose schema has no field for one of Guarded.
+func (s *Selection) Lacks(name string) Misfit {
+	return Misfit(fmt.Sprintf("its schema lacks %s: under another name, that field would pass with the * and not be hashed", s.Fields[name].Path))
+}
+
+// Names are the names that a Protobuf schema has for its fields, by message and number.
+type Names map[string]map[int32]string
 
 // At returns the selection at the end of a path, or nil.
 func (s *Selection) At(path Path) *Selection {

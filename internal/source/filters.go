@@ -28,12 +28,13 @@ type Filters struct {
 
 // Allowed is the most that some mirrors may show. The patterns are those of Matches.
 type Allowed struct {
-	From   string   `yaml:"from"`
-	Share  string   `yaml:"share"`
-	Format string   `yaml:"format"`
-	Where  []string `yaml:"where"`
-	Keep   []string `yaml:"keep"`
-	Hash   []string `yaml:"hash"`
+	From     string   `yaml:"from"`
+	Share    string   `yaml:"share"`
+	Format   string   `yaml:"format"`
+	Envelope string   `yaml:"envelope"`
+	Where    []string `yaml:"where"`
+	Keep     []string `yaml:"keep"`
+	Hash     []string `yaml:"hash"`
 
 	limit *filter.Rules
 }
@@ -50,8 +51,8 @@ func (f *Filters) check() (err error) {
 		if a.From, a.Share = strings.TrimSpace(a.From), strings.TrimSpace(a.Share); a.From == "" || a.Share == "" {
 			return fmt.Errorf(`entry %d of allow needs from and share, which may be "*"`, i+1)
 		}
-		a.limit, err = filter.Parse(filter.Normalize(&mirrorpb.Filter{Format: a.Format, Where: a.Where, Keep: a.Keep, Hash: a.Hash}))
-		if err == nil && a.limit == nil && a.Format != "" {
+		a.limit, err = filter.Parse(filter.Normalize(&mirrorpb.Filter{Format: a.Format, Envelope: a.Envelope, Where: a.Where, Keep: a.Keep, Hash: a.Hash}))
+		if err == nil && a.limit == nil && a.Format+a.Envelope != "" {
 			err = errors.New("it has only a format, and so allows whole records: add where, keep or hash, or remove format")
 		}
 		if err != nil {

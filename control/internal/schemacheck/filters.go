@@ -24,7 +24,7 @@ func Fields(s *formats.Schema, filters []*mirrorpb.Filter) []*schemapb.Field {
 			return []*schemapb.Field{{Path: shape.More, Doc: "The fields can't be listed, because this version can't read the mirror's filter."}}
 		}
 		all = slices.DeleteFunc(all, func(x *schemapb.Field) bool {
-			passes := rules.Of(filter.Part{Path: strings.Split(x.GetPath(), ".")})
+			passes := rules.Written().At(strings.Split(x.GetPath(), "."))
 			if passes != nil && passes.Action == field.Hash && !strings.HasPrefix(x.GetDoc(), hashedMark) {
 				x.Doc = strings.TrimSpace(hashedMark + " " + x.GetDoc())
 			}

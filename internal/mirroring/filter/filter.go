@@ -1,9 +1,11 @@
 package filter
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/hex"
 	"errors"
+	"slices"
 
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/record"
@@ -15,6 +17,7 @@ type Filter struct {
 	rules     *Rules
 	key       []byte
 	compacted bool
+	madeFor   int32
 }
 
 // New returns a Filter. key is from Secret.Key, and may be nil unless the rules hash. compacted is about the source.
@@ -25,7 +28,15 @@ func New(rules *Rules, key []byte, compacted bool) (*Filter, error) {
 	if err := rules.SuitCompaction(); compacted && err != nil {
 		return nil, err
 	}
-	return &Filter{rules, key, compacted}, nil
+	return &Filter{rules: rules, key: key, compacted: compacted}, nil
+}
+
+// MadeFor returns the filter with the id of the source's schema whose names it uses. It then follows Protobuf's fields by their numbers.
+func (f Filter) MadeFor(schemaID int32) *Filter {
+	if f.rules.guards {
+		f.madeFor = schemaID
+	}
+	return &f
 }
 
 // Verdict is what becomes of a record.
@@ -34,6 +45,8 @@ type Verdict struct {
 	Passed *record.Content
 	// Misfit says why the record could not be judged. Passed is then nil, or a tombstone.
 	Misfit field.Misfit
+	// Unmet is the condition that the record fails, or "".
+	Unmet string
 
 	outcome         outcome
 	present, absent uint64 // the watched paths that the record has and lacks, as bits. Those that weren't looked for are in neither
@@ -41,57 +54,76 @@ type Verdict struct {
 
 // Apply judges the current record. It fails only if Schemas does.
 func (r *Reader) Apply(f *Filter) (Verdict, error) {
-	var passed *record.Content
-	holds, err := r.meets(f.rules)
-	if holds {
-		passed, err = r.pass(f)
+	r.verdict = Verdict{}
+	v, selection := &r.verdict, &f.rules.value
+	var err error
+	if f.rules.envelope != nil && r.record.Value != nil {
+		selection, err = r.judgeChange(f.rules)
+	} else {
+		v.outcome, err = r.meets(f.rules.format, f.rules.conditions)
 	}
-	if err == nil && (holds || !f.compacted) {
-		return Verdict{Passed: passed}, nil
-	}
-	misfit, isMisfit := errors.AsType[field.Misfit](err)
-	if err != nil && !isMisfit {
-		return Verdict{}, err
-	}
-	return Verdict{Passed: r.tombstone(f), Misfit: misfit}, nil
-}
-
-// meets reports whether all conditions hold. A record that clearly fails one is no misfit, whatever else is wrong with it.
-func (r *Reader) meets(rules *Rules) (holds bool, doubt error) {
-	for i := range rules.conditions {
-		holds, err := r.judge(rules, &rules.conditions[i])
-		if err == nil && !holds {
-			return false, nil
-		}
-		if _, misfit := errors.AsType[field.Misfit](err); err != nil && !misfit {
-			return false, err
-		}
-		doubt = cmp.Or(doubt, err)
-	}
-	return doubt == nil, doubt
-}
-
-func (r *Reader) judge(rules *Rules, c *condition) (holds bool, err error) {
-	var found field.Value
-	switch {
-	case c.about.Key:
-		found = textOf(r.record.Key)
-	case c.about.Header != "":
-		found, err = r.header(c.about.Header)
-	case r.record.Value != nil:
-		var v *value
-		if v, err = r.value(rules.format); err == nil {
-			found, err = v.find(c)
+	if err == nil && v.outcome == passed {
+		if v.Passed, err = r.pass(f, selection); err == nil {
+			v.Unmet = "" // one row of a change may have failed
+			return *v, nil
 		}
 	}
 	if err != nil {
-		return false, err
+		misfit, isMisfit := errors.AsType[field.Misfit](err)
+		if !isMisfit {
+			return Verdict{}, err
+		}
+		*v = Verdict{Misfit: misfit}
 	}
-	holds, ok := c.Judge(found)
-	if !ok {
-		return false, c.misfit
+	if v.Passed = r.tombstone(f); r.record.Value == nil && v.outcome == lacking {
+		if v.outcome, v.absent = deleted, 0; v.Passed != nil {
+			v.outcome = passed
+		}
 	}
-	return holds, nil
+	return *v, nil
+}
+
+// meets says whether all conditions hold. A record that clearly fails one is no misfit, whatever else is wrong with it.
+func (r *Reader) meets(format string, conditions []condition) (_ outcome, doubt error) {
+	for i := range conditions {
+		c := &conditions[i]
+		found, err := r.find(format, c)
+		if err == nil && found.Kind == field.Missing {
+			r.verdict.absent, r.verdict.Unmet = r.verdict.absent|c.bit, c.text
+			return lacking, nil
+		}
+		if err == nil {
+			r.verdict.present |= c.bit
+			holds, ok := c.Judge(found)
+			if !ok {
+				err = c.misfit
+			} else if !holds {
+				r.verdict.Unmet = c.text
+				return failed, nil
+			}
+		} else if _, misfit := errors.AsType[field.Misfit](err); !misfit {
+			return uncounted, err
+		}
+		doubt = cmp.Or(doubt, err)
+	}
+	return passed, doubt
+}
+
+// find returns the part of the record that a condition is about.
+func (r *Reader) find(format string, c *condition) (field.Value, error) {
+	switch {
+	case c.about.Key:
+		return textOf(r.record.Key), nil
+	case c.about.Header != "":
+		return r.header(c.about.Header)
+	case r.record.Value == nil:
+		return field.Value{}, nil
+	}
+	v, err := r.value(format)
+	if err != nil {
+		return field.Value{}, err
+	}
+	return v.find(c)
 }
 
 // tombstone returns what a compacted mirror gets for a record that doesn't pass. Without it, the key's last value would stay for good.
@@ -114,7 +146,7 @@ func (r *Reader) tombstone(f *Filter) *record.Content {
 }
 
 // pass returns the parts that pass of a record that meets the conditions.
-func (r *Reader) pass(f *Filter) (_ *record.Content, err error) {
+func (r *Reader) pass(f *Filter, selection *field.Selection) (_ *record.Content, err error) {
 	rules, in := f.rules, &r.record
 	if len(in.Headers) > MaxHeaders {
 		return nil, errHeaders
@@ -126,7 +158,7 @@ func (r *Reader) pass(f *Filter) (_ *record.Content, err error) {
 	r.out = record.Content{Key: r.part(f, rules.key, in.Key), Headers: r.out.Headers[:0]}
 	for _, h := range in.Headers {
 		name := string(h.Key)
-		if s := rules.headers.Of(name); s != nil && name != schema.KeyHeader && name != schema.ValueHeader {
+		if s := rules.headers.Of(name); s != nil && !rules.reserves(name) {
 			r.out.Headers = append(r.out.Headers, record.Header{Key: h.Key, Value: r.part(f, s, h.Value)})
 		}
 	}
@@ -137,17 +169,85 @@ func (r *Reader) pass(f *Filter) (_ *record.Content, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.out.Value, err = v.selected(r.written, &rules.value, r.hasher(f)); err != nil {
+	x := r.runningOf(f)
+	if err := r.findFormer(f, x, v); err != nil {
+		return nil, err
+	}
+	if r.out.Value, err = v.selected(r.written, selection, x); err != nil {
 		return nil, err
 	}
 	if r.written = r.out.Value; len(r.written)+len(r.hashes) > field.MaxBytes {
 		return nil, field.TooLarge
 	}
-	if v.schema != nil && v.prefix == nil {
+	if v.schema == nil {
+		r.watchHashes(rules, v)
+		return &r.out, nil
+	}
+	if v.prefix == nil {
 		err = r.addSchemaHeader(schema.ValueHeader)
 	}
-	return &r.out, err
+	return &r.out, cmp.Or(err, r.addKeptHeader(rules, x))
 }
+
+// reserves reports whether a header never passes by being named. The filter writes some headers itself. When a row gets another key,
+// Debezium puts the other key into a header, and that key may be hidden, or of another reader's row.
+func (r *Rules) reserves(header string) bool {
+	switch header {
+	case schema.KeyHeader, schema.ValueHeader, field.KeptHeader:
+		return true
+	case "__debezium.newkey", "__debezium.oldkey":
+		return r.envelope != nil || !r.Shows(Part{Key: true})
+	}
+	return false
+}
+
+// findFormer looks up the names that Protobuf's fields had when the filter was made.
+func (r *Reader) findFormer(f *Filter, x *running, v *value) error {
+	if x.former != nil || f.madeFor == 0 || v.tag.ID == f.madeFor || v.schema == nil || v.schema.Type() != schema.Protobuf {
+		return nil
+	}
+	s, err := r.schema(schema.Tag{ID: f.madeFor})
+	switch {
+	case err == nil:
+		x.former = s.Names()
+	case errors.Is(err, errNoSchema): // it was deleted. A record that lacks a hashed name is still withheld
+	default:
+		return err
+	}
+	return nil
+}
+
+// watchHashes notes which hashed fields a value in JSON has. JSON has no schema that could tell a new name from a field that is left out.
+func (r *Reader) watchHashes(rules *Rules, v *value) {
+	for i := len(rules.conditions); i < len(rules.watched); i++ {
+		path := rules.watched[i].path
+		if rules.envelope != nil && r.row == nil {
+			return
+		} else if rules.envelope != nil {
+			path = slices.Concat(r.row, path)
+		}
+		if v.json.Has(path) {
+			r.verdict.present |= 1 << i
+		} else {
+			r.verdict.absent |= 1 << i
+		}
+	}
+}
+
+// addKeptHeader lets readers tell the zeros of dropped fields from data.
+func (r *Reader) addKeptHeader(rules *Rules, x *running) error {
+	earlier, err := r.header(field.KeptHeader)
+	if err == nil && (!x.hasKept || !bytes.Equal(earlier.Text, x.earlier)) {
+		x.kept, err = rules.Written().Kept(earlier.Text)
+		x.earlier, x.hasKept = append(x.earlier[:0], earlier.Text...), true
+	}
+	if x.kept != nil {
+		r.out.Headers = append(r.out.Headers, record.Header{Key: keptHeader, Value: x.kept})
+	}
+	return err
+}
+
+var keptHeader = []byte(field.KeptHeader)
 
 // addKeyHeader lets readers decode a key that is kept.
 func (r *Reader) addKeyHeader(f *Filter) error {
@@ -174,14 +274,18 @@ func (r *Reader) part(f *Filter, s *field.Selection, b []byte) []byte {
 	case s.Action != field.Hash:
 		return b
 	}
-	digest, start := r.hasher(f)(b), len(r.hashes)
+	digest, start := r.runningOf(f).hasher(b), len(r.hashes)
 	r.hashes = hex.AppendEncode(r.hashes, digest[:])
 	return r.hashes[start:]
 }
 
-func (r *Reader) hasher(f *Filter) field.Hasher {
-	if f.rules.hashes && r.hashers[f] == nil {
-		r.hashers[f] = newHasher(f.key)
+func (r *Reader) runningOf(f *Filter) *running {
+	x := r.running[f]
+	if x == nil {
+		if x = (&running{}); f.rules.hashes {
+			x.hasher = newHasher(f.key)
+		}
+		r.running[f] = x
 	}
-	return r.hashers[f]
+	return x
 }

@@ -20,6 +20,8 @@ func parse(settings string) (*Rules, error) {
 		switch name, value, _ := strings.Cut(setting, " "); name {
 		case "format":
 			f.Format = value
+		case "envelope":
+			f.Envelope = value
 		case "where":
 			f.Where = append(f.Where, value)
 		case "keep":
@@ -83,9 +85,12 @@ func (s firstBytes) Type() string                               { return string(
 func (firstBytes) Vet([]byte) error                             { return nil }
 func (firstBytes) Find([]byte, field.Path) (field.Value, error) { return field.Value{}, nil }
 
-func (firstBytes) Select(out, payload []byte, _ *field.Selection, _ field.Hasher) ([]byte, error) {
+func (firstBytes) Select(out, payload []byte, _ *field.Selection, _ field.Hasher, _ field.Names) ([]byte, error) {
 	return append(out, payload[:2]...), nil
 }
+
+func (firstBytes) Names() field.Names            { return nil }
+func (firstBytes) ToJSON([]byte) ([]byte, error) { return []byte("{}"), nil }
 
 var errAway = errors.New("the registry is away")
 
@@ -102,6 +107,7 @@ const tag = "\x00\x00\x00\x00"
 func TestI17OnlyWhatIsNamedPasses(t *testing.T) {
 	const usual = "where tenant=acme; keep id,items[].sku,@header.trace; hash @key,customer.id"
 	const valueID, keyID = "|" + schema.ValueHeader + "=", "|" + schema.KeyHeader + "="
+	const kept = "|" + field.KeptHeader + `=["a"]`
 	digest := regexp.MustCompile(`[0-9a-f]{32}`)
 	for _, c := range []struct {
 		settings           string
@@ -120,7 +126,10 @@ func TestI17OnlyWhatIsNamedPasses(t *testing.T) {
 		{usual, false, `k|{"tenant":"acme","customer":{"id":true}}`, "", "can't be hashed"},
 		{usual, false, `k|{"tenant":["acme"],"id":"SECRET"}`, "", "tenant has another type"},
 		{usual, false, `k|{"tenant":"acme","id":"SECRET","tenant":"other"}`, "", "twice"},
-		{usual, false, `k|{"tenant":"acme","id":"SECRET","t\u0065nant":"other"}`, "", "escape"},
+		{usual, false, `k|{"tenant":"acme","id":"SECRET","t\u0065nant":"other"}`, "", "twice"},
+		{usual, false, `-|{"t\u0065nant":"acme","\u0069d":1,"stra\u00dfe":"SECRET","a\/b":"SECRET"}`, `-|{"\u0069d":1}`, ""},
+		{"keep *; hash email", false, `-|{"em\u0061il":"SECRET"}`, `-|{"em\u0061il":"#"}`, ""},
+		{"keep a,@header.*", false, `SECRET|{}|__debezium.oldkey=SECRET|` + field.KeptHeader + `=SECRET|h=v`, `-|{}|h=v`, ""},
 		{usual, false, `k|{"tenant":"acme","id":"SECRET"`, "", "not JSON"},
 		{usual, false, `k|`, "", "not JSON"},
 		{usual, false, "k|" + tag + "\x01{}", "", "format registry"},
@@ -149,9 +158,12 @@ func TestI17OnlyWhatIsNamedPasses(t *testing.T) {
 
 		{"format registry; keep a", false, "k|" + tag + "\x01" + `{"a":1,"b":"SECRET"}`, `-|{"a":1}`, ""},
 		{"format registry; keep a,@header.*", false, `k|{"a":1}` + valueID + tag + "\x01" + keyID + tag + "\x02", `-|{"a":1}`, ""},
-		{"format Avro; keep a", false, "k|" + tag + "\x02abSECRET", "-|" + tag + "\x02ab", ""},
-		{"format registry; keep a,@key", false, "k|abSECRET" + valueID + tag + "\x02" + keyID + tag + "\x02", "k|ab" + keyID + tag + "\x02" + valueID + tag + "\x02", ""},
-		{"format protobuf; keep a", false, "k|aSECRET" + valueID + tag + "\x03\x00", "-|a" + valueID + tag + "\x03\x00", ""},
+		{"format Avro; keep a", false, "k|" + tag + "\x02abSECRET", "-|" + tag + "\x02ab" + kept, ""},
+		{"format Avro; keep *", false, "k|" + tag + "\x02ab", "-|" + tag + "\x02ab", ""},
+		{"format Avro; keep a,b", false, "k|" + tag + "\x02ab|" + field.KeptHeader + `=["a","SECRET"]`, "-|" + tag + "\x02ab" + kept, ""},
+		{"format Avro; keep *", false, "k|" + tag + "\x02ab" + kept, "-|" + tag + "\x02ab" + kept, ""},
+		{"format registry; keep a,@key", false, "k|abSECRET" + valueID + tag + "\x02" + keyID + tag + "\x02", "k|ab" + keyID + tag + "\x02" + valueID + tag + "\x02" + kept, ""},
+		{"format protobuf; keep a", false, "k|aSECRET" + valueID + tag + "\x03\x00", "-|a" + valueID + tag + "\x03\x00" + kept, ""},
 		{"format registry; keep a", false, "k|ab" + valueID + tag + "\x02SECRET", "", "header for the id"},
 		{"format registry; keep a", false, "k|ab" + valueID + tag + "\x02\x00", "", "header for the id"},
 		{"format registry; keep a,@key", false, "k|" + tag + "\x02ab" + keyID + "SECRET", "", "header for the id"},

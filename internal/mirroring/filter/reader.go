@@ -16,7 +16,9 @@ type Schema interface {
 	// Vet says why readers might not all decode a payload alike. Find and Select take only what it has accepted. JSON needs none of them.
 	Vet(payload []byte) error
 	Find(payload []byte, path field.Path) (field.Value, error)
-	Select(out, payload []byte, s *field.Selection, hash field.Hasher) ([]byte, error)
+	Select(out, payload []byte, s *field.Selection, hash field.Hasher, former field.Names) ([]byte, error)
+	Names() field.Names
+	ToJSON(payload []byte) ([]byte, error)
 }
 
 // Schemas returns a schema of the source's values, or nil if there is none with that tag. After an error nobody knows, and the mirror waits.
@@ -38,12 +40,22 @@ const (
 type Reader struct {
 	lookup  Schemas
 	schemas map[schema.Tag]foundSchema
-	hashers map[*Filter]field.Hasher
+	running map[*Filter]*running
 
 	record          record.Content
 	json, withTag   value
+	verdict         Verdict
+	row             field.Path // in an envelope, the row that passes. It is the new row if both do, and nil if none does
 	out             record.Content
 	written, hashes []byte // the memory of out
+}
+
+// running is what a Reader keeps for one filter.
+type running struct {
+	hasher        field.Hasher
+	former        field.Names
+	earlier, kept []byte // the last field.KeptHeader that a record had, and the one that it got
+	hasKept       bool
 }
 
 type foundSchema struct {
@@ -53,7 +65,7 @@ type foundSchema struct {
 
 // NewReader returns a Reader for some records of one source. It remembers what lookup has answered.
 func NewReader(lookup Schemas) *Reader {
-	return &Reader{lookup: lookup, schemas: map[schema.Tag]foundSchema{}, hashers: map[*Filter]field.Hasher{}, written: []byte{}}
+	return &Reader{lookup: lookup, schemas: map[schema.Tag]foundSchema{}, running: map[*Filter]*running{}, written: []byte{}}
 }
 
 // Reset moves on to a record, which must not change until the next call.
@@ -67,6 +79,7 @@ type value struct {
 	err    error
 	json   strictjson.Document
 	schema Schema // nil: it is JSON
+	tag    schema.Tag
 	// Of Avro and Protobuf. If the tag is in a header, the payload begins with some bytes from there.
 	prefix, payload []byte
 	inHeader        int
@@ -122,7 +135,7 @@ func (r *Reader) parse(v *value, format string) error {
 	if s.Type() == schema.JSON {
 		return v.json.Parse(v.payload)
 	}
-	v.schema = s
+	v.schema, v.tag = s, tag
 	return s.Vet(v.payload)
 }
 
@@ -200,11 +213,11 @@ func (v *value) find(c *condition) (_ field.Value, err error) {
 }
 
 // selected writes what passes into the memory of out. JSON loses its tag, because fields that its schema requires may be gone.
-func (v *value) selected(out []byte, s *field.Selection, hash field.Hasher) (_ []byte, err error) {
+func (v *value) selected(out []byte, s *field.Selection, x *running) (_ []byte, err error) {
 	if v.schema == nil {
-		return v.json.Select(out[:0], s, hash)
+		return v.json.Select(out[:0], s, x.hasher)
 	}
-	if out, err = v.schema.Select(append(out[:0], v.prefix...), v.payload, s, hash); err != nil {
+	if out, err = v.schema.Select(append(out[:0], v.prefix...), v.payload, s, x.hasher, x.former); err != nil {
 		return nil, err
 	}
 	return append(out[:0], out[v.inHeader:]...), nil

@@ -51,8 +51,10 @@ func (p Part) equal(other Part) bool {
 type condition struct {
 	field.Condition
 	about  Part
+	text   string // as it was written
 	id     string // equal for equal paths
 	misfit error
+	bit    uint64 // for its place among the watched paths
 }
 
 // Rules are the parsed form of a filter. They don't change. The nil Rules let everything pass.
@@ -64,7 +66,9 @@ type Rules struct {
 	headers    field.Selection
 	key        *field.Selection
 	hashes     bool
-	watched    []field.Path // the paths whose occurrences are counted
+	guards     bool // a hashed field may pass as it is under another name
+	watched    []watched
+	envelope   *envelope // nil: values are plain records. Otherwise conditions and value are about a row
 }
 
 // Normalize returns a filter as it is stored, from what people have typed. It is nil if it would let everything pass.
@@ -78,6 +82,12 @@ func Normalize(typed *mirrorpb.Filter) *mirrorpb.Filter {
 		return out
 	}
 	f := &mirrorpb.Filter{Format: strings.ToLower(strings.TrimSpace(typed.GetFormat())), Where: clean(typed.GetWhere()), Keep: clean(typed.GetKeep()), Hash: clean(typed.GetHash())}
+	if f.Envelope = strings.ToLower(strings.TrimSpace(typed.GetEnvelope())); f.GetEnvelope() == NoEnvelope {
+		f.Envelope = ""
+	}
+	if f.GetEnvelope() != "" && len(f.GetWhere()) > 0 && len(f.GetKeep())+len(f.GetHash()) == 0 { // a change is always written anew
+		f.Keep = []string{"*", "@key", headerPrefix + "*"}
+	}
 	if f.GetFormat() == "avro" || f.GetFormat() == "protobuf" {
 		f.Format = Registry
 	}
@@ -106,6 +116,10 @@ func Parse(f *mirrorpb.Filter) (*Rules, error) {
 		return nil, errors.New("format: filters can't read records of Glue's registry")
 	case r.format != "" && r.format != JSON && r.format != Registry:
 		return nil, fmt.Errorf("format: %.40q is neither json nor registry", r.format)
+	case f.GetEnvelope() != "" && f.GetEnvelope() != Debezium:
+		return nil, fmt.Errorf("envelope: %.40q is neither %s nor %s", f.GetEnvelope(), Debezium, NoEnvelope)
+	case f.GetEnvelope() != "" && !r.selects:
+		return nil, errors.New("envelope: it needs keep or hash")
 	case len(f.GetWhere()) > maxConditions:
 		return nil, fmt.Errorf("where: a filter has at most %d conditions, and 'FIELD in A,B' counts as one", maxConditions)
 	case len(f.GetWhere()) == 0 && !r.selects:
@@ -127,6 +141,13 @@ func Parse(f *mirrorpb.Filter) (*Rules, error) {
 			return nil, fmt.Errorf("hash: %w", err)
 		}
 	}
+	r.guards = r.value.Guard() && slices.ContainsFunc(f.GetKeep(), func(path string) bool { return strings.Contains(path, "*") })
+	r.watchHashes(f.GetHash())
+	if f.GetEnvelope() != "" {
+		if err := r.addEnvelope(); err != nil {
+			return nil, err
+		}
+	}
 	if r.format == "" && r.readsValues() {
 		return nil, ErrNoFormat
 	}
@@ -134,7 +155,7 @@ func Parse(f *mirrorpb.Filter) (*Rules, error) {
 }
 
 func (r *Rules) addCondition(text string) (err error) {
-	var c condition
+	c := condition{text: text}
 	if c.Condition, err = field.ParseCondition(text); err != nil {
 		return err
 	}
@@ -145,6 +166,7 @@ func (r *Rules) addCondition(text string) (err error) {
 		return fmt.Errorf("%s names several headers, and a condition is about one", c.Field)
 	}
 	c.id, c.misfit = c.about.Path.String(), field.Misfit(c.Field+" has another type than its condition expects")
+	c.bit = r.watch(watched{text: c.Field, path: c.about.Path, numeric: c.Numeric()})
 	r.conditions = append(r.conditions, c)
 	return c.Unambiguous()
 }
@@ -174,7 +196,7 @@ func (r *Rules) addPart(text string, action field.Action) error {
 }
 
 func (r *Rules) readsValues() bool {
-	return r.selects || slices.ContainsFunc(r.conditions, func(c condition) bool { return len(c.about.Path) > 0 })
+	return r.selects || slices.ContainsFunc(r.conditions, condition.onValue)
 }
 
 // Whole reports whether the records that pass are unchanged.
@@ -198,6 +220,22 @@ func (r *Rules) Of(p Part) *field.Selection {
 	return r.value.At(p.Path)
 }
 
+// Written returns what passes of a value as a whole, with its envelope.
+func (r *Rules) Written() *field.Selection {
+	if r != nil && r.envelope != nil {
+		return r.envelope.selections[change{before: true, after: true}]
+	}
+	return r.Of(Part{})
+}
+
+// WithholdsDeletes reports whether readers never learn of a deletion, unless the source is compacted. A tombstone meets no condition on
+// the value.
+func (r *Rules) WithholdsDeletes() bool {
+	return r != nil && r.envelope == nil && slices.ContainsFunc(r.conditions, condition.onValue)
+}
+
+func (c condition) onValue() bool { return len(c.about.Path) > 0 }
+
 // Shows reports whether readers get a part as it is.
 func (r *Rules) Shows(p Part) bool {
 	s := r.Of(Part{Key: p.Key, Header: p.Header})
@@ -210,12 +248,25 @@ func (r *Rules) Shows(p Part) bool {
 	return s != nil && (s.Action == field.Keep || s.Whole())
 }
 
-// Conditions returns the parts that the conditions are about.
-func (r *Rules) Conditions() (parts []Part) {
-	for _, c := range r.conditions {
-		parts = append(parts, c.about)
+// Paths returns the paths that the rules have in a value. For an envelope, they are those in the old and in the new row.
+func (r *Rules) Paths(p field.Path) []field.Path {
+	if r.envelope == nil {
+		return []field.Path{p}
 	}
-	return parts
+	var all []field.Path
+	for _, at := range r.envelope.layouts[plain:] {
+		all = append(all, slices.Concat(at.before.at.about.Path, p), slices.Concat(at.after.at.about.Path, p))
+	}
+	return all
+}
+
+// Conditions yields the parts that the conditions are about, each with its name as it was written.
+func (r *Rules) Conditions(yield func(string, Part) bool) {
+	for _, c := range r.conditions {
+		if !yield(c.Field, c.about) {
+			return
+		}
+	}
 }
 
 // SuitCompaction says why the rules would leave a compacted mirror wrong, or reveal the keys of others.
@@ -242,6 +293,14 @@ func (r *Rules) impliesKeyConditions(other *Rules) bool {
 	return other == nil || !slices.ContainsFunc(other.conditions, func(c condition) bool { return c.about.Key && !r.implies(c) })
 }
 
+// Implies reports whether all records that meet the rules' conditions meet those of other.
+func (r *Rules) Implies(other *Rules) bool {
+	if r != nil && slices.ContainsFunc(other.conditions, condition.onValue) && (r.format != other.format || (r.envelope == nil) != (other.envelope == nil)) {
+		return false
+	}
+	return !slices.ContainsFunc(other.conditions, func(c condition) bool { return !r.implies(c) })
+}
+
 func (r *Rules) implies(wider condition) bool {
 	return r != nil && slices.ContainsFunc(r.conditions, func(c condition) bool { return c.narrows(wider) })
 }
@@ -260,6 +319,8 @@ func (r *Rules) Within(limit *Rules) error {
 		return errors.New("it has no filter")
 	case r.format != limit.format && limit.format != "":
 		return fmt.Errorf("its format is not %s", limit.format)
+	case (r.envelope == nil) != (limit.envelope == nil) && limit.readsValues():
+		return errors.New("it has another envelope, so its paths name other fields")
 	case r.Whole() && !limit.Whole():
 		return errors.New("it lets whole records pass")
 	}

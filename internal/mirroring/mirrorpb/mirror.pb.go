@@ -1721,27 +1721,29 @@ type Status struct {
 	Topic  string                 `protobuf:"bytes,2,opt,name=topic,proto3" json:"topic,omitempty"`
 	Share  string                 `protobuf:"bytes,3,opt,name=share,proto3" json:"share,omitempty"`
 	// The person only reads the mirror. Source, group, conditions, readers and misfits are left out, and reason and fault name no cause.
-	Limited        bool               `protobuf:"varint,4,opt,name=limited,proto3" json:"limited,omitempty"`
-	Fault          string             `protobuf:"bytes,5,opt,name=fault,proto3" json:"fault,omitempty"`                     // why a mirror that follows doesn't advance
-	LagMs          *int64             `protobuf:"varint,6,opt,name=lag_ms,json=lagMs,proto3,oneof" json:"lag_ms,omitempty"` // of the partition that is furthest behind; absent: unknown
-	OffsetsBehind  int64              `protobuf:"varint,7,opt,name=offsets_behind,json=offsetsBehind,proto3" json:"offsets_behind,omitempty"`
-	OffsetsCopied  int64              `protobuf:"varint,8,opt,name=offsets_copied,json=offsetsCopied,proto3" json:"offsets_copied,omitempty"` // from the source's log start on
-	TimeLeftMs     int64              `protobuf:"varint,9,opt,name=time_left_ms,json=timeLeftMs,proto3" json:"time_left_ms,omitempty"`        // until it has caught up; 0: unknown, or it has
-	Missed         int64              `protobuf:"varint,10,opt,name=missed,proto3" json:"missed,omitempty"`
-	Misfits        int64              `protobuf:"varint,11,opt,name=misfits,proto3" json:"misfits,omitempty"`
-	Late           int64              `protobuf:"varint,12,opt,name=late,proto3" json:"late,omitempty"`
-	Bytes          int64              `protobuf:"varint,13,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	PartitionCount int32              `protobuf:"varint,14,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
-	Partitions     []*PartitionStatus `protobuf:"bytes,15,rep,name=partitions,proto3" json:"partitions,omitempty"`                               // only if one mirror was asked for
-	Readers        []string           `protobuf:"bytes,16,rep,name=readers,proto3" json:"readers,omitempty"`                                     // groups with a grant or an open role to fetch in its share, or for its table
-	BucketReaders  []string           `protobuf:"bytes,20,rep,name=bucket_readers,json=bucketReaders,proto3" json:"bucket_readers,omitempty"`    // the readers that have no grant for the mirror itself, and can read only its objects
-	SeenMsAgo      *int64             `protobuf:"varint,17,opt,name=seen_ms_ago,json=seenMsAgo,proto3,oneof" json:"seen_ms_ago,omitempty"`       // the ends of all its source's partitions were read since then; absent: unknown
-	Delay          string             `protobuf:"bytes,18,opt,name=delay,proto3" json:"delay,omitempty"`                                         // why a mirror without a fault stands still
-	Recreated      int64              `protobuf:"varint,19,opt,name=recreated,proto3" json:"recreated,omitempty"`                                // of a promoted mirror: the offsets of a new topic at Kafka that has its source's name
-	Counts         *Counts            `protobuf:"bytes,21,opt,name=counts,proto3" json:"counts,omitempty"`                                       // of the present filter, without seen and since; absent: unknown
-	FilterProblems []string           `protobuf:"bytes,22,rep,name=filter_problems,json=filterProblems,proto3" json:"filter_problems,omitempty"` // why the filter doesn't do what its owner has meant
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	Limited          bool               `protobuf:"varint,4,opt,name=limited,proto3" json:"limited,omitempty"`
+	Fault            string             `protobuf:"bytes,5,opt,name=fault,proto3" json:"fault,omitempty"`                     // why a mirror that follows doesn't advance
+	LagMs            *int64             `protobuf:"varint,6,opt,name=lag_ms,json=lagMs,proto3,oneof" json:"lag_ms,omitempty"` // of the partition that is furthest behind; absent: unknown
+	OffsetsBehind    int64              `protobuf:"varint,7,opt,name=offsets_behind,json=offsetsBehind,proto3" json:"offsets_behind,omitempty"`
+	OffsetsCopied    int64              `protobuf:"varint,8,opt,name=offsets_copied,json=offsetsCopied,proto3" json:"offsets_copied,omitempty"` // from the source's log start on
+	TimeLeftMs       int64              `protobuf:"varint,9,opt,name=time_left_ms,json=timeLeftMs,proto3" json:"time_left_ms,omitempty"`        // until it has caught up; 0: unknown, or it has
+	Missed           int64              `protobuf:"varint,10,opt,name=missed,proto3" json:"missed,omitempty"`
+	Misfits          int64              `protobuf:"varint,11,opt,name=misfits,proto3" json:"misfits,omitempty"`
+	Late             int64              `protobuf:"varint,12,opt,name=late,proto3" json:"late,omitempty"`
+	Bytes            int64              `protobuf:"varint,13,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	PartitionCount   int32              `protobuf:"varint,14,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
+	Partitions       []*PartitionStatus `protobuf:"bytes,15,rep,name=partitions,proto3" json:"partitions,omitempty"`                                      // only if one mirror was asked for
+	Readers          []string           `protobuf:"bytes,16,rep,name=readers,proto3" json:"readers,omitempty"`                                            // groups with a grant or an open role to fetch in its share, or for its table
+	BucketReaders    []string           `protobuf:"bytes,20,rep,name=bucket_readers,json=bucketReaders,proto3" json:"bucket_readers,omitempty"`           // the readers that have no grant for the mirror itself, and can read only its objects
+	SeenMsAgo        *int64             `protobuf:"varint,17,opt,name=seen_ms_ago,json=seenMsAgo,proto3,oneof" json:"seen_ms_ago,omitempty"`              // the ends of all its source's partitions were read since then; absent: unknown
+	Delay            string             `protobuf:"bytes,18,opt,name=delay,proto3" json:"delay,omitempty"`                                                // why a mirror without a fault stands still
+	Recreated        int64              `protobuf:"varint,19,opt,name=recreated,proto3" json:"recreated,omitempty"`                                       // of a promoted mirror: the offsets of a new topic at Kafka that has its source's name
+	Counts           *Counts            `protobuf:"bytes,21,opt,name=counts,proto3" json:"counts,omitempty"`                                              // of the present filter, without seen and since; absent: unknown
+	FilterProblems   []string           `protobuf:"bytes,22,rep,name=filter_problems,json=filterProblems,proto3" json:"filter_problems,omitempty"`        // why the filter doesn't do what its owner has meant
+	FilterWarnings   []string           `protobuf:"bytes,23,rep,name=filter_warnings,json=filterWarnings,proto3" json:"filter_warnings,omitempty"`        // why it may not
+	WithholdsDeletes bool               `protobuf:"varint,24,opt,name=withholds_deletes,json=withholdsDeletes,proto3" json:"withholds_deletes,omitempty"` // no tombstone passes the filter
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Status) Reset() {
@@ -1926,6 +1928,20 @@ func (x *Status) GetFilterProblems() []string {
 		return x.FilterProblems
 	}
 	return nil
+}
+
+func (x *Status) GetFilterWarnings() []string {
+	if x != nil {
+		return x.FilterWarnings
+	}
+	return nil
+}
+
+func (x *Status) GetWithholdsDeletes() bool {
+	if x != nil {
+		return x.WithholdsDeletes
+	}
+	return false
 }
 
 type PartitionStatus struct {
@@ -2188,7 +2204,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x03end\x18\x03 \x01(\x03R\x03end\x12\x1f\n" +
 	"\bposition\x18\x04 \x01(\x03H\x00R\bposition\x88\x01\x01\x12\x1a\n" +
 	"\bmetadata\x18\x05 \x01(\tR\bmetadataB\v\n" +
-	"\t_position\"\xfd\x05\n" +
+	"\t_position\"\xd3\x06\n" +
 	"\x06Status\x121\n" +
 	"\x06mirror\x18\x01 \x01(\v2\x19.isthmus.mirror.v1.MirrorR\x06mirror\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -2215,7 +2231,9 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x05delay\x18\x12 \x01(\tR\x05delay\x12\x1c\n" +
 	"\trecreated\x18\x13 \x01(\x03R\trecreated\x121\n" +
 	"\x06counts\x18\x15 \x01(\v2\x19.isthmus.mirror.v1.CountsR\x06counts\x12'\n" +
-	"\x0ffilter_problems\x18\x16 \x03(\tR\x0efilterProblemsB\t\n" +
+	"\x0ffilter_problems\x18\x16 \x03(\tR\x0efilterProblems\x12'\n" +
+	"\x0ffilter_warnings\x18\x17 \x03(\tR\x0efilterWarnings\x12+\n" +
+	"\x11withholds_deletes\x18\x18 \x01(\bR\x10withholdsDeletesB\t\n" +
 	"\a_lag_msB\x0e\n" +
 	"\f_seen_ms_ago\"\xf8\x01\n" +
 	"\x0fPartitionStatus\x127\n" +

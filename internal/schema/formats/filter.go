@@ -5,13 +5,14 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
+	"github.com/isthmusdata/isthmus/internal/schema/formats/protobuf"
 )
 
 // filterable is a schema of Avro or Protobuf. Filters read JSON without its schema.
 type filterable interface {
 	Vet(payload []byte) error
 	Find(payload []byte, path field.Path) (field.Value, error)
-	Select(out, payload []byte, s *field.Selection, hash field.Hasher) ([]byte, error)
+	Select(out, payload []byte, s *field.Selection, hash field.Hasher, former field.Names) ([]byte, error)
 }
 
 const errNotFilterable field.Misfit = "the value's schema is neither Avro nor Protobuf"
@@ -47,13 +48,22 @@ func (s *Schema) Find(payload []byte, path field.Path) (field.Value, error) {
 	return v, misfit(err)
 }
 
-// Select appends a payload of the same schema, with only what passes of one that Vet has accepted.
-func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher) ([]byte, error) {
+// Names returns the names of a Protobuf schema's fields, or nil. Callers must not change them.
+func (s *Schema) Names() field.Names {
+	if p, ok := s.parsed.(*protobuf.Schema); ok {
+		return p.Names()
+	}
+	return nil
+}
+
+// Select appends a payload of the same schema, with only what passes of one that Vet has accepted. former are the Names of the schema for
+// which the selection was made, or nil.
+func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher, former field.Names) ([]byte, error) {
 	f, ok := s.parsed.(filterable)
 	if !ok {
 		return nil, errNotFilterable
 	}
-	out, err := f.Select(out, payload, passes, hash)
+	out, err := f.Select(out, payload, passes, hash, former)
 	if err != nil {
 		return nil, misfit(err)
 	} else if len(out) > field.MaxBytes {

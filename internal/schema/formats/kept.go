@@ -2,16 +2,14 @@ package formats
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/isthmusdata/isthmus/internal/field"
 )
 
-// Any producer can write the header. So Kept parses a limited amount, and no long path, whose cost grows with the square of its length.
+// Any producer can write the header. So Kept parses a limited amount.
 const (
 	maxKeptBytes = 256 << 10
 	keptOverhead = 256 // bytes that each header counts besides its own
-	maxKeptPath  = 1 << 10
 )
 
 // Kept reads the values of field.KeptHeader, and caches them. Only one goroutine may use it.
@@ -28,15 +26,13 @@ func (k *Kept) Of(header []byte, s *Schema, payload []byte) *field.Selection {
 		if k.parsed == nil {
 			k.parsed = map[string]*field.Selection{}
 		}
-		if !slices.ContainsFunc(bytes.Split(header, []byte(`","`)), func(path []byte) bool { return len(path) > maxKeptPath }) {
-			passes = field.ParseKept(header)
-		}
+		passes = field.ParseKept(header)
 		k.parsed[string(header)], k.bytes = passes, k.bytes+keptOverhead+len(header)
 	}
 	if passes == nil || s.Vet(payload) != nil {
 		return nil
 	}
-	if again, misfit := s.Select(nil, payload, passes, nil); misfit != nil || !bytes.Equal(again, payload) {
+	if again, misfit := s.Select(nil, payload, passes, nil, nil); misfit != nil || !bytes.Equal(again, payload) {
 		return nil
 	}
 	return passes

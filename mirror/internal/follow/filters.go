@@ -40,7 +40,11 @@ func (f *Follower) filterOf(m *mirror, compacted bool) (*filter.Filter, error) {
 	case has != settings.GetSecretFingerprint():
 		return nil, fmt.Errorf("the agent has the secret %s, and the mirror's hashes need %.16s: give all agents the same one", has, settings.GetSecretFingerprint())
 	}
-	return filter.New(rules, own.Secret().Key(m.GetShare(), m.GetShareId()), compacted)
+	ready, err := filter.New(rules, own.Secret().Key(m.GetShare(), m.GetShareId()), compacted)
+	if err != nil {
+		return nil, err
+	}
+	return ready.MadeFor(m.GetMirror().GetFilterSchema()), nil
 }
 
 // awaitedSchema is a schema that a filter waits for, and when the wait began. The filter believes "no such schema" only from a lookup that

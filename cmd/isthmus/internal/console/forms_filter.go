@@ -26,6 +26,7 @@ type filterForm struct {
 	Keep, Hash   string // what no row has
 	Where        string
 	Format       string
+	Envelope     string
 	Whole        bool
 	Passes       []string // what the person is asked to confirm; nil: nothing yet
 	Seen         string   // the answer that accepts this command, and no other
@@ -39,16 +40,18 @@ type filterForm struct {
 // ignoring it would let everything pass.
 func (v *visit) offerFilter(f *form, topic string, reloads bool) bool {
 	p := &filterForm{
-		Optional: true, Topic: topic, Reloads: reloads, Whole: f.values.Get("whole") != "", Format: f.values.Get("format"),
+		Optional: true, Topic: topic, Reloads: reloads, Whole: f.values.Get("whole") != "", Format: f.values.Get("format"), Envelope: f.values.Get("envelope"),
 		keep: split(f.values["keep"], ","), hash: split(f.values["hash"], ","), where: split(f.values["where"], "\n"),
 		answered: f.values.Get("seen") != "",
 	}
-	p.On = f.values.Get("filter") != "" || p.Whole || len(p.keep)+len(p.hash)+len(p.where) > 0
+	p.On = f.values.Get("filter") != "" || p.Whole || p.Envelope != "" || len(p.keep)+len(p.hash)+len(p.where) > 0
 	p.Rows = []tick{{Path: "@key", Type: "the record's key"}}
 	if _, ok := v.entryOf(topic); ok {
 		if t := v.schemasOf(topic, true); len(t.GetFields()) > 0 {
-			rows, unlisted := ticksOf(t)
-			p.Rows, p.Unlisted = append(p.Rows, rows...), unlisted
+			if p.Envelope == "" { // the schema lists an envelope's fields, and the filter names a row's columns
+				rows, unlisted := ticksOf(t)
+				p.Rows, p.Unlisted = append(p.Rows, rows...), unlisted
+			}
 			if p.Format == "" || (f.values.Has("listed") && f.values.Get("listed") != topic) { // the choice was for another topic
 				p.Format = rules.Registry
 			}
@@ -88,7 +91,7 @@ func take(list *[]string, item string) bool {
 func (p *filterForm) selects() bool { return len(p.keep)+len(p.hash) > 0 }
 
 func (p *filterForm) chosen() *mirrorpb.Filter {
-	return rules.Normalize(&mirrorpb.Filter{Format: p.Format, Where: p.where, Keep: p.keep, Hash: p.hash})
+	return rules.Normalize(&mirrorpb.Filter{Format: p.Format, Envelope: p.Envelope, Where: p.where, Keep: p.keep, Hash: p.hash})
 }
 
 func (p *filterForm) args(string) []string {
@@ -96,6 +99,9 @@ func (p *filterForm) args(string) []string {
 		return nil
 	}
 	args := []string{"--format", p.Format}
+	if p.Envelope != "" {
+		args = append(args, "--envelope", p.Envelope)
+	}
 	for _, condition := range p.where {
 		args = append(args, "--where", condition)
 	}
@@ -115,7 +121,7 @@ func (p *filterForm) pairs() []string {
 	if p == nil || !p.On {
 		return nil
 	}
-	return []string{"keep", strings.Join(p.keep, ","), "hash", strings.Join(p.hash, ","), "where", p.Where, "format", p.Format, "whole", classIf(p.Whole, "on")}
+	return []string{"keep", strings.Join(p.keep, ","), "hash", strings.Join(p.hash, ","), "where", p.Where, "format", p.Format, "envelope", p.Envelope, "whole", classIf(p.Whole, "on")}
 }
 
 func (p *filterForm) check() error {
@@ -160,6 +166,9 @@ func (p *filterForm) describe() []string {
 	lines := []string{"All records pass."}
 	if len(p.where) > 0 {
 		lines[0] = "Only records pass for which this holds: " + strings.Join(p.where, ", and ")
+	}
+	if p.Envelope != "" {
+		lines = append(lines, "Records are changes from Debezium. The names are those of columns, and a row that leaves the conditions is deleted.")
 	}
 	if !p.selects() {
 		return append(lines, "They pass whole: all fields, the key and the headers, also those that are added later.")

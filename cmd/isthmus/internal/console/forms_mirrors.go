@@ -108,7 +108,7 @@ func (v *visit) alterFilterForm(f *form) {
 	if f.outdated { // also at first
 		whole := m.Filter != nil && len(now.Keep)+len(now.Hash) == 0
 		f.values = url.Values{
-			"keep": now.Keep, "hash": now.Hash, "where": now.Where, "format": {now.Format}, "whole": {classIf(whole, "on")},
+			"keep": now.Keep, "hash": now.Hash, "where": now.Where, "format": {now.Format}, "envelope": {now.Envelope}, "whole": {classIf(whole, "on")},
 		}
 	}
 	f.values.Set("filter", "on")

@@ -78,7 +78,7 @@ func (p *Plan) refilter(ctx context.Context, o *cli.Operator, c *cluster, m plan
 	if sameFilter(was, next.GetFilter()) { // another order is no change
 		next.Filter = proto.CloneOf(was)
 	}
-	rules, err := p.completeFilter(ctx, o, c, m)
+	rules, err := p.completeFilter(ctx, o, c, m, was)
 	if err != nil {
 		return err
 	}

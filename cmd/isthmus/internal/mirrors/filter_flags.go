@@ -12,13 +12,15 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 // FilterFlags holds the flags that describe a filter.
 type FilterFlags struct {
 	flags             *pflag.FlagSet
-	format            string
+	format, envelope  string
 	where, keep, hash []string
 }
 
@@ -27,6 +29,7 @@ func AddFilterFlags(cmd *cobra.Command) *FilterFlags {
 	x := &FilterFlags{flags: cmd.Flags()}
 	cli.AddOnlyTyped(x.flags, func(f *pflag.FlagSet) {
 		f.StringVar(&x.format, "format", "", "how the mirror's filter reads values: json, or registry for those with the id of a schema (default: registry if the source has schemas)")
+		f.StringVar(&x.envelope, "envelope", "", "debezium: values are changes of rows, paths name columns, and a row that leaves the conditions is deleted; or none")
 		f.StringArrayVar(&x.where, "where", nil, "mirror only records with tenant=acme, the same with !=, <, <=, >, >=, or 'region in eu,uk'; can be repeated, and all must hold")
 		// The lists are split here, because other lists drop an empty item in silence.
 		f.StringArrayVar(&x.keep, "keep", nil, "mirror only these parts, such as id,items.sku,@key,@header.trace; * and customer.* include future fields; can be repeated")
@@ -37,7 +40,7 @@ func AddFilterFlags(cmd *cobra.Command) *FilterFlags {
 
 // Given reports whether one of the flags is there, even with an empty value.
 func (x *FilterFlags) Given() bool {
-	return slices.ContainsFunc([]string{"format", "where", "keep", "hash"}, x.flags.Changed)
+	return slices.ContainsFunc([]string{"format", "envelope", "where", "keep", "hash"}, x.flags.Changed)
 }
 
 // Over returns a filter in which each given flag has replaced its part of was. The result may still lack format and fingerprint.
@@ -62,17 +65,47 @@ func (x *FilterFlags) Over(was *mirrorpb.Filter) (*mirrorpb.Filter, error) {
 	f := filter.Normalize(&mirrorpb.Filter{
 		Format: take("format", "json", []string{x.format}, []string{was.GetFormat()})[0], Where: take("where", "tenant=acme", x.where, was.GetWhere()),
 		Keep: take("keep", "id,total", splitLists(x.keep), was.GetKeep()), Hash: take("hash", "@key,customer.id", splitLists(x.hash), was.GetHash()),
-		SecretFingerprint: was.GetSecretFingerprint(),
+		SecretFingerprint: was.GetSecretFingerprint(), Envelope: take("envelope", filter.Debezium, []string{x.envelope}, []string{was.GetEnvelope()})[0],
 	})
 	switch _, err := filter.Parse(f); {
 	case len(faults) > 0:
 		return nil, usage.Error{Err: errors.Join(faults...)}
 	case f == nil:
-		return nil, usage.Error{Err: errors.New("--format alone filters nothing: add --where, --keep or --hash")}
+		return nil, usage.Error{Err: errors.New("--format or --envelope alone filters nothing: add --where, --keep or --hash")}
 	case err != nil && !errors.Is(err, filter.ErrNoFormat):
 		return nil, usage.Error{Err: fmt.Errorf("--%w", err)}
 	}
 	return f, nil
+}
+
+// CheckStrayWord finds a word of a command line that directly follows a list of paths, as in --hash email phone. Such a word becomes the
+// name of a mirror or grant. Beside a *, the field that was meant would pass as it is, so the command is refused. Otherwise it is only
+// warned of, because released scripts may put a name there.
+func CheckStrayWord(cmd *cobra.Command, line []string) error {
+	if cmd.Flags().Lookup("hash") == nil { // the command takes no filter
+		return nil
+	}
+	keep, err := cmd.Flags().GetStringArray("keep")
+	if err != nil {
+		return err
+	}
+	for i, word := range line {
+		flag, value, joined := strings.Cut(word, "=")
+		next := line[i+1:]
+		if !joined && len(next) > 0 {
+			value, next = next[0], next[1:]
+		}
+		if (flag != "--hash" && flag != "--keep") || len(next) == 0 || !slices.Contains(cmd.Flags().Args(), next[0]) {
+			continue
+		}
+		text := fmt.Sprintf("%q follows %s, but is taken for a name and not for a field: write %[2]s %[3]s, or put the name before the flags",
+			next[0], flag, shell.Quote(strings.TrimSuffix(value, ",")+","+next[0]))
+		if flag == "--hash" && slices.ContainsFunc(splitLists(keep), func(path string) bool { return strings.HasSuffix(strings.TrimSpace(path), "*") }) {
+			return usage.Error{Err: errors.New(text)}
+		}
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", printable.Line(text))
+	}
+	return nil
 }
 
 func splitLists(lists []string) (items []string) {
@@ -87,6 +120,6 @@ func sameFilter(have, asked *mirrorpb.Filter) bool {
 	same := func(a, b []string) bool {
 		return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 	}
-	return (have == nil) == (asked == nil) && (asked.GetFormat() == "" || asked.GetFormat() == have.GetFormat()) &&
+	return (have == nil) == (asked == nil) && (asked.GetFormat() == "" || asked.GetFormat() == have.GetFormat()) && have.GetEnvelope() == asked.GetEnvelope() &&
 		same(have.GetWhere(), asked.GetWhere()) && same(have.GetKeep(), asked.GetKeep()) && same(have.GetHash(), asked.GetHash())
 }

@@ -43,7 +43,7 @@ func TestAHashBesideAStarGetsANote(t *testing.T) {
 	for keep, want := range map[string]bool{"*": true, "customer.*": true, "id": false} {
 		p, f := &Plan{}, &mirrorpb.Filter{Format: "json", Keep: []string{keep}, Hash: []string{"customer.Email"}}
 		m := planned{CreateMirror: &controlpb.CreateMirror{Settings: &mirrorpb.Settings{Filter: f}}}
-		if _, err := p.completeFilter(t.Context(), nil, &cluster{}, m); err != nil || strings.Contains(strings.Join(p.notes, ""), "passes as it is") != want {
+		if _, err := p.completeFilter(t.Context(), nil, &cluster{}, m, nil); err != nil || strings.Contains(strings.Join(p.notes, ""), "passes as it is") != want {
 			t.Errorf("--keep %s has the notes %q: %v", keep, p.notes, err)
 		}
 	}

@@ -1,11 +1,14 @@
 package mirrors
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
@@ -13,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
@@ -24,7 +28,7 @@ func (p *Plan) planFilters(ctx context.Context, o *cli.Operator, c *cluster) err
 		if f == nil || m.exists {
 			continue
 		}
-		if _, err := p.completeFilter(ctx, o, c, m); err != nil {
+		if _, err := p.completeFilter(ctx, o, c, m, nil); err != nil {
 			return err
 		}
 		if len(f.GetHash()) == 0 {
@@ -40,8 +44,8 @@ func (p *Plan) planFilters(ctx context.Context, o *cli.Operator, c *cluster) err
 	return nil
 }
 
-// completeFilter gives a mirror's filter a format if it needs one, and checks that it suits the source.
-func (p *Plan) completeFilter(ctx context.Context, o *cli.Operator, c *cluster, m planned) (*filter.Rules, error) {
+// completeFilter gives a mirror's filter a format if it needs one, and checks that it suits the source. was is the filter so far.
+func (p *Plan) completeFilter(ctx context.Context, o *cli.Operator, c *cluster, m planned, was *mirrorpb.Filter) (*filter.Rules, error) {
 	f := m.GetSettings().GetFilter()
 	rules, err := filter.Parse(f)
 	if errors.Is(err, filter.ErrNoFormat) {
@@ -58,7 +62,37 @@ func (p *Plan) completeFilter(ctx context.Context, o *cli.Operator, c *cluster, 
 	if rules.Hashes() && slices.ContainsFunc(f.GetKeep(), func(path string) bool { return strings.HasSuffix(path, "*") }) {
 		p.note("below a *, a field passes as it is unless --hash has its exact path, with the same letter case (--dry-run of isthmus mirror create or alter shows that)")
 	}
-	return rules, nil
+	warnings, err := Suits(ctx, o, m.local(), c.compacts(m), was, f)
+	for _, text := range warnings {
+		p.note("%s: %s", m.source(), text)
+	}
+	return rules, err
+}
+
+// Suits compares a new filter with its source, of which local is the topic in this cluster. was is the filter so far, or nil.
+func Suits(ctx context.Context, o *cli.Operator, local string, compacted bool, was, next *mirrorpb.Filter) ([]string, error) {
+	if next == nil || proto.Equal(was, next) {
+		return nil, nil
+	}
+	earlier, wasErr := filter.Parse(was)
+	rules, err := filter.Parse(next)
+	if err = cmp.Or(err, wasErr); err != nil {
+		return nil, err
+	}
+	var t *controlpb.TopicSchemas
+	if next.GetFormat() == filter.Registry {
+		if t, err = schemas.OfTopic(ctx, o.Client, local, true); err != nil {
+			return nil, err
+		}
+	}
+	warnings, err := rules.Suit(t.GetFields(), t.GetType() != schema.JSON, earlier)
+	if err != nil {
+		return nil, usage.Error{Err: err}
+	}
+	if rules.WithholdsDeletes() && !compacted {
+		warnings = append(warnings, mirrortext.DeletesWithheld)
+	}
+	return warnings, nil
 }
 
 func (p *Plan) usualFormat(ctx context.Context, o *cli.Operator, m planned) (string, error) {

@@ -1,10 +1,12 @@
 package mirrortext
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
@@ -15,6 +17,7 @@ type Filter struct {
 	Keep              []string `json:"keep,omitempty"`
 	Hash              []string `json:"hash,omitempty"`
 	SecretFingerprint string   `json:"secret_fingerprint,omitempty"`
+	Envelope          string   `json:"envelope,omitempty"`
 }
 
 // FilterOf describes a filter. It returns nil for nil, which lets everything pass.
@@ -22,7 +25,7 @@ func FilterOf(f *mirrorpb.Filter) *Filter {
 	if f == nil {
 		return nil
 	}
-	return &Filter{f.GetFormat(), f.GetWhere(), f.GetKeep(), f.GetHash(), f.GetSecretFingerprint()}
+	return &Filter{f.GetFormat(), f.GetWhere(), f.GetKeep(), f.GetHash(), f.GetSecretFingerprint(), f.GetEnvelope()}
 }
 
 // Proto is the inverse of FilterOf.
@@ -30,7 +33,7 @@ func (f *Filter) Proto() *mirrorpb.Filter {
 	if f == nil {
 		return nil
 	}
-	return &mirrorpb.Filter{Format: f.Format, Where: f.Where, Keep: f.Keep, Hash: f.Hash, SecretFingerprint: f.SecretFingerprint}
+	return &mirrorpb.Filter{Format: f.Format, Where: f.Where, Keep: f.Keep, Hash: f.Hash, SecretFingerprint: f.SecretFingerprint, Envelope: f.Envelope}
 }
 
 // String says in one line what passes.
@@ -39,8 +42,13 @@ func (f *Filter) String() string {
 		return "everything"
 	}
 	var parts []string
-	if len(f.Where) > 0 {
-		parts = append(parts, "records where "+strings.Join(f.Where, " and "))
+	switch conditions := strings.Join(f.Where, " and "); {
+	case f.Envelope != "" && conditions != "":
+		parts = append(parts, "changes of rows where "+conditions)
+	case f.Envelope != "":
+		parts = append(parts, "changes of rows")
+	case conditions != "":
+		parts = append(parts, "records where "+conditions)
 	}
 	if len(parts)+len(f.Keep)+len(f.Hash) == 0 {
 		parts = append(parts, "some records")
@@ -64,6 +72,33 @@ func (f *Filter) Fields() string {
 		parts[0] += " (* includes future fields)"
 	}
 	return strings.Join(parts, "; ")
+}
+
+// DeletesWithheld is said of a filter for which filter.Rules.WithholdsDeletes holds, unless its source is compacted.
+const DeletesWithheld = "a tombstone meets no condition on the value, so deletions are withheld and readers keep what the source has deleted. " +
+	"For changes from Debezium, use --envelope debezium"
+
+// Counts says what a filter has done with the records that it could judge, since it was last changed.
+type Counts struct {
+	Passed  int64 `json:"passed"`
+	Failed  int64 `json:"failed_a_condition"`
+	Lacking int64 `json:"lacked_a_field"`
+	Deletes int64 `json:"withheld_tombstones"`
+}
+
+func countsOf(c *mirrorpb.Counts) *Counts {
+	if c == nil {
+		return nil
+	}
+	return &Counts{c.GetPassed(), c.GetFailed(), c.GetLacking(), c.GetDeletes()}
+}
+
+func (c *Counts) String() string {
+	if c == nil {
+		return "not counted yet"
+	}
+	return fmt.Sprintf("%s passed, %s failed a condition, %s lacked its field, %s withheld",
+		words.Count(c.Passed), words.Count(c.Failed), words.Count(c.Lacking), words.CountOf(c.Deletes, "tombstone"))
 }
 
 // Misfits are the records of a partition that a filter has withheld, because it couldn't judge them.

@@ -48,6 +48,11 @@ type Mirror struct {
 	Misfits    int64  `json:"misfits,omitempty"`   // records that the filter has withheld, because it couldn't judge them
 	Bytes      int64  `json:"bytes"`
 
+	Counts           *Counts  `json:"counts,omitempty"` // nil: unknown
+	WithholdsDeletes bool     `json:"withholds_deletes,omitempty"`
+	FilterProblems   []string `json:"filter_problems,omitempty"`
+	FilterWarnings   []string `json:"filter_warnings,omitempty"`
+
 	Readers       []string    `json:"readers,omitempty"`
 	BucketReaders []string    `json:"-"` // the readers that have no grant for the mirror itself
 	Partitions    []Partition `json:"partitions,omitempty"`
@@ -80,6 +85,7 @@ func Of(s *mirrorpb.Status) Mirror {
 		Delay: s.GetDelay(), SeenMsAgo: s.GetSeenMsAgo(), Recreated: s.GetRecreated(),
 		Missed: s.GetMissed(), Late: s.GetLate(), Bytes: s.GetBytes(), Readers: s.GetReaders(), BucketReaders: s.GetBucketReaders(),
 		Filter: FilterOf(pb.GetSettings().GetFilter()), Misfits: s.GetMisfits(),
+		Counts: countsOf(s.GetCounts()), WithholdsDeletes: s.GetWithholdsDeletes(), FilterProblems: s.GetFilterProblems(), FilterWarnings: s.GetFilterWarnings(),
 	}
 	for _, x := range s.GetPartitions() {
 		at := x.GetPosition()

@@ -111,6 +111,9 @@ func NewPlan(ctx context.Context, o *cli.Operator, file *clusterfile.File, sourc
 	if err := p.askSources(ctx, o); err != nil {
 		return nil, err
 	}
+	if err := p.checkFilters(ctx, o); err != nil {
+		return nil, err
+	}
 	p.warnOfNewGroups()
 	if err := p.rehearse(ctx, o); err != nil {
 		return p, err

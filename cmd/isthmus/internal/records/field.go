@@ -16,15 +16,11 @@ type Field struct{ name, path string }
 // ParseField reads the name of a field, as field.ParsePath does.
 func ParseField(text string) (Field, error) {
 	path, err := field.ParsePath(text)
-	return fieldAt(path), err
-}
-
-func fieldAt(path field.Path) Field {
 	parts := make([]string, len(path))
 	for i, part := range path {
 		parts[i] = gjson.Escape(part)
 	}
-	return Field{path.String(), strings.Join(parts, ".")}
+	return Field{path.String(), strings.Join(parts, ".")}, err
 }
 
 func (f Field) String() string { return f.name }

@@ -5,7 +5,6 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/tidwall/gjson"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/internal/field"
@@ -23,7 +22,8 @@ func (f *Filter) empty() bool {
 	return f.Key == nil && f.Pattern == nil && len(f.Contains)+len(f.Where) == 0
 }
 
-func (f *Filter) matches(r *kgo.Record) bool {
+// matchesText applies all but the conditions on fields.
+func (f *Filter) matchesText(r *kgo.Record) bool {
 	if f.Key != nil && (r.Key == nil || string(r.Key) != *f.Key) {
 		return false
 	}
@@ -32,33 +32,18 @@ func (f *Filter) matches(r *kgo.Record) bool {
 			return false
 		}
 	}
-	if f.Pattern != nil && !anywhere(r, f.Pattern.Match) {
-		return false
-	}
-	return !slices.ContainsFunc(f.Where, func(c Condition) bool { return !c.holds(r.Value) })
+	return f.Pattern == nil || anywhere(r, f.Pattern.Match)
 }
 
 func anywhere(r *kgo.Record, has func([]byte) bool) bool {
 	return has(r.Value) || has(r.Key) || slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return has(h.Value) })
 }
 
-// Condition compares a field of a JSON value. It never holds for a value without that field.
-type Condition struct {
-	parsed field.Condition
-	field  Field
-}
+// Condition compares a field of a JSON value, which it reads as a mirror's filter does. It never holds for a value without that field.
+type Condition struct{ parsed field.Condition }
 
 // ParseCondition reads a condition, as field.ParseCondition does.
 func ParseCondition(text string) (Condition, error) {
 	c, err := field.ParseCondition(text)
-	return Condition{c, fieldAt(c.Path)}, err
-}
-
-var kinds = [...]field.Kind{
-	gjson.Null: field.Null, gjson.False: field.Bool, gjson.True: field.Bool, gjson.Number: field.Number, gjson.String: field.String, gjson.JSON: field.Composite,
-}
-
-func (c Condition) holds(value []byte) bool {
-	found := c.field.in(value)
-	return found.Exists() && c.parsed.Holds(field.Value{Kind: kinds[found.Type], Text: []byte(plain(found))})
+	return Condition{c}, err
 }

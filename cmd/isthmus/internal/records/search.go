@@ -1,6 +1,7 @@
 package records
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"time"
@@ -8,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/internal/field"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter/strictjson"
 )
 
 // How often a search reports progress: on a terminal, where the line is overwritten, and in a log.
@@ -23,7 +26,9 @@ type search struct {
 	terminal bool
 	total    int64 // offsets to search. Some may have no record
 
+	value       strictjson.Document
 	read, found int64
+	unsound     int64  // values that begin as JSON, but that parsers read in different ways
 	hasField    []bool // for each condition, whether any record had its field
 	told        time.Time
 	shown       bool // the terminal's last line shows the progress
@@ -31,14 +36,29 @@ type search struct {
 
 func (s *search) matches(r *kgo.Record) bool {
 	s.read++
-	for i, c := range s.filter.Where {
-		s.hasField[i] = s.hasField[i] || c.field.in(r.Value).Exists()
-	}
-	if !s.filter.matches(r) {
+	if !s.meetsConditions(r.Value) || !s.filter.matchesText(r) {
 		return false
 	}
 	s.found++
 	return true
+}
+
+func (s *search) meetsConditions(value []byte) bool {
+	if len(s.filter.Where) == 0 {
+		return true
+	}
+	if s.value.Parse(value) != nil {
+		if bytes.HasPrefix(value, []byte("{")) {
+			s.unsound++
+		}
+		return false
+	}
+	all := true
+	for i, c := range s.filter.Where {
+		found, err := s.value.Find(c.parsed.Path)
+		s.hasField[i], all = s.hasField[i] || found.Kind != field.Missing, all && err == nil && c.parsed.Holds(found)
+	}
+	return all
 }
 
 // progress reports the progress of the search, if a report is due. It is silent after the end of the log, where --follow waits.
@@ -78,7 +98,10 @@ func (s *search) conclude(printed int64) {
 	fmt.Fprintln(s.notes)
 	for i, c := range s.filter.Where {
 		if !s.hasField[i] {
-			fmt.Fprintf(s.notes, "note: none of their values is JSON with the field %s\n", c.field)
+			fmt.Fprintf(s.notes, "note: none of their values is JSON with the field %s\n", c.parsed.Path)
 		}
+	}
+	if s.unsound > 0 {
+		fmt.Fprintf(s.notes, "note: --where has skipped %s with broken JSON, or with a name twice (--contains searches those too)\n", words.Plural(s.unsound, "value"))
 	}
 }

@@ -15,6 +15,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/record"
 )
 
 func where(t *testing.T, texts ...string) (all []Condition) {
@@ -40,7 +44,7 @@ func TestConditions(t *testing.T) {
 		"user.admin=false": true, "items.0.sku=a=b": true, "items[0].sku=a=b": true, "@timestamp=7": true, `a\.b=1`: true, "a*=2": true, "i*!=0": false,
 		"gone=null": true, "empty=": true, "absent=": false, "absent!=1": false,
 	} {
-		if got := where(t, text)[0].holds(value); got != want {
+		if got := searchFor(where(t, text)).meetsConditions(value); got != want {
 			t.Errorf("%s: %v", text, got)
 		}
 	}
@@ -51,10 +55,42 @@ func TestConditions(t *testing.T) {
 	}
 }
 
+func searchFor(conditions []Condition) *search {
+	return &search{filter: &Filter{Where: conditions}, hasField: make([]bool, len(conditions))}
+}
+
+func TestASearchChoosesTheRecordsThatAFilterDoes(t *testing.T) {
+	rules, err := filter.Parse(&mirrorpb.Filter{Format: filter.JSON, Where: []string{"tenant=acme"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	f, err := filter.New(rules, nil, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, reader := searchFor(where(t, "tenant=acme")), filter.NewReader(nil)
+	for value, want := range map[string]bool{
+		`{"tenant":"acme","pr\u00e9nom":"Zoe"}`: true, `{"t\u0065nant":"acme"}`: true, "\ufeff" + `{"tenant":"acme"}`: true, "tenant=acme": false,
+		`{"tenant":"acme","x":`: false, `{"tenant":"acme","tenant":"globex"}`: false, `{"tenant":"acme","t\u0065nant":"globex"}`: false,
+	} {
+		reader.Reset(record.Content{Value: []byte(value)})
+		v, err := reader.Apply(f)
+		if found := s.meetsConditions([]byte(value)); err != nil || found != want || (v.Passed != nil) != want {
+			t.Errorf("%s: found %v, passed %v, %v", value, found, v.Passed, err)
+		}
+	}
+	var notes strings.Builder
+	s.notes = &notes
+	if s.conclude(0); !strings.Contains(notes.String(), "has skipped 3 values") {
+		t.Error(notes.String())
+	}
+}
+
 func FuzzCondition(f *testing.F) {
 	f.Add("a.b[0]>=1", []byte(`{"a":{"b":[1]}}`))
 	f.Fuzz(func(t *testing.T, text string, value []byte) {
-		if c, err := ParseCondition(text); err == nil && c.holds(value) && !c.field.in(value).Exists() {
+		c, err := ParseCondition(text)
+		if s := searchFor([]Condition{c}); err == nil && s.meetsConditions(value) && !s.hasField[0] {
 			t.Errorf("%q holds for %q, which lacks the field", text, value)
 		}
 	})

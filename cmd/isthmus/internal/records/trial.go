@@ -3,18 +3,17 @@ package records
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
 
-	"github.com/tidwall/gjson"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter/strictjson"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -134,26 +133,12 @@ func (t Trial) try(ctx context.Context, d *decoder, newest []printout, tried *Tr
 	if err != nil {
 		return err
 	}
-	conditions, err := t.conditions()
-	if err != nil {
-		return err
-	}
 	reader := filter.NewReader(t.schemas(ctx, d))
 	show := func(r *kgo.Record) Shown { return Shown{r, d.decode(ctx, r, true), d.decode(ctx, r, false)} }
 	for _, line := range newest {
 		r := line.record
 		reader.Reset(contentOf(r))
 		x := TriedRecord{Partition: r.Partition, Offset: r.Offset, Before: show(r)}
-		for i, one := range conditions {
-			v, err := reader.Apply(one)
-			if err != nil {
-				return err
-			}
-			if v.Passed == nil && v.Misfit == "" {
-				x.Withheld = "it doesn't meet " + t.Filter.GetWhere()[i]
-				break
-			}
-		}
 		v, err := reader.Apply(whole)
 		switch {
 		case err != nil:
@@ -161,7 +146,8 @@ func (t Trial) try(ctx context.Context, d *decoder, newest []printout, tried *Tr
 		case v.Misfit != "":
 			x.Withheld, x.Misfit = string(v.Misfit), true
 			tried.Misfits++
-		case x.Withheld != "":
+		case v.Unmet != "":
+			x.Withheld = "it doesn't meet " + v.Unmet
 			tried.Unmet++
 		default:
 			tried.Passed++
@@ -171,23 +157,7 @@ func (t Trial) try(ctx context.Context, d *decoder, newest []printout, tried *Tr
 		}
 		tried.Records = append(tried.Records, x)
 	}
-	return tried.findUnmatched(t.Filter)
-}
-
-// conditions returns a filter for each condition, to say which one a record fails.
-func (t Trial) conditions() (all []*filter.Filter, _ error) {
-	for _, text := range t.Filter.GetWhere() {
-		rules, err := filter.Parse(&mirrorpb.Filter{Format: t.Filter.GetFormat(), Where: []string{text}})
-		if err != nil {
-			return nil, err
-		}
-		one, err := filter.New(rules, nil, false)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, one)
-	}
-	return all, nil
+	return tried.findUnmatched(t.Filter, rules)
 }
 
 // schemas tells a schema that doesn't exist from one that can't be read now. Only the first makes a misfit.
@@ -225,25 +195,20 @@ func withContent(r *kgo.Record, c *record.Content) *kgo.Record {
 	return &out
 }
 
-func (t *Tried) findUnmatched(f *mirrorpb.Filter) error {
+func (t *Tried) findUnmatched(f *mirrorpb.Filter, rules *filter.Rules) error {
 	if len(t.Records) == 0 {
 		return nil
 	}
 	look := func(in, text string, part filter.Part) {
-		if !slices.ContainsFunc(t.Records, func(r TriedRecord) bool { return r.Before.has(part, in != "where") }) {
-			t.Unmatched = append(t.Unmatched, Unmatched{in, text})
+		for _, part.Path = range rules.Paths(part.Path) {
+			if slices.ContainsFunc(t.Records, func(r TriedRecord) bool { return r.Before.has(part, in != "where") }) {
+				return
+			}
 		}
+		t.Unmatched = append(t.Unmatched, Unmatched{in, text})
 	}
-	for _, text := range f.GetWhere() {
-		c, err := field.ParseCondition(text)
-		if err != nil {
-			return err
-		}
-		rules, err := filter.Parse(&mirrorpb.Filter{Format: f.GetFormat(), Where: []string{text}})
-		if err != nil {
-			return err
-		}
-		look("where", c.Field, rules.Conditions()[0])
+	for text, part := range rules.Conditions {
+		look("where", text, part)
 	}
 	for i, text := range slices.Concat(f.GetKeep(), f.GetHash()) {
 		part, err := filter.ParseSelected(text)
@@ -267,20 +232,13 @@ func (s Shown) has(p filter.Part, throughLists bool) bool {
 	case p.Header != "":
 		return slices.ContainsFunc(s.raw.Headers, func(h kgo.RecordHeader) bool { return h.Key == p.Header || (throughLists && p.Header == "*") })
 	}
-	return json.Valid(s.valueText()) && reaches(gjson.ParseBytes(s.valueText()), p.Path, throughLists)
-}
-
-func reaches(v gjson.Result, path field.Path, throughLists bool) bool {
-	switch {
-	case len(path) == 0 || path[0] == "*":
-		return true
-	case v.IsArray() && throughLists:
-		return slices.ContainsFunc(v.Array(), func(item gjson.Result) bool { return reaches(item, path, true) })
-	case v.IsArray():
-		i, isIndex := field.Index(path[0])
-		items := v.Array()
-		return isIndex && i < len(items) && reaches(items[i], path[1:], false)
+	var value strictjson.Document
+	if value.Parse(s.valueText()) != nil {
+		return false
 	}
-	inner, found := v.Map()[path[0]]
-	return found && reaches(inner, path[1:], throughLists)
+	if throughLists {
+		return value.Has(p.Path)
+	}
+	found, err := value.Find(p.Path)
+	return err == nil && found.Kind != field.Missing
 }

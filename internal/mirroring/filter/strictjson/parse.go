@@ -1,10 +1,11 @@
 // Package strictjson reads JSON that every parser reads alike, and writes selected fields of it. It refuses a name that an object has
-// twice, and a name with escapes. Its errors are of the type field.Misfit.
+// twice, also in two spellings. Its errors are of the type field.Misfit.
 package strictjson
 
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"math/bits"
 	"slices"
 	"unicode/utf8"
@@ -21,7 +22,6 @@ const (
 	errSyntax field.Misfit = "the value is not JSON"
 	errUTF8   field.Misfit = "the value is not UTF-8"
 	errTwice  field.Misfit = "an object has a name twice"
-	errEscape field.Misfit = "a name has an escape, such as \\u00e4"
 	errLarge  field.Misfit = "the value has more than 200 levels, or more than a million fields"
 )
 
@@ -31,6 +31,8 @@ type Document struct {
 	nodes []node // each before those inside it
 	names [][]byte
 	err   field.Misfit
+
+	decoded map[int32][]byte // the names that have escapes, by where they start
 }
 
 // node is a value. The first of its fields or items is the next node, and each leads to the following one by after.
@@ -43,6 +45,7 @@ type node struct {
 // Parse reads a text, which must not change while the document is used.
 func (d *Document) Parse(text []byte) error {
 	d.text, d.nodes, d.err = bytes.TrimPrefix(text, []byte("\ufeff")), d.nodes[:0], errSyntax
+	d.decoded = nil
 	if end := d.value(d.space(0), 0, 0, 0); end < 0 || d.space(end) < len(d.text) {
 		return d.err
 	}
@@ -114,7 +117,9 @@ func (d *Document) members(at int, closing byte, depth int) int {
 				return failed
 			}
 			if nameStart, nameEnd = at+1, d.plain(at+1); d.peek(nameEnd) == '\\' {
-				return d.fail(errEscape)
+				if nameEnd = d.escapedName(at) - 1; nameEnd < 0 {
+					return failed
+				}
 			}
 			if at = d.space(nameEnd + 1); d.peek(nameEnd) != '"' || d.peek(at) != ':' {
 				return failed
@@ -130,6 +135,19 @@ func (d *Document) members(at int, closing byte, depth int) int {
 			return failed
 		}
 	}
+}
+
+func (d *Document) escapedName(at int) int {
+	var name string
+	end := d.quoted(at)
+	if end < 0 || json.Unmarshal(d.text[at:end], &name) != nil {
+		return failed
+	}
+	if d.decoded == nil {
+		d.decoded = map[int32][]byte{}
+	}
+	d.decoded[int32(at+1)] = []byte(name)
+	return end
 }
 
 // repeats reports whether the object that was read last has a name twice.
@@ -153,7 +171,17 @@ func (d *Document) repeats(object int) bool {
 	return false
 }
 
-func (d *Document) name(i int) []byte { return d.text[d.nodes[i].nameStart:d.nodes[i].nameEnd] }
+// spelled returns a name as the text has it.
+func (d *Document) spelled(i int) []byte { return d.text[d.nodes[i].nameStart:d.nodes[i].nameEnd] }
+
+func (d *Document) name(i int) []byte {
+	if d.decoded != nil {
+		if name, escaped := d.decoded[d.nodes[i].nameStart]; escaped {
+			return name
+		}
+	}
+	return d.spelled(i)
+}
 
 // plain reads up to the next quote, backslash or control character. Most of a text is strings, so it takes eight bytes at a time.
 func (d *Document) plain(at int) int {

@@ -12,7 +12,46 @@ func (d *Document) raw(i int) []byte { return d.text[d.nodes[i].start:d.nodes[i]
 
 // Find returns the field at the end of a path. If the path meets a list without naming a position, it returns that list.
 func (d *Document) Find(path field.Path) (field.Value, error) {
-	at := 0
+	if at := d.locate(path); at >= 0 {
+		return d.valueOf(at)
+	}
+	return field.Value{}, nil
+}
+
+// Members returns the values in the object at the end of a path.
+func (d *Document) Members(path field.Path) (all []field.Value, _ error) {
+	at := d.locate(path)
+	for i := at + 1; at >= 0 && i < int(d.nodes[at].after); i = int(d.nodes[i].after) {
+		v, err := d.valueOf(i)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, v)
+	}
+	return all, nil
+}
+
+// Has reports whether a path of a selection leads to a field. Such a path goes through lists by itself.
+func (d *Document) Has(path field.Path) bool { return d.has(0, path) }
+
+func (d *Document) has(at int, path field.Path) bool {
+	if len(path) == 0 || path[0] == "*" {
+		return true
+	}
+	list := d.raw(at)[0] == '['
+	for i := at + 1; i < int(d.nodes[at].after); i = int(d.nodes[i].after) {
+		if !list && string(d.name(i)) == path[0] {
+			return d.has(i, path[1:])
+		}
+		if list && d.has(i, path) {
+			return true
+		}
+	}
+	return false
+}
+
+// locate returns the node for Find, or -1.
+func (d *Document) locate(path field.Path) (at int) {
 	for _, part := range path {
 		opening := d.raw(at)[0]
 		index, numbered := field.Index(part)
@@ -24,10 +63,10 @@ func (d *Document) Find(path field.Path) (field.Value, error) {
 			at = int(d.nodes[at].after)
 		}
 		if at == end {
-			return field.Value{}, nil
+			return -1
 		}
 	}
-	return d.valueOf(at)
+	return at
 }
 
 func (d *Document) valueOf(i int) (field.Value, error) {
@@ -71,6 +110,9 @@ func (w *selector) write(i int, s *field.Selection) error {
 	switch raw := w.raw(i); {
 	case len(w.out) > field.MaxBytes:
 		return field.TooLarge
+	case s.Action == field.Replace:
+		w.out = append(w.out, s.With...)
+		return nil
 	case raw[0] == '[' && s.Numbered:
 		return s.Unexpected("a list")
 	case raw[0] == 'n', s.Whole(), s.Action == field.Keep && raw[0] != '[' && raw[0] != '{':
@@ -109,7 +151,7 @@ func (w *selector) members(i int, s *field.Selection) error {
 			w.out = append(w.out, ',')
 		}
 		if raw[0] == '{' {
-			w.out = append(append(append(w.out, '"'), w.name(member)...), '"', ':')
+			w.out = append(append(append(w.out, '"'), w.spelled(member)...), '"', ':')
 		}
 		if err := w.write(member, inner); err != nil {
 			return err

@@ -36,7 +36,7 @@ func decode(text []byte) (v any, _ error) {
 	return v, err
 }
 
-// doubtful reports whether valid JSON has a name with an escape, or an object with a name twice.
+// doubtful reports whether valid JSON has an object with a name twice.
 func doubtful(text []byte) bool {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
@@ -48,9 +48,8 @@ func doubtful(text []byte) bool {
 		}
 		for seen := map[json.Token]bool{}; d.More(); {
 			if opening == json.Delim('{') {
-				from := d.InputOffset()
 				name, _ := d.Token()
-				if seen[name] || bytes.Contains(text[from:d.InputOffset()], []byte(`\`)) {
+				if seen[name] {
 					return true
 				}
 				seen[name] = true
@@ -143,7 +142,7 @@ func agrees(t interface{ Fatalf(string, ...any) }, s *field.Selection, text []by
 func FuzzI17JSON(f *testing.F) {
 	for _, seed := range []string{
 		`{"a":1,"b":[{"b":"x\u00e4\n"},{"a":"y\"","b":-1.5e+3}],"c":{"x":[]},"d":{"a":null,"z":true},"e":"hidden, and longer than a word"}`,
-		"\ufeff [ {\"a\" : [1 ,[2]] } ]\r\n", `{"a":1,"a":2}`, `{"\u0061":1}`, `{"a":{}}`, `{"a":1,}`, `{"a":01}`, `{"a":"x`, `{} {}`, "{\"a\":\"\xff\"}", "\"\t\"", "",
+		"\ufeff [ {\"a\" : [1 ,[2]] } ]\r\n", `{"a":1,"a":2}`, `{"\u0061":1}`, `{"a":1,"\u0061":2}`, `{"\u0062":[{"\u0062":"x","\/":1}]}`, `{"\ud800":1,"\udc00":2}`, `{"\x":1}`, `{"a\"`, `{"a":{}}`, `{"a":1,}`, `{"a":01}`, `{"a":"x`, `{} {}`, "{\"a\":\"\xff\"}", "\"\t\"", "",
 	} {
 		f.Add([]byte(seed))
 	}
@@ -157,9 +156,9 @@ func drawJSON(t *rapid.T, depth int) string {
 		return rapid.SampledFrom([]string{"null", "true", "-0.5E1", "7", `""`, `"a long text with \"é\" and \\"`, `"\ud83d"`}).Draw(t, "scalar")
 	}
 	var members []string
-	for _, name := range rapid.Permutation([]string{"a", "b", "c", "d", "1", "e"}).Draw(t, "names")[:rapid.IntRange(0, 4).Draw(t, "count")] {
+	for _, name := range rapid.Permutation([]string{"a", "b", "c", "d", "1", "e", `\u0062`, `\"`}).Draw(t, "names")[:rapid.IntRange(0, 4).Draw(t, "count")] {
 		if members = append(members, drawJSON(t, depth+1)); shape < 5 {
-			members[len(members)-1] = fmt.Sprintf("%q: %s", name, members[len(members)-1])
+			members[len(members)-1] = fmt.Sprintf(`"%s": %s`, name, members[len(members)-1])
 		}
 	}
 	if shape < 5 {

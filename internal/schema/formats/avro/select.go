@@ -3,6 +3,7 @@ package avro
 import (
 	"encoding/binary"
 	"encoding/hex"
+	"slices"
 	"strconv"
 
 	fields "github.com/isthmusdata/isthmus/internal/field"
@@ -10,7 +11,7 @@ import (
 )
 
 // Select appends a payload that has only what passes of a vetted one. It stops soon after out has more than field.MaxBytes.
-func (s *Schema) Select(out, payload []byte, passes *fields.Selection, hash fields.Hasher) ([]byte, error) {
+func (s *Schema) Select(out, payload []byte, passes *fields.Selection, hash fields.Hasher, _ fields.Names) ([]byte, error) {
 	w := selector{decoder{in: payload, steps: stepsFor(payload)}, out, hash, stepsFor(payload)}
 	err := w.value(s, passes)
 	return w.out, err
@@ -46,18 +47,31 @@ func (w *selector) value(s *Schema, passes *fields.Selection) error {
 	case s.kind == kindArray && !passes.Numbered, s.kind == kindMap && passes.Action == fields.Open:
 		return w.items(s, passes)
 	case s.kind == kindRecord && passes.Action == fields.Open:
-		for i := range s.fields {
-			if err := w.value(s.fields[i].schema, passes.Of(s.fields[i].name)); err != nil {
-				return err
-			}
-		}
-		return nil
+		return w.record(s, passes)
+	case passes.Action == fields.Replace && s.kind == kindString:
+		w.long(int64(len(passes.With)))
+		w.out = append(w.out, passes.With...)
+		return w.from.skip(s)
 	case passes.Action == fields.Keep && s.kind != kindRecord && s.item == nil:
 		return w.keep(s)
 	case passes.Action == fields.Hash && s.hashable():
 		return w.hashed(s)
 	}
 	return passes.Unexpected(s.called(passes.Action))
+}
+
+func (w *selector) record(s *Schema, passes *fields.Selection) error {
+	for _, name := range passes.Guarded {
+		if _, has := s.places[name]; !has && !slices.ContainsFunc(s.fields, func(f field) bool { return slices.Contains(f.aliases, name) }) {
+			return passes.Lacks(name)
+		}
+	}
+	for i := range s.fields {
+		if err := w.value(s.fields[i].schema, passes.OfRenamed(s.fields[i].name, s.fields[i].aliases...)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (w *selector) keep(s *Schema) error {

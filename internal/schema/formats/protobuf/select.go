@@ -3,6 +3,7 @@ package protobuf
 import (
 	"encoding/binary"
 	"encoding/hex"
+	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -13,20 +14,34 @@ import (
 )
 
 // Select appends a payload that has only what passes of a vetted one. It stops soon after out has more than field.MaxBytes.
-func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher) ([]byte, error) {
+func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher, former field.Names) ([]byte, error) {
 	m, body, err := s.Message(payload)
 	if err != nil {
 		return nil, err
 	}
-	w := selector{append(out, payload[:len(payload)-len(body)]...), hash, 4096 + 64*len(payload)}
+	w := selector{append(out, payload[:len(payload)-len(body)]...), hash, former, 4096 + 64*len(payload)}
 	err = w.fields(s.plans[m], body, passes)
 	return w.out, err
 }
 
+// Names returns the names of the fields of all messages that a record can have.
+func (s *Schema) Names() field.Names {
+	all := field.Names{}
+	for m, p := range s.plans {
+		names := map[int32]string{}
+		for i := range p.slots {
+			names[int32(p.numbers[i])] = p.slots[i].name
+		}
+		all[string(m.FullName())] = names
+	}
+	return all
+}
+
 type selector struct {
-	out   []byte
-	hash  field.Hasher
-	steps int // left, for named fields. Each message costs them all, however short it is
+	out    []byte
+	hash   field.Hasher
+	former field.Names
+	steps  int // left, for named fields. Each message costs them all, however short it is
 }
 
 // fields writes the content of a message that is printed by its fields.
@@ -37,7 +52,10 @@ func (w *selector) fields(p *plan, body []byte, passes *field.Selection) error {
 	if w.steps -= len(passes.Fields); w.steps < 0 {
 		return bounded.Costly
 	}
-	var misfit error
+	passes, misfit := w.follow(p, passes)
+	if misfit != nil {
+		return misfit
+	}
 	for name, inner := range passes.Fields {
 		if s := p.named(name); s != nil {
 			if err := s.suits(inner); err != nil && (misfit == nil || err.Error() < misfit.Error()) { // the same one each time
@@ -60,6 +78,31 @@ func (w *selector) fields(p *plan, body []byte, passes *field.Selection) error {
 		}
 	}
 	return nil
+}
+
+// follow returns a selection in which the hashed fields have the names that their numbers have in a message.
+func (w *selector) follow(p *plan, passes *field.Selection) (*field.Selection, error) {
+	if len(passes.Guarded) == 0 {
+		return passes, nil
+	}
+	followed, former := passes, w.former[string(p.of.FullName())]
+	var renamed []string
+	for i := 0; former != nil && i < len(p.slots); i++ {
+		name, was := p.slots[i].name, former[int32(p.numbers[i])]
+		if w.steps--; was == name || !slices.Contains(passes.Guarded, was) {
+			continue
+		}
+		if renamed = append(renamed, was); followed == passes {
+			followed = &field.Selection{Rest: true, Fields: maps.Clone(passes.Fields)}
+		}
+		followed.Fields[name] = passes.OfRenamed(name, was)
+	}
+	for _, name := range passes.Guarded {
+		if p.named(name) == nil && !slices.Contains(renamed, name) {
+			return nil, passes.Lacks(name)
+		}
+	}
+	return followed, nil
 }
 
 // implicit reports whether readers can't tell a field's zero from its absence.
@@ -98,7 +141,8 @@ func (s *slot) scalarSuits(passes *field.Selection) error {
 			called = bounded.Narrow
 		}
 	}
-	if passes.Whole() || passes.Action == field.Keep || (passes.Action == field.Hash && hashable) {
+	replaced := passes.Action == field.Replace && s.of.Kind() == protoreflect.StringKind
+	if passes.Whole() || passes.Action == field.Keep || replaced || (passes.Action == field.Hash && hashable) {
 		return nil
 	}
 	return passes.Unexpected(called)
@@ -111,6 +155,9 @@ func (w *selector) field(it item, passes *field.Selection) error {
 		return field.TooLarge
 	case passes.Whole(), passes.Action == field.Keep && s.message == nil:
 		w.write(it)
+		return nil
+	case passes.Action == field.Replace && s.of.Kind() == protoreflect.StringKind:
+		w.write(item{s, it.wire, []byte(passes.With)})
 		return nil
 	case s.of.IsMap():
 		key, value := it.entry()

@@ -95,7 +95,7 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 	if m.Group != "" {
 		retention := "as the source"
 		if m.RetentionMs > 0 {
-			retention += ", at most " + overview.Duration(time.Duration(m.RetentionMs)*time.Millisecond)
+			retention += ", and at most " + overview.Duration(time.Duration(m.RetentionMs)*time.Millisecond) + " after a record was copied, however old the record is"
 		}
 		rows = append(rows, [][]any{{"group", m.Group}, {"freshness", time.Duration(m.FreshnessMs) * time.Millisecond}, {"retention", retention}, {"readers", words.List(m.Readers)}}...)
 	}
@@ -104,6 +104,18 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 		if f.SecretFingerprint != "" {
 			rows = append(rows, []any{"secret", f.SecretFingerprint})
 		}
+	}
+	if m.Filter != nil && m.Group != "" {
+		rows = append(rows, []any{"records", m.Counts})
+	}
+	if m.WithholdsDeletes {
+		rows = append(rows, []any{"deletes", mirrortext.DeletesWithheld})
+	}
+	for _, text := range m.FilterProblems {
+		rows = append(rows, []any{"problem", text})
+	}
+	for _, text := range m.FilterWarnings {
+		rows = append(rows, []any{"warning", text})
 	}
 	if m.Misfits > 0 || (m.Filter != nil && m.Group != "") {
 		rows = append(rows, []any{"withheld", words.CountOf(m.Misfits, "misfit") + ", which the filter couldn't judge"})

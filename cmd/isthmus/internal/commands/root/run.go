@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
@@ -50,7 +51,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root := rootFor(args)
 	cli.ReadAsTyped(root)
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
-		return errors.Join(cli.WarnOfRepeats(cmd, args), playAccount(cmd))
+		return errors.Join(cli.WarnOfRepeats(cmd, args), mirrors.CheckStrayWord(cmd, args), playAccount(cmd))
 	}
 	root.SetArgs(args)
 	root.SetOut(stdout)

@@ -1,0 +1,372 @@
+package filter_test
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
+)
+
+type failer interface {
+	Helper()
+	Fatalf(format string, args ...any)
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// source is a topic whose schemas have the ids from 1 on. The id 0 stands for plain JSON.
+type source []*formats.Schema
+
+func sourceOf(texts ...string) (s source) {
+	for _, text := range texts {
+		kind := schema.Avro
+		if strings.HasPrefix(text, "syntax") {
+			kind = schema.Protobuf
+		}
+		s = append(s, must(formats.Parse(&schemapb.Bundle{Schema: &schemapb.Schema{Type: kind, Text: text}})))
+	}
+	return s
+}
+
+func (s source) lookup(tag schema.Tag) (filter.Schema, error) {
+	if int(tag.ID) > len(s) {
+		return nil, nil
+	}
+	return s[tag.ID-1], nil
+}
+
+func (s source) encode(id int, value string) []byte {
+	if id == 0 {
+		return []byte(value)
+	}
+	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(id)), must(s[id-1].FromJSON([]byte(value)))...)
+}
+
+func (s source) decode(id int, value []byte) string {
+	if id == 0 {
+		return string(value)
+	}
+	return string(must(s[id-1].ToJSON(value[5:])))
+}
+
+func filterOf(id int, f *mirrorpb.Filter) *filter.Filter {
+	if f.Format = filter.Registry; id == 0 {
+		f.Format = filter.JSON
+	}
+	return must(filter.New(must(filter.Parse(filter.Normalize(f))), []byte("key"), false))
+}
+
+func (s source) apply(f *filter.Filter, c record.Content) filter.Verdict {
+	r := filter.NewReader(s.lookup)
+	r.Reset(c)
+	return must(r.Apply(f))
+}
+
+func avroRecord(name string, fields ...string) string {
+	return `{"type":"record","name":"` + name + `","fields":[` + strings.Join(fields, ",") + `]}`
+}
+
+func avroField(name, kind string) string { return `{"name":"` + name + `","type":` + kind + `}` }
+
+const proto3 = `syntax = "proto3"; `
+
+func TestAHashFollowsItsField(t *testing.T) {
+	s := sourceOf(
+		proto3+`message U { string email = 2; C c = 3; } message C { string phone = 1; }`,
+		proto3+`message U { string address = 2; C contact = 3; } message C { string tel = 1; }`,
+		proto3+`message U { string address = 2; string email = 4; C c = 3; } message C { string phone = 1; }`,
+		proto3+`message V { string address = 2; }`,
+		avroRecord("U", `{"name":"address","type":"string","aliases":["email"]}`, avroField("email", `"string"`),
+			`{"name":"contact","aliases":["c"],"type":`+avroRecord("C", `{"name":"tel","type":"string","aliases":["phone"]}`)+`}`),
+		avroRecord("U", avroField("address", `"string"`), avroField("c", `"null"`)),
+		avroRecord("U", avroField("email", `"string"`), avroField("c", avroRecord("C", avroField("tel", `"string"`)))),
+	)
+	digest := regexp.MustCompile(`[0-9a-f]{32}`)
+	for _, c := range []struct {
+		id, madeFor int
+		in, want    string
+	}{
+		{1, 1, `{"email":"SECRET","c":{"phone":"SECRET"}}`, `{"email":"#","c":{"phone":"#"}}`},
+		{2, 1, `{"address":"SECRET","contact":{"tel":"SECRET"}}`, `{"address":"#","contact":{"tel":"#"}}`},
+		{3, 1, `{"address":"SECRET","email":"SECRET"}`, `{"address":"#","email":"#"}`},
+		{2, 0, `{"address":"SECRET"}`, "its schema lacks c"},
+		{2, 99, `{"address":"SECRET"}`, "its schema lacks c"},
+		{4, 1, `{"address":"SECRET"}`, "its schema lacks c"},
+		{5, 0, `{"address":"SECRET","email":"SECRET","contact":{"tel":"SECRET"}}`, `{"address":"#","email":"#","contact":{"tel":"#"}}`},
+		{6, 0, `{"address":"SECRET","c":null}`, "its schema lacks email"},
+		{7, 0, `{"email":"SECRET","c":{"tel":"SECRET"}}`, "its schema lacks c.phone"},
+	} {
+		f := filterOf(c.id, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"email", "c.phone"}}).MadeFor(int32(c.madeFor))
+		v := s.apply(f, record.Content{Value: s.encode(c.id, c.in)})
+		got, _, _ := strings.Cut(string(v.Misfit), ":")
+		if v.Passed != nil {
+			got = digest.ReplaceAllString(s.decode(c.id, v.Passed.Value), "#")
+		}
+		if got != c.want {
+			t.Errorf("schema %d: %s, want %s", c.id, got, c.want)
+		}
+	}
+	// Without a *, a renamed field is dropped as it always was.
+	v := s.apply(filterOf(2, &mirrorpb.Filter{Hash: []string{"email"}}).MadeFor(1), record.Content{Value: s.encode(2, `{"address":"SECRET"}`)})
+	if got := s.decode(2, v.Passed.Value); got != `{"address":""}` {
+		t.Errorf("without a *: %s", got)
+	}
+}
+
+var envelopes = sourceOf(
+	avroRecord("Envelope",
+		avroField("before", `["null",`+avroRecord("Value", avroField("id", `"long"`), avroField("tenant", `"string"`), avroField("team", `"long"`),
+			avroField("note", `"string"`), avroField("secret", `"string"`))+`]`),
+		avroField("after", `["null","Value"]`), avroField("source", avroRecord("Source", avroField("table", `"string"`), avroField("query", `"string"`))), avroField("op", `"string"`)),
+	proto3+`message Envelope { Value before = 1; Value after = 2; Source source = 3; string op = 4;
+		message Value { int32 id = 1; string tenant = 2; int32 team = 3; string note = 4; string secret = 5; } message Source { string table = 1; string query = 2; } }`,
+)
+
+type row struct {
+	ID     int    `json:"id"`
+	Tenant string `json:"tenant"`
+	Team   int    `json:"team"`
+	Note   string `json:"note"`
+	Secret string `json:"secret"`
+}
+
+type envelope struct {
+	Before *row              `json:"before"`
+	After  *row              `json:"after"`
+	Source map[string]string `json:"source"`
+	Op     string            `json:"op"`
+}
+
+// encoding is how a connector writes envelopes.
+type encoding struct {
+	id      int
+	wrapped bool
+}
+
+var encodings = []encoding{{0, false}, {0, true}, {1, false}, {2, false}}
+
+// filter returns what a reader gets of a change, or nil.
+func (x encoding) filter(t failer, f *filter.Filter, e envelope) (*envelope, filter.Verdict) {
+	t.Helper()
+	e.Source = map[string]string{"table": "customers", "query": "SECRET"}
+	text, key := string(must(json.Marshal(e))), []byte(nil)
+	if x.wrapped {
+		text = `{"schema":{"default":"SECRET"},"payload":` + text + `}`
+	}
+	for _, r := range []*row{e.Before, e.After} {
+		if r != nil {
+			key = fmt.Appendf(nil, `{"id":%d}`, r.ID)
+		}
+	}
+	v := envelopes.apply(f, record.Content{Key: key, Value: envelopes.encode(x.id, text), Headers: []record.Header{{Key: []byte("__debezium.newkey"), Value: []byte("SECRET")}}})
+	if v.Passed == nil {
+		return nil, v
+	}
+	if all := fmt.Sprintf("%s", *v.Passed); strings.Contains(all, "SECRET") {
+		t.Fatalf("%v: %q passes", x, all)
+	}
+	if text = envelopes.decode(x.id, v.Passed.Value); x.wrapped {
+		text = strings.TrimSuffix(strings.TrimPrefix(text, `{"schema":null,"payload":`), "}")
+	}
+	var got envelope
+	if err := json.Unmarshal([]byte(text), &got); err != nil || got.Source["table"] != "customers" {
+		t.Fatalf("%v: %s: %v", x, text, err)
+	}
+	return &got, v
+}
+
+func TestI17AReadersCopyEqualsTheFilteredTable(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		x := rapid.SampledFrom(encodings).Draw(t, "encoding")
+		where := rapid.SampledFrom([]string{"tenant=acme", "tenant!=globex", "team=1", "team<2"}).Draw(t, "where")
+		f := filterOf(x.id, &mirrorpb.Filter{Envelope: " Debezium", Where: []string{where}, Keep: []string{"id", "note", "@key", "@header.*"}})
+		table, copied := map[int]*row{}, map[int]row{}
+		for step := range rapid.IntRange(1, 30).Draw(t, "steps") {
+			id, team := rapid.IntRange(1, 4).Draw(t, "id"), rapid.IntRange(1, 2).Draw(t, "team")
+			tenant := []string{1: "acme", 2: "globex"}[team]
+			e := envelope{Before: table[id], After: &row{id, tenant, team, fmt.Sprint(tenant, step), "SECRET"}, Op: "u"}
+			switch kind := rapid.IntRange(0, 12).Draw(t, "kind"); {
+			case kind == 12:
+				e, table = envelope{Op: "t"}, map[int]*row{}
+			case e.Before == nil:
+				e.Op = []string{"c", "r"}[kind%2]
+			case kind < 4:
+				e.After, e.Op = nil, "d"
+			}
+			table[id] = e.After
+			got, v := x.filter(t, f, e)
+			_, had := copied[id]
+			switch {
+			case v.Misfit != "":
+				t.Fatalf("%+v: %s", e, v.Misfit)
+			case got == nil:
+			case got.Op == "t":
+				clear(copied)
+			case had != (got.Op == "u" || got.Op == "d"), had != (got.Before != nil), had && *got.Before != copied[id], (got.Op == "d") != (got.After == nil):
+				t.Fatalf("the reader has %v, and gets %+v", copied, got)
+			case got.Op == "d":
+				delete(copied, id)
+			default:
+				copied[id] = *got.After
+			}
+			want := map[int]row{}
+			for id, r := range table {
+				if r != nil && r.Team == 1 {
+					want[id] = row{ID: id, Note: r.Note}
+				}
+			}
+			if !maps.Equal(copied, want) {
+				t.Fatalf("the reader has %v, want %v", copied, want)
+			}
+		}
+	})
+}
+
+func TestAChangeWithoutItsOldRowIsAProblem(t *testing.T) {
+	acme, globex := &row{7, "acme", 1, "a", "s"}, &row{7, "globex", 2, "g", "s"}
+	for _, c := range []struct {
+		where  string
+		e      envelope
+		passes bool
+		misfit bool
+	}{
+		{"tenant=acme", envelope{Op: "u", After: globex}, false, true},
+		{"tenant=acme", envelope{Op: "u", After: acme}, true, false},
+		{"tenant=acme", envelope{Op: "u", Before: &row{ID: 7}, After: globex}, false, true},
+		{"tenant=acme", envelope{Op: "u", Before: &row{ID: 7, Note: "real"}, After: globex}, false, false},
+		{"tenant=acme", envelope{Op: "d"}, false, true},
+		{"tenant=acme", envelope{Op: "d", Before: &row{ID: 7, Team: 5, Note: "default", Secret: "default"}}, false, true},
+		{"tenant!=acme", envelope{Op: "d", Before: &row{ID: 7}}, false, true},
+		{"team!=1", envelope{Op: "d", Before: &row{7, "default", 0, "default", "default"}}, false, true},
+		{"team=1", envelope{Op: "d", Before: &row{ID: 7, Note: "default"}}, false, true},
+		{"team<5", envelope{Op: "d", Before: &row{ID: 7}}, false, true},
+		{"team<5", envelope{Op: "d", Before: &row{7, "acme", 0, "a", "s"}}, true, false},
+		{"team=0", envelope{Op: "d", Before: &row{ID: 7}}, true, false},
+		{"id=7", envelope{Op: "d", Before: &row{ID: 7}}, true, false},
+	} {
+		for _, x := range encodings {
+			got, v := x.filter(t, filterOf(x.id, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{c.where}, Keep: []string{"id"}}), c.e)
+			if (got != nil) != c.passes || (v.Misfit == filter.OnlyKey) != c.misfit {
+				t.Errorf("%v, %s, %+v: gets %+v, misfit %q", x, c.where, c.e, got, v.Misfit)
+			}
+		}
+	}
+	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"tenant=acme"}})
+	for value, misfit := range map[string]string{
+		`{"op":"d","before":{"id":7}}`: "REPLICA IDENTITY FULL", `{"tenant":"acme"}`: "not a change", `{"op":"m"}`: "not a change", `{"op":"c","after":"{}"}`: "not a change",
+	} {
+		if v := envelopes.apply(f, record.Content{Key: []byte(`{"id":7}`), Value: []byte(value)}); v.Passed != nil || !strings.Contains(string(v.Misfit), misfit) {
+			t.Errorf("%s: %+v", value, v)
+		}
+	}
+	if v := envelopes.apply(f, record.Content{Key: []byte("of any row")}); v.Passed != nil || v.Misfit != "" {
+		t.Errorf("a tombstone: %+v", v)
+	}
+}
+
+func TestCountsRevealPathsThatRecordsLack(t *testing.T) {
+	settings := &mirrorpb.Filter{Where: []string{"tenant=acme"}, Keep: []string{"*"}, Hash: []string{"@key", "users.email"}}
+	f, rules := filterOf(0, settings), must(filter.Parse(settings))
+	const good, other, renamed, unhashed = `{"tenant":"acme","users":[{},{"email":null}]}`, `{"tenant":"x"}`, `{"customer":"acme"}`, `{"tenant":"acme","users":[{"mail":"a"}]}`
+	type run struct {
+		value string
+		n     int
+	}
+	for _, c := range []struct {
+		runs         []run
+		counts, said string
+	}{
+		{[]run{{good, 3}, {other, 2}, {renamed, 1}, {"", 4}, {"{", 1}}, "3 2 1 4", "[] []"},
+		{[]run{{good, 1}, {renamed, 777}}, "1 0 777 0", "[] [tenant, the field of a condition, is missing in the newest records, which are withheld (777 so far)]"},
+		{[]run{{good, 500}, {renamed, 100}}, "500 0 100 0", "(100 so far)"},
+		{[]run{{renamed, 200}, {other, 1}}, "0 1 200 0", "[] []"},
+		{[]run{{unhashed, 2}}, "2 0 0 0", "[users.email is to be hashed, but no record has had it (2 have passed)"},
+		{[]run{{good, 1}, {unhashed, 2}}, "3 0 0 0", "[] [users.email is missing in the newest records (2 so far)"},
+	} {
+		var total *mirrorpb.Counts
+		for _, r := range c.runs {
+			content := record.Content{}
+			if r.value != "" {
+				content.Value = []byte(r.value)
+			}
+			for range r.n {
+				total = mirroring.AddCounts(total, f.Count(nil, envelopes.apply(f, content)))
+			}
+		}
+		counts, said := fmt.Sprint(total.GetPassed(), total.GetFailed(), total.GetLacking(), total.GetDeletes()), fmt.Sprint(rules.Doubts([]*mirrorpb.Counts{total}))
+		if counts != c.counts || !strings.Contains(said, c.said) {
+			t.Errorf("%v: %s, %s", c.runs, counts, said)
+		}
+	}
+}
+
+func TestRulesAreComparedWithTheSchema(t *testing.T) {
+	s := append(sourceOf(
+		avroRecord("U", avroField("email", `["null","string"]`), avroField("n", `"int"`), avroField("ids", `{"type":"array","items":"long"}`),
+			avroField("at", `["null",{"type":"long","logicalType":"timestamp-millis"}]`), avroField("tags", `{"type":"map","values":"string"}`),
+			avroField("c", avroRecord("C", avroField("phone", `"bytes"`)))),
+		proto3+`import "google/protobuf/timestamp.proto"; import "google/protobuf/wrappers.proto"; import "google/protobuf/struct.proto";
+			message U { sint64 id = 1; uint32 n = 2; google.protobuf.Timestamp at = 3; google.protobuf.StringValue email = 4; google.protobuf.Struct any = 5;
+			google.protobuf.Int32Value small = 6; repeated string names = 7; }`), envelopes[0])
+	for _, c := range []struct {
+		id                int
+		where, keep, hash string
+		want              string
+	}{
+		{1, "n>5 at=2026-01-01T00:00:00Z ids.0=1 @key=1", "*", "email ids tags.any c.phone @key", "[] <nil>"},
+		{1, "", "*", "emial", "[] hash: the source's schema has no field emial, so the * would let email pass"},
+		{1, "", "c.*", "c.Phone", "would let phone pass"},
+		{1, "", "*", "passport", "[the source's newest schema has no field passport to hash"},
+		{1, "", "n", "emial", "no field emial: check its spelling and letter case] <nil>"},
+		{1, "tenant=acme", "", "", "no field tenant: check"},
+		{1, "", "", "n", "hash: n has the type int"},
+		{1, "", "", "at", "hash: at has the type null or timestamp-millis"},
+		{1, "", "", "c", "hash: c has the type C"},
+		{1, "at>1700000000000", "", "", "where: at has the type"},
+		{2, "n>5", "*", "id email any.x names", "[] <nil>"},
+		{2, "", "", "n", "hash: n has the type uint32"},
+		{2, "", "", "small", "hash: small has the type"},
+		{2, "at=5", "", "", "where: at has the type"},
+		{3, "tenant=acme", "*", "secret", "[] <nil>"},
+		{3, "", "*", "secert", "would let secret pass"},
+	} {
+		f := &mirrorpb.Filter{Format: filter.Registry, Where: strings.Fields(c.where), Keep: strings.Fields(c.keep), Hash: strings.Fields(c.hash)}
+		if c.id == 3 {
+			f.Envelope = filter.Debezium
+		}
+		rules := must(filter.Parse(f))
+		warnings, err := rules.Suit(s[c.id-1].Fields(), true, nil)
+		if got := fmt.Sprint(warnings, " ", err); !strings.Contains(got, c.want) {
+			t.Errorf("%v: %s, want %s", f, got, c.want)
+		}
+		if warnings, err := rules.Suit(s[c.id-1].Fields(), true, rules); len(warnings) > 0 || err != nil {
+			t.Errorf("%v can't be narrowed: %v, %v", f, warnings, err)
+		}
+	}
+}
+
+func TestAnotherEnvelopeIsAWiderFilter(t *testing.T) {
+	plain := must(filter.Parse(&mirrorpb.Filter{Format: filter.JSON, Where: []string{"a=1"}, Keep: []string{"a"}}))
+	changes := must(filter.Parse(&mirrorpb.Filter{Format: filter.JSON, Where: []string{"a=1"}, Keep: []string{"a"}, Envelope: filter.Debezium}))
+	if plain.Within(changes) == nil || changes.Within(plain) == nil || changes.Within(changes) != nil || plain.Implies(changes) || !changes.Implies(changes) {
+		t.Error("the envelope makes no difference")
+	}
+}
