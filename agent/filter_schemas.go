@@ -24,7 +24,11 @@ type filterSchemas struct {
 }
 
 func (a *Agent) filterSchemas() filterSchemas {
-	return filterSchemas{a.contracts, a.outsideSchemas, wire.NewRateLog(a.log, 10*time.Minute)}
+	inside := a.contracts
+	if a.config.has("produce") { // filters must not use up the lookups and the memory that contracts need
+		inside = contract.NewCache(contractSource{a.client}, int(a.config.Memory/32))
+	}
+	return filterSchemas{inside, a.outsideSchemas, wire.NewRateLog(a.log, 10*time.Minute)}
 }
 
 // find implements mirror.Deps.Schema.

@@ -25,7 +25,7 @@ const (
 type Checker struct {
 	most   int64
 	turns  chan struct{} // one element for each batch that is being decompressed
-	idle   sync.Pool     // of *inflater
+	idle   *sync.Pool    // of *inflater
 	larger sync.Mutex    // held by the one batch that needs more memory than others
 }
 
@@ -33,7 +33,12 @@ type Checker struct {
 // batches at the same time. Each takes up to 5 MiB. One of them may take more: twice zstd's largest window, or a
 // snappy block of up to most bytes.
 func NewChecker(most int64, atOnce int) *Checker {
-	return &Checker{most: most, turns: make(chan struct{}, atOnce), idle: sync.Pool{New: func() any { return new(inflater) }}}
+	return &Checker{most: most, turns: make(chan struct{}, atOnce), idle: &sync.Pool{New: func() any { return new(inflater) }}}
+}
+
+// Fork returns a checker that shares only idle buffers with c, so neither waits for the batches of the other.
+func (c *Checker) Fork(atOnce int) *Checker {
+	return &Checker{most: c.most, turns: make(chan struct{}, atOnce), idle: c.idle}
 }
 
 // Check checks that the records of b have Kafka's format, and that there are as many as the header says. Verify must

@@ -31,6 +31,7 @@ type Sieve struct {
 	steps     []step
 	compacted bool
 	full      bool
+	halted    bool // by Stop
 	err       error
 }
 
@@ -41,6 +42,9 @@ func (b *Builder) Sieve(room int64) *Sieve {
 
 // Full reports whether the sieve has stopped for lack of room.
 func (s *Sieve) Full() bool { return s.full }
+
+// Stop makes the sieve examine no further record. What it has examined stays valid, and a later sieve continues from there.
+func (s *Sieve) Stop() { s.halted = true }
 
 // AddSifted is Add for a mirror with a filter.
 func (b *Builder) AddSifted(s *Sieve) (compacted bool, err error) {
@@ -63,14 +67,17 @@ type sifter struct {
 	sieves  []*Sieve
 	checker *record.Checker
 	reader  *filter.Reader
+	pause   func()
 	room    int64 // of all sieves together
 	headers []record.Header
 }
 
 // Sift examines the answer to a fetch as Add does, for any number of mirrors of one partition. It decompresses and parses each record
 // once. All sieves together keep no more than the largest room among them, and one record.
-func Sift(p *kmsg.FetchResponseTopicPartition, sieves []*Sieve, checker *record.Checker, schemas filter.Schemas) {
-	f := sifter{sieves: sieves, checker: checker, reader: filter.NewReader(schemas)}
+//
+// Sift calls pause before a filter gets a record, and after a damaged batch. pause may wait, and may stop sieves.
+func Sift(p *kmsg.FetchResponseTopicPartition, sieves []*Sieve, checker *record.Checker, schemas filter.Schemas, pause func()) {
+	f := sifter{sieves: sieves, checker: checker, reader: filter.NewReader(schemas), pause: pause}
 	for _, s := range sieves {
 		f.room = max(f.room, s.room)
 	}
@@ -122,6 +129,7 @@ func (f *sifter) batch(b record.Batch, hidden bool) {
 		case !s.wants(end - 1):
 			continue
 		case err != nil:
+			f.pause()
 			s.withhold(min(left, end-s.at.next), end-1, unreadable)
 		case hidden:
 			s.compacted = s.compacted || b.BaseOffset() > s.at.next || left < offsets(b)
@@ -152,6 +160,9 @@ func (f *sifter) record(b record.Batch, r record.Record) (more bool) {
 }
 
 func (f *sifter) apply(s *Sieve, b record.Batch, r record.Record, offset int64) {
+	if f.pause(); s.halted {
+		return
+	}
 	verdict, err := f.reader.Apply(s.filter)
 	if s.err = err; err != nil {
 		return
@@ -179,7 +190,7 @@ func (f *sifter) apply(s *Sieve, b record.Batch, r record.Record, offset int64) 
 	s.reach(offset+1, b)
 }
 
-func (s *Sieve) stopped() bool { return s.full || s.err != nil }
+func (s *Sieve) stopped() bool { return s.full || s.halted || s.err != nil }
 
 func (s *Sieve) wants(offset int64) bool { return offset >= s.at.next && !s.stopped() }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
 	"pgregory.net/rapid"
 
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -41,7 +42,7 @@ func drawOrders(t *rapid.T, n int) (values []string) {
 	return values
 }
 
-// Two mirrors begin anywhere, have little room, and share the fetches of the one that is behind.
+// Two mirrors begin anywhere, have little room, are stopped, and share the fetches of the one that is behind.
 func TestI17RowsHaveWhatPasses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSource(t, drawOrders)
@@ -56,7 +57,11 @@ func TestI17RowsHaveWhatPasses(t *testing.T) {
 		for min(builders[0].Next(), builders[1].Next()) < s.end {
 			p := s.fetch(min(builders[0].Next(), builders[1].Next()), rapid.IntRange(0, 2000).Draw(t, "bytes"))
 			sieves := []*Sieve{builders[0].Sieve(rapid.Int64Range(1, 200).Draw(t, "room")), builders[1].Sieve(rapid.Int64Range(1, 200).Draw(t, "room"))}
-			Sift(p, sieves, checker, nil)
+			Sift(p, sieves, checker, nil, func() {
+				if i := rapid.IntRange(-8, 1).Draw(t, "stop"); i == 1 || i == -8 {
+					sieves[i&1].Stop()
+				}
+			})
 			clear(p.RecordBatches)
 			for i, b := range builders {
 				if _, err := b.AddSifted(sieves[i]); err != nil {
@@ -104,7 +109,7 @@ func sifted(t *testing.T, f *filter.Filter, schemas filter.Schemas, batches ...r
 		t.Fatal("whole batches get past the filter")
 	}
 	s := b.Sieve(64 << 20)
-	Sift(answer(batches...), []*Sieve{s}, checker, schemas)
+	Sift(answer(batches...), []*Sieve{s}, checker, schemas, func() {})
 	compacted, err = b.AddSifted(s)
 	return b, compacted, err
 }
@@ -148,6 +153,28 @@ func TestADamagedBatchStopsNoFilteredMirror(t *testing.T) {
 	}
 }
 
+func TestAStoppedSieveLeavesTheRestToTheNext(t *testing.T) {
+	for codec := range record.CodecZstd + 1 {
+		p := answer(recordtest.Batch(recordtest.Options{Values: []string{`{"tenant":1}`, "x", `{"tenant":2}`, "x", `{"tenant":1}`}, Codec: codec}))
+		b := NewBuilder(Config{Epoch: mirroring.NoEpoch, Filter: forTenant(t, 1)})
+		for next := range int64(5) {
+			s, calls := b.Sieve(1<<20), 0
+			Sift(p, []*Sieve{s}, checker, nil, func() {
+				if calls++; calls == 2 {
+					s.Stop()
+				}
+			})
+			if compacted, err := b.AddSifted(s); compacted || err != nil || b.Next() != next+1 {
+				t.Fatalf("%s: at %d instead of %d: %v, %v", record.CodecName(codec), b.Next(), next+1, compacted, err)
+			}
+		}
+		whole, _, _ := sifted(t, forTenant(t, 1), nil, p.RecordBatches)
+		if got, want := b.Take()[0].Span, whole.Take()[0].Span; !proto.Equal(got, want) || got.GetMisfits().GetCount() != 2 {
+			t.Errorf("%s: got %v, want %v", record.CodecName(codec), got, want)
+		}
+	}
+}
+
 func TestASieveNoticesCompaction(t *testing.T) {
 	for i, b := range []record.Batch{batchAt(1, 2), cleaned(batchAt(0, 2), nil, 0), cleaned(batchAt(0, 2), nil, 1), cleaned(batchAt(0, 2), nil), markerAt(1, 1, true)} {
 		if _, compacted, err := sifted(t, forTenant(t, 1), nil, b); !compacted || err != nil {
@@ -171,7 +198,7 @@ func TestManySievesTogetherKeepOneRoom(t *testing.T) {
 	for range 100 {
 		sieves = append(sieves, NewBuilder(Config{Filter: filterOf(t, &mirrorpb.Filter{Where: []string{"@key=k"}})}).Sieve(10_000))
 	}
-	Sift(answer(recordtest.Batch(recordtest.Options{Records: 50, Size: 1000, Key: "k"})), sieves, checker, nil)
+	Sift(answer(recordtest.Batch(recordtest.Options{Records: 50, Size: 1000, Key: "k"})), sieves, checker, nil, func() {})
 	kept := int64(0)
 	for _, s := range sieves {
 		if kept += s.at.next; !s.Full() {

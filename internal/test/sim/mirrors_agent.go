@@ -159,7 +159,7 @@ func (a *mirrorAgent) continues(from int64) bool {
 	return a.builder != nil && a.builder.Next() >= from && (a.m.kafka == nil || !a.m.kafka.diverges(a.builder.Next(), a.builder.Epoch())) && !a.differs()
 }
 
-// sift filters an answer. At times it has little room, or shares the answer with the other agent, as mirrors of one source do.
+// sift filters an answer. At times it has little room, is stopped, or shares the answer with the other agent, as mirrors of one source do.
 func (a *mirrorAgent) sift(p *kmsg.FetchResponseTopicPartition) {
 	w := a.m.w
 	var builders []*rows.Builder
@@ -173,7 +173,12 @@ func (a *mirrorAgent) sift(p *kmsg.FetchResponseTopicPartition) {
 			builders, sieves = append(builders, x.builder), append(sieves, x.builder.Sieve(room))
 		}
 	}
-	rows.Sift(p, sieves, a.m.filter.checker, nil) // no record names a schema
+	rows.Sift(p, sieves, a.m.filter.checker, nil, func() { // no record names a schema
+		if w.chance(0.1) {
+			sieves[w.rng.IntN(len(sieves))].Stop()
+			w.saw("sieve stopped")
+		}
+	})
 	for i, s := range sieves {
 		if _, err := builders[i].AddSifted(s); err != nil {
 			w.violated("a sound answer can't be filtered: %v", err)

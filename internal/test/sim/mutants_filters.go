@@ -13,6 +13,16 @@ var filterMutants = []Mutant{
 		Old: "!s.wants(end - 1)", New: "!s.wants(end - 1) && !($on && s.full && s.at.next < end)",
 	},
 	{
+		Name: "skip the record at which a sieve is stopped", Breaks: "I16: a stopped sieve stays before the record that it hasn't judged",
+		File: "internal/mirroring/rows/sieve.go", In: "(*sifter).apply", Seeds: 200,
+		Old: "s.halted {", New: "s.halted {\nif $on {\ns.reach(offset+1, b)\n}",
+	},
+	{
+		Name: "take a stopped sieve for a damaged batch", Breaks: "I16: records beyond a budget wait, and aren't withheld",
+		File: "internal/mirroring/rows/sieve.go", In: "(*sifter).batch", Seeds: 200,
+		Old: "continue", New: "if $on && s.halted && s.at.next < end {\ns.withhold(end-s.at.next, end-1, unreadable)\ns.reach(end, b)\n}\ncontinue",
+	},
+	{
 		Name: "sift a record twice", Breaks: "I16: a sieve begins at its position, also inside a batch",
 		File: "internal/mirroring/rows/sieve.go", In: "(*sifter).record", Seeds: 200,
 		Old: "s.wants(offset)", New: "s.wants(offset) || $on && !s.stopped()",

@@ -25,6 +25,8 @@ type mirror struct {
 	stored       topic.Config   // the configs of the mirror's topic. The source's configs at Kafka may have changed since
 	filter       *filter.Filter // nil if the mirror copies all records unchanged
 	forbidden    error          // why this agent must not copy the mirror, or nil
+	owner        string         // the share whose budget its filter uses: the source's share, or for a source at Kafka its own
+	apart        time.Time      // until then its filter shares no job with other owners
 
 	cursors map[int32]*cursor
 	outbox  *outbox
@@ -104,6 +106,7 @@ func (f *Follower) assign(ctx context.Context, work *mirrorpb.Work) {
 		fresh := m == nil || !sameRows(m.Assignment, a)
 		if fresh {
 			m = &mirror{id: id, sourceID: idOf(from.GetTopicId()), source: from, cursors: map[int32]*cursor{}}
+			m.owner = cmp.Or(from.GetShare(), a.GetShare())
 			m.created = time.Now().Add(-time.Duration(work.GetTime()-a.GetMirror().GetCreated()) * time.Millisecond)
 		}
 		if from.GetKafka() != "" {

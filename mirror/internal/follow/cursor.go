@@ -30,6 +30,7 @@ type cursor struct {
 	complete time.Time // the mirror has missed none of the tombstones that its source got before this time
 	seen     time.Time // when the agent sent the latest request whose answer had the source's high watermark
 	starved  time.Time // since when Kafka has sent no records although it has more; zero while it sends them
+	delayed  time.Time // when the cursor was last seen to wait for a slow job; zero once it has caught up
 }
 
 // pass is the state of reading one partition, from a position that the control plane has given. After a failure, a new pass begins.

@@ -19,7 +19,7 @@ const (
 	// quietGap is how often a mirror tells the control plane about skipped offsets while its filter removes all records. It can be long,
 	// because consumers have no records to wait for.
 	quietGap = 10 * time.Second
-	// schemaWait is how long a filter may wait for schemas for one fetch response. Other mirrors in the same fetch wait meanwhile.
+	// schemaWait is how long a filter may wait for schemas in one job. The job's other mirrors wait meanwhile.
 	schemaWait = 250 * time.Millisecond
 )
 
@@ -54,15 +54,15 @@ type awaitedSchema struct {
 	since time.Time
 }
 
-// sift applies the filters of all mirrors of a source's partition to its fetched records, in one scan. It holds no lock during the scan.
-func (f *Follower) sift(ctx context.Context, p *plan, readers []reader, got *kmsg.FetchResponseTopicPartition) {
+// sift applies a job's filters for a source's partition to its fetched records, in one scan. It holds no lock during the scan.
+func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg.FetchResponseTopicPartition) {
 	var sieves []*rows.Sieve
 	var awaited awaitedSchema
 	asked := map[schema.Tag]time.Time{}
 	f.mu.Lock()
 	for i, one := range readers {
-		if one.cursor.mirror.filter != nil && one.valid() {
-			readers[i].sieve = one.pass.builder.Sieve(f.room(one.outbox, p.lane))
+		if one.valid() {
+			readers[i].sieve = one.pass.builder.Sieve(f.room(one.outbox, j.plan.lane))
 			sieves, asked[one.pass.awaited.tag] = append(sieves, readers[i].sieve), one.pass.awaited.since
 		}
 	}
@@ -70,18 +70,24 @@ func (f *Follower) sift(ctx context.Context, p *plan, readers []reader, got *kms
 	if len(sieves) == 0 {
 		return
 	}
-	rows.Sift(got, sieves, f.checker, func(tag schema.Tag) (filter.Schema, error) {
+	rows.Sift(got, sieves, j.checker, func(tag schema.Tag) (filter.Schema, error) {
 		began := time.Now()
-		defer func() { p.waited += time.Since(began) }()
-		ctx, cancel := context.WithTimeout(ctx, schemaWait-p.waited)
+		defer func() { j.waited += time.Since(began) }()
+		ctx, cancel := context.WithTimeout(ctx, schemaWait-j.waited)
 		defer cancel()
-		since := cmp.Or(asked[tag], p.answered)
+		since := cmp.Or(asked[tag], j.plan.answered)
 		s, err := f.deps.Schema(ctx, readers[0].cursor.mirror.source, tag, since)
 		if err != nil {
 			awaited, err = awaitedSchema{tag, since}, fmt.Errorf("the filter waits for the schema of this record: %w", err)
 		}
 		return s, err
+	}, func() {
+		if j.due.Load() || j.first.IsZero() {
+			f.nextTurn(ctx, j, readers)
+		}
 	})
+	// A lookup that comes too late goes on in the background. With one for each partition, an owner could use up the agent's lookups.
+	j.over = j.over || (j.waited >= schemaWait && awaited != awaitedSchema{})
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, one := range readers {

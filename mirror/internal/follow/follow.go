@@ -3,7 +3,8 @@
 // A cursor is one partition of one mirror. Its position is the next offset to copy. A pass is what a cursor has read since it got its
 // position from the control plane. In any doubt the pass is dropped, and the next pass begins at the position. A route is where partitions
 // are read: a broker of Kafka, or a share of this cluster. A route has two lanes, each with one fetch in flight: the tail for cursors that
-// have caught up, and the history for all other cursors. An outbox collects the rows for one share.
+// have caught up, and the history for all other cursors. An outbox collects the rows for one share. A job filters one response for one
+// owner, and its lane waits for it only briefly.
 package follow
 
 import (
@@ -17,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
@@ -61,10 +63,13 @@ type Kafka interface {
 
 // Follower copies the partitions of one agent. One goroutine calls Report, and then Apply if the report got an answer.
 type Follower struct {
-	config  Config
-	deps    Deps
-	checker *record.Checker
-	running sync.WaitGroup
+	config     Config
+	deps       Deps
+	checker    *record.Checker
+	running    sync.WaitGroup
+	slots      [lanes]chan struct{} // one element for each job that is running
+	gates      [lanes]*fair.Gate    // let an owner have a quarter of the slots
+	processors float64              // how many all jobs together may use
 
 	read, copied, refused prometheus.Counter
 	buffered, assigned    prometheus.Gauge
@@ -74,7 +79,8 @@ type Follower struct {
 	incarnation uint32
 	leaderAhead time.Duration // the leader's clock is ahead of the agent's clock by at least this much
 	mirrors     map[topic.ID]*mirror
-	watchers    map[string]*watcher // by the name of the source
+	watchers    map[string]*watcher        // by the name of the source
+	checkers    map[string]*record.Checker // by owner. A job keeps its checker for long, so nobody else may need it
 	routes      map[routeKey]*route
 	outboxes    map[uint64]*outbox // by the id of the share
 	held        [lanes]int64       // the bytes of all shares' rows in memory, separately for the tail and the history
@@ -87,12 +93,17 @@ func New(config Config, deps Deps) (*Follower, error) {
 	f := &Follower{
 		config: config, deps: deps, checker: record.NewChecker(int64(config.MaxInflated), max(2, runtime.GOMAXPROCS(0))),
 		mirrors: map[topic.ID]*mirror{}, watchers: map[string]*watcher{}, routes: map[routeKey]*route{}, outboxes: map[uint64]*outbox{},
+		checkers: map[string]*record.Checker{}, processors: 0.75 * float64(runtime.GOMAXPROCS(0)),
 
 		read:     prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_mirror_read_bytes_total", Help: "Bytes fetched from the sources of mirrors."}),
 		copied:   prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_mirror_copied_bytes_total", Help: "Bytes of batches that mirrors have got."}),
 		refused:  prometheus.NewCounter(prometheus.CounterOpts{Name: "isthmus_mirror_refused_rows_total", Help: "Rows for mirrors that were refused, or whose outcome is unknown."}),
 		buffered: prometheus.NewGauge(prometheus.GaugeOpts{Name: "isthmus_mirror_buffered_bytes", Help: "Bytes that were read for mirrors and are not placed yet."}),
 		assigned: prometheus.NewGauge(prometheus.GaugeOpts{Name: "isthmus_mirror_assigned_partitions", Help: "Partitions of mirrors that this agent copies or watches."}),
+	}
+	for l := range lanes {
+		ofOwner := max(1, runtime.GOMAXPROCS(0)/2)
+		f.gates[l], f.slots[l] = fair.NewGate(ofOwner), make(chan struct{}, 4*ofOwner)
 	}
 	var err error
 	for _, metric := range []prometheus.Collector{f.read, f.copied, f.refused, f.buffered, f.assigned} {

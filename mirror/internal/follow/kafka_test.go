@@ -42,7 +42,7 @@ type fakeKafka struct {
 	onFetch     func() // may be nil
 }
 
-// fakeLog has one record in each batch.
+// fakeLog has one record in each batch, except in those of big.
 type fakeLog struct {
 	batches       []record.Batch
 	start, end    int64
@@ -69,7 +69,7 @@ func (l *fakeLog) add(attributes int16, r kmsg.Record) {
 }
 
 func (l *fakeLog) from(offset int64) []record.Batch {
-	return l.batches[sort.Search(len(l.batches), func(i int) bool { return l.batches[i].BaseOffset() >= offset }):]
+	return l.batches[sort.Search(len(l.batches), func(i int) bool { return l.batches[i].BaseOffset()+int64(l.batches[i].LastOffsetDelta()) >= offset }):]
 }
 
 // elect chooses a new leader, which has the offsets before end.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -32,24 +33,32 @@ func (f *Follower) fetch(ctx context.Context, r *route, p *plan) (more bool) {
 	if p.answered = time.Now(); ctx.Err() != nil {
 		return false
 	}
+	missing, jobs := maps.Clone(p.readers), map[string]*job{}
 	for i := 0; err == nil && i < len(resp.Topics); i++ {
 		for _, got := range resp.Topics[i].Partitions {
 			at := topic.Partition{Topic: resp.Topics[i].TopicID, Index: got.Partition}
-			f.read.Add(float64(len(got.RecordBatches)))
+			p.fetched += len(got.RecordBatches)
 			if got.ErrorCode != kafka.None {
-				f.refusedRead(r, p.readers[at], got.ErrorCode)
+				f.refusedRead(r, missing[at], got.ErrorCode)
 			} else {
-				f.sift(ctx, p, p.readers[at], &got)
-				for _, one := range p.readers[at] {
-					more = f.deliver(r, p, one, got) || more
+				var filtered []reader
+				for _, one := range missing[at] {
+					if one.cursor.mirror.filter != nil && len(got.RecordBatches) > 0 {
+						filtered = append(filtered, one)
+					} else {
+						more = f.deliver(r, p, one, got) || more
+					}
 				}
+				f.addToJobs(jobs, r, p, &got, filtered)
 			}
-			delete(p.readers, at)
+			delete(missing, at)
 		}
 	}
+	f.read.Add(float64(p.fetched))
+	more = f.runJobs(ctx, r, jobs) || more
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, readers := range p.readers {
+	for _, readers := range missing {
 		if err != nil || resp.ThrottleMillis == 0 {
 			r.fail(readers, cmp.Or(err, errLeftOut))
 			continue
@@ -115,10 +124,10 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 	defer one.outbox.building.RUnlock()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !one.valid() || got.LastStableOffset < 0 || (m.filter != nil && one.sieve == nil) {
+	if !one.valid() || got.LastStableOffset < 0 || (m.filter != nil && one.sieve == nil && len(got.RecordBatches) > 0) {
 		return false
 	}
-	c.saw(got.LastStableOffset, got.HighWatermark, p.asked, time.Now())
+	c.saw(got.LastStableOffset, got.HighWatermark, p.asked, p.answered)
 	if ps.heard = p.answered; r.watcher != nil {
 		c.noteEmpty(p, one, &got)
 		if !r.continues(one, got.RecordBatches) {
@@ -126,8 +135,8 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 		}
 	}
 	if one.sieve != nil {
-		if one.sieve.Full() {
-			r.move(ps, history)
+		if one.sieve.Full() || time.Since(p.answered) >= laneWait {
+			ps.lane = history // the job wakes that lane when it ends, so that its mirrors still share a read
 		}
 	} else if data := fit(got.RecordBatches, one.next, f.room(one.outbox, p.lane)); len(data) < len(got.RecordBatches) {
 		got.RecordBatches = data
@@ -156,7 +165,7 @@ func (f *Follower) deliver(r *route, p *plan, one reader, got kmsg.FetchResponse
 		c.served, m.served, c.stamp = f.turn, f.turn, time.UnixMilli(record.Batch(got.RecordBatches).MaxTimestamp())
 	}
 	if ps.next >= got.LastStableOffset {
-		ps.current, c.doubted = p.asked, -1
+		ps.current, c.doubted, c.delayed = p.asked, -1, time.Time{}
 		r.move(ps, tail)
 		return false
 	}

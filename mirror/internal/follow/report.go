@@ -82,7 +82,7 @@ func (m *mirror) fault() error {
 	err := m.looking.lasting()
 	for i := int32(0); err == nil && i < m.GetPartitions(); i++ {
 		if c := m.cursors[i]; c != nil {
-			err = cmp.Or(c.writing.err, c.reading.lasting(), c.starvation())
+			err = cmp.Or(c.writing.err, c.reading.lasting(), c.starvation(), c.slowness())
 		}
 	}
 	return cmp.Or(err, m.surveying.lasting())
@@ -95,6 +95,15 @@ func (c *cursor) starvation() error {
 	}
 	return fmt.Errorf("partition %d of %s has more records, but Kafka's answers are empty: check that a consumer can read from offset %d, "+
 		"and Kafka's tiered storage", c.index, mirroring.Name(c.mirror.source), c.placed)
+}
+
+// slowness returns an error if the cursor waits for a slow job, or did so a moment ago and hasn't caught up.
+func (c *cursor) slowness() error {
+	if time.Since(c.delayed) > 2*slowTime {
+		return nil
+	}
+	return fmt.Errorf("the filters of share %s need more processor time, so records wait: look for very large records, "+
+		"for long lists in hashed fields, and at the load of the group's agents", c.mirror.owner)
 }
 
 // gapPause returns the time between a cursor's reports of gaps. Misfits shorten it: the mirror's owner may be waiting to see them.

@@ -34,7 +34,7 @@ type rig struct {
 	kafka *fakeKafka
 
 	copies      []*fakeMirror
-	shares      [3]fakeShare
+	shares      [7]fakeShare
 	incarnation uint32
 	disowned    bool
 	lostReplies bool
@@ -48,10 +48,11 @@ type fakeShare struct {
 
 type fakeMirror struct {
 	*mirrorpb.Assignment
-	positions [2]mirrorpb.Position
-	offsets   [2][]int64 // of its records
-	refusal   int16
-	progress  *mirrorpb.Progress
+	positions        [2]mirrorpb.Position
+	offsets          [2][]int64 // of its records
+	records, misfits int64      // in its rows and gaps
+	refusal          int16
+	progress         *mirrorpb.Progress
 }
 
 func scenario(t *testing.T, play func(*rig)) {
@@ -117,8 +118,8 @@ func (r *rig) answer(report *mirrorpb.Report) *mirrorpb.Work {
 		m.progress, m.Partitions, work.Positions = p, max(m.Partitions, p.GetSourcePartitions()), append(work.Positions, list)
 		for _, x := range p.GetPartitions() {
 			at := &m.positions[x.GetIndex()]
-			if x.GetGap() != nil {
-				r.place(at, x.GetGap())
+			if x.GetGap() != nil && r.place(at, x.GetGap()) == 0 {
+				m.misfits += x.GetGap().GetMisfits().GetCount()
 			}
 			if at.Next = max(at.Next, x.GetSourceStart()); x.CompleteMsAgo != nil {
 				at.CompleteAt = max(at.CompleteAt, work.Time-x.GetCompleteMsAgo())
@@ -170,7 +171,11 @@ func (r *rig) write(_ context.Context, share string, all []rows.Row) (func(conte
 			if code == 0 {
 				code = r.place(&m.positions[i], row.Span)
 			}
+			if code == 0 {
+				m.misfits += row.Span.GetMisfits().GetCount()
+			}
 			for k, at := 0, row.Span.GetBase(); code == 0 && k < len(row.Batches); k++ {
+				m.records += int64(row.Batches[k].NumRecords())
 				m.offsets[i], at = append(m.offsets[i], at), at+int64(row.Batches[k].LastOffsetDelta())+1
 			}
 			codes = append(codes, code)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -50,6 +51,7 @@ type route struct {
 	routeKey
 	cursors []*cursor
 	wake    [lanes]bell
+	jobs    [lanes]map[*job]bool // those that run, or wait for a slot
 	close   context.CancelFunc
 }
 
@@ -96,7 +98,7 @@ func (f *Follower) leader(c *cursor) (broker, epoch int32) {
 func (f *Follower) routeOf(ctx context.Context, key routeKey) *route {
 	r := f.routes[key]
 	if r == nil {
-		r = &route{routeKey: key, wake: [lanes]bell{newBell(), newBell()}}
+		r = &route{routeKey: key, wake: [lanes]bell{newBell(), newBell()}, jobs: [lanes]map[*job]bool{{}, {}}}
 		ctx, r.close = context.WithCancel(ctx)
 		f.routes[key] = r
 		for l := range lanes {
@@ -155,7 +157,7 @@ type plan struct {
 	pace      time.Duration
 	asked     time.Time
 	answered  time.Time
-	waited    time.Duration // how long filters have waited for schemas for this response
+	fetched   int // the bytes of the response
 }
 
 // plan chooses the cursors for the next fetch from a broker or share. Several mirrors may copy one partition, but a request has only one
@@ -190,16 +192,24 @@ func (f *Follower) plan(r *route, l lane) *plan {
 			p.bytes += f.room(o, l)
 		}
 	}
-	p.bytes = max(min(p.bytes, maxFetch, f.config.Memory/4/int64(max(len(f.routes), 1)*int(lanes))), minFetch)
+	p.bytes = max(min(p.bytes, maxFetch, f.config.Memory/4/int64(max(len(f.routes), 1)*int(lanes)*(1+len(r.jobs[l])))), minFetch)
 	return p
 }
 
 // ready returns the cursors that the next fetch of the tail, or of the history, can serve. A source fills its response in the order of the
 // request, so the cursors that have waited longest come first.
 func (f *Follower) ready(r *route, l lane, now time.Time) (ready []*cursor) {
+	busy := map[string]time.Time{}
+	for j := range r.jobs[l] {
+		maps.Copy(busy, j.owners)
+	}
 	for _, c := range r.cursors {
-		switch p := c.pass; {
+		switch p, since := c.pass, busy[c.mirror.owner]; {
 		case p == nil || p.lane != l || p.suspicion != nil || now.Before(c.reading.retry):
+		case c.mirror.filter != nil && !since.IsZero():
+			if now.Sub(since) > slowTime {
+				c.delayed = now
+			}
 		case f.room(c.mirror.outbox, l) > 0:
 			ready = append(ready, c)
 		default:
