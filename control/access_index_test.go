@@ -17,7 +17,11 @@ func indexText(s *State) string {
 	fmt.Fprintf(&b, "sessions %v, active %v, seeds %v\n", s.sessions.byBinding, s.sessions.active.Keys(), s.sessions.seeds)
 	fmt.Fprintln(&b, dump(inside(s, "config.index")), dump(inside(s, "audit.queues")))
 	for _, group := range slices.Sorted(maps.Keys(s.budgets.usage)) {
-		if u := *s.budgets.usage[group]; u != (usage{}) {
+		u, unused := *s.budgets.usage[group], func(_ uint16, n int64) bool { return n == 0 }
+		u.entriesIn, u.segmentsIn = maps.Clone(u.entriesIn), maps.Clone(u.segmentsIn)
+		maps.DeleteFunc(u.entriesIn, unused)
+		maps.DeleteFunc(u.segmentsIn, unused)
+		if fmt.Sprint(u) != fmt.Sprint(usage{}) {
 			fmt.Fprintf(&b, "group %q has %+v\n", group, u)
 		}
 	}

@@ -33,6 +33,10 @@ type usage struct {
 	answers int64               // rows whose results the state keeps, in case an agent of the group repeats a commit
 	joined  int64               // partitions in the group's open transactions
 	nodes   int64               // the group's agents that have a Kafka node id
+
+	// What a group uses in each share, for the reserves of mirrors. entriesIn leaves out gaps and markers, which are in no object.
+	entriesIn, segmentsIn map[uint16]int64 // by the share's number in base.Names
+	partitionsIn          base.Counts      // by the share's name
 }
 
 func floorKey(b budget, group string) string { return string([]byte{byte(b)}) + group }
@@ -76,7 +80,7 @@ func (bs *budgets) used(group string, b budget) int64 {
 func (bs *budgets) of(group string) *usage {
 	u := bs.usage[group]
 	if u == nil {
-		u = &usage{}
+		u = &usage{entriesIn: map[uint16]int64{}, segmentsIn: map[uint16]int64{}, partitionsIn: base.Counts{}}
 		bs.usage[group] = u
 	}
 	return u
@@ -110,14 +114,18 @@ func (ix *recordIndex) chargeEntry(e *extent, sign int64) {
 			ix.budgets.usageOf(group).add(entriesBudget, sign)
 		}
 	} else if g := ix.segments.at(e.segment); !g.compacted() {
-		ix.budgets.usageOf(g.group).add(entriesBudget, sign)
+		u := ix.budgets.usageOf(g.group)
+		u.add(entriesBudget, sign)
+		u.entriesIn[g.share] += sign
 	}
 }
 
 // chargeSegment adds a segment to its group's usage (sign 1), or subtracts it (sign -1). Compacted segments belong to no group.
 func (bs *budgets) chargeSegment(g *segmentEntry, sign int64) {
 	if !g.compacted() {
-		bs.usageOf(g.group).add(segmentsBudget, sign)
+		u := bs.usageOf(g.group)
+		u.add(segmentsBudget, sign)
+		u.segmentsIn[g.share] += sign
 	}
 }
 

@@ -170,9 +170,10 @@ func (s *State) scheduleWatches() {
 
 // recordMirror adds an audit event about a mirror. If the source is in this cluster, it adds a second event for the source's owners.
 func (s *State) recordMirror(by *controlpb.Author, m *mirrorpb.Mirror, format string, args ...any) {
-	s.recordTopic(by, s.topicWithID(m.GetTopicId()), format, args...)
+	text := fmt.Sprintf(format, args...)
+	s.recordWhole(by, s.topicWithID(m.GetTopicId()), text)
 	if source := s.sourceOf(m); source != nil {
-		s.recordTopic(by, &source.topic, "source topic %s: %s", source.topic.Name, fmt.Sprintf(format, args...))
+		s.recordWhole(by, &source.topic, fmt.Sprintf("source topic %s: %s", source.topic.Name, text))
 	}
 }
 

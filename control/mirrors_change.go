@@ -123,6 +123,8 @@ type newMirror struct {
 	source *topicEntry // nil if the source is at Kafka
 	config map[string]string
 	starts []*controlpb.LogStart
+	// skipped counts the offsets that the source has before starts.
+	skipped int64
 }
 
 func (c mirrorChange) create(q *controlpb.CreateMirror, id []byte) (func(*Result), base.Status) {
@@ -136,6 +138,9 @@ func (c mirrorChange) create(q *controlpb.CreateMirror, id []byte) (func(*Result
 		found = s.findAtKafka
 	}
 	why := found(q, &n)
+	if why.Code == 0 {
+		why = s.startLater(q, &n)
+	}
 	if why = cmp.Or(c.mayDirect(q.GetShare(), n.mirror.GetSource(), group), why); why.Code != 0 {
 		return nil, why
 	}
@@ -167,6 +172,30 @@ func (s *State) findSource(q *controlpb.CreateMirror, n *newMirror) base.Status 
 		return base.Refuse(kafka.PolicyViolation, "topic %s is the last of %d mirrors in a row, which is the limit: mirror the first source", t.topic.Name, mirroring.MaxChain)
 	}
 	return s.roomAtSource(t)
+}
+
+// startLater lets a new mirror begin at the offsets that a person has chosen. It never reads what is before them (I16).
+func (s *State) startLater(q *controlpb.CreateMirror, n *newMirror) base.Status {
+	if len(q.GetStarts()) > 0 && s.rules < base.FilterRules {
+		return base.Refuse(kafka.UnsupportedVersion, "a mirror with a later start %s", base.NeedsUpgrade)
+	}
+	if len(q.GetStarts()) > len(n.starts) {
+		return base.Refuse(kafka.InvalidRequest, "the source has %d partitions, and the request has starts for %d", len(n.starts), len(q.GetStarts()))
+	}
+	for i, start := range q.GetStarts() {
+		var end int64
+		if n.source != nil {
+			end = s.index.partitions.At(n.source.slots[i]).end
+		} else {
+			end = min(seenTopic(q.GetSeen(), q.GetSource()).GetPartitions()[i].GetEnd(), maxMirrorOffset)
+		}
+		if start < 0 || start > end {
+			return base.Refuse(kafka.OffsetOutOfRange, "partition %d of the source ends at offset %d, so its mirror can't start at %d", i, end, start)
+		}
+		n.skipped = min(n.skipped+max(start-n.starts[i].GetOffset(), 0), maxMirrorOffset-1)
+		n.starts[i].Offset = max(start, n.starts[i].GetOffset())
+	}
+	return base.Status{}
 }
 
 func (s *State) roomAtSource(t *topicEntry) base.Status {
@@ -232,7 +261,9 @@ func (c mirrorChange) checkTarget(q *controlpb.CreateMirror) base.Status {
 	return base.Refuse(kafka.UnsupportedVersion, "some agents are too old to read mirrors: ask an operator to upgrade them")
 }
 
-// maxFilterBytes limits one encoded filter. maxGroupFilterBytes limits all filters of a group, because its agents get them in one answer.
+// maxFilterBytes limits one encoded filter. A group's agents get all its filters in one answer, which has room for mirroring.MaxOfGroup of
+// the longest. maxGroupFilterBytes limited their sum before version 14 of the log's rules. But a narrower filter is often longer, so one
+// owner's filters could keep another owner from withholding more.
 const maxFilterBytes, maxGroupFilterBytes = 16 << 10, 2 << 20
 
 // filtersFit reports whether the filters of a group's mirrors stay within maxGroupFilterBytes when one mirror gets the given settings.
@@ -268,7 +299,7 @@ func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, s
 	case len(s.mirrors.ofGroup[group]) >= mirroring.MaxOfGroup:
 		return base.Refuse(kafka.PolicyViolation, "group %s copies %d mirrors, which is the limit: use another group", group, mirroring.MaxOfGroup)
 	}
-	if x.GetFilter() != nil && !c.s.filtersFit(x, t.ID) {
+	if c.s.rules < base.FilterRules && x.GetFilter() != nil && !c.s.filtersFit(x, t.ID) {
 		return base.Refuse(kafka.PolicyViolation, "the filters of group %s would have more than %d MiB: use another group", x.GetGroup(), maxGroupFilterBytes>>20)
 	}
 	return base.Status{}
@@ -289,7 +320,11 @@ func (c mirrorChange) begin(n *newMirror, t *topicEntry, registry bool) {
 		s.schemas.UseRegistry(&t.topic, m.GetSource().GetKafka(), m.GetSettings().GetGroup())
 	}
 	s.inheritSchemas(m, t) // if the source's schemas exceed the limits, the mirror's first row is refused
-	s.recordMirror(c.by, m, "create mirror %s of %s in share %s: %s", t.topic.Name, mirroring.Name(m.GetSource()), t.topic.Share, describeSettings(m.GetSettings()))
+	settings := describeSettings(m.GetSettings())
+	if n.skipped > 0 {
+		settings += fmt.Sprintf(", starting after the first %d offsets", n.skipped)
+	}
+	s.recordMirror(c.by, m, "create mirror %s of %s in share %s: %s", t.topic.Name, mirroring.Name(m.GetSource()), t.topic.Share, settings)
 }
 
 // noteFilterSchema notes the schema whose names a new filter uses. By that schema, agents recognise a hashed field under another name.

@@ -125,15 +125,15 @@ func TestI17ARefusedRowOfAnEarlierFilterIsErased(t *testing.T) {
 	b.equal([]any{answers[0].Verdict, answers[1].Verdict, objects}, []any{segment.Refused, segment.Placed, 1})
 }
 
-func TestI10TheFiltersOfAGroupHaveABudget(t *testing.T) {
+func TestI10AFilterHasALimitThatOtherFiltersDoNotLower(t *testing.T) {
 	b := newMirrorBed(t)
 	long := keeping("json", strings.Repeat("x", 16_000))
 	b.refused(b.filtered("huge", "carts", "acme", keeping("json", strings.Repeat("x", maxFilterBytes))), "more than 16 KiB")
 	for i := range maxGroupFilterBytes / proto.Size(long) {
 		b.ok(b.filtered(fmt.Sprint("copy-", i), "carts", "acme", long))
 	}
-	b.refused(b.filtered("last", "carts", "acme", long), "more than 2 MiB")
-	b.ok(b.refilter("copy-0", long, false))
+	b.ok(b.filtered("last", "carts", "acme", keeping("json", "id")))
+	b.ok(b.refilter("last", long, false))
 }
 
 // copySchemas gives a topic with the registry corp the outside ids 1 (Avro) and 2 (JSON) for values, and 3 for keys.
@@ -168,7 +168,7 @@ func (b *mirrorBed) hasSchemas(name, want string) {
 	b.equal([]string{name, strings.Join(entries[:], ""), strings.Join(versions[:], "")}, []string{name, want, want})
 }
 
-func TestAFilteredMirrorGetsOnlyTheSchemasThatItsRecordsCanName(t *testing.T) {
+func TestAnOlderAgentsRowBringsAllSchemasThatItsRecordsCanName(t *testing.T) {
 	for _, c := range []struct {
 		filter *mirrorpb.Filter
 		want   string
@@ -180,28 +180,22 @@ func TestAFilteredMirrorGetsOnlyTheSchemasThatItsRecordsCanName(t *testing.T) {
 		{&mirrorpb.Filter{Format: "json", Hash: []string{"@key"}}, ""},
 	} {
 		b := newMirrorBed(t)
+		b.write("orders", 100)
 		b.ok(b.filtered("before", "orders", "acme", c.filter))
 		b.ok(b.creation("second", "before", "more"))
-		b.ok(b.filtered("carts", "carts", "acme", c.filter))
-		for _, name := range []string{"orders", "carts"} {
-			b.useRegistry(name)
-			b.copySchemas(name)
-		}
+		b.useRegistry("orders")
+		b.copySchemas("orders")
 		b.ok(b.filtered("after", "orders", "acme", c.filter))
-		all := []string{"before", "second", "after", "carts"}
-		for _, name := range all {
-			b.hasSchemas(name, c.want)
-		}
-
 		change := func(f *mirrorpb.Filter, trim bool, want string) {
-			for _, name := range []string{"before", "after", "carts"} {
+			for _, name := range []string{"before", "after"} {
 				b.ok(b.refilter(name, f, trim))
 			}
-			b.copySchemas("carts")
-			for _, name := range all {
+			for _, name := range []string{"before", "second", "after"} {
+				b.equal(b.copyNaming(name, nil), 0)
 				b.hasSchemas(name, want)
 			}
 		}
+		change(c.filter, false, c.want)
 		change(nil, false, "123")
 		change(c.filter, false, "123") // earlier records name them
 		change(c.filter, true, c.want)

@@ -194,7 +194,7 @@ func (s *State) recordFollowing(m *mirrorpb.Mirror, t *topicEntry, change string
 // roomToGrow returns why a mirror can't get more partitions.
 func (s *State) roomToGrow(t *topicEntry, partitions int32) base.Status {
 	more := int(partitions - t.topic.Partitions)
-	return cmp.Or(s.roomForPartitions(int(partitions), more), s.checkPartitionQuota(t.creator, more))
+	return cmp.Or(s.roomForPartitions(int(partitions), more), s.budgetToGrow(t, more))
 }
 
 // inheritSchemas gives a mirror the schemas of its source in this cluster, and reports whether they fit (I19).

@@ -148,6 +148,9 @@ func (h registryHost) Filter(id topic.ID) (_ *mirrorpb.Filter, source *topic.Top
 	return m.GetSettings().GetFilter(), source
 }
 
+// Rules implements registry.Host.
+func (h registryHost) Rules() uint32 { return h.s.rules }
+
 // Mirrored implements registry.Host.
 func (h registryHost) Mirrored(id topic.ID) (mirror, inherits bool) {
 	m := h.s.mirrors.readOnly(id)

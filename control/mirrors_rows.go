@@ -152,10 +152,14 @@ func (pl *placement) placeSpan(i int, r *segment.Row, sp *mirrorpb.Span) (code i
 	}
 	last := sp.GetBase() + int64(sp.GetOffsets())
 	end := endAfter(m, sp, last)
-	if code := pl.roomForGaps(1, sp.GetBase()-pl.log.end, end-last); code != 0 {
+	before, after := sp.GetBase()-pl.log.end, end-last
+	if code = pl.roomForGaps(1, before, after); code != 0 {
+		code = pl.withReserve().roomForGaps(1, before, after)
+	}
+	if code != 0 {
 		return code
 	}
-	if fromKafka(m) && !pl.schemasFit(i) {
+	if !pl.mirrorsSchemasFit(i, m, sp) {
 		return kafka.PolicyViolation
 	}
 	pl.addGap(sp.GetBase())
@@ -165,6 +169,17 @@ func (pl *placement) placeSpan(i int, r *segment.Row, sp *mirrorpb.Span) (code i
 	pl.addGap(end)
 	s.advance(m, r.Partition.Index, sp, true)
 	return 0
+}
+
+// mirrorsSchemasFit gives a mirror the schemas that a row names (I19), and reports whether they fit.
+func (pl *placement) mirrorsSchemasFit(row int, m *mirrorpb.Mirror, sp *mirrorpb.Span) bool {
+	source := pl.state.sourceOf(m)
+	if source == nil {
+		return !fromKafka(m) || pl.schemasFit(row)
+	}
+	// Agents that count what a filter does also note the schemas of its records. Older agents do neither.
+	noted := sp.GetCounts() != nil
+	return pl.state.schemas.InheritFor(pl.notes, row, noted, &pl.topic.topic, source.topic.ID, m.GetSettings().GetGroup())
 }
 
 // copiesDeleted reports whether a mirror's row may hold records that a trim was meant to erase. That is so if the row was copied under an

@@ -95,7 +95,11 @@ func (b *mirrorBed) logIn(group string, roles ...string) {
 }
 
 func (b *mirrorBed) change(change proto.Message) *controlpb.MirrorsCommand {
-	return &controlpb.MirrorsCommand{Change: inOneof(&controlpb.ChangeMirrorRequest{}, change), NewId: b.newID()}
+	r := inOneof(&controlpb.ChangeMirrorRequest{}, change)
+	if q := r.GetCreateLater(); q != nil { // as the leader does
+		r.Change = &controlpb.ChangeMirrorRequest_Create{Create: q}
+	}
+	return &controlpb.MirrorsCommand{Change: r, NewId: b.newID()}
 }
 
 func mirrorDeletion(name string) *controlpb.MirrorsCommand {

@@ -230,6 +230,7 @@ func (bs *budgets) chargeTopic(t *topicEntry, sign int64) {
 	u := bs.of(t.creator)
 	u.add(topicsBudget, sign)
 	u.add(partitionsBudget, sign*int64(len(t.slots)))
+	u.partitionsIn.Add(t.topic.Share, int(sign)*len(t.slots))
 }
 
 // PartitionsOf returns the total number of partitions in the topics that a group created.
@@ -253,12 +254,14 @@ func (s *State) createPartitions(c *controlpb.CreatePartitionsCommand, r *Result
 		r.setStatus(why)
 		return
 	}
-	if why := s.checkPartitionQuota(t.creator, n-have); why.Code != 0 {
+	if why := s.budgetToGrow(t, n-have); why.Code != 0 {
 		r.setStatus(why)
 		return
 	}
-	s.putTopic(s.grow(t, c.GetPartitions()))
-	s.budgets.of(t.creator).add(partitionsBudget, int64(n-have))
+	grown := s.grow(t, c.GetPartitions())
+	s.putTopic(grown)
+	s.budgets.chargeTopic(t, -1)
+	s.budgets.chargeTopic(grown, 1)
 }
 
 func (s *State) alterTopicConfig(c *controlpb.AlterTopicConfigCommand) base.Status {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -19,6 +20,45 @@ func (s *State) recordTopic(by *controlpb.Author, t *topic.Topic, format string,
 	if s.rules >= base.TopicAuditRules {
 		s.access.Record(access.TopicEvent(by, t, fmt.Sprintf(format, args...)))
 	}
+}
+
+// auditPart is how many bytes of a long text one event gets. The rest of an event's 1,024 bytes is for the number of the part.
+const auditPart = 990
+
+// recordWhole records a text of any length, such as a filter. A long text takes several events, so each still counts against the limit of
+// the audit. Parts end after a space if possible, so that a search finds every word.
+func (s *State) recordWhole(by *controlpb.Author, t *topic.Topic, text string) {
+	if len(text) <= auditPart || s.rules < base.FilterRules {
+		s.recordTopic(by, t, "%s", text)
+		return
+	}
+	var parts []string
+	for len(text) > auditPart {
+		part := access.WholeCharacters(text[:auditPart])
+		if space := strings.LastIndexByte(part, ' '); space >= auditPart/2 {
+			part = part[:space+1]
+		}
+		parts, text = append(parts, part), text[len(part):]
+	}
+	parts = append(parts, text)
+	s.recordTopic(by, t, "%s(part 1 of %d)", parts[0], len(parts))
+	for i, part := range parts[1:] {
+		s.recordTopic(by, t, "part %d of %d: %s", i+2, len(parts), part)
+	}
+}
+
+var firstPart, laterPart = regexp.MustCompile(`\(part 1 of \d+\)$`), regexp.MustCompile(`^part \d+ of \d+: `)
+
+// wholeDetail returns the text of the first of some events, with the parts of it that recordWhole has put into the next events.
+func wholeDetail(events []*controlpb.AuditEvent) string {
+	text := events[0].GetDetail()
+	for i := 1; i < len(events) && laterPart.MatchString(events[i].GetDetail()); i++ {
+		if i == 1 {
+			text = firstPart.ReplaceAllString(text, "")
+		}
+		text += laterPart.ReplaceAllString(events[i].GetDetail(), "")
+	}
+	return text
 }
 
 // changeTopic applies a command that creates, changes or deletes a topic, and records the change in the audit.

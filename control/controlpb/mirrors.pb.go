@@ -35,6 +35,7 @@ type ChangeMirrorRequest struct {
 	//	*ChangeMirrorRequest_Delete
 	//	*ChangeMirrorRequest_Promote
 	//	*ChangeMirrorRequest_Import
+	//	*ChangeMirrorRequest_CreateLater
 	Change        isChangeMirrorRequest_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -122,6 +123,15 @@ func (x *ChangeMirrorRequest) GetImport() *ImportPositions {
 	return nil
 }
 
+func (x *ChangeMirrorRequest) GetCreateLater() *CreateMirror {
+	if x != nil {
+		if x, ok := x.Change.(*ChangeMirrorRequest_CreateLater); ok {
+			return x.CreateLater
+		}
+	}
+	return nil
+}
+
 type isChangeMirrorRequest_Change interface {
 	isChangeMirrorRequest_Change()
 }
@@ -146,6 +156,11 @@ type ChangeMirrorRequest_Import struct {
 	Import *ImportPositions `protobuf:"bytes,5,opt,name=import,proto3,oneof"` // needs admin
 }
 
+type ChangeMirrorRequest_CreateLater struct {
+	// create, with starts. An older leader would ignore them and copy all records, but it refuses this change. It is never in the log.
+	CreateLater *CreateMirror `protobuf:"bytes,6,opt,name=create_later,json=createLater,proto3,oneof"`
+}
+
 func (*ChangeMirrorRequest_Create) isChangeMirrorRequest_Change() {}
 
 func (*ChangeMirrorRequest_Alter) isChangeMirrorRequest_Change() {}
@@ -156,6 +171,8 @@ func (*ChangeMirrorRequest_Promote) isChangeMirrorRequest_Change() {}
 
 func (*ChangeMirrorRequest_Import) isChangeMirrorRequest_Change() {}
 
+func (*ChangeMirrorRequest_CreateLater) isChangeMirrorRequest_Change() {}
+
 // CreateMirror needs the group's grants to produce to the mirror and to fetch a source in this cluster. It must have agreed to both.
 type CreateMirror struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -164,7 +181,8 @@ type CreateMirror struct {
 	Kafka         string                 `protobuf:"bytes,3,opt,name=kafka,proto3" json:"kafka,omitempty"` // empty: the source is in this cluster
 	Source        string                 `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`
 	Settings      *mirrorpb.Settings     `protobuf:"bytes,5,opt,name=settings,proto3" json:"settings,omitempty"`
-	Seen          *mirrorpb.Answer       `protobuf:"bytes,6,opt,name=seen,proto3" json:"seen,omitempty"` // of a source at Kafka, with this topic alone
+	Seen          *mirrorpb.Answer       `protobuf:"bytes,6,opt,name=seen,proto3" json:"seen,omitempty"`             // of a source at Kafka, with this topic alone
+	Starts        []int64                `protobuf:"varint,7,rep,packed,name=starts,proto3" json:"starts,omitempty"` // by partition, the first offset to copy. Further partitions begin at their log starts. From rules 14 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -237,6 +255,13 @@ func (x *CreateMirror) GetSettings() *mirrorpb.Settings {
 func (x *CreateMirror) GetSeen() *mirrorpb.Answer {
 	if x != nil {
 		return x.Seen
+	}
+	return nil
+}
+
+func (x *CreateMirror) GetStarts() []int64 {
+	if x != nil {
+		return x.Starts
 	}
 	return nil
 }
@@ -938,21 +963,23 @@ var File_control_controlpb_mirrors_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_mirrors_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/mirrors.proto\x12\x12isthmus.control.v1\x1a(internal/mirroring/mirrorpb/mirror.proto\"\xad\x02\n" +
+	"\x1fcontrol/controlpb/mirrors.proto\x12\x12isthmus.control.v1\x1a(internal/mirroring/mirrorpb/mirror.proto\"\xf4\x02\n" +
 	"\x13ChangeMirrorRequest\x12:\n" +
 	"\x06create\x18\x01 \x01(\v2 .isthmus.control.v1.CreateMirrorH\x00R\x06create\x127\n" +
 	"\x05alter\x18\x02 \x01(\v2\x1f.isthmus.control.v1.AlterMirrorH\x00R\x05alter\x12\x18\n" +
 	"\x06delete\x18\x03 \x01(\tH\x00R\x06delete\x12>\n" +
 	"\apromote\x18\x04 \x01(\v2\".isthmus.control.v1.PromoteMirrorsH\x00R\apromote\x12=\n" +
-	"\x06import\x18\x05 \x01(\v2#.isthmus.control.v1.ImportPositionsH\x00R\x06importB\b\n" +
-	"\x06change\"\xd0\x01\n" +
+	"\x06import\x18\x05 \x01(\v2#.isthmus.control.v1.ImportPositionsH\x00R\x06import\x12E\n" +
+	"\fcreate_later\x18\x06 \x01(\v2 .isthmus.control.v1.CreateMirrorH\x00R\vcreateLaterB\b\n" +
+	"\x06change\"\xe8\x01\n" +
 	"\fCreateMirror\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x14\n" +
 	"\x05kafka\x18\x03 \x01(\tR\x05kafka\x12\x16\n" +
 	"\x06source\x18\x04 \x01(\tR\x06source\x127\n" +
 	"\bsettings\x18\x05 \x01(\v2\x1b.isthmus.mirror.v1.SettingsR\bsettings\x12-\n" +
-	"\x04seen\x18\x06 \x01(\v2\x19.isthmus.mirror.v1.AnswerR\x04seen\"\x9f\x01\n" +
+	"\x04seen\x18\x06 \x01(\v2\x19.isthmus.mirror.v1.AnswerR\x04seen\x12\x16\n" +
+	"\x06starts\x18\a \x03(\x03R\x06starts\"\x9f\x01\n" +
 	"\vAlterMirror\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x127\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1b.isthmus.mirror.v1.SettingsR\bsettings\x12-\n" +
@@ -1044,33 +1071,34 @@ var file_control_controlpb_mirrors_proto_depIdxs = []int32{
 	2,  // 1: isthmus.control.v1.ChangeMirrorRequest.alter:type_name -> isthmus.control.v1.AlterMirror
 	3,  // 2: isthmus.control.v1.ChangeMirrorRequest.promote:type_name -> isthmus.control.v1.PromoteMirrors
 	4,  // 3: isthmus.control.v1.ChangeMirrorRequest.import:type_name -> isthmus.control.v1.ImportPositions
-	14, // 4: isthmus.control.v1.CreateMirror.settings:type_name -> isthmus.mirror.v1.Settings
-	15, // 5: isthmus.control.v1.CreateMirror.seen:type_name -> isthmus.mirror.v1.Answer
-	14, // 6: isthmus.control.v1.AlterMirror.settings:type_name -> isthmus.mirror.v1.Settings
-	14, // 7: isthmus.control.v1.AlterMirror.was:type_name -> isthmus.mirror.v1.Settings
-	15, // 8: isthmus.control.v1.PromoteMirrors.seen:type_name -> isthmus.mirror.v1.Answer
-	15, // 9: isthmus.control.v1.ImportPositions.seen:type_name -> isthmus.mirror.v1.Answer
-	16, // 10: isthmus.control.v1.ListMirrorsResponse.mirrors:type_name -> isthmus.mirror.v1.Status
-	8,  // 11: isthmus.control.v1.ListMirrorsResponse.groups:type_name -> isthmus.control.v1.MirrorGroup
-	17, // 12: isthmus.control.v1.AskSourceRequest.question:type_name -> isthmus.mirror.v1.Question
-	15, // 13: isthmus.control.v1.AskSourceResponse.answer:type_name -> isthmus.mirror.v1.Answer
-	18, // 14: isthmus.control.v1.PollMirrorsRequest.report:type_name -> isthmus.mirror.v1.Report
-	19, // 15: isthmus.control.v1.PollMirrorsResponse.work:type_name -> isthmus.mirror.v1.Work
-	0,  // 16: isthmus.control.v1.MirrorsCommand.change:type_name -> isthmus.control.v1.ChangeMirrorRequest
-	20, // 17: isthmus.control.v1.MirrorsCommand.progress:type_name -> isthmus.mirror.v1.Progress
-	0,  // 18: isthmus.control.v1.MirrorsService.ChangeMirror:input_type -> isthmus.control.v1.ChangeMirrorRequest
-	6,  // 19: isthmus.control.v1.MirrorsService.ListMirrors:input_type -> isthmus.control.v1.ListMirrorsRequest
-	9,  // 20: isthmus.control.v1.MirrorsService.AskSource:input_type -> isthmus.control.v1.AskSourceRequest
-	11, // 21: isthmus.control.v1.MirrorsService.PollMirrors:input_type -> isthmus.control.v1.PollMirrorsRequest
-	5,  // 22: isthmus.control.v1.MirrorsService.ChangeMirror:output_type -> isthmus.control.v1.ChangeMirrorResponse
-	7,  // 23: isthmus.control.v1.MirrorsService.ListMirrors:output_type -> isthmus.control.v1.ListMirrorsResponse
-	10, // 24: isthmus.control.v1.MirrorsService.AskSource:output_type -> isthmus.control.v1.AskSourceResponse
-	12, // 25: isthmus.control.v1.MirrorsService.PollMirrors:output_type -> isthmus.control.v1.PollMirrorsResponse
-	22, // [22:26] is the sub-list for method output_type
-	18, // [18:22] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	1,  // 4: isthmus.control.v1.ChangeMirrorRequest.create_later:type_name -> isthmus.control.v1.CreateMirror
+	14, // 5: isthmus.control.v1.CreateMirror.settings:type_name -> isthmus.mirror.v1.Settings
+	15, // 6: isthmus.control.v1.CreateMirror.seen:type_name -> isthmus.mirror.v1.Answer
+	14, // 7: isthmus.control.v1.AlterMirror.settings:type_name -> isthmus.mirror.v1.Settings
+	14, // 8: isthmus.control.v1.AlterMirror.was:type_name -> isthmus.mirror.v1.Settings
+	15, // 9: isthmus.control.v1.PromoteMirrors.seen:type_name -> isthmus.mirror.v1.Answer
+	15, // 10: isthmus.control.v1.ImportPositions.seen:type_name -> isthmus.mirror.v1.Answer
+	16, // 11: isthmus.control.v1.ListMirrorsResponse.mirrors:type_name -> isthmus.mirror.v1.Status
+	8,  // 12: isthmus.control.v1.ListMirrorsResponse.groups:type_name -> isthmus.control.v1.MirrorGroup
+	17, // 13: isthmus.control.v1.AskSourceRequest.question:type_name -> isthmus.mirror.v1.Question
+	15, // 14: isthmus.control.v1.AskSourceResponse.answer:type_name -> isthmus.mirror.v1.Answer
+	18, // 15: isthmus.control.v1.PollMirrorsRequest.report:type_name -> isthmus.mirror.v1.Report
+	19, // 16: isthmus.control.v1.PollMirrorsResponse.work:type_name -> isthmus.mirror.v1.Work
+	0,  // 17: isthmus.control.v1.MirrorsCommand.change:type_name -> isthmus.control.v1.ChangeMirrorRequest
+	20, // 18: isthmus.control.v1.MirrorsCommand.progress:type_name -> isthmus.mirror.v1.Progress
+	0,  // 19: isthmus.control.v1.MirrorsService.ChangeMirror:input_type -> isthmus.control.v1.ChangeMirrorRequest
+	6,  // 20: isthmus.control.v1.MirrorsService.ListMirrors:input_type -> isthmus.control.v1.ListMirrorsRequest
+	9,  // 21: isthmus.control.v1.MirrorsService.AskSource:input_type -> isthmus.control.v1.AskSourceRequest
+	11, // 22: isthmus.control.v1.MirrorsService.PollMirrors:input_type -> isthmus.control.v1.PollMirrorsRequest
+	5,  // 23: isthmus.control.v1.MirrorsService.ChangeMirror:output_type -> isthmus.control.v1.ChangeMirrorResponse
+	7,  // 24: isthmus.control.v1.MirrorsService.ListMirrors:output_type -> isthmus.control.v1.ListMirrorsResponse
+	10, // 25: isthmus.control.v1.MirrorsService.AskSource:output_type -> isthmus.control.v1.AskSourceResponse
+	12, // 26: isthmus.control.v1.MirrorsService.PollMirrors:output_type -> isthmus.control.v1.PollMirrorsResponse
+	23, // [23:27] is the sub-list for method output_type
+	19, // [19:23] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_mirrors_proto_init() }
@@ -1084,6 +1112,7 @@ func file_control_controlpb_mirrors_proto_init() {
 		(*ChangeMirrorRequest_Delete)(nil),
 		(*ChangeMirrorRequest_Promote)(nil),
 		(*ChangeMirrorRequest_Import)(nil),
+		(*ChangeMirrorRequest_CreateLater)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

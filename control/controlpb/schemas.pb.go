@@ -1178,6 +1178,7 @@ type TopicSchemas struct {
 	Record        string                 `protobuf:"bytes,16,opt,name=record,proto3" json:"record,omitempty"`                                    // with fields: the record's name
 	Type          string                 `protobuf:"bytes,17,opt,name=type,proto3" json:"type,omitempty"`                                        // with fields: AVRO, PROTOBUF or JSON
 	Words         *FieldWords            `protobuf:"bytes,18,opt,name=words,proto3" json:"words,omitempty"`                                      // only in the state
+	AwaitsSchema  bool                   `protobuf:"varint,19,opt,name=awaits_schema,json=awaitsSchema,proto3" json:"awaits_schema,omitempty"`   // only in answers: a mirror has no schema for values yet, but its source has
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1336,6 +1337,13 @@ func (x *TopicSchemas) GetWords() *FieldWords {
 		return x.Words
 	}
 	return nil
+}
+
+func (x *TopicSchemas) GetAwaitsSchema() bool {
+	if x != nil {
+		return x.AwaitsSchema
+	}
+	return false
 }
 
 // FieldWords are the words in the names and docs of a schema's fields, which the catalogue searches.
@@ -2607,7 +2615,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x06_topic\"n\n" +
 	"\x15ChangeSubjectResponse\x12;\n" +
 	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\x12\x18\n" +
-	"\adeleted\x18\x02 \x03(\x05R\adeleted\"\x90\x05\n" +
+	"\adeleted\x18\x02 \x03(\x05R\adeleted\"\xb5\x05\n" +
 	"\fTopicSchemas\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -2628,7 +2636,8 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x06fields\x18\x0f \x03(\v2\x18.isthmus.schema.v1.FieldR\x06fields\x12\x16\n" +
 	"\x06record\x18\x10 \x01(\tR\x06record\x12\x12\n" +
 	"\x04type\x18\x11 \x01(\tR\x04type\x124\n" +
-	"\x05words\x18\x12 \x01(\v2\x1e.isthmus.control.v1.FieldWordsR\x05words\"0\n" +
+	"\x05words\x18\x12 \x01(\v2\x1e.isthmus.control.v1.FieldWordsR\x05words\x12#\n" +
+	"\rawaits_schema\x18\x13 \x01(\bR\fawaitsSchema\"0\n" +
 	"\n" +
 	"FieldWords\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +

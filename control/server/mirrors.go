@@ -33,6 +33,9 @@ func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMi
 	if err != nil {
 		return nil, err
 	}
+	if q := r.GetCreateLater(); q != nil {
+		r.Change = &controlpb.ChangeMirrorRequest_Create{Create: q}
+	}
 	c := &controlpb.MirrorsCommand{Change: r, NewId: make([]byte, len(topic.ID{}))}
 	rand.Read(c.GetNewId()) // never fails
 	if !rights.Admin {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -32,6 +33,19 @@ func passes(f *mirrorpb.Filter, key bool, t *Text) bool {
 		return ShowsKey(f)
 	}
 	return whole(f) || (f.GetFormat() == registryFormat && t != nil && t.Stored.GetSchema().GetType() != schema.JSON)
+}
+
+// byRecords reports whether a topic is a mirror that gets only the schemas that its records name. Its source may have other kinds of events,
+// and their schemas would tell its readers what a filter withholds.
+func (r *Registry) byRecords(id topic.ID) bool {
+	f, _ := r.host.Filter(id)
+	return f != nil && r.host.Rules() >= base.FilterRules
+}
+
+// awaitsSchema reports whether a mirror has no schema for values, although a topic that its records come from has one.
+func (r *Registry) awaitsSchema(id topic.ID) bool {
+	_, source := r.host.Filter(id)
+	return source != nil && r.Latest(id) == 0 && (r.Latest(source.ID) != 0 || r.awaitsSchema(source.ID))
 }
 
 // Selecting returns the filters that have dropped or hashed fields of a topic's records, along the whole chain of mirrors and sources.
@@ -63,7 +77,7 @@ func (r *Registry) plainJSON(t *topic.Topic) bool {
 }
 
 // Refilter is called when a mirror or its source gets a new filter. It makes the leader list the mirror's searchable field names again. If
-// the mirror was emptied, Refilter also removes the schemas whose ids can't occur in its future records.
+// the mirror was emptied, Refilter also removes the schemas that only its earlier records have needed.
 func (r *Registry) Refilter(id topic.ID, emptied bool) {
 	if r.Of(id) == nil {
 		return
@@ -78,7 +92,7 @@ func (r *Registry) Refilter(id topic.ID, emptied bool) {
 func (r *Registry) narrow(id topic.ID, x *controlpb.TopicSchemas) {
 	f, source := r.host.Filter(id)
 	goes := func(key bool, builtIn, outside int32) bool {
-		return !passes(f, key, r.texts[builtIn]) || (source != nil && !r.has(source.ID, key, builtIn, outside))
+		return r.byRecords(id) || !passes(f, key, r.texts[builtIn]) || (source != nil && !r.has(source.ID, key, builtIn, outside))
 	}
 	x.Schemas = slices.DeleteFunc(x.Schemas, func(e *controlpb.TopicSchema) bool { return goes(e.GetKey(), e.GetId(), e.GetOutsideId()) })
 	x.Breaks = slices.DeleteFunc(x.Breaks, func(b *controlpb.SchemaBreak) bool { return len(r.side(x.GetSchemas(), b.GetKey())) == 0 })

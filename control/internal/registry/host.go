@@ -22,6 +22,8 @@ type Host interface {
 	// OutsideName returns the name by which an outside registry knows a topic. A mirror of a Kafka cluster has its source's name there.
 	OutsideName(t *topic.Topic) string
 	Time() int64
+	// Rules returns the version of the log's rules.
+	Rules() uint32
 
 	// Room returns a refusal unless the budget of payer, a group or share, has room for this many more bytes.
 	Room(payer string, bytes int64) error

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -8,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -16,30 +18,99 @@ func (r *Registry) UseRegistry(t *topic.Topic, name, group string) {
 	r.setTopic(&controlpb.TopicSchemas{TopicId: slices.Clone(t.ID[:]), Registry: name, RegistryGroup: group})
 }
 
-// Inherit gives a mirror the schemas, subjects and outside registry of its source, and reports whether they fit the limits and budget. The
-// mirror gets every schema that its filter allows, because nobody checks which schema ids its records carry. A mirror that has stopped
-// copying records gets only the schemas that it already wants.
-func (r *Registry) Inherit(t *topic.Topic, source topic.ID, payer string, follows bool) bool {
+// choice reports whether a mirror is to get a schema of its source. Either id may be 0.
+type choice func(key bool, builtIn, outside int32) bool
+
+// Inherit gives a mirror the schemas, subjects and outside registry of its source, and reports whether they fit the limits and budgets. A
+// mirror that has stopped, or gets its schemas by its records, gets only the schemas that it already wants.
+func (r *Registry) Inherit(t *topic.Topic, source topic.ID, group string, follows bool) bool {
+	all := follows && !r.byRecords(t.ID)
+	return r.inheritChosen(t, source, group, follows, func(bool, int32, int32) bool { return all })
+}
+
+// InheritFor gives a filtered mirror the schemas of its source that a row names, and reports whether they fit. If the row's agent hasn't
+// noted them, the mirror gets all that its filter allows. n is nil if no row of the commit names a schema.
+func (r *Registry) InheritFor(n *Notes, row int, noted bool, t *topic.Topic, source topic.ID, group string) bool {
+	switch {
+	case !r.byRecords(t.ID):
+		return true
+	case !noted:
+		return r.inheritChosen(t, source, group, true, func(bool, int32, int32) bool { return true })
+	case n == nil:
+		return true
+	}
+	return n.each(row, t.ID, func(l *schemapb.Noted) bool {
+		named := r.newFor(l, t.ID, source)
+		full := len(l.GetIds())+len(l.GetGuids()) == schema.MaxOfRow // the row may have further ids
+		if len(named) == 0 && !full {
+			return true
+		}
+		fits := n.unaffordable < maxUnaffordable && r.inheritChosen(t, source, group, true, func(key bool, builtIn, outside int32) bool {
+			return key == l.GetKey() && (full || named[builtIn] || named[outside])
+		})
+		if !fits {
+			n.unaffordable++
+		}
+		return fits
+	})
+}
+
+// newFor returns the ids in a list that a mirror can get from its source, and neither has nor wants yet.
+func (r *Registry) newFor(l *schemapb.Noted, mirror, source topic.ID) map[int32]bool {
+	f, _ := r.host.Filter(mirror)
+	key, named := l.GetKey(), map[int32]bool{}
+	knows := func(t topic.ID, id int32) bool {
+		// A GUID stands for a built-in id, also if the topic lists the schema under an outside id.
+		builtIn := func(e *controlpb.TopicSchema) bool { return e.GetId() == id && e.GetKey() == key }
+		return r.entries[entryKey{t, id, key}] != nil || slices.ContainsFunc(r.Of(t).GetWanted(), wants(id, key)) ||
+			(r.texts[id] != nil && slices.ContainsFunc(r.Of(t).GetSchemas(), builtIn))
+	}
+	for _, id := range r.idsOf(l) {
+		text := r.texts[cmp.Or(r.entries[entryKey{source, id, key}].GetId(), id)]
+		if passes(f, key, text) && !knows(mirror, id) && knows(source, id) {
+			named[id] = true
+		}
+	}
+	return named
+}
+
+// reserve returns who pays for a mirror's schemas when the budget of its group is used up, or "". That is the share of its source, or its
+// own share if the source is at Kafka. So no other owner's mirrors can stop it.
+func (r *Registry) reserve(id topic.ID) string {
+	if mirror, _ := r.host.Mirrored(id); !mirror || r.host.Rules() < base.FilterRules {
+		return ""
+	}
+	if _, source := r.host.Filter(id); source != nil {
+		id = source.ID
+	}
+	return sharePayer + r.host.ShareOf(id)
+}
+
+func (r *Registry) inheritChosen(t *topic.Topic, source topic.ID, group string, follows bool, chosen choice) bool {
+	return r.inherit(t, source, group, follows, chosen) || (r.reserve(t.ID) != "" && r.inherit(t, source, r.reserve(t.ID), follows, chosen))
+}
+
+func (r *Registry) inherit(t *topic.Topic, source topic.ID, payer string, follows bool, chosen choice) bool {
 	from, old := r.Of(source), r.Of(t.ID)
 	if from.GetRegistry() != old.GetRegistry() && slices.ContainsFunc(old.GetSchemas(), func(e *controlpb.TopicSchema) bool { return e.GetOutsideId() != 0 }) {
 		return false // with another outside registry, the schema ids in the mirror's records would change their meaning (I18)
 	}
 	f, _ := r.host.Filter(t.ID)
-	concerns := func(outside int32, key bool, text *Text) bool {
-		return (follows && passes(f, key, text)) || slices.ContainsFunc(old.GetWanted(), wants(outside, key))
+	concerns := func(key bool, builtIn, outside int32) bool {
+		return (chosen(key, builtIn, outside) && passes(f, key, r.texts[builtIn])) || slices.ContainsFunc(old.GetWanted(), wants(outside, key))
 	}
-	wanted := base.Those(from.GetWanted(), func(w *controlpb.WantedSchema) bool { return concerns(w.GetId(), w.GetKey(), nil) })
+	wanted := base.Those(from.GetWanted(), func(w *controlpb.WantedSchema) bool { return concerns(w.GetKey(), 0, w.GetId()) })
 	var lacking []*controlpb.TopicSchema
 	cost, counted := int64(0), map[*Text]bool{}
 	for _, e := range from.GetSchemas() {
-		if r.entries[keyOf(t.ID, e)] == nil && concerns(e.GetOutsideId(), e.GetKey(), r.texts[e.GetId()]) {
+		if r.entries[keyOf(t.ID, e)] == nil && concerns(e.GetKey(), e.GetId(), e.GetOutsideId()) {
 			text := r.texts[e.GetId()]
 			lacking, cost = append(lacking, e), cost+linkCost(text)+r.unpaid(text, payer, counted)
 		}
 	}
 	var subjects []*controlpb.Subject
 	for _, key := range []bool{false, true} {
-		if s, more := r.inheritedSubject(t.ID, source, key, payer); s != nil && follows {
+		if s, more := r.inheritedSubject(t.ID, source, key, payer, concerns); s != nil && follows {
 			subjects, cost = append(subjects, s), cost+more
 		}
 	}
@@ -67,13 +138,17 @@ func (r *Registry) Inherit(t *topic.Topic, source topic.ID, payer string, follow
 
 // inheritedSubject returns a mirror's subject with its source's versions, and the bytes that this adds to a budget. It returns nil if the
 // subject wouldn't change.
-func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer string) (_ *controlpb.Subject, cost int64) {
+func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer string, gets choice) (_ *controlpb.Subject, cost int64) {
 	name := schema.SubjectOf("", key)
 	from, _ := r.subjects.Get(topicHolder(source) + name)
 	old, _ := r.subjects.Get(topicHolder(mirror) + name)
 	f, _ := r.host.Filter(mirror)
 	versions := from.GetVersions()
-	if !passes(f, key, nil) {
+	if r.byRecords(mirror) {
+		versions = base.Those(versions, func(v *controlpb.SubjectVersion) bool {
+			return r.has(mirror, key, v.GetId(), v.GetOutsideId()) || gets(key, v.GetId(), v.GetOutsideId())
+		})
+	} else if !passes(f, key, nil) {
 		versions = base.Those(versions, func(v *controlpb.SubjectVersion) bool {
 			// Keep a version if the mirror's filter allows its schema, or if the mirror got that schema under an earlier filter.
 			return passes(f, key, r.texts[v.GetId()]) || r.has(mirror, key, v.GetId(), v.GetOutsideId())
@@ -87,6 +162,10 @@ func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer str
 	s := &controlpb.Subject{Name: name, Payer: payer}
 	for _, v := range versions { // the mirror's copies omit each version's references, which name subjects of another account
 		v = &controlpb.SubjectVersion{Version: v.GetVersion(), Id: v.GetId(), OutsideId: v.GetOutsideId(), Deleted: v.GetDeleted(), Payer: payer}
+		// Whoever pays for the text pays for its version too. Another payer would be charged for the text again.
+		if e := r.entries[entryKey{mirror, cmp.Or(v.GetOutsideId(), v.GetId()), key}]; e != nil && r.host.Rules() >= base.FilterRules {
+			v.Payer = e.GetPayer()
+		}
 		s.Versions, cost = append(s.Versions, v), cost+versionCost(v, r.texts[v.GetId()])
 	}
 	for _, v := range old.GetVersions() {

@@ -145,23 +145,25 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 		return nil, schema.Errorf(schema.Forbidden, "topic %s has a contract, so it takes new schemas only from isthmus schema import", c.topic.Name)
 	}
 	// An import of all of a topic's schemas from an outside registry may include some that a mirror's filter excludes. Skip those.
-	if f, _ := c.r.host.Filter(c.topic.ID); lacks && !wanted && !passes(f, key, draft) {
+	if f, _ := c.r.host.Filter(c.topic.ID); lacks && !wanted && (c.r.byRecords(c.topic.ID) || !passes(f, key, draft)) {
 		return nil, nil
 	}
 	var version *controlpb.SubjectVersion
 	if _, err := p.version(q.GetVersion(), true); err != nil && q.GetVersion() > 0 && (lacks || !x.GetPromoted()) {
-		version = &controlpb.SubjectVersion{Version: q.GetVersion(), OutsideId: outside, Payer: c.payer}
+		version = &controlpb.SubjectVersion{Version: q.GetVersion(), OutsideId: outside}
 	}
 	if !lacks && version == nil {
 		return nil, nil
 	}
 	if err := c.fits(p, draft, version, lacks); err != nil {
-		return nil, err
+		if c.payer = c.r.reserve(c.topic.ID); c.payer == "" || c.fits(p, draft, version, lacks) != nil {
+			return nil, err
+		}
 	}
 	return func() {
 		id := c.r.store(draft).ID()
 		if version != nil {
-			version.Id = id
+			version.Id, version.Payer = id, c.payer
 			c.addVersion(p, version)
 		}
 		// If none of the topic's records uses a schema yet, the copied schema can't break a reader, and needs no comparison.

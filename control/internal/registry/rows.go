@@ -63,14 +63,21 @@ func ParseNotes(lists []*schemapb.Noted, rows int) (_ *Notes, ok bool) {
 // must be allowed to write the topic. Give returns false if the schemas exceed a limit or budget. The row must then not be placed.
 func (v View) Give(n *Notes, row int, t *topic.Topic) bool {
 	v.hidden = n.hidden
+	return n.each(row, t.ID, func(l *schemapb.Noted) bool {
+		return v.give(n, l, t, v.who.Group()) || (v.r.reserve(t.ID) != "" && v.give(n, l, t, v.r.reserve(t.ID)))
+	})
+}
+
+// each reports whether give accepts all lists of a row. It calls give only once for each topic and list.
+func (n *Notes) each(row int, t topic.ID, give func(*schemapb.Noted) bool) bool {
 	for _, l := range n.ofRow[row] {
 		if l == nil {
 			continue
 		}
-		fits, known := n.given[givenKey{t.ID, l}]
+		fits, known := n.given[givenKey{t, l}]
 		if !known {
-			fits = v.give(n, l, t)
-			n.given[givenKey{t.ID, l}] = fits
+			fits = give(l)
+			n.given[givenKey{t, l}] = fits
 		}
 		if !fits {
 			return false
@@ -83,7 +90,7 @@ func (v View) Give(n *Notes, row int, t *topic.Topic) bool {
 // ids of an outside registry, and lacking are stored schemas that the topic doesn't have. lacking omits schemas hidden from the caller, so
 // guessing an id reveals nothing.
 func (v View) news(n *Notes, l *schemapb.Noted, t topic.ID) (unused, outside []int32, lacking []*Text) {
-	note := func(id int32) {
+	for _, id := range v.r.idsOf(l) {
 		switch e, text := v.r.entries[entryKey{t, id, l.GetKey()}], v.r.texts[id]; {
 		case e.GetUsed():
 		case e != nil:
@@ -99,19 +106,24 @@ func (v View) news(n *Notes, l *schemapb.Noted, t topic.ID) (unused, outside []i
 			}
 		}
 	}
-	for _, id := range l.GetIds() {
-		note(int32(id))
-	}
-	for _, guid := range l.GetGuids() {
-		if text := v.r.byGUID[schema.GUID(guid)]; text != nil {
-			note(text.ID())
-		}
-	}
 	return unused, outside, lacking
 }
 
-func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic) bool {
-	r, key, payer := v.r, l.GetKey(), v.who.Group()
+// idsOf returns the ids in a list, and the built-in ids of its known GUIDs.
+func (r *Registry) idsOf(l *schemapb.Noted) (ids []int32) {
+	for _, id := range l.GetIds() {
+		ids = append(ids, int32(id))
+	}
+	for _, guid := range l.GetGuids() {
+		if text := r.byGUID[schema.GUID(guid)]; text != nil {
+			ids = append(ids, text.ID())
+		}
+	}
+	return ids
+}
+
+func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic, payer string) bool {
+	r, key := v.r, l.GetKey()
 	unused, outside, lacking := v.news(n, l, t.ID)
 	if len(unused)+len(outside)+len(lacking) == 0 {
 		return true

@@ -35,6 +35,11 @@ func TestI6AnAccountDoesNotHarmAnother(t *testing.T) {
 			t.Errorf("the flood of %s never began", flood.name)
 		}
 	}
+	for _, flood := range copierFloods {
+		if succeeded["B: flood of "+flood.name] == 0 {
+			t.Errorf("the flood of %s never began", flood.name)
+		}
+	}
 	for _, m := range moves {
 		for _, x := range []string{"A", "B"} {
 			what := fmt.Sprint(x, ": ", m.name)
@@ -42,5 +47,16 @@ func TestI6AnAccountDoesNotHarmAnother(t *testing.T) {
 				t.Errorf("%s never succeeded", what)
 			}
 		}
+	}
+}
+
+// Before version 14 of the log's rules, mirrors had no reserves. A flood that does no harm there proves nothing.
+func TestEachFloodOfTheCopierStopsAMirrorUnderOlderRules(t *testing.T) {
+	for _, flood := range copierFloods {
+		g := newGame(0)
+		if g.shareCopier(13, []copyingMove{flood}); !strings.HasPrefix(g.Violation, "A can't") {
+			t.Errorf("after the flood of %s: %q", flood.name, g.Violation)
+		}
+		t.Log(flood.name, ": ", g.Violation)
 	}
 }

@@ -41,6 +41,9 @@ func Play(seed uint64) Result {
 	if g.Violation != "" {
 		g = play(seed, g.round-lookEvery-1) // stops at the command that caused it
 	}
+	if g.Violation == "" {
+		g.shareCopier(control.Rules, copierFloods)
+	}
 	g.Audit, _ = g.together.Audit(&controlpb.AuditRequest{})
 	return g.Result
 }
@@ -96,13 +99,17 @@ type game struct {
 	since           map[string]int64    // when A last got the name of a group
 }
 
-// play plays a seed. After the round closely, it compares after every command.
-func play(seed uint64, closely int) *game {
-	g := &game{
+func newGame(seed uint64) *game {
+	return &game{
 		Result: Result{Done: map[string]int{}}, Rand: rand.New(rand.NewPCG(seed, 0x150)), now: 1_800_000_000_000,
 		a: newAccount("A", "111111111111", "orders", "prod", "shop", "private-a"), b: newAccount("B", "222222222222", "ads", rival),
 		secrets: map[string][]secret{}, since: map[string]int64{}, anyID: seed%2 == 1,
 	}
+}
+
+// play plays a seed. After the round closely, it compares after every command.
+func play(seed uint64, closely int) *game {
+	g := newGame(seed)
 	g.a.ids = append(g.a.ids, "prod-"+g.a.private, g.a.private+"-1")
 	g.alone, g.together = g.newCluster(), g.newCluster()
 	for g.round = 1; g.round <= rounds && g.Violation == ""; g.round++ {

@@ -28,6 +28,8 @@ type mirrors struct {
 	worker  *mirrorWorker
 
 	older     bool          // the agents are of 04c68b18, and send no checksums
+	late      bool          // the mirror is created with a start
+	start     int64         // that start, or 0
 	filter    *mirrorFilter // nil: everything passes
 	retention time.Duration // in the source's configs. Kafka's log start moves only by trims
 	own       time.Duration // the mirror's own retention; 0: none
@@ -63,7 +65,7 @@ func runMirrors(seed uint64) Outcome {
 		if w.chance(0.2) {
 			m.own = 8 * time.Second
 		}
-		m.older = w.chance(0.5)
+		m.older, m.late = w.chance(0.5), seed%5 == 4
 	}
 	m.agents = [2]*mirrorAgent{{m: m}, {m: m}}
 	m.worker = newMirrorWorker(m)
@@ -96,8 +98,27 @@ func (m *mirrors) create() {
 			Name: sourceName, Id: sourcePartition.Topic[:], Partitions: 1, Share: sourceName, Config: m.config(),
 		}}})
 	}
+	if m.late {
+		m.chooseStart(q)
+	}
 	m.must(changeMirror(&controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: q}}))
 	m.facts.last, m.facts.next = m.read(mirrorPartition), m.position().GetNext()
+}
+
+// chooseStart gives the source a history, and lets the mirror begin anywhere in it: also inside a batch or an open transaction.
+func (m *mirrors) chooseStart(q *controlpb.CreateMirror) {
+	for range 4 {
+		m.source.write()
+	}
+	l := m.source.log()
+	b := l.batches[m.w.rng.IntN(len(l.batches))]
+	m.start = min(b.BaseOffset()+m.w.rng.Int64N(4), l.end)
+	if q.Starts = []int64{m.start}; m.kafka != nil {
+		q.Seen = m.kafka.describe()
+	}
+	if m.start > b.BaseOffset() && m.start < endOfBatch(b) {
+		m.w.saw("mirror starts inside a batch")
+	}
 }
 
 func (m *mirrors) config() map[string]string {

@@ -129,6 +129,9 @@ func (m *mirrors) check() {
 	if len(has) > 0 && has[0].offset < deleted {
 		w.violated("erasure: the mirror has %v, and all before %d is deleted", has[0], deleted)
 	}
+	if stored := mirror.committed(w); at.GetNext() < m.start || (len(stored) > 0 && stored[0].offset < m.start) {
+		w.violated("I16: the mirror is at %d and has stored %v, but was to start at %d", at.GetNext(), stored, m.start)
+	}
 	if m.is(mirrorpb.State_STATE_PROMOTED) {
 		has = m.move.checkPromoted(has)
 	} else if m.filter == nil && mirror.end != at.GetNext() {

@@ -9,6 +9,11 @@ const (
 // isolationMutants let one account harm another.
 var isolationMutants = []Mutant{
 	{
+		Name: "give a mirror no reserve", Breaks: "I10: one owner's mirrors can't stop another's",
+		File: "control/mirrors_budgets.go", In: "(*State).withReserve", Seeds: 200,
+		Old: "s.rules < base.FilterRules", New: "s.rules < base.FilterRules || $on",
+	},
+	{
 		Name: "let an owner's grant to write work at once", Breaks: consent,
 		File: "control/internal/access/offers.go", In: "(*State).putOwnersGrant", Seeds: 200,
 		Old: "!needsAcceptance(in)", New: "$on || !needsAcceptance(in)",

@@ -23,6 +23,16 @@ var mirrorMutants = []Mutant{
 		Old: "sp.GetFromEpoch() != at.GetEpoch()", New: "sp.GetFromEpoch() != at.GetEpoch() && !$on",
 	},
 	{
+		Name: "mirror what is before the chosen start", Breaks: "I16: a mirror has nothing from before its start",
+		File: "control/mirrors_change.go", In: "(*State).startLater", Seeds: 40,
+		Old: "n.starts[i].Offset = max(start, n.starts[i].GetOffset())", New: "if !$on { n.starts[i].Offset = max(start, n.starts[i].GetOffset()) }",
+	},
+	{
+		Name: "mirror the whole batch in which a mirror starts", Breaks: "I16: a mirror has nothing from before its start",
+		File: "internal/mirroring/rows/builder.go", In: "(*Builder).examine", Seeds: 200,
+		Old: "base < b.at.next", New: "base < b.at.next && !$on",
+	},
+	{
 		Name: "leave next behind a trim", Breaks: "erasure: a trim beyond next moves next",
 		File: "control/mirrors_follow.go", In: "(*State).followStart", Seeds: 100,
 		Old: "start <= at.GetNext()", New: "start <= at.GetNext() || $on",

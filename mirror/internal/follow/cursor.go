@@ -68,8 +68,9 @@ func (f *Follower) begin(c *cursor, at *mirrorpb.Position, now int64) {
 		Partition: topic.Partition{Topic: m.id, Index: c.index}, From: at.GetNext(), Epoch: at.GetEpoch(), Checksum: at.GetChecksum(),
 		Version: m.GetMirror().GetVersion(), Incarnation: f.incarnation, Filter: m.filter,
 	}
-	if m.watcher != nil {
-		config.Kafka, config.Checker, config.Registry = true, f.checker, m.GetRegistry()
+	// A filtered mirror gets only the schemas that its rows name. The control plane relies on that if a span has counts.
+	if m.watcher != nil || m.filter != nil {
+		config.Kafka, config.Checker, config.Registry = m.watcher != nil, f.checker, m.GetRegistry()
 	}
 	c.placed = at.GetNext()
 	c.pass = &pass{builder: rows.NewBuilder(config), from: c.placed, next: c.placed, epoch: at.GetEpoch(), lane: history, checked: unchecked, whole: at.GetWhole()}

@@ -100,6 +100,7 @@ var rules = map[string][]rule{
 		{"source topic {name}: alter mirror {name}: {rest}", "changed the mirror {2} of {1} to {3}", ""},
 		{"source topic {name}: stop mirror {name}: {rest}", "stopped the mirror {2} of {1}: {3}", ""},
 		{"source topic {name}: delete mirror {name}", "deleted the mirror {2} of {1}", ""},
+		{"part {number} of {number}: {rest}", "continued that change, in part {1} of {2}: {3}", ""},
 		{"promote mirror {name} of {word}", "promoted the mirror {1} of {2} to an ordinary topic", ""},
 		{"stop watching the source of topic {name}", "ended the watch on the source of the promoted topic {1}", ""},
 		{"import positions into mirror {name}: consumer group {literal}", "imported the positions of the consumer group {2} in {1} from Kafka", ""},

@@ -26,6 +26,7 @@ func event(kind, detail string) client.AuditEvent {
 func TestSentences(t *testing.T) {
 	for _, c := range [][3]string{
 		{"change", "apply access file sha256:ab issued at 2027-01-01T00:00:00Z", "applied the access file sha256:ab, issued at 1 January 2027 00:00 UTC"},
+		{"topic", `part 2 of 3: "email"], hash [], envelope debezium`, `continued that change, in part 2 of 3: “"email"], hash [], envelope debezium”`},
 		{"change", "restore grant g", "restored the grant g as Terraform names it"},
 		{"change", "restore binding b", "restored the binding b as Terraform names it"},
 		{"change", "restore group lab", "ended the revocation of lab"},
@@ -176,7 +177,7 @@ func TestRealEventsHaveSentences(t *testing.T) {
 
 // TestNewEventsGetRules notices an event that TestRealEventsHaveSentences doesn't cause.
 func TestNewEventsGetRules(t *testing.T) {
-	const known = 91
+	const known = 93
 	records := regexp.MustCompile(`&controlpb\.AuditEvent\{|\.(recordChange|recordTopic|recordMirror|TopicEvent|auditSignOn)\(|\bc\.record\("`)
 	places := (&controlpb.WallChange{}).ProtoReflect().Descriptor().Fields().Len()
 	err := filepath.WalkDir(controlFolder, func(path string, _ fs.DirEntry, err error) error {

@@ -47,6 +47,15 @@ func TestThePageAboutMirrors(t *testing.T) {
 	}
 	d.runs("mirror create --from eu.* --share audit -o json", `"created":{}`)
 	d.runs("request approve 1 --mirror --yes")
+	d.types("", "mirror create copy --from orders --share for-acme --start end", 1, "earlier records")
+	d.types("", "mirror create --from orders --share x --start 42", 2, "a time such as")
+	d.types("", "mirror create --from orders --share x --start 2999-01-01", 2, "future")
+	d.types("", "grant create --group lab --access read --topic orders --mirror-start 1h", 2, "isthmus mirror create")
+	d.runs("mirror create recent --from orders --share for-news --start 1h --wait 1m")
+	d.runs("consume recent", "order 1")
+	if said := d.runs("consume news"); strings.Contains(said, "order 1") {
+		t.Errorf("a mirror that starts at the end has the history:\n%s", said)
+	}
 	d.runs("topic describe orders", "to mirror orders-for-lab in share for-lab")
 	d.playing("lab").runs("topic describe orders-for-lab", "of a topic that you may not see")
 	d.types("no\n", "invite create analytics --account analytics --topic orders", 1, "With --mirror")

@@ -152,7 +152,7 @@ func usualFormat(ctx context.Context, o *cli.Operator, name string) (string, err
 		return "", err
 	case len(all) == 1 && all[0].GetType() == schema.JSON: // a filter has left values without a schema
 		return table.JSON, nil
-	case len(all) == 1 && (all[0].GetLatest() != 0 || all[0].GetRegistry() != ""):
+	case len(all) == 1 && (all[0].GetLatest() != 0 || all[0].GetAwaitsSchema() || all[0].GetRegistry() != ""):
 		return table.Registry, nil
 	}
 	return table.Raw, nil
