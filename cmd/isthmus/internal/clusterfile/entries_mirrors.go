@@ -16,7 +16,7 @@ type Mirror struct {
 	From      string  `yaml:"from,required" doc:"A topic of another share, or SOURCE/TOPIC at Kafka, with the name in the agents' --source. It can't change."`
 	Group     string  `yaml:"group,required" doc:"The group whose agents copy. It needs grants to write the mirror, and to read a source in this cluster."`
 	Freshness span    `yaml:"freshness" doc:"How long agents collect records for one object, 100ms to 1m. Default: 1s."`
-	Retention period  `yaml:"retention" wide:"to keep records as long as the source" doc:"How long records stay, if that is shorter than at the source."`
+	Retention period  `yaml:"retention" wide:"to keep records as long as the source" doc:"How long records stay after they were copied, unless the source deletes them earlier. A new mirror has the whole history for that long."`
 	Filter    *Filter `yaml:"filter" wide:"refuse" doc:"Which records and fields pass. Default: all. A wider one needs apply --widen-filters."`
 }
 

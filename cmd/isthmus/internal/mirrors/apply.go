@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -64,6 +66,15 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 			fmt.Fprintf(o.Err, "  %s gets only this of %s\n    %s\n\n", m.GetTopic(), m.source(), printable.Line(f.String()))
 		}
 	}
+	for _, m := range p.mirrors {
+		switch ms := m.GetSettings().GetRetentionMs(); {
+		case m.exists:
+		case p.order.Start.later:
+			p.note("%s gets nothing of %s before %s", m.GetTopic(), m.source(), p.order.Start)
+		case ms > 0:
+			p.note("retention counts from the copy, so readers first get the whole history for %s (--start leaves it out)", overview.Duration(time.Duration(ms)*time.Millisecond))
+		}
+	}
 	p.Note(o)
 	if err := o.ConfirmAccess(cmd, cloud.Yes, p.change); err != nil {
 		return made, err
@@ -92,7 +103,11 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 		if m.exists {
 			continue
 		}
-		err := Change(o, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: m.CreateMirror}})
+		r := &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: m.CreateMirror}}
+		if p.order.Start.later {
+			r.Change = &controlpb.ChangeMirrorRequest_CreateLater{CreateLater: m.CreateMirror}
+		}
+		err := Change(o, r)
 		if err == nil {
 			made.Mirrors = append(made.Mirrors, m.GetTopic())
 			fmt.Fprintf(cloud.Talk(o), "created mirror %s\n", m.GetTopic())

@@ -22,6 +22,7 @@ import (
 type Instead struct {
 	on           bool
 	share, group string
+	start        string
 	filter       *FilterFlags
 }
 
@@ -31,12 +32,13 @@ func AddInstead(cmd *cobra.Command) *Instead {
 	f.BoolVar(&i.on, "mirror", false, "open only the topic, not its share: copy it to the mirror TOPIC-for-GROUP, and give access to that; --where, --keep and --hash imply it")
 	f.StringVar(&i.share, "mirror-share", "", "share of that mirror, which is then named TOPIC-SHARE (default for-GROUP)")
 	f.StringVar(&i.group, "mirror-group", "", "group whose agents copy it (default: the only one with the role mirror)")
+	f.StringVar(&i.start, "mirror-start", "beginning", "end: that mirror gets only the records that arrive from now on")
 	return i
 }
 
 // Wanted reports whether the user has asked for a mirror. An option alone counts, even an empty one, because ignoring it would open the share.
 func (i *Instead) Wanted() bool {
-	return i.on || i.filter.flags.Changed("mirror-share") || i.filter.flags.Changed("mirror-group") || i.filter.Given()
+	return i.on || slices.ContainsFunc([]string{"mirror-share", "mirror-group", "mirror-start"}, i.filter.flags.Changed) || i.filter.Given()
 }
 
 // Choice returns the text with which a question offers a mirror, if grants to read named topics would open other topics of their share.
@@ -60,6 +62,9 @@ func (i *Instead) Filters() bool { return i.filter.Given() }
 
 // Check refuses a mirror that the group reads already, if the user asks for another filter than it has.
 func (i *Instead) Check(s *mirrorpb.Status) error {
+	if i.filter.flags.Changed("mirror-start") {
+		return fmt.Errorf("the group reads mirror %s already, so --mirror-start comes too late: leave it out", s.GetTopic())
+	}
 	asked, err := i.filter.Over(nil)
 	if err != nil || asked == nil {
 		return err
@@ -73,6 +78,9 @@ func (i *Instead) Prepare(o *cli.Operator, all []client.AccessGrant) (p *Plan, e
 	order := Order{Reader: reader, Share: client.Share{Name: cmp.Or(strings.TrimSpace(i.share), shareFor(reader))}, Settings: &mirrorpb.Settings{Group: strings.TrimSpace(i.group)}}
 	order.unnamedShare = strings.TrimSpace(i.share) == ""
 	if order.Settings.Filter, err = i.filter.Over(nil); err != nil {
+		return nil, err
+	}
+	if order.Start, err = ParseStart(o, "mirror-start", i.start, nil); err != nil {
 		return nil, err
 	}
 	for _, g := range all {

@@ -34,6 +34,7 @@ type Order struct {
 	From      []string // TOPIC or KAFKA/TOPIC, also as patterns
 	Share     client.Share
 	Settings  *mirrorpb.Settings // what is zero gets its default
+	Start     Start
 	JobsGroup string
 	Reader    string // the group that is about to get the mirrors instead of their sources, if any
 	DryRun    bool   // only the filter is planned, so Share may be missing
@@ -74,6 +75,7 @@ type cluster struct {
 	groups      []*controlpb.MirrorGroup
 	shareOf     map[string]string // by topic
 	compacted   map[string]bool
+	topics      map[string]topic.Topic
 	mirrors     map[string]*mirrorpb.Status
 	reach       *reach.Map
 }
@@ -106,9 +108,11 @@ func look(ctx context.Context, o *cli.Operator) (*cluster, error) {
 	}
 	c.agents = status.Agents
 	found, err := o.Client.Topics(ctx, topic.Query{All: true})
+	c.topics = map[string]topic.Topic{}
 	for _, f := range found {
 		if !f.Topic.Internal {
 			c.shareOf[f.Topic.Name], c.compacted[f.Topic.Name] = f.Topic.Share, f.Topic.Config.Cleanup.Keyed()
+			c.topics[f.Topic.Name] = f.Topic
 		}
 	}
 	return c, err
@@ -169,6 +173,9 @@ func Prepare(ctx context.Context, o *cli.Operator, order Order) (*Plan, error) {
 		return nil, err
 	}
 	if err := p.checkDefaults(c); err != nil {
+		return nil, err
+	}
+	if err := p.planStarts(ctx, o, c); err != nil {
 		return nil, err
 	}
 	if p.planAccess(c); c.enforcement.UntilFirstGrant && (len(p.grants) > 0 || order.Reader != "") {

@@ -3,7 +3,12 @@ package records
 import (
 	"fmt"
 	"io"
+	"strconv"
+	"strings"
 	"time"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 // Position is a point in each partition of a topic.
@@ -38,4 +43,39 @@ func (p Position) Meant(end int64, flag string, notes io.Writer) Position {
 	}
 	fmt.Fprintf(notes, "note: no partition has the offset %d, so --%s means the time %s\n", p.Offset, flag, at.Format(time.RFC3339Nano))
 	return Position{Timed: true, Timestamp: at.UnixMilli()}
+}
+
+// ParsePosition parses a position in the log. --from, --until, --to and --start all use this syntax.
+func ParsePosition(flag, given string) (Position, error) {
+	text := strings.TrimSpace(given)
+	switch strings.ToLower(text) {
+	case "earliest", "beginning", "start", "oldest":
+		return Position{Timed: true, Timestamp: Earliest}, nil
+	case "latest", "end", "newest":
+		return Position{Timed: true, Timestamp: Latest}, nil
+	}
+	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
+		return Position{Offset: n}, nil
+	}
+	at, err := positionTime(flag, text)
+	switch {
+	case err != nil:
+		return Position{}, usage.Error{Err: fmt.Errorf("--%s must be earliest, latest, an offset such as 42 or -10, or a time: %w", flag, err)}
+	case at.UnixMilli() < 0: // in the protocol, negative times have special meanings such as "latest"
+		return Position{Timed: true, Timestamp: Earliest}, nil
+	}
+	return Position{Timed: true, Timestamp: at.UnixMilli()}, nil
+}
+
+func positionTime(flag, text string) (time.Time, error) {
+	if digits, ok := strings.CutPrefix(text, "@"); ok {
+		if n, err := strconv.ParseUint(digits, 10, 63); err == nil {
+			return UnixTime(int64(n)), nil
+		}
+	}
+	text = strings.TrimSuffix(strings.TrimPrefix(text, "-"), " ago")
+	if flag == "until" {
+		return cli.ParseEnd(text, true)
+	}
+	return cli.ParseTime(text, true)
 }

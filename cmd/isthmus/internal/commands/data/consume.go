@@ -92,8 +92,8 @@ With --consumer-group, consume starts after the last record that the group has c
 			for _, p := range partitions {
 				c.Partitions = append(c.Partitions, int32(min(p, math.MaxInt32)))
 			}
-			c.From, faults[0] = parsePosition("from", from)
-			c.Until, faults[1] = parsePosition("until", until)
+			c.From, faults[0] = records.ParsePosition("from", from)
+			c.Until, faults[1] = records.ParsePosition("until", until)
 			c.Layout.KeySeparator, faults[2] = unescaped("key-separator", separator)
 			c.Layout.Delimiter, faults[3] = unescaped("delimiter", delimiter)
 			c.Filter, faults[4] = search.filter(f)
@@ -113,7 +113,7 @@ With --consumer-group, consume starts after the last record that the group has c
 // checkFormat also recognises a position, because -o is the offset in kcat and rpk.
 func checkFormat(l records.Layout) error {
 	err := l.Validate()
-	if _, notPosition := parsePosition("from", l.Format); err != nil && notPosition == nil {
+	if _, notPosition := records.ParsePosition("from", l.Format); err != nil && notPosition == nil {
 		return fmt.Errorf("--output is the format: to set where to start, use --from %s", l.Format)
 	}
 	return err

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/records"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -346,7 +347,7 @@ func commitReset(ctx context.Context, o *cli.Operator, group string, request *km
 
 // resetOffsets resolves --to to an offset in every partition.
 func resetOffsets(ctx context.Context, o *cli.Operator, t topic.Topic, to string) ([]topic.Offset, error) {
-	position, err := parsePosition("to", to)
+	position, err := records.ParsePosition("to", to)
 	if err != nil {
 		return nil, err
 	}

@@ -18,18 +18,18 @@ func TestParsePosition(t *testing.T) {
 		"from=1970-01-02": at(day), "to=1970-01-02": at(day), "until=1970-01-02": at(2 * day), "until=1970-01-02T00:00:00Z": at(day),
 	} {
 		flag, text, _ := strings.Cut(typed, "=")
-		if got, err := parsePosition(flag, text); err != nil || got != want {
+		if got, err := records.ParsePosition(flag, text); err != nil || got != want {
 			t.Errorf("--%s: %+v, %v; want %+v", typed, got, err, want)
 		}
 	}
 	for _, text := range []string{"7d", "-7d", "7d ago"} {
-		got, err := parsePosition("from", text)
+		got, err := records.ParsePosition("from", text)
 		if days := time.Since(time.UnixMilli(got.Timestamp)).Round(24*time.Hour) / (24 * time.Hour); err != nil || days != 7 {
 			t.Errorf("--from %s is %d days ago, %v", text, days, err)
 		}
 	}
 	for _, text := range []string{"soon", "@", "@-5", ""} {
-		if _, err := parsePosition("to", text); err == nil {
+		if _, err := records.ParsePosition("to", text); err == nil {
 			t.Errorf("--to %q was taken", text)
 		}
 	}

@@ -15,6 +15,7 @@ var Completions = cli.Completions{
 	},
 	Flags: map[string]cobra.CompletionFunc{
 		"from":       cli.SeveralAsked(cli.ShownTopics),
+		"start":      cli.OneOf("beginning", "end"),
 		"jobs-group": cli.Asked(cli.AgentGroups),
 	},
 }

@@ -25,6 +25,7 @@ import (
 func newCreate() *cobra.Command {
 	var order mirrors.Order
 	var wait time.Duration
+	var start string
 	cmd := &cobra.Command{
 		Use: "create [NAME]", Short: "Create mirrors, with the share, grants and bucket roles that they need", Args: cobra.MaximumNArgs(1),
 		Long: `create creates a mirror: a read-only topic with the records of its source at the same offsets, stored in another share. The source is
@@ -35,6 +36,9 @@ topics, a * in NAME stands for each source's name. A pattern finds the topics th
 
 With --where, only some records pass. With --keep or --hash, only the named parts pass, so keys, headers and future fields don't. A record
 that the filter can't judge is withheld. --dry-run shows recent records before and after.
+
+A mirror gets all records that its source still has, unless --start names the end or a time. A time is looked up at --brokers, as by
+isthmus consume --from. --retention counts from the copy, so it doesn't keep old records from readers.
 
 It says what is missing, asks on a terminal, and creates that. You can run it again. It creates roles at the bucket with this machine's
 cloud credentials or, with --print, prints commands or Terraform.
@@ -51,6 +55,8 @@ It needs admin, or own for both shares. For Kafka, an owner must be a member of 
 	f.StringVar(&order.Share.Bucket, "bucket", "", "URL of the bucket of a new share (default: the source's, or for Kafka that of the share default)")
 	f.StringVar(&order.Share.Region, "region", "", "region of --bucket")
 	f.StringVar(&order.JobsGroup, "jobs-group", "", "group whose agents with the role jobs maintain the share (default: that of the source or its bucket)")
+	f.StringVar(&start, "start", "beginning", "first record to copy: beginning, end, a time, or a duration ago; a time needs --brokers")
+	f.Lookup("brokers").Usage = strings.Replace(f.Lookup("brokers").Usage, "--dry-run", "--dry-run or a time in --start", 1)
 	units.DurationVar(f, &wait, "wait", 10*time.Second, "how long to show progress at most; copying goes on afterwards")
 	f.Lookup("group").Usage += " (default: the only one)"
 	f.Lookup("freshness").Usage += fmt.Sprintf(" (default %v)", mirroring.DefaultFreshness)
@@ -64,6 +70,9 @@ It needs admin, or own for both shares. For Kafka, an owner must be a member of 
 		}
 		var err error
 		if order.Settings.Filter, err = s.filter.Over(nil); err != nil {
+			return err
+		}
+		if order.Start, err = mirrors.ParseStart(o, "start", start, &s.dry.brokers); err != nil {
 			return err
 		}
 		if order.DryRun = s.dry.on; order.Share.Name == "" && len(order.From) > 0 && !order.DryRun {

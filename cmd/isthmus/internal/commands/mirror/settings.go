@@ -35,7 +35,7 @@ func addSettings(cmd *cobra.Command) *settings {
 	s := &settings{flags: f, cloud: setup.AddAgentFlags(cmd), filter: mirrors.AddFilterFlags(cmd), dry: addDryRun(cmd)}
 	f.StringVar(&s.group, "group", "", "group whose agents with the role mirror copy")
 	f.Var(&s.freshness, "freshness", "how long agents collect records for one object; longer is cheaper")
-	f.Var(&s.retention, "retention", "keep records only this long, if the source keeps them longer; 0: as the source")
+	f.Var(&s.retention, "retention", "delete records this long after they were copied, however old they are, unless the source does so earlier; 0: as the source")
 	units.MarkPeriods(f, "retention")
 	f.Lookup("bucket-role").Usage = "none: create no roles, because the agents use the bucket with their own credentials"
 	return s

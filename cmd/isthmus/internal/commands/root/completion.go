@@ -37,6 +37,7 @@ var commonCompletions = cli.Completions{
 		"login-cert":         cli.AnyFile,
 		"login-key":          cli.AnyFile,
 		"mirror-group":       cli.Asked(cli.AgentGroups),
+		"mirror-start":       cli.OneOf("beginning", "end"),
 		"mirror-share":       cli.Asked(cli.ShareNames),
 		"out":                cli.AnyFile,
 		"output":             cli.OneOf("table", "json"),

@@ -1,0 +1,140 @@
+package mirrors
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/records"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// Start says where new mirrors begin. The zero value is the beginning of their sources.
+type Start struct {
+	later   bool
+	at      time.Time // zero: the end
+	brokers *brokers.Config
+}
+
+// ParseStart parses the value of a flag. Only a broker can find a time inside a batch, so a command without brokers (nil) takes no time.
+func ParseStart(o *cli.Operator, flag, text string, at *brokers.Config) (Start, error) {
+	p, err := records.ParsePosition(flag, text)
+	switch p = p.Meant(0, flag, o.Err); {
+	case err != nil || !p.Timed:
+		err = errors.New("write beginning, end, a time such as 2026-11-24T12:00:00Z or 2026-11-24, or a duration ago such as 8h or 7d")
+	case p.Timestamp == records.Earliest || p.Timestamp == records.Latest:
+		return Start{later: p.Timestamp == records.Latest}, nil
+	case at == nil:
+		err = errors.New("write beginning or end. For a time, first run isthmus mirror create with --start and --share for-GROUP, then leave this flag out")
+	case p.Timestamp > time.Now().UnixMilli():
+		err = errors.New("that is in the future, and a mirror can't wait for it: write end, or an earlier time")
+	default:
+		if err = at.Validate(); err == nil {
+			return Start{true, time.UnixMilli(p.Timestamp).UTC(), at}, nil
+		}
+	}
+	return Start{}, usage.Error{Err: fmt.Errorf("--%s %q: %w", flag, text, err)}
+}
+
+func (s Start) String() string {
+	if s.at.IsZero() {
+		return "its present end"
+	}
+	return "its first record from " + s.at.Format(time.RFC3339) + " or later"
+}
+
+// planStarts finds the offsets at which the mirrors begin.
+func (p *Plan) planStarts(ctx context.Context, o *cli.Operator, c *cluster) error {
+	start := p.order.Start
+	if !start.later {
+		return nil
+	}
+	for _, m := range p.mirrors {
+		var err error
+		if m.Starts, err = c.ends(ctx, o, m); err == nil && !start.at.IsZero() {
+			err = start.findTime(ctx, c.topics[m.GetSource()].ID, m)
+		}
+		switch {
+		case err != nil:
+			return fmt.Errorf("find where the mirror of %s starts: %w", m.source(), err)
+		case m.exists:
+			if err := checkStarts(ctx, o, m); err != nil {
+				return err
+			}
+		case c.compacts(m):
+			p.note("%s is compacted, and its mirror will lack every key that isn't written again after the start: readers can't build the whole table from it", m.source())
+		}
+	}
+	return nil
+}
+
+// ends returns the end of each partition of a mirror's source.
+func (c *cluster) ends(ctx context.Context, o *cli.Operator, m planned) (ends []int64, _ error) {
+	if m.GetKafka() != "" {
+		for _, p := range m.GetSeen().GetTopics()[0].GetPartitions() {
+			ends = append(ends, p.GetEnd())
+		}
+		return ends, nil
+	}
+	t := c.topics[m.GetSource()]
+	queries := make([]segment.OffsetQuery, t.Partitions)
+	for i := range t.Partitions {
+		queries[i] = segment.OffsetQuery{Partition: topic.Partition{Topic: t.ID, Index: i}, Timestamp: segment.TimestampLatest}
+	}
+	found, err := o.Client.ListOffsets(ctx, queries)
+	for i, f := range found {
+		if f.Code != 0 {
+			return nil, cli.Refused(fmt.Sprint("partition ", i), f.Code, nil)
+		}
+		ends = append(ends, int64(f.Offset))
+	}
+	return ends, err
+}
+
+// findTime moves a mirror's starts back from the ends of its source to the first records of the time. id is that of a source in this cluster.
+func (s Start) findTime(ctx context.Context, id topic.ID, m planned) error {
+	const hint = "a time needs --brokers with the address of a broker that serves this source, and its login"
+	client, err := brokers.Connect(ctx, *s.brokers)
+	if err != nil {
+		return fmt.Errorf("%s: %w", hint, err)
+	}
+	defer client.Close()
+	admin, name := kadm.NewClient(client.Client), m.GetSource()
+	meta, err := admin.Metadata(ctx, name)
+	if err != nil {
+		return fmt.Errorf("%s: %w", hint, err)
+	}
+	if (m.GetKafka() != "" && meta.Cluster != m.GetSeen().GetClusterId()) || (m.GetKafka() == "" && topic.ID(meta.Topics[name].ID) != id) {
+		return fmt.Errorf("%s: these brokers belong to another cluster, or may not read it", hint)
+	}
+	found, err := admin.ListOffsetsAfterMilli(ctx, s.at.UnixMilli(), name)
+	if err = errors.Join(err, found.Error()); err != nil {
+		return err
+	}
+	for i, end := range m.GetStarts() {
+		first, ok := found.Lookup(name, int32(i))
+		if !ok || first.Offset < 0 {
+			return fmt.Errorf("the brokers say nothing about partition %d", i)
+		}
+		m.Starts[i] = min(first.Offset, end) // without such a record, the brokers name a later end
+	}
+	return nil
+}
+
+// checkStarts refuses to take an existing mirror for one that starts later, because a new reader would get the earlier records.
+func checkStarts(ctx context.Context, o *cli.Operator, m planned) error {
+	have, err := Find(ctx, o, m.GetTopic())
+	for i, p := range have.GetPartitions()[:min(len(have.GetPartitions()), len(m.GetStarts()))] {
+		if start := m.GetStarts()[i]; p.GetStart() < min(p.GetEnd(), start) || p.GetPosition().GetNext() < start {
+			return fmt.Errorf("mirror %s exists already, with earlier records of %s: to use it as it is, leave out the start. Otherwise choose another share", m.GetTopic(), m.source())
+		}
+	}
+	return err
+}
