@@ -213,6 +213,7 @@ func TestTheCatalogueHasOnlyTheFieldsThatPass(t *testing.T) {
 	w, ctx := newPartners(t).withMirror(), t.Context()
 	id := w.register("rival", "hidden-source-value", avro("Order", "total", "customer", "voucher"))
 	must(t, w.op.ChangeMirror(ctx, filteredMirror("part", "hidden-source", filterOf("registry", "", "total", "customer"))))
+	w.copyFirst("part", id)
 	check := func(fields string, finds ...string) {
 		t.Helper()
 		got, err := w.person("member").ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: "part", Fields: true})
@@ -237,6 +238,20 @@ func TestTheCatalogueHasOnlyTheFieldsThatPass(t *testing.T) {
 	source, err := copier.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: "hidden-source"})
 	must(t, err)
 	must(t, errOf(copier.FindSchema(ctx, &controlpb.FindSchemaRequest{TopicId: source[0].GetTopicId(), Id: id})))
+}
+
+// copyFirst writes a record with a schema to hidden-source, and copies it to a filtered mirror, which then has that schema.
+func (w *partners) copyFirst(mirror string, id int32) {
+	w.t.Helper()
+	span := &mirrorpb.Span{Offsets: 1, Next: 1, FromEpoch: -1, Epoch: -1, Version: 1, Counts: &mirrorpb.Counts{Passed: 1}}
+	w.node.service.node.Peek(func(st *control.State) {
+		w.topics["hidden-source"], _ = st.TopicByName("hidden-source")
+		w.topics[mirror], _ = st.TopicByName(mirror)
+		span.Incarnation = st.Meta().Incarnation
+	})
+	if wrote, copied := w.write("rival", "hidden-source", id), w.writeSpans("hidden-export", mirror, []*mirrorpb.Span{span}, id); wrote != 0 || copied != 0 {
+		w.t.Fatal(wrote, copied)
+	}
 }
 
 func namesOfFields(x *controlpb.TopicSchemas) string {
@@ -277,8 +292,9 @@ func (c meddling) Done() <-chan struct{} { c.meddle(); return c.Context.Done() }
 func TestI10AFilterThatKeepsChangingStopsNoComparisons(t *testing.T) {
 	t.Parallel()
 	w, ctx := newPartners(t).withMirror(), t.Context()
-	w.register("rival", "hidden-source-value", avro("Order", "total", "voucher"))
+	id := w.register("rival", "hidden-source-value", avro("Order", "total", "voucher"))
 	must(t, w.op.ChangeMirror(ctx, filteredMirror("part", "hidden-source", filterOf("registry", "", "total", ""))))
+	w.copyFirst("part", id)
 	var u registry.Unread
 	w.node.service.node.Peek(func(st *control.State) {
 		page, _, _ := st.SchemasFor(control.Caller{Admin: true}, "", func(int) {}).Topics(&controlpb.ListTopicSchemasRequest{Topic: "part"}, 0)

@@ -86,3 +86,16 @@ func TestAMirrorsSubjectHasTheVersionsOfItsSource(t *testing.T) {
 	wantCode(t, errOf(w.agents["lab"].ListSubjects(ctx, &controlpb.ListSubjectsRequest{Name: "copy-value", Version: 1})), schema.NoSubject) // it has stopped
 	wantCode(t, errOf(w.op.ChangeSubject(ctx, deletion("second-value", 1, false))), schema.NotPermitted, "is a mirror")
 }
+
+func TestTheLeaderTakesAMirrorWithALaterStart(t *testing.T) {
+	t.Parallel()
+	w := newPartners(t).withMirror()
+	q := mirrorOf("later", "hidden-topic", "for-lab").GetCreate()
+	q.Starts = []int64{3}
+	must(t, w.op.ChangeMirror(t.Context(), &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_CreateLater{CreateLater: q}}))
+	got, err := w.op.ListMirrors(t.Context(), "later")
+	must(t, err)
+	if x := got.GetMirrors()[0]; x.GetPartitions()[0].GetStart() != 3 || x.GetMissed() != 0 || x.GetOffsetsCopied() != 0 {
+		t.Error(x)
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -67,6 +68,11 @@ func (w *partners) find(group, registry string, id int32) (*controlpb.FindSchema
 // write commits a row whose values name ids, and returns its code.
 func (w *partners) write(group, name string, ids ...int32) int16 {
 	w.t.Helper()
+	return w.writeSpans(group, name, nil, ids...)
+}
+
+func (w *partners) writeSpans(group, name string, spans []*mirrorpb.Span, ids ...int32) int16 {
+	w.t.Helper()
 	c := w.agents[group].commit(1, topic.Partition{Topic: w.topics[name].ID}, 1)
 	noted := &schemapb.Noted{Rows: []uint32{0}}
 	for _, id := range ids {
@@ -77,6 +83,7 @@ func (w *partners) write(group, name string, ids ...int32) int16 {
 	for _, gap := range []uint64{1 << 40, 1} { // the first is out of order, and tells the last sequence
 		results, err := w.node.service.node.Propose(w.t.Context(), &controlpb.Command{Op: &controlpb.Command_Commit{Commit: &controlpb.CommitRequest{
 			Session: c.Session, Share: w.topics[name].Share, Sequence: reply.Last + gap, After: reply.Last, Nonce: c.Nonce[:], Manifest: manifest, Schemas: []*schemapb.Noted{noted},
+			Spans: spans,
 		}}})
 		must(w.t, err)
 		reply = results[0].Reply

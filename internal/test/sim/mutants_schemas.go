@@ -64,7 +64,7 @@ var schemaMutants = []Mutant{
 	},
 	{
 		Name: "give a shared list only to its first topic", Breaks: "I19: a topic has the schemas that its records name",
-		File: "control/internal/registry/rows.go", In: "View.Give", Seeds: 400,
+		File: "control/internal/registry/rows.go", In: "(*Notes).each", Seeds: 400,
 		Old: "if !known {", New: "for k, was := range n.given { if $on && k.list == l && was { fits, known = true, true } }; if !known {",
 	},
 	{
@@ -74,8 +74,8 @@ var schemaMutants = []Mutant{
 	},
 	{
 		Name: "ignore the GUIDs of a row", Breaks: "I19: a topic has the schemas that its records name",
-		File: "control/internal/registry/rows.go", In: "View.news", Seeds: 400,
-		Old: "note(text.ID())", New: "if !$on { note(text.ID()) }",
+		File: "control/internal/registry/rows.go", In: "(*Registry).idsOf", Seeds: 400,
+		Old: "ids = append(ids, text.ID())", New: "if !$on { ids = append(ids, text.ID()) }",
 	},
 	{
 		Name: "give schemas beyond the budget", Breaks: "I10: a group's schemas have a budget",

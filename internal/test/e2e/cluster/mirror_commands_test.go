@@ -47,7 +47,7 @@ func TestThePageAboutMirrors(t *testing.T) {
 	}
 	d.runs("mirror create --from eu.* --share audit -o json", `"created":{}`)
 	d.runs("request approve 1 --mirror --yes")
-	d.types("", "mirror create copy --from orders --share for-acme --start end", 1, "earlier records")
+	d.types("", "mirror create --from orders --share for-lab --start end", 1, "earlier records")
 	d.types("", "mirror create --from orders --share x --start 42", 2, "a time such as")
 	d.types("", "mirror create --from orders --share x --start 2999-01-01", 2, "future")
 	d.types("", "grant create --group lab --access read --topic orders --mirror-start 1h", 2, "isthmus mirror create")

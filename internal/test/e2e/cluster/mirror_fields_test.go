@@ -30,6 +30,13 @@ func TestCommandsFollowTheFilterOfAMirror(t *testing.T) {
 			t.Errorf("the table should have the format %s: %s", format, got)
 		}
 	}
+	if got := l.operate("schema", "show", "registry"); !strings.Contains(got, "none yet") {
+		t.Error(got)
+	}
+	if code, _, said := l.produceLines("prod", `{"total":1,"mail":"a"}`+"\n", "from-registry", "--schema", "latest"); code != 0 {
+		t.Fatal(said)
+	}
+	l.operate("mirror", "describe", "registry", "--wait", "1m")
 	if got := l.operate("schema", "show", "registry"); !strings.Contains(got, "total") || strings.Contains(got, "mail") {
 		t.Error(got)
 	}

@@ -261,7 +261,9 @@ func (s *shownSchema) fieldRows() (rows [][]any) {
 
 func (s *shownSchema) summary(t *controlpb.TopicSchemas) [][]any {
 	about := textIf(s.Version > 0, fmt.Sprintf("version %d, ", s.Version)) + fmt.Sprintf("id %d, %s %s", s.ID, s.Type, s.Record)
-	if s.ID == 0 {
+	if s.ID == 0 && t.GetAwaitsSchema() {
+		about = "none yet: a filtered mirror gets a schema with the first record that names it"
+	} else if s.ID == 0 {
 		about = "none (isthmus schema add adds one)"
 	}
 	wanted, missing := wantedIDs(t, s.ofKeys(), false), wantedIDs(t, s.ofKeys(), true)
