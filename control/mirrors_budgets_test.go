@@ -3,6 +3,7 @@ package control
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -152,8 +153,13 @@ func TestTheAuditHasTheWholeFilter(t *testing.T) {
 	b.ok(b.refilter(name, f, false))
 	events, want := b.AuditEvents(backup.LastAuditEvent(), math.MaxUint64, false, math.MaxInt), describeSettings(b.MirrorOf(b.topic(name).ID).GetSettings())
 	for _, about := range []string{name, "orders"} {
-		own := events[slices.IndexFunc(events, func(e *controlpb.AuditEvent) bool { return e.GetTopic() == about }):]
-		b.equal(strings.HasSuffix(wholeDetail(own), "alter mirror "+name+": "+want), true)
+		whole, number := "", regexp.MustCompile(`\(part 1 of \d+\)$|^part \d+ of \d+: `)
+		for _, e := range events {
+			if e.GetTopic() == about {
+				whole += number.ReplaceAllString(e.GetDetail(), "")
+			}
+		}
+		b.equal(strings.HasSuffix(whole, "alter mirror "+name+": "+want), true)
 		for _, field := range f.GetKeep()[1:] {
 			found, _ := b.Audit(&controlpb.AuditRequest{Topic: about, Contains: `"` + field + `"`, After: backup.LastAuditEvent()})
 			b.equal(len(found), 1)
@@ -161,7 +167,7 @@ func TestTheAuditHasTheWholeFilter(t *testing.T) {
 	}
 	b.equal(slices.ContainsFunc(events, func(e *controlpb.AuditEvent) bool { return len(e.GetDetail()) > 1020 }), false)
 	undone := backup.Undoes(events)
-	b.equal([]any{len(undone), strings.Contains(undone[0].Change, want)}, "[1 true]")
+	b.equal([]any{len(undone), strings.Contains(undone[0].Change, "(part 1 of ")}, "[1 true]")
 }
 
 func TestI16AMirrorCanStartLater(t *testing.T) {

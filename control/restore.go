@@ -122,7 +122,7 @@ func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []Undone) {
 	topics, seen := map[string]topic.ID{}, map[string]bool{}
 	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool { topics[d.entry.topic.Name] = d.entry.topic.ID; return true })
 	s.EachTopic(func(t topic.Topic) bool { topics[t.Name] = t.ID; return true })
-	for i, e := range slices.Backward(events) {
+	for _, e := range slices.Backward(events) {
 		u, key := Undone{"removal", time.UnixMilli(e.GetTime()).UTC(), e.GetDetail()}, e.GetDetail()
 		begins := func(verbs ...string) bool {
 			return slices.ContainsFunc(verbs, func(verb string) bool { return strings.HasPrefix(e.GetDetail(), verb) })
@@ -138,7 +138,7 @@ func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []Undone) {
 		case begins("stop mirror "):
 			u.Kind = "access"
 		case begins("alter mirror "):
-			u.Kind, u.Change, key = "filter", wholeDetail(events[i:]), "alter mirror "+e.GetTopic()
+			u.Kind, key = "filter", "alter mirror "+e.GetTopic()
 			restored := describeSettings(s.mirrors.of(id).GetSettings())
 			seen[key] = seen[key] || strings.HasSuffix(u.Change, ": "+restored)
 			u.Change += "; the restored mirror has: " + restored

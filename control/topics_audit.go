@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -45,20 +44,6 @@ func (s *State) recordWhole(by *controlpb.Author, t *topic.Topic, text string) {
 	for i, part := range parts[1:] {
 		s.recordTopic(by, t, "part %d of %d: %s", i+2, len(parts), part)
 	}
-}
-
-var firstPart, laterPart = regexp.MustCompile(`\(part 1 of \d+\)$`), regexp.MustCompile(`^part \d+ of \d+: `)
-
-// wholeDetail returns the text of the first of some events, with the parts of it that recordWhole has put into the next events.
-func wholeDetail(events []*controlpb.AuditEvent) string {
-	text := events[0].GetDetail()
-	for i := 1; i < len(events) && laterPart.MatchString(events[i].GetDetail()); i++ {
-		if i == 1 {
-			text = firstPart.ReplaceAllString(text, "")
-		}
-		text += laterPart.ReplaceAllString(events[i].GetDetail(), "")
-	}
-	return text
 }
 
 // changeTopic applies a command that creates, changes or deletes a topic, and records the change in the audit.
