@@ -93,10 +93,14 @@ func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited fu
 			notable.add("mirror %s has missed %d offsets of its source (isthmus mirror describe %[1]s)", x.GetTopic(), x.GetMissed())
 		}
 		for _, text := range x.GetFilterProblems() {
-			broken.add("the filter of mirror %s has a problem: %s", x.GetTopic(), printable.Line(text))
+			if text == string(filter.OnlyKey) { // the setting comes first, because isthmus status may cut the line
+				broken.add("REPLICA IDENTITY FULL is needed at the source of mirror %s: %s (isthmus mirror describe %[1]s)", x.GetTopic(), text)
+			} else {
+				broken.add("the filter of mirror %s has a problem: %s (isthmus mirror describe %[1]s)", x.GetTopic(), printable.Line(text))
+			}
 		}
 		for _, text := range x.GetFilterWarnings() {
-			notable.add("the filter of mirror %s may be out of date: %s", x.GetTopic(), printable.Line(text))
+			notable.add("the filter of mirror %s may be out of date: %s (isthmus mirror describe %[1]s)", x.GetTopic(), printable.Line(text))
 		}
 		if at := lastMisfit(x); at.GetMisfits().GetLastAt() > recently && at.GetMisfits().GetLastReason() != string(filter.OnlyKey) {
 			notable.add("the filter of mirror %s has withheld records that it can't judge: %d so far, the last in partition %d at offset %d: %s",

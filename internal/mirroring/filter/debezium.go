@@ -2,14 +2,12 @@ package filter
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 
 	"github.com/isthmusdata/isthmus/internal/field"
-	"github.com/isthmusdata/isthmus/internal/mirroring/filter/strictjson"
 )
 
 // The values of a filter's envelope, as people type them. NoEnvelope is stored as the empty text.
@@ -218,75 +216,4 @@ func (r *Reader) judgeBefore(format string, before *row, op byte, c change) (cha
 		c.op = "c"
 	}
 	return c, nil
-}
-
-// checkOldRow fails with OnlyKey if a condition was judged by a column that the database may not have sent. In a delete, Debezium fills
-// such a column with null, a zero or its default. Nothing marks the column, so the rest of the row must show whether it is data.
-func (r *Reader) checkOldRow(format string, before *row, deleted bool) error {
-	doubtful := false
-	for i := range before.conditions {
-		c := &before.conditions[i]
-		found, err := r.find(format, c)
-		if err != nil {
-			return err
-		}
-		holds, _ := c.Judge(found) // the caller has looked at the type
-		empty := found.Kind == field.String && len(found.Text) == 0
-		switch {
-		case !isZero(found), holds && c.Operator() == "=": // the zero is what the owner asks for, as in deleted=false
-		case deleted && (empty || (holds && c.Operator() == "!=")):
-			return OnlyKey
-		default:
-			doubtful = true
-		}
-	}
-	if !doubtful {
-		return nil
-	}
-	columns, err := r.columns(format, before.at.about.Path)
-	var zeros, others int
-	for _, v := range columns {
-		if isZero(v) {
-			zeros++
-		} else if !inKey(r.record.Key, v) {
-			others++
-		}
-	}
-	if err == nil && (others == 0 || (deleted && zeros >= others)) {
-		return OnlyKey
-	}
-	return err
-}
-
-// columns returns the values of a row.
-func (r *Reader) columns(format string, path field.Path) ([]field.Value, error) {
-	v, err := r.value(format)
-	if err != nil {
-		return nil, err
-	}
-	if v.schema == nil {
-		return v.json.Members(path)
-	}
-	text, err := v.schema.ToJSON(v.payload)
-	if err != nil { // its text may quote the record
-		return nil, errNoChange
-	}
-	var printed strictjson.Document
-	if err := printed.Parse(text); err != nil {
-		return nil, err
-	}
-	return printed.Members(path)
-}
-
-var zeroTexts = []string{"", "null", "false", "0", "0.0", "[]", "{}", "AA==", "1970-01-01", "1970-01-01T00:00:00Z", "1970-01-01T00:00:00.000000Z"}
-
-func isZero(v field.Value) bool { return slices.Contains(zeroTexts, string(v.Text)) }
-
-// inKey reports whether a key has a column's value: as text, or as a number of Avro or Protobuf.
-func inKey(key []byte, v field.Value) bool {
-	n, notInteger := strconv.ParseInt(string(v.Text), 10, 64)
-	if notInteger == nil && (bytes.Contains(key, binary.AppendVarint(nil, n)) || bytes.Contains(key, binary.AppendUvarint(nil, uint64(n)))) {
-		return true
-	}
-	return bytes.Contains(key, v.Text)
 }

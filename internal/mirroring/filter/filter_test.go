@@ -89,6 +89,7 @@ func (firstBytes) Select(out, payload []byte, _ *field.Selection, _ field.Hasher
 	return append(out, payload[:2]...), nil
 }
 
+func (firstBytes) Defaults(string) []string      { return nil }
 func (firstBytes) Names() field.Names            { return nil }
 func (firstBytes) ToJSON([]byte) ([]byte, error) { return []byte("{}"), nil }
 

@@ -133,7 +133,7 @@ func TestAHashFollowsItsField(t *testing.T) {
 
 var envelopes = sourceOf(
 	avroRecord("Envelope",
-		avroField("before", `["null",`+avroRecord("Value", avroField("id", `"long"`), avroField("tenant", `"string"`), avroField("team", `"long"`),
+		avroField("before", `["null",`+avroRecord("Value", avroField("id", `"long"`), `{"name":"tenant","type":"string","default":"house"}`, avroField("team", `"long"`),
 			avroField("note", `"string"`), avroField("secret", `"string"`))+`]`),
 		avroField("after", `["null","Value"]`), avroField("source", avroRecord("Source", avroField("table", `"string"`), avroField("query", `"string"`))), avroField("op", `"string"`)),
 	proto3+`message Envelope { Value before = 1; Value after = 2; Source source = 3; string op = 4;
@@ -169,7 +169,7 @@ func (x encoding) filter(t failer, f *filter.Filter, e envelope) (*envelope, fil
 	e.Source = map[string]string{"table": "customers", "query": "SECRET"}
 	text, key := string(must(json.Marshal(e))), []byte(nil)
 	if x.wrapped {
-		text = `{"schema":{"default":"SECRET"},"payload":` + text + `}`
+		text = `{"schema":{"name":"SECRET","fields":[{"fields":[{"field":"id"},{"field":"tenant","default":"house"}]}]},"payload":` + text + `}`
 	}
 	for _, r := range []*row{e.Before, e.After} {
 		if r != nil {
@@ -267,6 +267,15 @@ func TestAChangeWithoutItsOldRowIsAProblem(t *testing.T) {
 			if (got != nil) != c.passes || (v.Misfit == filter.OnlyKey) != c.misfit {
 				t.Errorf("%v, %s, %+v: gets %+v, misfit %q", x, c.where, c.e, got, v.Misfit)
 			}
+		}
+	}
+	for _, x := range []encoding{{0, true}, {1, false}} { // their schemas have the defaults
+		f := filterOf(x.id, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"tenant=house"}, Keep: []string{"id"}})
+		if got, v := x.filter(t, f, envelope{Op: "d", Before: &row{ID: 7, Tenant: "house"}}); got != nil || v.Misfit != filter.OnlyKey {
+			t.Errorf("%v: a row of defaults gives %+v", x, got)
+		}
+		if got, v := x.filter(t, f, envelope{Op: "d", Before: &row{ID: 7, Tenant: "house", Note: "real"}}); got == nil {
+			t.Errorf("%v: a real row with a default is withheld: %s", x, v.Misfit)
 		}
 	}
 	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"tenant=acme"}})

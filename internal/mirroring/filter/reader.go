@@ -18,6 +18,7 @@ type Schema interface {
 	Find(payload []byte, path field.Path) (field.Value, error)
 	Select(out, payload []byte, s *field.Selection, hash field.Hasher, former field.Names) ([]byte, error)
 	Names() field.Names
+	Defaults(name string) []string
 	ToJSON(payload []byte) ([]byte, error)
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/isthmusdata/isthmus/internal/field"
+	"github.com/isthmusdata/isthmus/internal/schema/formats/avro"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/protobuf"
 )
@@ -46,6 +47,14 @@ func (s *Schema) Find(payload []byte, path field.Path) (field.Value, error) {
 	}
 	v, err := f.Find(payload, path)
 	return v, misfit(err)
+}
+
+// Defaults returns the defaults of the fields inside a field of an Avro record, as text. It returns nil for other formats.
+func (s *Schema) Defaults(name string) []string {
+	if a, ok := s.parsed.(*avro.Schema); ok {
+		return a.Defaults(name)
+	}
+	return nil
 }
 
 // Names returns the names of a Protobuf schema's fields, or nil. Callers must not change them.

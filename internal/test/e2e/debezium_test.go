@@ -132,7 +132,7 @@ func TestDebezium(t *testing.T) {
 		}
 		eventually.Succeeds(t, "status names the setting for "+name, func() error {
 			said, err := exec.CommandContext(t.Context(), c.bin, "status", "-o", "json", "--control", c.address).Output()
-			if err == nil || !regexp.MustCompile(regexp.QuoteMeta(name)+`[^"]*REPLICA IDENTITY FULL`).Match(said) {
+			if err == nil || !regexp.MustCompile(`REPLICA IDENTITY FULL[^"]*`+regexp.QuoteMeta(name)).Match(said) {
 				return errors.Join(fmt.Errorf("want a problem that names the setting: %s", said), err)
 			}
 			return nil

@@ -106,3 +106,20 @@ func (d *decoder) leaf(s *Schema) (fields.Value, error) {
 	}
 	return jsontree.Field(d.out), nil
 }
+
+// Defaults returns the defaults of the fields of a record, which is a field of this schema.
+func (s *Schema) Defaults(name string) (all []string) {
+	place, ok := s.places[name]
+	if !ok || s.kind != kindRecord {
+		return nil
+	}
+	inner := s.fields[place].schema
+	for _, branch := range append([]*Schema{inner}, inner.branches...) {
+		for _, f := range branch.fields {
+			if f.fallback != nil {
+				all = append(all, f.fallback.Text())
+			}
+		}
+	}
+	return all
+}
