@@ -40,18 +40,18 @@ var filterMutants = []Mutant{
 	{
 		Name: "ignore a condition", Breaks: "I17: only records that meet all conditions pass",
 		File: "internal/mirroring/filter/filter.go", In: "(*Reader).meets", Seeds: 200,
-		Old: "err == nil && !holds", New: "err == nil && !holds && !$on",
+		Old: "else if !holds", New: "else if !holds && !$on",
 	},
 	{
 		Name: "take doubt for a condition that holds", Breaks: "I17: in doubt, nothing passes",
 		File: "internal/mirroring/filter/filter.go", In: "(*Reader).meets", Seeds: 200,
-		Old: "return doubt == nil, doubt", New: "if $on {\nreturn true, nil\n}\nreturn doubt == nil, doubt",
+		Old: "return passed, doubt", New: "if $on {\nreturn passed, nil\n}\nreturn passed, doubt",
 	},
 	{
 		Name: "let a misfit pass", Breaks: "I17: in doubt, nothing passes",
 		File: "internal/mirroring/filter/filter.go", In: "(*Reader).Apply", Seeds: 200,
-		Old: "if err != nil && !isMisfit {",
-		New: "if $on && isMisfit {\nreturn Verdict{Passed: &r.record, Misfit: misfit}, nil\n}\nif err != nil && !isMisfit {",
+		Old: "if !isMisfit {",
+		New: "if $on && isMisfit {\nreturn Verdict{Passed: &r.record, Misfit: misfit}, nil\n}\nif !isMisfit {",
 	},
 	{
 		Name: "let all fields pass", Breaks: "I17: only named fields pass",
@@ -76,13 +76,13 @@ var filterMutants = []Mutant{
 	{
 		Name: "write no tombstone for a record that fails", Breaks: "a compacted mirror loses a key whose record fails a condition",
 		File: "internal/mirroring/filter/filter.go", In: "(*Reader).Apply", Seeds: 200,
-		Old: "holds || !f.compacted", New: "holds || !f.compacted || $on",
+		Old: "if v.Passed = r.tombstone(f);", New: "if $on && v.Misfit == \"\" {\nreturn *v, nil\n}\nif v.Passed = r.tombstone(f);",
 	},
 	{
 		Name: "write no tombstone for a misfit", Breaks: "a compacted mirror loses a key whose record is a misfit",
 		File: "internal/mirroring/filter/filter.go", In: "(*Reader).Apply", Seeds: 200,
-		Old: "return Verdict{Passed: r.tombstone(f)",
-		New: "if $on && isMisfit {\nreturn Verdict{Misfit: misfit}, nil\n}\nreturn Verdict{Passed: r.tombstone(f)",
+		Old: "*v = Verdict{Misfit: misfit}",
+		New: "if $on {\nreturn Verdict{Misfit: misfit}, nil\n}\n*v = Verdict{Misfit: misfit}",
 	},
 	{
 		Name: "write a tombstone for another's key", Breaks: "I17: a key that fails a condition leaves no trace",

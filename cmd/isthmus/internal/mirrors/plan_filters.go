@@ -104,7 +104,7 @@ func (p *Plan) usualFormat(ctx context.Context, o *cli.Operator, m planned) (str
 		if err != nil {
 			return "", err
 		}
-		if t.GetLatest() != 0 || t.GetRegistry() != "" {
+		if t.GetLatest() != 0 || t.GetRegistry() != "" || t.GetAwaitsSchema() {
 			format, why, other = other, "has schemas", format
 		}
 	}

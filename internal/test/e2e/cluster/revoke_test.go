@@ -113,7 +113,10 @@ func TestEveryDescriptionOfAMirrorNamesTheSameReaders(t *testing.T) {
 	t.Parallel()
 	shop, acme := withFilteredPartner(t)
 	for _, line := range []string{"mirror list", "mirror describe orders-for-acme", "topic describe orders-for-acme"} {
-		acme.runs(line+" -o json", `"readers":["acme"]`)
+		shop.runs(line+" -o json", `"readers":["acme"]`)
+		if said := acme.runs(line + " -o json"); strings.Contains(said, "readers") {
+			t.Errorf("a reader gets a list of readers, which can't be complete: %s", said)
+		}
 	}
 	shop.runs("mirror create copy --from prices --share copies --yes -o json", `"readers":["shop"]`)
 	for _, line := range []string{"mirror alter copy --freshness 2s", "mirror describe copy", "topic describe prices"} {
@@ -124,10 +127,7 @@ func TestEveryDescriptionOfAMirrorNamesTheSameReaders(t *testing.T) {
 // A group that has only a leftover role at a mirror's bucket is a reader everywhere. No command says that the filter was meant for it.
 func TestAllAgreeOnALeftoverRoleAtAMirror(t *testing.T) {
 	t.Parallel()
-	shop, acme := withFilteredPartner(t)
-	if said := acme.runs("mirror list -o json", "orders-for-acme"); strings.Contains(said, "readers") {
-		t.Errorf("a reader gets a list of readers, which can't be complete: %s", said)
-	}
+	shop, _ := withFilteredPartner(t)
 	shop.runs("grant delete acme-fetch-for-acme", "still opens the bucket")
 	shop.runs("invite create acme --account acme --topic orders --yes")
 	for _, line := range []string{"access orders", "access review --share default", "status"} {
