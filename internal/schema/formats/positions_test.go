@@ -45,6 +45,36 @@ func TestAStoredTextCountsAsItsWriterDoes(t *testing.T) {
 	}
 }
 
+// Confluent's client for Go compiles the stored text, and its compiler refuses the option map_entry.
+func TestEntriesAreSpelledOnlyForRecords(t *testing.T) {
+	for members, spelled := range map[string]bool{
+		"message A {} repeated A a = 2;":                      false,
+		"message A { message B {} B b = 1; } A a = 2;":        false,
+		"message A {} map<string, A> a = 2;":                  false,
+		"message A {} message B {} A a = 2;":                  true,
+		"message A { message B {} } A a = 2;":                 true,
+		"message A { repeated A children = 1; } int32 a = 2;": true,
+	} {
+		hidden := parsed(t, schema.Protobuf, "syntax = 'proto3'; package p; message M { "+hiddenMap+members+"}")
+		text := stored(t, bundle(schema.Protobuf, must(hidden.Serialized())), false).Text
+		if strings.Contains(text, "map_entry") != spelled {
+			t.Errorf("%s is stored as\n%s", members, text)
+		}
+		java := parsed(t, schema.Protobuf, messageOf(spelledMap+members))
+		if must(java.CountsLike(bundle(schema.Protobuf, messageOf(hiddenMap+members)))) == spelled {
+			t.Errorf("%s: Java should get an id of its own: %t", members, spelled)
+		}
+	}
+}
+
+func TestAFieldsNameSpellsNoEntry(t *testing.T) {
+	text := stored(t, bundle(schema.Protobuf, messageOf(hiddenMap+twoNested+"string sitemap_entry = 2;")), true).Text
+	s, record := parsed(t, schema.Protobuf, text), recordAt(1, "\n\x01a")
+	if m, _, err := s.Message(record); err != nil || m.Name() != "Public" || !s.Doubtful(record) {
+		t.Errorf("Go's Public is read as %v, %v, by\n%s", m, err, text)
+	}
+}
+
 func TestSpelledEntriesCompileInEachSyntax(t *testing.T) {
 	for _, head := range []string{`syntax = "proto2"; message M { optional`, `syntax = "proto3"; message M { optional`, `edition = "2023"; message M {`} {
 		text := head + " int32 n = 3; map<string, N> m = 1 [deprecated = true]; oneof o { N a = 4; } message N { map<int32, bytes> k = 1; } }"

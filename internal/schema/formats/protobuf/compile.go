@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -120,7 +121,7 @@ func (l *loader) load(name string) error {
 		}
 	}
 	l.found[name] = &protocompile.SearchResult{AST: tree}
-	if spellsEntries(text) {
+	if strings.Contains(text, "map_entry") {
 		result, err := parser.ResultFromAST(tree, false, reporter.NewHandler(nil))
 		if err != nil {
 			return placed(err)
@@ -133,7 +134,8 @@ func (l *loader) load(name string) error {
 	return nil
 }
 
-func spellsEntries(text string) bool { return strings.Contains(text, "map_entry") }
+// spellsEntries reports whether a text has the entries of maps as messages. A field such as sitemap_entry doesn't count.
+var spellsEntries = regexp.MustCompile(`\boption\s+map_entry\s*=\s*true\b`).MatchString
 
 // markEntries interprets the option map_entry. Confluent's Java client spells maps with it, and the compiler allows that only in descriptors.
 func markEntries(messages []*descriptorpb.DescriptorProto) (found bool) {

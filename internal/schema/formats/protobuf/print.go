@@ -31,6 +31,7 @@ type printer struct {
 	proto2      bool
 	edition     bool
 	comments    map[string]string // by path
+	used        map[string]bool   // the full names of the types of other messages' fields
 	unknown     bool              // an option was left out, because types lacks it
 	err         error
 }
@@ -119,6 +120,9 @@ func (p *printer) file(d *pb.FileDescriptorProto) (string, error) {
 		name = "." + p.name(d.GetPackage())
 		p.line("package ", name[1:], ";")
 	}
+	if p.used = map[string]bool{}; p.spells {
+		p.noteUses(name, d.MessageType)
+	}
 	p.imports(d)
 	p.statements(d.Options)
 	p.line()
@@ -164,8 +168,8 @@ func (p *printer) scope(name, path string, messages []*pb.DescriptorProto, field
 	for i, m := range messages {
 		places[m.GetName()] = i
 	}
-	// The first position means the same in all counts, so a map needs no entry unless a message has a later position.
-	spell := p.spells && slices.ContainsFunc(messages[min(1, len(messages)):], func(m *pb.DescriptorProto) bool { return !isEntry(m) })
+	// Go's readers can't parse an entry, so it is spelled only for a record's position. The first position means the same in all counts.
+	spell := p.spells && p.hasRecord(name, messages[min(1, len(messages)):])
 	for _, f := range fields {
 		i, ok := places[strings.TrimPrefix(f.GetTypeName(), name+".")]
 		if ok && !s.taken[i] && (p.isGroup(f) || (isEntry(messages[i]) && !spell)) {
@@ -173,6 +177,25 @@ func (p *printer) scope(name, path string, messages []*pb.DescriptorProto, field
 		}
 	}
 	return s
+}
+
+// noteUses fills used from the fields of a scope's messages.
+func (p *printer) noteUses(scope string, messages []*pb.DescriptorProto) {
+	for _, m := range messages {
+		name := p.name(scope + "." + m.GetName())
+		for _, f := range m.Field {
+			p.used[f.GetTypeName()] = p.used[f.GetTypeName()] || f.GetTypeName() != name
+		}
+		p.noteUses(name, m.NestedType)
+	}
+}
+
+// hasRecord reports whether one of some messages, or a message inside them, is taken for a record. As in Breaks, a field's type is not.
+func (p *printer) hasRecord(scope string, messages []*pb.DescriptorProto) bool {
+	return slices.ContainsFunc(messages, func(m *pb.DescriptorProto) bool {
+		name := p.name(scope + "." + m.GetName())
+		return !isEntry(m) && (!p.used[name] || p.hasRecord(name, m.NestedType))
+	})
 }
 
 func isEntry(m *pb.DescriptorProto) bool { return m.GetOptions().GetMapEntry() && len(m.Field) == 2 }

@@ -211,8 +211,10 @@ func (s *Schema) byName() map[protoreflect.FullName]protoreflect.MessageDescript
 
 // CountsLike reports whether the positions that a writer of s counts mean the same messages in another spelling of s.
 func (s *Schema) CountsLike(stored *Schema) bool {
+	used := stored.shaper().used
 	return slices.EqualFunc(allMessages(s.file.Messages()), allMessages(stored.file.Messages()), func(a, b protoreflect.MessageDescriptor) bool {
 		hidden := s.spelled && !stored.spelled && stored.plans[b].rank != b.Index() // readers in Java wouldn't count an entry before b
-		return a.Index() == b.Index() && !hidden
+		isRecord := func(m protoreflect.MessageDescriptor) bool { return !used[m] }
+		return a.Index() == b.Index() && (!hidden || (used[b] && !slices.ContainsFunc(allMessages(b.Messages()), isRecord)))
 	})
 }
