@@ -40,6 +40,16 @@ func (s *Selection) Kept(earlier []byte) ([]byte, error) {
 	return json.Marshal(paths)
 }
 
+// HashesDropped reports whether a selection hashes a field that an earlier selection has dropped.
+func (s *Selection) HashesDropped(earlier *Selection) bool {
+	for name, inner := range s.Fields {
+		if inner.HashesDropped(earlier.At(Path{name})) {
+			return true
+		}
+	}
+	return s.Action == Hash && earlier == nil
+}
+
 // inBoth appends the paths below a prefix that pass two selections.
 func inBoth(paths []string, prefix Path, a, b *Selection) []string {
 	switch {

@@ -186,7 +186,7 @@ func (r *Reader) pass(f *Filter, selection *field.Selection) (_ *record.Content,
 	if v.prefix == nil {
 		err = r.addSchemaHeader(schema.ValueHeader)
 	}
-	return &r.out, cmp.Or(err, r.addKeptHeader(rules, x))
+	return &r.out, cmp.Or(err, r.addKeptHeader(rules, x, v))
 }
 
 // reserves reports whether a header never passes by being named. The filter writes some headers itself. When a row gets another key,
@@ -235,11 +235,21 @@ func (r *Reader) watchHashes(rules *Rules, v *value) {
 }
 
 // addKeptHeader lets readers tell the zeros of dropped fields from data.
-func (r *Reader) addKeptHeader(rules *Rules, x *running) error {
+func (r *Reader) addKeptHeader(rules *Rules, x *running, v *value) error {
 	earlier, err := r.header(field.KeptHeader)
 	if err == nil && (!x.hasKept || !bytes.Equal(earlier.Text, x.earlier)) {
 		x.kept, err = rules.Written().Kept(earlier.Text)
 		x.earlier, x.hasKept = append(x.earlier[:0], earlier.Text...), true
+		if x.had, x.left = field.ParseKept(x.earlier), nil; x.had != nil && rules.Written().HashesDropped(x.had) {
+			x.left = field.ParseKept(x.kept)
+		}
+	}
+	// The hash of a zero would look like data, and readers would then ignore the header. A header that a program has copied drops nothing.
+	if err == nil && x.left != nil {
+		if again, misfit := v.schema.Select(nil, v.payload, x.had, nil, nil); misfit == nil && bytes.Equal(again, v.payload) {
+			hashed := value{schema: v.schema, prefix: v.prefix, inHeader: v.inHeader, payload: slices.Concat(v.payload[:v.inHeader], r.out.Value[len(v.prefix):])}
+			r.out.Value, err = hashed.selected(nil, x.left, x)
+		}
 	}
 	if x.kept != nil {
 		r.out.Headers = append(r.out.Headers, record.Header{Key: keptHeader, Value: x.kept})

@@ -379,3 +379,21 @@ func TestAnotherEnvelopeIsAWiderFilter(t *testing.T) {
 		t.Error("the envelope makes no difference")
 	}
 }
+
+func TestASecondFilterHashesNoDroppedField(t *testing.T) {
+	s := sourceOf(avroRecord("R", avroField("id", `"string"`), avroField("email", `"string"`), avroField("paid", `"boolean"`)),
+		proto3+"message R { string id = 1; string email = 2; bool paid = 3; }")
+	for id := 1; id <= len(s); id++ {
+		second := filterOf(id, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"id", "email"}})
+		in := record.Content{Value: s.encode(id, `{"id":"SECRET","email":"SECRET","paid":true}`)}
+		first := *s.apply(filterOf(id, &mirrorpb.Filter{Keep: []string{"id"}}), in).Passed
+		in.Headers = first.Headers // as a program copies them to a record that it derives
+		for hashes, c := range map[int]record.Content{1: first, 2: in} {
+			out := s.apply(second, c).Passed
+			text, believed := s.decode(id, out.Value), new(formats.Kept).Of(out.Headers[0].Value, s[id-1], out.Value[5:]) != nil
+			if strings.Contains(text, "SECRET") || len(regexp.MustCompile(`[0-9a-f]{32}`).FindAllString(text, -1)) != hashes || believed != (hashes == 1) {
+				t.Errorf("schema %d: %s, want %d hashes. Readers believe the header: %t", id, text, hashes, believed)
+			}
+		}
+	}
+}

@@ -57,6 +57,7 @@ type running struct {
 	former        field.Names
 	earlier, kept []byte // the last field.KeptHeader that a record had, and the one that it got
 	hasKept       bool
+	had, left     *field.Selection // those two headers, if the filter hashes a field that the first excludes
 }
 
 type foundSchema struct {
