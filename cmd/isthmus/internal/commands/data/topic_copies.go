@@ -36,6 +36,7 @@ type finding struct {
 type survey struct {
 	o        *cli.Operator
 	root     topic.Topic
+	origin   string           // whose configs root has
 	offsets  []partitionState // of root
 	at       finding          // the copy that add describes
 	findings []finding
@@ -57,7 +58,7 @@ func describeCopies(ctx context.Context, o *cli.Operator, root topic.Topic, offs
 	if err != nil {
 		return err
 	}
-	s := &survey{o: o, root: root, offsets: offsets}
+	s := &survey{o: o, root: root, origin: origin(all, root.Name), offsets: offsets}
 	self, mirrors := mirrortext.Around(all, root.Name)
 	if self == nil {
 		self = &mirrortext.Mirror{Topic: root.Name, Share: root.Share}
@@ -71,7 +72,7 @@ func describeCopies(ctx context.Context, o *cli.Operator, root topic.Topic, offs
 			s.at.Kind = "topic"
 		}
 		cutOff[m.Topic] = m.State == mirrortext.Stopped || cutOff[m.Source]
-		if root.Config.Cleanup.Keyed() && cutOff[m.Topic] {
+		if (root.Config.Cleanup.Keyed() || self.State == mirrortext.Stopped) && cutOff[m.Topic] { // a stopped mirror lacks its source's later configs
 			s.add(holdsMaybe, "the records of deleted keys, because the mirror or its source has stopped, and it gets no more tombstones",
 				"it is deleted, after its own mirrors", "isthmus topic delete "+m.Topic+" --now")
 		} else if root.Config.Cleanup.Keyed() && (m.Waits() || m.Behind > 0) {
@@ -135,15 +136,15 @@ func (s *survey) live(ctx context.Context, name string, cutOff bool) error {
 func (s *survey) eraseStep() string {
 	step := "isthmus topic trim " + s.root.Name + " --to beginning"
 	if !s.root.Config.Cleanup.Expires() {
-		return allowTrims(s.root) + "; " + step
+		return allowTrims(s.origin) + "; " + step
 	}
 	return step
 }
 
 func (s *survey) afterCompaction(name, step string) string {
 	step = fmt.Sprintf("once isthmus consume %s no longer prints the records: %s", name, step)
-	if name == s.root.Name && !s.root.Mirror && s.root.Config.MaxCompactionLagMs == math.MaxInt64 { // a few tombstones never reach the dirty ratio
-		return "isthmus topic alter " + name + " --config max.compaction.lag.ms=1h. Then, " + step
+	if name == s.root.Name && s.root.Config.MaxCompactionLagMs == math.MaxInt64 { // a few tombstones never reach the dirty ratio
+		return "isthmus topic alter " + s.origin + " --config max.compaction.lag.ms=1h. Then, " + step
 	}
 	return step
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -55,12 +56,20 @@ func describeErasing(objects int64) string {
 }
 
 // allowTrims says how to let a compacted topic be trimmed, without letting its records expire.
-func allowTrims(t topic.Topic) string {
-	const configs = " --config cleanup.policy=compact,delete --config retention.ms=-1 --config retention.bytes=-1"
-	if t.Mirror {
-		return "isthmus topic alter SOURCE" + configs + " (for a mirror that has stopped, alter the mirror)"
+func allowTrims(name string) string {
+	return "isthmus topic alter " + name + " --config cleanup.policy=compact,delete --config retention.ms=-1 --config retention.bytes=-1"
+}
+
+// origin returns the topic that gives a topic its records and configs: itself, unless it is a mirror that follows a source.
+func origin(all []mirrortext.Mirror, name string) string {
+	switch self, _ := mirrortext.Around(all, name); {
+	case self == nil || self.State != mirrortext.Following:
+		return name
+	case self.SourceShare == "": // at Kafka, or hidden from the caller
+		return "SOURCE"
+	default:
+		return origin(all, self.Source)
 	}
-	return "isthmus topic alter " + t.Name + configs
 }
 
 func trimTopic(ctx context.Context, o *cli.Operator, name string, partition int32, to string) error {
@@ -99,8 +108,10 @@ func trimTopic(ctx context.Context, o *cli.Operator, name string, partition int3
 	for _, rt := range answer.Topics {
 		for _, p := range rt.Partitions {
 			if p.ErrorCode == kerr.PolicyViolation.Code {
-				return fmt.Errorf("trim topic %s: it is a compacted topic whose cleanup.policy lacks delete. To erase one key, write a record with that key and "+
-					"a null value, and follow isthmus topic describe %[1]s --copies. To trim all keys, first run: %s", name, allowTrims(t))
+				all, err := mirrortext.Seen(ctx, o.Client)
+				from := origin(all, name)
+				return errors.Join(fmt.Errorf("trim topic %s: it is a compacted topic whose cleanup.policy lacks delete. To erase one key, write a record with that key "+
+					"and a null value to %s, and follow isthmus topic describe %[2]s --copies. To trim all keys, first run: %s", name, from, allowTrims(from)), err)
 			}
 			if err := cli.Refused(fmt.Sprintf("trim %s/%d", name, p.Partition), p.ErrorCode, nil); err != nil {
 				return err

@@ -126,16 +126,21 @@ func TestCopiesOfDeletedKeys(t *testing.T) {
 		t.Errorf("a copy of another topic, or a limit that an admin doesn't have:\n%s", all)
 	}
 	m.copies("whole", []string{"source orders: unknown"}, []string{"mirror whole2"})
+	m.copies("whole2", []string{"topic whole2: maybe", "alter orders --config max.compaction.lag.ms", allow})
 	m.copies("stopped", []string{"topic stopped: maybe", "no more tombstones"})
 
 	// The steps work, and end their findings.
-	if code, _, stderr := command(t, m.args("topic trim orders --to end")...); code != 1 || !strings.Contains(stderr, allow) || !strings.Contains(stderr, "null value") {
-		t.Errorf("trim: exit code %d\n%s", code, stderr)
+	for _, name := range []string{"orders", "whole2"} {
+		code, _, stderr := command(t, m.args("topic trim "+name+" --to end")...)
+		if code != 1 || !strings.Contains(stderr, allow) || !strings.Contains(stderr, "null value to orders") {
+			t.Errorf("trim %s: exit code %d\n%s", name, code, stderr)
+		}
 	}
 	if said := m.run(allow); strings.Contains(said, "warning") {
 		t.Errorf("allowing trims must lose nothing:\n%s", said)
 	}
 	m.run("topic trim orders --to beginning")
+	m.run("topic trim whole2 --to beginning")
 	for _, line := range slices.Backward(lines) {
 		if _, step, ok := strings.Cut(line, "; isthmus topic delete "); ok {
 			m.run("topic delete " + step)
@@ -182,6 +187,7 @@ func TestTurningCompactionOnWarnsOfTheMirrorsThatStop(t *testing.T) {
 		}
 	}
 	m.run(alter)
+	m.copies("filtered", []string{"topic filtered: maybe", "no more tombstones"})
 	var mirrors []struct{ Topic, State string }
 	if err := json.Unmarshal([]byte(m.run("mirror list -o json")), &mirrors); err != nil || len(mirrors) != 8 {
 		t.Fatal(mirrors, err)
