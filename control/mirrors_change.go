@@ -328,9 +328,11 @@ func (c mirrorChange) begin(n *newMirror, t *topicEntry, registry bool) {
 }
 
 // noteFilterSchema notes the schema whose names a new filter uses. By that schema, agents recognise a hashed field under another name.
+// The note stays while the filter hashes. In a later schema, the name may be that of another field, and the hashed one would pass as it is.
 func (s *State) noteFilterSchema(m *mirrorpb.Mirror) {
-	m.FilterSchema = 0
-	if source := s.sourceOf(m); source != nil && len(m.GetSettings().GetFilter().GetHash()) > 0 && s.rules >= base.FilterRules {
+	if len(m.GetSettings().GetFilter().GetHash()) == 0 {
+		m.FilterSchema = 0
+	} else if source := s.sourceOf(m); source != nil && m.GetFilterSchema() == 0 && s.rules >= base.FilterRules {
 		m.FilterSchema = s.schemas.Latest(source.topic.ID)
 	}
 }

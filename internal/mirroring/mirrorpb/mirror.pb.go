@@ -87,7 +87,7 @@ type Mirror struct {
 	Created        int64                  `protobuf:"varint,7,opt,name=created,proto3" json:"created,omitempty"`
 	Ended          int64                  `protobuf:"varint,8,opt,name=ended,proto3" json:"ended,omitempty"`                                         // when it stopped or was promoted
 	CleanupChanged int64                  `protobuf:"varint,9,opt,name=cleanup_changed,json=cleanupChanged,proto3" json:"cleanup_changed,omitempty"` // of a mirror of Kafka: when it last got another cleanup.policy or delete.retention.ms
-	FilterSchema   int32                  `protobuf:"varint,10,opt,name=filter_schema,json=filterSchema,proto3" json:"filter_schema,omitempty"`      // the source's newest schema for values when the filter was set; 0: none. From rules 14 on
+	FilterSchema   int32                  `protobuf:"varint,10,opt,name=filter_schema,json=filterSchema,proto3" json:"filter_schema,omitempty"`      // the source's newest schema for values when the filter began to hash; 0: none. From rules 14 on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
