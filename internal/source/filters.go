@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
-const filtersKeys = "secret, secret-file and allow, whose entries have from, share, format, where, keep and hash"
+const filtersKeys = "secret, secret-file and allow, whose entries have from, share, format, envelope, where, keep and hash"
 
 // Filters is the section that holds for all mirrors of an agent, whatever their sources. The nil Filters have no secret and allow all.
 type Filters struct {

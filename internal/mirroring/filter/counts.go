@@ -51,7 +51,7 @@ func (r *Rules) Doubts(partitions []*mirrorpb.Counts) (problems, warnings []stri
 		case !w.hashed:
 			warnings = append(warnings, fmt.Sprintf("%s, the field of a condition, is missing in the newest records, which are withheld (%d so far)", w.text, since))
 		case seen == 0:
-			problems = append(problems, fmt.Sprintf("%s is to be hashed, but no record has had it (%d have passed): check its spelling and letter case", w.text, since))
+			problems = append(problems, fmt.Sprintf("%s is to be hashed, but no record has had it (%d passed): check its spelling and letter case", w.text, since))
 		case r.exposes(w.path):
 			warnings = append(warnings, fmt.Sprintf("%s is missing in the newest records (%d so far): under another name, it passes with the * and is not hashed", w.text, since))
 		}

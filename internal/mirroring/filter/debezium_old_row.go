@@ -8,6 +8,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter/strictjson"
+	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
 )
 
 // A database that logs only the key of a deleted row leaves Debezium to fill the other columns with null, a zero or their default.
@@ -36,8 +37,9 @@ func (r *Reader) checkOldRow(format string, before *row, deleted bool) error {
 		empty := found.Kind == field.String && len(found.Text) == 0
 		switch {
 		case !isZero(found):
-			hasDefault = hasDefault || (defaults[string(found.Text)] && !inKey(r.record.Key, found))
-		case holds && c.Operator() == "=": // the zero is what the owner asks for, as in deleted=false
+			hasDefault = hasDefault || defaults[string(found.Text)]
+		case holds && c.Operator() == "=": // the zero is what the owner asks for, as in internal=false, so real rows have it too
+			hasDefault = hasDefault || deleted
 		case deleted && (empty || (holds && c.Operator() == "!=")):
 			return OnlyKey
 		default:
@@ -48,6 +50,9 @@ func (r *Reader) checkOldRow(format string, before *row, deleted bool) error {
 		return nil
 	}
 	columns, err := v.columns(before.at.about.Path)
+	if len(columns)*len(r.record.Key) > field.MaxBytes { // the key is searched for each column
+		return bounded.Costly
+	}
 	var fillers, others int
 	for _, column := range columns {
 		if isZero(column) || defaults[string(column.Text)] {

@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
 
@@ -259,7 +260,9 @@ func TestAChangeWithoutItsOldRowIsAProblem(t *testing.T) {
 		{"team=1", envelope{Op: "d", Before: &row{ID: 7, Note: "default"}}, false, true},
 		{"team<5", envelope{Op: "d", Before: &row{ID: 7}}, false, true},
 		{"team<5", envelope{Op: "d", Before: &row{7, "acme", 0, "a", "s"}}, true, false},
-		{"team=0", envelope{Op: "d", Before: &row{ID: 7}}, true, false},
+		{"team=0", envelope{Op: "d", Before: &row{ID: 7}}, false, true},
+		{"team=0", envelope{Op: "d", Before: &row{ID: 7, Note: "real"}}, true, false},
+		{"team=0", envelope{Op: "u", Before: &row{ID: 7}, After: globex}, true, false},
 		{"id=7", envelope{Op: "d", Before: &row{ID: 7}}, true, false},
 	} {
 		for _, x := range encodings {
@@ -281,13 +284,42 @@ func TestAChangeWithoutItsOldRowIsAProblem(t *testing.T) {
 	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"tenant=acme"}})
 	for value, misfit := range map[string]string{
 		`{"op":"d","before":{"id":7}}`: "REPLICA IDENTITY FULL", `{"tenant":"acme"}`: "not a change", `{"op":"m"}`: "not a change", `{"op":"c","after":"{}"}`: "not a change",
+		`{"schema":{"fields":[{"fields":[{"default":"acme"}]}]},"payload":{"op":"d","before":{"id":7,"tenant":"acme"}}}`: "REPLICA IDENTITY FULL",
 	} {
-		if v := envelopes.apply(f, record.Content{Key: []byte(`{"id":7}`), Value: []byte(value)}); v.Passed != nil || !strings.Contains(string(v.Misfit), misfit) {
+		if v := envelopes.apply(f, record.Content{Key: []byte(`{"schema":{"name":"acme.Key"},"payload":{"id":7}}`), Value: []byte(value)}); v.Passed != nil || !strings.Contains(string(v.Misfit), misfit) {
 			t.Errorf("%s: %+v", value, v)
 		}
 	}
 	if v := envelopes.apply(f, record.Content{Key: []byte("of any row")}); v.Passed != nil || v.Misfit != "" {
 		t.Errorf("a tombstone: %+v", v)
+	}
+}
+
+func TestOneRecordCannotMultiplyTheWork(t *testing.T) {
+	list := func(format, separator string) string {
+		var items []string
+		for i := range 60 {
+			items = append(items, fmt.Sprintf(format, i, i+1))
+		}
+		return strings.Join(items, separator)
+	}
+	item := avroRecord("I", list(`{"name":"new%[1]d","type":"null","default":null,"aliases":["old%[1]d"]}`, ","), avroField("n", `"string"`))
+	s := sourceOf(
+		avroRecord("U", avroField("items", `{"type":"array","items":`+item+`}`)),
+		proto3+`message U { repeated I items = 1; } message I { string n = 99; `+list("string old%d = %d;", " ")+` }`,
+		proto3+`message U { repeated I items = 1; } message I { string n = 99; `+list("string new%d = %d;", " ")+` }`,
+	)
+	for _, id := range []int{1, 3} {
+		f := filterOf(id, &mirrorpb.Filter{Keep: []string{"*"}, Hash: strings.Fields(list("items.old%[1]d", " "))}).MadeFor(2)
+		value := s.encode(id, `{"items":[{"n":""}`+strings.Repeat(`,{"n":"12345678"}`, 100)+`]}`)
+		if v := s.apply(f, record.Content{Value: value}); v.Misfit != bounded.Costly {
+			t.Errorf("renamed fields in schema %d: misfit %q", id, v.Misfit)
+		}
+	}
+	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"team=1"}})
+	value := `{"op":"d","before":{"team":0,` + list(`"c%d":%d`, ",") + `}}`
+	if v := s.apply(f, record.Content{Key: make([]byte, 1<<20), Value: []byte(value)}); v.Misfit != bounded.Costly {
+		t.Errorf("many columns and a long key: misfit %q", v.Misfit)
 	}
 }
 
@@ -307,7 +339,7 @@ func TestCountsRevealPathsThatRecordsLack(t *testing.T) {
 		{[]run{{good, 1}, {renamed, 777}}, "1 0 777 0", "[] [tenant, the field of a condition, is missing in the newest records, which are withheld (777 so far)]"},
 		{[]run{{good, 500}, {renamed, 100}}, "500 0 100 0", "(100 so far)"},
 		{[]run{{renamed, 200}, {other, 1}}, "0 1 200 0", "[] []"},
-		{[]run{{unhashed, 2}}, "2 0 0 0", "[users.email is to be hashed, but no record has had it (2 have passed)"},
+		{[]run{{unhashed, 2}}, "2 0 0 0", "[users.email is to be hashed, but no record has had it (2 passed)"},
 		{[]run{{good, 1}, {unhashed, 2}}, "3 0 0 0", "[] [users.email is missing in the newest records (2 so far)"},
 	} {
 		var total *mirrorpb.Counts
@@ -368,6 +400,16 @@ func TestRulesAreComparedWithTheSchema(t *testing.T) {
 		}
 		if warnings, err := rules.Suit(s[c.id-1].Fields(), true, rules); len(warnings) > 0 || err != nil {
 			t.Errorf("%v can't be narrowed: %v, %v", f, warnings, err)
+		}
+	}
+	for _, c := range [][2]*mirrorpb.Filter{ // the earlier filter has the path, but for another use
+		{{Where: []string{"n=5"}}, {Hash: []string{"n"}}},
+		{{Where: []string{"at=x"}}, {Where: []string{"at>5"}}},
+		{{Hash: []string{"emial"}}, {Hash: []string{"emial"}, Keep: []string{"*"}}},
+	} {
+		c[0].Format, c[1].Format = filter.Registry, filter.Registry
+		if _, err := must(filter.Parse(c[1])).Suit(s[0].Fields(), true, must(filter.Parse(c[0]))); err == nil {
+			t.Errorf("%v is accepted after %v", c[1], c[0])
 		}
 	}
 }

@@ -19,14 +19,18 @@ var (
 )
 
 // Suit compares the rules with the fields of the source's newest schema for values. It fails for a path that can't do what it is meant
-// to. A missing path is only a warning, because the source may have other kinds of records. Paths that the earlier rules have too are left
+// to. A missing path is only a warning, because the source may have other kinds of records. Paths that the earlier rules use alike are left
 // out, so that an owner can always narrow a filter. typed is false for JSON, whose values are hashed as they are written.
 func (r *Rules) Suit(fields []*schemapb.Field, typed bool, earlier *Rules) (warnings []string, faults error) {
 	if r == nil || r.format != Registry || len(fields) == 0 {
 		return nil, nil
 	}
 	for _, w := range r.watched {
-		if len(w.path) == 0 || (earlier != nil && slices.ContainsFunc(earlier.watched, func(had watched) bool { return had.text == w.text })) {
+		exposed := w.hashed && r.exposes(w.path)
+		same := func(had watched) bool {
+			return had.text == w.text && had.hashed == w.hashed && had.numeric == w.numeric && (!exposed || earlier.exposes(w.path))
+		}
+		if len(w.path) == 0 || (earlier != nil && slices.ContainsFunc(earlier.watched, same)) {
 			continue
 		}
 		path := w.path
@@ -34,7 +38,6 @@ func (r *Rules) Suit(fields []*schemapb.Field, typed bool, earlier *Rules) (warn
 			path = slices.Insert(slices.Clone(path), 0, "after")
 		}
 		types, lacks, near := lookUp(fields, path)
-		exposed := w.hashed && r.exposes(w.path)
 		switch {
 		case lacks && exposed && near != "":
 			faults = errors.Join(faults, fmt.Errorf("hash: the source's schema has no field %s, so the * would let %s pass as it is: check the spelling", w.text, near))

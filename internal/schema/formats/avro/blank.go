@@ -24,7 +24,7 @@ func (s *Schema) zero() string {
 
 // blank writes what a dropped value becomes. That depends only on the type, since even a union's branch tells something.
 func (w *selector) blank(s *Schema, depth int) error {
-	if w.blankSteps -= 1 + s.size/16; w.blankSteps < 0 || depth > bounded.MaxDepth {
+	if w.steps -= 1 + s.size/16; w.steps < 0 || depth > bounded.MaxDepth {
 		return bounded.Costly
 	} else if len(w.out)+s.size > fields.MaxBytes {
 		return fields.TooLarge

@@ -18,10 +18,10 @@ func (s *Schema) Select(out, payload []byte, passes *fields.Selection, hash fiel
 }
 
 type selector struct {
-	from       decoder
-	out        []byte
-	hash       fields.Hasher
-	blankSteps int // left. A blank may have another branch than the value that it replaces, and so be far larger
+	from  decoder
+	out   []byte
+	hash  fields.Hasher
+	steps int // left, for aliases and blanks. A blank may have another branch than the value that it replaces, and so be far larger
 }
 
 func (w *selector) long(n int64) { w.out = binary.AppendVarint(w.out, n) }
@@ -61,8 +61,15 @@ func (w *selector) value(s *Schema, passes *fields.Selection) error {
 }
 
 func (w *selector) record(s *Schema, passes *fields.Selection) error {
+	var aliases []string
+	for i := 0; len(passes.Guarded) > 0 && i < len(s.fields); i++ {
+		aliases = append(aliases, s.fields[i].aliases...)
+	}
+	if w.steps -= len(passes.Guarded) * len(aliases); w.steps < 0 {
+		return bounded.Costly
+	}
 	for _, name := range passes.Guarded {
-		if _, has := s.places[name]; !has && !slices.ContainsFunc(s.fields, func(f field) bool { return slices.Contains(f.aliases, name) }) {
+		if _, has := s.places[name]; !has && !slices.Contains(aliases, name) {
 			return passes.Lacks(name)
 		}
 	}

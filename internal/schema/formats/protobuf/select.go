@@ -89,7 +89,10 @@ func (w *selector) follow(p *plan, passes *field.Selection) (*field.Selection, e
 	var renamed []string
 	for i := 0; former != nil && i < len(p.slots); i++ {
 		name, was := p.slots[i].name, former[int32(p.numbers[i])]
-		if w.steps--; was == name || !slices.Contains(passes.Guarded, was) {
+		if w.steps--; was == name || passes.Fields[was] == nil {
+			continue
+		}
+		if w.steps -= len(passes.Guarded); !slices.Contains(passes.Guarded, was) {
 			continue
 		}
 		if renamed = append(renamed, was); followed == passes {
