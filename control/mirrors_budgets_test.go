@@ -199,3 +199,43 @@ func TestI16AMirrorCanStartLater(t *testing.T) {
 	found, _ := b.Audit(&controlpb.AuditRequest{Topic: "orders42", Contains: "starting after the first 32 offsets"})
 	b.equal(len(found), 1)
 }
+
+func TestAnOlderSchemaThatAFilteredMirrorGetsLateIsNoBreak(t *testing.T) {
+	b := newMirrorBed(t)
+	b.write("orders", 100)
+	add := func(name string, id uint32) {
+		s := &schemapb.Schema{Type: schema.Avro, Text: fmt.Sprint(id), Guid: fmt.Appendf(nil, "%016d", id)}
+		b.ok(inOneof(&controlpb.SchemasCommand{TopicId: b.id(name), Group: "export"}, &controlpb.AddSchema{
+			Schemas: []*controlpb.StoredSchema{{Schema: s, Normal: s.GetGuid()}}, Copy: &controlpb.CopySchemaRequest{Registry: "corp", OutsideId: int32(id)},
+		}))
+	}
+	b.useRegistry("orders")
+	for id := range uint32(3) {
+		add("orders", id+1)
+	}
+	b.ok(b.filtered("copy", "orders", "acme", &mirrorpb.Filter{Where: []string{"@key=a"}}))
+	b.ok(b.creation("second", "copy", "more"))
+	b.ok(b.filtered("carts", "carts", "acme", &mirrorpb.Filter{Where: []string{"@key=a"}}))
+	b.useRegistry("carts")
+	for _, id := range []uint32{2, 1, 3} {
+		b.equal([]int16{b.copyNaming("copy", naming(id)), b.copyNaming("second", nil), b.copyNaming("carts", naming(id))}, "[0 0 0]")
+		add("carts", id)
+	}
+	for _, name := range []string{"copy", "second", "carts"} {
+		var got []any
+		for _, e := range b.schemas.Of(b.topic(name).ID).GetSchemas() {
+			got = append(got, e.GetOutsideId(), e.GetCompared() && e.GetUsed())
+		}
+		b.equal([]any{name, got}, []any{name, "[1 true 2 true 3 false]"})
+	}
+}
+
+func TestAStartAndAnEnvelopeWaitForAllControlNodes(t *testing.T) {
+	b := newMirrorBedWith(t, 13)
+	f, later := keeping("json", "id"), b.creation("later", "orders", "acme")
+	b.ok(b.filtered("copy", "orders", "acme", keeping("json", "id")))
+	f.Envelope, later.GetChange().GetCreate().Starts = "debezium", []int64{0}
+	for _, c := range []*controlpb.MirrorsCommand{later, b.filtered("other", "orders", "acme", f), b.refilter("copy", f, false)} {
+		b.refused(c, "upgrade them first")
+	}
+}

@@ -261,20 +261,29 @@ func (c mirrorChange) checkTarget(q *controlpb.CreateMirror) base.Status {
 	return base.Refuse(kafka.UnsupportedVersion, "some agents are too old to read mirrors: ask an operator to upgrade them")
 }
 
-// maxFilterBytes limits one encoded filter. A group's agents get all its filters in one answer, which has room for mirroring.MaxOfGroup of
-// the longest. maxGroupFilterBytes limited their sum before version 14 of the log's rules. But a narrower filter is often longer, so one
-// owner's filters could keep another owner from withholding more.
-const maxFilterBytes, maxGroupFilterBytes = 16 << 10, 2 << 20
+// maxFilterBytes limits one encoded filter. maxOwnerFilterBytes limits one owner's filters in a group, because its agents keep them parsed,
+// at many times that size. Before version 14 of the log's rules, all owners shared that limit.
+const maxFilterBytes, maxOwnerFilterBytes = 16 << 10, 2 << 20
 
-// filtersFit reports whether the filters of a group's mirrors stay within maxGroupFilterBytes when one mirror gets the given settings.
-func (s *State) filtersFit(x *mirrorpb.Settings, mirror topic.ID) bool {
-	size := proto.Size(x.GetFilter())
-	for m := range s.eachMirror(s.mirrors.ofGroup[x.GetGroup()]) {
-		if idOfMirror(m) != mirror {
+// checkFilterBytes refuses settings with which a mirror's owner would exceed maxOwnerFilterBytes. As for the agents' turns, the owner is the
+// share of the source, or the mirror's share if the source is at Kafka.
+func (s *State) checkFilterBytes(x *mirrorpb.Settings, t *topic.Topic, source *topicEntry) base.Status {
+	owner, size := t.Share, proto.Size(x.GetFilter())
+	if source != nil {
+		owner = source.topic.Share
+	}
+	for m, other := range s.eachMirror(s.mirrors.ofGroup[x.GetGroup()]) {
+		if other.topic.ID != t.ID && (s.rules < base.FilterRules || cmp.Or(m.GetSource().GetShare(), other.topic.Share) == owner) {
 			size += proto.Size(m.GetSettings().GetFilter())
 		}
 	}
-	return size <= maxGroupFilterBytes
+	switch {
+	case x.GetFilter() == nil || size <= maxOwnerFilterBytes:
+		return base.Status{}
+	case s.rules < base.FilterRules:
+		return base.Refuse(kafka.PolicyViolation, "the filters of group %s would have more than %d MiB: use another group", x.GetGroup(), maxOwnerFilterBytes>>20)
+	}
+	return base.Refuse(kafka.PolicyViolation, "the filters of share %s in group %s would have more than %d MiB: shorten some, or use another group", owner, x.GetGroup(), maxOwnerFilterBytes>>20)
 }
 
 // checkSettings checks a mirror's new settings. The argument was holds its previous settings, and is nil for a new mirror.
@@ -290,6 +299,8 @@ func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, s
 		return base.Refuse(kafka.InvalidConfig, "the source has cleanup.policy=compact, so a retention would have no effect")
 	case proto.Size(x.GetFilter()) > maxFilterBytes:
 		return base.Refuse(kafka.InvalidConfig, "the filter has more than %d KiB: shorten it", maxFilterBytes>>10)
+	case x.GetFilter().GetEnvelope() != "" && s.rules < base.FilterRules:
+		return base.Refuse(kafka.UnsupportedVersion, "an envelope %s", base.NeedsUpgrade)
 	case group == was.GetGroup():
 	case s.lackingGrant(group, t, source) != "":
 		return base.Refuse(kafka.PolicyViolation, "%s", s.lackingGrant(group, t, source))
@@ -299,10 +310,7 @@ func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, s
 	case len(s.mirrors.ofGroup[group]) >= mirroring.MaxOfGroup:
 		return base.Refuse(kafka.PolicyViolation, "group %s copies %d mirrors, which is the limit: use another group", group, mirroring.MaxOfGroup)
 	}
-	if c.s.rules < base.FilterRules && x.GetFilter() != nil && !c.s.filtersFit(x, t.ID) {
-		return base.Refuse(kafka.PolicyViolation, "the filters of group %s would have more than %d MiB: use another group", x.GetGroup(), maxGroupFilterBytes>>20)
-	}
-	return base.Status{}
+	return c.s.checkFilterBytes(x, t, source)
 }
 
 // begin makes a new topic a mirror.

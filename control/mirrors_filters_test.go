@@ -125,15 +125,18 @@ func TestI17ARefusedRowOfAnEarlierFilterIsErased(t *testing.T) {
 	b.equal([]any{answers[0].Verdict, answers[1].Verdict, objects}, []any{segment.Refused, segment.Placed, 1})
 }
 
-func TestI10AFilterHasALimitThatOtherFiltersDoNotLower(t *testing.T) {
+func TestI10TheFiltersOfEachOwnerHaveABudget(t *testing.T) {
 	b := newMirrorBed(t)
 	long := keeping("json", strings.Repeat("x", 16_000))
 	b.refused(b.filtered("huge", "carts", "acme", keeping("json", strings.Repeat("x", maxFilterBytes))), "more than 16 KiB")
-	for i := range maxGroupFilterBytes / proto.Size(long) {
+	for i := range maxOwnerFilterBytes / proto.Size(long) {
 		b.ok(b.filtered(fmt.Sprint("copy-", i), "carts", "acme", long))
 	}
-	b.ok(b.filtered("last", "carts", "acme", keeping("json", "id")))
-	b.ok(b.refilter("last", long, false))
+	b.refused(b.filtered("last", "carts", "acme", long), "the filters of share acme in group export would have more than 2 MiB")
+	b.ok(b.refilter("copy-0", long, false))
+	b.ok(b.filtered("other", "carts", "more", long))
+	b.ok(b.filtered("inside", "orders", "acme", keeping("json", "id")))
+	b.ok(b.refilter("inside", long, false))
 }
 
 // copySchemas gives a topic with the registry corp the outside ids 1 (Avro) and 2 (JSON) for values, and 3 for keys.

@@ -28,9 +28,11 @@ type mirrorBed struct {
 	last    map[string]uint64
 }
 
-func newMirrorBed(t *testing.T) *mirrorBed {
+func newMirrorBed(t *testing.T) *mirrorBed { return newMirrorBedWith(t, Rules) }
+
+func newMirrorBedWith(t *testing.T, rules uint32) *mirrorBed {
 	b := &mirrorBed{State: NewState(testLimits()), t: t, now: 1_000_000}
-	b.ok(&controlpb.ElectCommand{Term: 1, Rules: Rules})
+	b.ok(&controlpb.ElectCommand{Term: 1, Rules: rules})
 	for _, share := range []string{"default", "acme", "more"} {
 		b.ok(&controlpb.CreateShareCommand{Share: &controlpb.Share{Name: share}})
 		for _, access := range []string{RoleProduce, RoleFetch} {
@@ -95,11 +97,7 @@ func (b *mirrorBed) logIn(group string, roles ...string) {
 }
 
 func (b *mirrorBed) change(change proto.Message) *controlpb.MirrorsCommand {
-	r := inOneof(&controlpb.ChangeMirrorRequest{}, change)
-	if q := r.GetCreateLater(); q != nil { // as the leader does
-		r.Change = &controlpb.ChangeMirrorRequest_Create{Create: q}
-	}
-	return &controlpb.MirrorsCommand{Change: r, NewId: b.newID()}
+	return &controlpb.MirrorsCommand{Change: inOneof(&controlpb.ChangeMirrorRequest{}, change), NewId: b.newID()}
 }
 
 func mirrorDeletion(name string) *controlpb.MirrorsCommand {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,11 +16,20 @@ import (
 
 // ChangeMirror creates, alters, deletes or promotes mirrors, or imports positions into them. A refusal wraps *Refused.
 func (c *Client) ChangeMirror(ctx context.Context, r *controlpb.ChangeMirrorRequest) error {
-	got, err := controlpb.NewMirrorsServiceClient(c.conn(onceATerm)).ChangeMirror(ctx, r)
+	got, err := controlpb.NewMirrorsServiceClient(c.conn(onceATerm)).ChangeMirror(ctx, safeForOlder(r))
 	if err != nil {
 		return err
 	}
 	return refusalOf(got)
+}
+
+// safeForOlder wraps a change that an older leader would misread, so that such a leader refuses it.
+func safeForOlder(r *controlpb.ChangeMirrorRequest) *controlpb.ChangeMirrorRequest {
+	create, alter := r.GetCreate(), r.GetAlter()
+	if len(create.GetStarts()) == 0 && cmp.Or(create.GetSettings(), alter.GetSettings()).GetFilter().GetEnvelope() == "" {
+		return r
+	}
+	return &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Newer{Newer: &controlpb.NewerMirrorChange{Create: create, Alter: alter}}}
 }
 
 // ListMirrors describes all mirrors that the caller sees, or the mirror with a name if the caller sees it.

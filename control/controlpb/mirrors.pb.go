@@ -35,7 +35,7 @@ type ChangeMirrorRequest struct {
 	//	*ChangeMirrorRequest_Delete
 	//	*ChangeMirrorRequest_Promote
 	//	*ChangeMirrorRequest_Import
-	//	*ChangeMirrorRequest_CreateLater
+	//	*ChangeMirrorRequest_Newer
 	Change        isChangeMirrorRequest_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -123,10 +123,10 @@ func (x *ChangeMirrorRequest) GetImport() *ImportPositions {
 	return nil
 }
 
-func (x *ChangeMirrorRequest) GetCreateLater() *CreateMirror {
+func (x *ChangeMirrorRequest) GetNewer() *NewerMirrorChange {
 	if x != nil {
-		if x, ok := x.Change.(*ChangeMirrorRequest_CreateLater); ok {
-			return x.CreateLater
+		if x, ok := x.Change.(*ChangeMirrorRequest_Newer); ok {
+			return x.Newer
 		}
 	}
 	return nil
@@ -156,9 +156,8 @@ type ChangeMirrorRequest_Import struct {
 	Import *ImportPositions `protobuf:"bytes,5,opt,name=import,proto3,oneof"` // needs admin
 }
 
-type ChangeMirrorRequest_CreateLater struct {
-	// create, with starts. An older leader would ignore them and copy all records, but it refuses this change. It is never in the log.
-	CreateLater *CreateMirror `protobuf:"bytes,6,opt,name=create_later,json=createLater,proto3,oneof"`
+type ChangeMirrorRequest_Newer struct {
+	Newer *NewerMirrorChange `protobuf:"bytes,6,opt,name=newer,proto3,oneof"` // never in the log
 }
 
 func (*ChangeMirrorRequest_Create) isChangeMirrorRequest_Change() {}
@@ -171,7 +170,61 @@ func (*ChangeMirrorRequest_Promote) isChangeMirrorRequest_Change() {}
 
 func (*ChangeMirrorRequest_Import) isChangeMirrorRequest_Change() {}
 
-func (*ChangeMirrorRequest_CreateLater) isChangeMirrorRequest_Change() {}
+func (*ChangeMirrorRequest_Newer) isChangeMirrorRequest_Change() {}
+
+// NewerMirrorChange has a change with starts or an envelope. A leader before rules 14 would ignore those, and let more pass than was meant.
+// It refuses this kind of change.
+type NewerMirrorChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Create        *CreateMirror          `protobuf:"bytes,1,opt,name=create,proto3" json:"create,omitempty"`
+	Alter         *AlterMirror           `protobuf:"bytes,2,opt,name=alter,proto3" json:"alter,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NewerMirrorChange) Reset() {
+	*x = NewerMirrorChange{}
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NewerMirrorChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NewerMirrorChange) ProtoMessage() {}
+
+func (x *NewerMirrorChange) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NewerMirrorChange.ProtoReflect.Descriptor instead.
+func (*NewerMirrorChange) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *NewerMirrorChange) GetCreate() *CreateMirror {
+	if x != nil {
+		return x.Create
+	}
+	return nil
+}
+
+func (x *NewerMirrorChange) GetAlter() *AlterMirror {
+	if x != nil {
+		return x.Alter
+	}
+	return nil
+}
 
 // CreateMirror needs the group's grants to produce to the mirror and to fetch a source in this cluster. It must have agreed to both.
 type CreateMirror struct {
@@ -189,7 +242,7 @@ type CreateMirror struct {
 
 func (x *CreateMirror) Reset() {
 	*x = CreateMirror{}
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[1]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -201,7 +254,7 @@ func (x *CreateMirror) String() string {
 func (*CreateMirror) ProtoMessage() {}
 
 func (x *CreateMirror) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[1]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -214,7 +267,7 @@ func (x *CreateMirror) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateMirror.ProtoReflect.Descriptor instead.
 func (*CreateMirror) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{1}
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *CreateMirror) GetTopic() string {
@@ -278,7 +331,7 @@ type AlterMirror struct {
 
 func (x *AlterMirror) Reset() {
 	*x = AlterMirror{}
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[2]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -290,7 +343,7 @@ func (x *AlterMirror) String() string {
 func (*AlterMirror) ProtoMessage() {}
 
 func (x *AlterMirror) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[2]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -303,7 +356,7 @@ func (x *AlterMirror) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterMirror.ProtoReflect.Descriptor instead.
 func (*AlterMirror) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{2}
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *AlterMirror) GetTopic() string {
@@ -345,7 +398,7 @@ type PromoteMirrors struct {
 
 func (x *PromoteMirrors) Reset() {
 	*x = PromoteMirrors{}
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[3]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -357,7 +410,7 @@ func (x *PromoteMirrors) String() string {
 func (*PromoteMirrors) ProtoMessage() {}
 
 func (x *PromoteMirrors) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[3]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -370,7 +423,7 @@ func (x *PromoteMirrors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMirrors.ProtoReflect.Descriptor instead.
 func (*PromoteMirrors) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{3}
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PromoteMirrors) GetTopics() []string {
@@ -399,7 +452,7 @@ type ImportPositions struct {
 
 func (x *ImportPositions) Reset() {
 	*x = ImportPositions{}
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[4]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -411,7 +464,7 @@ func (x *ImportPositions) String() string {
 func (*ImportPositions) ProtoMessage() {}
 
 func (x *ImportPositions) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[4]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -424,7 +477,7 @@ func (x *ImportPositions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPositions.ProtoReflect.Descriptor instead.
 func (*ImportPositions) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{4}
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ImportPositions) GetConsumerGroup() string {
@@ -458,7 +511,7 @@ type ChangeMirrorResponse struct {
 
 func (x *ChangeMirrorResponse) Reset() {
 	*x = ChangeMirrorResponse{}
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[5]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -470,7 +523,7 @@ func (x *ChangeMirrorResponse) String() string {
 func (*ChangeMirrorResponse) ProtoMessage() {}
 
 func (x *ChangeMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[5]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -483,7 +536,7 @@ func (x *ChangeMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMirrorResponse.ProtoReflect.Descriptor instead.
 func (*ChangeMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{5}
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ChangeMirrorResponse) GetError() int32 {
@@ -510,7 +563,7 @@ type ListMirrorsRequest struct {
 
 func (x *ListMirrorsRequest) Reset() {
 	*x = ListMirrorsRequest{}
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[6]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -522,7 +575,7 @@ func (x *ListMirrorsRequest) String() string {
 func (*ListMirrorsRequest) ProtoMessage() {}
 
 func (x *ListMirrorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[6]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -535,7 +588,7 @@ func (x *ListMirrorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMirrorsRequest.ProtoReflect.Descriptor instead.
 func (*ListMirrorsRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{6}
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListMirrorsRequest) GetTopic() string {
@@ -563,7 +616,7 @@ type ListMirrorsResponse struct {
 
 func (x *ListMirrorsResponse) Reset() {
 	*x = ListMirrorsResponse{}
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[7]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -575,7 +628,7 @@ func (x *ListMirrorsResponse) String() string {
 func (*ListMirrorsResponse) ProtoMessage() {}
 
 func (x *ListMirrorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[7]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -588,7 +641,7 @@ func (x *ListMirrorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMirrorsResponse.ProtoReflect.Descriptor instead.
 func (*ListMirrorsResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{7}
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListMirrorsResponse) GetMirrors() []*mirrorpb.Status {
@@ -624,7 +677,7 @@ type MirrorGroup struct {
 
 func (x *MirrorGroup) Reset() {
 	*x = MirrorGroup{}
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[8]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -636,7 +689,7 @@ func (x *MirrorGroup) String() string {
 func (*MirrorGroup) ProtoMessage() {}
 
 func (x *MirrorGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[8]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -649,7 +702,7 @@ func (x *MirrorGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MirrorGroup.ProtoReflect.Descriptor instead.
 func (*MirrorGroup) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{8}
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *MirrorGroup) GetName() string {
@@ -683,7 +736,7 @@ type AskSourceRequest struct {
 
 func (x *AskSourceRequest) Reset() {
 	*x = AskSourceRequest{}
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[9]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -695,7 +748,7 @@ func (x *AskSourceRequest) String() string {
 func (*AskSourceRequest) ProtoMessage() {}
 
 func (x *AskSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[9]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -708,7 +761,7 @@ func (x *AskSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskSourceRequest.ProtoReflect.Descriptor instead.
 func (*AskSourceRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{9}
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AskSourceRequest) GetGroup() string {
@@ -734,7 +787,7 @@ type AskSourceResponse struct {
 
 func (x *AskSourceResponse) Reset() {
 	*x = AskSourceResponse{}
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[10]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -746,7 +799,7 @@ func (x *AskSourceResponse) String() string {
 func (*AskSourceResponse) ProtoMessage() {}
 
 func (x *AskSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[10]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -759,7 +812,7 @@ func (x *AskSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskSourceResponse.ProtoReflect.Descriptor instead.
 func (*AskSourceResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{10}
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AskSourceResponse) GetAnswer() *mirrorpb.Answer {
@@ -779,7 +832,7 @@ type PollMirrorsRequest struct {
 
 func (x *PollMirrorsRequest) Reset() {
 	*x = PollMirrorsRequest{}
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[11]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -791,7 +844,7 @@ func (x *PollMirrorsRequest) String() string {
 func (*PollMirrorsRequest) ProtoMessage() {}
 
 func (x *PollMirrorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[11]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -804,7 +857,7 @@ func (x *PollMirrorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollMirrorsRequest.ProtoReflect.Descriptor instead.
 func (*PollMirrorsRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{11}
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PollMirrorsRequest) GetSession() uint64 {
@@ -830,7 +883,7 @@ type PollMirrorsResponse struct {
 
 func (x *PollMirrorsResponse) Reset() {
 	*x = PollMirrorsResponse{}
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[12]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -842,7 +895,7 @@ func (x *PollMirrorsResponse) String() string {
 func (*PollMirrorsResponse) ProtoMessage() {}
 
 func (x *PollMirrorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[12]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -855,7 +908,7 @@ func (x *PollMirrorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollMirrorsResponse.ProtoReflect.Descriptor instead.
 func (*PollMirrorsResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{12}
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PollMirrorsResponse) GetWork() *mirrorpb.Work {
@@ -882,7 +935,7 @@ type MirrorsCommand struct {
 
 func (x *MirrorsCommand) Reset() {
 	*x = MirrorsCommand{}
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[13]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -894,7 +947,7 @@ func (x *MirrorsCommand) String() string {
 func (*MirrorsCommand) ProtoMessage() {}
 
 func (x *MirrorsCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_mirrors_proto_msgTypes[13]
+	mi := &file_control_controlpb_mirrors_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -907,7 +960,7 @@ func (x *MirrorsCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MirrorsCommand.ProtoReflect.Descriptor instead.
 func (*MirrorsCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{13}
+	return file_control_controlpb_mirrors_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *MirrorsCommand) GetChange() *ChangeMirrorRequest {
@@ -963,15 +1016,18 @@ var File_control_controlpb_mirrors_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_mirrors_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/mirrors.proto\x12\x12isthmus.control.v1\x1a(internal/mirroring/mirrorpb/mirror.proto\"\xf4\x02\n" +
+	"\x1fcontrol/controlpb/mirrors.proto\x12\x12isthmus.control.v1\x1a(internal/mirroring/mirrorpb/mirror.proto\"\xec\x02\n" +
 	"\x13ChangeMirrorRequest\x12:\n" +
 	"\x06create\x18\x01 \x01(\v2 .isthmus.control.v1.CreateMirrorH\x00R\x06create\x127\n" +
 	"\x05alter\x18\x02 \x01(\v2\x1f.isthmus.control.v1.AlterMirrorH\x00R\x05alter\x12\x18\n" +
 	"\x06delete\x18\x03 \x01(\tH\x00R\x06delete\x12>\n" +
 	"\apromote\x18\x04 \x01(\v2\".isthmus.control.v1.PromoteMirrorsH\x00R\apromote\x12=\n" +
-	"\x06import\x18\x05 \x01(\v2#.isthmus.control.v1.ImportPositionsH\x00R\x06import\x12E\n" +
-	"\fcreate_later\x18\x06 \x01(\v2 .isthmus.control.v1.CreateMirrorH\x00R\vcreateLaterB\b\n" +
-	"\x06change\"\xe8\x01\n" +
+	"\x06import\x18\x05 \x01(\v2#.isthmus.control.v1.ImportPositionsH\x00R\x06import\x12=\n" +
+	"\x05newer\x18\x06 \x01(\v2%.isthmus.control.v1.NewerMirrorChangeH\x00R\x05newerB\b\n" +
+	"\x06change\"\x84\x01\n" +
+	"\x11NewerMirrorChange\x128\n" +
+	"\x06create\x18\x01 \x01(\v2 .isthmus.control.v1.CreateMirrorR\x06create\x125\n" +
+	"\x05alter\x18\x02 \x01(\v2\x1f.isthmus.control.v1.AlterMirrorR\x05alter\"\xe8\x01\n" +
 	"\fCreateMirror\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x14\n" +
@@ -1042,63 +1098,66 @@ func file_control_controlpb_mirrors_proto_rawDescGZIP() []byte {
 	return file_control_controlpb_mirrors_proto_rawDescData
 }
 
-var file_control_controlpb_mirrors_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_control_controlpb_mirrors_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_control_controlpb_mirrors_proto_goTypes = []any{
 	(*ChangeMirrorRequest)(nil),  // 0: isthmus.control.v1.ChangeMirrorRequest
-	(*CreateMirror)(nil),         // 1: isthmus.control.v1.CreateMirror
-	(*AlterMirror)(nil),          // 2: isthmus.control.v1.AlterMirror
-	(*PromoteMirrors)(nil),       // 3: isthmus.control.v1.PromoteMirrors
-	(*ImportPositions)(nil),      // 4: isthmus.control.v1.ImportPositions
-	(*ChangeMirrorResponse)(nil), // 5: isthmus.control.v1.ChangeMirrorResponse
-	(*ListMirrorsRequest)(nil),   // 6: isthmus.control.v1.ListMirrorsRequest
-	(*ListMirrorsResponse)(nil),  // 7: isthmus.control.v1.ListMirrorsResponse
-	(*MirrorGroup)(nil),          // 8: isthmus.control.v1.MirrorGroup
-	(*AskSourceRequest)(nil),     // 9: isthmus.control.v1.AskSourceRequest
-	(*AskSourceResponse)(nil),    // 10: isthmus.control.v1.AskSourceResponse
-	(*PollMirrorsRequest)(nil),   // 11: isthmus.control.v1.PollMirrorsRequest
-	(*PollMirrorsResponse)(nil),  // 12: isthmus.control.v1.PollMirrorsResponse
-	(*MirrorsCommand)(nil),       // 13: isthmus.control.v1.MirrorsCommand
-	(*mirrorpb.Settings)(nil),    // 14: isthmus.mirror.v1.Settings
-	(*mirrorpb.Answer)(nil),      // 15: isthmus.mirror.v1.Answer
-	(*mirrorpb.Status)(nil),      // 16: isthmus.mirror.v1.Status
-	(*mirrorpb.Question)(nil),    // 17: isthmus.mirror.v1.Question
-	(*mirrorpb.Report)(nil),      // 18: isthmus.mirror.v1.Report
-	(*mirrorpb.Work)(nil),        // 19: isthmus.mirror.v1.Work
-	(*mirrorpb.Progress)(nil),    // 20: isthmus.mirror.v1.Progress
+	(*NewerMirrorChange)(nil),    // 1: isthmus.control.v1.NewerMirrorChange
+	(*CreateMirror)(nil),         // 2: isthmus.control.v1.CreateMirror
+	(*AlterMirror)(nil),          // 3: isthmus.control.v1.AlterMirror
+	(*PromoteMirrors)(nil),       // 4: isthmus.control.v1.PromoteMirrors
+	(*ImportPositions)(nil),      // 5: isthmus.control.v1.ImportPositions
+	(*ChangeMirrorResponse)(nil), // 6: isthmus.control.v1.ChangeMirrorResponse
+	(*ListMirrorsRequest)(nil),   // 7: isthmus.control.v1.ListMirrorsRequest
+	(*ListMirrorsResponse)(nil),  // 8: isthmus.control.v1.ListMirrorsResponse
+	(*MirrorGroup)(nil),          // 9: isthmus.control.v1.MirrorGroup
+	(*AskSourceRequest)(nil),     // 10: isthmus.control.v1.AskSourceRequest
+	(*AskSourceResponse)(nil),    // 11: isthmus.control.v1.AskSourceResponse
+	(*PollMirrorsRequest)(nil),   // 12: isthmus.control.v1.PollMirrorsRequest
+	(*PollMirrorsResponse)(nil),  // 13: isthmus.control.v1.PollMirrorsResponse
+	(*MirrorsCommand)(nil),       // 14: isthmus.control.v1.MirrorsCommand
+	(*mirrorpb.Settings)(nil),    // 15: isthmus.mirror.v1.Settings
+	(*mirrorpb.Answer)(nil),      // 16: isthmus.mirror.v1.Answer
+	(*mirrorpb.Status)(nil),      // 17: isthmus.mirror.v1.Status
+	(*mirrorpb.Question)(nil),    // 18: isthmus.mirror.v1.Question
+	(*mirrorpb.Report)(nil),      // 19: isthmus.mirror.v1.Report
+	(*mirrorpb.Work)(nil),        // 20: isthmus.mirror.v1.Work
+	(*mirrorpb.Progress)(nil),    // 21: isthmus.mirror.v1.Progress
 }
 var file_control_controlpb_mirrors_proto_depIdxs = []int32{
-	1,  // 0: isthmus.control.v1.ChangeMirrorRequest.create:type_name -> isthmus.control.v1.CreateMirror
-	2,  // 1: isthmus.control.v1.ChangeMirrorRequest.alter:type_name -> isthmus.control.v1.AlterMirror
-	3,  // 2: isthmus.control.v1.ChangeMirrorRequest.promote:type_name -> isthmus.control.v1.PromoteMirrors
-	4,  // 3: isthmus.control.v1.ChangeMirrorRequest.import:type_name -> isthmus.control.v1.ImportPositions
-	1,  // 4: isthmus.control.v1.ChangeMirrorRequest.create_later:type_name -> isthmus.control.v1.CreateMirror
-	14, // 5: isthmus.control.v1.CreateMirror.settings:type_name -> isthmus.mirror.v1.Settings
-	15, // 6: isthmus.control.v1.CreateMirror.seen:type_name -> isthmus.mirror.v1.Answer
-	14, // 7: isthmus.control.v1.AlterMirror.settings:type_name -> isthmus.mirror.v1.Settings
-	14, // 8: isthmus.control.v1.AlterMirror.was:type_name -> isthmus.mirror.v1.Settings
-	15, // 9: isthmus.control.v1.PromoteMirrors.seen:type_name -> isthmus.mirror.v1.Answer
-	15, // 10: isthmus.control.v1.ImportPositions.seen:type_name -> isthmus.mirror.v1.Answer
-	16, // 11: isthmus.control.v1.ListMirrorsResponse.mirrors:type_name -> isthmus.mirror.v1.Status
-	8,  // 12: isthmus.control.v1.ListMirrorsResponse.groups:type_name -> isthmus.control.v1.MirrorGroup
-	17, // 13: isthmus.control.v1.AskSourceRequest.question:type_name -> isthmus.mirror.v1.Question
-	15, // 14: isthmus.control.v1.AskSourceResponse.answer:type_name -> isthmus.mirror.v1.Answer
-	18, // 15: isthmus.control.v1.PollMirrorsRequest.report:type_name -> isthmus.mirror.v1.Report
-	19, // 16: isthmus.control.v1.PollMirrorsResponse.work:type_name -> isthmus.mirror.v1.Work
-	0,  // 17: isthmus.control.v1.MirrorsCommand.change:type_name -> isthmus.control.v1.ChangeMirrorRequest
-	20, // 18: isthmus.control.v1.MirrorsCommand.progress:type_name -> isthmus.mirror.v1.Progress
-	0,  // 19: isthmus.control.v1.MirrorsService.ChangeMirror:input_type -> isthmus.control.v1.ChangeMirrorRequest
-	6,  // 20: isthmus.control.v1.MirrorsService.ListMirrors:input_type -> isthmus.control.v1.ListMirrorsRequest
-	9,  // 21: isthmus.control.v1.MirrorsService.AskSource:input_type -> isthmus.control.v1.AskSourceRequest
-	11, // 22: isthmus.control.v1.MirrorsService.PollMirrors:input_type -> isthmus.control.v1.PollMirrorsRequest
-	5,  // 23: isthmus.control.v1.MirrorsService.ChangeMirror:output_type -> isthmus.control.v1.ChangeMirrorResponse
-	7,  // 24: isthmus.control.v1.MirrorsService.ListMirrors:output_type -> isthmus.control.v1.ListMirrorsResponse
-	10, // 25: isthmus.control.v1.MirrorsService.AskSource:output_type -> isthmus.control.v1.AskSourceResponse
-	12, // 26: isthmus.control.v1.MirrorsService.PollMirrors:output_type -> isthmus.control.v1.PollMirrorsResponse
-	23, // [23:27] is the sub-list for method output_type
-	19, // [19:23] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	2,  // 0: isthmus.control.v1.ChangeMirrorRequest.create:type_name -> isthmus.control.v1.CreateMirror
+	3,  // 1: isthmus.control.v1.ChangeMirrorRequest.alter:type_name -> isthmus.control.v1.AlterMirror
+	4,  // 2: isthmus.control.v1.ChangeMirrorRequest.promote:type_name -> isthmus.control.v1.PromoteMirrors
+	5,  // 3: isthmus.control.v1.ChangeMirrorRequest.import:type_name -> isthmus.control.v1.ImportPositions
+	1,  // 4: isthmus.control.v1.ChangeMirrorRequest.newer:type_name -> isthmus.control.v1.NewerMirrorChange
+	2,  // 5: isthmus.control.v1.NewerMirrorChange.create:type_name -> isthmus.control.v1.CreateMirror
+	3,  // 6: isthmus.control.v1.NewerMirrorChange.alter:type_name -> isthmus.control.v1.AlterMirror
+	15, // 7: isthmus.control.v1.CreateMirror.settings:type_name -> isthmus.mirror.v1.Settings
+	16, // 8: isthmus.control.v1.CreateMirror.seen:type_name -> isthmus.mirror.v1.Answer
+	15, // 9: isthmus.control.v1.AlterMirror.settings:type_name -> isthmus.mirror.v1.Settings
+	15, // 10: isthmus.control.v1.AlterMirror.was:type_name -> isthmus.mirror.v1.Settings
+	16, // 11: isthmus.control.v1.PromoteMirrors.seen:type_name -> isthmus.mirror.v1.Answer
+	16, // 12: isthmus.control.v1.ImportPositions.seen:type_name -> isthmus.mirror.v1.Answer
+	17, // 13: isthmus.control.v1.ListMirrorsResponse.mirrors:type_name -> isthmus.mirror.v1.Status
+	9,  // 14: isthmus.control.v1.ListMirrorsResponse.groups:type_name -> isthmus.control.v1.MirrorGroup
+	18, // 15: isthmus.control.v1.AskSourceRequest.question:type_name -> isthmus.mirror.v1.Question
+	16, // 16: isthmus.control.v1.AskSourceResponse.answer:type_name -> isthmus.mirror.v1.Answer
+	19, // 17: isthmus.control.v1.PollMirrorsRequest.report:type_name -> isthmus.mirror.v1.Report
+	20, // 18: isthmus.control.v1.PollMirrorsResponse.work:type_name -> isthmus.mirror.v1.Work
+	0,  // 19: isthmus.control.v1.MirrorsCommand.change:type_name -> isthmus.control.v1.ChangeMirrorRequest
+	21, // 20: isthmus.control.v1.MirrorsCommand.progress:type_name -> isthmus.mirror.v1.Progress
+	0,  // 21: isthmus.control.v1.MirrorsService.ChangeMirror:input_type -> isthmus.control.v1.ChangeMirrorRequest
+	7,  // 22: isthmus.control.v1.MirrorsService.ListMirrors:input_type -> isthmus.control.v1.ListMirrorsRequest
+	10, // 23: isthmus.control.v1.MirrorsService.AskSource:input_type -> isthmus.control.v1.AskSourceRequest
+	12, // 24: isthmus.control.v1.MirrorsService.PollMirrors:input_type -> isthmus.control.v1.PollMirrorsRequest
+	6,  // 25: isthmus.control.v1.MirrorsService.ChangeMirror:output_type -> isthmus.control.v1.ChangeMirrorResponse
+	8,  // 26: isthmus.control.v1.MirrorsService.ListMirrors:output_type -> isthmus.control.v1.ListMirrorsResponse
+	11, // 27: isthmus.control.v1.MirrorsService.AskSource:output_type -> isthmus.control.v1.AskSourceResponse
+	13, // 28: isthmus.control.v1.MirrorsService.PollMirrors:output_type -> isthmus.control.v1.PollMirrorsResponse
+	25, // [25:29] is the sub-list for method output_type
+	21, // [21:25] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_mirrors_proto_init() }
@@ -1112,7 +1171,7 @@ func file_control_controlpb_mirrors_proto_init() {
 		(*ChangeMirrorRequest_Delete)(nil),
 		(*ChangeMirrorRequest_Promote)(nil),
 		(*ChangeMirrorRequest_Import)(nil),
-		(*ChangeMirrorRequest_CreateLater)(nil),
+		(*ChangeMirrorRequest_Newer)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1120,7 +1179,7 @@ func file_control_controlpb_mirrors_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_mirrors_proto_rawDesc), len(file_control_controlpb_mirrors_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -105,7 +105,7 @@ func (s *service) runStream(stream context.Context, t *term, r recheck, sides ..
 }
 
 func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingServer[controlpb.CommitRequest, controlpb.CommitResponse], who control.Caller, rows *atomic.Int64, waiting chan<- pendingCommit) error {
-	session, logsOrder := uint64(0), false
+	session, rules := uint64(0), uint32(0)
 	for {
 		r, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
@@ -129,11 +129,14 @@ func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingS
 		if err := s.awaitRows(ctx, who.Group, rows.Load(), r); err != nil {
 			return err
 		}
-		if !logsOrder {
-			s.node.Peek(func(st *control.State) { logsOrder = st.Rules() >= orderRules })
+		if rules < control.Rules {
+			s.node.Peek(func(st *control.State) { rules = st.Rules() })
 		}
-		if !logsOrder {
+		if rules < orderRules {
 			r.Order, r.Schemas, r.Spans = nil, nil, nil
+		}
+		for _, sp := range r.GetSpans() {
+			dropNewer(sp, rules)
 		}
 		p, err := s.node.EnqueueFor(who.Group, &controlpb.Command{Op: &controlpb.Command_Commit{Commit: r}})
 		if err != nil {

@@ -33,8 +33,10 @@ func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMi
 	if err != nil {
 		return nil, err
 	}
-	if q := r.GetCreateLater(); q != nil {
-		r.Change = &controlpb.ChangeMirrorRequest_Create{Create: q}
+	if q := r.GetNewer(); q.GetCreate() != nil {
+		r.Change = &controlpb.ChangeMirrorRequest_Create{Create: q.GetCreate()}
+	} else if q.GetAlter() != nil {
+		r.Change = &controlpb.ChangeMirrorRequest_Alter{Alter: q.GetAlter()}
 	}
 	c := &controlpb.MirrorsCommand{Change: r, NewId: make([]byte, len(topic.ID{}))}
 	rand.Read(c.GetNewId()) // never fails

@@ -87,15 +87,30 @@ func TestAMirrorsSubjectHasTheVersionsOfItsSource(t *testing.T) {
 	wantCode(t, errOf(w.op.ChangeSubject(ctx, deletion("second-value", 1, false))), schema.NotPermitted, "is a mirror")
 }
 
-func TestTheLeaderTakesAMirrorWithALaterStart(t *testing.T) {
+func TestTheLeaderTakesALaterStartAndAnEnvelope(t *testing.T) {
 	t.Parallel()
 	w := newPartners(t).withMirror()
 	q := mirrorOf("later", "hidden-topic", "for-lab").GetCreate()
 	q.Starts = []int64{3}
-	must(t, w.op.ChangeMirror(t.Context(), &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_CreateLater{CreateLater: q}}))
+	must(t, w.op.ChangeMirror(t.Context(), &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: q}}))
+	q.Settings.Filter = &mirrorpb.Filter{Format: "json", Keep: []string{"id"}, Envelope: "debezium"}
+	alter := &controlpb.AlterMirror{Topic: "later", Settings: q.GetSettings()}
+	must(t, w.op.ChangeMirror(t.Context(), &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Alter{Alter: alter}}))
 	got, err := w.op.ListMirrors(t.Context(), "later")
 	must(t, err)
-	if x := got.GetMirrors()[0]; x.GetPartitions()[0].GetStart() != 3 || x.GetMissed() != 0 || x.GetOffsetsCopied() != 0 {
+	if x := got.GetMirrors()[0]; x.GetPartitions()[0].GetStart() != 3 || x.GetMissed() != 0 || x.GetOffsetsCopied() != 0 ||
+		x.GetMirror().GetSettings().GetFilter().GetEnvelope() == "" {
 		t.Error(x)
+	}
+}
+
+func TestASpanIsLoggedWithoutTheFieldsThatAnOlderNodeLacks(t *testing.T) {
+	for rules, want := range map[uint32]string{11: "9 0 0 false false", 13: "9 1 2 true false", 14: "9 1 2 true true"} {
+		sp := &mirrorpb.Span{Next: 9, FromChecksum: 1, Checksum: 2, Compacted: true, Counts: &mirrorpb.Counts{}}
+		dropNewer(nil, rules)
+		dropNewer(sp, rules)
+		if got := fmt.Sprint(sp.GetNext(), sp.GetFromChecksum(), sp.GetChecksum(), sp.GetCompacted(), sp.GetCounts() != nil); got != want {
+			t.Errorf("rules %d: got %s, want %s", rules, got, want)
+		}
 	}
 }

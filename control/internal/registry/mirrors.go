@@ -123,10 +123,20 @@ func (r *Registry) inherit(t *topic.Topic, source topic.ID, payer string, follow
 	}
 	x := r.editTopic(t.ID)
 	x.Registry, x.RegistryGroup, x.Wanted = from.GetRegistry(), from.GetRegistryGroup(), wanted
+	// Records may name schemas in any order. The mirror lists them as its source does, so that an older schema that comes late is no break.
+	place, newest := map[entryKey]int{}, map[bool]int{}
+	for i, e := range from.GetSchemas() {
+		if r.host.Rules() >= base.FilterRules {
+			if place[keyOf(t.ID, e)] = i + 1; r.entries[keyOf(t.ID, e)] != nil {
+				newest[e.GetKey()] = i + 1
+			}
+		}
+	}
 	for _, e := range lacking {
-		history := len(old.GetSchemas()) == 0 // a new mirror has no readers that these schemas could break
+		history := len(old.GetSchemas()) == 0 || place[keyOf(t.ID, e)] < newest[e.GetKey()] // a new mirror has no readers to break
 		addEntry(x, &controlpb.TopicSchema{Id: e.GetId(), OutsideId: e.GetOutsideId(), Key: e.GetKey(), Used: true, Compared: history, Payer: payer})
 	}
+	slices.SortStableFunc(x.Schemas, func(a, b *controlpb.TopicSchema) int { return place[keyOf(t.ID, a)] - place[keyOf(t.ID, b)] })
 	for _, s := range subjects {
 		r.setSubject(topicHolder(t.ID), s)
 	}

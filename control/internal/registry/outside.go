@@ -168,7 +168,10 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 		}
 		// If none of the topic's records uses a schema yet, the copied schema can't break a reader, and needs no comparison.
 		history := !slices.ContainsFunc(x.GetSchemas(), (*controlpb.TopicSchema).GetUsed) && !wanted
-		addEntry(x, &controlpb.TopicSchema{Id: id, OutsideId: outside, Key: key, Used: wanted, Compared: history, Payer: c.payer})
+		// A filtered mirror can import no history. So a schema that its record names takes its place by age, as an imported one does.
+		e := &controlpb.TopicSchema{Id: id, OutsideId: outside, Key: key, Used: wanted && !c.r.byRecords(c.topic.ID), Compared: history, Payer: c.payer}
+		addEntry(x, e)
+		e.Used = wanted
 		x.Wanted = slices.DeleteFunc(x.Wanted, wants(outside, key))
 		c.r.setTopic(x)
 		c.record("copy schema %d of registry %s to topic %s", outside, q.GetRegistry(), c.topic.Name)

@@ -216,6 +216,8 @@ func TestHashesNeverChange(t *testing.T) {
 func TestRefusedRules(t *testing.T) {
 	for settings, want := range map[string]string{
 		"keep a,a.b": "both as a single value", "keep a; hash a": "choose one", "keep @key; hash @key": "choose one", "hash a.*": "name each one",
+		"keep a" + strings.Repeat(".a", 200): "more than 200 levels",
+
 		"keep a.*.b": "not at its end", "keep a[0].b": "position", "keep a,": "does not name", "keep @headers.x": "@header.NAME", "keep @key.id": "no part",
 		"where a": "not a comparison", "where a!=x,y": "double quotes", "format xml; keep a": "neither", "format ; keep a": "say how", "format ; where a=1": "say how",
 		"where @header.*=x": "several",

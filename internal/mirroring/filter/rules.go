@@ -171,19 +171,26 @@ func (r *Rules) addCondition(text string) (err error) {
 	return c.Unambiguous()
 }
 
+var withoutLists = strings.NewReplacer("[]", "", "[*]", "")
+
 // ParseSelected reads an entry of keep or hash. Paths go through lists by themselves, so items[].sku is items.sku.
 func ParseSelected(text string) (Part, error) {
-	p, err := parsePart(strings.NewReplacer("[]", "", "[*]", "").Replace(text))
+	p, err := parsePart(withoutLists.Replace(text))
 	if len(p.Path) > 0 && strings.Contains(text, "[") && strings.Count(text, "[") != strings.Count(text, "[]")+strings.Count(text, "[*]") {
 		err = fmt.Errorf("%s names a position in a list, but a path stands for all items: write it as in items.sku", text)
 	}
 	return p, err
 }
 
+// maxLevels limits a path to keep or hash. The memory for a path grows with the square of its levels.
+const maxLevels = 200
+
 func (r *Rules) addPart(text string, action field.Action) error {
 	switch p, err := ParseSelected(text); {
 	case err != nil:
 		return err
+	case len(p.Path) > maxLevels:
+		return fmt.Errorf("%.40s... has more than %d levels", text, maxLevels)
 	case p.Header != "":
 		return r.headers.Add(field.Path{p.Header}, action)
 	case !p.Key:

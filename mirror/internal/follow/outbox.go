@@ -2,7 +2,6 @@ package follow
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
+	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
 // gather is how long the first record after an idle period waits, so that records from other brokers get into the same object.
@@ -194,7 +194,8 @@ func refusal(code int16, share string) error {
 	case kafka.NotEnoughReplicas:
 		return fmt.Errorf("the control plane has no room for more records in share %s: see isthmus status", share)
 	case kafka.PolicyViolation:
-		return errors.New("the mirror has no room for the schemas that its records name: see isthmus status")
+		return fmt.Errorf("the mirror has no room for further schemas: it may have %d, within the group's budget (isthmus group budgets) "+
+			"and the cluster's limit. Ask an operator to raise --schema-bytes, or delete unused schemas permanently", schema.MaxOfTopic)
 	case kafka.KafkaStorageError, kafka.RequestTimedOut:
 		return fmt.Errorf("the agent can't store records in share %s: its bucket refuses them, or it or the control plane doesn't answer. See isthmus status", share)
 	}

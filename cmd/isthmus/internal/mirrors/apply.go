@@ -103,11 +103,7 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 		if m.exists {
 			continue
 		}
-		r := &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: m.CreateMirror}}
-		if p.order.Start.later {
-			r.Change = &controlpb.ChangeMirrorRequest_CreateLater{CreateLater: m.CreateMirror}
-		}
-		err := Change(o, r)
+		err := Change(o, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: m.CreateMirror}})
 		if err == nil {
 			made.Mirrors = append(made.Mirrors, m.GetTopic())
 			fmt.Fprintf(cloud.Talk(o), "created mirror %s\n", m.GetTopic())
