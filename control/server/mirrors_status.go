@@ -94,7 +94,7 @@ func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited fu
 		}
 		for _, text := range x.GetFilterProblems() {
 			if text == string(filter.OnlyKey) { // the setting comes first, because isthmus status may cut the line
-				broken.add("REPLICA IDENTITY FULL is needed at the source of mirror %s: %s (isthmus mirror describe %[1]s)", x.GetTopic(), text)
+				broken.add("REPLICA IDENTITY FULL seems to be missing at the source of mirror %s: %s (isthmus mirror describe %[1]s)", x.GetTopic(), text)
 			} else {
 				broken.add("the filter of mirror %s has a problem: %s (isthmus mirror describe %[1]s)", x.GetTopic(), printable.Line(text))
 			}

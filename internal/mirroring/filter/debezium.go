@@ -17,7 +17,7 @@ const (
 )
 
 // OnlyKey is the misfit for an update or a delete that doesn't say what the row was.
-const OnlyKey field.Misfit = "before lacks the old row, so the filter can't tell whose row it was, and readers may keep that row. " +
+const OnlyKey field.Misfit = "before is missing or looks made up, so the filter can't tell whose row it was, and readers may keep that row. " +
 	"In PostgreSQL, run ALTER TABLE with REPLICA IDENTITY FULL. In MySQL, set binlog_row_image=FULL"
 
 const errNoChange field.Misfit = "the value is not a change from Debezium, with op, before and after"

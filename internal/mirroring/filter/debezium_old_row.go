@@ -38,7 +38,7 @@ func (r *Reader) checkOldRow(format string, before *row, deleted bool) error {
 		switch {
 		case !isZero(found):
 			hasDefault = hasDefault || defaults[string(found.Text)]
-		case holds && c.Operator() == "=": // the zero is what the owner asks for, as in internal=false, so real rows have it too
+		case holds && (c.Operator() == "=" || found.Kind == field.Bool): // the zero is what the owner asks for, as in internal=false, so real rows have it too
 			hasDefault = hasDefault || deleted
 		case deleted && (empty || (holds && c.Operator() == "!=")):
 			return OnlyKey

@@ -290,6 +290,15 @@ func TestAChangeWithoutItsOldRowIsAProblem(t *testing.T) {
 			t.Errorf("%s: %+v", value, v)
 		}
 	}
+	for _, where := range []string{"internal=false", "internal!=true"} {
+		f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{where}})
+		for note, passes := range map[string]bool{"real": true, "": false} {
+			value := `{"op":"d","before":{"id":7,"internal":false,"note":"` + note + `"}}`
+			if v := envelopes.apply(f, record.Content{Key: []byte(`{"id":7}`), Value: []byte(value)}); (v.Passed != nil) != passes {
+				t.Errorf("%s of %s: %+v", where, value, v)
+			}
+		}
+	}
 	if v := envelopes.apply(f, record.Content{Key: []byte("of any row")}); v.Passed != nil || v.Misfit != "" {
 		t.Errorf("a tombstone: %+v", v)
 	}
