@@ -11,12 +11,15 @@ import (
 // Path leads from a value to one of its fields.
 type Path []string
 
+const dot = "\x00" // stands for a dot that belongs to a name
+
+var toDots = strings.NewReplacer(`\.`, dot, "[", ".", "]", "")
+
 // ParsePath reads a path such as user.id or items.0.name. It may be written as in jq or JSONPath: .items[0].name, $.user.id. A dot that
 // belongs to a name is written \. Nothing else has a special meaning.
 func ParsePath(text string) (Path, error) {
-	const dot = "\x00"
 	name := strings.TrimPrefix(strings.TrimPrefix(strings.TrimSpace(text), "$."), ".")
-	path := strings.Split(strings.TrimPrefix(strings.NewReplacer(`\.`, dot, "[", ".", "]", "").Replace(name), "."), ".")
+	path := strings.Split(strings.TrimPrefix(toDots.Replace(name), "."), ".")
 	if slices.Contains(path, "") {
 		return nil, fmt.Errorf("%q does not name a field: write it as in id, user.id or items.0.name", text)
 	}
