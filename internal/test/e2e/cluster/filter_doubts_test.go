@@ -64,7 +64,7 @@ func TestChangesFromDebezium(t *testing.T) {
 `, "produce cdc --create", 0)
 	const create = "mirror create m --from cdc --share out --envelope Debezium --where tenant=acme --keep id"
 	d.runs(create+" --dry-run", "2 passed, 1 failed a condition", "it doesn't meet tenant=acme")
-	d.runs(create+",nmae --dry-run", "--keep nmae matches nothing")
+	d.runs(create+",absent --dry-run", "--keep absent matches nothing")
 	d.runs(create, "changes of rows where tenant=acme; keeps id")
 	d.awaitsWords("consume m", `{"op":"c","before":null,"after":{"id":1}} {"op":"d","before":{"id":1},"after":null}`)
 	d.saves("all.yaml", d.runs("export", "envelope: debezium"))
