@@ -21,6 +21,31 @@ type Visitor struct {
 	Value func(index int32, value, header []byte)
 }
 
+// TellTags gives Tag the tags of a record that is being written, which saves a scan of the finished batch.
+func (v *Visitor) TellTags(c *Content) {
+	v.tellTag(c.Key, schema.KeyHeader, c.Headers)
+	v.tellTag(c.Value, schema.ValueHeader, c.Headers)
+}
+
+func (v *Visitor) tellTag(b []byte, header string, headers []Header) {
+	if b == nil {
+		return
+	}
+	var t keptTag
+	for _, h := range headers {
+		if string(h.Key) == header {
+			t = tagOf(h.Value)
+		}
+	}
+	inHeader := t.ok
+	if !inHeader {
+		t = tagOf(b)
+	}
+	if t.ok && (t.tag.ID == 0 || t.tag.ID >= v.LowestID) {
+		v.Tag(t.tag, header == schema.KeyHeader, inHeader)
+	}
+}
+
 const (
 	// maxCopied bounds a value that is put together for a Visitor from a stream of decompressed bytes.
 	maxCopied = 16 << 20

@@ -44,7 +44,7 @@ type Config struct {
 	Version, Incarnation uint32
 	// Kafka means that the source is outside, so spans have its leader epochs.
 	Kafka bool
-	// Checker checks every record, and notes the tags of schemas. nil: only headers and checksums are checked.
+	// Checker checks every record, and notes the tags of schemas. nil: only headers and checksums are checked. A Sieve always does both.
 	Checker *record.Checker
 	// Registry is the mirror's outside registry. Without one, only ids of the built-in registry are noted.
 	Registry string
@@ -143,6 +143,9 @@ func (b *Builder) examine(batch record.Batch, aborted *aborts) (compacted bool, 
 	x := step{end: end, compacted: compacted}
 	if !hidden && batch != nil {
 		x.batch, x.base = record.Detach(batch), batch.BaseOffset()
+		if x.tags, err = b.check(x.batch); err != nil {
+			return false, err
+		}
 	}
 	if err := b.advance(x); err != nil {
 		return false, err
@@ -154,6 +157,7 @@ func (b *Builder) examine(batch record.Batch, aborted *aborts) (compacted bool, 
 type step struct {
 	batch     record.Batch // detached, or nil
 	base      int64
+	tags      tagset.Tags // of the batch
 	end       position
 	misfits   *mirrorpb.Misfits
 	counts    *mirrorpb.Counts
@@ -165,11 +169,7 @@ func (b *Builder) advance(x step) error {
 		return fmt.Errorf("the source jumps here from offset %d, and a mirror can skip at most %d offsets", b.taken.next, int64(mirroring.MaxGap))
 	}
 	if x.batch != nil {
-		tags, err := b.check(x.batch)
-		if err != nil {
-			return err
-		}
-		b.keep(x.batch, x.base, tags)
+		b.keep(x.batch, x.base, x.tags)
 	}
 	b.at, b.misfits, b.compacted = x.end, sum(b.misfits, x.misfits), b.compacted || x.compacted
 	b.counts = mirroring.AddCounts(b.counts, x.counts)

@@ -10,6 +10,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/schema/tagset"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // siftedBatch is the size at which a batch of filtered records is closed, before compression. Records of small batches are joined, which
@@ -26,6 +28,9 @@ type Sieve struct {
 	room     int64 // bytes that may still pass
 
 	writer    record.Writer
+	registry  string
+	tags      tagset.Collector // of the writer's records
+	visitor   record.Visitor
 	misfits   *mirrorpb.Misfits // since the last step
 	counts    *mirrorpb.Counts  // likewise
 	steps     []step
@@ -37,7 +42,7 @@ type Sieve struct {
 
 // Sieve returns a Sieve that continues at Next. It stops once room bytes have passed.
 func (b *Builder) Sieve(room int64) *Sieve {
-	return &Sieve{filter: b.cfg.Filter, kafka: b.cfg.Kafka, from: b.at, at: b.at, room: room}
+	return &Sieve{filter: b.cfg.Filter, kafka: b.cfg.Kafka, registry: b.cfg.Registry, from: b.at, at: b.at, room: room}
 }
 
 // Full reports whether the sieve has stopped for lack of room.
@@ -177,6 +182,10 @@ func (f *sifter) apply(s *Sieve, b record.Batch, r record.Record, offset int64) 
 				return
 			}
 		}
+		if s.writer.Len() == 0 {
+			s.visitor = s.tags.Begin(&topic.Topic{Registry: s.registry})
+		}
+		s.visitor.TellTags(verdict.Passed)
 		s.room += int64(s.writer.Len())
 		s.writer.Add(b, r, verdict.Passed)
 		s.room -= int64(s.writer.Len())
@@ -211,7 +220,8 @@ func (s *Sieve) closeStep() {
 		s.err, s.at = err, s.from // no later step may stand for the lost records
 		s.steps = nil
 	} else if s.at != s.from {
-		s.steps = append(s.steps, step{batch, base, s.at, s.misfits, s.counts, s.compacted})
+		tags, _ := s.tags.End() // as in check: a tag without room is most likely none
+		s.steps = append(s.steps, step{batch, base, tags, s.at, s.misfits, s.counts, s.compacted})
 	}
 	s.room, s.misfits, s.counts = s.room-int64(len(batch)), nil, nil
 }

@@ -114,6 +114,18 @@ func sifted(t *testing.T, f *filter.Filter, schemas filter.Schemas, batches ...r
 	return b, compacted, err
 }
 
+func TestARowNamesOnlyTheSchemasOfRecordsThatPass(t *testing.T) {
+	tag := func(n int32) string { return string(schema.AppendID(nil, schema.FirstID+n)) }
+	pairs := []recordtest.Pair{{Key: "in", Value: tag(1) + "a"}, {Key: "out", Value: tag(2) + "b"}, {Key: "in", Value: tag(3) + "c"}}
+	b, _, err := sifted(t, filterOf(t, &mirrorpb.Filter{Where: []string{"@key=in"}}), nil, recordtest.Batch(recordtest.Options{Pairs: pairs}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := b.Take()[0].Tags; string(got.Values) != tag(1)+tag(3) || got.Keys != "" {
+		t.Errorf("the row has the tags %q", got)
+	}
+}
+
 func TestI17ABatchTellsNothingOfWithheldRecords(t *testing.T) {
 	rows := func(values []string, time, step int64) []byte {
 		b, _, err := sifted(t, forTenant(t, 1), nil, recordtest.Batch(recordtest.Options{Values: values, Time: time, Step: step, Codec: record.CodecZstd, Key: "SECRET"}))

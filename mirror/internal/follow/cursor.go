@@ -68,9 +68,8 @@ func (f *Follower) begin(c *cursor, at *mirrorpb.Position, now int64) {
 		Partition: topic.Partition{Topic: m.id, Index: c.index}, From: at.GetNext(), Epoch: at.GetEpoch(), Checksum: at.GetChecksum(),
 		Version: m.GetMirror().GetVersion(), Incarnation: f.incarnation, Filter: m.filter,
 	}
-	// A filtered mirror gets only the schemas that its rows name. The control plane relies on that if a span has counts.
-	if m.watcher != nil || m.filter != nil {
-		config.Kafka, config.Checker, config.Registry = m.watcher != nil, f.checker, m.GetRegistry()
+	if config.Registry = m.GetRegistry(); m.watcher != nil {
+		config.Kafka, config.Checker = true, f.checker
 	}
 	c.placed = at.GetNext()
 	c.pass = &pass{builder: rows.NewBuilder(config), from: c.placed, next: c.placed, epoch: at.GetEpoch(), lane: history, checked: unchecked, whole: at.GetWhole()}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -157,4 +158,10 @@ func TestAFilterWaitsForItsSchemaAndHoldsUpNobody(t *testing.T) {
 		r.says(waiting, "", "")
 		r.expect(waiting.positions[0].Next == 21, "it is at %d", waiting.positions[0].Next)
 	})
+}
+
+func TestARefusalForSchemasNamesTheLimits(t *testing.T) {
+	if said := refusal(kafka.PolicyViolation, "s").Error(); !strings.Contains(said, "--schema-bytes") || strings.Contains(said, "isthmus status") {
+		t.Error(said)
+	}
 }

@@ -1,0 +1,64 @@
+package rows_test
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/record/recordtest"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
+)
+
+func orPanic[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// BenchmarkSift filters 2,000 orders in one batch. Half of them pass, with two fields kept and one hashed.
+func BenchmarkSift(b *testing.B) {
+	for _, x := range [][2]string{
+		{schema.JSON, ""},
+		{schema.Avro, `{"type":"record","name":"O","fields":[{"name":"id","type":"long"},{"name":"tenant","type":"string"},{"name":"total","type":"double"},
+			{"name":"email","type":"string"},{"name":"address","type":"string"},{"name":"note","type":"string"}]}`},
+		{schema.Protobuf, `syntax = "proto3"; message O { int64 id = 1; string tenant = 2; double total = 3; string email = 4; string address = 5; string note = 6; }`},
+	} {
+		settings := &mirrorpb.Filter{Format: filter.JSON, Where: []string{"tenant=t0"}, Keep: []string{"id", "total"}, Hash: []string{"email"}}
+		var s *formats.Schema
+		if x[1] != "" {
+			s, settings.Format = orPanic(formats.Parse(&schemapb.Bundle{Schema: &schemapb.Schema{Type: x[0], Text: x[1]}})), filter.Registry
+		}
+		random, values := rand.New(rand.NewPCG(1, 2)), []string(nil)
+		for i := range 2000 {
+			value := fmt.Appendf(nil, `{"id":%d,"tenant":"t%d","total":%d.5,"email":"%x@example.com","address":"%d Long Street, Some Town","note":"%0120x"}`,
+				i, i%2, random.IntN(1000), random.Uint32(), random.IntN(500), random.Uint64())
+			if s != nil {
+				value = append(binary.BigEndian.AppendUint32([]byte{0}, 1), orPanic(s.FromJSON(value))...)
+			}
+			values = append(values, string(value))
+		}
+		answer := &kmsg.FetchResponseTopicPartition{RecordBatches: recordtest.Batch(recordtest.Options{Codec: record.CodecZstd, Values: values})}
+		checker := record.NewChecker(8<<20, 1)
+		config := rows.Config{Filter: orPanic(filter.New(orPanic(filter.Parse(settings)), []byte("key"), false))}
+		b.Run(x[0], func(b *testing.B) {
+			for b.Loop() {
+				builder := rows.NewBuilder(config)
+				sieve := builder.Sieve(1 << 30)
+				rows.Sift(answer, []*rows.Sieve{sieve}, checker, func(schema.Tag) (filter.Schema, error) { return s, nil }, func() {})
+				if _, err := builder.AddSifted(sieve); err != nil || builder.Take()[0].Batches[0].NumRecords() != 1000 {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
