@@ -168,8 +168,10 @@ func (o operand) equals(v Value) bool {
 
 // Judge is Holds for those who must not guess. A null counts as missing unless the condition asks for it. ok is false for a value of
 // another type than the condition expects.
-func (c Condition) Judge(v Value) (holds, ok bool) {
+func (c *Condition) Judge(v Value) (holds, ok bool) {
 	switch {
+	case v.Kind == String && len(c.operands) == 1 && c.operator == "=": // the most common case, for speed
+		return string(v.Text) == c.operands[0].text, true
 	case v.Kind == Missing:
 		return false, true
 	case v.Kind == Null:

@@ -74,7 +74,7 @@ const (
 )
 
 // Count adds a verdict to counts, which may be nil, and returns them.
-func (f *Filter) Count(c *mirrorpb.Counts, v Verdict) *mirrorpb.Counts {
+func (f *Filter) Count(c *mirrorpb.Counts, v *Verdict) *mirrorpb.Counts {
 	if c == nil {
 		n := len(f.rules.watched)
 		c = &mirrorpb.Counts{Seen: make([]int64, n), Since: make([]int64, n)}

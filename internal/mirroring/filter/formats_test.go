@@ -358,7 +358,7 @@ func TestCountsRevealPathsThatRecordsLack(t *testing.T) {
 				content.Value = []byte(r.value)
 			}
 			for range r.n {
-				total = mirroring.AddCounts(total, f.Count(nil, envelopes.apply(f, content)))
+				total = mirroring.AddCounts(total, f.Count(nil, new(envelopes.apply(f, content))))
 			}
 		}
 		counts, said := fmt.Sprint(total.GetPassed(), total.GetFailed(), total.GetLacking(), total.GetDeletes()), fmt.Sprint(rules.Doubts([]*mirrorpb.Counts{total}))

@@ -191,7 +191,7 @@ func (f *sifter) apply(s *Sieve, b record.Batch, r record.Record, offset int64) 
 		s.room -= int64(s.writer.Len())
 		f.room += s.room - before
 	}
-	s.counts = s.filter.Count(s.counts, verdict)
+	s.counts = s.filter.Count(s.counts, &verdict)
 	if verdict.Misfit != "" {
 		s.withhold(1, offset, verdict.Misfit)
 	}

@@ -26,6 +26,9 @@ var (
 // Confluent's Java client doesn't count an entry that the text hides. Its count is taken only if the descriptor's count doesn't fit.
 func (s *Schema) Message(payload []byte) (protoreflect.MessageDescriptor, []byte, error) {
 	m, body, err := s.named(payload, false)
+	if count, _ := binary.Varint(payload); count <= 1 { // a file has no entries, so both counts agree on its own messages
+		return m, body, err
+	}
 	if other, rest, _ := s.named(payload, !s.spelled); other != m && s.fits(other, rest) && !s.fits(m, body) {
 		return other, rest, nil
 	}
