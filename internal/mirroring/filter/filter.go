@@ -248,7 +248,7 @@ func (r *Reader) addKeptHeader(rules *Rules, x *running, v *value) error {
 	if err == nil && x.left != nil {
 		if again, misfit := v.schema.Select(nil, v.payload, x.had, nil, nil); misfit == nil && bytes.Equal(again, v.payload) {
 			hashed := value{schema: v.schema, prefix: v.prefix, inHeader: v.inHeader, payload: slices.Concat(v.payload[:v.inHeader], r.out.Value[len(v.prefix):])}
-			r.out.Value, err = hashed.selected(nil, x.left, x)
+			r.out.Value, err = hashed.selected(r.written, x.left, x) // not into nil, or an empty value would become a tombstone
 		}
 	}
 	if x.kept != nil {

@@ -448,3 +448,15 @@ func TestASecondFilterHashesNoDroppedField(t *testing.T) {
 		}
 	}
 }
+
+func TestASecondFilterMakesNoTombstoneOfAnEmptyValue(t *testing.T) {
+	s := sourceOf(avroRecord("Heartbeat"))
+	in := record.Content{Value: []byte{}, Headers: []record.Header{{Key: []byte(schema.ValueHeader), Value: s.encode(1, `{}`)}}}
+	for _, settings := range []*mirrorpb.Filter{{Keep: []string{"id"}}, {Hash: []string{"email"}}} {
+		v := s.apply(filterOf(1, settings), in)
+		if v.Passed == nil || v.Passed.Value == nil {
+			t.Fatalf("%v passes %+v, misfit %q", settings, v.Passed, v.Misfit)
+		}
+		in = *v.Passed
+	}
+}
