@@ -60,13 +60,27 @@ func allowTrims(name string) string {
 	return "isthmus topic alter " + name + " --config cleanup.policy=compact,delete --config retention.ms=-1 --config retention.bytes=-1"
 }
 
+// onlyCompacted explains why a topic can't be trimmed, and names the ways that work.
+func onlyCompacted(all []mirrortext.Mirror, name string) error {
+	from := origin(all, name)
+	described := from
+	if from == otherSource {
+		described = name
+	}
+	return fmt.Errorf("trim topic %s: it is a compacted topic whose cleanup.policy lacks delete. To erase one key, write a record with that key "+
+		"and a null value to %s, and follow isthmus topic describe %s --copies. To trim all keys, first run: %s", name, from, described, allowTrims(from))
+}
+
+// otherSource stands in advice for a source that is at Kafka, or hidden from the caller.
+const otherSource = "SOURCE"
+
 // origin returns the topic that gives a topic its records and configs: itself, unless it is a mirror that follows a source.
 func origin(all []mirrortext.Mirror, name string) string {
 	switch self, _ := mirrortext.Around(all, name); {
 	case self == nil || self.State != mirrortext.Following:
 		return name
-	case self.SourceShare == "": // at Kafka, or hidden from the caller
-		return "SOURCE"
+	case self.SourceShare == "":
+		return otherSource
 	default:
 		return origin(all, self.Source)
 	}
@@ -109,9 +123,7 @@ func trimTopic(ctx context.Context, o *cli.Operator, name string, partition int3
 		for _, p := range rt.Partitions {
 			if p.ErrorCode == kerr.PolicyViolation.Code {
 				all, err := mirrortext.Seen(ctx, o.Client)
-				from := origin(all, name)
-				return errors.Join(fmt.Errorf("trim topic %s: it is a compacted topic whose cleanup.policy lacks delete. To erase one key, write a record with that key "+
-					"and a null value to %s, and follow isthmus topic describe %[2]s --copies. To trim all keys, first run: %s", name, from, allowTrims(from)), err)
+				return errors.Join(onlyCompacted(all, name), err)
 			}
 			if err := cli.Refused(fmt.Sprintf("trim %s/%d", name, p.Partition), p.ErrorCode, nil); err != nil {
 				return err

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -32,5 +33,12 @@ func TestWhatATableHolds(t *testing.T) {
 		if f := s.findings; len(f) != 2 || !strings.Contains(f[0].What, c.holds) || f[1].Holds != c.snapshots {
 			t.Errorf("%s: %+v", name, f)
 		}
+	}
+}
+
+func TestAMirrorOfKafkaIsDescribedByItsOwnName(t *testing.T) {
+	said := onlyCompacted([]mirrortext.Mirror{{Topic: "users", Source: "prod/users", State: mirrortext.Following}}, "users").Error()
+	if !strings.Contains(said, "null value to SOURCE") || !strings.Contains(said, "describe users --copies") {
+		t.Error(said)
 	}
 }
