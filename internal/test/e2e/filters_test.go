@@ -51,7 +51,7 @@ func TestI17NoSecretLeavesItsShare(t *testing.T) {
 	plant(t, c)
 
 	var said strings.Builder
-	want := map[string]struct{ rows, misfits int }{"orders": {2, 8}, "prices": {12, 8}, "avro": {1, 1}, "protobuf": {1, 2}}
+	want := map[string]struct{ rows, misfits int }{"orders": {3, 8}, "prices": {13, 8}, "avro": {1, 1}, "protobuf": {1, 2}}
 	for topic := range want {
 		said.WriteString(c.isthmus("mirror", "create", "acme-"+topic, "--from", topic, "--share", "for-acme", "--bucket", "file://"+filepath.Join(dir, "partner"),
 			"--group", "export", "--jobs-group", "maintenance", "--yes", "--wait", "0s",
@@ -92,7 +92,7 @@ func TestI17NoSecretLeavesItsShare(t *testing.T) {
   'properties.bootstrap.servers' = '%s', 'scan.startup.mode' = 'earliest-offset', 'scan.bounded.mode' = 'latest-offset');
 SELECT id FROM orders`, brokers(c.analytics)))
 	job := flink.job(t, "Script", filepath.Join(dir, "job.sql"))
-	if job.ends(); strings.Count(job.output(), "+I["+shown) != 2 {
+	if job.ends(); strings.Count(job.output(), "+I["+shown) != 3 {
 		t.Errorf("Flink has read:\n%s", job.output())
 	}
 
@@ -125,8 +125,8 @@ func plant(t *testing.T, c *cluster) {
 	const good = `{"tenant":"acme","id":"SHOWN","customer":"PLANTED","mail":"PLANTED","PLANTED":1,"items":[{"sku":"SHOWN","note":"PLANTED"}]}`
 	values := map[string][]string{"orders": {
 		good, `{"tenant":"other","id":"PLANTED"}`, good, "PLANTED", `{"tenant":"acme","id":"PLANTED"`, `{"tenant":"acme","id":{"PLANTED":"PLANTED"}}`,
-		`{"tenant":"acme","id":"PLANTED","tenant":"other"}`, `{"tenant":"acme","id":"PLANTED","\u0050LANTED":1}`, `{"tenant":["PLANTED"],"id":"PLANTED"}`,
-		`{"tenant":"acme","items":"PLANTED"}`, `{"PLANTED":1,"PLANTED":2}`, `{"id":"PLANTED"}`,
+		`{"tenant":"acme","id":"PLANTED","tenant":"other"}`, `{"tenant":"acme","id":"PLANTED","\u0069d":1}`, `{"tenant":["PLANTED"],"id":"PLANTED"}`,
+		`{"tenant":"acme","items":"PLANTED"}`, `{"PLANTED":1,"PLANTED":2}`, `{"id":"PLANTED"}`, `{"tenant":"acme","id":"SHOWN","\u0050LANTED":"PLANTED"}`,
 	}}
 	values["prices"] = values["orders"]
 	registry, err := sr.NewClient(sr.URLs("http://" + c.prod[0].kafka))
