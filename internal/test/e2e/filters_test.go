@@ -126,7 +126,7 @@ func plant(t *testing.T, c *cluster) {
 	values := map[string][]string{"orders": {
 		good, `{"tenant":"other","id":"PLANTED"}`, good, "PLANTED", `{"tenant":"acme","id":"PLANTED"`, `{"tenant":"acme","id":{"PLANTED":"PLANTED"}}`,
 		`{"tenant":"acme","id":"PLANTED","tenant":"other"}`, `{"tenant":"acme","id":"PLANTED","\u0069d":1}`, `{"tenant":["PLANTED"],"id":"PLANTED"}`,
-		`{"tenant":"acme","items":"PLANTED"}`, `{"PLANTED":1,"PLANTED":2}`, `{"id":"PLANTED"}`, `{"tenant":"acme","id":"SHOWN","\u0050LANTED":"PLANTED"}`,
+		`{"tenant":"acme","items":"PLANTED"}`, `{"PLANTED":1,"PLANTED":2}`, `{"tenant":"acme","id":"SHOWN","\u0050LANTED":"PLANTED"}`, `{"id":"PLANTED"}`,
 	}}
 	values["prices"] = values["orders"]
 	registry, err := sr.NewClient(sr.URLs("http://" + c.prod[0].kafka))
