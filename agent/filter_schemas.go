@@ -50,26 +50,45 @@ func (f filterSchemas) find(ctx context.Context, from *mirrorpb.Source, tag sche
 	return s, nil
 }
 
+// earlier implements mirror.Deps.EarlierSchemas.
+func (f filterSchemas) earlier(ctx context.Context, from *mirrorpb.Source, tag schema.Tag) ([]int32, error) {
+	if from.GetKafka() != "" {
+		return f.outside[from.GetKafka()].Earlier(ctx, from.GetTopic(), tag.ID)
+	}
+	ids, err := f.inside.IDs(ctx, topicOf(from))
+	return ids, f.public(ctx, from, err)
+}
+
 func (f filterSchemas) findInside(ctx context.Context, from *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error) {
+	s, err := f.inside.Schema(ctx, topicOf(from), tag, since)
+	if err != nil || s == nil {
+		return nil, f.public(ctx, from, err)
+	}
+	return s.(filter.Schema), nil // contractSource parses with package formats
+}
+
+func topicOf(from *mirrorpb.Source) *topic.Topic {
 	t := &topic.Topic{Name: from.GetTopic()}
 	copy(t.ID[:], from.GetTopicId())
-	s, err := f.inside.Schema(ctx, t, tag, since)
+	return t
+}
+
+// public returns what owners may see of an error of the control plane.
+func (f filterSchemas) public(ctx context.Context, from *mirrorpb.Source, err error) error {
 	switch {
-	case err == nil && s == nil:
-		return nil, nil
 	case err == nil:
-		return s.(filter.Schema), nil // contractSource parses with package formats
+		return nil
 	case errors.Is(err, contract.ErrWanted):
-		return nil, contract.ErrWanted
+		return contract.ErrWanted
 	case errors.Is(err, topic.ErrUnknown):
-		return nil, errors.New("the source is gone, or the agent's group may not see its schemas")
+		return errors.New("the source is gone, or the agent's group may not see its schemas")
 	case ctx.Err() != nil && !errors.Is(err, contract.ErrUnreadable):
-		return nil, errors.New("the control plane has not answered yet")
+		return errors.New("the control plane has not answered yet")
 	}
 	public := errors.New("the control plane doesn't tell the source's schemas, and the agent's log says why")
 	if errors.Is(err, contract.ErrUnreadable) {
 		public = contract.ErrUnreadable
 	}
-	f.log.Warn(t.Name, "cannot read a schema for a filter", "topic", t.Name, "error", err)
-	return nil, public
+	f.log.Warn(from.GetTopic(), "cannot read a schema for a filter", "topic", from.GetTopic(), "error", err)
+	return public
 }

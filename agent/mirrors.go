@@ -20,13 +20,14 @@ func (a *Agent) startMirrors(_, life context.Context) error {
 	if c.onlyMirrors() {
 		config.Memory *= 2
 	}
+	schemas := a.filterSchemas()
 	role, err := mirror.New(config, mirror.Deps{
 		ClusterID: a.grant.ClusterID, Sources: a.sources, Owns: a.group.Mirrors, Read: a.fetcher.Read, Write: a.producer.Mirror,
 		Poll: func(ctx context.Context, r *mirrorpb.Report) (*mirrorpb.Work, error) {
 			work, err := a.client.PollMirrors(ctx, r)
 			return work, unsupported(err)
 		},
-		Schema: a.filterSchemas().find, SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
+		Schema: schemas.find, EarlierSchemas: schemas.earlier, SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
 	})
 	if err != nil {
 		return err

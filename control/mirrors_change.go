@@ -317,7 +317,6 @@ func (c mirrorChange) checkSettings(x, was *mirrorpb.Settings, t *topic.Topic, s
 func (c mirrorChange) begin(n *newMirror, t *topicEntry, registry bool) {
 	s, m := c.s, n.mirror
 	s.useLevel(mirrorLevel)
-	s.noteFilterSchema(m)
 	s.putMirror(m)
 	for i, x := range n.starts {
 		p := s.index.partitions.Mut(t.slots[i])
@@ -333,16 +332,6 @@ func (c mirrorChange) begin(n *newMirror, t *topicEntry, registry bool) {
 		settings += fmt.Sprintf(", starting after the first %d offsets", n.skipped)
 	}
 	s.recordMirror(c.by, m, "create mirror %s of %s in share %s: %s", t.topic.Name, mirroring.Name(m.GetSource()), t.topic.Share, settings)
-}
-
-// noteFilterSchema notes the schema whose names a new filter uses. By that schema, agents recognise a hashed field under another name.
-// The note stays while the filter hashes. In a later schema, the name may be that of another field, and the hashed one would pass as it is.
-func (s *State) noteFilterSchema(m *mirrorpb.Mirror) {
-	if len(m.GetSettings().GetFilter().GetHash()) == 0 {
-		m.FilterSchema = 0
-	} else if source := s.sourceOf(m); source != nil && m.GetFilterSchema() == 0 && s.rules >= base.FilterRules {
-		m.FilterSchema = s.schemas.Latest(source.topic.ID)
-	}
 }
 
 func describeSettings(x *mirrorpb.Settings) string {
@@ -388,7 +377,6 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 		refilters := !proto.Equal(was.GetFilter(), next.GetFilter())
 		if m.Settings = next; refilters {
 			m.Version++
-			s.noteFilterSchema(m)
 		}
 		if s.putMirror(m); !proto.Equal(was, next) {
 			s.recordMirror(c.by, m, "alter mirror %s: %s", t.topic.Name, describeSettings(next))

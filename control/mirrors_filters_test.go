@@ -150,29 +150,6 @@ func (b *mirrorBed) copySchemas(name string) {
 	}
 }
 
-func TestAChangedFilterKnowsItsHashedFieldsByTheSameSchema(t *testing.T) {
-	b := newMirrorBed(t)
-	hashing := func(where ...string) *mirrorpb.Filter {
-		return &mirrorpb.Filter{Format: "registry", Where: where, Keep: []string{"*"}, Hash: []string{"email"}}
-	}
-	noted := func(f *mirrorpb.Filter) int32 {
-		b.ok(b.refilter("copy", f, false))
-		return b.MirrorOf(b.topic("copy").ID).GetFilterSchema()
-	}
-	b.useRegistry("orders")
-	b.ok(b.filtered("copy", "orders", "acme", hashing()))
-	b.copySchemas("orders")
-	first := b.schemas.Latest(b.topic("orders").ID)
-	b.equal(noted(hashing("a=1")), first)
-	s := &schemapb.Schema{Type: schema.Avro, Text: "renamed", Guid: fmt.Appendf(nil, "%016d", 4)}
-	b.ok(inOneof(&controlpb.SchemasCommand{TopicId: b.id("orders"), Group: "export"}, &controlpb.AddSchema{
-		Schemas: []*controlpb.StoredSchema{{Schema: s, Normal: s.GetGuid()}}, Copy: &controlpb.CopySchemaRequest{Registry: "corp", OutsideId: 4, Version: 4},
-	}))
-	latest := b.schemas.Latest(b.topic("orders").ID)
-	b.equal([]bool{first == 0, first == latest}, "[false false]")
-	b.equal([]int32{noted(hashing("a=2")), noted(keeping("registry", "id")), noted(hashing())}, []int32{first, 0, latest})
-}
-
 func (b *mirrorBed) useRegistry(name string) {
 	b.ok(inOneof(&controlpb.SchemasCommand{TopicId: b.id(name)}, &controlpb.AlterTopicSchemasRequest{Registry: new("corp"), RegistryGroup: "export"}))
 }

@@ -71,7 +71,7 @@ package control
 //	13 Snapshots have version 18.
 //	   The state keeps what the revocation of a group has removed, and which bucket roles were closed.
 //	   A review lists the open bucket roles of its share. A group with such a role counts as a reader of the share's mirrors.
-//	14 A mirror counts what its filter does with records, and notes the schema for which the filter was set.
+//	14 A mirror counts what its filter does with records.
 //	   A filtered mirror gets only the schemas that its records name. A new mirror may start after its source's log start.
 //	   When the budgets of the group that copies are used up, a mirror has a reserve of its share. Each share has its own bytes for filters.
 //	   The audit has the whole of a long filter, in several events.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -102,7 +103,7 @@ func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited fu
 		for _, text := range x.GetFilterWarnings() {
 			notable.add("the filter of mirror %s may be out of date: %s (isthmus mirror describe %[1]s)", x.GetTopic(), printable.Line(text))
 		}
-		if at := lastMisfit(x); at.GetMisfits().GetLastAt() > recently && at.GetMisfits().GetLastReason() != string(filter.OnlyKey) {
+		if at := lastMisfit(x); at.GetMisfits().GetLastAt() > recently && !slices.Contains(x.GetFilterProblems(), at.GetMisfits().GetLastReason()) {
 			notable.add("the filter of mirror %s has withheld records that it can't judge: %d so far, the last in partition %d at offset %d: %s",
 				x.GetTopic(), x.GetMisfits(), at.GetIndex(), at.GetMisfits().GetLastOffset(), printable.Line(at.GetMisfits().GetLastReason()))
 		}
@@ -118,14 +119,15 @@ func judgeFilter(st *control.State, x *mirrorpb.Status, now int64, visited func(
 		return
 	}
 	var partitions []*mirrorpb.Counts
-	onlyKey := false
+	reasons := map[field.Misfit]bool{}
 	for _, p := range x.GetPartitions() {
 		if c := p.GetPosition().GetCounts(); c != nil && c.GetVersion() == m.GetVersion() {
 			partitions, x.Counts = append(partitions, c), mirroring.AddCounts(x.GetCounts(), c)
 			x.Counts.Seen, x.Counts.Since = nil, nil
 		}
-		last := p.GetPosition().GetMisfits()
-		onlyKey = onlyKey || (last.GetLastReason() == string(filter.OnlyKey) && last.GetLastAt() > now-missedFor.Milliseconds())
+		if last := p.GetPosition().GetMisfits(); last.GetLastAt() > now-missedFor.Milliseconds() {
+			reasons[field.Misfit(last.GetLastReason())] = true
+		}
 	}
 	t, _ := st.TopicByName(x.GetTopic())
 	visited(proto.Size(m.GetSettings().GetFilter()) / 8)
@@ -136,8 +138,11 @@ func judgeFilter(st *control.State, x *mirrorpb.Status, now int64, visited func(
 	if x.WithholdsDeletes = rules.WithholdsDeletes() && !t.Config.Cleanup.Keyed(); m.GetState() != mirrorpb.State_STATE_FOLLOWING {
 		return
 	}
-	if x.FilterProblems, x.FilterWarnings = rules.Doubts(partitions); onlyKey {
+	if x.FilterProblems, x.FilterWarnings = rules.Doubts(partitions); reasons[filter.OnlyKey] {
 		x.FilterProblems = append(x.FilterProblems, string(filter.OnlyKey))
+	}
+	if reasons[filter.Unproven] && rules.NeedsProof() {
+		x.FilterProblems = append(x.FilterProblems, string(filter.Unproven))
 	}
 }
 

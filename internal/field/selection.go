@@ -73,8 +73,14 @@ func (s *Selection) Lacks(name string) Misfit {
 	return Misfit(fmt.Sprintf("its schema lacks %s: under another name, that field would pass with the * and not be hashed", s.Fields[name].Path))
 }
 
-// Names are the names that a Protobuf schema has for its fields, by message and number.
-type Names map[string]map[int32]string
+// Place is how the schemas of a topic tell a field: in Protobuf by its message and number, and in Avro by its name alone.
+type Place struct {
+	Name   string
+	Number int32
+}
+
+// Names are names that fields have had.
+type Names map[Place][]string
 
 // At returns the selection at the end of a path, or nil.
 func (s *Selection) At(path Path) *Selection {

@@ -1,9 +1,11 @@
 package schemacopy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -43,12 +45,14 @@ type Values struct {
 type lookup struct {
 	topic       string
 	id          int32
+	earlier     bool   // it asks for the ids of the schema's previous versions
 	differences uint64 // what was read before a doubt may be from the wrong registry
 }
 
-// answer has neither a schema nor an error if there is none for the topic.
+// answer has neither bytes nor an error if there is no such schema for the topic.
 type answer struct {
 	schema *formats.Schema
+	ids    []int32
 	bytes  int
 	err    error
 	began  time.Time
@@ -66,25 +70,33 @@ func (c *Copier) Values(life context.Context, memory int) *Values {
 // Schema returns a schema that may leave for a topic at Kafka, or nil if an answer since a time says that there is none. What is at hand is
 // returned even after ctx has ended. The rest is then read for a later call. Other accounts may see the errors.
 func (v *Values) Schema(ctx context.Context, topic string, id int32, since time.Time) (*formats.Schema, error) {
+	a := v.get(ctx, lookup{topic: topic, id: id}, since)
+	return a.schema, a.err
+}
+
+// Earlier returns the id of a schema's previous version in each subject that may leave for a topic. It reads like Schema.
+func (v *Values) Earlier(ctx context.Context, topic string, id int32) ([]int32, error) {
+	a := v.get(ctx, lookup{topic: topic, id: id, earlier: true}, time.Time{})
+	return a.ids, a.err
+}
+
+func (v *Values) get(ctx context.Context, l lookup, since time.Time) answer {
 	for {
-		l := lookup{topic, id, v.copier.differences.Load()}
+		l.differences = v.copier.differences.Load()
 		if err := v.copier.Doubt(); err != nil {
-			return nil, err
+			return answer{err: err}
 		}
 		last, known := v.last(l)
-		if last.schema != nil || (known && last.err == nil && !last.began.Before(since)) { // who waits asks again with the same time
-			return last.schema, nil
+		if last.bytes > 0 || (known && last.err == nil && !last.began.Before(since)) { // who waits asks again with the same time
+			return last
 		}
 		select {
 		case done := <-v.flight.DoChan(fmt.Sprint(l), func() (any, error) { return v.keep(l, v.read(l)), nil }):
-			if a := done.Val.(answer); a.schema != nil || a.err != nil || !a.began.Before(since) {
-				return a.schema, a.err
+			if a := done.Val.(answer); a.bytes > 0 || a.err != nil || !a.began.Before(since) {
+				return a
 			}
-		case <-ctx.Done():
-			if last.err != nil { // a registry that never answers takes longer to fail than callers wait
-				return nil, last.err
-			}
-			return nil, errors.New("the registry has not answered yet")
+		case <-ctx.Done(): // a registry that never answers takes longer to fail than callers wait
+			return answer{err: cmp.Or(last.err, errors.New("the registry has not answered yet"))}
 		}
 	}
 }
@@ -105,29 +117,69 @@ func (v *Values) read(l lookup) answer {
 		return answer{err: errors.New("records name more unknown schemas than the registry may be asked for")}
 	}
 	c, a := v.copier, answer{began: time.Now()}
-	b, _, err := c.read(ctx, want{topic: l.topic, id: l.id})
-	if err == nil {
-		if a.schema, err = formats.Parse(b); err == nil {
-			a.bytes = parsedBase + parsedFactor*proto.Size(b)
-			return a
-		}
-		err = &fault{public: "the agent can't parse the registry's schema, and its log says why", cause: err}
-	} else if errors.Is(err, errAbsent) {
-		failing := c.failing.Load()
-		if failing == nil {
-			return a
-		}
-		err = failing // a wiped registry lacks everything, and a withheld record doesn't come back
+	var err error
+	if l.earlier {
+		err = v.readEarlier(ctx, l, &a)
+	} else {
+		err = v.readSchema(ctx, l, &a)
 	}
-	a.schema, a.err = nil, errors.New(faultOf(err).public)
-	c.rate.Warn(l.topic+a.err.Error(), "cannot read a schema for a filter", "topic", l.topic, "error", err)
-	return a
+	if err == nil {
+		return a
+	}
+	public := faultOf(err).public
+	c.rate.Warn(l.topic+public, "cannot read a schema for a filter", "topic", l.topic, "error", err)
+	return answer{began: a.began, err: errors.New(public)}
+}
+
+func (v *Values) readSchema(ctx context.Context, l lookup, a *answer) error {
+	b, _, err := v.copier.read(ctx, want{topic: l.topic, id: l.id})
+	if errors.Is(err, errAbsent) {
+		if failing := v.copier.failing.Load(); failing != nil { // a wiped registry lacks everything, and a withheld record doesn't come back
+			return failing
+		}
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if a.schema, err = formats.Parse(b); err != nil {
+		return &fault{public: "the agent can't parse the registry's schema, and its log says why", cause: err}
+	}
+	a.bytes = parsedBase + parsedFactor*proto.Size(b)
+	return nil
+}
+
+func (v *Values) readEarlier(ctx context.Context, l lookup, a *answer) error {
+	from := v.copier.registry
+	var uses []version
+	if err := from.get(ctx, idPath(l.id)+"/versions"+withDeleted, &uses); err != nil {
+		return err
+	}
+	uses = slices.DeleteFunc(uses, func(x version) bool { return !from.MayLeave(x.Subject, l.topic) })
+	if len(uses) == 0 { // another node of the registry had the schema
+		return errAbsent
+	}
+	for _, use := range uses {
+		var numbers []int32
+		if err := from.get(ctx, versionsPath(use.Subject)+withDeleted, &numbers); err != nil {
+			return err
+		}
+		if numbers = slices.DeleteFunc(numbers, func(n int32) bool { return n >= use.Version }); len(numbers) == 0 {
+			continue
+		}
+		var previous struct{ ID int32 }
+		if err := from.get(ctx, version{use.Subject, slices.Max(numbers)}.path(), &previous); err != nil {
+			return err
+		}
+		a.ids = append(a.ids, previous.ID)
+	}
+	a.bytes = parsedBase
+	return nil
 }
 
 func (v *Values) keep(l lookup, a answer) answer {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if a.schema == nil {
+	if a.bytes == 0 {
 		v.misses.Add(l, a)
 		return a
 	}

@@ -118,3 +118,16 @@ func TestLookupsForFiltersAreBounded(t *testing.T) {
 		}
 	})
 }
+
+func TestFiltersFindThePreviousVersionOfASchema(t *testing.T) {
+	withRig(t, func(r *rig) {
+		deleted, hidden := orders(3), orders(5)
+		deleted.Deleted, hidden.Subject = true, "salaries-value"
+		r.Set(orders(1), fixed("salaries-value", 2), deleted, orders(5), hidden, orders(6))
+		for id, want := range map[int32]string{1: "[] <nil>", 3: "[1] <nil>", 5: "[3] <nil>", 2: "[] the registry lacks", 9: "[] the registry lacks"} {
+			if got := fmt.Sprintln(r.values.Earlier(r.t.Context(), "orders", id)); !strings.HasPrefix(got, want) {
+				r.t.Errorf("before %d: %s", id, got)
+			}
+		}
+	})
+}

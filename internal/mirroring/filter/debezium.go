@@ -12,13 +12,18 @@ import (
 
 // The values of a filter's envelope, as people type them. NoEnvelope is stored as the empty text.
 const (
-	Debezium   = "debezium"
-	NoEnvelope = "none"
+	Debezium     = "debezium"
+	DebeziumFull = "debezium-full" // the owner says that the database logs whole old rows
+	NoEnvelope   = "none"
 )
 
 // OnlyKey is the misfit for an update or a delete that doesn't say what the row was.
 const OnlyKey field.Misfit = "before is missing or looks made up, so the filter can't tell whose row it was, and readers may keep that row. " +
 	"In PostgreSQL, run ALTER TABLE with REPLICA IDENTITY FULL. In MySQL, set binlog_row_image=FULL"
+
+// Unproven is the misfit for an old row that meets the conditions, and may be made up without looking so.
+const Unproven field.Misfit = "deletes are withheld, because Debezium may have made up their old rows. " +
+	"If the table has REPLICA IDENTITY FULL, or binlog_row_image=FULL in MySQL, say so with --envelope debezium-full"
 
 const errNoChange field.Misfit = "the value is not a change from Debezium, with op, before and after"
 
@@ -47,6 +52,7 @@ const (
 
 // envelope is the rules for one row, prepared for the envelopes around it.
 type envelope struct {
+	full       bool
 	outer      []condition // on the key and the headers
 	layouts    [forms]layout
 	selections map[change]*field.Selection
@@ -63,12 +69,12 @@ type row struct {
 	conditions []condition
 }
 
-func (r *Rules) addEnvelope() error {
+func (r *Rules) addEnvelope(full bool) error {
 	split := len(r.conditions)
 	if i := slices.IndexFunc(r.conditions, condition.onValue); i >= 0 {
 		split = i
 	}
-	e := &envelope{outer: r.conditions[:split], selections: map[change]*field.Selection{}}
+	e := &envelope{full: full, outer: r.conditions[:split], selections: map[change]*field.Selection{}}
 	for f := range forms {
 		at := func(path ...string) condition {
 			if f == wrapped {
@@ -149,7 +155,7 @@ func (r *Reader) judgeChange(rules *Rules) (_ *field.Selection, err error) {
 		c.after = v.outcome == passed
 	}
 	if op == 'u' || op == 'd' {
-		if c, err = r.judgeBefore(rules.format, &at.before, op, c); err != nil {
+		if c, err = r.judgeBefore(rules, &at.before, op, c); err != nil {
 			return nil, err
 		}
 	}
@@ -197,13 +203,16 @@ func (r *Reader) meetsRow(format string, x *row, absent error) (outcome, error) 
 }
 
 // judgeBefore completes an update or a delete with its old row.
-func (r *Reader) judgeBefore(format string, before *row, op byte, c change) (change, error) {
-	was, err := r.meetsRow(format, before, OnlyKey)
+func (r *Reader) judgeBefore(rules *Rules, before *row, op byte, c change) (change, error) {
+	was, err := r.meetsRow(rules.format, before, OnlyKey)
 	if errors.Is(err, OnlyKey) && (c.after || len(before.conditions) == 0) { // whatever the row was, it is the reader's now
 		return c, nil
 	}
 	if err == nil && !c.after {
-		err = r.checkOldRow(format, before, op == 'd')
+		err = r.checkOldRow(rules.format, before, op == 'd')
+	}
+	if err == nil && !c.after && was == passed && rules.NeedsProof() {
+		err = r.proveOldRow(rules.format, before)
 	}
 	switch c.before = was == passed; {
 	case err != nil:

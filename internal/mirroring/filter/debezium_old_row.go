@@ -2,17 +2,37 @@ package filter
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
-	"slices"
 	"strconv"
 
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter/strictjson"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // A database that logs only the key of a deleted row leaves Debezium to fill the other columns with null, a zero or their default.
 // Nothing marks such a row, so this file must tell it from a real row by its values.
+
+// proveOldRow fails with Unproven unless a condition's column has a value that Debezium can't have made up.
+func (r *Reader) proveOldRow(format string, before *row) error {
+	v, err := r.value(format)
+	if err != nil {
+		return err
+	}
+	defaults, err := v.defaults()
+	for i := 0; err == nil && i < len(before.conditions); i++ {
+		c := &before.conditions[i]
+		var found field.Value
+		found, err = v.find(c)
+		// A default can't be compared with a value, since a schema spells dates and decimals in another way.
+		if fallback, listed := defaults[c.about.Path[len(before.at.about.Path)]]; err == nil && listed && isZero(fallback) && !isZero(string(found.Text)) {
+			return nil
+		}
+	}
+	return cmp.Or(err, error(Unproven))
+}
 
 // checkOldRow fails with OnlyKey if a condition was judged by a column that may be made up.
 func (r *Reader) checkOldRow(format string, before *row, deleted bool) error {
@@ -20,10 +40,14 @@ func (r *Reader) checkOldRow(format string, before *row, deleted bool) error {
 	if err != nil || len(before.conditions) == 0 {
 		return err
 	}
-	var defaults map[string]bool
+	defaults := map[string]bool{}
 	if deleted {
-		if defaults, err = v.defaults(); err != nil {
+		all, err := v.defaults()
+		if err != nil {
 			return err
+		}
+		for _, text := range all {
+			defaults[text] = true
 		}
 	}
 	hasZero, hasDefault := false, false
@@ -36,7 +60,7 @@ func (r *Reader) checkOldRow(format string, before *row, deleted bool) error {
 		holds, _ := c.Judge(found) // the caller has looked at the type
 		empty := found.Kind == field.String && len(found.Text) == 0
 		switch {
-		case !isZero(found):
+		case !isZero(string(found.Text)):
 			hasDefault = hasDefault || defaults[string(found.Text)]
 		case holds && (c.Operator() == "=" || found.Kind == field.Bool): // the zero is what the owner asks for, as in internal=false, so real rows have it too
 			hasDefault = hasDefault || deleted
@@ -55,7 +79,7 @@ func (r *Reader) checkOldRow(format string, before *row, deleted bool) error {
 	}
 	var fillers, others int
 	for _, column := range columns {
-		if isZero(column) || defaults[string(column.Text)] {
+		if isZero(string(column.Text)) || defaults[string(column.Text)] {
 			fillers++
 		} else if !inKey(r.record.Key, column) {
 			others++
@@ -68,18 +92,15 @@ func (r *Reader) checkOldRow(format string, before *row, deleted bool) error {
 	return err
 }
 
-// Where JSON with a schema lists the columns of before, and where a column has its default.
-var columnsPath, defaultPath = field.Path{"schema", "fields", "0", "fields"}, field.Path{"default"}
+// Where JSON with a schema lists the columns of before, and where a column has its name and its default.
+var columnsPath, namePath, defaultPath = field.Path{"schema", "fields", "0", "fields"}, field.Path{"field"}, field.Path{"default"}
 
-// defaults returns the defaults of the old row's columns, as far as the value's schema has them.
-func (v *value) defaults() (map[string]bool, error) {
-	all := map[string]bool{}
+// defaults returns the old row's columns, each with its default or "". It is empty unless the value's schema tells the defaults.
+func (v *value) defaults() (map[string]string, error) {
 	if v.schema != nil {
-		for _, text := range v.schema.Defaults("before") {
-			all[text] = true
-		}
-		return all, nil
+		return v.schema.Defaults("before"), nil
 	}
+	all := map[string]string{}
 	columns, err := v.json.Members(columnsPath)
 	if err != nil {
 		return nil, err
@@ -89,11 +110,12 @@ func (v *value) defaults() (map[string]bool, error) {
 		if err := column.Parse(x.Text); err != nil {
 			return nil, errNoChange
 		}
+		name, nameErr := column.Find(namePath)
 		found, err := column.Find(defaultPath)
-		if err != nil {
+		if err = cmp.Or(nameErr, err); err != nil {
 			return nil, err
 		}
-		all[string(found.Text)] = true
+		all[string(name.Text)] = string(found.Text)
 	}
 	return all, nil
 }
@@ -114,9 +136,10 @@ func (v *value) columns(path field.Path) ([]field.Value, error) {
 	return printed.Members(path)
 }
 
-var zeroTexts = []string{"", "null", "false", "0", "0.0", "[]", "{}", "AA==", "1970-01-01", "1970-01-01T00:00:00Z", "1970-01-01T00:00:00.000000Z"}
+// zero matches what Debezium writes for a column that can't be null, in any type.
+var zero = lazyregexp.New(`^(|null|false|\[\]|\{\}|AA==|P0Y0M0DT0H0M0S|1970-01-01|(1970-01-01T)?0[0.:-]*Z?)$`)
 
-func isZero(v field.Value) bool { return slices.Contains(zeroTexts, string(v.Text)) }
+func isZero(text string) bool { return zero.MatchString(text) }
 
 // inKey reports whether a key has a column's value: as text, or as a number of Avro or Protobuf.
 func inKey(key []byte, v field.Value) bool {

@@ -6,18 +6,19 @@ import (
 	"encoding/hex"
 	"errors"
 	"slices"
+	"sync/atomic"
 
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
-// Filter is the rules of one mirror, ready to run. It doesn't change.
+// Filter is the rules of one mirror, ready to run. It is safe for concurrent use.
 type Filter struct {
 	rules     *Rules
 	key       []byte
 	compacted bool
-	madeFor   int32
+	history   atomic.Pointer[history]
 }
 
 // New returns a Filter. key is from Secret.Key, and may be nil unless the rules hash. compacted is about the source.
@@ -28,15 +29,9 @@ func New(rules *Rules, key []byte, compacted bool) (*Filter, error) {
 	if err := rules.SuitCompaction(); compacted && err != nil {
 		return nil, err
 	}
-	return &Filter{rules: rules, key: key, compacted: compacted}, nil
-}
-
-// MadeFor returns the filter with the id of the source's schema whose names it uses. It then follows Protobuf's fields by their numbers.
-func (f Filter) MadeFor(schemaID int32) *Filter {
-	if f.rules.guards {
-		f.madeFor = schemaID
-	}
-	return &f
+	f := &Filter{rules: rules, key: key, compacted: compacted}
+	f.history.Store(&history{met: map[schema.Tag]bool{}, names: field.Names{}, renames: map[schema.Tag]bool{}})
+	return f, nil
 }
 
 // Verdict is what becomes of a record.
@@ -170,7 +165,7 @@ func (r *Reader) pass(f *Filter, selection *field.Selection) (_ *record.Content,
 		return nil, err
 	}
 	x := r.runningOf(f)
-	if err := r.findFormer(f, x, v); err != nil {
+	if x.former, err = r.formerNames(f, v); err != nil {
 		return nil, err
 	}
 	if r.out.Value, err = v.selected(r.written, selection, x); err != nil {
@@ -199,22 +194,6 @@ func (r *Rules) reserves(header string) bool {
 		return r.envelope != nil || !r.Shows(Part{Key: true})
 	}
 	return false
-}
-
-// findFormer looks up the names that Protobuf's fields had when the filter was made.
-func (r *Reader) findFormer(f *Filter, x *running, v *value) error {
-	if x.former != nil || f.madeFor == 0 || v.tag.ID == f.madeFor || v.schema == nil || v.schema.Type() != schema.Protobuf {
-		return nil
-	}
-	s, err := r.schema(schema.Tag{ID: f.madeFor})
-	switch {
-	case err == nil:
-		x.former = s.Names()
-	case errors.Is(err, errNoSchema): // it was deleted. A record that lacks a hashed name is still withheld
-	default:
-		return err
-	}
-	return nil
 }
 
 // watchHashes notes which hashed fields a value in JSON has. JSON has no schema that could tell a new name from a field that is left out.

@@ -89,9 +89,9 @@ func (firstBytes) Select(out, payload []byte, _ *field.Selection, _ field.Hasher
 	return append(out, payload[:2]...), nil
 }
 
-func (firstBytes) Defaults(string) []string      { return nil }
-func (firstBytes) Names() field.Names            { return nil }
-func (firstBytes) ToJSON([]byte) ([]byte, error) { return []byte("{}"), nil }
+func (firstBytes) Defaults(string) map[string]string    { return nil }
+func (firstBytes) Names(func(field.Place, string) bool) {}
+func (firstBytes) ToJSON([]byte) ([]byte, error)        { return []byte("{}"), nil }
 
 var errAway = errors.New("the registry is away")
 
@@ -175,7 +175,7 @@ func TestI17OnlyWhatIsNamedPasses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := NewReader(schemas)
+		r := NewReader(Schemas{Find: schemas})
 		r.Reset(content(c.in))
 		for range 2 { // the second filter gets what the first has parsed
 			v, err := r.Apply(f)
@@ -188,7 +188,7 @@ func TestI17OnlyWhatIsNamedPasses(t *testing.T) {
 }
 
 func TestWithoutAnAnswerAboutItsSchemaARecordIsNotJudged(t *testing.T) {
-	r := NewReader(schemas)
+	r := NewReader(Schemas{Find: schemas})
 	r.Reset(content("k|" + tag + "\x09ab"))
 	for _, settings := range []string{"format registry; hash @key", "format registry; where a=1; hash @key"} {
 		f, _ := New(rulesOf(t, settings), secret.Key("s", 1), true)
@@ -202,7 +202,7 @@ func TestWithoutAnAnswerAboutItsSchemaARecordIsNotJudged(t *testing.T) {
 func TestHashesNeverChange(t *testing.T) {
 	hashes := func(share string, id uint64) string {
 		f, _ := New(rulesOf(t, "hash @key,a,b"), secret.Key(share, id), false)
-		r := NewReader(nil)
+		r := NewReader(Schemas{})
 		r.Reset(content(`42|{"a":42,"b":"4\u0032"}`))
 		v, _ := r.Apply(f)
 		return describe(v.Passed)

@@ -1,6 +1,7 @@
 package filter_test
 
 import (
+	"context"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -54,6 +55,11 @@ func (s source) lookup(tag schema.Tag) (filter.Schema, error) {
 	return s[tag.ID-1], nil
 }
 
+// previous takes the schemas for the versions of one subject.
+func previous(tag schema.Tag) ([]int32, error) {
+	return []int32{max(1, tag.ID-1)}, nil
+}
+
 func (s source) encode(id int, value string) []byte {
 	if id == 0 {
 		return []byte(value)
@@ -76,7 +82,7 @@ func filterOf(id int, f *mirrorpb.Filter) *filter.Filter {
 }
 
 func (s source) apply(f *filter.Filter, c record.Content) filter.Verdict {
-	r := filter.NewReader(s.lookup)
+	r := filter.NewReader(filter.Schemas{Find: s.lookup, Earlier: previous})
 	r.Reset(c)
 	return must(r.Apply(f))
 }
@@ -89,46 +95,98 @@ func avroField(name, kind string) string { return `{"name":"` + name + `","type"
 
 const proto3 = `syntax = "proto3"; `
 
+var digest = regexp.MustCompile(`[0-9a-f]{32}`)
+
 func TestAHashFollowsItsField(t *testing.T) {
-	s := sourceOf(
-		proto3+`message U { string email = 2; C c = 3; } message C { string phone = 1; }`,
-		proto3+`message U { string address = 2; C contact = 3; } message C { string tel = 1; }`,
-		proto3+`message U { string address = 2; string email = 4; C c = 3; } message C { string phone = 1; }`,
-		proto3+`message V { string address = 2; }`,
-		avroRecord("U", `{"name":"address","type":"string","aliases":["email"]}`, avroField("email", `"string"`),
-			`{"name":"contact","aliases":["c"],"type":`+avroRecord("C", `{"name":"tel","type":"string","aliases":["phone"]}`)+`}`),
-		avroRecord("U", avroField("address", `"string"`), avroField("c", `"null"`)),
-		avroRecord("U", avroField("email", `"string"`), avroField("c", avroRecord("C", avroField("tel", `"string"`)))),
-	)
-	digest := regexp.MustCompile(`[0-9a-f]{32}`)
+	const phone = ` message C { string phone = 1; }`
+	first := proto3 + `message U { string email = 2; C c = 3; }` + phone
+	renamed := proto3 + `message U { string address = 2; C contact = 3; } message C { string tel = 1; }`
+	reused := proto3 + `message U { string address = 2; string email = 4; C c = 3; }` + phone
+	email, noC := avroField("email", `"string"`), avroField("c", `"null"`)
+	aliased := func(name, alias string) string {
+		return `{"name":"` + name + `","type":"string","aliases":["` + alias + `"]}`
+	}
 	for _, c := range []struct {
-		id, madeFor int
-		in, want    string
+		versions []string // the record has the last
+		in, want string
 	}{
-		{1, 1, `{"email":"SECRET","c":{"phone":"SECRET"}}`, `{"email":"#","c":{"phone":"#"}}`},
-		{2, 1, `{"address":"SECRET","contact":{"tel":"SECRET"}}`, `{"address":"#","contact":{"tel":"#"}}`},
-		{3, 1, `{"address":"SECRET","email":"SECRET"}`, `{"address":"#","email":"#"}`},
-		{2, 0, `{"address":"SECRET"}`, "its schema lacks c"},
-		{2, 99, `{"address":"SECRET"}`, "its schema lacks c"},
-		{4, 1, `{"address":"SECRET"}`, "its schema lacks c"},
-		{5, 0, `{"address":"SECRET","email":"SECRET","contact":{"tel":"SECRET"}}`, `{"address":"#","email":"#","contact":{"tel":"#"}}`},
-		{6, 0, `{"address":"SECRET","c":null}`, "its schema lacks email"},
-		{7, 0, `{"email":"SECRET","c":{"tel":"SECRET"}}`, "its schema lacks c.phone"},
+		{[]string{first}, `{"email":"SECRET","c":{"phone":"SECRET"}}`, `{"email":"#","c":{"phone":"#"}}`},
+		{[]string{first, renamed}, `{"address":"SECRET","contact":{"tel":"SECRET"}}`, `{"address":"#","contact":{"tel":"#"}}`},
+		{[]string{first, reused}, `{"address":"SECRET","email":"SECRET"}`, `{"address":"#","email":"#"}`},
+		{[]string{proto3 + `message U { int32 id = 1; }`, first, renamed, reused}, `{"address":"SECRET","email":"SECRET"}`, `{"address":"#","email":"#"}`},
+		{[]string{first, reused, proto3 + `message U { string a = 2; string b = 4; string other = 5; C c = 3; }` + phone}, `{"a":"SECRET","b":"SECRET","other":"x"}`, `{"a":"#","b":"#","other":"x"}`},
+		{[]string{renamed}, `{"address":"SECRET"}`, "its schema lacks c"},
+		{[]string{first, proto3 + `message V { string address = 2; }`}, `{"address":"SECRET"}`, "its schema lacks c"},
+		{
+			[]string{avroRecord("U", aliased("address", "email"), email, `{"name":"contact","aliases":["c"],"type":`+avroRecord("C", aliased("tel", "phone"))+`}`)},
+			`{"address":"SECRET","email":"SECRET","contact":{"tel":"SECRET"}}`, `{"address":"#","email":"#","contact":{"tel":"#"}}`,
+		},
+		{
+			[]string{avroRecord("U", aliased("address", "email")), avroRecord("U", aliased("mail", "address")), avroRecord("U", avroField("mail", `"string"`), aliased("name", "n"), email, noC)},
+			`{"mail":"SECRET","name":"x","email":"SECRET","c":null}`, `{"mail":"#","name":"x","email":"#","c":null}`,
+		},
+		{[]string{avroRecord("U", avroField("address", `"string"`), noC)}, `{"address":"SECRET","c":null}`, "its schema lacks email"},
+		{[]string{avroRecord("U", email, avroField("c", avroRecord("C", avroField("tel", `"string"`))))}, `{"email":"SECRET","c":{"tel":"SECRET"}}`, "its schema lacks c.phone"},
 	} {
-		f := filterOf(c.id, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"email", "c.phone"}}).MadeFor(int32(c.madeFor))
-		v := s.apply(f, record.Content{Value: s.encode(c.id, c.in)})
-		got, _, _ := strings.Cut(string(v.Misfit), ":")
-		if v.Passed != nil {
-			got = digest.ReplaceAllString(s.decode(c.id, v.Passed.Value), "#")
-		}
-		if got != c.want {
-			t.Errorf("schema %d: %s, want %s", c.id, got, c.want)
+		s, id := sourceOf(c.versions...), len(c.versions)
+		f := filterOf(id, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"email", "c.phone"}})
+		for range 2 { // the second record finds what the first has learnt
+			v := s.apply(f, record.Content{Value: s.encode(id, c.in)})
+			got, _, _ := strings.Cut(string(v.Misfit), ":")
+			if v.Passed != nil {
+				got = digest.ReplaceAllString(s.decode(id, v.Passed.Value), "#")
+			}
+			if got != c.want {
+				t.Errorf("%s: %s, want %s", c.versions, got, c.want)
+			}
 		}
 	}
 	// Without a *, a renamed field is dropped as it always was.
-	v := s.apply(filterOf(2, &mirrorpb.Filter{Hash: []string{"email"}}).MadeFor(1), record.Content{Value: s.encode(2, `{"address":"SECRET"}`)})
+	s := sourceOf(first, renamed)
+	v := s.apply(filterOf(2, &mirrorpb.Filter{Hash: []string{"email"}}), record.Content{Value: s.encode(2, `{"address":"SECRET"}`)})
 	if got := s.decode(2, v.Passed.Value); got != `{"address":""}` {
 		t.Errorf("without a *: %s", got)
+	}
+}
+
+func TestARecordWaitsForTheEarlierVersionsOfItsSchema(t *testing.T) {
+	texts := []string{proto3 + `message U { string email = 2; }`}
+	for n := range 20 {
+		texts = append(texts, fmt.Sprintf(proto3+`message U { string address = 2; string email = 3; int32 n%d = 4; }`, n))
+	}
+	s, f := sourceOf(texts...), filterOf(1, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"email"}})
+	for range len(s) {
+		lookups := 0
+		r := filter.NewReader(filter.Schemas{Earlier: previous, Find: func(tag schema.Tag) (filter.Schema, error) {
+			if lookups++; lookups > 3 {
+				return nil, context.DeadlineExceeded
+			}
+			return s.lookup(tag)
+		}})
+		r.Reset(record.Content{Value: s.encode(len(s), `{"address":"SECRET"}`)})
+		if v, err := r.Apply(f); err == nil {
+			if v.Passed == nil || !digest.Match(v.Passed.Value) {
+				t.Fatalf("%+v", v)
+			}
+			return
+		}
+	}
+	t.Error("the waits get no further")
+}
+
+func TestTooManyNamesPauseAFilter(t *testing.T) {
+	var messages strings.Builder
+	for n := range 5000 {
+		fmt.Fprintf(&messages, "message M%d { string email = 1; }\n", n)
+	}
+	s := sourceOf(proto3 + messages.String())
+	r := filter.NewReader(filter.Schemas{Find: s.lookup, Earlier: previous})
+	r.Reset(record.Content{Value: s.encode(1, `{"email":"SECRET"}`)})
+	f := filterOf(1, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"email"}})
+	for range 2 {
+		if v, err := r.Apply(f); err == nil || !strings.Contains(err.Error(), "name the fields to keep") {
+			t.Errorf("%+v, %v", v, err)
+		}
 	}
 }
 
@@ -164,13 +222,15 @@ type encoding struct {
 
 var encodings = []encoding{{0, false}, {0, true}, {1, false}, {2, false}}
 
+func (x encoding) tellsDefaults() bool { return x.wrapped || x.id == 1 }
+
 // filter returns what a reader gets of a change, or nil.
 func (x encoding) filter(t failer, f *filter.Filter, e envelope) (*envelope, filter.Verdict) {
 	t.Helper()
 	e.Source = map[string]string{"table": "customers", "query": "SECRET"}
 	text, key := string(must(json.Marshal(e))), []byte(nil)
 	if x.wrapped {
-		text = `{"schema":{"name":"SECRET","fields":[{"fields":[{"field":"id"},{"field":"tenant","default":"house"}]}]},"payload":` + text + `}`
+		text = `{"schema":{"name":"SECRET","fields":[{"fields":[{"field":"id"},{"field":"team"},{"field":"tenant","default":"house"}]}]},"payload":` + text + `}`
 	}
 	for _, r := range []*row{e.Before, e.After} {
 		if r != nil {
@@ -198,7 +258,11 @@ func TestI17AReadersCopyEqualsTheFilteredTable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x := rapid.SampledFrom(encodings).Draw(t, "encoding")
 		where := rapid.SampledFrom([]string{"tenant=acme", "tenant!=globex", "team=1", "team<2"}).Draw(t, "where")
-		f := filterOf(x.id, &mirrorpb.Filter{Envelope: " Debezium", Where: []string{where}, Keep: []string{"id", "note", "@key", "@header.*"}})
+		said := " Debezium-Full"
+		if x.tellsDefaults() && strings.HasPrefix(where, "team") && rapid.Bool().Draw(t, "by proof") {
+			said = filter.Debezium
+		}
+		f := filterOf(x.id, &mirrorpb.Filter{Envelope: said, Where: []string{where}, Keep: []string{"id", "note", "@key", "@header.*"}})
 		table, copied := map[int]*row{}, map[int]row{}
 		for step := range rapid.IntRange(1, 30).Draw(t, "steps") {
 			id, team := rapid.IntRange(1, 4).Draw(t, "id"), rapid.IntRange(1, 2).Draw(t, "team")
@@ -266,14 +330,14 @@ func TestAChangeWithoutItsOldRowIsAProblem(t *testing.T) {
 		{"id=7", envelope{Op: "d", Before: &row{ID: 7}}, true, false},
 	} {
 		for _, x := range encodings {
-			got, v := x.filter(t, filterOf(x.id, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{c.where}, Keep: []string{"id"}}), c.e)
+			got, v := x.filter(t, filterOf(x.id, &mirrorpb.Filter{Envelope: filter.DebeziumFull, Where: []string{c.where}, Keep: []string{"id"}}), c.e)
 			if (got != nil) != c.passes || (v.Misfit == filter.OnlyKey) != c.misfit {
 				t.Errorf("%v, %s, %+v: gets %+v, misfit %q", x, c.where, c.e, got, v.Misfit)
 			}
 		}
 	}
 	for _, x := range []encoding{{0, true}, {1, false}} { // their schemas have the defaults
-		f := filterOf(x.id, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"tenant=house"}, Keep: []string{"id"}})
+		f := filterOf(x.id, &mirrorpb.Filter{Envelope: filter.DebeziumFull, Where: []string{"tenant=house"}, Keep: []string{"id"}})
 		if got, v := x.filter(t, f, envelope{Op: "d", Before: &row{ID: 7, Tenant: "house"}}); got != nil || v.Misfit != filter.OnlyKey {
 			t.Errorf("%v: a row of defaults gives %+v", x, got)
 		}
@@ -281,7 +345,7 @@ func TestAChangeWithoutItsOldRowIsAProblem(t *testing.T) {
 			t.Errorf("%v: a real row with a default is withheld: %s", x, v.Misfit)
 		}
 	}
-	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"tenant=acme"}})
+	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.DebeziumFull, Where: []string{"tenant=acme"}})
 	for value, misfit := range map[string]string{
 		`{"op":"d","before":{"id":7}}`: "REPLICA IDENTITY FULL", `{"tenant":"acme"}`: "not a change", `{"op":"m"}`: "not a change", `{"op":"c","after":"{}"}`: "not a change",
 		`{"schema":{"fields":[{"fields":[{"default":"acme"}]}]},"payload":{"op":"d","before":{"id":7,"tenant":"acme"}}}`: "REPLICA IDENTITY FULL",
@@ -291,7 +355,7 @@ func TestAChangeWithoutItsOldRowIsAProblem(t *testing.T) {
 		}
 	}
 	for _, where := range []string{"internal=false", "internal!=true"} {
-		f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{where}})
+		f := filterOf(0, &mirrorpb.Filter{Envelope: filter.DebeziumFull, Where: []string{where}})
 		for note, passes := range map[string]bool{"real": true, "": false} {
 			value := `{"op":"d","before":{"id":7,"internal":false,"note":"` + note + `"}}`
 			if v := envelopes.apply(f, record.Content{Key: []byte(`{"id":7}`), Value: []byte(value)}); (v.Passed != nil) != passes {
@@ -301,6 +365,37 @@ func TestAChangeWithoutItsOldRowIsAProblem(t *testing.T) {
 	}
 	if v := envelopes.apply(f, record.Content{Key: []byte("of any row")}); v.Passed != nil || v.Misfit != "" {
 		t.Errorf("a tombstone: %+v", v)
+	}
+}
+
+// Without REPLICA IDENTITY FULL, the columns of an old row are zeros and defaults. Here the defaults look as much like data as they can.
+func TestI17AMadeUpRowNeverPassesWithoutTheOwnersWord(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		x := rapid.SampledFrom(encodings).Draw(t, "encoding")
+		where := rapid.SliceOfN(rapid.SampledFrom([]string{"tenant=house", "tenant!=acme", "tenant in house,acme", "team=0", "team<2", "team!=1"}), 1, 2).Draw(t, "where")
+		text := rapid.SampledFrom([]string{"", "a default that the schema spells otherwise"})
+		e := envelope{Op: "d", Before: &row{7, "house", 0, text.Draw(t, "note"), text.Draw(t, "secret")}}
+		if rapid.Bool().Draw(t, "an update, with an index as the identity") {
+			e.Op, e.After = "u", &row{7, "other", 1, "", ""}
+			where = append(where, "team!=1")
+		}
+		got, v := x.filter(t, filterOf(x.id, &mirrorpb.Filter{Envelope: filter.Debezium, Where: where, Keep: []string{"id"}}), e)
+		if got != nil || !strings.Contains(string(v.Misfit), "REPLICA IDENTITY FULL") {
+			t.Fatalf("the reader gets %+v, and the misfit is %q", got, v.Misfit)
+		}
+	})
+}
+
+func TestZerosOfAllTypesProveNoRow(t *testing.T) {
+	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"c!=x"}})
+	for text, proves := range map[string]bool{
+		"0.00": false, "00:00:00Z": false, "1970-01-01T00:00:00.000Z": false, "00000000-0000-0000-0000-000000000000": false, "P0Y0M0DT0H0M0S": false,
+		"0.01": true, "1970-01-02": true, "Z": true,
+	} {
+		value := `{"schema":{"fields":[{"fields":[{"field":"c"}]}]},"payload":{"op":"d","before":{"c":"` + text + `","a":1,"b":2,"d":3}}}`
+		if v := envelopes.apply(f, record.Content{Value: []byte(value)}); (v.Passed != nil) != proves {
+			t.Errorf("%s: %+v", text, v)
+		}
 	}
 }
 
@@ -319,7 +414,7 @@ func TestOneRecordCannotMultiplyTheWork(t *testing.T) {
 		proto3+`message U { repeated I items = 1; } message I { string n = 99; `+list("string new%d = %d;", " ")+` }`,
 	)
 	for _, id := range []int{1, 3} {
-		f := filterOf(id, &mirrorpb.Filter{Keep: []string{"*"}, Hash: strings.Fields(list("items.old%[1]d", " "))}).MadeFor(2)
+		f := filterOf(id, &mirrorpb.Filter{Keep: []string{"*"}, Hash: strings.Fields(list("items.old%[1]d", " "))})
 		value := s.encode(id, `{"items":[{"n":""}`+strings.Repeat(`,{"n":"12345678"}`, 100)+`]}`)
 		if v := s.apply(f, record.Content{Value: value}); v.Misfit != bounded.Costly {
 			t.Errorf("renamed fields in schema %d: misfit %q", id, v.Misfit)

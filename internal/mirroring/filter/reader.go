@@ -17,13 +17,18 @@ type Schema interface {
 	Vet(payload []byte) error
 	Find(payload []byte, path field.Path) (field.Value, error)
 	Select(out, payload []byte, s *field.Selection, hash field.Hasher, former field.Names) ([]byte, error)
-	Names() field.Names
-	Defaults(name string) []string
+	Names(yield func(field.Place, string) bool)
+	Defaults(name string) map[string]string
 	ToJSON(payload []byte) ([]byte, error)
 }
 
-// Schemas returns a schema of the source's values, or nil if there is none with that tag. After an error nobody knows, and the mirror waits.
-type Schemas func(schema.Tag) (Schema, error)
+// Schemas are those of the source's values. After an error nobody knows, and the mirror waits.
+type Schemas struct {
+	// Find returns nil if no schema has the tag.
+	Find func(schema.Tag) (Schema, error)
+	// Earlier returns the ids of the versions just before a schema that Find has found. It may return further ids.
+	Earlier func(schema.Tag) ([]int32, error)
+}
 
 // MaxHeaders bounds the headers of a record that passes. Callers may leave out all but one of the further ones.
 const MaxHeaders = 10_000
@@ -54,8 +59,8 @@ type Reader struct {
 // running is what a Reader keeps for one filter.
 type running struct {
 	hasher        field.Hasher
-	former        field.Names
-	earlier, kept []byte // the last field.KeptHeader that a record had, and the one that it got
+	former        field.Names // for the current record
+	earlier, kept []byte      // the last field.KeptHeader that a record had, and the one that it got
 	hasKept       bool
 	had, left     *field.Selection // those two headers, if the filter hashes a field that the first excludes
 }
@@ -144,7 +149,7 @@ func (r *Reader) parse(v *value, format string) error {
 func (r *Reader) schema(tag schema.Tag) (Schema, error) {
 	found, known := r.schemas[tag]
 	if !known {
-		if found.Schema, found.err = r.lookup(tag); found.Schema == nil && found.err == nil {
+		if found.Schema, found.err = r.lookup.Find(tag); found.Schema == nil && found.err == nil {
 			found.err = errNoSchema
 		}
 		if len(r.schemas) == schema.MaxOfRow {

@@ -59,16 +59,17 @@ type condition struct {
 
 // Rules are the parsed form of a filter. They don't change. The nil Rules let everything pass.
 type Rules struct {
-	format     string
-	conditions []condition // those about the value come last
-	selects    bool        // or else whole records pass
-	value      field.Selection
-	headers    field.Selection
-	key        *field.Selection
-	hashes     bool
-	guards     bool // a hashed field may pass as it is under another name
-	watched    []watched
-	envelope   *envelope // nil: values are plain records. Otherwise conditions and value are about a row
+	format      string
+	conditions  []condition // those about the value come last
+	selects     bool        // or else whole records pass
+	value       field.Selection
+	headers     field.Selection
+	key         *field.Selection
+	hashes      bool
+	guards      bool            // a hashed field may pass as it is under another name
+	hashedNames map[string]bool // in the paths of hashed fields
+	watched     []watched
+	envelope    *envelope // nil: values are plain records. Otherwise conditions and value are about a row
 }
 
 // Normalize returns a filter as it is stored, from what people have typed. It is nil if it would let everything pass.
@@ -108,7 +109,7 @@ func Parse(f *mirrorpb.Filter) (*Rules, error) {
 	if f == nil {
 		return nil, nil
 	}
-	r := &Rules{format: f.GetFormat(), selects: len(f.GetKeep())+len(f.GetHash()) > 0, hashes: len(f.GetHash()) > 0}
+	r := &Rules{format: f.GetFormat(), selects: len(f.GetKeep())+len(f.GetHash()) > 0, hashes: len(f.GetHash()) > 0, hashedNames: map[string]bool{}}
 	switch {
 	case len(f.ProtoReflect().GetUnknown()) > 0:
 		return nil, errors.New("filter: it has settings of a newer version: upgrade")
@@ -116,8 +117,8 @@ func Parse(f *mirrorpb.Filter) (*Rules, error) {
 		return nil, errors.New("format: filters can't read records of Glue's registry")
 	case r.format != "" && r.format != JSON && r.format != Registry:
 		return nil, fmt.Errorf("format: %.40q is neither json nor registry", r.format)
-	case f.GetEnvelope() != "" && f.GetEnvelope() != Debezium:
-		return nil, fmt.Errorf("envelope: %.40q is neither %s nor %s", f.GetEnvelope(), Debezium, NoEnvelope)
+	case f.GetEnvelope() != "" && f.GetEnvelope() != Debezium && f.GetEnvelope() != DebeziumFull:
+		return nil, fmt.Errorf("envelope: %.40q is none of %s, %s and %s", f.GetEnvelope(), Debezium, DebeziumFull, NoEnvelope)
 	case f.GetEnvelope() != "" && !r.selects:
 		return nil, errors.New("envelope: it needs keep or hash")
 	case len(f.GetWhere()) > maxConditions:
@@ -144,7 +145,7 @@ func Parse(f *mirrorpb.Filter) (*Rules, error) {
 	r.guards = r.value.Guard() && slices.ContainsFunc(f.GetKeep(), func(path string) bool { return strings.Contains(path, "*") })
 	r.watchHashes(f.GetHash())
 	if f.GetEnvelope() != "" {
-		if err := r.addEnvelope(); err != nil {
+		if err := r.addEnvelope(f.GetEnvelope() == DebeziumFull); err != nil {
 			return nil, err
 		}
 	}
@@ -194,6 +195,9 @@ func (r *Rules) addPart(text string, action field.Action) error {
 	case p.Header != "":
 		return r.headers.Add(field.Path{p.Header}, action)
 	case !p.Key:
+		for _, name := range p.Path {
+			r.hashedNames[name] = r.hashedNames[name] || action == field.Hash
+		}
 		return r.value.Add(p.Path, action)
 	case r.key != nil && r.key.Action != action:
 		return errors.New("@key is to be kept and to be hashed: choose one")
@@ -239,6 +243,11 @@ func (r *Rules) Written() *field.Selection {
 // the value.
 func (r *Rules) WithholdsDeletes() bool {
 	return r != nil && r.envelope == nil && slices.ContainsFunc(r.conditions, condition.onValue)
+}
+
+// NeedsProof reports whether a row's deletion passes only if the filter can prove that the old row is real.
+func (r *Rules) NeedsProof() bool {
+	return r != nil && r.envelope != nil && !r.envelope.full && slices.ContainsFunc(r.conditions, condition.onValue)
 }
 
 func (c condition) onValue() bool { return len(c.about.Path) > 0 }
@@ -328,6 +337,8 @@ func (r *Rules) Within(limit *Rules) error {
 		return fmt.Errorf("its format is not %s", limit.format)
 	case (r.envelope == nil) != (limit.envelope == nil) && limit.readsValues():
 		return errors.New("it has another envelope, so its paths name other fields")
+	case limit.NeedsProof() && r.envelope.full:
+		return errors.New("it believes that the database logs whole old rows. If the database doesn't, readers get the keys of other rows")
 	case r.Whole() && !limit.Whole():
 		return errors.New("it lets whole records pass")
 	}

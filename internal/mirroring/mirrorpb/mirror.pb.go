@@ -87,7 +87,6 @@ type Mirror struct {
 	Created        int64                  `protobuf:"varint,7,opt,name=created,proto3" json:"created,omitempty"`
 	Ended          int64                  `protobuf:"varint,8,opt,name=ended,proto3" json:"ended,omitempty"`                                         // when it stopped or was promoted
 	CleanupChanged int64                  `protobuf:"varint,9,opt,name=cleanup_changed,json=cleanupChanged,proto3" json:"cleanup_changed,omitempty"` // of a mirror of Kafka: when it last got another cleanup.policy or delete.retention.ms
-	FilterSchema   int32                  `protobuf:"varint,10,opt,name=filter_schema,json=filterSchema,proto3" json:"filter_schema,omitempty"`      // the source's newest schema for values when the filter began to hash; 0: none. From rules 14 on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -181,13 +180,6 @@ func (x *Mirror) GetEnded() int64 {
 func (x *Mirror) GetCleanupChanged() int64 {
 	if x != nil {
 		return x.CleanupChanged
-	}
-	return 0
-}
-
-func (x *Mirror) GetFilterSchema() int32 {
-	if x != nil {
-		return x.FilterSchema
 	}
 	return 0
 }
@@ -344,7 +336,7 @@ type Filter struct {
 	Keep              []string               `protobuf:"bytes,3,rep,name=keep,proto3" json:"keep,omitempty"`
 	Hash              []string               `protobuf:"bytes,4,rep,name=hash,proto3" json:"hash,omitempty"`
 	SecretFingerprint string                 `protobuf:"bytes,5,opt,name=secret_fingerprint,json=secretFingerprint,proto3" json:"secret_fingerprint,omitempty"` // of the agents' secret, if hash isn't empty
-	Envelope          string                 `protobuf:"bytes,6,opt,name=envelope,proto3" json:"envelope,omitempty"`                                            // "debezium": values are changes of rows, and paths name columns
+	Envelope          string                 `protobuf:"bytes,6,opt,name=envelope,proto3" json:"envelope,omitempty"`                                            // "debezium" or "debezium-full": values are changes of rows, and paths name columns
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -2032,7 +2024,7 @@ var File_internal_mirroring_mirrorpb_mirror_proto protoreflect.FileDescriptor
 
 const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\n" +
-	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\xef\x02\n" +
+	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\xd0\x02\n" +
 	"\x06Mirror\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x121\n" +
 	"\x06source\x18\x02 \x01(\v2\x19.isthmus.mirror.v1.SourceR\x06source\x127\n" +
@@ -2042,9 +2034,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x18\n" +
 	"\acreated\x18\a \x01(\x03R\acreated\x12\x14\n" +
 	"\x05ended\x18\b \x01(\x03R\x05ended\x12'\n" +
-	"\x0fcleanup_changed\x18\t \x01(\x03R\x0ecleanupChanged\x12#\n" +
-	"\rfilter_schema\x18\n" +
-	" \x01(\x05R\ffilterSchema\"\x84\x01\n" +
+	"\x0fcleanup_changed\x18\t \x01(\x03R\x0ecleanupChangedJ\x04\b\n" +
+	"\x10\v\"\x84\x01\n" +
 	"\x06Source\x12\x14\n" +
 	"\x05kafka\x18\x01 \x01(\tR\x05kafka\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x19\n" +

@@ -57,7 +57,7 @@ func TestI17RowsHaveWhatPasses(t *testing.T) {
 		for min(builders[0].Next(), builders[1].Next()) < s.end {
 			p := s.fetch(min(builders[0].Next(), builders[1].Next()), rapid.IntRange(0, 2000).Draw(t, "bytes"))
 			sieves := []*Sieve{builders[0].Sieve(rapid.Int64Range(1, 200).Draw(t, "room")), builders[1].Sieve(rapid.Int64Range(1, 200).Draw(t, "room"))}
-			Sift(p, sieves, checker, nil, func() {
+			Sift(p, sieves, checker, filter.Schemas{}, func() {
 				if i := rapid.IntRange(-8, 1).Draw(t, "stop"); i == 1 || i == -8 {
 					sieves[i&1].Stop()
 				}
@@ -103,13 +103,13 @@ func TestI17RowsHaveWhatPasses(t *testing.T) {
 	})
 }
 
-func sifted(t *testing.T, f *filter.Filter, schemas filter.Schemas, batches ...record.Batch) (b *Builder, compacted bool, err error) {
+func sifted(t *testing.T, f *filter.Filter, find func(schema.Tag) (filter.Schema, error), batches ...record.Batch) (b *Builder, compacted bool, err error) {
 	b = NewBuilder(Config{Epoch: mirroring.NoEpoch, Filter: f})
 	if _, err := b.Add(answer(batches...)); err == nil {
 		t.Fatal("whole batches get past the filter")
 	}
 	s := b.Sieve(64 << 20)
-	Sift(answer(batches...), []*Sieve{s}, checker, schemas, func() {})
+	Sift(answer(batches...), []*Sieve{s}, checker, filter.Schemas{Find: find}, func() {})
 	compacted, err = b.AddSifted(s)
 	return b, compacted, err
 }
@@ -171,7 +171,7 @@ func TestAStoppedSieveLeavesTheRestToTheNext(t *testing.T) {
 		b := NewBuilder(Config{Epoch: mirroring.NoEpoch, Filter: forTenant(t, 1)})
 		for next := range int64(5) {
 			s, calls := b.Sieve(1<<20), 0
-			Sift(p, []*Sieve{s}, checker, nil, func() {
+			Sift(p, []*Sieve{s}, checker, filter.Schemas{}, func() {
 				if calls++; calls == 2 {
 					s.Stop()
 				}
@@ -210,7 +210,7 @@ func TestManySievesTogetherKeepOneRoom(t *testing.T) {
 	for range 100 {
 		sieves = append(sieves, NewBuilder(Config{Filter: filterOf(t, &mirrorpb.Filter{Where: []string{"@key=k"}})}).Sieve(10_000))
 	}
-	Sift(answer(recordtest.Batch(recordtest.Options{Records: 50, Size: 1000, Key: "k"})), sieves, checker, nil, func() {})
+	Sift(answer(recordtest.Batch(recordtest.Options{Records: 50, Size: 1000, Key: "k"})), sieves, checker, filter.Schemas{}, func() {})
 	kept := int64(0)
 	for _, s := range sieves {
 		if kept += s.at.next; !s.Full() {

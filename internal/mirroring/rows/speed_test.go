@@ -54,7 +54,7 @@ func BenchmarkSift(b *testing.B) {
 			for b.Loop() {
 				builder := rows.NewBuilder(config)
 				sieve := builder.Sieve(1 << 30)
-				rows.Sift(answer, []*rows.Sieve{sieve}, checker, func(schema.Tag) (filter.Schema, error) { return s, nil }, func() {})
+				rows.Sift(answer, []*rows.Sieve{sieve}, checker, filter.Schemas{Find: func(schema.Tag) (filter.Schema, error) { return s, nil }}, func() {})
 				if _, err := builder.AddSifted(sieve); err != nil || builder.Take()[0].Batches[0].NumRecords() != 1000 {
 					b.Fatal(err)
 				}

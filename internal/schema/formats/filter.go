@@ -6,7 +6,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/avro"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
-	"github.com/isthmusdata/isthmus/internal/schema/formats/protobuf"
 )
 
 // filterable is a schema of Avro or Protobuf. Filters read JSON without its schema.
@@ -14,6 +13,7 @@ type filterable interface {
 	Vet(payload []byte) error
 	Find(payload []byte, path field.Path) (field.Value, error)
 	Select(out, payload []byte, s *field.Selection, hash field.Hasher, former field.Names) ([]byte, error)
+	Names(yield func(field.Place, string) bool)
 }
 
 const errNotFilterable field.Misfit = "the value's schema is neither Avro nor Protobuf"
@@ -49,24 +49,23 @@ func (s *Schema) Find(payload []byte, path field.Path) (field.Value, error) {
 	return v, misfit(err)
 }
 
-// Defaults returns the defaults of the fields inside a field of an Avro record, as text. It returns nil for other formats.
-func (s *Schema) Defaults(name string) []string {
+// Defaults returns the fields inside a field of an Avro record, each with its default as text, or "". It returns nil for other formats.
+func (s *Schema) Defaults(name string) map[string]string {
 	if a, ok := s.parsed.(*avro.Schema); ok {
 		return a.Defaults(name)
 	}
 	return nil
 }
 
-// Names returns the names of a Protobuf schema's fields, or nil. Callers must not change them.
-func (s *Schema) Names() field.Names {
-	if p, ok := s.parsed.(*protobuf.Schema); ok {
-		return p.Names()
+// Names yields the fields of a schema in Avro or Protobuf, once for each of their names.
+func (s *Schema) Names(yield func(field.Place, string) bool) {
+	if f, ok := s.parsed.(filterable); ok {
+		f.Names(yield)
 	}
-	return nil
 }
 
-// Select appends a payload of the same schema, with only what passes of one that Vet has accepted. former are the Names of the schema for
-// which the selection was made, or nil.
+// Select appends a payload of the same schema, with only what passes of one that Vet has accepted. former has the names that the fields have
+// in this schema and in earlier ones. It may be nil if no hashed field was renamed.
 func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field.Hasher, former field.Names) ([]byte, error) {
 	f, ok := s.parsed.(filterable)
 	if !ok {

@@ -88,11 +88,14 @@ func TestDebezium(t *testing.T) {
 	debezium.job(t, files...)
 
 	mirror := func(format, table, partner string, filter ...string) {
-		source := format + ".public." + table
+		source, envelope := format+".public."+table, "debezium"
+		if format == "json" && table != "keyonly" { // the other formats prove that an old row is real
+			envelope = "debezium-full"
+		}
 		eventually.True(t, source+" has its snapshot", func() bool { return stableEnd(t, c.analytics, source) > 0 })
 		c.isthmus(append([]string{
 			"mirror", "create", partner + "." + source, "--from", source, "--share", partner, "--bucket", "file://" + filepath.Join(dir, partner), "--group", "export",
-			"--jobs-group", "maintenance", "--yes", "--wait", "0s", "--envelope", "debezium", "--where", "tenant=" + partner, "--keep", "id,tenant,name,note,@header.*",
+			"--jobs-group", "maintenance", "--yes", "--wait", "0s", "--envelope", envelope, "--where", "tenant=" + partner, "--keep", "id,tenant,name,note,@header.*",
 		}, filter...)...)
 	}
 	for format := range converters {

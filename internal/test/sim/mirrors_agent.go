@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/compact"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/rows"
 	"github.com/isthmusdata/isthmus/jobs"
@@ -173,7 +174,7 @@ func (a *mirrorAgent) sift(p *kmsg.FetchResponseTopicPartition) {
 			builders, sieves = append(builders, x.builder), append(sieves, x.builder.Sieve(room))
 		}
 	}
-	rows.Sift(p, sieves, a.m.filter.checker, nil, func() { // no record names a schema
+	rows.Sift(p, sieves, a.m.filter.checker, filter.Schemas{}, func() { // no record names a schema
 		if w.chance(0.1) {
 			sieves[w.rng.IntN(len(sieves))].Stop()
 			w.saw("sieve stopped")

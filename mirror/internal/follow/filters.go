@@ -40,11 +40,7 @@ func (f *Follower) filterOf(m *mirror, compacted bool) (*filter.Filter, error) {
 	case has != settings.GetSecretFingerprint():
 		return nil, fmt.Errorf("the agent has the secret %s, and the mirror's hashes need %.16s: give all agents the same one", has, settings.GetSecretFingerprint())
 	}
-	ready, err := filter.New(rules, own.Secret().Key(m.GetShare(), m.GetShareId()), compacted)
-	if err != nil {
-		return nil, err
-	}
-	return ready.MadeFor(m.GetMirror().GetFilterSchema()), nil
+	return filter.New(rules, own.Secret().Key(m.GetShare(), m.GetShareId()), compacted)
 }
 
 // awaitedSchema is a schema that a filter waits for, and when the wait began. The filter believes "no such schema" only from a lookup that
@@ -70,18 +66,36 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 	if len(sieves) == 0 {
 		return
 	}
-	rows.Sift(got, sieves, j.checker, func(tag schema.Tag) (filter.Schema, error) {
+	source := readers[0].cursor.mirror.source
+	wait := func(tag schema.Tag, look func(ctx context.Context, since time.Time) error) error {
 		began := time.Now()
 		defer func() { j.waited += time.Since(began) }()
 		ctx, cancel := context.WithTimeout(ctx, schemaWait-j.waited)
 		defer cancel()
 		since := cmp.Or(asked[tag], j.plan.answered)
-		s, err := f.deps.Schema(ctx, readers[0].cursor.mirror.source, tag, since)
+		err := look(ctx, since)
 		if err != nil {
 			awaited, err = awaitedSchema{tag, since}, fmt.Errorf("the filter waits for the schema of this record: %w", err)
 		}
-		return s, err
-	}, func() {
+		return err
+	}
+	schemas := filter.Schemas{
+		Find: func(tag schema.Tag) (s filter.Schema, _ error) {
+			err := wait(tag, func(ctx context.Context, since time.Time) (err error) {
+				s, err = f.deps.Schema(ctx, source, tag, since)
+				return err
+			})
+			return s, err
+		},
+		Earlier: func(tag schema.Tag) (ids []int32, _ error) {
+			err := wait(tag, func(ctx context.Context, _ time.Time) (err error) {
+				ids, err = f.deps.EarlierSchemas(ctx, source, tag)
+				return err
+			})
+			return ids, err
+		},
+	}
+	rows.Sift(got, sieves, j.checker, schemas, func() {
 		if j.due.Load() || j.first.IsZero() {
 			f.nextTurn(ctx, j, readers)
 		}

@@ -13,6 +13,7 @@ import (
 	"log/slog"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -46,9 +47,10 @@ type Deps struct {
 	Log      *slog.Logger
 	Registry prometheus.Registerer
 
-	SchemaDoubts map[string]func() error
-	Schema       func(context.Context, *mirrorpb.Source, schema.Tag, time.Time) (filter.Schema, error)
-	Filters      *source.Filters
+	SchemaDoubts   map[string]func() error
+	Schema         func(context.Context, *mirrorpb.Source, schema.Tag, time.Time) (filter.Schema, error)
+	EarlierSchemas func(context.Context, *mirrorpb.Source, schema.Tag) ([]int32, error)
+	Filters        *source.Filters
 }
 
 // Kafka is what a Follower needs from a Kafka cluster. remote.Cluster implements it.
@@ -68,6 +70,7 @@ type Follower struct {
 	checker    *record.Checker
 	running    sync.WaitGroup
 	slots      [lanes]chan struct{} // one element for each job that is running
+	queued     [lanes]atomic.Int64  // the jobs that wait for a slot
 	gates      [lanes]*fair.Gate    // let an owner have a quarter of the slots
 	processors float64              // how many all jobs together may use
 

@@ -16,6 +16,7 @@ const (
 	laneWait  = 250 * time.Millisecond // how long a lane waits for its jobs. Then it fetches again, without their owners
 	turnTime  = 20 * time.Millisecond  // how long a job works before it rests, and looks for mirrors that are gone
 	jobTime   = 30 * time.Second       // how long a job may work. The next job decompresses the batch again, which takes far less
+	crowdTime = time.Second            // the same while other jobs wait for a slot
 	slowTime  = 10 * time.Second       // how long a mirror waits for a job before the agent reports that
 	apartTime = time.Minute            // how long a mirror shares no job with other owners, after its job took too long
 
@@ -85,7 +86,9 @@ func (f *Follower) runJob(ctx context.Context, r *route, j *job) (more bool) {
 	if err != nil {
 		return false // the route is closed
 	}
+	f.queued[l].Add(1)
 	f.slots[l] <- struct{}{}
+	f.queued[l].Add(-1)
 	j.turn, j.timer = time.Now(), time.AfterFunc(turnTime, func() { j.due.Store(true) })
 	for got, readers := range j.parts {
 		if !j.over {
@@ -115,7 +118,9 @@ func (f *Follower) nextTurn(ctx context.Context, j *job, readers []reader) {
 	if j.turn = time.Now(); j.first.IsZero() {
 		j.first = j.turn
 	}
-	j.over = ctx.Err() != nil || j.turn.Sub(j.first) > j.limit
+	worked := j.turn.Sub(j.first)
+	slow, inTheWay := worked > j.limit, worked > crowdTime && f.queued[j.plan.lane].Load() > 0
+	j.over = ctx.Err() != nil || slow || inTheWay
 	j.due.Store(false)
 	j.timer.Reset(turnTime)
 	f.mu.Lock()
@@ -124,7 +129,7 @@ func (f *Follower) nextTurn(ctx context.Context, j *job, readers []reader) {
 		if one.sieve != nil && (j.over || !one.valid()) {
 			one.sieve.Stop()
 		}
-		if j.over {
+		if slow {
 			one.cursor.mirror.apart = j.turn.Add(apartTime)
 		}
 	}

@@ -154,3 +154,19 @@ func TestAnOwnerStartsFewLookupsOfSchemasThatDontCome(t *testing.T) {
 		r.expect(late.Load() == 0, "%d lookups began after the job's wait was used up", late.Load())
 	})
 }
+
+func TestAnOwnerOfManySharesGivesWayToOthers(t *testing.T) {
+	costly(t, func(r *rig, _ *costlySchema) {
+		r.kafka.logs[0].big(1000)
+		r.kafka.logs[0].append(1, 1)
+		for i := range uint64(6) {
+			r.filtered(1+i, byValue())
+		}
+		r.pass(90 * time.Second) // they have jobs of their own now, which take all slots of the history
+		for range 3 {
+			late := r.filtered(0, byKey())
+			r.pass(15 * time.Second)
+			r.expect(late.positions[0].Next > 1000, "another owner's mirror is at %d", late.positions[0].Next)
+		}
+	})
+}

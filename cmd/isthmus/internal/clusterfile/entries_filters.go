@@ -13,7 +13,7 @@ import (
 type Filter struct {
 	Place
 	Format            string   `yaml:"format" wide:"refuse" doc:"How values are written: json, or registry for Avro, Protobuf or JSON with the id of a schema."`
-	Envelope          string   `yaml:"envelope" wide:"refuse" doc:"debezium: values are changes of rows, and paths name columns. A row that leaves the conditions is deleted."`
+	Envelope          string   `yaml:"envelope" wide:"refuse" doc:"debezium: values are changes of rows, and paths name columns. A row that leaves the conditions is deleted. debezium-full: and the table has REPLICA IDENTITY FULL."`
 	Where             []string `yaml:"where" wide:"refuse" doc:"Conditions that a record must all meet, such as tenant=acme or 'region in eu,uk'."`
 	Keep              []string `yaml:"keep" wide:"refuse" doc:"The parts that pass, such as items.sku, '@key' or '@header.trace'. With keep or hash, all others are dropped. '*' includes future fields."`
 	Hash              []string `yaml:"hash" wide:"refuse" doc:"The parts that pass as keyed hashes."`

@@ -172,11 +172,11 @@ func TestAFormWithALargeSchemaStaysSmall(t *testing.T) {
 
 func TestAFilterOfChangesNamesColumns(t *testing.T) {
 	s := siteWith(t, orders)
-	answered, body := s.confirmed(filtering[0] + "&envelope=debezium&keep=id&where=tenant%3Dacme")
+	answered, body := s.confirmed(filtering[0] + "&envelope=debezium-full&keep=id&where=tenant%3Dacme")
 	if !strings.Contains(body, "changes from Debezium. The names are those of columns") || strings.Contains(body, "Keep customer.email") {
 		t.Errorf("the form says:\n%s", body)
 	}
-	if s.post("admin", answered); !strings.Contains(fmt.Sprint(s.ran), "--envelope") {
+	if s.post("admin", answered); !strings.Contains(fmt.Sprint(s.ran), "debezium-full") {
 		t.Errorf("the form ran %q", s.ran)
 	}
 }

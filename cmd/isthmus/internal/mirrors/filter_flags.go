@@ -29,7 +29,7 @@ func AddFilterFlags(cmd *cobra.Command) *FilterFlags {
 	x := &FilterFlags{flags: cmd.Flags()}
 	cli.AddOnlyTyped(x.flags, func(f *pflag.FlagSet) {
 		f.StringVar(&x.format, "format", "", "how the mirror's filter reads values: json, or registry for those with the id of a schema (default: registry if the source has schemas)")
-		f.StringVar(&x.envelope, "envelope", "", "debezium: values are changes of rows, paths name columns, and a row that leaves the conditions is deleted; or none")
+		f.StringVar(&x.envelope, "envelope", "", "debezium: values are changes of rows, and paths name columns; debezium-full: and the table has REPLICA IDENTITY FULL; or none")
 		f.StringArrayVar(&x.where, "where", nil, "mirror only records with tenant=acme, the same with !=, <, <=, >, >=, or 'region in eu,uk'; can be repeated, and all must hold")
 		// The lists are split here, because other lists drop an empty item in silence.
 		f.StringArrayVar(&x.keep, "keep", nil, "mirror only these parts, such as id,items.sku,@key,@header.trace; * and customer.* include future fields; can be repeated")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
@@ -50,6 +51,9 @@ func (f *Filter) String() string {
 	case conditions != "":
 		parts = append(parts, "records where "+conditions)
 	}
+	if f.Envelope == filter.DebeziumFull {
+		parts = append(parts, "relies on REPLICA IDENTITY FULL")
+	}
 	if len(parts)+len(f.Keep)+len(f.Hash) == 0 {
 		parts = append(parts, "some records")
 	}
@@ -76,7 +80,7 @@ func (f *Filter) Fields() string {
 
 // DeletesWithheld is said of a filter for which filter.Rules.WithholdsDeletes holds, unless its source is compacted.
 const DeletesWithheld = "a tombstone meets no condition on the value, so deletions are withheld and readers keep what the source has deleted. " +
-	"For changes from Debezium, use --envelope debezium"
+	"For changes from Debezium, use --envelope debezium, or debezium-full if the table has REPLICA IDENTITY FULL"
 
 // Counts says what a filter has done with the records that it could judge, since it was last changed.
 type Counts struct {

@@ -68,7 +68,7 @@ func TestASearchChoosesTheRecordsThatAFilterDoes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, reader := searchFor(where(t, "tenant=acme")), filter.NewReader(nil)
+	s, reader := searchFor(where(t, "tenant=acme")), filter.NewReader(filter.Schemas{})
 	for value, want := range map[string]bool{
 		`{"tenant":"acme","pr\u00e9nom":"Zoe"}`: true, `{"t\u0065nant":"acme"}`: true, "\ufeff" + `{"tenant":"acme"}`: true, "tenant=acme": false,
 		`{"tenant":"acme","x":`: false, `{"tenant":"acme","tenant":"globex"}`: false, `{"tenant":"acme","t\u0065nant":"globex"}`: false,

@@ -163,7 +163,7 @@ func (t Trial) try(ctx context.Context, d *decoder, newest []printout, tried *Tr
 // schemas tells a schema that doesn't exist from one that can't be read now. Only the first makes a misfit.
 func (t Trial) schemas(ctx context.Context, d *decoder) filter.Schemas {
 	k := &known{schemas: map[schema.Tag]*formats.Schema{}}
-	return func(tag schema.Tag) (filter.Schema, error) {
+	find := func(tag schema.Tag) (filter.Schema, error) {
 		switch s, err := d.ask(ctx, side{topic: t.Source.GetTopic()}, k, tag); {
 		case err == nil:
 			return s, nil
@@ -175,6 +175,7 @@ func (t Trial) schemas(ctx context.Context, d *decoder) filter.Schemas {
 			return nil, fmt.Errorf("read the schema of a record: %w", err)
 		}
 	}
+	return filter.Schemas{Find: find, Earlier: func(schema.Tag) ([]int32, error) { return k.IDs, nil }}
 }
 
 func contentOf(r *kgo.Record) record.Content {

@@ -107,17 +107,17 @@ func (d *decoder) leaf(s *Schema) (fields.Value, error) {
 	return jsontree.Field(d.out), nil
 }
 
-// Defaults returns the defaults of the fields of a record, which is a field of this schema.
-func (s *Schema) Defaults(name string) (all []string) {
+// Defaults returns the fields of a record, each with its default or "". The record is a field of this schema.
+func (s *Schema) Defaults(name string) map[string]string {
 	place, ok := s.places[name]
 	if !ok || s.kind != kindRecord {
 		return nil
 	}
-	inner := s.fields[place].schema
+	inner, all := s.fields[place].schema, map[string]string{}
 	for _, branch := range append([]*Schema{inner}, inner.branches...) {
 		for _, f := range branch.fields {
-			if f.fallback != nil {
-				all = append(all, f.fallback.Text())
+			if all[f.name] = ""; f.fallback != nil {
+				all[f.name] = f.fallback.Text()
 			}
 		}
 	}

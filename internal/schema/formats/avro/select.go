@@ -11,17 +11,38 @@ import (
 )
 
 // Select appends a payload that has only what passes of a vetted one. It stops soon after out has more than field.MaxBytes.
-func (s *Schema) Select(out, payload []byte, passes *fields.Selection, hash fields.Hasher, _ fields.Names) ([]byte, error) {
-	w := selector{decoder{in: payload, steps: stepsFor(payload)}, out, hash, stepsFor(payload)}
+func (s *Schema) Select(out, payload []byte, passes *fields.Selection, hash fields.Hasher, former fields.Names) ([]byte, error) {
+	w := selector{decoder{in: payload, steps: stepsFor(payload)}, out, hash, former, stepsFor(payload)}
 	err := w.value(s, passes)
 	return w.out, err
 }
 
+// Names yields the fields of all records in the schema, with their names and with their aliases.
+func (s *Schema) Names(yield func(fields.Place, string) bool) {
+	seen := map[*Schema]bool{nil: true}
+	for left := []*Schema{s}; len(left) > 0; left = left[1:] {
+		next := left[0]
+		if seen[next] {
+			continue
+		}
+		seen[next], left = true, append(append(left, next.item), next.branches...)
+		for _, f := range next.fields {
+			left = append(left, f.schema)
+			for _, name := range append([]string{f.name}, f.aliases...) {
+				if !yield(fields.Place{Name: f.name}, name) {
+					return
+				}
+			}
+		}
+	}
+}
+
 type selector struct {
-	from  decoder
-	out   []byte
-	hash  fields.Hasher
-	steps int // left, for aliases and blanks. A blank may have another branch than the value that it replaces, and so be far larger
+	from   decoder
+	out    []byte
+	hash   fields.Hasher
+	former fields.Names
+	steps  int // left, for aliases and blanks. A blank may have another branch than the value that it replaces, and so be far larger
 }
 
 func (w *selector) long(n int64) { w.out = binary.AppendVarint(w.out, n) }
@@ -74,7 +95,15 @@ func (w *selector) record(s *Schema, passes *fields.Selection) error {
 		}
 	}
 	for i := range s.fields {
-		if err := w.value(s.fields[i].schema, passes.OfRenamed(s.fields[i].name, s.fields[i].aliases...)); err != nil {
+		f := &s.fields[i]
+		had := f.aliases
+		if w.former != nil && len(passes.Guarded) > 0 {
+			had = w.former[fields.Place{Name: f.name}]
+			if w.steps -= len(passes.Guarded) * len(had); w.steps < 0 {
+				return bounded.Costly
+			}
+		}
+		if err := w.value(f.schema, passes.OfRenamed(f.name, had...)); err != nil {
 			return err
 		}
 	}

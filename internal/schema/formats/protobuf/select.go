@@ -24,17 +24,19 @@ func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field
 	return w.out, err
 }
 
-// Names returns the names of the fields of all messages that a record can have.
-func (s *Schema) Names() field.Names {
-	all := field.Names{}
-	for m, p := range s.plans {
-		names := map[int32]string{}
+// Names yields the fields of all messages that a record can have.
+func (s *Schema) Names(yield func(field.Place, string) bool) {
+	for _, p := range s.plans {
 		for i := range p.slots {
-			names[int32(p.numbers[i])] = p.slots[i].name
+			if !yield(p.place(i), p.slots[i].name) {
+				return
+			}
 		}
-		all[string(m.FullName())] = names
 	}
-	return all
+}
+
+func (p *plan) place(i int) field.Place {
+	return field.Place{Name: string(p.of.FullName()), Number: int32(p.numbers[i])}
 }
 
 type selector struct {
@@ -85,20 +87,20 @@ func (w *selector) follow(p *plan, passes *field.Selection) (*field.Selection, e
 	if len(passes.Guarded) == 0 {
 		return passes, nil
 	}
-	followed, former := passes, w.former[string(p.of.FullName())]
+	followed := passes
 	var renamed []string
-	for i := 0; former != nil && i < len(p.slots); i++ {
-		name, was := p.slots[i].name, former[int32(p.numbers[i])]
-		if w.steps--; was == name || passes.Fields[was] == nil {
-			continue
+	for i := 0; w.former != nil && i < len(p.slots); i++ {
+		name, had := p.slots[i].name, w.former[p.place(i)]
+		if w.steps -= 1 + len(had)*len(passes.Guarded); w.steps < 0 {
+			return nil, bounded.Costly
 		}
-		if w.steps -= len(passes.Guarded); !slices.Contains(passes.Guarded, was) {
-			continue
+		renamed = append(renamed, had...)
+		if inner := passes.OfRenamed(name, had...); inner != passes.Of(name) {
+			if followed == passes {
+				followed = &field.Selection{Rest: true, Fields: maps.Clone(passes.Fields)}
+			}
+			followed.Fields[name] = inner
 		}
-		if renamed = append(renamed, was); followed == passes {
-			followed = &field.Selection{Rest: true, Fields: maps.Clone(passes.Fields)}
-		}
-		followed.Fields[name] = passes.OfRenamed(name, was)
 	}
 	for _, name := range passes.Guarded {
 		if p.named(name) == nil && !slices.Contains(renamed, name) {

@@ -62,10 +62,10 @@ func TestChangesFromDebezium(t *testing.T) {
 {"op":"u","before":{"id":1,"tenant":"acme"},"after":{"id":1,"tenant":"globex"}}
 {"op":"d","before":{"id":1,"tenant":"globex"},"after":null}
 `, "produce cdc --create", 0)
-	const create = "mirror create m --from cdc --share out --envelope Debezium --where tenant=acme --keep id"
+	const create = "mirror create m --from cdc --share out --envelope Debezium-Full --where tenant=acme --keep id"
 	d.runs(create+" --dry-run", "2 passed, 1 failed a condition", "it doesn't meet tenant=acme")
 	d.runs(create+",absent --dry-run", "--keep absent matches nothing")
-	d.runs(create, "changes of rows where tenant=acme; keeps id")
+	d.runs(create, "changes of rows where tenant=acme; relies on REPLICA IDENTITY FULL; keeps id")
 	d.awaitsWords("consume m", `{"op":"c","before":null,"after":{"id":1}} {"op":"d","before":{"id":1},"after":null}`)
 	d.saves("all.yaml", d.runs("export", "envelope: debezium"))
 	d.runs("diff -f all.yaml")
@@ -75,6 +75,42 @@ func TestChangesFromDebezium(t *testing.T) {
 	d.types(`{"op":"u","before":null,"after":{"id":2,"tenant":"globex"}}`+"\n", "produce cdc", 0)
 	d.awaitsWords("status", "PROBLEM REPLICA IDENTITY FULL")
 	d.types("", "status", 1, "isthmus mirror describe m")
+}
+
+func TestDeletesWithoutASchemaNeedTheOwnersWord(t *testing.T) {
+	t.Parallel()
+	d := filterDesk(t)
+	d.types(`{"op":"d","before":{"id":3,"tenant":"","n":0,"plan":"free"},"after":null}`+"\n", "produce cdc --create", 0)
+	d.runs("mirror create m --from cdc --share out --envelope debezium --where plan=free --keep id --wait 0", "deletes are withheld", "--envelope debezium-full")
+	d.awaitsWords("status", "has a problem: deletes are withheld")
+	d.types("", "mirror alter m --envelope debezium-full", 1, "whole old rows", "--yes")
+	d.runs("mirror alter m --envelope debezium-full --yes")
+	d.types(`{"op":"d","before":{"id":4,"tenant":"a","n":1,"plan":"free"},"after":null}`+"\n", "produce cdc", 0)
+	d.awaitsWords("consume m", `"id":4`)
+	if got := d.runs("consume m"); strings.Contains(got, `"id":3`) {
+		t.Errorf("the made-up row passes: %s", got)
+	}
+	d.runs("status")
+}
+
+func TestAFilterThatIsOlderThanItsSchemasFollowsAField(t *testing.T) {
+	t.Parallel()
+	d := filterDesk(t)
+	d.runs("topic create users")
+	const create = "mirror create --from users --keep * --hash email --share out --wait 0 --format registry "
+	d.runs(create + "m")
+	d.saves("v1.proto", `syntax = "proto3"; message U { int32 id = 1; string email = 2; }`)
+	d.saves("v2.proto", `syntax = "proto3"; message U { int32 id = 1; string address = 2; string email = 3; }`)
+	d.runs("schema add users v1.proto")
+	d.runs("schema add users v2.proto")
+	d.types(`{"id":7,"address":"ada@example.com"}`+"\n", "produce users --schema latest", 0)
+	d.awaitsWords("consume m", `{"id":7,"address":"`)
+	if got := d.runs("consume m"); strings.Contains(got, "ada@") {
+		t.Errorf("the renamed field passes: %s", got)
+	}
+	if got := d.runs(create + "n --dry-run"); strings.Count(got, "ada@") != 1 {
+		t.Errorf("the dry run differs from the mirror: %s", got)
+	}
 }
 
 func TestAFilterIsComparedWithItsSourcesSchema(t *testing.T) {
