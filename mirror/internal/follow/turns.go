@@ -119,7 +119,8 @@ func (f *Follower) nextTurn(ctx context.Context, j *job, readers []reader) {
 		j.first = j.turn
 	}
 	worked := j.turn.Sub(j.first)
-	slow, inTheWay := worked > j.limit, worked > crowdTime && f.queued[j.plan.lane].Load() > 0
+	// A job of several owners must reach its limit, or they would never be set apart. The gate leaves most slots to other jobs.
+	slow, inTheWay := worked > j.limit, worked > crowdTime && len(j.owners) == 1 && f.queued[j.plan.lane].Load() > 0
 	j.over = ctx.Err() != nil || slow || inTheWay
 	j.due.Store(false)
 	j.timer.Reset(turnTime)

@@ -170,3 +170,25 @@ func TestAnOwnerOfManySharesGivesWayToOthers(t *testing.T) {
 		}
 	})
 }
+
+// The response is so large that a job of several owners may take longer than crowdTime.
+func TestOwnersAreSetApartWhileJobsWaitForSlots(t *testing.T) {
+	play := func(r *rig, _ *costlySchema) {
+		l, o := r.kafka.logs[0], recordtest.Options{Key: "big"}
+		for range 1000 {
+			o.Values = append(o.Values, string(fmt.Appendf(schema.AppendID(nil, 7), `{"a":1%6000s}`, "")))
+		}
+		b := recordtest.Batch(o)
+		clear(b[12:16])
+		l.batches, l.end = append(l.batches, b), 1000
+		l.append(1, 1)
+		r.f.queued[tail].Add(1)
+		r.f.queued[history].Add(1)
+		cheap, _ := r.filtered(0, byKey()), r.filtered(1, byValue())
+		r.pass(20 * time.Second)
+		r.expect(cheap.positions[0].Next > 1000, "the other owner's mirror is at %d", cheap.positions[0].Next)
+	}
+	for range 8 { // the mirrors' order is random, and only one order keeps them at the same offset
+		costly(t, play)
+	}
+}
