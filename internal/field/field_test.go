@@ -1,6 +1,7 @@
 package field
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -84,4 +85,20 @@ func FuzzParseCondition(f *testing.F) {
 			t.Errorf("%q of %q", text, value)
 		}
 	})
+}
+
+func TestDeepSelectionsAreComparedInOnePass(t *testing.T) {
+	var kept, hashed Selection
+	path := slices.Repeat(Path{"a"}, 200)
+	for s, action := range map[*Selection]Action{&kept: Keep, &hashed: Hash} {
+		if err := s.Add(path, action); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, found := hashed.Beyond(&kept); found {
+		t.Errorf("a hash shows more than %s", got)
+	}
+	if got, _ := kept.Beyond(&hashed); got != path.String() {
+		t.Errorf("the kept path is %q", got)
+	}
 }

@@ -30,6 +30,8 @@ type Selection struct {
 	// Guarded are those of Fields that lead to a hash, and that would pass with the rest if they had another name. See Guard.
 	Guarded []string
 	With    string // in JSON any value, and otherwise the content of a string
+
+	hashed string // spells what is hashed inside, for comparisons
 }
 
 var whole = &Selection{Rest: true}
@@ -45,26 +47,33 @@ func (s *Selection) Of(name string) *Selection {
 	return whole
 }
 
-// OfRenamed is Of for a field that has had other names. A hash follows its field.
-func (s *Selection) OfRenamed(name string, former ...string) *Selection {
+// OfRenamed is Of for a field that has had other names. A hash follows its field. The error is a Misfit.
+func (s *Selection) OfRenamed(name string, former ...string) (*Selection, error) {
 	for _, was := range former {
-		if slices.Contains(s.Guarded, was) && !slices.Contains(s.Guarded, name) {
-			return s.Fields[was]
+		switch {
+		case !slices.Contains(s.Guarded, was):
+		case !slices.Contains(s.Guarded, name):
+			name = was
+		case s.Fields[was].hashed != s.Fields[name].hashed: // either selection would pass what the other hashes
+			return nil, Misfit(fmt.Sprintf("one field has been both %s and %s: hash the same fields inside both", s.Fields[was].Path, s.Fields[name].Path))
 		}
 	}
-	return s.Of(name)
+	return s.Of(name), nil
 }
 
 // Guard fills Guarded at all levels, after the last Add. It reports whether anything is hashed.
 func (s *Selection) Guard() (hashes bool) {
+	var inside []byte
 	for _, name := range slices.Sorted(maps.Keys(s.Fields)) {
 		if !s.Fields[name].Guard() {
 			continue
 		}
 		if hashes = true; s.Rest {
 			s.Guarded = append(s.Guarded, name)
+			inside = fmt.Appendf(inside, "%q{%s}", name, s.Fields[name].hashed)
 		}
 	}
+	s.hashed = string(inside)
 	return hashes || s.Action == Hash
 }
 
@@ -144,14 +153,15 @@ func (s *Selection) Beyond(limit *Selection) (path string, found bool) {
 	case limit == nil || (s.Action != limit.Action && (s.Action != Hash || limit.Action != Keep)) || (s.Rest && !limit.Rest):
 		return cmp.Or(s.Path, "*"), true
 	}
-	for _, fields := range []map[string]*Selection{s.Fields, limit.Fields} {
-		for name, named := range fields {
-			if inner, beyond := s.Of(name).Beyond(limit.Of(name)); beyond {
-				if inner == "*" {
-					inner = named.Path
-				}
-				path, found = min(cmp.Or(path, inner), inner), true
+	either := map[string]*Selection{} // to visit a name twice would double the work at each level
+	maps.Copy(either, limit.Fields)
+	maps.Copy(either, s.Fields)
+	for name, named := range either {
+		if inner, beyond := s.Of(name).Beyond(limit.Of(name)); beyond {
+			if inner == "*" {
+				inner = named.Path
 			}
+			path, found = min(cmp.Or(path, inner), inner), true
 		}
 	}
 	return path, found

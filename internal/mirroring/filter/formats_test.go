@@ -555,3 +555,52 @@ func TestASecondFilterMakesNoTombstoneOfAnEmptyValue(t *testing.T) {
 		in = *v.Passed
 	}
 }
+
+func TestHashedFieldsThatSwapTheirNames(t *testing.T) {
+	const contact = ` message C { string email = 1; string phone = 2; }`
+	inAvro := avroRecord("C", avroField("email", `"string"`), avroField("phone", `"string"`))
+	for _, s := range []source{
+		sourceOf(proto3+`message U { C a = 1; C b = 2; string x = 3; string y = 4; }`+contact, proto3+`message U { C b = 1; C a = 2; string y = 3; string x = 4; }`+contact),
+		sourceOf(avroRecord("U", `{"name":"b","aliases":["a"],"type":`+inAvro+`}`, `{"name":"a","aliases":["b"],"type":"C"}`,
+			`{"name":"y","aliases":["x"],"type":"string"}`, `{"name":"x","aliases":["y"],"type":"string"}`)),
+	} {
+		value := s.encode(len(s), `{"b":{"email":"SECRET","phone":""},"a":{"email":"SECRET","phone":""},"y":"SECRET","x":"SECRET"}`)
+		for hash, misfit := range map[string]string{"x y a.email b.email": "", "x y a.email b.phone": "one field has been both a and b"} {
+			v := s.apply(filterOf(1, &mirrorpb.Filter{Keep: []string{"*"}, Hash: strings.Fields(hash)}), record.Content{Value: value})
+			if got, _, _ := strings.Cut(string(v.Misfit), ":"); got != misfit || (v.Passed != nil && strings.Contains(string(v.Passed.Value), "SECRET")) {
+				t.Errorf("%s, hash %s: misfit %q, passed %q", s[0].Type(), hash, v.Misfit, v.Passed)
+			}
+		}
+	}
+}
+
+func TestASchemaThatWasDeletedAndComesBackIsRead(t *testing.T) {
+	email := avroField("email", `"string"`)
+	s := sourceOf(avroRecord("U", `{"name":"address","type":"string","aliases":["email"]}`, `{"name":"mail","type":"string","aliases":["email"]}`),
+		avroRecord("U", `{"name":"address","type":"string","aliases":["email"]}`, email))
+	f := filterOf(1, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"email"}})
+	r := filter.NewReader(filter.Schemas{Earlier: previous, Find: func(tag schema.Tag) (filter.Schema, error) {
+		if tag.ID == 1 {
+			return nil, nil
+		}
+		return s.lookup(tag)
+	}})
+	r.Reset(record.Content{Value: s.encode(2, `{"address":"a","email":"b"}`)})
+	must(r.Apply(f))
+	v := s.apply(f, record.Content{Value: s.encode(1, `{"address":"SECRET","mail":"SECRET"}`)})
+	if got := digest.ReplaceAllString(s.decode(1, v.Passed.Value), "#"); got != `{"address":"#","mail":"#"}` {
+		t.Error(got)
+	}
+}
+
+func TestAHashFollowsALongChainOfAliases(t *testing.T) {
+	fields := []string{`{"name":"f0","type":"string","aliases":["email"]}`}
+	for n := range 1500 {
+		fields = append(fields, fmt.Sprintf(`{"name":"f%d","type":"string","aliases":["f%d"]}`, n+1, n))
+	}
+	s := sourceOf(avroRecord("U", fields...), avroRecord("U", avroField("f1500", `"string"`), avroField("email", `"string"`)))
+	v := s.apply(filterOf(2, &mirrorpb.Filter{Keep: []string{"*"}, Hash: []string{"email"}}), record.Content{Value: s.encode(2, `{"f1500":"SECRET","email":"SECRET"}`)})
+	if got := digest.ReplaceAllString(s.decode(2, v.Passed.Value), "#"); got != `{"f1500":"#","email":"#"}` {
+		t.Error(got)
+	}
+}

@@ -53,7 +53,7 @@ func (r *Reader) formerNames(f *Filter, v *value) (field.Names, error) {
 func (r *Reader) learn(h *history, hashed map[string]bool, v *value) error {
 	for h.meet(v.tag); len(h.unread) > 0; h.unread = h.unread[1:] {
 		if err := r.read(h, hashed, h.unread[0]); err != nil {
-			return fmt.Errorf("%w (to follow the hashed fields, the filter also reads the schema's earlier versions)", err)
+			return fmt.Errorf("%w (to follow the hashed fields beside a *, the filter also reads earlier schemas, and is at id %d)", err, h.unread[0].ID)
 		}
 	}
 	if h.followAliases(hashed); h.size > maxNames {
@@ -69,7 +69,8 @@ func (r *Reader) learn(h *history, hashed map[string]bool, v *value) error {
 
 func (r *Reader) read(h *history, hashed map[string]bool, tag schema.Tag) error {
 	s, err := r.schema(tag)
-	if errors.Is(err, errNoSchema) { // it was just deleted
+	if errors.Is(err, errNoSchema) { // it was just deleted, and may come back with the same id
+		delete(h.met, tag)
 		return nil
 	} else if err != nil {
 		return err
@@ -94,24 +95,29 @@ func (h *history) meet(tag schema.Tag) {
 
 // followAliases gives each field the hashed names of its aliases, since a field can be renamed twice.
 func (h *history) followAliases(hashed map[string]bool) {
-	for before := -1; before != h.size; {
-		before = h.size
-		for place, aliases := range h.names {
-			for _, alias := range aliases {
-				for _, name := range h.names[field.Place{Name: alias}] {
-					if hashed[name] {
-						h.add(place, name)
-					}
+	called := map[string][]field.Place{}
+	for place, names := range h.names {
+		for _, name := range names {
+			called[name] = append(called[name], place)
+		}
+	}
+	for name, places := range called {
+		for left := slices.Clone(places); hashed[name] && len(left) > 0; left = left[1:] {
+			for _, place := range called[left[0].Name] {
+				if h.add(place, name) {
+					left = append(left, place)
 				}
 			}
 		}
 	}
 }
 
-func (h *history) add(place field.Place, name string) {
-	if had := h.names[place]; h.size <= maxNames && !slices.Contains(had, name) {
+func (h *history) add(place field.Place, name string) (added bool) {
+	had := h.names[place]
+	if added = h.size <= maxNames && !slices.Contains(had, name); added {
 		h.names[place] = append(slices.Clip(had), name) // earlier histories share the slice
 		h.size++
 		clear(h.renames)
 	}
+	return added
 }

@@ -173,7 +173,7 @@ func (c *Cache) renew(t *topic.Topic, tag schema.Tag, e *entry) context.Context 
 // time says that there is none. What is at hand is returned even after ctx has ended. The rest is then read for a later call.
 func (c *Cache) Schema(ctx context.Context, t *topic.Topic, tag schema.Tag, since time.Time) (_ Schema, err error) {
 	s, old := c.cached(key{t.ID, tag})
-	if s == nil || old != nil {
+	if s == nil || (old != nil && (old.read.Before(since) || old.incarnation != c.source.Incarnation())) { // or else a slow read is always too old
 		if s, err = c.read(ctx, t, tag, since); errors.Is(err, ErrWanted) { // who waits asks again with the same time
 			since = time.Now().Add(-maxAge)
 			s, err = c.read(ctx, t, tag, since)

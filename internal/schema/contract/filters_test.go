@@ -53,3 +53,24 @@ func TestAFilterThatCantWaitFindsItsSchemaLater(t *testing.T) {
 		}
 	})
 }
+
+// No record has used some of the earlier schemas that a filter reads.
+func TestAFilterThatCantWaitFindsAnUnusedSchemaLater(t *testing.T) {
+	run(t, func(r *rig) {
+		r.Schemas.Store(int32(7), contracttest.Schema{Text: "ok"})
+		ended, cancel := context.WithCancel(r.t.Context())
+		cancel()
+		since, tag := time.Now(), schema.Tag{ID: 7}
+		if s, _ := r.cache.Schema(ended, &r.topic, tag, since); s != nil {
+			r.t.Error("it is known at once")
+		}
+		time.Sleep(5 * time.Second)
+		if s, err := r.cache.Schema(ended, &r.topic, tag, since); s == nil {
+			r.t.Errorf("later: %v", err)
+		}
+		r.Schemas.Delete(int32(7))
+		if s, err := r.cache.Schema(r.t.Context(), &r.topic, tag, time.Now()); s != nil || err != nil {
+			r.t.Errorf("after it was deleted: %v, %v", s, err)
+		}
+	})
+}

@@ -103,7 +103,9 @@ func (w *selector) record(s *Schema, passes *fields.Selection) error {
 				return bounded.Costly
 			}
 		}
-		if err := w.value(f.schema, passes.OfRenamed(f.name, had...)); err != nil {
+		if inner, err := passes.OfRenamed(f.name, had...); err != nil {
+			return err
+		} else if err := w.value(f.schema, inner); err != nil {
 			return err
 		}
 	}

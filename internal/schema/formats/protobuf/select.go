@@ -95,7 +95,9 @@ func (w *selector) follow(p *plan, passes *field.Selection) (*field.Selection, e
 			return nil, bounded.Costly
 		}
 		renamed = append(renamed, had...)
-		if inner := passes.OfRenamed(name, had...); inner != passes.Of(name) {
+		if inner, err := passes.OfRenamed(name, had...); err != nil {
+			return nil, err
+		} else if inner != passes.Of(name) {
 			if followed == passes {
 				followed = &field.Selection{Rest: true, Fields: maps.Clone(passes.Fields)}
 			}
