@@ -76,3 +76,21 @@ func TestOnlyAllowedMirrorsAreCopied(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheAgentsFileAllowsUnprovenDeletes(t *testing.T) {
+	for _, allowed := range []string{filter.Debezium, "Debezium-Full"} {
+		f, err := filtersOf(t, "filters: {allow: [{from: a, share: b, format: json, where: [tenant=acme], envelope: "+allowed+"}]}")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, asked := range []string{filter.Debezium, filter.DebeziumFull} {
+			rules, err := filter.Parse(&mirrorpb.Filter{Format: "json", Envelope: asked, Where: []string{"tenant=acme"}, Keep: []string{"id"}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := f.Check("a", "b", rules); (err != nil) != (allowed == filter.Debezium && asked == filter.DebeziumFull) {
+				t.Errorf("%s allowed, %s asked: %v", allowed, asked, err)
+			}
+		}
+	}
+}

@@ -21,8 +21,8 @@ const (
 const OnlyKey field.Misfit = "before is missing or looks made up, so the filter can't tell whose row it was, and readers may keep that row. " +
 	"In PostgreSQL, run ALTER TABLE with REPLICA IDENTITY FULL. In MySQL, set binlog_row_image=FULL"
 
-// Unproven is the misfit for an old row that meets the conditions, and may be made up without looking so.
-const Unproven field.Misfit = "deletes are withheld, because Debezium may have made up their old rows. " +
+// Unproven is the misfit for an old row that may be made up without looking so.
+const Unproven field.Misfit = "a delete was withheld, because Debezium may have made up its old row, and readers may keep that row. " +
 	"If the table has REPLICA IDENTITY FULL, or binlog_row_image=FULL in MySQL, say so with --envelope debezium-full"
 
 const errNoChange field.Misfit = "the value is not a change from Debezium, with op, before and after"
@@ -211,8 +211,13 @@ func (r *Reader) judgeBefore(rules *Rules, before *row, op byte, c change) (chan
 	if err == nil && !c.after {
 		err = r.checkOldRow(rules.format, before, op == 'd')
 	}
-	if err == nil && !c.after && was == passed && rules.NeedsProof() {
-		err = r.proveOldRow(rules.format, before)
+	if err == nil && was == passed && rules.NeedsProof() {
+		err = r.proveOldRow(rules.format, before, "")
+	} else if err == nil && op == 'd' && rules.NeedsProof() { // a default that fails a condition would lose the reader's delete in silence
+		err = r.proveOldRow(rules.format, before, r.verdict.Unmet)
+	}
+	if c.after && errors.Is(err, Unproven) { // the row may have been another's, so only the new row passes
+		return c, nil
 	}
 	switch c.before = was == passed; {
 	case err != nil:

@@ -15,8 +15,9 @@ import (
 // A database that logs only the key of a deleted row leaves Debezium to fill the other columns with null, a zero or their default.
 // Nothing marks such a row, so this file must tell it from a real row by its values.
 
-// proveOldRow fails with Unproven unless a condition's column has a value that Debezium can't have made up.
-func (r *Reader) proveOldRow(format string, before *row) error {
+// proveOldRow fails with Unproven unless each condition that decides has a value that Debezium can't have made up. One real column says
+// nothing of the others, since the database logs the columns of the key, or of an index. unmet is the condition that the row fails, or "".
+func (r *Reader) proveOldRow(format string, before *row, unmet string) error {
 	v, err := r.value(format)
 	if err != nil {
 		return err
@@ -24,14 +25,19 @@ func (r *Reader) proveOldRow(format string, before *row) error {
 	defaults, err := v.defaults()
 	for i := 0; err == nil && i < len(before.conditions); i++ {
 		c := &before.conditions[i]
+		if unmet != "" && unmet != c.text {
+			continue
+		}
 		var found field.Value
 		found, err = v.find(c)
-		// A default can't be compared with a value, since a schema spells dates and decimals in another way.
-		if fallback, listed := defaults[c.about.Path[len(before.at.about.Path)]]; err == nil && listed && isZero(fallback) && !isZero(string(found.Text)) {
-			return nil
+		// A default can't be compared with a value, since a schema spells dates and decimals in another way. The parts of a made-up
+		// column need not be zeros, as in the year 1970.
+		path := c.about.Path[len(before.at.about.Path):]
+		if fallback, listed := defaults[path[0]]; !listed || len(path) > 1 || !isZero(fallback) || isZero(string(found.Text)) {
+			return cmp.Or(err, error(Unproven))
 		}
 	}
-	return cmp.Or(err, error(Unproven))
+	return err
 }
 
 // checkOldRow fails with OnlyKey if a condition was judged by a column that may be made up.
@@ -137,7 +143,7 @@ func (v *value) columns(path field.Path) ([]field.Value, error) {
 }
 
 // zero matches what Debezium writes for a column that can't be null, in any type.
-var zero = lazyregexp.New(`^(|null|false|\[\]|\{\}|AA==|P0Y0M0DT0H0M0S|1970-01-01|(1970-01-01T)?0[0.:-]*Z?)$`)
+var zero = lazyregexp.New(`^(|null|false|\[\]|\{\}|AA==|P0Y0M0DT0H0M0S|1970-01-01Z?|(1970-01-01T)?0[0.:-]*Z?)$`)
 
 func isZero(text string) bool { return zero.MatchString(text) }
 

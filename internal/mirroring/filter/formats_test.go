@@ -386,11 +386,37 @@ func TestI17AMadeUpRowNeverPassesWithoutTheOwnersWord(t *testing.T) {
 	})
 }
 
+func TestEachConditionNeedsItsOwnProof(t *testing.T) {
+	// The table's identity is an index with id and team. The column tenant has the default house.
+	madeUp, after := &row{ID: 7, Tenant: "house", Team: 5, Note: "a default that the schema spells otherwise"}, &row{7, "house", 6, "a", "s"}
+	for _, x := range encodings {
+		apply := func(e envelope, where ...string) (*envelope, filter.Verdict) {
+			return x.filter(t, filterOf(x.id, &mirrorpb.Filter{Envelope: filter.Debezium, Where: where, Keep: []string{"id", "team"}}), e)
+		}
+		for _, where := range [][]string{{"id>1", "tenant=house"}, {"tenant!=acme", "team=5"}, {"tenant=acme"}, {"team=5", "tenant=acme"}} {
+			if got, v := apply(envelope{Op: "d", Before: madeUp}, where...); got != nil || v.Misfit != filter.Unproven {
+				t.Errorf("%v, %s: a delete gives %+v, and the misfit %q", x, where, got, v.Misfit)
+			}
+		}
+		if got, v := apply(envelope{Op: "d", Before: madeUp}, "team=4", "tenant=house"); got != nil || (v.Misfit == "") != x.tellsDefaults() {
+			t.Errorf("%v: the delete of another team's row gives %+v, and the misfit %q", x, got, v.Misfit)
+		}
+		if got, v := apply(envelope{Op: "u", Before: madeUp, After: after}, "tenant=house"); got == nil || got.Op != "u" || got.Before != nil || got.After == nil {
+			t.Errorf("%v: an update gives %+v, and the misfit %q", x, got, v.Misfit)
+		}
+	}
+	value := `{"schema":{"fields":[{"fields":[{"field":"born"}]}]},"payload":{"op":"d","before":{"id":7,"born":{"year":1970}}}}`
+	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"born.year<2000"}})
+	if v := envelopes.apply(f, record.Content{Value: []byte(value)}); v.Passed != nil || v.Misfit != filter.Unproven {
+		t.Errorf("a part of a column: %+v", v)
+	}
+}
+
 func TestZerosOfAllTypesProveNoRow(t *testing.T) {
 	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"c!=x"}})
 	for text, proves := range map[string]bool{
 		"0.00": false, "00:00:00Z": false, "1970-01-01T00:00:00.000Z": false, "00000000-0000-0000-0000-000000000000": false, "P0Y0M0DT0H0M0S": false,
-		"0.01": true, "1970-01-02": true, "Z": true,
+		"1970-01-01Z": false, "0.01": true, "1970-01-02": true, "Z": true,
 	} {
 		value := `{"schema":{"fields":[{"fields":[{"field":"c"}]}]},"payload":{"op":"d","before":{"c":"` + text + `","a":1,"b":2,"d":3}}}`
 		if v := envelopes.apply(f, record.Content{Value: []byte(value)}); (v.Passed != nil) != proves {
@@ -523,6 +549,10 @@ func TestAnotherEnvelopeIsAWiderFilter(t *testing.T) {
 	changes := must(filter.Parse(&mirrorpb.Filter{Format: filter.JSON, Where: []string{"a=1"}, Keep: []string{"a"}, Envelope: filter.Debezium}))
 	if plain.Within(changes) == nil || changes.Within(plain) == nil || changes.Within(changes) != nil || plain.Implies(changes) || !changes.Implies(changes) {
 		t.Error("the envelope makes no difference")
+	}
+	full := must(filter.Parse(&mirrorpb.Filter{Format: filter.JSON, Where: []string{"a=1"}, Keep: []string{"a"}, Envelope: filter.DebeziumFull}))
+	if full.Within(changes) == nil || changes.Within(full) != nil || full.Within(full) != nil {
+		t.Error("the owner's word doesn't make a filter wider")
 	}
 }
 

@@ -168,7 +168,11 @@ func (p *filterForm) describe() []string {
 		lines[0] = "Only records pass for which this holds: " + strings.Join(p.where, ", and ")
 	}
 	if p.Envelope != "" {
-		lines = append(lines, "Records are changes from Debezium. The names are those of columns, and a row that leaves the conditions is deleted.")
+		deletes := "A delete is withheld if Debezium may have made up the values that the conditions are about."
+		if strings.EqualFold(strings.TrimSpace(p.Envelope), rules.DebeziumFull) {
+			deletes = "You say that the table has REPLICA IDENTITY FULL. If it doesn't, readers may get the keys of other rows."
+		}
+		lines = append(lines, "Records are changes from Debezium. The names are those of columns, and a row that leaves the conditions becomes a delete.", deletes)
 	}
 	if !p.selects() {
 		return append(lines, "They pass whole: all fields, the key and the headers, also those that are added later.")

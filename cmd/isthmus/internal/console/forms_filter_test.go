@@ -176,6 +176,11 @@ func TestAFilterOfChangesNamesColumns(t *testing.T) {
 	if !strings.Contains(body, "changes from Debezium. The names are those of columns") || strings.Contains(body, "Keep customer.email") {
 		t.Errorf("the form says:\n%s", body)
 	}
+	const word = "You say that the table has REPLICA IDENTITY FULL"
+	if _, other := s.confirmed(filtering[0] + "&envelope=debezium&keep=id&where=tenant%3Dacme"); !strings.Contains(body, word) || strings.Contains(other, word) ||
+		!strings.Contains(other, "A delete is withheld if") {
+		t.Errorf("the two envelopes are confirmed with:\n%s\nand:\n%s", body, other)
+	}
 	if s.post("admin", answered); !strings.Contains(fmt.Sprint(s.ran), "debezium-full") {
 		t.Errorf("the form ran %q", s.ran)
 	}

@@ -93,8 +93,8 @@ func Suits(ctx context.Context, o *cli.Operator, local string, compacted bool, w
 		warnings = append(warnings, mirrortext.DeletesWithheld)
 	}
 	if rules.NeedsProof() && !earlier.NeedsProof() {
-		warnings = append(warnings, "Debezium may make up the old row of a delete. So deletes are withheld in Protobuf, in JSON without schema, and if the "+
-			"conditions' columns have defaults. If the table has REPLICA IDENTITY FULL, say so with --envelope debezium-full, and deletes pass")
+		warnings = append(warnings, "Debezium may make up the old row of a delete. So deletes are withheld in Protobuf, in JSON without schema, and if a "+
+			"condition's column has a default, or is null or zero. If the table has REPLICA IDENTITY FULL, say so with --envelope debezium-full")
 	}
 	return warnings, nil
 }

@@ -82,7 +82,7 @@ func TestDeletesWithoutASchemaNeedTheOwnersWord(t *testing.T) {
 	d := filterDesk(t)
 	d.types(`{"op":"d","before":{"id":3,"tenant":"","n":0,"plan":"free"},"after":null}`+"\n", "produce cdc --create", 0)
 	d.runs("mirror create m --from cdc --share out --envelope debezium --where plan=free --keep id --wait 0", "deletes are withheld", "--envelope debezium-full")
-	d.awaitsWords("status", "has a problem: deletes are withheld")
+	d.awaitsWords("status", "has a problem: a delete was withheld")
 	d.types("", "mirror alter m --envelope debezium-full", 1, "whole old rows", "--yes")
 	d.runs("mirror alter m --envelope debezium-full --yes")
 	d.types(`{"op":"d","before":{"id":4,"tenant":"a","n":1,"plan":"free"},"after":null}`+"\n", "produce cdc", 0)

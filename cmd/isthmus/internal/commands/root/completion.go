@@ -26,7 +26,7 @@ var commonCompletions = cli.Completions{
 		"control-ca":         cli.AnyFile,
 		"description":        cli.Freely,
 		"file":               cli.AnyFile,
-		"--envelope":         cli.OneOf("debezium", "none"),
+		"--envelope":         cli.OneOf("debezium", "debezium-full", "none"),
 		"grant --format":     filterFormats,
 		"invite --format":    filterFormats,
 		"mirror --format":    filterFormats,

@@ -79,3 +79,9 @@ func TestCompletionTablesDoNotOverlap(t *testing.T) {
 		}
 	}
 }
+
+func TestCompletionOffersEachEnvelope(t *testing.T) {
+	if got := offers(t, "mirror create --envelope deb"); !slices.Equal(got, []string{"debezium", "debezium-full"}) {
+		t.Errorf("a shell offers %q", got)
+	}
+}
