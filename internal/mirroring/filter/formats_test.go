@@ -412,6 +412,17 @@ func TestEachConditionNeedsItsOwnProof(t *testing.T) {
 	}
 }
 
+func TestADecimalWhoseBytesSpellZeroIsADefault(t *testing.T) {
+	for fallback, proves := range map[string]bool{`"0"`: false, `"\u0000"`: true} {
+		price := `{"name":"price","type":{"type":"bytes","logicalType":"decimal","precision":4,"scale":0},"default":` + fallback + `}`
+		s := sourceOf(avroRecord("Envelope", avroField("before", `["null",`+avroRecord("Value", price, avroField("note", `"string"`))+`]`), avroField("op", `"string"`)))
+		f := filterOf(1, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"price>1"}})
+		if v := s.apply(f, record.Content{Value: s.encode(1, `{"before":{"price":48,"note":"n"},"op":"d"}`)}); (v.Passed != nil) != proves {
+			t.Errorf("with the default %s: %+v", fallback, v)
+		}
+	}
+}
+
 func TestZerosOfAllTypesProveNoRow(t *testing.T) {
 	f := filterOf(0, &mirrorpb.Filter{Envelope: filter.Debezium, Where: []string{"c!=x"}})
 	for text, proves := range map[string]bool{

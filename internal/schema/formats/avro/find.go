@@ -2,6 +2,8 @@ package avro
 
 import (
 	"cmp"
+	"encoding/base64"
+	"slices"
 
 	fields "github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/bounded"
@@ -118,6 +120,10 @@ func (s *Schema) Defaults(name string) map[string]string {
 		for _, f := range branch.fields {
 			if all[f.name] = ""; f.fallback != nil {
 				all[f.name] = f.fallback.Text()
+			}
+			// As text, the bytes of the decimal 48 would be the digit 0. The default of a union is of its first branch.
+			if first := append(slices.Clip(f.schema.branches), f.schema)[0]; first.kind == kindBytes || first.kind == kindFixed {
+				all[f.name] = base64.StdEncoding.EncodeToString([]byte(all[f.name]))
 			}
 		}
 	}
