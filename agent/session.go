@@ -8,6 +8,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -109,10 +110,7 @@ func (a *Agent) accessChanged(b client.Beat) {
 	a.topics.AccessChanged()
 	a.registry.AccessChanged()
 	a.setQuota(b.Quota, b.Agents)
-	select {
-	case a.grantsChanged <- struct{}{}:
-	default: // one is waiting
-	}
+	sched.Signal(a.grantsChanged)
 }
 
 // topicsChanged runs when a heartbeat brings changes of topics.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
@@ -45,10 +46,7 @@ func (a *Agent) started() error {
 	if result := s.result.Load(); result != nil {
 		return *result
 	}
-	select {
-	case s.asked <- struct{}{}:
-	default: // somebody has asked before
-	}
+	sched.Signal(s.asked)
 	if what := a.waiting.Load(); what != nil {
 		return errors.New(*what)
 	}
@@ -77,10 +75,7 @@ func (a *Agent) awaitBucket(ctx context.Context) error {
 			break
 		}
 		a.log.Warn("/startupz fails, because the agent can use none of its shares; trying again", "error", err)
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
+		sched.Pause(ctx, pause)
 	}
 	return nil //nolint:nilerr // /startupz reports the error, and the agent goes on
 }

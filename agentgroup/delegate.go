@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // maxMembers limits how much memory somebody with the group's key can make this agent use.
@@ -72,10 +74,7 @@ func (g *Group) memberChanged(change string, n *memberlist.Node) {
 	members := len(g.known)
 	g.mu.Unlock()
 	g.log.Debug("member changed", "change", change, "agent", n.Name, "node", m.NodeID, "members", members)
-	select {
-	case g.changed <- struct{}{}:
-	default:
-	}
+	sched.Signal(g.changed)
 	if g.onChange != nil {
 		g.onChange()
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 	"github.com/isthmusdata/isthmus/internal/test/proc"
@@ -204,10 +205,8 @@ func (c *Cluster) Compacted(ctx context.Context, entries float64) error {
 		if time.Since(began) > waitLimit {
 			return fmt.Errorf("the index still has %.0f entries, and compaction should leave %.0f", now, entries)
 		}
-		select {
-		case <-ctx.Done():
+		if !sched.Pause(ctx, time.Second) {
 			return ctx.Err()
-		case <-time.After(time.Second):
 		}
 	}
 }

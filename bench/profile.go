@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // profile takes a CPU profile of each process of a cluster during a load, if Profiles is set. It does so only in the
@@ -23,9 +25,7 @@ func (e *Env) profile(ctx context.Context, c *Cluster, name string, after, lengt
 	var all sync.WaitGroup
 	for _, p := range c.Processes() {
 		all.Go(func() {
-			select {
-			case <-time.After(after):
-			case <-ctx.Done():
+			if !sched.Pause(ctx, after) {
 				return
 			}
 			file := filepath.Join(e.Profiles, name+"-"+p.Name+".pb.gz")

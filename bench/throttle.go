@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/isthmusdata/isthmus/internal/bench"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // throttled is a load on two shares. The bucket of one of them throttles for some time.
@@ -136,8 +137,8 @@ func everySecond(ctx context.Context, c *Cluster, n int) ([]requests, error) {
 	all := make([]requests, 0, n+1)
 	start := time.Now()
 	for i := range n + 1 {
-		if err := until(ctx, start.Add(time.Duration(i)*time.Second)); err != nil {
-			return nil, err
+		if !sched.Pause(ctx, time.Until(start.Add(time.Duration(i)*time.Second))) {
+			return nil, ctx.Err()
 		}
 		p, err := counters(ctx, c.producers)
 		if err != nil {
@@ -153,17 +154,6 @@ func everySecond(ctx context.Context, c *Cluster, n int) ([]requests, error) {
 		})
 	}
 	return all, nil
-}
-
-func until(ctx context.Context, t time.Time) error {
-	timer := time.NewTimer(time.Until(t))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // sum combines counts and latencies into a result.

@@ -152,7 +152,7 @@ func (h *Handler) checkIncarnation() {
 		h.incarnation = now
 		h.generation++
 		h.planner.reset()
-		h.signal(h.restarts)
+		sched.Signal(h.restarts)
 	}
 }
 
@@ -163,14 +163,7 @@ func (h *Handler) Withdraw() {
 	defer h.mu.Unlock()
 	h.generation++ // ignore the answers that are in flight
 	h.planner.invalidateAll()
-	h.signal(h.restarts)
-}
-
-func (h *Handler) signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
+	sched.Signal(h.restarts)
 }
 
 // take waits for a token that is certain to come.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -13,7 +14,7 @@ import (
 // ask sends the queries that the planner has raised, and updates the watch. The caller holds mu.
 func (h *Handler) ask() {
 	if len(h.planner.dirty) > 0 {
-		h.signal(h.changed)
+		sched.Signal(h.changed)
 	}
 	pending := h.planner.take()
 	for len(pending) > 0 && !h.closed {

@@ -61,7 +61,7 @@ func (h *Handler) follow(ctx context.Context) error {
 	h.mu.Lock()
 	generation := h.generation
 	h.planner.watchStarted()
-	h.signal(h.changed)
+	sched.Signal(h.changed)
 	h.mu.Unlock()
 	updated := make(chan struct{})
 	h.sched.Go(func() {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
@@ -146,12 +147,7 @@ func (r *Runner) post(f func(*Writer, Now)) {
 	r.signal()
 }
 
-func (r *Runner) signal() {
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
-}
+func (r *Runner) signal() { sched.Signal(r.wake) }
 
 var (
 	errStopped = errors.New("the agent is stopping")

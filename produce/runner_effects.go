@@ -1,12 +1,12 @@
 package produce
 
 import (
-	"context"
 	"errors"
 	"log/slog"
 	"math/rand/v2"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -109,7 +109,7 @@ func (r *Runner) askEnd(session uint64) {
 			return // the writer gives up the session, and logs in again
 		}
 		r.rateLog.Warn("end", "cannot end the session, retrying", "session", session, "error", err)
-		pause(r.ctx, r.backoff(try))
+		sched.Pause(r.ctx, r.backoff(try))
 	}
 }
 
@@ -131,7 +131,7 @@ func (r *Runner) login(last uint64) {
 			r.post(func(w *Writer, now Now) { w.SessionStarted(now, s) })
 			return
 		}
-		pause(r.ctx, r.backoff(try))
+		sched.Pause(r.ctx, r.backoff(try))
 	}
 }
 
@@ -147,15 +147,6 @@ func (r *Runner) denied(err error) {
 func (r *Runner) backoff(try int) time.Duration {
 	d := min(r.cfg.RetryMin<<min(try-1, 20), r.cfg.RetryMax)
 	return d/2 + time.Duration(rand.Int64N(int64(d/2)+1))
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
 }
 
 // report logs and counts an event of the writer.

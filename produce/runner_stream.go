@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -31,10 +32,7 @@ func (s *stream) push(c *segment.Commit) {
 	s.mu.Lock()
 	s.queue = append(s.queue, c)
 	s.mu.Unlock()
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	sched.Signal(s.wake)
 }
 
 func (s *stream) take(buf []*segment.Commit) []*segment.Commit {
@@ -60,7 +58,7 @@ func (s *stream) run() {
 			s.r.post(func(w *Writer, now Now) { w.SessionDenied(now, s.session) })
 		}
 		s.r.rateLog.Warn("stream", "commit stream to the control plane broke, opening another", "session", s.session, "error", err)
-		pause(s.ctx, s.r.backoff(try))
+		sched.Pause(s.ctx, s.r.backoff(try))
 	}
 }
 

@@ -26,6 +26,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/proxydial"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // Client is a client of one control plane. Its methods may be called concurrently.
@@ -326,12 +327,8 @@ func (n node) connectError(ctx context.Context) string {
 
 // sleep pauses for a random time between d/2 and d.
 func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d/2 + rand.N(d/2+1))
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
+	if !sched.Pause(ctx, d/2+rand.N(d/2+1)) {
 		return context.Cause(ctx)
 	}
+	return nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 	"github.com/isthmusdata/isthmus/internal/meter"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -219,12 +220,7 @@ func (m *Membership) keep(ctx context.Context, g Grant) {
 }
 
 // BeatNow sends the next heartbeat at once, because the control plane may have changes that this agent needs. It doesn't wait.
-func (m *Membership) BeatNow() {
-	select {
-	case m.hurry <- struct{}{}:
-	default:
-	}
-}
+func (m *Membership) BeatNow() { sched.Signal(m.hurry) }
 
 // UseKeys records that the agent uses an epoch of the group's keys. The next heartbeat confirms it.
 func (m *Membership) UseKeys(epoch uint64) { m.epoch.Store(epoch) }
@@ -380,8 +376,5 @@ func (m *Membership) forget(session uint64) {
 		return
 	}
 	m.grant = Grant{}
-	select {
-	case m.changed <- struct{}{}:
-	default:
-	}
+	sched.Signal(m.changed)
 }

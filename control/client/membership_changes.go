@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -56,10 +57,7 @@ func (n *news) ask(since time.Time) {
 	if n.sent.After(since) {
 		return
 	}
-	select {
-	case n.asked <- struct{}{}:
-	default: // another request has asked
-	}
+	sched.Signal(n.asked)
 }
 
 // await waits for the answer to a heartbeat that has begun since a time. The timeout counts from the first request that waited in vain,

@@ -20,6 +20,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/objstore/s3store"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -70,10 +71,7 @@ func (p *pinPublisher) run(ctx context.Context) {
 			stored = ""
 			p.result.Store(nil)
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
+		sched.Pause(ctx, pause)
 	}
 }
 

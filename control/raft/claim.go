@@ -13,6 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/conditional"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -252,10 +253,8 @@ func (c *claim) retryWhile(ctx context.Context, try func(context.Context) error,
 			return err
 		}
 		c.log.Warn("the bucket does not answer, trying again", "key", c.key, "error", err)
-		select {
-		case <-ctx.Done():
+		if !sched.Pause(ctx, wait/2+rand.N(wait)) {
 			return fmt.Errorf("%w (last: %w)", context.Cause(ctx), err)
-		case <-time.After(wait/2 + rand.N(wait)):
 		}
 	}
 }

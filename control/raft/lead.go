@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/statetime"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 func (n *Node) run() {
@@ -304,12 +305,7 @@ func (n *Node) snapshotDue(now time.Duration) bool {
 		(oldest != 0 && now-time.Duration(oldest) >= n.config.SnapshotAge)
 }
 
-func (n *Node) pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
+func (n *Node) pause(ctx context.Context, d time.Duration) { sched.Pause(ctx, d) }
 
 // Snapshot writes the state to disk and shortens the log. A leader first checks its claim and takes another turn
 // (I12). Any earlier copy of its data directory then lacks a turn that the bucket has.

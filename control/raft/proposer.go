@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/statetime"
 	"github.com/isthmusdata/isthmus/internal/fair"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // Pending is a proposal without an answer. Its commands are applied together.
@@ -309,9 +310,4 @@ func (p *proposer) answer(b *Pending, results []control.Result, err error) {
 	close(b.done)
 }
 
-func (p *proposer) signal() {
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
-}
+func (p *proposer) signal() { sched.Signal(p.wake) }

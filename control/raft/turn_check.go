@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // turnChecker lets a leader notice that a copy of its data directory leads (I12). Before an entry is written, it
@@ -70,10 +72,7 @@ func (r *turnChecker) start(ctx context.Context) (wait chan struct{}) {
 func (r *turnChecker) run(ctx context.Context) {
 	at := r.now()
 	for !r.check(ctx) && ctx.Err() == nil {
-		select {
-		case <-ctx.Done():
-		case <-time.After(r.pause):
-		}
+		sched.Pause(ctx, r.pause)
 		at = r.now()
 	}
 	r.mu.Lock()

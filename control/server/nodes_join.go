@@ -19,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
@@ -80,10 +81,8 @@ func (s *service) joinCluster(ctx context.Context, j raft.Joining) (raft.Admissi
 			s.log.Info("waiting for a control node that leads and lets this one join", "node", j.Self.ID, "address", j.Self.Address, "last", last)
 			noticed = time.Now()
 		}
-		select {
-		case <-ctx.Done():
+		if !sched.Pause(ctx, joinPause) {
 			return raft.Admission{}, fmt.Errorf("%w (last: %s)", context.Cause(ctx), last)
-		case <-time.After(joinPause):
 		}
 	}
 }
@@ -147,10 +146,8 @@ func (s *service) importFromBucket(ctx context.Context, self raft.Peer) (id raft
 			s.log.Info("waiting for the cluster's authority in the bucket; the other nodes need the same --secrets-key", "last", err)
 			noticed = time.Now()
 		}
-		select {
-		case <-ctx.Done():
+		if !sched.Pause(ctx, joinPause) {
 			return id, context.Cause(ctx)
-		case <-time.After(joinPause):
 		}
 	}
 }

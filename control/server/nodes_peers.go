@@ -17,6 +17,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 const (
@@ -102,10 +103,7 @@ func (s *service) meetOthers(ctx context.Context) {
 			}
 		}
 		calls.Wait()
-		select {
-		case <-ctx.Done():
-		case <-time.After(interval):
-		}
+		sched.Pause(ctx, interval)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/schemacheck"
 	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
@@ -75,10 +76,7 @@ func (s *service) runComparisons(ctx context.Context) {
 				s.log.Warn("a schema was not compared with the earlier ones of its topic, trying again", "topic", u.Topic.Name, "error", err)
 			}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(wait):
-		}
+		sched.Pause(ctx, wait)
 	}
 }
 

@@ -28,6 +28,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/controlplane/paced"
 	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -187,10 +188,8 @@ func (s *service) lead(ctx context.Context) {
 			return
 		}
 		// The term of a diskless node continues if the bucket fails to confirm it once. Nobody else would serve.
-		select {
-		case <-ctx.Done():
+		if !sched.Pause(ctx, contactInterval) {
 			return
-		case <-time.After(contactInterval):
 		}
 	}
 	s.leases.reset(live, s.now()) // only now can agents renew them

@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/grouplog"
 	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
 	"github.com/isthmusdata/isthmus/internal/fair"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // term is the coordinator during one leadership of this node: the group log, and the goroutines that run its timers and write its queue to
@@ -106,9 +107,9 @@ func (tm *term) withLog(f func(l *grouplog.Log, now int64)) error {
 	}
 	f(tm.groups, tm.t.now())
 	if tm.groups.Queued() {
-		signal(tm.wake)
+		sched.Signal(tm.wake)
 	}
-	signal(tm.rearm)
+	sched.Signal(tm.rearm)
 	return nil
 }
 
@@ -122,13 +123,6 @@ func (tm *term) change(ctx context.Context, f func(l *grouplog.Log, now int64)) 
 		}
 	})
 	return cmp.Or(err, late)
-}
-
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }
 
 // withMachine calls f with the coordinator and handles its output.

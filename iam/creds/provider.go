@@ -14,6 +14,7 @@ import (
 	"github.com/aws/smithy-go/logging"
 
 	"github.com/isthmusdata/isthmus/internal/awsconfig"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 const (
@@ -330,12 +331,7 @@ func (p *Provider) measure(server time.Time) {
 }
 
 // wakeRun wakes Run after a change.
-func (p *Provider) wakeRun() {
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
-}
+func (p *Provider) wakeRun() { sched.Signal(p.wake) }
 
 // Run renews credentials until ctx ends. It gets the first ones at once.
 func (p *Provider) Run(ctx context.Context) {

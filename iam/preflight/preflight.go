@@ -29,6 +29,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // Result is the result of a check.
@@ -430,12 +431,8 @@ func (r *runner) parts(key string) func(context.Context) error {
 }
 
 func wait(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
+	if !sched.Pause(ctx, d) {
 		return ctx.Err()
 	}
+	return nil
 }

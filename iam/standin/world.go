@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // Options configure a World. The zero value is valid.
@@ -175,12 +176,7 @@ func (w *World) delayOrAbort(s Service, r *http.Request) {
 	t := w.outages[s]
 	w.mu.Unlock()
 	if t.slow > 0 {
-		timer := time.NewTimer(t.slow)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-		case <-r.Context().Done():
-		}
+		sched.Pause(r.Context(), t.slow)
 	}
 	if t.down {
 		panic(http.ErrAbortHandler)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // writeBursts sends Burst records at a time to one partition, and waits until they are acknowledged, or until their transaction is
@@ -19,7 +21,7 @@ func (r *run) writeBursts(ctx context.Context, client *kgo.Client, index int) er
 	// Producers start one after the other, not all at once.
 	due := time.Now().Add(interval * time.Duration(index) / time.Duration(r.config.Clients))
 	for n := 0; !r.over() && ctx.Err() == nil; n++ {
-		if wait := time.Until(due); wait > 0 && !sleep(ctx, wait) {
+		if wait := time.Until(due); wait > 0 && !sched.Pause(ctx, wait) {
 			break
 		}
 		if err := r.burst(ctx, client, index, &streams[n%len(streams)], values, due); err != nil {

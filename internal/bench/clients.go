@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // write is one producer. It sends a record whenever one is due, to all partitions in turn.
@@ -28,7 +30,7 @@ func (r *run) write(ctx context.Context, index int) error {
 	for n := 0; !r.over() && ctx.Err() == nil; n++ {
 		if interval > 0 {
 			due = due.Add(interval)
-			if wait := time.Until(due); wait > 0 && !sleep(ctx, wait) {
+			if wait := time.Until(due); wait > 0 && !sched.Pause(ctx, wait) {
 				break
 			}
 		} else {

@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // positions returns where the readers begin. If the run writes, this is the end, so that it reads only its own
@@ -85,7 +87,7 @@ func sumAfterMarkers(ctx context.Context, stable, ends offsetLister, topics []st
 		if time.Now().After(deadline) {
 			return 0, fmt.Errorf("a transaction is still open after %v", catchUp)
 		}
-		if !sleep(ctx, 100*time.Millisecond) {
+		if !sched.Pause(ctx, 100*time.Millisecond) {
 			return 0, ctx.Err()
 		}
 	}
@@ -106,7 +108,7 @@ func listOffsets(ctx context.Context, list offsetLister, topics []string, create
 			err = offsets.Error()
 		}
 		missing := errors.Is(err, kerr.UnknownTopicOrPartition) && !created
-		if missing || !kerr.IsRetriable(err) || time.Now().After(deadline) || !sleep(ctx, 100*time.Millisecond) {
+		if missing || !kerr.IsRetriable(err) || time.Now().After(deadline) || !sched.Pause(ctx, 100*time.Millisecond) {
 			return offsets, err
 		}
 	}

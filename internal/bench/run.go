@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // Progress is called once a second during a run.
@@ -290,7 +292,7 @@ func (r *run) awaitEnd(ctx context.Context) {
 		r.mu.Lock()
 		done := r.count[consuming].records >= r.available*int64(len(r.ledgers))
 		r.mu.Unlock()
-		if done || !sleep(ctx, time.Millisecond) {
+		if done || !sched.Pause(ctx, time.Millisecond) {
 			return
 		}
 	}
@@ -301,24 +303,12 @@ func (r *run) awaitReaders(ctx context.Context) {
 	unread := func() int64 { return r.counts().Lost }
 	_ = drain(ctx, unread, func(ctx context.Context) error { // the result reports unread records as lost
 		for unread() > 0 && !r.isSettled() {
-			if !sleep(ctx, 20*time.Millisecond) {
+			if !sched.Pause(ctx, 20*time.Millisecond) {
 				return ctx.Err()
 			}
 		}
 		return nil
 	})
-}
-
-// sleep waits for d. It returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(max(d, 0))
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
 }
 
 // report calls progress once a second until stop is called.

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // Usage has the resources that the server processes used in the measured time.
@@ -59,7 +61,7 @@ func Watch(ctx context.Context, pids []int, length time.Duration) (Usage, error)
 	if err != nil {
 		return Usage{}, err
 	}
-	if length > 0 && !sleep(ctx, length) {
+	if length > 0 && !sched.Pause(ctx, length) {
 		return Usage{}, ctx.Err()
 	}
 	after, err := readServers(pids)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 const (
@@ -51,7 +53,7 @@ func (c *conn) push(add func(dst []byte) []byte) {
 	c.mu.Lock()
 	c.out = add(c.out)
 	c.mu.Unlock()
-	signal(c.wake)
+	sched.Signal(c.wake)
 }
 
 func (c *conn) pushEmpty(k kind) { c.push(func(dst []byte) []byte { return appendHead(dst, k, 0) }) }

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // errFinished ends a link that has all its answers.
@@ -144,7 +146,7 @@ func (l *Link) unanswered() int {
 
 func (l *Link) handle(_ context.Context, k kind, body []byte) error {
 	if k == kindGoodbye {
-		signal(l.goodbye)
+		sched.Signal(l.goodbye)
 		return nil
 	}
 	if k != kindAnswer {
@@ -165,14 +167,7 @@ func (l *Link) handle(_ context.Context, k kind, body []byte) error {
 	}
 	answered(a)
 	if last {
-		signal(l.settled)
+		sched.Signal(l.settled)
 	}
 	return nil
-}
-
-func signal(token chan<- struct{}) {
-	select {
-	case token <- struct{}{}:
-	default:
-	}
 }

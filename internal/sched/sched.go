@@ -92,3 +92,21 @@ func Tokens(n int) chan struct{} {
 	}
 	return c
 }
+
+// Pause is Sleep on the machine's clock, for code that has no Sched.
+func Pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// Signal wakes whoever waits on c, and never blocks. If c is full, an earlier signal is still there and does the same.
+func Signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"github.com/isthmusdata/isthmus/internal/fair"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // Every HTTP request shows its credential, and many clients connect anew for each. So a login belongs to the credential. A Conn without a
@@ -146,9 +147,7 @@ func (h *httpConn) authenticate(ctx context.Context, r *http.Request) (*Identity
 		if wrong, ok := errors.AsType[*WrongCredentials](err); ok {
 			return nil, &httpRefusal{http.StatusUnauthorized, wrong.Text}
 		}
-		select {
-		case <-time.After(loginRetry):
-		case <-ctx.Done():
+		if !sched.Pause(ctx, loginRetry) {
 			return nil, unchecked
 		}
 	}

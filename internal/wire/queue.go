@@ -3,6 +3,8 @@ package wire
 import (
 	"sync"
 	"sync/atomic"
+
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // slot is the position of one answer among those of its connection.
@@ -62,12 +64,7 @@ func (q *queue) answer(s *slot, r Reply) (gone, once bool) {
 	return gone, true
 }
 
-func (q *queue) signal() {
-	select {
-	case q.wake <- struct{}{}:
-	default:
-	}
-}
+func (q *queue) signal() { sched.Signal(q.wake) }
 
 // take removes the answered slots at the front and appends them to dst. end means that the queue is empty and stays
 // so.
@@ -143,9 +140,4 @@ func (s *slot) release() {
 	q.signalFreed()
 }
 
-func (q *queue) signalFreed() {
-	select {
-	case q.freed <- struct{}{}:
-	default:
-	}
-}
+func (q *queue) signalFreed() { sched.Signal(q.freed) }

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // SaslHandshake, key 17, versions 0 and 1, chooses a mechanism. SaslAuthenticate, key 36, versions 0 to 2, carries its
@@ -85,10 +86,7 @@ func (c *Conn) saslHandshake(ctx context.Context, r *Request, mechanism string) 
 		return refused(kafka.UnsupportedVersion, true, "logging in again needs version 1 of SaslHandshake")
 	}
 	if again {
-		select {
-		case <-time.After(time.Until(c.sasl.reauthed.Add(reauthPause))):
-		case <-ctx.Done():
-		}
+		sched.Pause(ctx, time.Until(c.sasl.reauthed.Add(reauthPause)))
 		c.sasl.reauthed = time.Now()
 	}
 	if err := l.Logins.Ready(ctx); err != nil {

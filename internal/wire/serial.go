@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // Serial returns a Handler that answers requests one at a time, in order, and not on the connection's reader. All
@@ -154,10 +156,7 @@ func (u *unwritten) change(n int64) {
 	u.mu.Unlock()
 	u.all.change(n)
 	if n < 0 {
-		select {
-		case u.written <- struct{}{}:
-		default:
-		}
+		sched.Signal(u.written)
 	}
 }
 

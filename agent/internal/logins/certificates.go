@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
@@ -44,7 +45,7 @@ func (k *Checker) Certificate(ctx context.Context, c *wire.Conn, chain []*x509.C
 	if wrongLogin(err) != nil {
 		k.refused.put(chainKey(chain), fmt.Errorf("%w: %w", wire.ErrRefusedBefore, err))
 	}
-	sleep(ctx, failurePause)
+	sched.Pause(ctx, failurePause)
 	return nil, forWire(err)
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka/scram"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
@@ -48,7 +49,7 @@ func (x *exchange) Step(ctx context.Context, message []byte) ([]byte, *wire.Iden
 		if wrong := wrongLogin(err); wrong != nil {
 			wait = max(wait, min(wrong.Wait, longestWait))
 		}
-		sleep(ctx, wait)
+		sched.Pause(ctx, wait)
 		return nil, nil, forWire(err)
 	}
 	if x.mechanism == Plain { // its client knows nothing of SCRAM

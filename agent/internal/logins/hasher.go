@@ -15,6 +15,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/kafka/scram"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 const (
@@ -100,7 +101,7 @@ func (h *hasher) salted(ctx context.Context, origin string, in hashInput) ([]byt
 		return salted, nil
 	}
 	wait, ok := h.delay(origin)
-	if sleep(ctx, wait); !ok || ctx.Err() != nil {
+	if sched.Pause(ctx, wait); !ok || ctx.Err() != nil {
 		return nil, errHashing
 	}
 	job := h.submit(origin, key, in)

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
@@ -88,7 +89,7 @@ func (k *Checker) Ready(ctx context.Context) error {
 	if k.obstacle() == nil {
 		return nil
 	}
-	sleep(ctx, failurePause+rand.N(failurePause))
+	sched.Pause(ctx, failurePause+rand.N(failurePause))
 	return k.obstacle()
 }
 
@@ -129,12 +130,4 @@ func forWire(err error) error {
 		return &wire.WrongCredentials{Reason: wrong.Reason, Text: wrong.Text}
 	}
 	return err
-}
-
-// sleep returns after d, or when ctx ends.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
@@ -16,10 +17,7 @@ func (k *Checker) Heartbeat(version uint64) {
 	if k.version.Swap(version) != version {
 		k.refused.clear() // a new rule may accept them
 	}
-	select {
-	case k.beat <- struct{}{}:
-	default:
-	}
+	sched.Signal(k.beat)
 }
 
 // Run renews the tickets that are due after each heartbeat, and closes the connections whose logins have ended.

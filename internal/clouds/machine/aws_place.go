@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
 
 	"github.com/isthmusdata/isthmus/internal/awsconfig"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 const (
@@ -47,9 +48,7 @@ func ECSTask(ctx context.Context) (Task, error) {
 		if attempt == taskAttempts {
 			return task, fmt.Errorf("read the task's metadata: %w", err)
 		}
-		select {
-		case <-time.After(taskPause):
-		case <-ctx.Done():
+		if !sched.Pause(ctx, taskPause) {
 			return task, ctx.Err()
 		}
 	}

@@ -91,12 +91,7 @@ func (w *Writer) Add(entries ...Entry) {
 
 func (w *Writer) now() time.Duration { return w.place.Sched.Now() }
 
-func (w *Writer) signal() {
-	select {
-	case w.wake <- struct{}{}:
-	default:
-	}
-}
+func (w *Writer) signal() { sched.Signal(w.wake) }
 
 // notify wakes all waiters. The caller holds mu.
 func (w *Writer) notify() {

@@ -28,6 +28,7 @@ var clocks = map[string]bool{
 	"time.NewTimer": true, "time.NewTicker": true, "time.Tick": true,
 	"context.WithTimeout": true, "context.WithDeadline": true, "context.AfterFunc": true,
 	"errgroup.Group": true, "errgroup.WithContext": true,
+	"sched.Pause": true,
 }
 
 func TestScheduledCodeWaitsBySched(t *testing.T) {

@@ -22,6 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/isthmusdata/isthmus/internal/certs"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
@@ -210,10 +211,7 @@ func (c *Config) await(ctx context.Context, client *kgo.Client) error {
 		if !errors.Is(err, syscall.ECONNREFUSED) || time.Since(began) > refusedTimeout {
 			return c.Explain(err)
 		}
-		select {
-		case <-bounded.Done():
-		case <-time.After(refusedTimeout / 10):
-		}
+		sched.Pause(bounded, refusedTimeout/10)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
 	"github.com/isthmusdata/isthmus/internal/proxydial"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -143,10 +144,8 @@ func AwaitAddress(ctx context.Context, addresses []string) error {
 		case time.Now().After(deadline):
 			return fmt.Errorf("no control plane at %s: %w (is it running? name another address with --control)", strings.Join(addresses, ", "), ErrRefused)
 		}
-		select {
-		case <-ctx.Done():
+		if !sched.Pause(ctx, refusedTimeout/10) {
 			return ctx.Err()
-		case <-time.After(refusedTimeout / 10):
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // Sign-ups have email addresses, so they are in a share that group analytics can't read. It reads a filtered mirror.
@@ -94,10 +95,7 @@ func (s *signups) write(ctx context.Context, producer *kgo.Client) {
 				s.fail(fmt.Errorf("produce a sign-up: %w", err))
 			}
 		})
-		select {
-		case <-ctx.Done():
-		case <-time.After(signupPause):
-		}
+		sched.Pause(ctx, signupPause)
 	}
 }
 

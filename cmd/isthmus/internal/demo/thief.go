@@ -22,6 +22,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/controlkafka"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -113,10 +114,8 @@ func (t *thief) run(ctx context.Context) {
 		} else {
 			pause = 100 * time.Millisecond // the first objects are stored soon
 		}
-		select {
-		case <-ctx.Done():
+		if !sched.Pause(ctx, pause) {
 			return
-		case <-time.After(pause):
 		}
 	}
 }

@@ -28,6 +28,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/clouds/assume"
 	"github.com/isthmusdata/isthmus/internal/clouds/cloudcheck"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 const (
@@ -57,12 +58,10 @@ func (d *Doctor) Run(ctx context.Context, o preflight.Options, notes io.Writer) 
 		if pause > 0 {
 			say()
 		}
-		select {
-		case <-time.After(pause):
-			return nil
-		case <-ctx.Done():
+		if !sched.Pause(ctx, pause) {
 			return ctx.Err()
 		}
+		return nil
 	}
 	if o.Role == iam.Table {
 		return preflight.RunTables(ctx, o, d.Tables)

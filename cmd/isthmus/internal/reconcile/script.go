@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -161,10 +162,8 @@ func patiently(ctx context.Context, o *cli.Operator, send call) error {
 		if refused, ok := errors.AsType[*client.Refused](err); (!ok || refused.Code != kafka.ThrottlingQuotaExceeded) && schema.CodeOf(err) != schema.TooOften {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !sched.Pause(ctx, time.Second) {
 			return err
-		case <-time.After(time.Second):
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -174,10 +175,8 @@ func create(ctx context.Context, client *brokers.Client, name string) (kadm.Topi
 			}
 			return nil, err
 		}
-		select {
-		case <-ctx.Done():
+		if !sched.Pause(ctx, creationTimeout/50) {
 			return nil, ctx.Err()
-		case <-time.After(creationTimeout / 50):
 		}
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -200,10 +201,8 @@ func (j *joining) await(ctx context.Context, attempt func() error) error {
 		if err == nil || !time.Now().Before(deadline) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !sched.Pause(ctx, min(j.settle, 2*time.Second)) {
 			return err
-		case <-time.After(min(j.settle, 2*time.Second)):
 		}
 	}
 }
