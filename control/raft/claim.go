@@ -205,9 +205,8 @@ func (c *claim) createObject(ctx context.Context, key string, puts int, value fu
 		Get:      func(ctx context.Context) ([]byte, error) { return c.store.GetRange(ctx, key, 0, -1) },
 		Interval: objstore.WriteInterval(c.store),
 	}.Create(ctx, bodies...)
-	var fault *conditional.Fault
 	switch {
-	case errors.As(err, &fault):
+	case errors.As(err, new(*conditional.Fault)):
 		return fmt.Errorf("%w: bucket %s: %w. Use a store that passes isthmus doctor; docs/operate/buckets.md lists some", ErrStoreUnfit, c.bucket, err)
 	case err != nil:
 		return fmt.Errorf("claim %s: %w", key, err)

@@ -184,10 +184,8 @@ func (i incompleteDir) Error() string { return string(i) }
 
 // refuse adds advice to errors of a damaged or unreadable directory. It returns other errors unchanged.
 func (d *dataDir) refuse(err error) error {
-	var damage *filesum.Damage
-	var lacks incompleteDir
 	switch {
-	case errors.As(err, &damage), errors.As(err, &lacks):
+	case errors.As(err, new(*filesum.Damage)), errors.As(err, new(incompleteDir)):
 		return fmt.Errorf("data directory %s is damaged: %w (nothing was changed; restore the whole directory from the newest copy that was made while the node was stopped, and check this machine's disk and memory)", d.path, err)
 	case errors.Is(err, os.ErrPermission):
 		return fmt.Errorf("data directory %s can't be used: %w (its files must belong to the user who runs the node)", d.path, err)

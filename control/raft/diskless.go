@@ -131,7 +131,6 @@ func (d *Diskless) run(ctx context.Context) {
 		if err == nil {
 			err = d.lead(ctx, turn)
 		}
-		var ofBucket *objstore.Error
 		switch {
 		case err == nil, ctx.Err() != nil:
 		case errors.Is(err, journal.ErrReplaced):
@@ -140,7 +139,7 @@ func (d *Diskless) run(ctx context.Context) {
 			n.Fail(fmt.Errorf("%w: %w; start this node again to follow the restored cluster", ErrSuperseded, err))
 		case errors.Is(err, journal.ErrDamaged):
 			n.Fail(fmt.Errorf("%w; bring the object back from a version or a copy, or restore what is left (isthmus control restore --diskless) or a backup", err))
-		case errors.As(err, &ofBucket):
+		case errors.As(err, new(*objstore.Error)):
 			n.log.Warn("cannot use the journal, trying again", "error", err)
 			n.setWaiting("waiting for the bucket: " + err.Error())
 			n.pause(ctx, time.Second)

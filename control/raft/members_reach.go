@@ -123,8 +123,7 @@ func (n *Node) reach(ctx context.Context, member, stored string, dial DialMember
 
 // reason returns why a connection failed, without the address.
 func reason(err error) string {
-	var op *net.OpError
-	if errors.As(err, &op) {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		err = op.Err
 	}
 	return err.Error()

@@ -87,12 +87,10 @@ func (e sourceError) Unwrap() error { return e.error }
 // classify converts an error from a request to STS.
 func (p *Provider) classify(err error) *Error {
 	e := &Error{Role: p.o.RoleARN, Cause: shorten(err), Class: ErrUnavailable, Try: "check that " + p.endpoint() + " can be reached from here"}
-	var known *Error
-	if errors.As(err, &known) {
+	if known, ok := errors.AsType[*Error](err); ok {
 		return known
 	}
-	var own sourceError
-	if errors.As(err, &own) {
+	if errors.As(err, new(sourceError)) {
 		e.Class, e.Try = ErrSource, "attach a role to the task, pod or instance, or set AWS_PROFILE or AWS_ACCESS_KEY_ID"
 		return e
 	}
@@ -159,8 +157,7 @@ func shorten(err error) error {
 	if m := api.ErrorMessage(); m != "" && m != text {
 		text += " (" + m + ")"
 	}
-	var response *awshttp.ResponseError
-	if errors.As(err, &response) && response.ServiceRequestID() != "" {
+	if response, ok := errors.AsType[*awshttp.ResponseError](err); ok && response.ServiceRequestID() != "" {
 		text += ", request " + response.ServiceRequestID()
 	}
 	return errors.New(text)
@@ -168,8 +165,7 @@ func shorten(err error) error {
 
 // answeredAt returns the Date header of an error response.
 func answeredAt(err error) (date string) {
-	var response *awshttp.ResponseError
-	if errors.As(err, &response) && response.Response != nil {
+	if response, ok := errors.AsType[*awshttp.ResponseError](err); ok && response.Response != nil {
 		return response.Response.Header.Get("Date")
 	}
 	return ""

@@ -77,8 +77,7 @@ func sourceError(err error, audience string) error {
 }
 
 func errorCode(err error) string {
-	var e smithy.APIError
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[smithy.APIError](err); ok {
 		return e.ErrorCode()
 	}
 	return ""

@@ -348,8 +348,7 @@ func classify(err error) answer {
 	if err == nil {
 		return allowed
 	}
-	var no refusal
-	if errors.As(err, &no) {
+	if errors.As(err, new(refusal)) {
 		return denied
 	}
 	if errors.Is(err, objstore.ErrExists) {
@@ -357,8 +356,7 @@ func classify(err error) answer {
 	}
 	var response *awshttp.ResponseError
 	var api smithy.APIError
-	var credentials *creds.Error
-	if errors.As(err, &credentials) { // an error of STS says nothing about the bucket
+	if errors.As(err, new(*creds.Error)) { // an error of STS says nothing about the bucket
 		return unclear
 	}
 	if !errors.As(err, &response) {
@@ -385,8 +383,7 @@ func status(err error) int {
 	if !errors.As(err, &response) {
 		return 0
 	}
-	var api smithy.APIError
-	if errors.As(err, &api) && api.ErrorCode() == "NotImplemented" {
+	if api, ok := errors.AsType[smithy.APIError](err); ok && api.ErrorCode() == "NotImplemented" {
 		return http.StatusNotImplemented
 	}
 	return response.HTTPStatusCode()

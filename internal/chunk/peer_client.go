@@ -98,6 +98,5 @@ func (c *peerClient) close() {
 }
 
 func isRefusal(err error) bool {
-	var r *peerRefusal
-	return errors.As(err, &r)
+	return errors.As(err, new(*peerRefusal))
 }

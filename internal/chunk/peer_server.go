@@ -73,8 +73,7 @@ func (s *PeerServer) Serve(l net.Listener) error {
 
 // temporary reports whether Accept may work again later, as after running out of file descriptors.
 func temporary(err error) bool {
-	var n net.Error
-	return !errors.Is(err, net.ErrClosed) && errors.As(err, &n)
+	return !errors.Is(err, net.ErrClosed) && errors.As(err, new(net.Error))
 }
 
 func (s *PeerServer) pause() {

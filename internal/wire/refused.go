@@ -23,8 +23,7 @@ func (r *Request) Refused(about string, code int16, reason string) {
 		reason = "no such topic or partition, or this agent's group has no grant for the topic"
 	}
 	name := fmt.Sprintf("error %d", code)
-	var known *kerr.Error
-	if errors.As(kerr.ErrorForCode(code), &known) {
+	if known, ok := errors.AsType[*kerr.Error](kerr.ErrorForCode(code)); ok {
 		if name = known.Message; reason == "" {
 			reason = known.Description
 		}

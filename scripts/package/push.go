@@ -82,12 +82,12 @@ func openRepository(ctx context.Context, profile, region string) (*repository, e
 
 	// It looks before it creates, because whoever may push often may not create repositories.
 	r.uri, err = r.find(ctx)
-	if is[*types.RepositoryNotFoundException](err) {
+	if errors.As(err, new(*types.RepositoryNotFoundException)) {
 		_, err = r.client.CreateRepository(ctx, &ecr.CreateRepositoryInput{
 			RepositoryName:     r.name,
 			ImageTagMutability: types.ImageTagMutabilityImmutable,
 		})
-		if err == nil || is[*types.RepositoryAlreadyExistsException](err) {
+		if err == nil || errors.As(err, new(*types.RepositoryAlreadyExistsException)) {
 			r.uri, err = r.find(ctx)
 		}
 	}
@@ -141,7 +141,7 @@ func (r *repository) put(ctx context.Context, image v1.Image, version string) (s
 		ImageDigest:            aws.String(digest.String()),
 		ImageTag:               aws.String(version + "-" + digest.Hex[:12]),
 	})
-	if is[*types.ImageAlreadyExistsException](err) || is[*types.ImageTagAlreadyExistsException](err) {
+	if errors.As(err, new(*types.ImageAlreadyExistsException)) || errors.As(err, new(*types.ImageTagAlreadyExistsException)) {
 		// The second error doesn't say which image has the tag.
 		_, missing := r.client.DescribeImages(ctx, &ecr.DescribeImagesInput{
 			RepositoryName: r.name,
@@ -193,13 +193,8 @@ func (r *repository) upload(ctx context.Context, b blob) error {
 		first = last + 1
 	}
 	_, err = r.client.CompleteLayerUpload(ctx, &ecr.CompleteLayerUploadInput{RepositoryName: r.name, UploadId: upload.UploadId, LayerDigests: digests})
-	if is[*types.LayerAlreadyExistsException](err) { // another push was faster
+	if errors.As(err, new(*types.LayerAlreadyExistsException)) { // another push was faster
 		return nil
 	}
 	return err
-}
-
-func is[E error](err error) bool {
-	var target E
-	return errors.As(err, &target)
 }

@@ -97,17 +97,15 @@ func post(ctx context.Context, address, id string, body []byte) error {
 
 // withoutAddress names the cause of a failed request. The errors of net and net/http repeat the URL or its host.
 func withoutAddress(err error) error {
-	var dns *net.DNSError
-	var certificate *tls.CertificateVerificationError
 	var errno syscall.Errno
 	switch {
 	case errors.Is(err, context.Canceled):
 		return context.Canceled
 	case errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("the webhook doesn't answer within %v", timeout)
-	case errors.As(err, &dns):
+	case errors.As(err, new(*net.DNSError)):
 		return errors.New("the host name of the webhook can't be resolved")
-	case errors.As(err, &certificate):
+	case errors.As(err, new(*tls.CertificateVerificationError)):
 		cause, remedy := certs.Distrust(err, "check the webhook's address", "add the authority to those of the system")
 		return fmt.Errorf("the certificate of the webhook %s: %s", cause, remedy)
 	case errors.As(err, &errno):

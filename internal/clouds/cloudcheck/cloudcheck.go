@@ -91,8 +91,7 @@ func (b *Bucket) ask(send func() error) error {
 	err := send()
 	switch {
 	case errors.Is(err, objstore.ErrPermission):
-		var e *objstore.Error
-		if errors.As(err, &e) {
+		if e, ok := errors.AsType[*objstore.Error](err); ok {
 			short := *e
 			short.Try = "" // it names a role that allows more than any of isthmus
 			err = &short

@@ -94,8 +94,7 @@ func (a *AWS) Token(ctx context.Context, audience string) (string, error) {
 	out, err := a.client(found).GetWebIdentityToken(ctx, &sts.GetWebIdentityTokenInput{
 		Audience: []string{audience}, SigningAlgorithm: aws.String("RS256"), DurationSeconds: aws.Int32(tokenSeconds),
 	})
-	var api smithy.APIError
-	if errors.As(err, &api) {
+	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		switch api.ErrorCode() {
 		case "AccessDenied":
 			return "", &identity.Error{

@@ -37,8 +37,7 @@ func (a *Azure) Token(ctx context.Context, audience string) (string, error) {
 		return "", lasting(err)
 	}
 	token, err := credential.GetToken(ctx, policy.TokenRequestOptions{Scopes: []string{audience + "/.default"}})
-	var failed *azidentity.AuthenticationFailedError
-	if errors.As(err, &failed) && failed.RawResponse != nil && slices.Contains(refusals, failed.RawResponse.StatusCode) {
+	if failed, ok := errors.AsType[*azidentity.AuthenticationFailedError](err); ok && failed.RawResponse != nil && slices.Contains(refusals, failed.RawResponse.StatusCode) {
 		err = lasting(err)
 	}
 	return token.Token, err

@@ -47,9 +47,8 @@ func googleToken(ctx context.Context, audience string) (string, error) {
 	}
 	token, err := found.Token(ctx)
 	var refused *auth.Error
-	var missing metadata.NotDefinedError
 	switch {
-	case errors.As(err, &refused) && refused.Response != nil && slices.Contains(refusals, refused.Response.StatusCode), errors.As(err, &missing):
+	case errors.As(err, &refused) && refused.Response != nil && slices.Contains(refusals, refused.Response.StatusCode), errors.As(err, new(metadata.NotDefinedError)):
 		return "", lasting(err)
 	case err != nil:
 		return "", err

@@ -293,8 +293,7 @@ func (b *broker) lookupAgain(ctx context.Context, asks []offsetAsk) {
 
 // lookupCode returns Kafka's code for an error of the topic cache: the confirmed one, or one that makes clients retry.
 func (b *broker) lookupCode(r *wire.Request, err error) int16 {
-	var confirmed *CodeError
-	if errors.As(err, &confirmed) {
+	if confirmed, ok := errors.AsType[*CodeError](err); ok {
 		return confirmed.Code
 	}
 	b.logFailure(r, "topics", "cannot look up topic", err)

@@ -177,8 +177,7 @@ func await(ctx context.Context, done <-chan singleflight.Result) (t topic.Topic,
 
 // refused reports whether err is an answer of the control plane.
 func refused(err error) bool {
-	var e *CodeError
-	return errors.As(err, &e) || errors.Is(err, topic.ErrDenied)
+	return errors.As(err, new(*CodeError)) || errors.Is(err, topic.ErrDenied)
 }
 
 // lookupAll finds several topics by name with at most one read. For each name that is not found it returns the error

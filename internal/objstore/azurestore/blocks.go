@@ -81,8 +81,7 @@ func (u *upload) Complete(ctx context.Context) error {
 		u.over = true
 		return nil
 	}
-	var answer *azcore.ResponseError
-	if errors.As(err, &answer) && bloberror.Code(answer.ErrorCode) == bloberror.InvalidBlockList {
+	if answer, ok := errors.AsType[*azcore.ResponseError](err); ok && bloberror.Code(answer.ErrorCode) == bloberror.InvalidBlockList {
 		if _, there := u.store.Head(ctx, u.key); there == nil {
 			return &objstore.Error{Op: "multipart", Name: u.key, Class: objstore.ErrExists}
 		}

@@ -34,8 +34,7 @@ func (s *Store) begin(ctx context.Context, op, name string, write bool) (request
 // failed converts an error of the SDK to an *objstore.Error. ctx is the context from begin.
 func (r request) failed(ctx context.Context, err error) error {
 	var answer *azcore.ResponseError
-	var credentials remote.CredentialsError
-	if !errors.As(err, &answer) || errors.As(err, &credentials) {
+	if !errors.As(err, &answer) || errors.As(err, new(remote.CredentialsError)) {
 		return r.NoAnswer(ctx, err, remote.Advice{Connect: tryConnect, Trust: tryTrust, Keys: tryKeys})
 	}
 	e := &objstore.Error{Op: r.Op, Name: r.Name, Cause: remote.Plain(shorten(answer))}

@@ -57,7 +57,7 @@ func (s *signer) Do(r *policy.Request) (*http.Response, error) {
 		}
 		response, err := signed.Next()
 		if err != nil {
-			return nil, withoutURL(err)
+			return nil, remote.WithoutURL(err)
 		}
 		if again || response.StatusCode != http.StatusForbidden || response.Header.Get("X-Ms-Error-Code") != string(bloberror.AuthenticationFailed) || !s.refused() {
 			return response, nil
@@ -76,15 +76,6 @@ func (s *signer) refused() bool {
 	s.renewed = time.Now()
 	s.sas.Invalidate()
 	return true
-}
-
-// withoutURL removes the URL from an error, because it has the signature.
-func withoutURL(err error) error {
-	var outer *url.Error
-	if errors.As(err, &outer) {
-		return outer.Err
-	}
-	return err
 }
 
 // keyMargin is how long before its request the key of a SAS becomes valid, in case the clocks differ.
@@ -130,8 +121,7 @@ func DelegateDirectory(ctx context.Context, c Config, directory, permissions str
 	}, nil)
 	if err != nil {
 		err = request{begun}.failed(ctx, err)
-		var denied *objstore.Error
-		if errors.As(err, &denied) && denied.Try == tryDenied {
+		if denied, ok := errors.AsType[*objstore.Error](err); ok && denied.Try == tryDenied {
 			denied.Try = "give this identity the role Storage Blob Delegator at the storage account"
 		}
 		return "", err

@@ -119,7 +119,7 @@ func (s *Store) sendWith(ctx context.Context, c call, token string) (*http.Respo
 	}
 	request, err := http.NewRequestWithContext(ctx, c.method, c.url, reader)
 	if err != nil {
-		return nil, withoutURL(err)
+		return nil, remote.WithoutURL(err)
 	}
 	request.ContentLength = body.Size()
 	request.Header.Set("User-Agent", "isthmus")
@@ -131,22 +131,13 @@ func (s *Store) sendWith(ctx context.Context, c call, token string) (*http.Respo
 	}
 	response, err := conditional.Client(ctx, s.client).Do(request)
 	if err != nil {
-		return nil, withoutURL(err)
+		return nil, remote.WithoutURL(err)
 	}
 	if response.StatusCode < 300 || (c.session && response.StatusCode == http.StatusPermanentRedirect) {
 		return response, nil
 	}
 	defer response.Body.Close()
 	return nil, readAnswer(response)
-}
-
-// withoutURL removes the URL from an error. It is long, and that of a resumable upload is a secret.
-func withoutURL(err error) error {
-	var outer *url.Error
-	if errors.As(err, &outer) {
-		return outer.Err
-	}
-	return err
 }
 
 // receive sends a request and decodes the JSON of its response into v, unless v is nil.

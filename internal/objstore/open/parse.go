@@ -54,8 +54,7 @@ func Parse(raw string) (Spec, error) {
 		return Spec{}, refuse("", fmt.Errorf("the bucket URL has %d bytes, more than %d", len(raw), maxURL), examples)
 	}
 	u, err := url.Parse(raw)
-	var inner *url.Error
-	if errors.As(err, &inner) {
+	if inner, ok := errors.AsType[*url.Error](err); ok {
 		err = inner.Err // without the URL, which may contain a secret
 	}
 	if err != nil {

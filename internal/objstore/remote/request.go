@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http/httptrace"
+	"net/url"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -106,12 +107,10 @@ func (e CredentialsError) Unwrap() error { return e.Err }
 
 // classify classifies a request without an answer. If anything was sent, it may have been carried out.
 func (r *Request) classify(err error, try Advice) (advice string, class error) {
-	var credentials CredentialsError
-	var network net.Error
-	if errors.As(err, &credentials) {
+	if errors.As(err, new(CredentialsError)) {
 		var known temporary
 		switch {
-		case errors.As(err, &network):
+		case errors.As(err, new(net.Error)):
 			return try.Connect, objstore.ErrUnavailable
 		case !errors.As(err, &known):
 			return try.Keys, objstore.ErrDenied
@@ -155,4 +154,12 @@ func (r *Request) Repeat(ctx context.Context, longest time.Duration, send func()
 		}
 		objstore.Repeat(ctx)
 	}
+}
+
+// WithoutURL removes the URL from an error. The URL is long, and is a secret if it has a signature or names a resumable upload.
+func WithoutURL(err error) error {
+	if outer, ok := errors.AsType[*url.Error](err); ok {
+		return outer.Err
+	}
+	return err
 }

@@ -12,8 +12,7 @@ import (
 
 // IsTrust reports whether a TLS handshake failed because of the server's certificate.
 func IsTrust(err error) bool {
-	var verification *tls.CertificateVerificationError
-	return errors.As(err, &verification)
+	return errors.As(err, new(*tls.CertificateVerificationError))
 }
 
 // trusted returns the system's certificates and those in files. Without files it returns nil, which means the

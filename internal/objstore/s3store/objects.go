@@ -176,8 +176,7 @@ func (s *Store) Clock(ctx context.Context) (time.Time, error) {
 			return at, nil
 		}
 	}
-	var response *awshttp.ResponseError
-	if errors.As(err, &response) && response.Response != nil {
+	if response, ok := errors.AsType[*awshttp.ResponseError](err); ok && response.Response != nil {
 		if at, parseErr := http.ParseTime(response.Response.Header.Get("Date")); parseErr == nil {
 			return at, nil
 		}

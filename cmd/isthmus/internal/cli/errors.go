@@ -60,8 +60,7 @@ func FlagFault(cmd *cobra.Command, err error) error {
 	if words := cmd.Flags().Args(); cmd.DisableFlagsInUseLine && len(words) > 0 {
 		return cmd.RunE(cmd, words) // the fault is the unknown command before the flag
 	}
-	var unknown *pflag.NotExistError
-	if errors.As(err, &unknown) {
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
 		var known []string
 		cmd.Flags().VisitAll(func(f *pflag.Flag) { known = append(known, f.Name) })
 		if near := units.Nearest(unknown.GetSpecifiedName(), known); near != "" {

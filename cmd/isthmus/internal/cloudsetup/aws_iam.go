@@ -116,8 +116,7 @@ func isDenied(err error) bool {
 }
 
 func isMissing(err error) bool {
-	var none *types.NoSuchEntityException
-	return errors.As(err, &none)
+	return errors.As(err, new(*types.NoSuchEntityException))
 }
 
 func (r awsRole) putProvider(ctx context.Context, api *iamapi.Client, p awsProvider) error {

@@ -180,8 +180,7 @@ func (i Input) objects(r io.Reader, most int) (source, error) {
 		var raw json.RawMessage
 		err := decoder.Decode(&raw)
 		if err != nil {
-			var wrong *json.SyntaxError
-			if errors.As(err, &wrong) {
+			if wrong, ok := errors.AsType[*json.SyntaxError](err); ok {
 				return nil, seen.line(wrong.Offset - 1), fmt.Errorf("it is not JSON: %w (for plain text, leave out --format json)", err)
 			}
 			if errors.Is(err, io.ErrUnexpectedEOF) {

@@ -146,8 +146,7 @@ func fromJSON(raw []byte) (*kgo.Record, error) {
 
 // objectFault explains what a record looks like, if the input has another shape.
 func objectFault(err error) error {
-	var shape *json.UnmarshalTypeError
-	if errors.As(err, &shape) || strings.Contains(err.Error(), "unknown field") {
+	if errors.As(err, new(*json.UnmarshalTypeError)) || strings.Contains(err.Error(), "unknown field") {
 		return fmt.Errorf(`%s: a record looks like {"key": "k", "value": "v", "headers": [{"key": "h", "value": "w"}]}; if each line is itself the value of a record, leave out --format json, or name the field with its key: --key-field FIELD`,
 			strings.TrimPrefix(err.Error(), "json: "))
 	}

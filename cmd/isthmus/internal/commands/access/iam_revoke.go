@@ -338,8 +338,7 @@ func removeDenial(ctx context.Context, api *iamapi.Client, r revocation) error {
 			}
 		}
 		_, err := api.DeleteRolePolicy(ctx, &awsiam.DeleteRolePolicyInput{RoleName: aws.String(cloudsetup.RoleName(arn)), PolicyName: aws.String(r.Name)})
-		var none *types.NoSuchEntityException
-		if err != nil && !errors.As(err, &none) {
+		if err != nil && !errors.As(err, new(*types.NoSuchEntityException)) {
 			faults = append(faults, fmt.Errorf("remove %s from %s: %w", r.Name, arn, err))
 		}
 	}

@@ -64,12 +64,10 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		err = fmt.Errorf("%w\nThe name of a consumer group must be UTF-8 of 1 to %d bytes", err, coordinator.MaxGroupName)
 	}
 	fmt.Fprintf(stderr, "isthmus: %s\n", play.Advice(userfile.HideKeys(printable.Error(err).Error())))
-	var ended cli.ExitError
-	if errors.As(err, &ended) {
+	if ended, ok := errors.AsType[cli.ExitError](err); ok {
 		return ended.Code
 	}
-	var wrong usage.Error
-	if errors.As(err, &wrong) {
+	if errors.As(err, new(usage.Error)) {
 		return 2
 	}
 	return 1

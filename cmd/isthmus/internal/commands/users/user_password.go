@@ -126,8 +126,7 @@ func (p *passwordFlags) get(ctx context.Context, o *cli.Operator) (password *new
 
 // finish takes the outcome of setting the password. It removes the file of a password that was certainly not set.
 func (p *newPassword) finish(err error) error {
-	var refused *client.Refused
-	if p != nil && p.file != "" && (errors.As(err, &refused) || errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrInvalid)) {
+	if p != nil && p.file != "" && (errors.As(err, new(*client.Refused)) || errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrInvalid)) {
 		return errors.Join(err, os.Remove(p.file))
 	}
 	return err
