@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -105,14 +106,8 @@ func sessionPolicy(cluster string, share client.Share, role client.ShareRole) (p
 
 // layoutOf returns where the objects of a share are, as policies describe it.
 func layoutOf(cluster string, share client.Share, role client.ShareRole, spec open.Spec) policy.Layout {
-	region := spec.S3.Region
-	if region == "" {
-		region = share.Region
-	}
-	account := share.Account
-	if account == "" {
-		account = spec.S3.BucketOwner
-	}
+	region := cmp.Or(spec.S3.Region, share.Region)
+	account := cmp.Or(share.Account, spec.S3.BucketOwner)
 	_, rest, _ := strings.Cut(role.ARN, ":")
 	partition, _, _ := strings.Cut(rest, ":")
 	return policy.Layout{

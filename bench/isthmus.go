@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -115,10 +116,7 @@ func (c *Cluster) start(ctx context.Context) error {
 			return err
 		}
 	}
-	fetchers := c.options.Fetch
-	if fetchers == 0 {
-		fetchers = 1
-	}
+	fetchers := cmp.Or(c.options.Fetch, 1)
 	for range max(fetchers, 0) {
 		if _, err := c.AddAgent(ctx, "analytics", "fetch"); err != nil {
 			return err

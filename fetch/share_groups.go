@@ -2,6 +2,7 @@ package fetch
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -172,12 +173,7 @@ func (s *shareFetch) poll(ctx context.Context) {
 }
 
 func (s *shareFetch) has(f func(*sharePart) bool) bool {
-	for _, p := range s.parts {
-		if f(p) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.parts, f)
 }
 
 // deadline is when the request must stop waiting. Errors wait no longer than for Fetch.

@@ -1,6 +1,8 @@
 package fetch
 
 import (
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/isthmusdata/isthmus/internal/meter"
@@ -40,10 +42,7 @@ func (u *usage) count(parts []part) {
 func (h *Handler) TakeUsage() []Usage {
 	h.usage.mu.Lock()
 	defer h.usage.mu.Unlock()
-	all := make([]Usage, 0, len(h.usage.sum))
-	for _, u := range h.usage.sum {
-		all = append(all, u)
-	}
+	all := slices.AppendSeq(make([]Usage, 0, len(h.usage.sum)), maps.Values(h.usage.sum))
 	h.usage.sum = nil
 	return all
 }

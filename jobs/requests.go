@@ -3,6 +3,7 @@ package jobs
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -37,12 +38,8 @@ func (w *Worker) attemptLong(ctx context.Context, size int64, request func(conte
 
 // final reports whether a request would fail again.
 func final(err error) bool {
-	for _, class := range []error{objstore.ErrDenied, objstore.ErrNoBucket, objstore.ErrNotFound, objstore.ErrExists, objstore.ErrInvalid, errOverdue} {
-		if errors.Is(err, class) {
-			return true
-		}
-	}
-	return false
+	classes := []error{objstore.ErrDenied, objstore.ErrNoBucket, objstore.ErrNotFound, objstore.ErrExists, objstore.ErrInvalid, errOverdue}
+	return slices.ContainsFunc(classes, func(class error) bool { return errors.Is(err, class) })
 }
 
 // find returns the metadata of an object. It lists its key, because S3 answers a HEAD request for a missing object with 403 if the role

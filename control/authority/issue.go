@@ -1,6 +1,7 @@
 package authority
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -130,9 +131,7 @@ func (a *Authority) Admin(id string, life time.Duration) (certificate, key []byt
 }
 
 func (a *Authority) issue(name certs.Name, key crypto.PublicKey, subject pkix.Name, epoch uint64, life time.Duration, more func(*x509.Certificate)) ([]byte, error) {
-	if name.Cluster == "" {
-		name.Cluster = a.cluster
-	}
+	name.Cluster = cmp.Or(name.Cluster, a.cluster)
 	if err := name.Check(); err != nil {
 		return nil, err
 	}

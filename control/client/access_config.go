@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -145,10 +146,7 @@ type Refused struct {
 }
 
 func (r *Refused) Error() string {
-	if r.Reason != "" {
-		return r.Reason
-	}
-	return fmt.Sprint(kerr.ErrorForCode(r.Code))
+	return cmp.Or(r.Reason, fmt.Sprint(kerr.ErrorForCode(r.Code)))
 }
 
 // verdict is an answer to a change.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -114,9 +115,7 @@ type Renewal struct {
 
 // RenewTickets renews any number of tickets, also expired ones, in few calls. It sets Login or Err of each.
 func (c *Client) RenewTickets(ctx context.Context, all []Renewal) {
-	for len(all) > 0 {
-		part := all[:min(len(all), controlpb.MostLoginSteps)]
-		all = all[len(part):]
+	for part := range slices.Chunk(all, controlpb.MostLoginSteps) {
 		steps := make([]*controlpb.LoginStep, len(part))
 		for i, r := range part {
 			steps[i] = r.Conn.step()

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -87,10 +88,7 @@ func (c *tableRoleChecks) warnings(shares []string, now, led time.Duration) (all
 		if min(now-check.since, led) < tableRolesUnchecked || len(all) == most {
 			continue
 		}
-		why := check.fault
-		if why == "" {
-			why = "no worker checks its table roles: start or upgrade an agent with --roles jobs"
-		}
+		why := cmp.Or(check.fault, "no worker checks its table roles: start or upgrade an agent with --roles jobs")
 		all = append(all, fmt.Sprintf("engines may keep reading tables of share %s after their grants are deleted: %s", share, why))
 	}
 	return all

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -33,9 +34,7 @@ func (s *service) openClientLogins(r prometheus.Registerer) (err error) {
 		if o.Result != logins.Again {
 			s.tally.LoggedIn(tally.ClientLogin{Group: o.Agent.Group, User: o.User, Mechanism: o.Mechanism, Refused: o.Result == logins.Wrong})
 		}
-		if o.Mechanism == "" {
-			o.Mechanism = unknown
-		}
+		o.Mechanism = cmp.Or(o.Mechanism, unknown)
 		count.WithLabelValues(o.Mechanism, o.Result).Inc()
 	}})
 	if err == nil {

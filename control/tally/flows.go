@@ -1,6 +1,7 @@
 package tally
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -94,11 +95,7 @@ func (f *Flows) sweep(slot, minute int64) {
 	for at := range f.flows {
 		f.topics[at.Group]++
 	}
-	for id, h := range f.histories {
-		if minute-h.last >= historyMinutes {
-			delete(f.histories, id)
-		}
-	}
+	maps.DeleteFunc(f.histories, func(_ topic.ID, h *history) bool { return minute-h.last >= historyMinutes })
 }
 
 // Now returns the rates of the last RateWindow, or since counting began. It is empty until there is something to average.

@@ -1,6 +1,7 @@
 package tally
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -98,11 +99,7 @@ func addTo[K comparable](flows map[K]*flow, key K, slot int64, v Volume) {
 
 // sweep removes idle entries.
 func sweep[K comparable](flows map[K]*flow, slot int64) {
-	for key, f := range flows {
-		if slot-f.last > rateSlots {
-			delete(flows, key)
-		}
-	}
+	maps.DeleteFunc(flows, func(_ K, f *flow) bool { return slot-f.last > rateSlots })
 }
 
 // Now returns the rates of the sessions and topics that had traffic in the last RateWindow. If counting began later, the rates are

@@ -1,6 +1,7 @@
 package tunnel
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -31,10 +32,7 @@ func (t *Tunnel) authorize(s *control.State, c *call, what control.Call, otherwi
 	if t.onDenied != nil {
 		t.onDenied(c.who, c.req.Key(), what, d.Reason)
 	}
-	code := d.Code
-	if code == 0 {
-		code = otherwise
-	}
+	code := cmp.Or(d.Code, otherwise)
 	return &fault{code, d.Reason}
 }
 

@@ -1,6 +1,7 @@
 package tunnel
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -46,10 +47,7 @@ func (t *Tunnel) addPartitionsToTxn(ctx context.Context, c *call) (kmsg.Response
 	}
 	if failed {
 		return addedPartitions(req, func(topic, partition int) int16 {
-			if code := codes.at(topic, partition); code != 0 {
-				return code
-			}
-			return kafka.OperationNotAttempted
+			return cmp.Or(codes.at(topic, partition), kafka.OperationNotAttempted)
 		}), nil
 	}
 	rs, err := t.propose(ctx, &controlpb.Command{Op: &controlpb.Command_JoinTransaction{JoinTransaction: add}})

@@ -1,6 +1,7 @@
 package tunnel
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -101,10 +102,7 @@ func (t *Tunnel) describeTopic(s *control.State, c *call, req *kmsg.DescribeConf
 			if v.source != kmsg.ConfigSourceDefaultConfig {
 				addSynonym(&cf, v.key.Name, v.value, v.source)
 			}
-			byDefault := v.key.Broker
-			if byDefault == "" {
-				byDefault = v.key.Name
-			}
+			byDefault := cmp.Or(v.key.Broker, v.key.Name)
 			addSynonym(&cf, byDefault, v.key.Default, kmsg.ConfigSourceDefaultConfig)
 		}
 		out = append(out, cf)

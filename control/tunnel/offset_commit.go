@@ -231,13 +231,7 @@ func (tm *term) commit(ctx context.Context, version int16, who coordinator.Ident
 	return codes, nil
 }
 
-func repeat(code int16, n int) []int16 {
-	codes := make([]int16, n)
-	for i := range codes {
-		codes[i] = code
-	}
-	return codes
-}
+func repeat(code int16, n int) []int16 { return slices.Repeat([]int16{code}, n) }
 
 func answerCommit(req *kmsg.OffsetCommitRequest, code func(topic, partition int) int16) *kmsg.OffsetCommitResponse {
 	resp := kmsg.NewPtrOffsetCommitResponse()

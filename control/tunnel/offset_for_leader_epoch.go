@@ -1,6 +1,7 @@
 package tunnel
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -66,10 +67,7 @@ func endOfEpoch(s *control.State, p topic.Partition, version int16, asked kmsg.O
 	if asked.LeaderEpoch < 0 || asked.LeaderEpoch > now {
 		return
 	}
-	upTo := asked.LeaderEpoch
-	if upTo == 0 {
-		upTo = now
-	}
+	upTo := cmp.Or(asked.LeaderEpoch, now)
 	epoch, end, ok := s.EndOfEpoch(p, uint32(upTo))
 	if !ok {
 		answer.ErrorCode = kafka.UnknownTopicOrPartition

@@ -1,6 +1,7 @@
 package creds
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -139,10 +140,7 @@ func (p *Provider) tryTrust(c Claims) string {
 		return "check that the role exists, and that its trust policy names the token's " + c.String() +
 			"; AWS does not say which of these is wrong (isthmus iam trust prints the trust policy)"
 	}
-	external := "none"
-	if p.o.ExternalID != "" {
-		external = p.o.ExternalID
-	}
+	external := cmp.Or(p.o.ExternalID, "none")
 	return fmt.Sprintf("check that the role exists, that it trusts this identity with the external id %s and the session name %s, and that this identity's own policy lets it assume the role;  "+
 		"AWS does not say which of these is wrong (isthmus iam trust prints the trust policy)", external, p.session)
 }

@@ -45,8 +45,7 @@ func (c Claim) Digest() [sha256.Size]byte {
 	part("isthmus login claim 1")
 	part(c.Group)
 	part(c.Agent)
-	roles := slices.Clone(c.Roles)
-	slices.Sort(roles)
+	roles := slices.Sorted(slices.Values(c.Roles))
 	h.Write(binary.BigEndian.AppendUint64(nil, uint64(len(roles))))
 	for _, r := range roles {
 		part(r)

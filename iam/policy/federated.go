@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -22,12 +23,8 @@ func (s *TrustSpec) federated() bool { return len(s.GoogleIDs)+len(s.AzureIdenti
 
 // wholeFederated sets the defaults, and writes ids as the tokens have them.
 func (s *TrustSpec) wholeFederated() {
-	if s.GoogleAudience == "" {
-		s.GoogleAudience = GoogleAudience
-	}
-	if s.Partition == "" {
-		s.Partition = "aws"
-	}
+	s.GoogleAudience = cmp.Or(s.GoogleAudience, GoogleAudience)
+	s.Partition = cmp.Or(s.Partition, "aws")
 	s.AzureIdentities = slices.Clone(s.AzureIdentities)
 	for i, id := range s.AzureIdentities {
 		s.AzureIdentities[i] = strings.ToLower(id)

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -86,9 +87,7 @@ func (s *TrustSpec) check() error {
 
 // Trust returns the trust policy of a role.
 func Trust(s TrustSpec) (Document, error) {
-	if s.Mode == "" {
-		s.Mode = ByCondition
-	}
+	s.Mode = cmp.Or(s.Mode, ByCondition)
 	s.wholeFederated()
 	if err := s.check(); err != nil {
 		return Document{}, err

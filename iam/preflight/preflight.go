@@ -13,6 +13,7 @@
 package preflight
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -130,9 +131,7 @@ func newRunner(o Options) *runner {
 	if o.Wait == nil {
 		o.Wait = wait
 	}
-	if o.Printer == "" {
-		o.Printer = "isthmus iam policy"
-	}
+	o.Printer = cmp.Or(o.Printer, "isthmus iam policy")
 	r := &runner{Options: o, bucket: o.Bucket, tables: []iam.TableScope{{}}}
 	if r.bucket == nil {
 		r.bucket = &s3Bucket{o}

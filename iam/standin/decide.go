@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -205,9 +206,7 @@ func (c *call) allow(action, resource string, keys map[string][]string) *fault {
 	if v := tlsVersion(c.r); v != nil {
 		context["s3:TlsVersion"] = v
 	}
-	for key, values := range keys {
-		context[key] = values
-	}
+	maps.Copy(context, keys)
 	return c.decide(c.event, c.who, bucketPolicy, owner, eval.Request{Action: "s3:" + action, Resource: resource, Context: context})
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"net/http"
 	"path"
 	"slices"
@@ -181,11 +182,7 @@ func (w *World) remove(arn string) {
 		return
 	}
 	delete(w.principals, arn)
-	for key, c := range w.credentials {
-		if c.who == p {
-			delete(w.credentials, key)
-		}
-	}
+	maps.DeleteFunc(w.credentials, func(_ string, c *credential) bool { return c.who == p })
 }
 
 // mint creates the credentials of a session. Expired ones are kept while there is room, so that requests with them get
@@ -193,11 +190,7 @@ func (w *World) remove(arn string) {
 func (w *World) mint(c credential) (*credential, *fault) {
 	if len(w.credentials) >= maxCredentials {
 		now := w.opts.Now()
-		for key, old := range w.credentials {
-			if !old.expires.IsZero() && !now.Before(old.expires) {
-				delete(w.credentials, key)
-			}
-		}
+		maps.DeleteFunc(w.credentials, func(_ string, old *credential) bool { return !old.expires.IsZero() && !now.Before(old.expires) })
 	}
 	if len(w.credentials) >= maxCredentials {
 		return nil, faultf(http.StatusBadRequest, "Throttling", "Rate exceeded")

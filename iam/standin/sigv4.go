@@ -1,6 +1,7 @@
 package standin
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
@@ -177,10 +178,7 @@ func (s *signed) verify(r *http.Request, query url.Values, payload, secret strin
 // only one way to write them.
 func (s *signed) canonical(r *http.Request, query url.Values, payload string) string {
 	var b strings.Builder
-	path := uriEncode(r.URL.Path, true)
-	if path == "" {
-		path = "/"
-	}
+	path := cmp.Or(uriEncode(r.URL.Path, true), "/")
 	b.WriteString(r.Method + "\n" + path + "\n")
 	var pairs []string
 	for _, name := range slices.Sorted(maps.Keys(query)) {

@@ -1,6 +1,7 @@
 package standin
 
 import (
+	"cmp"
 	"crypto/cipher"
 	"net/http"
 	"strings"
@@ -85,18 +86,10 @@ func New(o Options) *World {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.Region == "" {
-		o.Region = "us-east-1"
-	}
-	if o.Partition == "" {
-		o.Partition = "aws"
-	}
-	if o.MaxBytes == 0 {
-		o.MaxBytes = 1 << 30
-	}
-	if o.MaxObject == 0 {
-		o.MaxObject = 128 << 20
-	}
+	o.Region = cmp.Or(o.Region, "us-east-1")
+	o.Partition = cmp.Or(o.Partition, "aws")
+	o.MaxBytes = cmp.Or(o.MaxBytes, 1<<30)
+	o.MaxObject = cmp.Or(o.MaxObject, 128<<20)
 	return &World{
 		opts: o, sealer: newSealer(), accounts: map[string]*account{}, principals: map[string]*principal{}, credentials: map[string]*credential{},
 		buckets: map[string]*bucket{}, keyPolicies: map[string]policy.Document{}, outages: map[Service]outage{},
@@ -190,9 +183,7 @@ type statusWriter struct {
 }
 
 func (w *statusWriter) WriteHeader(status int) {
-	if w.status == 0 {
-		w.status = status
-	}
+	w.status = cmp.Or(w.status, status)
 	w.ResponseWriter.WriteHeader(status)
 }
 

@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -197,8 +198,8 @@ func (r *run) consumed(record *kgo.Record, ledger *Ledger) {
 func split(from map[string]map[int32]kgo.Offset, n int) []map[string]map[int32]kgo.Offset {
 	shares := make([]map[string]map[int32]kgo.Offset, n)
 	i := 0
-	for _, topic := range sortedKeys(from) {
-		for _, partition := range sortedKeys(from[topic]) {
+	for _, topic := range slices.Sorted(maps.Keys(from)) {
+		for _, partition := range slices.Sorted(maps.Keys(from[topic])) {
 			share := i % n
 			i++
 			if shares[share] == nil {
@@ -211,13 +212,4 @@ func split(from map[string]map[int32]kgo.Offset, n int) []map[string]map[int32]k
 		}
 	}
 	return shares
-}
-
-func sortedKeys[K string | int32, V any](m map[K]V) []K {
-	keys := make([]K, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
 }

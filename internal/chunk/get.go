@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 
 	"github.com/isthmusdata/isthmus/internal/objstore"
@@ -42,12 +43,8 @@ func (r *Reader) get(ctx context.Context, l *load, s span) (*buffer, error) {
 
 // permanent reports whether another attempt would fail in the same way.
 func permanent(err error) bool {
-	for _, known := range []error{objstore.ErrNotFound, objstore.ErrNoBucket, objstore.ErrDenied, objstore.ErrInvalid} {
-		if errors.Is(err, known) {
-			return true
-		}
-	}
-	return false
+	classes := []error{objstore.ErrNotFound, objstore.ErrNoBucket, objstore.ErrDenied, objstore.ErrInvalid}
+	return slices.ContainsFunc(classes, func(class error) bool { return errors.Is(err, class) })
 }
 
 // checkHeader checks that the object is the one asked for, if the range begins with its header.

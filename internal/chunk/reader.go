@@ -1,6 +1,7 @@
 package chunk
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -308,10 +309,7 @@ func verifyBatches(b []byte) error {
 
 // discard removes a corrupt entry from the cache.
 func (r *Reader) discard(read *Read, err error) {
-	from := "bucket"
-	if read.entry.peer != "" {
-		from = read.entry.peer
-	}
+	from := cmp.Or(read.entry.peer, "bucket")
 	l := &read.Location
 	r.metrics.corrupt.Inc()
 	r.log.Error("chunk is corrupt", "key", segment.Key(r.cluster, l.Object), "position", l.Position,

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"slices"
 	"sync"
@@ -190,13 +191,7 @@ func (s *Server) stop() []*Conn {
 }
 
 // open returns the open connections. The caller holds mu.
-func (s *Server) open() []*Conn {
-	conns := make([]*Conn, 0, len(s.conns))
-	for c := range s.conns {
-		conns = append(conns, c)
-	}
-	return conns
-}
+func (s *Server) open() []*Conn { return slices.Collect(maps.Keys(s.conns)) }
 
 // Drain stops accepting connections and reading requests, waits until all requests that were read are answered, and
 // closes the connections. If ctx ends first, Drain closes the remaining connections and returns ctx's error.

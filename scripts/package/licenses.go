@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -126,12 +127,7 @@ func (m *module) identify() error {
 func notices(modules []module) []byte {
 	names, order := map[string][]string{}, []string{}
 	for _, m := range modules {
-		files := make([]string, 0, len(m.texts))
-		for file := range m.texts {
-			files = append(files, file)
-		}
-		slices.Sort(files)
-		for _, file := range files {
+		for _, file := range slices.Sorted(maps.Keys(m.texts)) {
 			text := strings.TrimSpace(m.texts[file])
 			if names[text] == nil {
 				order = append(order, text)

@@ -2,6 +2,7 @@ package eval
 
 import (
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -32,12 +33,12 @@ func (c *request) condition(full, key string, wanted []string, deny bool) bool {
 	present = present && len(values) > 0
 	if operator == "Null" {
 		absent := strconv.FormatBool(!present)
-		return anyOf(wanted, func(s string) bool { return strings.EqualFold(s, absent) })
+		return slices.ContainsFunc(wanted, func(s string) bool { return strings.EqualFold(s, absent) })
 	}
 	test, negated := tests(operator)
 	readable := true
 	matches := func(value string) bool {
-		return anyOf(wanted, func(want string) bool {
+		return slices.ContainsFunc(wanted, func(want string) bool {
 			expanded, known := c.expand(want)
 			if !known {
 				return false
@@ -107,12 +108,7 @@ func arnLike(pattern, arn string) bool {
 	if len(p) != 6 || len(a) != 6 {
 		return pattern == "*"
 	}
-	for i := range p {
-		if !glob(p[i], a[i]) {
-			return false
-		}
-	}
-	return true
+	return slices.EqualFunc(p, a, glob)
 }
 
 func inNetwork(v, want string) (ok, readable bool) {

@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -141,7 +142,7 @@ func (c *request) decide(docs []policy.Document, by string, principals bool) Dec
 // role.
 func (c *request) covers(s *policy.Statement, trust bool) bool {
 	action := func(pattern string) bool { return glob(strings.ToLower(pattern), strings.ToLower(c.Action)) }
-	if (len(s.Action) > 0 && !anyOf(s.Action, action)) || (len(s.NotAction) > 0 && anyOf(s.NotAction, action)) {
+	if (len(s.Action) > 0 && !slices.ContainsFunc(s.Action, action)) || (len(s.NotAction) > 0 && slices.ContainsFunc(s.NotAction, action)) {
 		return false
 	}
 	if trust {
@@ -158,18 +159,9 @@ func (c *request) covers(s *policy.Statement, trust bool) bool {
 		}
 	}
 	if len(s.NotResource) > 0 {
-		return !anyOf(s.NotResource, resource(!deny))
+		return !slices.ContainsFunc(s.NotResource, resource(!deny))
 	}
-	return anyOf(s.Resource, resource(deny))
-}
-
-func anyOf(list []string, f func(string) bool) bool {
-	for _, s := range list {
-		if f(s) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.Resource, resource(deny))
 }
 
 // isPrincipal reports whether a statement applies to the caller: by its ARN, its role's ARN, or its account.
@@ -180,17 +172,14 @@ func (c *request) isPrincipal(p *policy.Principal) bool {
 	if p.Everybody {
 		return true
 	}
-	if provider := c.value("aws:FederatedProvider"); provider != "" && anyOf(p.Federated, func(s string) bool { return s == provider }) {
+	if provider := c.value("aws:FederatedProvider"); provider != "" && slices.Contains(p.Federated, provider) {
 		return true
 	}
 	if service := c.value("aws:PrincipalServiceName"); service != "" && slices.Contains(p.Service, service) {
 		return true
 	}
-	arn, account := c.value("aws:PrincipalArn"), c.value("aws:PrincipalAccount")
-	if account == "" {
-		account = accountOf(c.principal)
-	}
-	return anyOf(p.AWS, func(s string) bool {
+	arn, account := c.value("aws:PrincipalArn"), cmp.Or(c.value("aws:PrincipalAccount"), accountOf(c.principal))
+	return slices.ContainsFunc(p.AWS, func(s string) bool {
 		switch {
 		case s == "":
 			return false

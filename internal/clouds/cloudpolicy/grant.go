@@ -1,6 +1,7 @@
 package cloudpolicy
 
 import (
+	"slices"
 	"time"
 
 	"github.com/isthmusdata/isthmus/iam"
@@ -33,12 +34,7 @@ type grant struct {
 }
 
 func (g grant) allows(wanted operation) bool {
-	for _, o := range g.may {
-		if o == wanted {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(g.may, wanted)
 }
 
 // Issuer is the role of a control plane that issues tokens for a share: all that its agents may do. The tokens can do no more than their

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,9 +45,7 @@ func (a *AWS) config(ctx context.Context) (aws.Config, error) {
 	if err != nil {
 		return found, lasting(err)
 	}
-	if found.Region == "" {
-		found.Region = anyRegion
-	}
+	found.Region = cmp.Or(found.Region, anyRegion)
 	a.found = &found
 	return found, nil
 }

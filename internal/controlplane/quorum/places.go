@@ -39,11 +39,7 @@ func (p *Places) Tell(member string, proved map[string]string) { p.told[member] 
 
 // Prove records that a member authenticated at an address. So no other member is there.
 func (p *Places) Prove(member, address string) {
-	for other, at := range p.proved {
-		if at == address {
-			delete(p.proved, other)
-		}
-	}
+	maps.DeleteFunc(p.proved, func(_, at string) bool { return at == address })
 	p.proved[member] = address
 	delete(p.doubts, member)
 }

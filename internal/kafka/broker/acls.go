@@ -22,7 +22,7 @@ func (b *broker) aboutACLs(key kmsg.Key, failed failedResponse) wire.API {
 		resp, err := b.send(ctx, r, r.Body)
 		switch {
 		case err != nil && b.ACLs.Mode() == acl.Off: // the control plane is away, or too old for the request
-			return failed(r.Body, fault{kafka.SecurityDisabled, ptr(acl.Disabled(b.GroupName))}), nil
+			return failed(r.Body, fault{kafka.SecurityDisabled, new(acl.Disabled(b.GroupName))}), nil
 		case err != nil:
 			return b.fail(r, err, failed), nil
 		case key != kmsg.DescribeACLs:

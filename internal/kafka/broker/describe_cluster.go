@@ -29,9 +29,9 @@ func (b *broker) clusterNow(ctx context.Context, r *wire.Request) kmsg.Response 
 	resp := kmsg.NewPtrDescribeClusterResponse()
 	resp.EndpointType, resp.ControllerID = endpointBrokers, -1
 	if req.Version >= 1 && req.EndpointType != endpointBrokers {
-		resp.ErrorCode, resp.ErrorMessage = kafka.UnsupportedEndpointType, ptr(fmt.Sprintf("Unsupported endpoint type %d", req.EndpointType))
+		resp.ErrorCode, resp.ErrorMessage = kafka.UnsupportedEndpointType, new(fmt.Sprintf("Unsupported endpoint type %d", req.EndpointType))
 		if req.EndpointType == endpointControllers {
-			resp.ErrorCode, resp.ErrorMessage = kafka.MismatchedEndpointType, ptr("this listener serves brokers, not controllers")
+			resp.ErrorCode, resp.ErrorMessage = kafka.MismatchedEndpointType, new("this listener serves brokers, not controllers")
 		}
 		return resp
 	}

@@ -17,7 +17,7 @@ func (b *broker) describeConfigs() wire.API {
 		resp := b.call(ctx, r, describeConfigsFailed).(*kmsg.DescribeConfigsResponse)
 		for i := range resp.Resources {
 			if res := &resp.Resources[i]; res.ErrorCode == kafka.UnknownTopicOrPartition {
-				res.ErrorMessage = ptr(topic.Hidden(b.GroupName, res.ResourceName))
+				res.ErrorMessage = new(topic.Hidden(b.GroupName, res.ResourceName))
 			}
 		}
 		return resp, nil

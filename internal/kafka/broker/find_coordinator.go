@@ -64,11 +64,11 @@ func coordinator(key string, req *kmsg.FindCoordinatorRequest, client *aclgate.C
 	case kind == coordinatorShare && req.Version >= 6 && sharePartitionKey.MatchString(key):
 		op, about = acl.ClusterAction, acl.TheCluster
 	default:
-		c.ErrorCode, c.ErrorMessage = kafka.InvalidRequest, ptr("only groups, transactions and the partitions of share groups have a coordinator")
+		c.ErrorCode, c.ErrorMessage = kafka.InvalidRequest, new("only groups, transactions and the partitions of share groups have a coordinator")
 		return c
 	}
 	if denied := client.Check(op, about); denied != nil {
-		c.ErrorCode, c.ErrorMessage = denied.Code(), ptr(denied.Refusal())
+		c.ErrorCode, c.ErrorMessage = denied.Code(), new(denied.Refusal())
 		return c
 	}
 	who := of(key)

@@ -25,7 +25,7 @@ func joinGroupFailed(r kmsg.Request, f fault) kmsg.Response {
 	resp.ErrorCode = f.code
 	resp.Generation = -1
 	resp.MemberID = r.(*kmsg.JoinGroupRequest).MemberID
-	if resp.Protocol = ptr(""); r.GetVersion() >= 7 {
+	if resp.Protocol = new(""); r.GetVersion() >= 7 {
 		resp.Protocol = nil
 	}
 	return resp

@@ -100,7 +100,7 @@ func commitOf(offset int64, change ...func(*kmsg.OffsetCommitRequest)) *kmsg.Off
 
 func withMetadata(bytes int) func(*kmsg.OffsetCommitRequest) {
 	return func(r *kmsg.OffsetCommitRequest) {
-		r.Topics[0].Partitions[0].Metadata = ptr(strings.Repeat("x", bytes))
+		r.Topics[0].Partitions[0].Metadata = new(strings.Repeat("x", bytes))
 	}
 }
 

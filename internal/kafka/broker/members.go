@@ -85,7 +85,7 @@ func rack(m Member) *string {
 	if m.Zone == "" {
 		return nil
 	}
-	return ptr(m.Zone)
+	return new(m.Zone)
 }
 
 // clientZone reads the zone from a client id, for example eu-west-1a from "billing,zone=eu-west-1a". Metadata requests

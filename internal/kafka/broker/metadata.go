@@ -71,7 +71,7 @@ func (b *broker) describe(ctx context.Context, r *wire.Request, client *aclgate.
 	resp := kmsg.NewPtrMetadataResponse()
 	group := b.brokersOf(r)
 	self := group.Self()
-	resp.ClusterID, resp.ControllerID = ptr(b.ClusterID), self.NodeID
+	resp.ClusterID, resp.ControllerID = new(b.ClusterID), self.NodeID
 	members := group.members()
 	for _, m := range members {
 		rb := kmsg.NewMetadataResponseBroker()
@@ -326,11 +326,11 @@ func (v *view) topic(w wantedTopic) kmsg.MetadataResponseTopic {
 	t.ErrorCode = w.Code
 	if w.Code != 0 {
 		if t.TopicID = w.id; !w.byID {
-			t.Topic = ptr(w.name)
+			t.Topic = new(w.name)
 		}
 		return t
 	}
-	t.Topic, t.TopicID, t.IsInternal = ptr(w.Topic.Name), w.Topic.ID, w.Topic.Internal
+	t.Topic, t.TopicID, t.IsInternal = new(w.Topic.Name), w.Topic.ID, w.Topic.Internal
 	t.Partitions = make([]kmsg.MetadataResponseTopicPartition, w.Topic.Partitions)
 	for i := range t.Partitions {
 		p := &t.Partitions[i]

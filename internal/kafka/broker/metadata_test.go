@@ -285,7 +285,7 @@ func TestInitProducerID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		control := newFakeControl()
 		a := newAgent(t, Default(), control, alone(), nil)
-		for i, id := range []*string{nil, ptr("tx")} {
+		for i, id := range []*string{nil, new("tx")} {
 			req := kmsg.NewPtrInitProducerIDRequest()
 			req.TransactionalID = id
 			a.ask(req, 5, "app")

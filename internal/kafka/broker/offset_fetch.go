@@ -29,7 +29,7 @@ func offsetFetchFailed(r kmsg.Request, f fault) kmsg.Response {
 		for _, p := range t.Partitions {
 			rp := kmsg.NewOffsetFetchResponseTopicPartition()
 			rp.Partition, rp.Offset, rp.LeaderEpoch = p, -1, -1
-			rp.Metadata, rp.ErrorCode = ptr(""), f.code
+			rp.Metadata, rp.ErrorCode = new(""), f.code
 			rt.Partitions = append(rt.Partitions, rp)
 		}
 		resp.Topics = append(resp.Topics, rt)

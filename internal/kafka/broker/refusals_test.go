@@ -48,7 +48,7 @@ func TestRefusalsAreLogged(t *testing.T) {
 
 		create := kmsg.NewPtrCreateTopicsResponse()
 		bad := kmsg.NewCreateTopicsResponseTopic()
-		bad.Topic, bad.ErrorCode, bad.ErrorMessage = "a b", 17, ptr("Topic name is invalid")
+		bad.Topic, bad.ErrorCode, bad.ErrorMessage = "a b", 17, new("Topic name is invalid")
 		create.Topics = append(create.Topics, kmsg.NewCreateTopicsResponseTopic(), bad, bad)
 		answer = create
 		want := `level=WARN msg="request refused" client_id=app remote=pipe request=CreateTopics version=7 about="a b" error=INVALID_TOPIC_EXCEPTION reason="Topic name is invalid"`
@@ -74,7 +74,7 @@ func TestRefusalsAreLogged(t *testing.T) {
 		fenced.ErrorCode = 90
 		answer = fenced
 		txn := kmsg.NewPtrInitProducerIDRequest()
-		txn.TransactionalID = ptr("tx")
+		txn.TransactionalID = new("tx")
 		a.ask(txn, 5, "app")
 		if got := logged.take(); !strings.Contains(got, `about=tx error=PRODUCER_FENCED reason="There is a newer producer`) {
 			t.Errorf("a transactional id: %q", got)

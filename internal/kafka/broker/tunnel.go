@@ -136,11 +136,11 @@ func (b *broker) fail(r *wire.Request, err error, failed failedResponse) kmsg.Re
 	b.logFailure(r, name, "request to the control plane failed", err, "request", name)
 	switch {
 	case errors.Is(err, topic.ErrDenied):
-		return failed(r.Body, fault{kafka.Tunnelled(r.Key).Denied, ptr(deniedText)})
+		return failed(r.Body, fault{kafka.Tunnelled(r.Key).Denied, new(deniedText)})
 	case errors.Is(err, errTooLarge), errors.Is(err, ErrInvalid):
-		return failed(r.Body, fault{kafka.InvalidRequest, ptr(err.Error())})
+		return failed(r.Body, fault{kafka.InvalidRequest, new(err.Error())})
 	}
-	return failed(r.Body, fault{kafka.Tunnelled(r.Key).Unavailable, ptr(unavailableText)})
+	return failed(r.Body, fault{kafka.Tunnelled(r.Key).Unavailable, new(unavailableText)})
 }
 
 // deniedText is the error message when the control plane denies a request.
@@ -223,6 +223,3 @@ func (b *broker) watch(ctx context.Context, c *wire.Conn, cancel func()) {
 		}
 	}
 }
-
-// ptr returns a pointer to a copy of v, for nullable fields of kmsg.
-func ptr[T any](v T) *T { return &v }

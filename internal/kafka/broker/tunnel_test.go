@@ -187,7 +187,7 @@ func TestAdminIsSeenAtOnce(t *testing.T) {
 			{1, &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: 2, ResourceName: "orders"}}}},
 			{3, &kmsg.CreatePartitionsRequest{Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: "orders"}}}},
 			{7, &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{{Topic: "orders"}}}},
-			{6, &kmsg.DeleteTopicsRequest{Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: ptr("orders")}}}},
+			{6, &kmsg.DeleteTopicsRequest{Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: new("orders")}}}},
 		} {
 			if _, err := a.deps.Topics.Lookup(t.Context(), "orders"); err != nil {
 				t.Fatal(err)

@@ -1,6 +1,7 @@
 package clientmetrics
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -109,11 +110,7 @@ func (s *sums) expire(now time.Time) {
 			s.forgetLocked(c)
 		}
 	}
-	for key, x := range s.series {
-		if now.Sub(x.pushed) > seriesKept {
-			delete(s.series, key)
-		}
-	}
+	maps.DeleteFunc(s.series, func(_ seriesKey, x *series) bool { return now.Sub(x.pushed) > seriesKept })
 }
 
 // Describe implements prometheus.Collector.

@@ -1,6 +1,7 @@
 package faultstore
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -101,10 +102,7 @@ func findKind(name string) (kind, error) {
 
 // hint returns the most similar known name, or all of them.
 func hint(name string, known []string) string {
-	if nearest := units.Nearest(name, known); nearest != "" {
-		return nearest
-	}
-	return strings.Join(known, ", ")
+	return cmp.Or(units.Nearest(name, known), strings.Join(known, ", "))
 }
 
 func parseTimes(fields []string, k kind) ([]time.Duration, error) {

@@ -1,6 +1,7 @@
 package open
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -69,15 +70,11 @@ func (s Spec) By(a Access) (Spec, error) {
 		}
 		return s, nil
 	}
-	if s.S3.Region == "" {
-		s.S3.Region = a.Region
-	}
+	s.S3.Region = cmp.Or(s.S3.Region, a.Region)
 	if a.Owner != "" && s.S3.BucketOwner != "" && a.Owner != s.S3.BucketOwner {
 		return s, refuse("s3://"+s.S3.Bucket, fmt.Errorf("the URL says that account %s owns the bucket, but the share says %s", s.S3.BucketOwner, a.Owner), "correct one of them")
 	}
-	if a.Owner != "" {
-		s.S3.BucketOwner = a.Owner
-	}
+	s.S3.BucketOwner = cmp.Or(a.Owner, s.S3.BucketOwner)
 	s.S3.KMSKey, s.S3.Credentials = a.KMSKey, a.Credentials
 	return s, nil
 }

@@ -1,8 +1,10 @@
 package open
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/url"
 	"path"
@@ -126,10 +128,7 @@ func (s *Spec) place(u *url.URL, raw string) (try string, err error) {
 		return examples, errors.New("no scheme")
 	}
 	schemes := []string{"s3", "gs", "azblob", "file", "mem"}
-	near := otherNames[s.Scheme]
-	if near == "" {
-		near = units.Nearest(s.Scheme, schemes)
-	}
+	near := cmp.Or(otherNames[s.Scheme], units.Nearest(s.Scheme, schemes))
 	if near != "" {
 		return examples, fmt.Errorf("unknown scheme %q; did you mean %s://", s.Scheme, near)
 	}
@@ -177,18 +176,9 @@ func (s *Spec) setPrefix(u *url.URL) error {
 // options reads the part after the question mark.
 func (s *Spec) options(query url.Values) error {
 	setters := s.setters()
-	known := make([]string, 0, len(setters))
-	for name := range setters {
-		known = append(known, name)
-	}
-	slices.Sort(known)
-	names := make([]string, 0, len(query))
-	for name := range query {
-		names = append(names, name)
-	}
-	slices.Sort(names)
+	known := slices.Sorted(maps.Keys(setters))
 	var faults []error
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(query)) {
 		set, ok := setters[name]
 		switch values := query[name]; {
 		case !ok:

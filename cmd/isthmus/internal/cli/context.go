@@ -88,11 +88,9 @@ func chooseContext(flags *pflag.FlagSet, file optionsFile) (chosen chosenContext
 	err = checkOptions(name, path, options)
 	if f := flags.Lookup("brokers"); isGiven(f, file) && f.Annotations[AnyCluster] != nil {
 		options = maps.Clone(options)
-		for option := range options {
-			if strings.HasPrefix(option, "tls") || strings.HasPrefix(option, "sasl") {
-				delete(options, option)
-			}
-		}
+		maps.DeleteFunc(options, func(option string, _ contexts.Values) bool {
+			return strings.HasPrefix(option, "tls") || strings.HasPrefix(option, "sasl")
+		})
 	}
 	return chosenContext{name, path, options}, err
 }

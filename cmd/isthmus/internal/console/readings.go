@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"maps"
 	"sync"
 	"time"
 )
@@ -59,11 +60,7 @@ func (rs *readings) find(key readingKey, now time.Time) (r *reading, mine bool) 
 	}
 	if now.Sub(rs.swept) >= fresh {
 		rs.swept = now
-		for key, r := range rs.all {
-			if expired(r) {
-				delete(rs.all, key)
-			}
-		}
+		maps.DeleteFunc(rs.all, func(_ readingKey, r *reading) bool { return expired(r) })
 	}
 	if rs.all == nil || len(rs.all) >= maxReadings {
 		rs.all = map[readingKey]*reading{}

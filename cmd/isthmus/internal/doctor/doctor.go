@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -134,9 +135,7 @@ func (d *Doctor) Options(ctx context.Context) (o preflight.Options, err error) {
 	if err != nil {
 		return o, fmt.Errorf("read the AWS configuration: %w", err)
 	}
-	if sdk.Region == "" {
-		sdk.Region = "us-east-1" // only servers other than AWS work without a region
-	}
+	sdk.Region = cmp.Or(sdk.Region, "us-east-1") // only servers other than AWS work without a region
 	own := sdk.Credentials
 	if d.As != nil && d.As.AWS.Own != nil {
 		own = d.As.AWS.Own
@@ -175,9 +174,7 @@ func (d *Doctor) Options(ctx context.Context) (o preflight.Options, err error) {
 func (d *Doctor) assume(ctx context.Context, arn, region string, own aws.CredentialsProvider) (*creds.Provider, error) {
 	o := creds.Default()
 	o.RoleARN, o.ExternalID, o.Group, o.Agent, o.Region, o.STSEndpoint, o.Source = arn, d.External, d.Layout.Group, "doctor", region, d.Endpoint, own
-	if o.ExternalID == "" {
-		o.ExternalID = d.Layout.Cluster + "/" + d.Layout.Group
-	}
+	o.ExternalID = cmp.Or(o.ExternalID, d.Layout.Cluster+"/"+d.Layout.Group)
 	if d.Token != nil {
 		o.Mode, o.Token, o.ExternalID = creds.WebIdentity, d.Token, ""
 	}

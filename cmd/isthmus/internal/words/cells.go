@@ -1,17 +1,13 @@
 package words
 
 import (
+	"cmp"
 	"strings"
 	"time"
 )
 
 // OrDash returns a dash for an empty value.
-func OrDash(s string) string {
-	if s == "" {
-		return "-"
-	}
-	return s
-}
+func OrDash(s string) string { return cmp.Or(s, "-") }
 
 // List joins names with commas, or returns a dash if there are none.
 func List(names []string) string { return OrDash(strings.Join(names, ",")) }

@@ -69,9 +69,7 @@ func (v view) equal(other view) bool {
 
 // New returns a copier. It sends no request. stsURL may be empty.
 func New(t Target, sdk aws.Config, stsURL string, control ControlPlane, log *slog.Logger) (*Copier, error) {
-	if t.Region != "" {
-		sdk.Region = t.Region
-	}
+	sdk.Region = cmp.Or(t.Region, sdk.Region)
 	if sdk.Region == "" {
 		return nil, fmt.Errorf("--glue %s: name the region of Glue, as in %[1]s@eu-west-1, or set AWS_REGION", t.Group)
 	}

@@ -1,6 +1,7 @@
 package root
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -76,18 +77,14 @@ func contextNames(*cobra.Command, []string, string) ([]string, cobra.ShellCompDi
 }
 
 // optionsOfContext offers the options that a context has.
-func optionsOfContext(_ *cobra.Command, args []string, _ string) (names []string, _ cobra.ShellCompDirective) {
+func optionsOfContext(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	f, err := cli.ReadContexts()
 	if err != nil || len(args) == 0 {
 		return cli.Silently(err)
 	}
 	r, err := resultOf(f, args[0])
-	for option := range r.Options {
-		names = append(names, option)
-	}
-	slices.Sort(names)
 	if err != nil {
 		return cli.Silently(err)
 	}
-	return names, cobra.ShellCompDirectiveNoFileComp
+	return slices.Sorted(maps.Keys(r.Options)), cobra.ShellCompDirectiveNoFileComp
 }

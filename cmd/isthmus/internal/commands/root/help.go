@@ -1,6 +1,7 @@
 package root
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -82,10 +83,7 @@ func printHelp(cmd *cobra.Command, _ []string) {
 		return
 	}
 	var b strings.Builder
-	text := cmd.Long
-	if text == "" {
-		text = cmd.Short + "."
-	}
+	text := cmp.Or(cmd.Long, cmd.Short+".")
 	b.WriteString(words.Fill(text, helpWidth))
 	b.WriteString("\n\nUsage:\n")
 	if cmd.Runnable() && !cmd.DisableFlagsInUseLine {

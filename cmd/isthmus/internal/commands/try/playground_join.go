@@ -1,6 +1,7 @@
 package try
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -74,8 +75,6 @@ func reachable(listens net.Addr, advertise string) (string, error) {
 			best = n.IP.String()
 		}
 	}
-	if best == "" {
-		best = "127.0.0.1" // the machine has no other address
-	}
+	best = cmp.Or(best, "127.0.0.1") // the machine has no other address
 	return net.JoinHostPort(best, port), nil
 }
