@@ -52,7 +52,6 @@ type part struct {
 	partition     topic.Partition
 	share         string // empty: the topic has none
 	topicName     string // also set if the client names the topic by id
-	resolved      bool
 	internal      bool
 	fromState     internalRead // if internal
 	lookedUpAgain bool         // see renamed

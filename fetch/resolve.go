@@ -115,7 +115,7 @@ func (f *fetch) settle(p *part, t topic.Topic, err error) {
 		p.code = kafka.InconsistentTopicID
 	default:
 		p.partition, p.share, p.topicName = topic.Partition{Topic: t.ID, Index: p.index}, t.Share, t.Name
-		p.resolved, p.internal, p.code = true, t.Internal, f.epochFault(p)
+		p.internal, p.code = t.Internal, f.epochFault(p)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/isthmusdata/isthmus/control/internal/filesum"
+	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
 	"github.com/isthmusdata/isthmus/internal/diskspace"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
@@ -212,11 +213,7 @@ func (d *dataDir) store(id Identity) error {
 
 // sync syncs the directory, so that new file names survive a crash.
 func (d *dataDir) sync() error {
-	dir, err := os.Open(d.path)
-	if err != nil {
-		return fmt.Errorf("sync data directory %s: %w", d.path, err)
-	}
-	if err := errors.Join(dir.Sync(), dir.Close()); err != nil {
+	if err := disk.SyncDir(d.path); err != nil {
 		return fmt.Errorf("sync data directory %s: %w", d.path, err)
 	}
 	return nil

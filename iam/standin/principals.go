@@ -18,7 +18,6 @@ import (
 )
 
 type account struct {
-	id        string
 	providers map[string][]string        // audiences of identity providers, by URL without https://
 	policies  map[string]policy.Document // managed ones, by ARN
 }
@@ -82,7 +81,7 @@ func (w *World) Account(id string) {
 
 func (w *World) account(id string) {
 	if w.accounts[id] == nil {
-		w.accounts[id] = &account{id: id, providers: map[string][]string{}, policies: map[string]policy.Document{}}
+		w.accounts[id] = &account{providers: map[string][]string{}, policies: map[string]policy.Document{}}
 	}
 }
 

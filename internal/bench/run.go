@@ -24,7 +24,6 @@ type Progress func(elapsed time.Duration, produced, consumed int64)
 // run is one load in progress.
 type run struct {
 	config   Config
-	log      *slog.Logger
 	ledgers  []*Ledger // one for each time that all records are read
 	start    time.Time
 	measured time.Time // end of the warm-up
@@ -115,7 +114,7 @@ func execute(ctx context.Context, c Config, log *slog.Logger, progress Progress,
 			return Result{}, err
 		}
 	}
-	r := newRun(c, log)
+	r := newRun(c)
 	positions, err := r.positions(ctx, produce, consume)
 	if err != nil {
 		return Result{}, err
@@ -157,10 +156,10 @@ func execute(ctx context.Context, c Config, log *slog.Logger, progress Progress,
 	return r.result(produce, consume, servers), nil
 }
 
-func newRun(c Config, log *slog.Logger) *run {
+func newRun(c Config) *run {
 	histogram := func() *hdrhistogram.Histogram { return hdrhistogram.New(1, (10 * time.Minute).Microseconds(), 3) }
 	return &run{
-		config: c, log: log, ledgers: newLedgers(max(c.Fanout, 1)), count: map[side]*tally{producing: {}, consuming: {}},
+		config: c, ledgers: newLedgers(max(c.Fanout, 1)), count: map[side]*tally{producing: {}, consuming: {}},
 		produce: histogram(), endToEnd: histogram(),
 	}
 }

@@ -6,7 +6,7 @@ import (
 )
 
 func TestLateRecordsCountForLatencyButNotForRates(t *testing.T) {
-	r := newRun(Default(), nil)
+	r := newRun(Default())
 	r.measured = time.Unix(100, 0)
 	r.end = r.measured.Add(2 * time.Second)
 	for _, record := range []struct{ due, read time.Duration }{

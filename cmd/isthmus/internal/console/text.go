@@ -183,21 +183,12 @@ func rightsText(admin, view bool, own, member []string) string {
 		all = append(all, "view")
 	}
 	if len(own) > 0 {
-		all = append(all, "owns "+some(own))
+		all = append(all, "owns "+overview.Some(own))
 	}
 	if len(member) > 0 {
-		all = append(all, "member of "+some(member))
+		all = append(all, "member of "+overview.Some(member))
 	}
 	return strings.Join(all, ", ")
-}
-
-// some names the first few of a list.
-func some(names []string) string {
-	const most = 3
-	if len(names) > most {
-		return fmt.Sprintf("%s and %s more", strings.Join(names[:most], ", "), count(len(names)-most))
-	}
-	return strings.Join(names, ", ")
 }
 
 // matches reports whether each word occurs in one of the texts, in any letter case.

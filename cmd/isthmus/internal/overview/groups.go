@@ -30,7 +30,7 @@ func (r *Report) judgeEmptyGroups() {
 	case 1:
 		r.add(Problem, KindNoAgents, fmt.Sprintf("group %s has no agents, so clients can't connect there", rest[0]), startCommand(rest[0]), rest...)
 	default:
-		text := fmt.Sprintf("%s groups have no agents, so clients can't connect there: %s", words.Count(int64(len(rest))), list(rest))
+		text := fmt.Sprintf("%s groups have no agents, so clients can't connect there: %s", words.Count(int64(len(rest))), Some(rest))
 		r.add(Problem, KindNoAgents, text, startCommand(rest[0]), rest...)
 	}
 }
@@ -44,7 +44,7 @@ func (r *Report) unstartedNotes() []string {
 	case 1:
 		return []string{fmt.Sprintf("group %s has not started an agent yet: %s", groups[0], startCommand(groups[0]))}
 	}
-	return []string{fmt.Sprintf("%s groups have not started an agent yet (%s): %s", words.Count(int64(len(groups))), list(groups), startCommand(groups[0]))}
+	return []string{fmt.Sprintf("%s groups have not started an agent yet (%s): %s", words.Count(int64(len(groups))), Some(groups), startCommand(groups[0]))}
 }
 
 func startCommand(group string) string { return "isthmus agent --group " + argument(group) }

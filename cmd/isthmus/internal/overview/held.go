@@ -61,7 +61,7 @@ func gainOf(p slowproducer.Producer) string {
 	case slowproducer.Partitions:
 		return "half the worst latency"
 	}
-	room := "room for " + size(p.Possible) + "/s"
+	room := "room for " + Size(p.Possible) + "/s"
 	if slowproducer.LibraryOf(p.Software) == slowproducer.Java { // no agent knows the partitions at the others
 		room += fmt.Sprintf(" in up to %d partitions", slowproducer.JavaPartitions)
 	}
@@ -90,7 +90,7 @@ func (r *Report) liveHeld(v View) *table {
 	})
 	t := &table{headings: []string{"HELD-BACK PRODUCER", "GROUP ", "IN/S", "GAIN WITH THESE SETTINGS "}}
 	for _, p := range all {
-		t.add(p.ClientID, p.Group, size(p.BytesIn), p.Gain)
+		t.add(p.ClientID, p.Group, Size(p.BytesIn), p.Gain)
 		t.below = append(t.below, "  "+strings.Join(p.Settings, " "))
 	}
 	return t

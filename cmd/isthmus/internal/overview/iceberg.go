@@ -54,5 +54,5 @@ func (r *Report) tableSummary() string {
 	if stale > 0 {
 		freshness = words.Count(stale) + " not fresh"
 	}
-	return fmt.Sprintf("%s, %s: %s, %s with an error, %s", words.CountOf(int64(len(r.TableList)), "table"), freshness, words.CountOf(rows, "row"), words.Count(misfits), size(bytes))
+	return fmt.Sprintf("%s, %s: %s, %s with an error, %s", words.CountOf(int64(len(r.TableList)), "table"), freshness, words.CountOf(rows, "row"), words.Count(misfits), Size(bytes))
 }

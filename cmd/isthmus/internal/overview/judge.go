@@ -142,7 +142,7 @@ func (r *Report) judgeAgents() {
 		for i, name := range names {
 			counts[i] = fmt.Sprintf("%s (%s)", cmp.Or(name, "unknown"), words.Count(int64(versions[name])))
 		}
-		r.add(Warning, KindVersions, "agents run different versions: "+list(counts), "docs/operate/install.md#upgrade", names...)
+		r.add(Warning, KindVersions, "agents run different versions: "+Some(counts), "docs/operate/install.md#upgrade", names...)
 	}
 }
 
@@ -194,7 +194,7 @@ func (r *Report) judgeAccess(share string) {
 		}
 		where := "group " + groups[role][0]
 		if len(groups[role]) > 1 {
-			where = "groups " + list(groups[role])
+			where = "groups " + Some(groups[role])
 		}
 		r.add(Problem, KindShare, fmt.Sprintf("share %s: %s %s (%s): %s", share, words.CountOf(int64(agents[role]), "agent"), what, where, reasons[role]), help, append([]string{share}, groups[role]...)...)
 		r.Findings[len(r.Findings)-1].Reason = reasons[role]
@@ -226,7 +226,8 @@ func (r *Report) judgeConsumers(maxLag time.Duration) {
 // maxListed is the maximum number of names in a text.
 const maxListed = 3
 
-func list(names []string) string {
+// Some names the first few of a list.
+func Some(names []string) string {
 	if more := len(names) - maxListed; more > 0 {
 		return strings.Join(names[:maxListed], ", ") + fmt.Sprintf(" and %s more", words.Count(int64(more)))
 	}

@@ -132,7 +132,7 @@ func (r *Report) Tables(v View, width, rows int) string {
 var rates = []string{"IN/S", "OUT/S", "REC IN/S", "REC OUT/S"}
 
 func (t *Throughput) cells() []string {
-	return []string{size(t.BytesIn), size(t.BytesOut), words.Count(t.RecordsIn), words.Count(t.RecordsOut)}
+	return []string{Size(t.BytesIn), Size(t.BytesOut), words.Count(t.RecordsIn), words.Count(t.RecordsOut)}
 }
 
 func (r *Report) liveGroups(v View) *table {
@@ -163,7 +163,7 @@ func (r *Report) liveTopics(v View) *table {
 	t := &table{headings: append([]string{"TOPIC", "STORED"}, rates...), total: int(r.Topics)}
 	for i := range topics {
 		x := &topics[i]
-		t.add(append([]string{x.Name, size(x.StoredBytes)}, x.Throughput.cells()...)...)
+		t.add(append([]string{x.Name, Size(x.StoredBytes)}, x.Throughput.cells()...)...)
 	}
 	return t
 }

@@ -2,9 +2,6 @@ package overview
 
 import "time"
 
-// Size formats a number of bytes as the screens do, with three digits.
-func Size(n int64) string { return size(n) }
-
 // Duration formats a duration with its two largest units, and leaves out one that is zero.
 func Duration(d time.Duration) string {
 	text := age(d)

@@ -157,7 +157,7 @@ func (r *Report) summary() []string {
 	if r.Version != "" {
 		control += ", version " + r.Version
 	}
-	records := fmt.Sprintf("%s with %s, %s", words.CountOf(r.Topics, "topic"), words.CountOf(r.Partitions, "partition"), size(r.StoredBytes))
+	records := fmt.Sprintf("%s with %s, %s", words.CountOf(r.Topics, "topic"), words.CountOf(r.Partitions, "partition"), Size(r.StoredBytes))
 	if r.StoredObjects > 0 || r.StoredBytes == 0 { // a member sees the bytes of topics, but not the objects of their shares
 		records += " in " + words.CountOf(r.StoredObjects, "object")
 	}
@@ -183,7 +183,7 @@ func (r *Report) traffic() string {
 	if r.Throughput == nil {
 		return "not known yet"
 	}
-	return fmt.Sprintf("%s/s in, %s/s out", size(r.Throughput.BytesIn), size(r.Throughput.BytesOut))
+	return fmt.Sprintf("%s/s in, %s/s out", Size(r.Throughput.BytesIn), Size(r.Throughput.BytesOut))
 }
 
 // groupTable lists the groups of agents: those whose agents have stopped first, then those with faults, then the busiest.
@@ -205,7 +205,7 @@ func (r *Report) groupTable() *table {
 	})
 	t := &table{headings: []string{"GROUP", "AGENTS", "ROLES ", "VERSION ", "IN/S", "OUT/S"}}
 	for _, g := range groups {
-		t.add(g.Name, words.Count(int64(g.Agents)), strings.Join(g.Roles, ","), versionsOf(g), size(g.Throughput.BytesIn), size(g.Throughput.BytesOut))
+		t.add(g.Name, words.Count(int64(g.Agents)), strings.Join(g.Roles, ","), versionsOf(g), Size(g.Throughput.BytesIn), Size(g.Throughput.BytesOut))
 	}
 	return t
 }
@@ -241,7 +241,7 @@ func (r *Report) shareTable() *table {
 		case s.Requests == 0:
 			state = "no known fault" // agents report their requests within a minute
 		}
-		t.add(s.Name, s.Bucket, state, size(s.StoredBytes))
+		t.add(s.Name, s.Bucket, state, Size(s.StoredBytes))
 	}
 	return t
 }

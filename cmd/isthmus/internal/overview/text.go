@@ -97,8 +97,8 @@ func argument(s string) string {
 	return before + s
 }
 
-// size formats a number of bytes with three digits.
-func size(n int64) string {
+// Size formats a number of bytes with three digits.
+func Size(n int64) string {
 	if n < 1024 {
 		return strconv.FormatInt(n, 10) + " B"
 	}

@@ -55,7 +55,7 @@ func TestFormats(t *testing.T) {
 		printable.Line("a\x1b[2J\xff\u202e"): `a\x1b[2J\xff\u202e`, printable.Line("日本 é"): "日本 é",
 		fit("orders-eu-west-1", 9): "orde…st-1", fit("日本語日本語", 7): "日本…語", cut("日本語", 4): "日…",
 		words.Count(0): "0", words.Count(-1234567): "-1,234,567", words.Count(999): "999",
-		size(1023): "1023 B", size(1024): "1.0 KiB", size(10<<20 - 1): "10 MiB", size(999 << 20): "999 MiB", size(1000 << 20): "1.0 GiB", size(1 << 62): "4096 PiB",
+		Size(1023): "1023 B", Size(1024): "1.0 KiB", Size(10<<20 - 1): "10 MiB", Size(999 << 20): "999 MiB", Size(1000 << 20): "1.0 GiB", Size(1 << 62): "4096 PiB",
 		age(59 * time.Second): "59s", age(time.Hour - 1): "59m59s", age(25 * time.Hour): "25h00m", age(100 * time.Hour): "4d",
 		argument("a b'c"): `'a b'\''c'`, argument(""): "''", argument("-x"): "-- -x",
 	} {

@@ -180,7 +180,7 @@ func (w *recordWriter) publish() error {
 		return err
 	}
 	w.named = true
-	return syncDir(filepath.Dir(w.path))
+	return SyncDir(filepath.Dir(w.path))
 }
 
 // discard closes the file, and removes it unless it has its name.
@@ -192,8 +192,8 @@ func (w *recordWriter) discard() error {
 	return err
 }
 
-// syncDir makes the names in a directory durable.
-func syncDir(path string) error {
+// SyncDir makes the names in a directory durable.
+func SyncDir(path string) error {
 	dir, err := os.Open(path)
 	if err != nil {
 		return err

@@ -30,13 +30,9 @@ var grantObject = object[client.AccessGrant]{
 		return []any{g.Name, g.Group, g.Access, g.Share, grants.TopicsOf(g), grants.UntilOf(g), words.OrDash(g.ConsumerGroup), consentOf(g)}
 	},
 	lines: func(g client.AccessGrant) [][]any {
-		create := "no"
-		if g.Create {
-			create = "yes"
-		}
 		return [][]any{
 			{"grant", g.Name}, {"group", g.Group}, {"access", g.Access}, {"share", g.Share}, {"topics", grants.TopicsOf(g)},
-			{"consumer group", words.OrDash(g.ConsumerGroup)}, {"creates topics", create}, {"until", grants.UntilOf(g)}, {"accepted", consentOf(g)},
+			{"consumer group", words.OrDash(g.ConsumerGroup)}, {"creates topics", words.YesOrNo(g.Create)}, {"until", grants.UntilOf(g)}, {"accepted", consentOf(g)},
 		}
 	},
 	remove: func(ctx context.Context, c *client.Client, name string) error { return c.RemoveGrant(ctx, name) },

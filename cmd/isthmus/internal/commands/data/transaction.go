@@ -268,10 +268,7 @@ func newTransactionDescribe() *cobra.Command {
 }
 
 func (t transaction) lines() [][]any {
-	started := "-"
-	if !t.Started.IsZero() {
-		started = t.Started.Format(time.RFC3339)
-	}
+	started := words.TimeOrDash(t.Started)
 	if t.State == ongoing {
 		started += fmt.Sprintf(" (open for %s)", t.openFor())
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
@@ -290,11 +291,8 @@ Without --host, it answers for a host that no ACL names.`,
 		}
 		var rows [][]any
 		for _, c := range v.Checks {
-			result := "yes"
-			if !c.Passed {
-				result, v.Allowed = "no", false
-			}
-			rows = append(rows, []any{c.Name, result, c.Reason})
+			v.Allowed = v.Allowed && c.Passed
+			rows = append(rows, []any{c.Name, words.YesOrNo(c.Passed), c.Reason})
 		}
 		if err := o.Print(v, "CHECK\tPASSED\tWHY", rows); err != nil || v.Allowed {
 			return err
