@@ -123,3 +123,19 @@ var classes = []struct {
 	{ErrUnavailable, "unavailable"},
 	{ErrInvalid, "invalid"},
 }
+
+// CheckGet is Check for a read of a range.
+func CheckGet(ctx context.Context, key string, position, length int64) error {
+	if err := Check(ctx, "get", key); err != nil {
+		return err
+	}
+	return Invalid("get", key, CheckRange(position, length))
+}
+
+// CheckUpload returns why a multipart upload can't continue, or nil.
+func CheckUpload(ctx context.Context, key string, over bool) error {
+	if over {
+		return Invalid("multipart", key, ErrUploadOver)
+	}
+	return Ended(ctx, "multipart", key)
+}

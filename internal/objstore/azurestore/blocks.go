@@ -33,16 +33,9 @@ func (s *Store) Multipart(ctx context.Context, key string) (objstore.Multipart, 
 	return &upload{store: s, key: key, nonce: rand.Text()}, nil
 }
 
-func (u *upload) check(ctx context.Context) error {
-	if u.over {
-		return objstore.Invalid("multipart", u.key, objstore.ErrUploadOver)
-	}
-	return objstore.Ended(ctx, "multipart", u.key)
-}
-
 // Part uploads a part. It may be repeated, because a block with the same name replaces the earlier one.
 func (u *upload) Part(ctx context.Context, buffers [][]byte) error {
-	if err := u.check(ctx); err != nil {
+	if err := objstore.CheckUpload(ctx, u.key, u.over); err != nil {
 		return err
 	}
 	rules := u.rules
@@ -71,7 +64,7 @@ func (u *upload) Part(ctx context.Context, buffers [][]byte) error {
 // Complete makes the blob visible. If somebody else has stored one meanwhile, the service has forgotten the blocks, which it
 // may notice before the condition.
 func (u *upload) Complete(ctx context.Context) error {
-	if err := u.check(ctx); err != nil {
+	if err := objstore.CheckUpload(ctx, u.key, u.over); err != nil {
 		return err
 	}
 	r, bounded, cancel := u.store.begin(ctx, "multipart", u.key, true)

@@ -31,16 +31,9 @@ func (s *Store) Multipart(ctx context.Context, key string) (objstore.Multipart, 
 	return &upload{key: key, temp: t}, nil
 }
 
-func (u *upload) check(ctx context.Context) error {
-	if u.done {
-		return objstore.Invalid("multipart", u.key, objstore.ErrUploadOver)
-	}
-	return objstore.Ended(ctx, "multipart", u.key)
-}
-
 // Part implements objstore.Multipart. A failure ends the upload, because the file may contain half of the part.
 func (u *upload) Part(ctx context.Context, body [][]byte) error {
-	if err := u.check(ctx); err != nil {
+	if err := objstore.CheckUpload(ctx, u.key, u.done); err != nil {
 		return err
 	}
 	if err := objstore.Invalid("multipart", u.key, u.rules.Add(objstore.Size(body))); err != nil {
@@ -64,7 +57,7 @@ func (u *upload) ended(c *call, err error) error {
 }
 
 func (u *upload) Complete(ctx context.Context) error {
-	if err := u.check(ctx); err != nil {
+	if err := objstore.CheckUpload(ctx, u.key, u.done); err != nil {
 		return err
 	}
 	c := &call{op: "multipart", name: u.key, once: true, write: true}

@@ -85,10 +85,7 @@ func (s *Store) put(ctx context.Context, key string, buffers [][]byte, crc32c ui
 
 // GetRange implements objstore.Getter.
 func (s *Store) GetRange(ctx context.Context, key string, position, length int64) (b []byte, err error) {
-	if err := objstore.Check(ctx, "get", key); err != nil {
-		return nil, err
-	}
-	if err := objstore.Invalid("get", key, objstore.CheckRange(position, length)); err != nil {
+	if err := objstore.CheckGet(ctx, key, position, length); err != nil {
 		return nil, err
 	}
 	r, ctx, cancel := s.begin(ctx, "get", key, false)

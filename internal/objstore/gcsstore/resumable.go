@@ -64,16 +64,9 @@ func (s *Store) Multipart(ctx context.Context, key string) (objstore.Multipart, 
 	return u, nil
 }
 
-func (u *upload) check(ctx context.Context) error {
-	if u.over {
-		return objstore.Invalid("multipart", u.key, objstore.ErrUploadOver)
-	}
-	return objstore.Ended(ctx, "multipart", u.key)
-}
-
 // Part uploads a part. After an error, the caller can repeat it.
 func (u *upload) Part(ctx context.Context, buffers [][]byte) error {
-	if err := u.check(ctx); err != nil {
+	if err := objstore.CheckUpload(ctx, u.key, u.over); err != nil {
 		return err
 	}
 	rules := u.rules
@@ -172,7 +165,7 @@ func (u *upload) put(ctx context.Context, r request, body [][]byte, contentRange
 
 // Complete makes the object visible. It can be repeated after an error: the server still knows how the upload ended.
 func (u *upload) Complete(ctx context.Context) error {
-	if err := u.check(ctx); err != nil {
+	if err := objstore.CheckUpload(ctx, u.key, u.over); err != nil {
 		return err
 	}
 	if u.session == "" {

@@ -24,16 +24,8 @@ func (s *Store) Multipart(ctx context.Context, key string) (objstore.Multipart, 
 	return &upload{store: s, key: key}, nil
 }
 
-// check reports why the upload can't continue.
-func (u *upload) check(ctx context.Context) error {
-	if u.done {
-		return objstore.Invalid("multipart", u.key, objstore.ErrUploadOver)
-	}
-	return objstore.Ended(ctx, "multipart", u.key)
-}
-
 func (u *upload) Part(ctx context.Context, body [][]byte) error {
-	if err := u.check(ctx); err != nil {
+	if err := objstore.CheckUpload(ctx, u.key, u.done); err != nil {
 		return err
 	}
 	part := bytes.Join(body, nil)
@@ -45,7 +37,7 @@ func (u *upload) Part(ctx context.Context, body [][]byte) error {
 }
 
 func (u *upload) Complete(ctx context.Context) error {
-	if err := u.check(ctx); err != nil {
+	if err := objstore.CheckUpload(ctx, u.key, u.done); err != nil {
 		return err
 	}
 	u.done = true

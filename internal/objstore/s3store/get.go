@@ -17,10 +17,7 @@ const bodyAttempts = 3
 
 // GetRange implements objstore.Getter.
 func (s *Store) GetRange(ctx context.Context, key string, position, length int64) ([]byte, error) {
-	if err := objstore.Check(ctx, "get", key); err != nil {
-		return nil, err
-	}
-	if err := objstore.Invalid("get", key, objstore.CheckRange(position, length)); err != nil {
+	if err := objstore.CheckGet(ctx, key, position, length); err != nil {
 		return nil, err
 	}
 	for attempt := 1; ; attempt++ {

@@ -45,16 +45,9 @@ func (s *Store) Multipart(ctx context.Context, key string) (objstore.Multipart, 
 	return &upload{store: s, key: key, id: aws.ToString(out.UploadId)}, nil
 }
 
-func (u *upload) check(ctx context.Context) error {
-	if u.over {
-		return objstore.Invalid("multipart", u.key, objstore.ErrUploadOver)
-	}
-	return objstore.Ended(ctx, "multipart", u.key)
-}
-
 // Part uploads a part. The SDK may retry it, because uploading the same part again is harmless.
 func (u *upload) Part(ctx context.Context, buffers [][]byte) error {
-	if err := u.check(ctx); err != nil {
+	if err := objstore.CheckUpload(ctx, u.key, u.over); err != nil {
 		return err
 	}
 	rules := u.rules
@@ -85,7 +78,7 @@ func (u *upload) Part(ctx context.Context, buffers [][]byte) error {
 // Complete makes the object visible. It first checks whether the object exists, because some servers ignore
 // If-None-Match here. A role that may not list the key gets 403 for an object that does not exist.
 func (u *upload) Complete(ctx context.Context) error {
-	if err := u.check(ctx); err != nil {
+	if err := objstore.CheckUpload(ctx, u.key, u.over); err != nil {
 		return err
 	}
 	switch _, err := u.store.Head(ctx, u.key); {
