@@ -75,4 +75,5 @@ package control
 //	   A filtered mirror gets only the schemas that its records name. A new mirror may start after its source's log start.
 //	   When the budgets of the group that copies are used up, a mirror has a reserve of its share. Each share has its own bytes for filters.
 //	   The audit has the whole of a long filter, in several events.
-const Rules = 14
+//	15 A subject's own mode counts before the default, and a subject keeps its settings until it is deleted permanently.
+const Rules = 15

@@ -60,6 +60,8 @@ const (
 	RevocationRules = 13 // revocations and closed bucket roles, and snapshots of version 18
 
 	FilterRules = 14 // the counts of filters, and each owner's part of the group that copies
+
+	RegistryRules = 15 // the registry's settings follow Confluent's and bind partners; more references; ids and GUIDs of other registries
 )
 
 // SchemaSnapshot is the first version of snapshots with the schema registry and its budget.
