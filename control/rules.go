@@ -76,4 +76,5 @@ package control
 //	   When the budgets of the group that copies are used up, a mirror has a reserve of its share. Each share has its own bytes for filters.
 //	   The audit has the whole of a long filter, in several events.
 //	15 A subject's own mode counts before the default, and a subject keeps its settings until it is deleted permanently.
+//	   A schema may refer to more than 100 others.
 const Rules = 15

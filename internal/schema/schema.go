@@ -23,7 +23,8 @@ type GUID [16]byte
 const (
 	MaxBytes        = 1 << 20   // of a schema, with its metadata and rules
 	MaxBundleBytes  = 2 << 20   // of a schema and all that it refers to
-	MaxReferences   = 100       // schemas that one refers to, directly or not
+	MaxReferences   = 250       // schemas that one refers to, directly or not
+	MaxLinks        = 10_000    // references in a schema and in all that it refers to. Each of these schemas may have to follow them all
 	MaxOfTopic      = 1000      // schemas of a topic, and versions of a subject
 	MaxOfRow        = 128       // ids that a row of a commit names, for keys and for values
 	MaxWanted       = 100       // ids that a topic wants, for keys and for values

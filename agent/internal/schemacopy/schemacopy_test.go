@@ -248,7 +248,7 @@ func TestAnUnfitSchemaStopsNoOther(t *testing.T) {
 		chain = append(chain, orders(id, id+1))
 	}
 	for fault, versions := range map[string][]registry.Version{
-		"circle": {orders(1, 2), orders(2, 1)}, "lacks": {orders(1, 2)}, "more than 100": chain, "refuses it": text("{"),
+		"circle": {orders(1, 2), orders(2, 1)}, "lacks": {orders(1, 2)}, "more than 250": chain, "refuses it": text("{"),
 		"2 MiB": text(strings.Repeat("x", schema.MaxBundleBytes)), "4 MiB": text(strings.Repeat("x", maxAnswerBytes)),
 	} {
 		withRig(t, func(r *rig) {

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
@@ -31,14 +32,15 @@ func (t *Text) ID() int32 { return t.Stored.GetSchema().GetId() }
 func (t *Text) GUID() schema.GUID { return schema.GUID(t.Stored.GetSchema().GetGuid()) }
 
 // All returns all schemas that t refers to, directly or indirectly, and then t. Each schema comes after the schemas that it imports.
-func (t *Text) All() []*Text { return t.appendAll(nil) }
+func (t *Text) All() []*Text { return t.appendAll(nil, map[*Text]bool{}) }
 
-func (t *Text) appendAll(all []*Text) []*Text {
-	if slices.Contains(all, t) {
+func (t *Text) appendAll(all []*Text, seen map[*Text]bool) []*Text {
+	if seen[t] {
 		return all
 	}
+	seen[t] = true
 	for _, other := range t.imports {
-		all = other.appendAll(all)
+		all = other.appendAll(all, seen)
 	}
 	return append(all, t)
 }
@@ -128,6 +130,9 @@ func (r *Registry) draft(list []*controlpb.StoredSchema) (*Text, error) {
 			return nil, errMalformed
 		}
 		texts = append(texts, t)
+	}
+	if max(len(texts)-1, texts[len(texts)-1].reach) > 100 && r.host.Rules() < base.RegistryRules {
+		return nil, schema.Errorf(schema.TooLarge, "a schema that refers to more than 100 others %s", base.NeedsUpgrade)
 	}
 	return texts[len(texts)-1], nil
 }

@@ -37,8 +37,30 @@ func allocatesAtMost(t *testing.T, mib uint64, f func()) {
 	}
 }
 
+// flat takes the references from a bundle's imports.
+func flat(b *schemapb.Bundle) *schemapb.Bundle {
+	for _, s := range b.Imports {
+		s.References = nil
+	}
+	return b
+}
+
+// wide returns a Protobuf text that imports n files with one message each.
+func wide(n int, text string) *schemapb.Bundle {
+	imports := strings.Split(series(n, "f@|package shop; message M@ { optional int32 n = 1; }", "|"), "|")
+	return flat(bundle(schema.Protobuf, series(n, `import "f@";`, "\n")+text, imports...))
+}
+
+func TestAMessageMayHaveAFieldForEachOfTheMostImports(t *testing.T) {
+	parts, root, err := Canonical(wide(schema.MaxReferences, "message All {"+series(schema.MaxReferences, "optional shop.M@ f@ = @;", "\n")+"}"), true)
+	if err != nil || len(parts) != schema.MaxReferences+1 || len(root.Fields()) != 2*schema.MaxReferences {
+		t.Fatal(len(parts), err)
+	}
+}
+
 func TestCostlySchemasAreRefused(t *testing.T) {
 	repeat := strings.Repeat
+	const diamond = `a@|import public "a~"; import public "b~";|b@|import public "a~"; import public "b~";`
 	circle, dangling := bundle("", `"int"`, "a", `"int"`), bundle("", `"int"`, "a", `"int"`)
 	circle.Imports[0].References, dangling.Imports = circle.Schema.References, nil
 	for want, b := range map[string]*schemapb.Bundle{
@@ -46,7 +68,10 @@ func TestCostlySchemasAreRefused(t *testing.T) {
 		`"a" leads back`:           circle,
 		"doesn't exist":            dangling,
 		"no type of schema":        bundle("XML", "<a/>"),
-		"more than 100 schemas":    bundle("", `"int"`, strings.Fields(series(101, `r@ "int"`, " "))...),
+		"more than 250 schemas":    flat(bundle("", `"int"`, strings.Fields(series(251, `r@ "int"`, " "))...)),
+		"references together":      bundle("", `"int"`, strings.Fields(series(150, `r@ "int"`, " "))...),
+		"each path of public":      bundle(schema.Protobuf, `import "a40"; message M { optional Gone g = 1; }`, strings.Split(`a0|message A {}|b0|message B {}|`+series(40, diamond, "|"), "|")...),
+		"for its 250 imports":      wide(250, series(3000, "message N@ { optional shop.M1 m = 1; }", "\n")),
 		"the limit is":             bundle("", repeat(" ", schema.MaxBytes)+`"int"`),
 		"column 201: it is nested": bundle("", repeat("[", 1<<20)),
 		"line 33: it is nested":    bundle(schema.Protobuf, repeat("message M {\n", 20_000)),

@@ -173,26 +173,32 @@ func TestPartsDontDependOnWhoImportsThem(t *testing.T) {
 func TestLoad(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"Order.AVSC":       "\ufeff{\"type\":\"record\",\r\n" + `"name":"shop.Order","fields":[{"name":"a","type":"Item"},{"name":"b","type":"Kind"}]}`,
-		"item.avsc":        `{"type":"record","name":"shop.Item","fields":[{"name":"k","type":{"type":"enum","name":"Kind","symbols":["A"]}}]}`,
-		"avro.json":        `{"type":"record","name":"R","fields":[]}`,
-		"shop/order.Proto": "import \"common/id.proto\";\r\nimport \"google/type/date.proto\"; message Order { optional ID id = 1; }",
-		"common/id.proto":  `message ID {}`,
-		"order.json":       `{"title":"Order","properties":{"a":{"$ref":"common/id.json#/$defs/id"}}}`,
-		"common/id.json":   `{"$defs":{"id":{"$ref":"text.json"}}}`,
-		"common/text.json": `{"type":"string"}`,
-		"shop/stray.json":  `{"$ref":"../common/text.json"}`,
-		"shop/near.json":   `{"$ref":"../marked.json"}`,
-		"marked.json":      `{"$schema":"http://json-schema.org/draft-07/schema#"}`,
-		"circle.proto":     `import "circle.proto";`,
-		"dangling.json":    `{"$ref":"gone.json"}`,
-		"dangling.avsc":    `["Gone"]`,
+		"Order.AVSC":                       "\ufeff{\"type\":\"record\",\r\n" + `"name":"shop.Order","fields":[{"name":"a","type":"Item"},{"name":"b","type":"Kind"}]}`,
+		"item.avsc":                        `{"type":"record","name":"shop.Item","fields":[{"name":"k","type":{"type":"enum","name":"Kind","symbols":["A"]}}]}`,
+		"avro.json":                        `{"type":"record","name":"R","fields":[]}`,
+		"shop/order.Proto":                 "import \"common/id.proto\";\r\nimport \"google/type/date.proto\"; message Order { optional ID id = 1; }",
+		"common/id.proto":                  `message ID {}`,
+		"order.json":                       `{"title":"Order","properties":{"a":{"$ref":"common/id.json#/$defs/id"}}}`,
+		"common/id.json":                   `{"$defs":{"id":{"$ref":"text.json"}}}`,
+		"common/text.json":                 `{"type":"string"}`,
+		"shop/stray.json":                  `{"$ref":"../common/text.json"}`,
+		"shop/near.json":                   `{"$ref":"../marked.json"}`,
+		"marked.json":                      `{"$schema":"http://json-schema.org/draft-07/schema#"}`,
+		"circle.proto":                     `import "circle.proto";`,
+		"dangling.json":                    `{"$ref":"gone.json"}`,
+		"dangling.avsc":                    `["Gone"]`,
+		"Late.avsc":                        `[{"type":"array","items":"Late"}, /* here */ {"type":"fixed","name":"Late","size":1}] // end`,
+		"noted.json":                       "// Avro\r\n" + `{"type":"record","name":"R","fields":[]}`,
+		"own/any.proto":                    `import "confluent/type/variant.proto";`,
+		"own/confluent/type/variant.proto": `package confluent.type; message Variant {}`,
+		"any.proto":                        `import "confluent/type/variant.proto"; message V { optional confluent.type.Variant v = 1; }`,
 	} {
 		os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700)
 		os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600)
 	}
 	for name, want := range map[string]string{
 		"Order.AVSC": "AVRO shop.Order 1", "avro.json": "AVRO R 0", "shop/order.Proto": "PROTOBUF Order 1", "order.json": "JSON Order 2",
+		"Late.avsc": "AVRO  0", "noted.json": "AVRO R 0", "any.proto": "PROTOBUF V 0", "own/any.proto": "PROTOBUF  1",
 		"shop/stray.json": "outside the schema's folder", "shop/near.json": "JSON  1",
 		"circle.proto": "imports itself", "dangling.json": `imports "gone.json"`, "dangling.avsc": `"Gone" is not defined`, "x.yaml": "must end with",
 	} {

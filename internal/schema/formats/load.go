@@ -82,8 +82,8 @@ func (l *loader) load(file string) (*schemapb.Schema, error) {
 			return nil, fmt.Errorf("%s: the import %.100q has more than %d bytes", file, name, schema.MaxNameBytes)
 		}
 		found := l.find(filepath.Dir(file), name)
-		if found == "" && l.kind == schema.Avro { // another import may define it. If none does, Parse names the field
-			continue
+		if (found == "" && l.kind == schema.Protobuf && protobuf.BuiltIn(name)) || (l.kind == schema.Avro && (found == "" || found == file)) {
+			continue // another import or a later line may define an Avro type. If none does, Parse names the field
 		} else if found == "" {
 			return nil, fmt.Errorf("%s imports %.100q, and there is no such file beside it", file, name)
 		}
@@ -126,7 +126,7 @@ func (l *loader) checkBelow(file string) (err error) {
 func (l *loader) imports(text string) (names []string, err error) {
 	defer refuse(&err)
 	if l.kind == schema.JSON && len(l.loaded) == 1 { // people keep Avro in .json files too
-		if v, err := jsontree.Parse(text, nil); err == nil && v.Get("type").Str() == "record" {
+		if v, err := jsontree.ParseCommented(text); err == nil && v.Get("type").Str() == "record" {
 			l.kind = schema.Avro
 		}
 	}

@@ -126,3 +126,9 @@ func FuzzProtobuf(f *testing.F) {
 	c := ofOrders(nil)
 	f.Fuzz(func(t *testing.T, body string) { convert(t, c, framed(1, body)) })
 }
+
+func TestKafkaConnectsOptionsNeedNoImport(t *testing.T) {
+	c := ofBundle(&schemapb.Bundle{Schema: &schemapb.Schema{Type: schema.Protobuf, Text: `syntax = "proto3"; import "confluent/type/decimal.proto";
+		message Value { confluent.type.Decimal total = 7 [(confluent.field_meta) = { params: [{ value: "2", key: "scale" }] }]; }`}})
+	expect(t, convert(t, c, framed(1, "\x00\x3a\x05\x0a\x01\x85\x18\x02")), "total=-1.23")
+}

@@ -18,20 +18,24 @@ import (
 func Parse(files []*source.File) (root *Schema, forms []source.Form, err error) {
 	defined := map[*source.File]map[string]*Schema{}
 	for _, f := range files {
-		p := parser{own: map[string]*Schema{}}
+		p := newParser()
 		for _, imported := range f.Reach() {
 			p.imported = append(p.imported, defined[imported])
 		}
-		v, err := jsontree.Parse(f.Text, nil)
+		v, err := jsontree.ParseCommented(f.Text)
 		if err == nil {
+			root, err = p.parse(v, "")
+		}
+		if err == nil && p.undefined != nil { // the first pass has found all definitions
+			p.own, p.second = map[string]*Schema{}, true
 			root, err = p.parse(v, "")
 		}
 		if err != nil {
 			return nil, nil, f.Blame(err)
 		}
 		defined[f] = p.own
-		normal := string(printer{true}.schema(nil, root, v, ""))
-		form := source.Form{Text: string(printer{}.schema(nil, root, v, "")), Normalized: normal, Normal: normal}
+		normal := string(printer{true, p.moved}.schema(nil, root, v, ""))
+		form := source.Form{Text: string(printer{false, p.moved}.schema(nil, root, v, "")), Normalized: normal, Normal: normal}
 		if root.named() {
 			form.Record = root.name
 		}
@@ -41,20 +45,30 @@ func Parse(files []*source.File) (root *Schema, forms []source.Form, err error) 
 	return root, forms, nil
 }
 
-// Imports returns the full names that a text uses and doesn't define.
-func Imports(text string) (names []string, err error) {
-	v, err := jsontree.Parse(text, nil)
+// Imports returns the full names that a text uses and hasn't defined before.
+func Imports(text string) ([]string, error) {
+	p := newParser()
+	v, err := jsontree.ParseCommented(text)
 	if err == nil {
-		_, err = (&parser{own: map[string]*Schema{}, undefined: &names}).parse(v, "")
+		_, err = p.parse(v, "")
 	}
-	return names, err
+	return p.undefined, err
 }
 
 type parser struct {
 	own        map[string]*Schema
 	imported   []map[string]*Schema
 	primitives [kindRecord]*Schema
-	undefined  *[]string // if set, it collects what would be an error
+
+	// A text may use a type before its definition, which most clients refuse. So a second pass moves the definition to the first use.
+	second    bool
+	undefined []string
+	moveTo    map[string]func(use jsontree.Value) (*Schema, error) // by the name of the definition
+	moved     map[*jsontree.Node]jsontree.Value                    // what to print in place of a value
+}
+
+func newParser() *parser {
+	return &parser{own: map[string]*Schema{}, moveTo: map[string]func(jsontree.Value) (*Schema, error){}, moved: map[*jsontree.Node]jsontree.Value{}}
 }
 
 func newSchema(k kind) *Schema {
@@ -76,7 +90,7 @@ func fullName(name, space string) string {
 	return space + "." + name
 }
 
-func (p *parser) lookUp(name, space string) (*Schema, error) {
+func (p *parser) lookUp(use jsontree.Value, name, space string) (*Schema, error) {
 	if k, ok := kindOf(name); ok && k < kindRecord {
 		if p.primitives[k] == nil {
 			p.primitives[k] = newSchema(k)
@@ -94,17 +108,22 @@ func (p *parser) lookUp(name, space string) (*Schema, error) {
 			}
 		}
 	}
-	if p.undefined == nil {
-		return nil, fmt.Errorf("the type %.100q is not defined before this place, nor by a reference", name)
+	if !p.second {
+		p.undefined = append(p.undefined, full)
+		return &Schema{kind: kindRecord, name: full}, nil
 	}
-	*p.undefined = append(*p.undefined, full)
-	return &Schema{kind: kindRecord, name: full}, nil
+	for _, name := range []string{full, name} {
+		if move := p.moveTo[name]; move != nil {
+			return move(use)
+		}
+	}
+	return nil, fmt.Errorf("the type %.100q is not defined in the schema, nor by a reference", name)
 }
 
 func (p *parser) parse(v jsontree.Value, space string) (*Schema, error) {
 	switch {
 	case v.Kind() == jsontree.String:
-		return p.lookUp(v.Text(), space)
+		return p.lookUp(v, v.Text(), space)
 	case v.Kind() == jsontree.Array:
 		return p.union(v, space)
 	case v.Kind() != jsontree.Object:
@@ -114,13 +133,17 @@ func (p *parser) parse(v jsontree.Value, space string) (*Schema, error) {
 	}
 	k, ok := kindOf(v.Get("type").Text())
 	if !ok {
-		return p.lookUp(v.Get("type").Text(), space)
+		return p.lookUp(v, v.Get("type").Text(), space)
 	}
 	s := newSchema(k)
 	if s.named() {
-		if err := p.define(s, v, space); err != nil {
+		if err := p.define(s, v, space); err != nil && p.second { // the first pass had no error, so this definition was moved
+			p.moved[&v[0]] = jsontree.Text("." + s.name)
+			return p.own[s.name], nil
+		} else if err != nil {
 			return nil, err
 		}
+		p.moveTo[s.name] = func(use jsontree.Value) (*Schema, error) { p.moved[&use[0]] = v; return p.parse(v, space) }
 	}
 	var err error
 	switch k {

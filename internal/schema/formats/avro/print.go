@@ -12,9 +12,13 @@ import (
 // printer writes a type from its JSON, with Avro's own attributes in a fixed order. Ids hash the result, so it must never change.
 type printer struct {
 	normal bool // also sort other attributes, and spell numbers in one way
+	moved  map[*jsontree.Node]jsontree.Value
 }
 
 func (p printer) schema(b []byte, s *Schema, v jsontree.Value, space string) []byte {
+	if other := p.moved[&v[0]]; other != nil {
+		v = other
+	}
 	if s.kind == kindUnion {
 		b = append(b, '[')
 		for i, branch := range v.All() {

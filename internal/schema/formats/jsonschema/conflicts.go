@@ -183,7 +183,7 @@ func (c *comparison) keywords(r, w *Schema, of types) (found bounded.Faults) {
 	limit(object, c.later(r, w, r.laterMembers, w.laterMembers), "unevaluatedProperties")
 	limit(object, c.dependencies(r, w), "its dependencies")
 	for i := 0; of&array != 0 && i <= max(len(r.prefix), len(w.prefix)); i++ {
-		found.Add("", c.accepts(r.item(i), w.item(i), anything))
+		found.Add("", c.accepts(r.forItem(i), w.forItem(i), anything))
 	}
 	if of&object != 0 {
 		found.Add("", c.properties(r, w))
@@ -192,9 +192,9 @@ func (c *comparison) keywords(r, w *Schema, of types) (found bounded.Faults) {
 	return found
 }
 
-// later compares schemas for what is unevaluated. The reader must evaluate all that the writer does.
+// later compares schemas for what is unevaluated. The reader must evaluate all that the writer does, unless forItem and forOthers cover it.
 func (c *comparison) later(r, w, ofReader, ofWriter *Schema) bool {
-	return c.accepts(ofReader, nil, anything) == nil || (c.accepts(ofReader, ofWriter, anything) == nil && c.evaluates(r, w))
+	return r.alone() || c.accepts(ofReader, nil, anything) == nil || (c.accepts(ofReader, ofWriter, anything) == nil && c.evaluates(r, w))
 }
 
 func (c *comparison) evaluates(r, w *Schema) bool {
@@ -242,9 +242,20 @@ func (c *comparison) applying(s *Schema, name string) (all []*Schema) {
 	return all
 }
 
+// alone reports whether no other subschema evaluates items or properties. Then unevaluated means the same as additional.
+func (s *Schema) alone() bool { return !s.combines && s.contains == nil && s.dependencies == nil }
+
+// forItem returns the subschema for the item at an index.
+func (s *Schema) forItem(i int) *Schema {
+	if s.item(i) == nil && s.alone() {
+		return s.laterItems
+	}
+	return s.item(i)
+}
+
 // forOthers returns the subschema for properties that no name or pattern matches.
 func (s *Schema) forOthers() *Schema {
-	if s.additional == nil && !s.combines && s.dependencies == nil {
+	if s.additional == nil && s.alone() {
 		return s.laterMembers
 	}
 	return s.additional

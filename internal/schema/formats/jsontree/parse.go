@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/bits"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -23,6 +24,23 @@ func Parse(text string, reuse Value) (Value, error) {
 	before := text[:min(p.at, len(text))]
 	column := utf8.RuneCountInString(before[strings.LastIndexByte(before, '\n')+1:])
 	return nil, fmt.Errorf("line %d, column %d: %s", strings.Count(before, "\n")+1, column+1, p.fault)
+}
+
+// stringOrComment also matches what doesn't end, or else each search could read the whole text.
+var stringOrComment = regexp.MustCompile(`(?s)"(?:[^"\\]|\\.?)*"?|//[^\r\n]*|/\*.*?(?:\*/|$)`)
+
+// ParseCommented is Parse for a text that may have the comments of Java. They become spaces, so errors name the right place.
+func ParseCommented(text string) (Value, error) {
+	if v, err := Parse(text, nil); err == nil {
+		return v, nil
+	}
+	return Parse(stringOrComment.ReplaceAllStringFunc(text, func(found string) string {
+		if found[0] == '"' || (found[1] == '*' && !strings.HasSuffix(found[2:], "*/")) {
+			return found
+		}
+		lines := strings.Split(found, "\n")
+		return strings.Repeat("\n", len(lines)-1) + strings.Repeat(" ", utf8.RuneCountInString(lines[len(lines)-1]))
+	}), nil)
 }
 
 type parser struct {

@@ -3,10 +3,29 @@ package protobuf
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"strings"
 
 	"github.com/bufbuild/protocompile"
 )
+
+var (
+	metaUnknown = regexp.MustCompile(`unknown extension \.?confluent\.\w+_meta`).MatchString
+	metaOption  = regexp.MustCompile(`\(\s*\.?(confluent\.\w+_meta)\s*\)`)
+	hidesMeta   = regexp.MustCompile(`\bpackage\s+[\w.]+\.confluent\b`).MatchString
+)
+
+// withMeta makes a text compile that uses Confluent's options. Confluent's Java library knows them by name, so its converter for Kafka
+// Connect imports nothing. Readers in Go need the import. It comes last, so that errors name the lines that were sent.
+func withMeta(text string, m *meter) string {
+	if hidesMeta(text) { // in the package io.confluent.shop, compilers look for io.confluent.field_meta
+		text = metaOption.ReplaceAllString(text, "(.$1)")
+	}
+	if _, imports, err := parseText(rootName, text, m); err == nil && metaOption.MatchString(text) && imports["confluent/meta.proto"] == nil {
+		text += "\nimport \"confluent/meta.proto\";\n"
+	}
+	return text // if it doesn't parse, the compiler says why
+}
 
 // BuiltIn reports whether a file can be imported without a reference.
 func BuiltIn(name string) bool {
@@ -47,7 +66,10 @@ func declarations(name string) string {
 			extend google.protobuf.FieldOptions { Meta field_meta = 1088; }
 			extend google.protobuf.EnumOptions { Meta enum_meta = 1088; }
 			extend google.protobuf.EnumValueOptions { Meta enum_value_meta = 1088; }` +
-			message("Meta", "string doc, map<string,string> params, repeated string tags")
+			"message Meta {" + numbered(1, "string doc, map<string,string> params, repeated string tags, repeated Rule rules") +
+			message("Rule", "string name, string doc, string expr, string sql") + "}"
+	case "confluent/type/variant.proto":
+		return message("Variant", "bytes metadata, bytes value")
 	case "confluent/type/decimal.proto":
 		return message("Decimal", "bytes value, uint32 precision, int32 scale")
 	case "confluent/types/decimal.proto": // as clients outside Java spell it

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,7 +26,7 @@ const rootName = "default"
 
 // compile compiles the text with the name rootName, and those that it imports.
 func compile(texts map[string]string, m *meter) (*protoregistry.Files, error) {
-	l := loader{texts: texts, meter: m, found: map[string]*protocompile.SearchResult{}}
+	l := loader{texts: texts, meter: m, found: map[string]*protocompile.SearchResult{}, public: map[string]int{}}
 	if err := l.load(rootName); err != nil {
 		return nil, err
 	}
@@ -84,9 +85,10 @@ func placed(err error) error {
 
 // loader parses all files before the compiler starts, which would start a goroutine for each import, whether it exists or not.
 type loader struct {
-	texts map[string]string
-	meter *meter
-	found map[string]*protocompile.SearchResult // nil while a file's imports are loaded
+	texts  map[string]string
+	meter  *meter
+	found  map[string]*protocompile.SearchResult // nil while a file's imports are loaded
+	public map[string]int                        // the paths of public imports that start at a file
 }
 
 func (l *loader) FindFileByPath(name string) (protocompile.SearchResult, error) {
@@ -108,17 +110,25 @@ func (l *loader) load(name string) error {
 	if !given {
 		text = common(name)
 	}
+	before := l.meter.tokens
 	tree, imports, err := parseText(name, text, l.meter)
 	if err != nil {
 		return err
 	}
-	for _, next := range imports {
+	tokens, paths := l.meter.tokens-before, 0
+	for _, next := range slices.Sorted(maps.Keys(imports)) {
 		if l.texts[next] == "" && !BuiltIn(next) {
 			return in(name, fmt.Errorf("the import %.100q is not built in, and no reference has that name", next))
 		}
 		if err := l.load(next); err != nil {
 			return err
 		}
+		if paths += 1 + l.public[next]; imports[next].Public != nil {
+			l.public[name] += 1 + l.public[next]
+		}
+	}
+	if l.meter.searches += tokens * min(paths, 1<<16) * min(paths, 1<<16); l.meter.searches > maxSearches {
+		return in(name, fmt.Errorf("the text is too long for its %d imports, counting each path of public imports: split it, or import less", paths))
 	}
 	l.found[name] = &protocompile.SearchResult{AST: tree}
 	if strings.Contains(text, "map_entry") {
@@ -153,23 +163,24 @@ func markEntries(messages []*descriptorpb.DescriptorProto) (found bool) {
 	return found
 }
 
-func parseText(name, text string, m *meter) (tree *ast.FileNode, imports []string, err error) {
+func parseText(name, text string, m *meter) (tree *ast.FileNode, imports map[string]*ast.ImportNode, err error) {
 	if err := m.measure(text); err != nil {
 		return nil, nil, in(name, err)
 	}
 	if tree, err = parser.Parse(name, strings.NewReader(text), reporter.NewHandler(nil)); err != nil {
 		return nil, nil, placed(err)
 	}
+	imports = map[string]*ast.ImportNode{}
 	for _, declaration := range tree.Decls {
 		if node, ok := declaration.(*ast.ImportNode); ok {
-			imports = append(imports, node.Name.AsString())
+			imports[node.Name.AsString()] = node
 		}
 	}
 	return tree, imports, nil
 }
 
-// Imports returns the files that a text imports, except those that are built in.
+// Imports returns the files that a text imports, except those that are built in. Ids of schemas hash users' copies of variant.proto.
 func Imports(text string) ([]string, error) {
 	_, imports, err := parseText(rootName, text, new(meter))
-	return slices.DeleteFunc(imports, BuiltIn), err
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(imports)), func(name string) bool { return BuiltIn(name) && name != "confluent/type/variant.proto" }), err
 }

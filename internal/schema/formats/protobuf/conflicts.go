@@ -1,6 +1,8 @@
 package protobuf
 
 import (
+	"strings"
+
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -22,7 +24,7 @@ func Conflicts(reader, writer *Schema) []string {
 			c.found.Addf("", "the reader lacks the message %s", w.FullName())
 		}
 	}
-	for i := 0; i < len(c.queue); i++ { // pairs have one name, so there are no more than messages
+	for i := 0; i < len(c.queue) && c.Spend(1+c.queue[i].reader.Fields().Len()+c.queue[i].writer.Fields().Len()); i++ {
 		c.message(c.queue[i].reader, c.queue[i].writer)
 	}
 	return c.Verdict(c.found)
@@ -58,12 +60,18 @@ func oneofOf(f protoreflect.FieldDescriptor) protoreflect.Name {
 }
 
 func (c *comparison) message(reader, writer protoreflect.MessageDescriptor) {
+	remains := map[protoreflect.Name]bool{} // the writer's oneofs whose name, or one of whose fields, the reader has
+	for w := range each(writer.Fields()) {
+		if name := oneofOf(w); name != "" && (reader.Oneofs().ByName(name) != nil || reader.Fields().ByNumber(w.Number()) != nil) {
+			remains[name] = true
+		}
+	}
 	for w := range each(writer.Fields()) {
 		switch r, path := reader.Fields().ByNumber(w.Number()), string(w.FullName()); {
 		case r == nil && required(w):
 			c.found.Addf(path, "it is required, and the reader lacks it")
-		case oneofOf(r) != oneofOf(w) && reader.Oneofs().ByName(oneofOf(w)) != nil && !reader.ReservedRanges().Has(w.Number()):
-			c.found.Addf(path, "the reader's oneof %s lacks it", oneofOf(w))
+		case r == nil && remains[oneofOf(w)] && !reader.ReservedRanges().Has(w.Number()):
+			c.found.Addf(path, "the reader lacks this choice of the oneof %s", oneofOf(w))
 		case r != nil && !c.readable(r, w):
 			c.found.Addf(path, "%s can't be read as %s", describe(w), describe(r))
 		}
@@ -90,11 +98,16 @@ func (c *comparison) readable(r, w protoreflect.FieldDescriptor) bool {
 		return c.readable(r.MapKey(), w.MapKey()) && c.readable(r.MapValue(), w.MapValue())
 	case r.Message() == nil:
 		return r.IsList() == w.IsList() || wireType(r.Kind()) == protowire.BytesType // lists of numbers may be packed
-	case r.Message().FullName() != w.Message().FullName():
+	case localName(r.Message()) != localName(w.Message()):
 		return false
 	}
 	c.push(pair{r.Message(), w.Message()})
 	return true
+}
+
+// localName returns a message's name without its package. No record has the package, so an imported message may move to another.
+func localName(m protoreflect.MessageDescriptor) string {
+	return strings.TrimPrefix(string(m.FullName()), string(m.ParentFile().Package())+".")
 }
 
 // family returns one kind for all that can be read as each other.

@@ -9,14 +9,15 @@ import (
 
 // Limits of a schema with its imports.
 const (
-	maxTokens  = 100_000
-	maxNesting = 32
-	maxOneofs  = 4000    // of a message, with its optional fields: the compiler reads all fields for each
-	maxColumns = 1 << 27 // the compiler finds each token's column by reading its line from the start
+	maxTokens   = 100_000
+	maxNesting  = 32
+	maxOneofs   = 4000    // of a message, with its optional fields: the compiler reads all fields for each
+	maxColumns  = 1 << 27 // the compiler finds each token's column by reading its line from the start
+	maxSearches = 1 << 30 // tokens times the square of the imports: for each name, the compiler searches the list of imports for each import
 )
 
 // meter refuses texts that would cost the compiler too much, before it sees them.
-type meter struct{ tokens, columns int }
+type meter struct{ tokens, columns, searches int }
 
 func (m *meter) measure(text string) error {
 	line, lineStart := 1, 0

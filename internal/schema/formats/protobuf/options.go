@@ -83,6 +83,9 @@ func (p *printer) assignments(m protoreflect.Message, extension, sign string) (a
 	}
 	slices.SortFunc(fields, func(a, b protoreflect.FieldDescriptor) int { return cmp.Compare(a.Number(), b.Number()) })
 	for _, f := range fields {
+		if p.spells && describe(f) == "repeated confluent.Meta.Rule" { // ids were given to descriptors without their rules
+			continue
+		}
 		name := f.TextName()
 		if f.IsExtension() {
 			name = fmt.Sprintf(extension, f.FullName())

@@ -130,6 +130,9 @@ func (p *printer) file(d *pb.FileDescriptorProto) (string, error) {
 	for i, s := range d.Service {
 		p.service(s, child(" 6", i))
 	}
+	if !p.normal && hidesMeta("package "+d.GetPackage()) { // or else the text wouldn't compile
+		p.out = metaOption.ReplaceAll(p.out, []byte("(.$1)"))
+	}
 	return string(p.out), p.err
 }
 

@@ -31,6 +31,18 @@ type Schema struct {
 
 // Parse compiles the last file. With every, it returns the form of each, and else only the last one's record.
 func Parse(files []*source.File, every bool) (*Schema, []source.Form, error) {
+	root, forms, err := parse(files, every)
+	if err == nil || !metaUnknown(err.Error()) { // texts that compile must stay as they are, because ids hash them
+		return root, forms, err
+	}
+	var m meter
+	for _, f := range files {
+		f.Text = withMeta(f.Text, &m)
+	}
+	return parse(files, every)
+}
+
+func parse(files []*source.File, every bool) (*Schema, []source.Form, error) {
 	b := bundle{texts: map[*source.File]string{}, unfinished: map[*source.File]*descriptorpb.FileDescriptorProto{}}
 	for _, f := range files {
 		if err := b.read(f); err != nil {

@@ -75,6 +75,7 @@ type resolver struct {
 	files map[*schemapb.Schema]*File // nil while its imports are visited
 	order []*File
 	bytes int
+	links int
 }
 
 func (r *resolver) visit(s *schemapb.Schema, name string) (*File, error) {
@@ -107,10 +108,12 @@ func (r *resolver) visit(s *schemapb.Schema, name string) (*File, error) {
 }
 
 func (r *resolver) admit(f *File) error {
-	r.bytes += len(f.Text)
+	r.bytes, r.links = r.bytes+len(f.Text), r.links+len(f.Schema.GetReferences())
 	switch {
 	case len(r.files) > schema.MaxReferences+1 || len(f.Schema.GetReferences()) > schema.MaxReferences:
 		return fmt.Errorf("it refers to more than %d schemas", schema.MaxReferences)
+	case r.links > schema.MaxLinks:
+		return schema.Errorf(schema.TooLarge, "the schema and those that it refers to have more than %d references together", schema.MaxLinks)
 	case strings.TrimSpace(f.Text) == "":
 		return errors.New("the text is empty")
 	case !utf8.ValidString(f.Text):

@@ -163,6 +163,7 @@ func fixedLimits(t *testing.T) map[string][]any {
 
 		"a schema": {c("internal/schema", "MaxBytes"), c("internal/schema", "MaxBundleBytes")},
 		"schemas that one refers to, directly or not":                  {c("internal/schema", "MaxReferences")},
+		"references in a schema and in all that it refers to":          {c("internal/schema", "MaxLinks")},
 		"name of a subject or reference":                               {c("internal/schema", "MaxNameBytes")},
 		"schemas of a topic, and versions of a subject":                {c("internal/schema", "MaxOfTopic")},
 		"all schemas of a cluster":                                     {c("internal/schema", "MaxClusterBytes")},
