@@ -15,8 +15,7 @@ var (
 	hidesMeta   = regexp.MustCompile(`\bpackage\s+[\w.]+\.confluent\b`).MatchString
 )
 
-// withMeta makes a text compile that uses Confluent's options. Confluent's Java library knows them by name, so its converter for Kafka
-// Connect imports nothing. Readers in Go need the import. It comes last, so that errors name the lines that were sent.
+// withMeta adds the import of Confluent's options, which its converter for Kafka Connect omits. The import comes last to keep line numbers.
 func withMeta(text string, m *meter) string {
 	if hidesMeta(text) { // in the package io.confluent.shop, compilers look for io.confluent.field_meta
 		text = metaOption.ReplaceAllString(text, "(.$1)")
