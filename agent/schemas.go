@@ -13,7 +13,7 @@ import (
 func (a *Agent) serveSchemas(_, life context.Context) (err error) {
 	a.registry, err = registryapi.New(registryapi.Deps{
 		Control: a.client, Reachable: a.membership.Reachable, ACLs: a.rules.gate, CacheBytes: int(a.config.Memory / 32), Life: life, Log: a.log,
-		Registerer: a.deps.Registry,
+		Registerer: a.deps.Registry, ClusterID: a.grant.ClusterID, Version: a.deps.Version,
 	})
 	if err != nil {
 		return err

@@ -77,4 +77,5 @@ package control
 //	   The audit has the whole of a long filter, in several events.
 //	15 A subject's own mode counts before the default, and a subject keeps its settings until it is deleted permanently.
 //	   A schema may refer to more than 100 others.
+//	   Subjects and defaults have the setting normalize. The settings of a topic's owner bind its partners.
 const Rules = 15

@@ -33,6 +33,12 @@ func (c *generator) schemas(s *State) *controlpb.Command_Schemas {
 		x.TopicId, x.Op = facts.TopicID, &controlpb.SchemasCommand_Change{Change: change}
 	case 7:
 		change.Change = &controlpb.ChangeSubjectRequest_Level{Level: c.one("", "full", "x")}
+		switch c.n(4) {
+		case 0:
+			change.Change = &controlpb.ChangeSubjectRequest_Config{Config: &controlpb.SubjectConfig{Level: c.one("", "none"), Normalize: new(c.n(2) == 0)}}
+		case 1:
+			change.Change = &controlpb.ChangeSubjectRequest_ReadWrite{ReadWrite: true}
+		}
 		x.TopicId, x.Op = facts.TopicID, &controlpb.SchemasCommand_Change{Change: change}
 	case 8:
 		x.Op = &controlpb.SchemasCommand_Alter{Alter: &controlpb.AlterTopicSchemasRequest{
@@ -51,7 +57,8 @@ func (c *generator) schemas(s *State) *controlpb.Command_Schemas {
 // Indexes and charges that commands keep up must equal those that a snapshot builds anew, and must end at nothing.
 func TestI4SchemasLeaveNothingBehind(t *testing.T) {
 	done := map[string]int{}
-	for seed := range uint64(12) {
+	const byCommit = "*controlpb.Command_Commit <nil> false" // few seeds have such a commit
+	for seed := uint64(0); seed < 12 || (done[byCommit] == 0 && seed < 100); seed++ {
 		s, c := NewState(testLimits()), newGenerator(seed)
 		s.Apply(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: Rules}}})
 		s.Apply(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: "default"}}}})
@@ -85,7 +92,7 @@ func TestI4SchemasLeaveNothingBehind(t *testing.T) {
 			t.Errorf("seed %d: %d texts and %d bytes are left", seed, texts, bytes)
 		}
 	}
-	if done["*controlpb.Command_Commit <nil> false"] == 0 || len(done) < 5 {
+	if done[byCommit] == 0 || len(done) < 5 {
 		t.Errorf("too few kinds of commands had an effect: %v", done)
 	}
 }

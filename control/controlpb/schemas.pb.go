@@ -434,12 +434,14 @@ func (x *FindSchemaResponse) GetWaiting() []*SchemaSight {
 type Subject struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Versions      []*SubjectVersion      `protobuf:"bytes,2,rep,name=versions,proto3" json:"versions,omitempty"`                  // rising. A subject that has only settings has none
-	Level         string                 `protobuf:"bytes,3,opt,name=level,proto3" json:"level,omitempty"`                        // empty: the default
-	ReadOnly      bool                   `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"` // in an answer, also because its topic has an outside registry
-	Sight         *SchemaSight           `protobuf:"bytes,5,opt,name=sight,proto3" json:"sight,omitempty"`                        // only in answers
-	Registry      string                 `protobuf:"bytes,6,opt,name=registry,proto3" json:"registry,omitempty"`                  // only in answers: that of its topic
-	Payer         string                 `protobuf:"bytes,7,opt,name=payer,proto3" json:"payer,omitempty"`                        // only in the state: whose budget it counts against
+	Versions      []*SubjectVersion      `protobuf:"bytes,2,rep,name=versions,proto3" json:"versions,omitempty"`                     // rising. A subject that has only settings has none
+	Level         string                 `protobuf:"bytes,3,opt,name=level,proto3" json:"level,omitempty"`                           // empty: the default
+	ReadOnly      bool                   `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`    // in an answer, also because its topic has an outside registry
+	Sight         *SchemaSight           `protobuf:"bytes,5,opt,name=sight,proto3" json:"sight,omitempty"`                           // only in answers
+	Registry      string                 `protobuf:"bytes,6,opt,name=registry,proto3" json:"registry,omitempty"`                     // only in answers: that of its topic
+	Payer         string                 `protobuf:"bytes,7,opt,name=payer,proto3" json:"payer,omitempty"`                           // only in the state: whose budget it counts against
+	ReadWrite     bool                   `protobuf:"varint,8,opt,name=read_write,json=readWrite,proto3" json:"read_write,omitempty"` // only in the state: it can be changed although the default is read-only
+	Normalize     *bool                  `protobuf:"varint,9,opt,name=normalize,proto3,oneof" json:"normalize,omitempty"`            // absent: the default
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -521,6 +523,20 @@ func (x *Subject) GetPayer() string {
 		return x.Payer
 	}
 	return ""
+}
+
+func (x *Subject) GetReadWrite() bool {
+	if x != nil {
+		return x.ReadWrite
+	}
+	return false
+}
+
+func (x *Subject) GetNormalize() bool {
+	if x != nil && x.Normalize != nil {
+		return *x.Normalize
+	}
+	return false
 }
 
 type SubjectVersion struct {
@@ -692,16 +708,17 @@ func (x *ListSubjectsRequest) GetDefaultsOnly() bool {
 }
 
 type ListSubjectsResponse struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Refusal         *SchemaRefusal         `protobuf:"bytes,1,opt,name=refusal,proto3" json:"refusal,omitempty"`
-	Subjects        []*Subject             `protobuf:"bytes,2,rep,name=subjects,proto3" json:"subjects,omitempty"`                             // in no useful order. With version: only that version
-	Next            string                 `protobuf:"bytes,3,opt,name=next,proto3" json:"next,omitempty"`                                     // empty: this is the last page
-	DefaultLevel    string                 `protobuf:"bytes,4,opt,name=default_level,json=defaultLevel,proto3" json:"default_level,omitempty"` // of the group
-	DefaultReadOnly bool                   `protobuf:"varint,5,opt,name=default_read_only,json=defaultReadOnly,proto3" json:"default_read_only,omitempty"`
-	Bundle          *schemapb.Bundle       `protobuf:"bytes,6,opt,name=bundle,proto3" json:"bundle,omitempty"` // with version
-	Sights          []*SchemaSight         `protobuf:"bytes,7,rep,name=sights,proto3" json:"sights,omitempty"` // for id:N, which has no sight of its own
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Refusal          *SchemaRefusal         `protobuf:"bytes,1,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	Subjects         []*Subject             `protobuf:"bytes,2,rep,name=subjects,proto3" json:"subjects,omitempty"`                                         // in no useful order. With version: only that version
+	Next             string                 `protobuf:"bytes,3,opt,name=next,proto3" json:"next,omitempty"`                                                 // empty: this is the last page
+	DefaultLevel     string                 `protobuf:"bytes,4,opt,name=default_level,json=defaultLevel,proto3" json:"default_level,omitempty"`             // of the group. With name, those of the topic's owner if the caller is a partner
+	DefaultReadOnly  bool                   `protobuf:"varint,5,opt,name=default_read_only,json=defaultReadOnly,proto3" json:"default_read_only,omitempty"` // with name: the mode in effect
+	Bundle           *schemapb.Bundle       `protobuf:"bytes,6,opt,name=bundle,proto3" json:"bundle,omitempty"`                                             // with version
+	Sights           []*SchemaSight         `protobuf:"bytes,7,rep,name=sights,proto3" json:"sights,omitempty"`                                             // for id:N, which has no sight of its own
+	DefaultNormalize *bool                  `protobuf:"varint,8,opt,name=default_normalize,json=defaultNormalize,proto3,oneof" json:"default_normalize,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ListSubjectsResponse) Reset() {
@@ -783,6 +800,13 @@ func (x *ListSubjectsResponse) GetSights() []*SchemaSight {
 	return nil
 }
 
+func (x *ListSubjectsResponse) GetDefaultNormalize() bool {
+	if x != nil && x.DefaultNormalize != nil {
+		return *x.DefaultNormalize
+	}
+	return false
+}
+
 type SubmitSchemaRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Asker         *SchemaAsker           `protobuf:"bytes,1,opt,name=asker,proto3" json:"asker,omitempty"`
@@ -794,6 +818,7 @@ type SubmitSchemaRequest struct {
 	Version       int32                  `protobuf:"varint,7,opt,name=version,proto3" json:"version,omitempty"`  // of a check: compare only with this one. -1: the latest. 0: as a registration would
 	Breaking      string                 `protobuf:"bytes,8,opt,name=breaking,proto3" json:"breaking,omitempty"` // an owner's reason to register despite level and contract
 	Topic         *string                `protobuf:"bytes,9,opt,name=topic,proto3,oneof" json:"topic,omitempty"` // refuse with 50301 unless the subject belongs to this topic, or to none if it is empty
+	Shared        bool                   `protobuf:"varint,10,opt,name=shared,proto3" json:"shared,omitempty"`   // a lookup also finds the schemas of the caller's topics, under subjects that lack them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -891,6 +916,13 @@ func (x *SubmitSchemaRequest) GetTopic() string {
 	return ""
 }
 
+func (x *SubmitSchemaRequest) GetShared() bool {
+	if x != nil {
+		return x.Shared
+	}
+	return false
+}
+
 type SubmitSchemaResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refusal       *SchemaRefusal         `protobuf:"bytes,1,opt,name=refusal,proto3" json:"refusal,omitempty"`
@@ -899,6 +931,7 @@ type SubmitSchemaResponse struct {
 	Added         bool                   `protobuf:"varint,4,opt,name=added,proto3" json:"added,omitempty"`
 	Conflicts     []string               `protobuf:"bytes,5,rep,name=conflicts,proto3" json:"conflicts,omitempty"` // of a check: why the level or the contract would refuse it
 	Breaks        []string               `protobuf:"bytes,6,rep,name=breaks,proto3" json:"breaks,omitempty"`       // what it changes for the topic's readers
+	Shared        bool                   `protobuf:"varint,7,opt,name=shared,proto3" json:"shared,omitempty"`      // the subject lacks the schema. The agent must check that its client may see the schema
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -975,6 +1008,13 @@ func (x *SubmitSchemaResponse) GetBreaks() []string {
 	return nil
 }
 
+func (x *SubmitSchemaResponse) GetShared() bool {
+	if x != nil {
+		return x.Shared
+	}
+	return false
+}
+
 type ChangeSubjectRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Asker   *SchemaAsker           `protobuf:"bytes,1,opt,name=asker,proto3" json:"asker,omitempty"`
@@ -985,6 +1025,8 @@ type ChangeSubjectRequest struct {
 	//	*ChangeSubjectRequest_Level
 	//	*ChangeSubjectRequest_ReadOnly
 	//	*ChangeSubjectRequest_DeleteVersion
+	//	*ChangeSubjectRequest_Config
+	//	*ChangeSubjectRequest_ReadWrite
 	Change        isChangeSubjectRequest_Change `protobuf_oneof:"change"`
 	Permanent     bool                          `protobuf:"varint,7,opt,name=permanent,proto3" json:"permanent,omitempty"` // of a deletion
 	unknownFields protoimpl.UnknownFields
@@ -1076,6 +1118,24 @@ func (x *ChangeSubjectRequest) GetDeleteVersion() int32 {
 	return 0
 }
 
+func (x *ChangeSubjectRequest) GetConfig() *SubjectConfig {
+	if x != nil {
+		if x, ok := x.Change.(*ChangeSubjectRequest_Config); ok {
+			return x.Config
+		}
+	}
+	return nil
+}
+
+func (x *ChangeSubjectRequest) GetReadWrite() bool {
+	if x != nil {
+		if x, ok := x.Change.(*ChangeSubjectRequest_ReadWrite); ok {
+			return x.ReadWrite
+		}
+	}
+	return false
+}
+
 func (x *ChangeSubjectRequest) GetPermanent() bool {
 	if x != nil {
 		return x.Permanent
@@ -1099,11 +1159,76 @@ type ChangeSubjectRequest_DeleteVersion struct {
 	DeleteVersion int32 `protobuf:"varint,6,opt,name=delete_version,json=deleteVersion,proto3,oneof"` // -1: the latest. 0: all
 }
 
+type ChangeSubjectRequest_Config struct {
+	Config *SubjectConfig `protobuf:"bytes,8,opt,name=config,proto3,oneof"` // from rules 15 on
+}
+
+type ChangeSubjectRequest_ReadWrite struct {
+	ReadWrite bool `protobuf:"varint,9,opt,name=read_write,json=readWrite,proto3,oneof"` // from rules 15 on
+}
+
 func (*ChangeSubjectRequest_Level) isChangeSubjectRequest_Change() {}
 
 func (*ChangeSubjectRequest_ReadOnly) isChangeSubjectRequest_Change() {}
 
 func (*ChangeSubjectRequest_DeleteVersion) isChangeSubjectRequest_Change() {}
+
+func (*ChangeSubjectRequest_Config) isChangeSubjectRequest_Change() {}
+
+func (*ChangeSubjectRequest_ReadWrite) isChangeSubjectRequest_Change() {}
+
+// SubjectConfig changes the settings that it has. Without any, all go back to their defaults.
+type SubjectConfig struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Level         string                 `protobuf:"bytes,1,opt,name=level,proto3" json:"level,omitempty"`
+	Normalize     *bool                  `protobuf:"varint,2,opt,name=normalize,proto3,oneof" json:"normalize,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SubjectConfig) Reset() {
+	*x = SubjectConfig{}
+	mi := &file_control_controlpb_schemas_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SubjectConfig) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SubjectConfig) ProtoMessage() {}
+
+func (x *SubjectConfig) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_schemas_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SubjectConfig.ProtoReflect.Descriptor instead.
+func (*SubjectConfig) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *SubjectConfig) GetLevel() string {
+	if x != nil {
+		return x.Level
+	}
+	return ""
+}
+
+func (x *SubjectConfig) GetNormalize() bool {
+	if x != nil && x.Normalize != nil {
+		return *x.Normalize
+	}
+	return false
+}
 
 type ChangeSubjectResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1115,7 +1240,7 @@ type ChangeSubjectResponse struct {
 
 func (x *ChangeSubjectResponse) Reset() {
 	*x = ChangeSubjectResponse{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[12]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1127,7 +1252,7 @@ func (x *ChangeSubjectResponse) String() string {
 func (*ChangeSubjectResponse) ProtoMessage() {}
 
 func (x *ChangeSubjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[12]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1140,7 +1265,7 @@ func (x *ChangeSubjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSubjectResponse.ProtoReflect.Descriptor instead.
 func (*ChangeSubjectResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{12}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ChangeSubjectResponse) GetRefusal() *SchemaRefusal {
@@ -1185,7 +1310,7 @@ type TopicSchemas struct {
 
 func (x *TopicSchemas) Reset() {
 	*x = TopicSchemas{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[13]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1197,7 +1322,7 @@ func (x *TopicSchemas) String() string {
 func (*TopicSchemas) ProtoMessage() {}
 
 func (x *TopicSchemas) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[13]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1210,7 +1335,7 @@ func (x *TopicSchemas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicSchemas.ProtoReflect.Descriptor instead.
 func (*TopicSchemas) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{13}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *TopicSchemas) GetTopicId() []byte {
@@ -1357,7 +1482,7 @@ type FieldWords struct {
 
 func (x *FieldWords) Reset() {
 	*x = FieldWords{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[14]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1369,7 +1494,7 @@ func (x *FieldWords) String() string {
 func (*FieldWords) ProtoMessage() {}
 
 func (x *FieldWords) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[14]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1382,7 +1507,7 @@ func (x *FieldWords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldWords.ProtoReflect.Descriptor instead.
 func (*FieldWords) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{14}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FieldWords) GetId() int32 {
@@ -1414,7 +1539,7 @@ type TopicSchema struct {
 
 func (x *TopicSchema) Reset() {
 	*x = TopicSchema{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[15]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1426,7 +1551,7 @@ func (x *TopicSchema) String() string {
 func (*TopicSchema) ProtoMessage() {}
 
 func (x *TopicSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[15]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1439,7 +1564,7 @@ func (x *TopicSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicSchema.ProtoReflect.Descriptor instead.
 func (*TopicSchema) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{15}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TopicSchema) GetId() int32 {
@@ -1500,7 +1625,7 @@ type SchemaBreak struct {
 
 func (x *SchemaBreak) Reset() {
 	*x = SchemaBreak{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[16]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1512,7 +1637,7 @@ func (x *SchemaBreak) String() string {
 func (*SchemaBreak) ProtoMessage() {}
 
 func (x *SchemaBreak) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[16]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1525,7 +1650,7 @@ func (x *SchemaBreak) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchemaBreak.ProtoReflect.Descriptor instead.
 func (*SchemaBreak) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{16}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SchemaBreak) GetId() int32 {
@@ -1589,7 +1714,7 @@ type WantedSchema struct {
 
 func (x *WantedSchema) Reset() {
 	*x = WantedSchema{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[17]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1601,7 +1726,7 @@ func (x *WantedSchema) String() string {
 func (*WantedSchema) ProtoMessage() {}
 
 func (x *WantedSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[17]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1614,7 +1739,7 @@ func (x *WantedSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WantedSchema.ProtoReflect.Descriptor instead.
 func (*WantedSchema) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{17}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *WantedSchema) GetId() int32 {
@@ -1651,7 +1776,7 @@ type ListTopicSchemasRequest struct {
 
 func (x *ListTopicSchemasRequest) Reset() {
 	*x = ListTopicSchemasRequest{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[18]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1663,7 +1788,7 @@ func (x *ListTopicSchemasRequest) String() string {
 func (*ListTopicSchemasRequest) ProtoMessage() {}
 
 func (x *ListTopicSchemasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[18]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1676,7 +1801,7 @@ func (x *ListTopicSchemasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicSchemasRequest.ProtoReflect.Descriptor instead.
 func (*ListTopicSchemasRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{18}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListTopicSchemasRequest) GetAsker() *SchemaAsker {
@@ -1725,7 +1850,7 @@ type ListTopicSchemasResponse struct {
 
 func (x *ListTopicSchemasResponse) Reset() {
 	*x = ListTopicSchemasResponse{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[19]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1737,7 +1862,7 @@ func (x *ListTopicSchemasResponse) String() string {
 func (*ListTopicSchemasResponse) ProtoMessage() {}
 
 func (x *ListTopicSchemasResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[19]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1750,7 +1875,7 @@ func (x *ListTopicSchemasResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicSchemasResponse.ProtoReflect.Descriptor instead.
 func (*ListTopicSchemasResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{19}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListTopicSchemasResponse) GetRefusal() *SchemaRefusal {
@@ -1791,7 +1916,7 @@ type AlterTopicSchemasRequest struct {
 
 func (x *AlterTopicSchemasRequest) Reset() {
 	*x = AlterTopicSchemasRequest{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[20]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1803,7 +1928,7 @@ func (x *AlterTopicSchemasRequest) String() string {
 func (*AlterTopicSchemasRequest) ProtoMessage() {}
 
 func (x *AlterTopicSchemasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[20]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1816,7 +1941,7 @@ func (x *AlterTopicSchemasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTopicSchemasRequest.ProtoReflect.Descriptor instead.
 func (*AlterTopicSchemasRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{20}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AlterTopicSchemasRequest) GetTopic() string {
@@ -1891,7 +2016,7 @@ type AlterTopicSchemasResponse struct {
 
 func (x *AlterTopicSchemasResponse) Reset() {
 	*x = AlterTopicSchemasResponse{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[21]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1903,7 +2028,7 @@ func (x *AlterTopicSchemasResponse) String() string {
 func (*AlterTopicSchemasResponse) ProtoMessage() {}
 
 func (x *AlterTopicSchemasResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[21]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1916,7 +2041,7 @@ func (x *AlterTopicSchemasResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTopicSchemasResponse.ProtoReflect.Descriptor instead.
 func (*AlterTopicSchemasResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{21}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AlterTopicSchemasResponse) GetRefusal() *SchemaRefusal {
@@ -1944,7 +2069,7 @@ type CopySchemaRequest struct {
 
 func (x *CopySchemaRequest) Reset() {
 	*x = CopySchemaRequest{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[22]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1956,7 +2081,7 @@ func (x *CopySchemaRequest) String() string {
 func (*CopySchemaRequest) ProtoMessage() {}
 
 func (x *CopySchemaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[22]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1969,7 +2094,7 @@ func (x *CopySchemaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopySchemaRequest.ProtoReflect.Descriptor instead.
 func (*CopySchemaRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{22}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CopySchemaRequest) GetSession() uint64 {
@@ -2044,7 +2169,7 @@ type CopySchemaResponse struct {
 
 func (x *CopySchemaResponse) Reset() {
 	*x = CopySchemaResponse{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[23]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2056,7 +2181,7 @@ func (x *CopySchemaResponse) String() string {
 func (*CopySchemaResponse) ProtoMessage() {}
 
 func (x *CopySchemaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[23]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2069,7 +2194,7 @@ func (x *CopySchemaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopySchemaResponse.ProtoReflect.Descriptor instead.
 func (*CopySchemaResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{23}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CopySchemaResponse) GetRefusal() *SchemaRefusal {
@@ -2090,7 +2215,7 @@ type PollRegistriesRequest struct {
 
 func (x *PollRegistriesRequest) Reset() {
 	*x = PollRegistriesRequest{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[24]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2102,7 +2227,7 @@ func (x *PollRegistriesRequest) String() string {
 func (*PollRegistriesRequest) ProtoMessage() {}
 
 func (x *PollRegistriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[24]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2115,7 +2240,7 @@ func (x *PollRegistriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollRegistriesRequest.ProtoReflect.Descriptor instead.
 func (*PollRegistriesRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{24}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PollRegistriesRequest) GetSession() uint64 {
@@ -2149,7 +2274,7 @@ type PollRegistriesResponse struct {
 
 func (x *PollRegistriesResponse) Reset() {
 	*x = PollRegistriesResponse{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[25]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2161,7 +2286,7 @@ func (x *PollRegistriesResponse) String() string {
 func (*PollRegistriesResponse) ProtoMessage() {}
 
 func (x *PollRegistriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[25]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2174,7 +2299,7 @@ func (x *PollRegistriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollRegistriesResponse.ProtoReflect.Descriptor instead.
 func (*PollRegistriesResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{25}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PollRegistriesResponse) GetRefusal() *SchemaRefusal {
@@ -2203,7 +2328,7 @@ type StoredSchema struct {
 
 func (x *StoredSchema) Reset() {
 	*x = StoredSchema{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[26]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2215,7 +2340,7 @@ func (x *StoredSchema) String() string {
 func (*StoredSchema) ProtoMessage() {}
 
 func (x *StoredSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[26]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2228,7 +2353,7 @@ func (x *StoredSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSchema.ProtoReflect.Descriptor instead.
 func (*StoredSchema) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{26}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StoredSchema) GetSchema() *schemapb.Schema {
@@ -2274,7 +2399,7 @@ type SchemasCommand struct {
 
 func (x *SchemasCommand) Reset() {
 	*x = SchemasCommand{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[27]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2286,7 +2411,7 @@ func (x *SchemasCommand) String() string {
 func (*SchemasCommand) ProtoMessage() {}
 
 func (x *SchemasCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[27]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2299,7 +2424,7 @@ func (x *SchemasCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchemasCommand.ProtoReflect.Descriptor instead.
 func (*SchemasCommand) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{27}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SchemasCommand) GetGroup() string {
@@ -2448,7 +2573,7 @@ type AddSchema struct {
 
 func (x *AddSchema) Reset() {
 	*x = AddSchema{}
-	mi := &file_control_controlpb_schemas_proto_msgTypes[28]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2460,7 +2585,7 @@ func (x *AddSchema) String() string {
 func (*AddSchema) ProtoMessage() {}
 
 func (x *AddSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_schemas_proto_msgTypes[28]
+	mi := &file_control_controlpb_schemas_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2473,7 +2598,7 @@ func (x *AddSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddSchema.ProtoReflect.Descriptor instead.
 func (*AddSchema) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{28}
+	return file_control_controlpb_schemas_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AddSchema) GetSubject() string {
@@ -2551,7 +2676,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\awaiting\x18\a \x03(\v2\x1f.isthmus.control.v1.SchemaSightR\awaiting\x1a<\n" +
 	"\x0eElsewhereEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf9\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc9\x02\n" +
 	"\aSubject\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12>\n" +
 	"\bversions\x18\x02 \x03(\v2\".isthmus.control.v1.SubjectVersionR\bversions\x12\x14\n" +
@@ -2559,7 +2684,12 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\tread_only\x18\x04 \x01(\bR\breadOnly\x125\n" +
 	"\x05sight\x18\x05 \x01(\v2\x1f.isthmus.control.v1.SchemaSightR\x05sight\x12\x1a\n" +
 	"\bregistry\x18\x06 \x01(\tR\bregistry\x12\x14\n" +
-	"\x05payer\x18\a \x01(\tR\x05payer\"\xc7\x01\n" +
+	"\x05payer\x18\a \x01(\tR\x05payer\x12\x1d\n" +
+	"\n" +
+	"read_write\x18\b \x01(\bR\treadWrite\x12!\n" +
+	"\tnormalize\x18\t \x01(\bH\x00R\tnormalize\x88\x01\x01B\f\n" +
+	"\n" +
+	"_normalize\"\xc7\x01\n" +
 	"\x0eSubjectVersion\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x05R\aversion\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x05R\x02id\x12\x1d\n" +
@@ -2576,7 +2706,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x05after\x18\x03 \x01(\tR\x05after\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\x05R\aversion\x12\x18\n" +
 	"\adeleted\x18\x05 \x01(\bR\adeleted\x12#\n" +
-	"\rdefaults_only\x18\x06 \x01(\bR\fdefaultsOnly\"\xdd\x02\n" +
+	"\rdefaults_only\x18\x06 \x01(\bR\fdefaultsOnly\"\xa5\x03\n" +
 	"\x14ListSubjectsResponse\x12;\n" +
 	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\x127\n" +
 	"\bsubjects\x18\x02 \x03(\v2\x1b.isthmus.control.v1.SubjectR\bsubjects\x12\x12\n" +
@@ -2584,7 +2714,9 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\rdefault_level\x18\x04 \x01(\tR\fdefaultLevel\x12*\n" +
 	"\x11default_read_only\x18\x05 \x01(\bR\x0fdefaultReadOnly\x121\n" +
 	"\x06bundle\x18\x06 \x01(\v2\x19.isthmus.schema.v1.BundleR\x06bundle\x127\n" +
-	"\x06sights\x18\a \x03(\v2\x1f.isthmus.control.v1.SchemaSightR\x06sights\"\xe6\x02\n" +
+	"\x06sights\x18\a \x03(\v2\x1f.isthmus.control.v1.SchemaSightR\x06sights\x120\n" +
+	"\x11default_normalize\x18\b \x01(\bH\x00R\x10defaultNormalize\x88\x01\x01B\x14\n" +
+	"\x12_default_normalize\"\xfe\x02\n" +
 	"\x13SubmitSchemaRequest\x125\n" +
 	"\x05asker\x18\x01 \x01(\v2\x1f.isthmus.control.v1.SchemaAskerR\x05asker\x128\n" +
 	"\x06action\x18\x02 \x01(\x0e2 .isthmus.control.v1.SchemaActionR\x06action\x12\x18\n" +
@@ -2594,25 +2726,36 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\adeleted\x18\x06 \x01(\bR\adeleted\x12\x18\n" +
 	"\aversion\x18\a \x01(\x05R\aversion\x12\x1a\n" +
 	"\bbreaking\x18\b \x01(\tR\bbreaking\x12\x19\n" +
-	"\x05topic\x18\t \x01(\tH\x00R\x05topic\x88\x01\x01B\b\n" +
-	"\x06_topic\"\x89\x02\n" +
+	"\x05topic\x18\t \x01(\tH\x00R\x05topic\x88\x01\x01\x12\x16\n" +
+	"\x06shared\x18\n" +
+	" \x01(\bR\x06sharedB\b\n" +
+	"\x06_topic\"\xa1\x02\n" +
 	"\x14SubmitSchemaResponse\x12;\n" +
 	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\x125\n" +
 	"\asubject\x18\x02 \x01(\v2\x1b.isthmus.control.v1.SubjectR\asubject\x121\n" +
 	"\x06bundle\x18\x03 \x01(\v2\x19.isthmus.schema.v1.BundleR\x06bundle\x12\x14\n" +
 	"\x05added\x18\x04 \x01(\bR\x05added\x12\x1c\n" +
 	"\tconflicts\x18\x05 \x03(\tR\tconflicts\x12\x16\n" +
-	"\x06breaks\x18\x06 \x03(\tR\x06breaks\"\x94\x02\n" +
+	"\x06breaks\x18\x06 \x03(\tR\x06breaks\x12\x16\n" +
+	"\x06shared\x18\a \x01(\bR\x06shared\"\xf2\x02\n" +
 	"\x14ChangeSubjectRequest\x125\n" +
 	"\x05asker\x18\x01 \x01(\v2\x1f.isthmus.control.v1.SchemaAskerR\x05asker\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x19\n" +
 	"\x05topic\x18\x03 \x01(\tH\x01R\x05topic\x88\x01\x01\x12\x16\n" +
 	"\x05level\x18\x04 \x01(\tH\x00R\x05level\x12\x1d\n" +
 	"\tread_only\x18\x05 \x01(\bH\x00R\breadOnly\x12'\n" +
-	"\x0edelete_version\x18\x06 \x01(\x05H\x00R\rdeleteVersion\x12\x1c\n" +
+	"\x0edelete_version\x18\x06 \x01(\x05H\x00R\rdeleteVersion\x12;\n" +
+	"\x06config\x18\b \x01(\v2!.isthmus.control.v1.SubjectConfigH\x00R\x06config\x12\x1f\n" +
+	"\n" +
+	"read_write\x18\t \x01(\bH\x00R\treadWrite\x12\x1c\n" +
 	"\tpermanent\x18\a \x01(\bR\tpermanentB\b\n" +
 	"\x06changeB\b\n" +
-	"\x06_topic\"n\n" +
+	"\x06_topic\"V\n" +
+	"\rSubjectConfig\x12\x14\n" +
+	"\x05level\x18\x01 \x01(\tR\x05level\x12!\n" +
+	"\tnormalize\x18\x02 \x01(\bH\x00R\tnormalize\x88\x01\x01B\f\n" +
+	"\n" +
+	"_normalize\"n\n" +
 	"\x15ChangeSubjectResponse\x12;\n" +
 	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\x12\x18\n" +
 	"\adeleted\x18\x02 \x03(\x05R\adeleted\"\xb5\x05\n" +
@@ -2769,7 +2912,7 @@ func file_control_controlpb_schemas_proto_rawDescGZIP() []byte {
 }
 
 var file_control_controlpb_schemas_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_control_controlpb_schemas_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_control_controlpb_schemas_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_control_controlpb_schemas_proto_goTypes = []any{
 	(SchemaAction)(0),                 // 0: isthmus.control.v1.SchemaAction
 	(*SchemaRefusal)(nil),             // 1: isthmus.control.v1.SchemaRefusal
@@ -2784,102 +2927,104 @@ var file_control_controlpb_schemas_proto_goTypes = []any{
 	(*SubmitSchemaRequest)(nil),       // 10: isthmus.control.v1.SubmitSchemaRequest
 	(*SubmitSchemaResponse)(nil),      // 11: isthmus.control.v1.SubmitSchemaResponse
 	(*ChangeSubjectRequest)(nil),      // 12: isthmus.control.v1.ChangeSubjectRequest
-	(*ChangeSubjectResponse)(nil),     // 13: isthmus.control.v1.ChangeSubjectResponse
-	(*TopicSchemas)(nil),              // 14: isthmus.control.v1.TopicSchemas
-	(*FieldWords)(nil),                // 15: isthmus.control.v1.FieldWords
-	(*TopicSchema)(nil),               // 16: isthmus.control.v1.TopicSchema
-	(*SchemaBreak)(nil),               // 17: isthmus.control.v1.SchemaBreak
-	(*WantedSchema)(nil),              // 18: isthmus.control.v1.WantedSchema
-	(*ListTopicSchemasRequest)(nil),   // 19: isthmus.control.v1.ListTopicSchemasRequest
-	(*ListTopicSchemasResponse)(nil),  // 20: isthmus.control.v1.ListTopicSchemasResponse
-	(*AlterTopicSchemasRequest)(nil),  // 21: isthmus.control.v1.AlterTopicSchemasRequest
-	(*AlterTopicSchemasResponse)(nil), // 22: isthmus.control.v1.AlterTopicSchemasResponse
-	(*CopySchemaRequest)(nil),         // 23: isthmus.control.v1.CopySchemaRequest
-	(*CopySchemaResponse)(nil),        // 24: isthmus.control.v1.CopySchemaResponse
-	(*PollRegistriesRequest)(nil),     // 25: isthmus.control.v1.PollRegistriesRequest
-	(*PollRegistriesResponse)(nil),    // 26: isthmus.control.v1.PollRegistriesResponse
-	(*StoredSchema)(nil),              // 27: isthmus.control.v1.StoredSchema
-	(*SchemasCommand)(nil),            // 28: isthmus.control.v1.SchemasCommand
-	(*AddSchema)(nil),                 // 29: isthmus.control.v1.AddSchema
-	nil,                               // 30: isthmus.control.v1.FindSchemaResponse.ElsewhereEntry
-	nil,                               // 31: isthmus.control.v1.PollRegistriesRequest.FaultsEntry
-	(*schemapb.Bundle)(nil),           // 32: isthmus.schema.v1.Bundle
-	(*schemapb.Reference)(nil),        // 33: isthmus.schema.v1.Reference
-	(*schemapb.Field)(nil),            // 34: isthmus.schema.v1.Field
-	(*schemapb.Schema)(nil),           // 35: isthmus.schema.v1.Schema
+	(*SubjectConfig)(nil),             // 13: isthmus.control.v1.SubjectConfig
+	(*ChangeSubjectResponse)(nil),     // 14: isthmus.control.v1.ChangeSubjectResponse
+	(*TopicSchemas)(nil),              // 15: isthmus.control.v1.TopicSchemas
+	(*FieldWords)(nil),                // 16: isthmus.control.v1.FieldWords
+	(*TopicSchema)(nil),               // 17: isthmus.control.v1.TopicSchema
+	(*SchemaBreak)(nil),               // 18: isthmus.control.v1.SchemaBreak
+	(*WantedSchema)(nil),              // 19: isthmus.control.v1.WantedSchema
+	(*ListTopicSchemasRequest)(nil),   // 20: isthmus.control.v1.ListTopicSchemasRequest
+	(*ListTopicSchemasResponse)(nil),  // 21: isthmus.control.v1.ListTopicSchemasResponse
+	(*AlterTopicSchemasRequest)(nil),  // 22: isthmus.control.v1.AlterTopicSchemasRequest
+	(*AlterTopicSchemasResponse)(nil), // 23: isthmus.control.v1.AlterTopicSchemasResponse
+	(*CopySchemaRequest)(nil),         // 24: isthmus.control.v1.CopySchemaRequest
+	(*CopySchemaResponse)(nil),        // 25: isthmus.control.v1.CopySchemaResponse
+	(*PollRegistriesRequest)(nil),     // 26: isthmus.control.v1.PollRegistriesRequest
+	(*PollRegistriesResponse)(nil),    // 27: isthmus.control.v1.PollRegistriesResponse
+	(*StoredSchema)(nil),              // 28: isthmus.control.v1.StoredSchema
+	(*SchemasCommand)(nil),            // 29: isthmus.control.v1.SchemasCommand
+	(*AddSchema)(nil),                 // 30: isthmus.control.v1.AddSchema
+	nil,                               // 31: isthmus.control.v1.FindSchemaResponse.ElsewhereEntry
+	nil,                               // 32: isthmus.control.v1.PollRegistriesRequest.FaultsEntry
+	(*schemapb.Bundle)(nil),           // 33: isthmus.schema.v1.Bundle
+	(*schemapb.Reference)(nil),        // 34: isthmus.schema.v1.Reference
+	(*schemapb.Field)(nil),            // 35: isthmus.schema.v1.Field
+	(*schemapb.Schema)(nil),           // 36: isthmus.schema.v1.Schema
 }
 var file_control_controlpb_schemas_proto_depIdxs = []int32{
 	2,  // 0: isthmus.control.v1.FindSchemaRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
 	1,  // 1: isthmus.control.v1.FindSchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	32, // 2: isthmus.control.v1.FindSchemaResponse.bundle:type_name -> isthmus.schema.v1.Bundle
+	33, // 2: isthmus.control.v1.FindSchemaResponse.bundle:type_name -> isthmus.schema.v1.Bundle
 	3,  // 3: isthmus.control.v1.FindSchemaResponse.sights:type_name -> isthmus.control.v1.SchemaSight
 	6,  // 4: isthmus.control.v1.FindSchemaResponse.subjects:type_name -> isthmus.control.v1.Subject
 	6,  // 5: isthmus.control.v1.FindSchemaResponse.referrers:type_name -> isthmus.control.v1.Subject
-	30, // 6: isthmus.control.v1.FindSchemaResponse.elsewhere:type_name -> isthmus.control.v1.FindSchemaResponse.ElsewhereEntry
+	31, // 6: isthmus.control.v1.FindSchemaResponse.elsewhere:type_name -> isthmus.control.v1.FindSchemaResponse.ElsewhereEntry
 	3,  // 7: isthmus.control.v1.FindSchemaResponse.waiting:type_name -> isthmus.control.v1.SchemaSight
 	7,  // 8: isthmus.control.v1.Subject.versions:type_name -> isthmus.control.v1.SubjectVersion
 	3,  // 9: isthmus.control.v1.Subject.sight:type_name -> isthmus.control.v1.SchemaSight
-	33, // 10: isthmus.control.v1.SubjectVersion.references:type_name -> isthmus.schema.v1.Reference
+	34, // 10: isthmus.control.v1.SubjectVersion.references:type_name -> isthmus.schema.v1.Reference
 	2,  // 11: isthmus.control.v1.ListSubjectsRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
 	1,  // 12: isthmus.control.v1.ListSubjectsResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
 	6,  // 13: isthmus.control.v1.ListSubjectsResponse.subjects:type_name -> isthmus.control.v1.Subject
-	32, // 14: isthmus.control.v1.ListSubjectsResponse.bundle:type_name -> isthmus.schema.v1.Bundle
+	33, // 14: isthmus.control.v1.ListSubjectsResponse.bundle:type_name -> isthmus.schema.v1.Bundle
 	3,  // 15: isthmus.control.v1.ListSubjectsResponse.sights:type_name -> isthmus.control.v1.SchemaSight
 	2,  // 16: isthmus.control.v1.SubmitSchemaRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
 	0,  // 17: isthmus.control.v1.SubmitSchemaRequest.action:type_name -> isthmus.control.v1.SchemaAction
-	32, // 18: isthmus.control.v1.SubmitSchemaRequest.bundle:type_name -> isthmus.schema.v1.Bundle
+	33, // 18: isthmus.control.v1.SubmitSchemaRequest.bundle:type_name -> isthmus.schema.v1.Bundle
 	1,  // 19: isthmus.control.v1.SubmitSchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
 	6,  // 20: isthmus.control.v1.SubmitSchemaResponse.subject:type_name -> isthmus.control.v1.Subject
-	32, // 21: isthmus.control.v1.SubmitSchemaResponse.bundle:type_name -> isthmus.schema.v1.Bundle
+	33, // 21: isthmus.control.v1.SubmitSchemaResponse.bundle:type_name -> isthmus.schema.v1.Bundle
 	2,  // 22: isthmus.control.v1.ChangeSubjectRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
-	1,  // 23: isthmus.control.v1.ChangeSubjectResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	16, // 24: isthmus.control.v1.TopicSchemas.schemas:type_name -> isthmus.control.v1.TopicSchema
-	17, // 25: isthmus.control.v1.TopicSchemas.breaks:type_name -> isthmus.control.v1.SchemaBreak
-	18, // 26: isthmus.control.v1.TopicSchemas.wanted:type_name -> isthmus.control.v1.WantedSchema
-	34, // 27: isthmus.control.v1.TopicSchemas.fields:type_name -> isthmus.schema.v1.Field
-	15, // 28: isthmus.control.v1.TopicSchemas.words:type_name -> isthmus.control.v1.FieldWords
-	2,  // 29: isthmus.control.v1.ListTopicSchemasRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
-	1,  // 30: isthmus.control.v1.ListTopicSchemasResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	14, // 31: isthmus.control.v1.ListTopicSchemasResponse.topics:type_name -> isthmus.control.v1.TopicSchemas
-	1,  // 32: isthmus.control.v1.AlterTopicSchemasResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	32, // 33: isthmus.control.v1.CopySchemaRequest.bundle:type_name -> isthmus.schema.v1.Bundle
-	1,  // 34: isthmus.control.v1.CopySchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	31, // 35: isthmus.control.v1.PollRegistriesRequest.faults:type_name -> isthmus.control.v1.PollRegistriesRequest.FaultsEntry
-	1,  // 36: isthmus.control.v1.PollRegistriesResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
-	14, // 37: isthmus.control.v1.PollRegistriesResponse.topics:type_name -> isthmus.control.v1.TopicSchemas
-	35, // 38: isthmus.control.v1.StoredSchema.schema:type_name -> isthmus.schema.v1.Schema
-	15, // 39: isthmus.control.v1.SchemasCommand.words:type_name -> isthmus.control.v1.FieldWords
-	29, // 40: isthmus.control.v1.SchemasCommand.add:type_name -> isthmus.control.v1.AddSchema
-	12, // 41: isthmus.control.v1.SchemasCommand.change:type_name -> isthmus.control.v1.ChangeSubjectRequest
-	21, // 42: isthmus.control.v1.SchemasCommand.alter:type_name -> isthmus.control.v1.AlterTopicSchemasRequest
-	23, // 43: isthmus.control.v1.SchemasCommand.progress:type_name -> isthmus.control.v1.CopySchemaRequest
-	17, // 44: isthmus.control.v1.SchemasCommand.compared:type_name -> isthmus.control.v1.SchemaBreak
-	17, // 45: isthmus.control.v1.SchemasCommand.notified:type_name -> isthmus.control.v1.SchemaBreak
-	27, // 46: isthmus.control.v1.AddSchema.schemas:type_name -> isthmus.control.v1.StoredSchema
-	33, // 47: isthmus.control.v1.AddSchema.references:type_name -> isthmus.schema.v1.Reference
-	17, // 48: isthmus.control.v1.AddSchema.break:type_name -> isthmus.control.v1.SchemaBreak
-	23, // 49: isthmus.control.v1.AddSchema.copy:type_name -> isthmus.control.v1.CopySchemaRequest
-	4,  // 50: isthmus.control.v1.SchemasService.FindSchema:input_type -> isthmus.control.v1.FindSchemaRequest
-	8,  // 51: isthmus.control.v1.SchemasService.ListSubjects:input_type -> isthmus.control.v1.ListSubjectsRequest
-	10, // 52: isthmus.control.v1.SchemasService.SubmitSchema:input_type -> isthmus.control.v1.SubmitSchemaRequest
-	12, // 53: isthmus.control.v1.SchemasService.ChangeSubject:input_type -> isthmus.control.v1.ChangeSubjectRequest
-	19, // 54: isthmus.control.v1.SchemasService.ListTopicSchemas:input_type -> isthmus.control.v1.ListTopicSchemasRequest
-	21, // 55: isthmus.control.v1.SchemasService.AlterTopicSchemas:input_type -> isthmus.control.v1.AlterTopicSchemasRequest
-	23, // 56: isthmus.control.v1.SchemasService.CopySchema:input_type -> isthmus.control.v1.CopySchemaRequest
-	25, // 57: isthmus.control.v1.SchemasService.PollRegistries:input_type -> isthmus.control.v1.PollRegistriesRequest
-	5,  // 58: isthmus.control.v1.SchemasService.FindSchema:output_type -> isthmus.control.v1.FindSchemaResponse
-	9,  // 59: isthmus.control.v1.SchemasService.ListSubjects:output_type -> isthmus.control.v1.ListSubjectsResponse
-	11, // 60: isthmus.control.v1.SchemasService.SubmitSchema:output_type -> isthmus.control.v1.SubmitSchemaResponse
-	13, // 61: isthmus.control.v1.SchemasService.ChangeSubject:output_type -> isthmus.control.v1.ChangeSubjectResponse
-	20, // 62: isthmus.control.v1.SchemasService.ListTopicSchemas:output_type -> isthmus.control.v1.ListTopicSchemasResponse
-	22, // 63: isthmus.control.v1.SchemasService.AlterTopicSchemas:output_type -> isthmus.control.v1.AlterTopicSchemasResponse
-	24, // 64: isthmus.control.v1.SchemasService.CopySchema:output_type -> isthmus.control.v1.CopySchemaResponse
-	26, // 65: isthmus.control.v1.SchemasService.PollRegistries:output_type -> isthmus.control.v1.PollRegistriesResponse
-	58, // [58:66] is the sub-list for method output_type
-	50, // [50:58] is the sub-list for method input_type
-	50, // [50:50] is the sub-list for extension type_name
-	50, // [50:50] is the sub-list for extension extendee
-	0,  // [0:50] is the sub-list for field type_name
+	13, // 23: isthmus.control.v1.ChangeSubjectRequest.config:type_name -> isthmus.control.v1.SubjectConfig
+	1,  // 24: isthmus.control.v1.ChangeSubjectResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	17, // 25: isthmus.control.v1.TopicSchemas.schemas:type_name -> isthmus.control.v1.TopicSchema
+	18, // 26: isthmus.control.v1.TopicSchemas.breaks:type_name -> isthmus.control.v1.SchemaBreak
+	19, // 27: isthmus.control.v1.TopicSchemas.wanted:type_name -> isthmus.control.v1.WantedSchema
+	35, // 28: isthmus.control.v1.TopicSchemas.fields:type_name -> isthmus.schema.v1.Field
+	16, // 29: isthmus.control.v1.TopicSchemas.words:type_name -> isthmus.control.v1.FieldWords
+	2,  // 30: isthmus.control.v1.ListTopicSchemasRequest.asker:type_name -> isthmus.control.v1.SchemaAsker
+	1,  // 31: isthmus.control.v1.ListTopicSchemasResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	15, // 32: isthmus.control.v1.ListTopicSchemasResponse.topics:type_name -> isthmus.control.v1.TopicSchemas
+	1,  // 33: isthmus.control.v1.AlterTopicSchemasResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	33, // 34: isthmus.control.v1.CopySchemaRequest.bundle:type_name -> isthmus.schema.v1.Bundle
+	1,  // 35: isthmus.control.v1.CopySchemaResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	32, // 36: isthmus.control.v1.PollRegistriesRequest.faults:type_name -> isthmus.control.v1.PollRegistriesRequest.FaultsEntry
+	1,  // 37: isthmus.control.v1.PollRegistriesResponse.refusal:type_name -> isthmus.control.v1.SchemaRefusal
+	15, // 38: isthmus.control.v1.PollRegistriesResponse.topics:type_name -> isthmus.control.v1.TopicSchemas
+	36, // 39: isthmus.control.v1.StoredSchema.schema:type_name -> isthmus.schema.v1.Schema
+	16, // 40: isthmus.control.v1.SchemasCommand.words:type_name -> isthmus.control.v1.FieldWords
+	30, // 41: isthmus.control.v1.SchemasCommand.add:type_name -> isthmus.control.v1.AddSchema
+	12, // 42: isthmus.control.v1.SchemasCommand.change:type_name -> isthmus.control.v1.ChangeSubjectRequest
+	22, // 43: isthmus.control.v1.SchemasCommand.alter:type_name -> isthmus.control.v1.AlterTopicSchemasRequest
+	24, // 44: isthmus.control.v1.SchemasCommand.progress:type_name -> isthmus.control.v1.CopySchemaRequest
+	18, // 45: isthmus.control.v1.SchemasCommand.compared:type_name -> isthmus.control.v1.SchemaBreak
+	18, // 46: isthmus.control.v1.SchemasCommand.notified:type_name -> isthmus.control.v1.SchemaBreak
+	28, // 47: isthmus.control.v1.AddSchema.schemas:type_name -> isthmus.control.v1.StoredSchema
+	34, // 48: isthmus.control.v1.AddSchema.references:type_name -> isthmus.schema.v1.Reference
+	18, // 49: isthmus.control.v1.AddSchema.break:type_name -> isthmus.control.v1.SchemaBreak
+	24, // 50: isthmus.control.v1.AddSchema.copy:type_name -> isthmus.control.v1.CopySchemaRequest
+	4,  // 51: isthmus.control.v1.SchemasService.FindSchema:input_type -> isthmus.control.v1.FindSchemaRequest
+	8,  // 52: isthmus.control.v1.SchemasService.ListSubjects:input_type -> isthmus.control.v1.ListSubjectsRequest
+	10, // 53: isthmus.control.v1.SchemasService.SubmitSchema:input_type -> isthmus.control.v1.SubmitSchemaRequest
+	12, // 54: isthmus.control.v1.SchemasService.ChangeSubject:input_type -> isthmus.control.v1.ChangeSubjectRequest
+	20, // 55: isthmus.control.v1.SchemasService.ListTopicSchemas:input_type -> isthmus.control.v1.ListTopicSchemasRequest
+	22, // 56: isthmus.control.v1.SchemasService.AlterTopicSchemas:input_type -> isthmus.control.v1.AlterTopicSchemasRequest
+	24, // 57: isthmus.control.v1.SchemasService.CopySchema:input_type -> isthmus.control.v1.CopySchemaRequest
+	26, // 58: isthmus.control.v1.SchemasService.PollRegistries:input_type -> isthmus.control.v1.PollRegistriesRequest
+	5,  // 59: isthmus.control.v1.SchemasService.FindSchema:output_type -> isthmus.control.v1.FindSchemaResponse
+	9,  // 60: isthmus.control.v1.SchemasService.ListSubjects:output_type -> isthmus.control.v1.ListSubjectsResponse
+	11, // 61: isthmus.control.v1.SchemasService.SubmitSchema:output_type -> isthmus.control.v1.SubmitSchemaResponse
+	14, // 62: isthmus.control.v1.SchemasService.ChangeSubject:output_type -> isthmus.control.v1.ChangeSubjectResponse
+	21, // 63: isthmus.control.v1.SchemasService.ListTopicSchemas:output_type -> isthmus.control.v1.ListTopicSchemasResponse
+	23, // 64: isthmus.control.v1.SchemasService.AlterTopicSchemas:output_type -> isthmus.control.v1.AlterTopicSchemasResponse
+	25, // 65: isthmus.control.v1.SchemasService.CopySchema:output_type -> isthmus.control.v1.CopySchemaResponse
+	27, // 66: isthmus.control.v1.SchemasService.PollRegistries:output_type -> isthmus.control.v1.PollRegistriesResponse
+	59, // [59:67] is the sub-list for method output_type
+	51, // [51:59] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_schemas_proto_init() }
@@ -2887,14 +3032,19 @@ func file_control_controlpb_schemas_proto_init() {
 	if File_control_controlpb_schemas_proto != nil {
 		return
 	}
+	file_control_controlpb_schemas_proto_msgTypes[5].OneofWrappers = []any{}
+	file_control_controlpb_schemas_proto_msgTypes[8].OneofWrappers = []any{}
 	file_control_controlpb_schemas_proto_msgTypes[9].OneofWrappers = []any{}
 	file_control_controlpb_schemas_proto_msgTypes[11].OneofWrappers = []any{
 		(*ChangeSubjectRequest_Level)(nil),
 		(*ChangeSubjectRequest_ReadOnly)(nil),
 		(*ChangeSubjectRequest_DeleteVersion)(nil),
+		(*ChangeSubjectRequest_Config)(nil),
+		(*ChangeSubjectRequest_ReadWrite)(nil),
 	}
-	file_control_controlpb_schemas_proto_msgTypes[20].OneofWrappers = []any{}
-	file_control_controlpb_schemas_proto_msgTypes[27].OneofWrappers = []any{
+	file_control_controlpb_schemas_proto_msgTypes[12].OneofWrappers = []any{}
+	file_control_controlpb_schemas_proto_msgTypes[21].OneofWrappers = []any{}
+	file_control_controlpb_schemas_proto_msgTypes[28].OneofWrappers = []any{
 		(*SchemasCommand_Add)(nil),
 		(*SchemasCommand_Change)(nil),
 		(*SchemasCommand_Alter)(nil),
@@ -2908,7 +3058,7 @@ func file_control_controlpb_schemas_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_schemas_proto_rawDesc), len(file_control_controlpb_schemas_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   31,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

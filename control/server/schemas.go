@@ -160,6 +160,12 @@ func (c schemaCall) submit(ctx context.Context, r *controlpb.SubmitSchemaRequest
 	if err := c.view(ctx, func(v registry.View) (err error) { facts, err = v.Submission(r); return err }); err != nil {
 		return err
 	}
+	if r.GetShared() && r.GetAction() == controlpb.SchemaAction_SCHEMA_ACTION_LOOK_UP {
+		facts.Shared = func(normal []byte) (found []registry.Version, _ error) {
+			err := c.view(ctx, func(v registry.View) error { found = v.Shared(r, normal); return nil })
+			return found, err
+		}
+	}
 	verdict, err := schemacheck.Judge(r, facts, c.who.Group == "", step)
 	if answer.Conflicts, answer.Breaks = verdict.Conflicts, verdict.Breaks; err != nil {
 		return err

@@ -34,4 +34,9 @@ func (l Level) Forward() bool { return l.is("FORWARD") || l.is("FULL") }
 // Transitive reports whether all versions count, and not only the latest.
 func (l Level) Transitive() bool { return strings.HasSuffix(string(l), "_TRANSITIVE") }
 
+// Covers reports whether the level refuses all that another level refuses.
+func (l Level) Covers(other Level) bool {
+	return (l.Backward() || !other.Backward()) && (l.Forward() || !other.Forward()) && (l.Transitive() || !other.Transitive())
+}
+
 func (l Level) is(kind string) bool { return strings.HasPrefix(string(l), kind) }

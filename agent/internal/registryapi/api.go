@@ -31,6 +31,8 @@ type Control interface {
 
 // Deps are the dependencies of an API. All are required.
 type Deps struct {
+	ClusterID, Version string // of the Kafka cluster, and of the program
+
 	Control    Control
 	Reachable  func() error // returns why the control plane is away, or nil
 	ACLs       *aclgate.Gate

@@ -93,7 +93,7 @@ func (r *request) decode(into any) error {
 	return nil
 }
 
-// page applies the parameters offset and limit. A negative limit is none. The result is never nil, which JSON would write as null.
+// page applies the parameters offset and limit. A limit below 1 is none. The result is never nil, which JSON would write as null.
 func page[T any](r *request, all []T) ([]T, error) {
 	offset, badOffset := strconv.Atoi(cmp.Or(r.query.Get("offset"), "0"))
 	limit, badLimit := strconv.Atoi(cmp.Or(r.query.Get("limit"), "-1"))
@@ -103,7 +103,7 @@ func page[T any](r *request, all []T) ([]T, error) {
 	if offset >= len(all) {
 		return []T{}, nil
 	}
-	if all = all[offset:]; limit >= 0 {
+	if all = all[offset:]; limit > 0 {
 		all = all[:min(limit, len(all))]
 	}
 	return all, nil

@@ -26,6 +26,11 @@ func routes() map[string]methods {
 		"":         always(object{}),
 		"contexts": always([]string{"."}),
 
+		"v1/metadata/id": {get: func(r *request) (any, error) {
+			return object{"scope": object{"path": []string{}, "clusters": object{"kafka-cluster": r.ClusterID, "schema-registry-cluster": "schema-registry"}}}, nil
+		}},
+		"v1/metadata/version": {get: func(r *request) (any, error) { return object{"version": r.Version, "commitId": "unknown"}, nil }},
+
 		// Serializers ask for a topic's associations first, and use the topic's name if it has none.
 		"associations/resources/{}":    always([]string{}),
 		"associations/resources/{}/{}": always([]string{}),

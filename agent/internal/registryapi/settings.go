@@ -21,7 +21,7 @@ func (r *request) settings() (defaults *controlpb.ListSubjectsResponse, _ *contr
 	if r.subject != "" {
 		got, err := r.list(&controlpb.ListSubjectsRequest{Name: r.subject}, func(a *controlpb.ListSubjectsResponse) bool {
 			s := a.GetSubjects()[0]
-			return len(s.GetVersions()) > 0 || s.GetLevel() != ""
+			return len(s.GetVersions()) > 0 || hasConfig(s)
 		})
 		if err == nil {
 			return got, got.GetSubjects()[0], nil
@@ -36,41 +36,80 @@ func (r *request) settings() (defaults *controlpb.ListSubjectsResponse, _ *contr
 
 func (r *request) level() (any, error) {
 	defaults, s, err := r.settings()
-	if err == nil && r.subject != "" && s.GetLevel() == "" && !r.flag("defaultToGlobal") {
+	if err == nil && r.subject != "" && !hasConfig(s) && !r.flag("defaultToGlobal") {
 		err = schema.Errorf(noLevel, "Subject '%s' has no compatibility level of its own.", r.subject)
 	}
 	return levelOf(defaults, s), err
 }
 
+func hasConfig(s *controlpb.Subject) bool {
+	return s != nil && (s.GetLevel() != "" || s.Normalize != nil)
+}
+
 func levelOf(defaults *controlpb.ListSubjectsResponse, s *controlpb.Subject) object {
-	return object{"compatibilityLevel": cmp.Or(s.GetLevel(), defaults.GetDefaultLevel(), string(schema.DefaultLevel))}
+	config := object{"compatibilityLevel": cmp.Or(s.GetLevel(), defaults.GetDefaultLevel(), string(schema.DefaultLevel))}
+	if s != nil && s.Normalize != nil {
+		config["normalize"] = s.GetNormalize()
+	} else if defaults != nil && defaults.DefaultNormalize != nil {
+		config["normalize"] = defaults.GetDefaultNormalize()
+	}
+	return config
 }
 
 func (r *request) setLevel() (any, error) {
 	var body struct {
-		Compatibility, Alias, CompatibilityGroup                           string
-		Normalize, ValidateFields, ValidateRules                           bool
+		Compatibility                                                      *string
+		Normalize                                                          *bool
+		Alias, CompatibilityGroup                                          string
+		ValidateFields, ValidateRules                                      bool
 		DefaultMetadata, OverrideMetadata, DefaultRuleSet, OverrideRuleSet json.RawMessage
 	}
 	if err := r.decode(&body); err != nil {
 		return nil, err
 	}
 	others := cmp.Or(body.Alias, body.CompatibilityGroup, compact(body.DefaultMetadata), compact(body.OverrideMetadata), compact(body.DefaultRuleSet), compact(body.OverrideRuleSet))
-	if others != "" || body.Normalize || body.ValidateFields || body.ValidateRules {
-		return nil, schema.Errorf(schema.Unprocessable, `this registry has only the setting "compatibility": leave out the others`)
+	if others != "" || body.ValidateFields || body.ValidateRules {
+		return nil, schema.Errorf(schema.Unprocessable, `this registry has only the settings "compatibility" and "normalize": leave out the others`)
 	}
-	level, err := schema.ParseLevel(body.Compatibility)
-	if err == nil {
-		_, err = r.change(acl.Write, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Level{Level: string(level)}})
+	config, answer := &controlpb.SubjectConfig{Normalize: body.Normalize}, object{}
+	var older *controlpb.ChangeSubjectRequest
+	if body.Compatibility != nil {
+		level, err := schema.ParseLevel(*body.Compatibility)
+		if err != nil {
+			return nil, err
+		}
+		if config.Level, answer["compatibility"] = string(level), level; !config.GetNormalize() {
+			older = &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Level{Level: string(level)}}
+		}
 	}
-	return object{"compatibility": level}, err
+	if body.Normalize != nil {
+		answer["normalize"] = *body.Normalize
+	}
+	if len(answer) == 0 {
+		return answer, r.mayChange(acl.Write)
+	}
+	return answer, r.set(acl.Write, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Config{Config: config}}, older)
+}
+
+// set changes a setting. A control plane that doesn't know the request gets the older one, which is nil if there is none.
+func (r *request) set(op acl.Operation, q, older *controlpb.ChangeSubjectRequest) error {
+	_, err := r.change(op, q)
+	if code := schema.CodeOf(err); code != schema.Unsupported && code != schema.Unprocessable {
+		return err
+	}
+	if older == nil {
+		return schema.Errorf(schema.Unsupported, "this setting needs a newer control plane: upgrade all its nodes")
+	}
+	_, err = r.change(op, older)
+	return err
 }
 
 // resetLevel answers with the level before, and resetMode with the mode.
 func (r *request) resetLevel() (any, error) {
 	defaults, s, err := r.settings()
 	if err == nil {
-		_, err = r.change(acl.Write, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Level{}})
+		err = r.set(acl.Write, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Config{Config: &controlpb.SubjectConfig{}}},
+			&controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Level{}})
 	}
 	return levelOf(defaults, s), err
 }
@@ -89,9 +128,12 @@ func (r *request) setMode() (any, error) {
 		return nil, err
 	}
 	switch mode := strings.ToUpper(strings.TrimSpace(body.Mode)); mode {
-	case readOnly, readWrite:
-		_, err := r.change(acl.Delete, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_ReadOnly{ReadOnly: mode == readOnly}})
+	case readOnly:
+		_, err := r.change(acl.Delete, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_ReadOnly{ReadOnly: true}})
 		return object{"mode": mode}, err
+	case readWrite:
+		return object{"mode": mode}, r.set(acl.Delete, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_ReadWrite{ReadWrite: true}},
+			&controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_ReadOnly{}})
 	case "IMPORT":
 		return nil, schema.Errorf(invalidMode, noImport)
 	}

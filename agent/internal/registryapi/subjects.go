@@ -81,7 +81,8 @@ func (r *request) listVersions() (any, error) {
 }
 
 func (r *request) schemaByVersion() (any, error) {
-	got, err := r.list(&controlpb.ListSubjectsRequest{Name: r.subject, Version: r.version, Deleted: r.flag("deleted")}, nil)
+	subject, number := byID(r.subject, r.version)
+	got, err := r.list(&controlpb.ListSubjectsRequest{Name: subject, Version: number, Deleted: r.flag("deleted")}, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -48,6 +48,7 @@ func (r *request) submission(action controlpb.SchemaAction) (*controlpb.SubmitSc
 		if subject == "" || max(len(subject), len(to.Name)) > schema.MaxNameBytes {
 			return nil, schema.Errorf(schema.InvalidSchema, "the reference %.80q needs a name and a subject of 1 to %d bytes", to.Name, schema.MaxNameBytes)
 		}
+		subject, to.Version = byID(subject, to.Version)
 		if err := r.mayRead(subject); schema.CodeOf(err) == schema.NoSubject {
 			return nil, schema.ReferenceNotFound(to.Name, subject, to.Version)
 		} else if err != nil {
@@ -56,6 +57,14 @@ func (r *request) submission(action controlpb.SchemaAction) (*controlpb.SubmitSc
 		s.References = append(s.References, &schemapb.Reference{Name: to.Name, Subject: subject, Version: to.Version})
 	}
 	return &controlpb.SubmitSchemaRequest{Action: action, Subject: r.subject, Bundle: &schemapb.Bundle{Schema: s}, Normalize: r.flag("normalize"), Version: r.version}, nil
+}
+
+// byID resolves the version that a lookup gives an import whose subject is hidden. That version is the schema's id.
+func byID(subject string, version int32) (string, int32) {
+	if version >= schema.FirstID {
+		return schema.IDSubject(version), 1
+	}
+	return subject, version
 }
 
 // compact returns a part of a body without spaces, or "" if it is absent or empty.
@@ -123,8 +132,15 @@ func (r *request) lookUp() (any, error) {
 	if err := r.mayRead(r.subject); err != nil {
 		return nil, err
 	}
-	q.Deleted = r.flag("deleted")
+	q.Deleted, q.Shared = r.flag("deleted"), true
 	got, err := r.submit(q)
+	if got.GetShared() {
+		if err = r.mayRead(schema.IDSubject(got.GetBundle().GetSchema().GetId())); schema.CodeOf(err) == schema.NoSubject {
+			q = proto.CloneOf(q) // an earlier call may still read it
+			q.Shared = false
+			got, err = r.submit(q)
+		}
+	}
 	if err != nil {
 		return nil, err
 	}

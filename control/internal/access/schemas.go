@@ -73,6 +73,40 @@ func (c *schemaCaller) SeesUse(group string, t *topic.Topic) bool {
 	return c.rights.SeesUse(group, t.Share) || agentOfGroup
 }
 
+// Owners returns the groups with the best claim to a topic, unless the caller's group is one of them.
+func (c *schemaCaller) Owners(t *topic.Topic) (owners []string) {
+	if c.group == "" || c.s.config.needsNoGrant(t.Share) {
+		return nil
+	}
+	own := c.claim(c.group, t)
+	best := own
+	for _, group := range c.s.config.index.writersOf[t.Share].Names() {
+		if claim := c.claim(group, t); claim > best {
+			owners, best = []string{group}, claim
+		} else if claim == best && claim > own {
+			owners = append(owners, group)
+		}
+	}
+	return owners
+}
+
+// claim ranks the groups that may write a topic, and is 0 for others. Each reason outweighs all that follow it.
+func (c *schemaCaller) claim(group string, t *topic.Topic) (rank int) {
+	writes := func(name string, create bool) bool {
+		return c.s.config.grantsOf[group].find(t.Share, name, RoleProduce, create, c.s.clock.Now()) != nil
+	}
+	if !writes(t.Name, false) || c.s.IsUnasked(group, t.Share) {
+		return 0
+	}
+	notInvited, creates, wholeShare := c.s.Sponsor(group) != t.Share, writes(t.Name, true), writes("*", false) // no topic has that name
+	for _, reason := range []bool{notInvited, creates, wholeShare} {
+		if rank *= 2; reason {
+			rank++
+		}
+	}
+	return 1 + rank
+}
+
 func (c *schemaCaller) May(a registry.Action, t *topic.Topic) error {
 	var d Decision
 	switch {

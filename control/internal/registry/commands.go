@@ -87,14 +87,6 @@ func (v View) mayChange(p place, a Action) error {
 	return nil
 }
 
-// writable refuses changes of a subject in read-only mode.
-func (v View) writable(p place) error {
-	if p.subject.GetReadOnly() || v.own("").subject.GetReadOnly() {
-		return schema.Errorf(schema.NotPermitted, "Subject %s is in read-only mode", p.name)
-	}
-	return nil
-}
-
 func (c change) record(format string, args ...any) {
 	c.r.host.Record(c.by, c.topic, c.who.Group(), fmt.Sprintf(format, args...))
 }

@@ -59,6 +59,8 @@ type Caller interface {
 	Finds(t *topic.Topic) bool
 	// SeesUse reports whether the caller may know that a group uses a topic, for example that the group copies the topic's schemas.
 	SeesUse(group string, t *topic.Topic) bool
+	// Owners returns the groups whose defaults bind the caller's group at a topic, by name. It is empty unless that group is a partner there.
+	Owners(t *topic.Topic) []string
 	// May returns a refusal if the caller may not take an action on a topic's schemas. t is nil for the group's own subjects.
 	May(a Action, t *topic.Topic) error
 }

@@ -80,6 +80,9 @@ func (v View) uses(t *Text, holders []string, refers bool) (all []*controlpb.Sub
 // describe returns a subject with the given versions for an answer. It leaves out internal fields, such as whose budget pays.
 func (v View) describe(p place, versions ...*controlpb.SubjectVersion) *controlpb.Subject {
 	s := &controlpb.Subject{Name: p.name, Level: p.subject.GetLevel(), ReadOnly: p.subject.GetReadOnly() || v.r.copied(p), Registry: v.r.part(p).GetRegistry()}
+	if p.subject != nil {
+		s.Normalize = p.subject.Normalize
+	}
 	if p.holder != "" {
 		s.Sight = v.sight(p.topic)
 	}
@@ -133,7 +136,8 @@ func (v View) reference(t *Text) (found *schemapb.Reference) {
 // Subjects returns one subject, or a page of subjects.
 func (v View) Subjects(q *controlpb.ListSubjectsRequest) (*controlpb.ListSubjectsResponse, error) {
 	defaults := v.own("")
-	answer := &controlpb.ListSubjectsResponse{DefaultLevel: string(v.level(defaults)), DefaultReadOnly: defaults.subject.GetReadOnly()}
+	answer := &controlpb.ListSubjectsResponse{}
+	v.describeDefaults(defaults, answer)
 	switch {
 	case q.GetDefaultsOnly():
 		return answer, nil
@@ -165,6 +169,13 @@ func (v View) Subjects(q *controlpb.ListSubjectsRequest) (*controlpb.ListSubject
 	return answer, nil
 }
 
+func (v View) describeDefaults(p place, answer *controlpb.ListSubjectsResponse) {
+	s, _ := v.defaults(p)
+	s = cmp.Or(s, &controlpb.Subject{})
+	answer.DefaultLevel, answer.DefaultNormalize = cmp.Or(s.GetLevel(), string(schema.DefaultLevel)), s.Normalize
+	answer.DefaultReadOnly = v.writable(p) != nil
+}
+
 func (v View) subject(q *controlpb.ListSubjectsRequest, answer *controlpb.ListSubjectsResponse) error {
 	if err := checkSubject(q.GetName()); err != nil {
 		return err
@@ -174,6 +185,7 @@ func (v View) subject(q *controlpb.ListSubjectsRequest, answer *controlpb.ListSu
 	}
 	p := v.readable(q.GetName())
 	if q.GetVersion() == 0 {
+		v.describeDefaults(p, answer)
 		answer.Subjects = []*controlpb.Subject{v.describe(p, p.subject.GetVersions()...)}
 		return nil
 	}

@@ -14,19 +14,22 @@ import (
 
 // Submission has the data that the leader needs to judge a submitted schema. It may be read without the state's lock.
 type Submission struct {
-	TopicID  []byte
-	Key      bool
-	Level    schema.Level
-	Contract bool
-	Versions []Version // the subject's versions, oldest first
-	Only     *Version  // the one version to compare with, if a compatibility check names one
-	Had      []*Text   // the topic's schemas for keys if Key is set, or else for values; oldest first
+	TopicID   []byte
+	Key       bool
+	Level     schema.Level
+	Normalize bool
+	Contract  bool
+	Versions  []Version // the subject's versions, oldest first
+	Only      *Version  // the one version to compare with, if a compatibility check names one
+	Had       []*Text   // the topic's schemas for keys if Key is set, or else for values; oldest first
 	// Named has, for each reference of the submitted schema, the subject version that it names. If a reference names no subject, the request
 	// itself contains the imported schema, and the Version is zero.
 	Named []Version
 	// Denied says why the caller can't add a version.
 	Denied error
 	Basis  []byte
+	// Shared reads what View.Shared returns. It is nil unless the request is a lookup that asks for such schemas.
+	Shared func(normal []byte) ([]Version, error)
 }
 
 // Version is a version of a subject.
@@ -55,7 +58,7 @@ func (v View) Submission(q *controlpb.SubmitSchemaRequest) (*Submission, error) 
 	}
 	s := &Submission{
 		TopicID: p.topicID(), Key: p.key, Level: v.level(p), Contract: v.r.part(p).GetContract(), Named: named, Basis: v.basis(p),
-		Had: v.r.side(v.r.part(p).GetSchemas(), p.key), Denied: v.mayChange(p, Write),
+		Had: v.r.side(v.r.part(p).GetSchemas(), p.key), Denied: v.mayChange(p, Write), Normalize: v.normalizes(p),
 	}
 	if s.Denied == nil {
 		s.Denied = v.writable(p)
@@ -67,11 +70,14 @@ func (v View) Submission(q *controlpb.SubmitSchemaRequest) (*Submission, error) 
 		s.Versions = append(s.Versions, v.r.versionOf(x))
 	}
 	if q.GetAction() == controlpb.SchemaAction_SCHEMA_ACTION_CHECK && q.GetVersion() != 0 {
-		x, err := p.version(q.GetVersion(), false)
-		if err != nil {
+		switch x, err := p.version(q.GetVersion(), false); {
+		case err == nil:
+			s.Only = new(v.r.versionOf(x))
+		case schema.CodeOf(err) != schema.NoSubject:
 			return nil, err
+		case q.GetVersion() != schema.Latest: // a first schema has no latest version to conflict with
+			return nil, errNoVersion(q.GetVersion())
 		}
-		s.Only = new(v.r.versionOf(x))
 	}
 	return s, nil
 }
@@ -132,6 +138,10 @@ func (v View) Submitted(q *controlpb.SubmitSchemaRequest, guid schema.GUID, answ
 			answer.Bundle = v.bundle(t, x.GetReferences())
 			return nil
 		}
+	}
+	if in, x := v.shared(q, v.r.byGUID[guid]); x != nil {
+		answer.Subject, answer.Bundle, answer.Shared = v.describe(in, x), v.bundle(v.r.byGUID[guid], nil), true
+		return nil
 	}
 	return errChanged
 }

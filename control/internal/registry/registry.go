@@ -25,6 +25,7 @@ type Registry struct {
 	// The following fields are computed from the three maps above, and are not stored in snapshots.
 	texts      map[int32]*Text
 	byGUID     map[schema.GUID]*Text
+	spellings  counts[string] // by normal form, the GUIDs
 	holders    counts[int32]
 	payers     counts[int32]
 	uses       counts[use] // the names of the subjects that have, or refer to, each schema
@@ -40,7 +41,7 @@ type Registry struct {
 func New(host Host) Registry {
 	return Registry{
 		host: host, texts: map[int32]*Text{}, byGUID: map[schema.GUID]*Text{}, holders: counts[int32]{}, payers: counts[int32]{}, uses: counts[use]{},
-		entries: map[entryKey]*controlpb.TopicSchema{}, aliases: map[aliasKey]alias{},
+		entries: map[entryKey]*controlpb.TopicSchema{}, aliases: map[aliasKey]alias{}, spellings: counts[string]{},
 	}
 }
 
@@ -160,7 +161,7 @@ func (r *Registry) setSubject(holder string, s *controlpb.Subject) {
 	if had {
 		r.charge(old.GetPayer(), -subjectCost(old))
 	}
-	if len(s.GetVersions()) > 0 || s.GetLevel() != "" || s.GetReadOnly() {
+	if len(s.GetVersions()) > 0 || hasSettings(s) {
 		r.subjects.Set(holder+name, s)
 		r.charge(s.GetPayer(), subjectCost(s))
 	}
@@ -178,7 +179,11 @@ func (r *Registry) setSubject(holder string, s *controlpb.Subject) {
 
 // editSubject returns a copy of a subject. The caller may change the copy's fields and its list of versions.
 func editSubject(s *controlpb.Subject, name, payer string) *controlpb.Subject {
-	return &controlpb.Subject{Name: name, Versions: slices.Clone(s.GetVersions()), Level: s.GetLevel(), ReadOnly: s.GetReadOnly(), Payer: cmp.Or(s.GetPayer(), payer)}
+	s = cmp.Or(s, &controlpb.Subject{})
+	return &controlpb.Subject{
+		Name: name, Versions: slices.Clone(s.GetVersions()), Payer: cmp.Or(s.GetPayer(), payer),
+		Level: s.GetLevel(), ReadOnly: s.GetReadOnly(), ReadWrite: s.GetReadWrite(), Normalize: s.Normalize,
+	}
 }
 
 // Of returns a topic's stored schemas and schema settings, or nil.

@@ -191,14 +191,19 @@ func (v View) adopt(x *controlpb.TopicSchemas, to place, entries int, cost int64
 	if from.subject == nil || !v.r.adopts(to) {
 		return
 	}
-	versions := from.subject.GetVersions()
+	moved, versions := editSubject(from.subject, to.stored, ""), from.subject.GetVersions()
+	if _, partner := v.defaults(to); partner {
+		if dropSettings(moved); v.writable(to) != nil {
+			return
+		}
+	}
 	for _, version := range versions {
 		cost += linkCost(v.r.texts[version.GetId()])
 	}
 	if len(x.GetSchemas())+entries+len(versions) > schema.MaxOfTopic || v.r.room(v.who.Group(), cost) != nil {
 		return
 	}
-	v.r.setSubject(to.holder, editSubject(from.subject, to.stored, ""))
+	v.r.setSubject(to.holder, moved)
 	v.r.setSubject(from.holder, &controlpb.Subject{Name: from.stored})
 	noReaders := len(v.r.side(x.GetSchemas(), to.key)) == 0
 	for _, version := range versions {

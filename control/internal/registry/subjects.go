@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
@@ -95,45 +96,6 @@ func (v View) doomed(p place, q *controlpb.ChangeSubjectRequest) ([]*controlpb.S
 	return []*controlpb.SubjectVersion{x}, nil
 }
 
-func (c change) changeSubject(q *controlpb.ChangeSubjectRequest) (func(), error) {
-	action := Delete
-	if _, ok := q.GetChange().(*controlpb.ChangeSubjectRequest_Level); ok {
-		action = Write
-	}
-	p, err := c.placeFor(q.GetSubject(), action)
-	if err != nil {
-		return nil, err
-	}
-	s, what := editSubject(p.subject, p.stored, c.payer), ""
-	switch q.GetChange().(type) {
-	case *controlpb.ChangeSubjectRequest_DeleteVersion:
-		return c.deleteVersions(p, q)
-	case *controlpb.ChangeSubjectRequest_ReadOnly:
-		s.ReadOnly, what = q.GetReadOnly(), fmt.Sprintf("read-only %t", q.GetReadOnly())
-	case *controlpb.ChangeSubjectRequest_Level:
-		level, err := schema.ParseLevel(q.GetLevel())
-		if err != nil && q.GetLevel() != "" {
-			return nil, err
-		}
-		if err := c.writable(p); err != nil {
-			return nil, err
-		}
-		s.Level, what = string(level), "compatibility "+cmp.Or(string(level), "default")
-	default:
-		return nil, errMalformed
-	}
-	if s.GetLevel() == p.subject.GetLevel() && s.GetReadOnly() == p.subject.GetReadOnly() {
-		return nil, nil
-	}
-	if err := c.r.room(c.payer, p.newCost()); err != nil {
-		return nil, err
-	}
-	return func() {
-		c.r.setSubject(p.holder, s)
-		c.record("alter subject %q: %s", p.name, what)
-	}, nil
-}
-
 func (c change) deleteVersions(p place, q *controlpb.ChangeSubjectRequest) (func(), error) {
 	versions, err := c.doomed(p, q)
 	if err != nil {
@@ -148,7 +110,12 @@ func (c change) deleteVersions(p place, q *controlpb.ChangeSubjectRequest) (func
 			edit(s.Versions, doomed, func(x *controlpb.SubjectVersion) { x.Deleted = true })
 		}
 		if q.GetDeleteVersion() == 0 {
-			s.Level, what = "", "all versions"
+			what = "all versions"
+		}
+		if c.r.host.Rules() < base.RegistryRules && q.GetDeleteVersion() == 0 {
+			s.Level = ""
+		} else if c.r.host.Rules() >= base.RegistryRules && len(s.GetVersions()) == 0 {
+			dropSettings(s)
 		}
 		c.r.setSubject(p.holder, s)
 		c.record("%s %s of subject %q", verb, what, p.name)

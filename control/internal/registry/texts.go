@@ -96,6 +96,7 @@ func (r *Registry) hold(t *Text, holder string, sign int) {
 		r.stored.Delete(t.ID())
 		delete(r.texts, t.ID())
 		delete(r.byGUID, t.GUID())
+		r.spellings.add(string(t.Stored.GetNormal()), string(t.Stored.GetSchema().GetGuid()), -1)
 	}
 }
 
@@ -155,6 +156,7 @@ func (r *Registry) store(draft *Text) *Text {
 
 func (r *Registry) index(t *Text) *Text {
 	r.texts[t.ID()], r.byGUID[t.GUID()] = t, t
+	r.spellings.add(string(t.Stored.GetNormal()), string(t.Stored.GetSchema().GetGuid()), 1)
 	return t
 }
 

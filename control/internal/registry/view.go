@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -205,10 +204,6 @@ func (r *Registry) copied(p place) bool {
 	return r.part(p).GetRegistry() != "" && !r.part(p).GetPromoted()
 }
 
-func (v View) level(p place) schema.Level {
-	return cmp.Or(schema.Level(p.subject.GetLevel()), schema.Level(v.own("").subject.GetLevel()), schema.DefaultLevel)
-}
-
 // versions returns the subject's versions, with or without the deleted ones.
 func (p place) versions(deleted bool) []*controlpb.SubjectVersion {
 	return slices.DeleteFunc(slices.Clone(p.subject.GetVersions()), func(x *controlpb.SubjectVersion) bool { return x.GetDeleted() && !deleted })
@@ -230,7 +225,11 @@ func (p place) version(number int32, deleted bool) (*controlpb.SubjectVersion, e
 	if !exists {
 		return nil, schema.SubjectNotFound(p.name)
 	}
-	return nil, schema.Errorf(schema.NoVersion, "Version %d not found.", number)
+	return nil, errNoVersion(number)
+}
+
+func errNoVersion(number int32) error {
+	return schema.Errorf(schema.NoVersion, "Version %d not found.", number)
 }
 
 // readable finds the subject that a name means to the caller. It also accepts id:N, a read-only subject for the schema with id N.

@@ -34,15 +34,25 @@ type Step func(work func() error) error
 func Judge(q *controlpb.SubmitSchemaRequest, s *registry.Submission, person bool, step Step) (v Verdict, err error) {
 	looksUp := q.GetAction() == controlpb.SchemaAction_SCHEMA_ACTION_LOOK_UP
 	versions := base.Those(s.Versions, func(v registry.Version) bool { return !v.Deleted || (looksUp && q.GetDeleted()) })
-	if looksUp && len(versions) == 0 {
-		return v, schema.SubjectNotFound(q.GetSubject())
-	}
+	normalize := q.GetNormalize() || s.Normalize
 	var c *Candidate
-	if err := step(func() (err error) { c, err = Parse(q.GetBundle(), s.Named, q.GetNormalize()); return err }); err != nil {
+	err = step(func() (err error) { c, err = Parse(q.GetBundle(), s.Named, normalize); return err })
+	missing := schema.NotFound()
+	if looksUp && len(versions) == 0 {
+		if missing = schema.SubjectNotFound(q.GetSubject()); schema.CodeOf(err) == schema.InvalidSchema {
+			err = missing
+		}
+	}
+	if err != nil {
 		return v, err
 	}
 	checks := q.GetAction() == controlpb.SchemaAction_SCHEMA_ACTION_CHECK
-	loosely := q.GetNormalize() || (!person && c.parsed.Type() == schema.Protobuf)
+	loosely := normalize || (!person && c.parsed.Type() == schema.Protobuf)
+	if s.Shared != nil && c.In(versions, loosely) == nil {
+		if versions, err = s.Shared(c.root().GetNormal()); err != nil {
+			return v, err
+		}
+	}
 	found := c.In(versions, loosely)
 	if found != nil && found.GUID() != c.GUID() && c.parsed.Type() == schema.Protobuf && s.Only == nil {
 		switch alike, err := c.countedAlike(versions, loosely, step); {
@@ -59,7 +69,7 @@ func Judge(q *controlpb.SubmitSchemaRequest, s *registry.Submission, person bool
 	case found != nil && s.Only == nil:
 		return Verdict{GUID: found.GUID()}, nil
 	case looksUp:
-		return v, schema.NotFound()
+		return v, missing
 	case (person || !checks) && s.Denied != nil: // a person's check is a dry run
 		return v, s.Denied
 	}

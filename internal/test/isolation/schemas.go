@@ -76,6 +76,11 @@ func (v *view) schemasOf(who control.Caller) {
 	for _, b := range seen.Breaks(v.now) {
 		v.except(v.ofB(b.Topic.Share) && who.Group == "shop", "break", b.SchemaBreak)
 	}
+	for _, x := range seen.Shared(&controlpb.SubmitSchemaRequest{Subject: "guess", Shared: true, Deleted: true}, nil) { // no text here has a normal form
+		if text := x.Text.Stored.GetSchema().GetText(); text == v.a.private || text == v.b.private {
+			v.add("lookup", text)
+		}
+	}
 	for _, text := range []string{"same", v.a.private, v.b.private} {
 		found, err := seen.Find(&controlpb.FindSchemaRequest{Guid: guidOf(text), Uses: true})
 		v.add("schema", found.GetBundle().GetSchema().GetId(), found.GetBundle().GetSchema().GetText(), found.GetSubjects(), err)

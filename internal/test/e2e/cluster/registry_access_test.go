@@ -77,9 +77,10 @@ func (l *boundCluster) registryAccess(s registryShop) {
 			questions = append(questions, strings.ReplaceAll(q, "$", subject))
 		}
 	}
+	questions = append(questions, "POST /subjects/Salary "+secret, "POST /subjects/Salary?deleted=true "+secret, "POST /subjects/shop-orders-value?deleted=true "+secret)
 	hidden := map[string][2]string{}
 	for _, q := range questions {
-		if strings.HasPrefix(q, "GET") {
+		if strings.HasPrefix(q, "GET") || strings.HasPrefix(q, "POST /subjects/Salary") {
 			admin.send(q) // fills the cache
 		}
 		hidden[q] = [2]string{writer.send(q), partner.send(q)}

@@ -168,6 +168,7 @@ func TestRegistry(t *testing.T) {
 	l.addAgent("partner-1", "partner", rolesOf("fetch"), l.withCertificate)
 	shop := l.startRegistryShop()
 	t.Run("calls", func(t *testing.T) { in(t).registryCalls() })
+	t.Run("settings", func(t *testing.T) { in(t).registrySettings() })
 	t.Run("franz-go", func(t *testing.T) { in(t).registryWithFranz() })
 	t.Run("outside", func(t *testing.T) { in(t).outsideRegistries() })
 	t.Run("access", func(t *testing.T) { in(t).registryAccess(shop) })
@@ -222,6 +223,16 @@ func (l *boundCluster) registryCalls() {
 		GET /config/calls-value => 200 "NONE"
 		DELETE /config/calls-value => 200 "NONE"
 		DELETE /config => 200 "FULL"
+		PUT /config {} => 200 {}
+		GET /config => 200 {"compatibilityLevel":"BACKWARD"}
+		GET /subjects?limit=0 => 200 ["a/part","calls-value","whole"]
+		GET /v1/metadata/id => 200 "schema-registry-cluster"
+		GET /v1/metadata/version => 200 "version":"
+		POST /compatibility/subjects/new/versions/latest?verbose=true $int => 200 {"is_compatible":true,"messages":[]}
+		POST /compatibility/subjects/new/versions/latest {"schema":"{"} => 422 42201
+		POST /compatibility/subjects/new/versions/1 $int => 404 40402
+		POST /subjects/new {"schema":"{"} => 404 40401
+		POST /subjects/new $int => 404 40401
 		PUT /mode/calls-value {"mode":"READONLY"} => 200 {"mode":"READONLY"}
 		DELETE /subjects/calls-value => 422 42205
 		GET /mode => 200 READWRITE
@@ -264,6 +275,43 @@ func (l *boundCluster) registryCalls() {
 		u.header = http.Header{name: {"page.example.com"}}
 		u.plays(`PUT /config {"compatibility":"NONE"} => ` + want)
 	}
+}
+
+func (l *boundCluster) registrySettings() {
+	spelt := func(keys string) string {
+		return fmt.Sprintf(`{"schemaType":"JSON","schema":%q}`, "{"+keys+"}")
+	}
+	l.registryAt("calls-1", "").plays(`
+		PUT /mode {"mode":"READONLY"} => 200
+		POST /subjects/open/versions $int => 422 42205
+		PUT /mode/open {"mode":"READWRITE"} => 200
+		GET /mode/open => 200 READWRITE
+		POST /subjects/open/versions $int => 200
+		PUT /config/open {"compatibility":"NONE"} => 200
+		DELETE /subjects/open => 200
+		GET /config/open => 200 "NONE"
+		DELETE /mode/open => 200 READWRITE
+		GET /mode/open => 200 READONLY
+		PUT /mode/open {"mode":"READWRITE"} => 200
+		DELETE /subjects/open?permanent=true => 200
+		GET /config/open => 404 40408
+		GET /mode/open => 200 READONLY
+		PUT /mode {"mode":"READWRITE"} => 200
+		PUT /config {"compatibility":"NONE"} => 200
+		PUT /config {"normalize":true} => 200 {"normalize":true}
+		GET /config => 200 {"compatibilityLevel":"NONE","normalize":true}
+		POST /subjects/git/versions $one => 200 "version":1
+		POST /subjects/git/versions $other => 200 "version":1
+		PUT /config/git {"normalize":false} => 200
+		GET /config/git => 200 {"compatibilityLevel":"NONE","normalize":false}
+		POST /subjects/git/versions $other => 200 "version":2
+		DELETE /config/git => 200
+		GET /config/git => 404 40408
+		DELETE /config => 200 "normalize":true
+		GET /config => 200 {"compatibilityLevel":"BACKWARD"}
+		DELETE /subjects/git => 200
+		DELETE /subjects/git?permanent=true => 200`,
+		"$int", registration("Call", "int"), "$one", spelt(`"title":"a","type":"string"`), "$other", spelt(`"type":"string","title":"a"`))
 }
 
 func (l *boundCluster) registryWithFranz() {
