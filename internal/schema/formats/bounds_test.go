@@ -58,9 +58,36 @@ func TestAMessageMayHaveAFieldForEachOfTheMostImports(t *testing.T) {
 	}
 }
 
+// diamonds returns a Protobuf text with 2^n paths of public imports to the message A.
+func diamonds(n int, text string) *schemapb.Bundle {
+	files := series(n, `a@|import public "a~"; import public "b~";|b@|import public "a~"; import public "b~";`, "|")
+	return bundle(schema.Protobuf, fmt.Sprintf(`import "a%d"; %s`, n, text), strings.Split(`a0|message A {}|b0|message B {}|`+files, "|")...)
+}
+
+func TestManyImportsMayShareAFileOfPublicImports(t *testing.T) {
+	files := series(12, "t@|message T@ {}|", "") + "common|" + series(12, `import public "t@";`, "") + series(60, `|e@|import public "common";`, "")
+	text := series(60, `import "e@";`, "\n") + series(500, "message M@ { optional T12 t = 1; }", "\n")
+	if _, _, err := Canonical(bundle(schema.Protobuf, text, strings.Split(files, "|")...), false); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestOnlyAStoredSchemaMayExceedTheLimitOfSearches(t *testing.T) {
+	b, guid := diamonds(10, series(2000, "message M@ {}", "\n")), make([]byte, len(schema.GUID{}))
+	for _, c := range []struct {
+		id     int32
+		guid   []byte
+		parses bool
+	}{{schema.FirstID, guid, true}, {schema.FirstID, nil, false}, {1, guid, false}} {
+		b.Schema.Id, b.Schema.Guid = c.id, c.guid
+		if _, err := Parse(b); (err == nil) != c.parses {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
 func TestCostlySchemasAreRefused(t *testing.T) {
 	repeat := strings.Repeat
-	const diamond = `a@|import public "a~"; import public "b~";|b@|import public "a~"; import public "b~";`
 	circle, dangling := bundle("", `"int"`, "a", `"int"`), bundle("", `"int"`, "a", `"int"`)
 	circle.Imports[0].References, dangling.Imports = circle.Schema.References, nil
 	for want, b := range map[string]*schemapb.Bundle{
@@ -70,7 +97,7 @@ func TestCostlySchemasAreRefused(t *testing.T) {
 		"no type of schema":        bundle("XML", "<a/>"),
 		"more than 250 schemas":    flat(bundle("", `"int"`, strings.Fields(series(251, `r@ "int"`, " "))...)),
 		"references together":      bundle("", `"int"`, strings.Fields(series(150, `r@ "int"`, " "))...),
-		"each path of public":      bundle(schema.Protobuf, `import "a40"; message M { optional Gone g = 1; }`, strings.Split(`a0|message A {}|b0|message B {}|`+series(40, diamond, "|"), "|")...),
+		"paths of public":          diamonds(40, "message M { optional Gone g = 1; }"),
 		"for its 250 imports":      wide(250, series(3000, "message N@ { optional shop.M1 m = 1; }", "\n")),
 		"the limit is":             bundle("", repeat(" ", schema.MaxBytes)+`"int"`),
 		"column 201: it is nested": bundle("", repeat("[", 1<<20)),

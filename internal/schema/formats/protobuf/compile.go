@@ -88,7 +88,7 @@ type loader struct {
 	texts  map[string]string
 	meter  *meter
 	found  map[string]*protocompile.SearchResult // nil while a file's imports are loaded
-	public map[string]int                        // the paths of public imports that start at a file
+	public map[string]int                        // the steps to search for a name behind a file, along each path of public imports
 }
 
 func (l *loader) FindFileByPath(name string) (protocompile.SearchResult, error) {
@@ -115,7 +115,7 @@ func (l *loader) load(name string) error {
 	if err != nil {
 		return err
 	}
-	tokens, paths := l.meter.tokens-before, 0
+	tokens, steps := l.meter.tokens-before, 0
 	for _, next := range slices.Sorted(maps.Keys(imports)) {
 		if l.texts[next] == "" && !BuiltIn(next) {
 			return in(name, fmt.Errorf("the import %.100q is not built in, and no reference has that name", next))
@@ -123,12 +123,15 @@ func (l *loader) load(name string) error {
 		if err := l.load(next); err != nil {
 			return err
 		}
-		if paths += 1 + l.public[next]; imports[next].Public != nil {
-			l.public[name] += 1 + l.public[next]
+		step := len(imports) + l.public[next] // the compiler finds each import by reading the list of imports
+		steps += step
+		l.public[name]++
+		if imports[next].Public != nil {
+			l.public[name] += visitSteps + step
 		}
 	}
-	if l.meter.searches += tokens * min(paths, 1<<16) * min(paths, 1<<16); l.meter.searches > maxSearches {
-		return in(name, fmt.Errorf("the text is too long for its %d imports, counting each path of public imports: split it, or import less", paths))
+	if l.meter.searches += tokens * steps; l.meter.searches > maxSearches && !l.meter.stored {
+		return in(name, fmt.Errorf("the text is too long for its %d imports and the paths of public imports behind them: split it, or import less", len(imports)))
 	}
 	l.found[name] = &protocompile.SearchResult{AST: tree}
 	if strings.Contains(text, "map_entry") {

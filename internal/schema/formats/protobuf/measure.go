@@ -13,11 +13,15 @@ const (
 	maxNesting  = 32
 	maxOneofs   = 4000    // of a message, with its optional fields: the compiler reads all fields for each
 	maxColumns  = 1 << 27 // the compiler finds each token's column by reading its line from the start
-	maxSearches = 1 << 30 // tokens times the square of the imports: for each name, the compiler searches the list of imports for each import
+	maxSearches = 1 << 30 // tokens times the steps in which the compiler searches the imports for a name
+	visitSteps  = 64      // to search one file
 )
 
 // meter refuses texts that would cost the compiler too much, before it sees them.
-type meter struct{ tokens, columns, searches int }
+type meter struct {
+	tokens, columns, searches int
+	stored                    bool // the schema must still parse if it was stored before searches had a limit
+}
 
 func (m *meter) measure(text string) error {
 	line, lineStart := 1, 0

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/dynamicpb"
 
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats/source"
 )
 
@@ -44,6 +45,9 @@ func Parse(files []*source.File, every bool) (*Schema, []source.Form, error) {
 
 func parse(files []*source.File, every bool) (*Schema, []source.Form, error) {
 	b := bundle{texts: map[*source.File]string{}, unfinished: map[*source.File]*descriptorpb.FileDescriptorProto{}}
+	// A sender can't choose the id, and an outside registry can't choose the GUID.
+	last := files[len(files)-1].Schema
+	b.first.stored = last.GetId() >= schema.FirstID && len(last.GetGuid()) > 0
 	for _, f := range files {
 		if err := b.read(f); err != nil {
 			return nil, nil, f.Blame(err)
