@@ -98,7 +98,10 @@ func (r *rig) SubmitSchema(ctx context.Context, q *controlpb.SubmitSchemaRequest
 	return &controlpb.SubmitSchemaResponse{Subject: r.subject(q.GetSubject()), Bundle: long}, r.reach(ctx)
 }
 
-func (r *rig) ChangeSubject(ctx context.Context, _ *controlpb.ChangeSubjectRequest) (*controlpb.ChangeSubjectResponse, error) {
+func (r *rig) ChangeSubject(ctx context.Context, q *controlpb.ChangeSubjectRequest) (*controlpb.ChangeSubjectResponse, error) {
+	if q.GetConfig() != nil { // as before rules 15, for a group that may only produce
+		return &controlpb.ChangeSubjectResponse{}, schema.Errorf(schema.Forbidden, "this group may not delete")
+	}
 	return &controlpb.ChangeSubjectResponse{}, r.reach(ctx)
 }
 
@@ -265,6 +268,13 @@ func TestAnOlderControlPlaneIsNamed(t *testing.T) {
 	withRig(t, func(r *rig) {
 		r.older.Store(true)
 		r.expect(`501 {"error_code":50101,"message":"the control plane has an older version`, repeatable...)
+	})
+}
+
+func TestAnOlderControlPlaneStillSetsLevels(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.expect("200", `PUT /config {"compatibility":"FULL"}`, `PUT /config {"compatibility":"FULL","normalize":false}`, "DELETE /config/orders-value")
+		r.expect("403", `PUT /config {"compatibility":"FULL","normalize":true}`)
 	})
 }
 

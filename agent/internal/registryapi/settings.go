@@ -60,7 +60,7 @@ func (r *request) setLevel() (any, error) {
 	var body struct {
 		Compatibility                                                      *string
 		Normalize                                                          *bool
-		Alias, CompatibilityGroup                                          string
+		Alias, CompatibilityGroup, CompatibilityLevel                      string
 		ValidateFields, ValidateRules                                      bool
 		DefaultMetadata, OverrideMetadata, DefaultRuleSet, OverrideRuleSet json.RawMessage
 	}
@@ -85,7 +85,9 @@ func (r *request) setLevel() (any, error) {
 	if body.Normalize != nil {
 		answer["normalize"] = *body.Normalize
 	}
-	if len(answer) == 0 {
+	if len(answer) == 0 && body.CompatibilityLevel != "" {
+		return nil, schema.Errorf(schema.InvalidLevel, `send the level as "compatibility": only answers call it "compatibilityLevel"`)
+	} else if len(answer) == 0 {
 		return answer, r.mayChange(acl.Write)
 	}
 	return answer, r.set(acl.Write, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Config{Config: config}}, older)
@@ -93,8 +95,10 @@ func (r *request) setLevel() (any, error) {
 
 // set changes a setting. A control plane that doesn't know the request gets the older one, which is nil if there is none.
 func (r *request) set(op acl.Operation, q, older *controlpb.ChangeSubjectRequest) error {
-	_, err := r.change(op, q)
-	if code := schema.CodeOf(err); code != schema.Unsupported && code != schema.Unprocessable {
+	got, err := r.change(op, q)
+	code := schema.CodeOf(err)
+	mistaken := code == schema.Forbidden && got != nil && older != nil // an older control plane demands the right to delete for an unknown request
+	if code != schema.Unsupported && code != schema.Unprocessable && !mistaken {
 		return err
 	}
 	if older == nil {

@@ -29,15 +29,20 @@ func (v View) shared(q *controlpb.SubmitSchemaRequest, t *Text) (place, *control
 	topicName, _ := schema.TopicOf(p.name)
 	// A pipeline registers only what it doesn't find, so it must not find its own schemas under a new name. It asks for no deleted versions.
 	strict := !q.GetDeleted()
-	own := topicName != "" || len(p.subject.GetVersions()) > 0 || slices.Contains(holders, groupHolder(v.who.Group()))
+	own := topicName != "" || len(p.subject.GetVersions()) > 0 || (t != nil && len(v.r.uses[use{t.ID(), groupHolder(v.who.Group()), false}]) > 0)
 	if !q.GetShared() || forID || (strict && own) {
 		return p, nil
+	}
+	// Versions are counted within a topic, so prefer the topic that a name like orders-shop.Order begins with.
+	if in := v.r.host.Topic(p.name[:max(0, strings.LastIndexByte(p.name, '-'))]); in != nil && slices.Contains(holders, topicHolder(in.ID)) {
+		holders = slices.Insert(holders, 0, topicHolder(in.ID))
 	}
 	for _, holder := range holders {
 		in, _ := v.seesHolder(holder)
 		if in == nil || (topicName != "" && topicName != in.Name) {
 			continue
 		}
+		v.visited(len(v.r.Of(in.ID).GetSchemas()))
 		entries := v.r.Of(in.ID).GetSchemas()
 		at := slices.IndexFunc(entries, func(e *controlpb.TopicSchema) bool { return e.GetId() == t.ID() })
 		registered := at >= 0 && entries[at].GetPayer() == v.who.Group()

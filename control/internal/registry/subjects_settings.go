@@ -70,7 +70,8 @@ func (c change) changeSubject(q *controlpb.ChangeSubjectRequest) (func(), error)
 	if _, ok := q.GetChange().(*controlpb.ChangeSubjectRequest_DeleteVersion); ok {
 		return c.deleteVersions(p, q)
 	}
-	if (q.GetConfig() != nil || q.GetReadWrite()) && c.r.host.Rules() < base.RegistryRules {
+	_, readWrite := q.GetChange().(*controlpb.ChangeSubjectRequest_ReadWrite) // also if it is false: older nodes would refuse the command
+	if (q.GetConfig() != nil || readWrite) && c.r.host.Rules() < base.RegistryRules {
 		return nil, schema.Errorf(schema.Unsupported, "this setting %s", base.NeedsUpgrade)
 	}
 	next := p
@@ -83,7 +84,7 @@ func (c change) changeSubject(q *controlpb.ChangeSubjectRequest) (func(), error)
 		return nil, err
 	}
 	if _, partner := c.defaults(p); partner && (action == Delete || !c.level(next).Covers(c.level(p)) || c.normalizes(next) != c.normalizes(p)) {
-		return nil, schema.Errorf(schema.Forbidden, "topic %s belongs to another group, so this group can only make its level stricter: ask its owner", p.topic.Name)
+		return nil, schema.Errorf(schema.NotPermitted, "topic %s belongs to another group, so this group can only make its level stricter: ask its owner", p.topic.Name)
 	}
 	if err := c.r.room(c.payer, p.newCost()); err != nil {
 		return nil, err

@@ -34,7 +34,7 @@ type Step func(work func() error) error
 func Judge(q *controlpb.SubmitSchemaRequest, s *registry.Submission, person bool, step Step) (v Verdict, err error) {
 	looksUp := q.GetAction() == controlpb.SchemaAction_SCHEMA_ACTION_LOOK_UP
 	versions := base.Those(s.Versions, func(v registry.Version) bool { return !v.Deleted || (looksUp && q.GetDeleted()) })
-	normalize := q.GetNormalize() || s.Normalize
+	normalize := q.GetNormalize() || (s.Normalize && !person) // isthmus apply must find the text of its file again
 	var c *Candidate
 	err = step(func() (err error) { c, err = Parse(q.GetBundle(), s.Named, normalize); return err })
 	missing := schema.NotFound()

@@ -87,6 +87,7 @@ func (l *boundCluster) outsideRegistries() {
 	partner.awaits("GET /registries/a/schemas/ids/2 => 200 second_a")
 	partner.plays(`
 		POST /registries/a/subjects/out-a-value $second => 200 "version":5,"id":2,
+		POST /registries/a/subjects/second_a?deleted=true $second => 200 "version":1,"id":2,
 		GET /registries/b/schemas/ids/1 => 200 first_b`, "$second", registration("second_a", "int"))
 	reports("wiped")
 	if _, stdout, _ := command(l.t, append([]string{"status", "--output", "json", "--control", l.controlAddr()}, l.login...)...); !strings.Contains(stdout, "wiped") {

@@ -22,7 +22,7 @@ grants:
 - {name: s1, group: shop, share: default, access: produce, create: true}
 - {name: s2, group: shop, share: default, access: fetch}
 - {name: supplier, group: supplier, share: default, access: produce, topic: in-, prefix: true}
-- {name: reader, group: reader, share: default, access: fetch, topic: events}
+- {name: reader, group: reader, share: default, access: fetch, topic: events, prefix: true}
 bindings:
 - {name: operator, match: {uri: "spiffe://lab/operator"}, grant: {admin: true}}
 - {name: shop, match: {uri: "spiffe://lab/shop/*"}, grant: {group: shop, roles: [produce, fetch]}}
@@ -39,12 +39,14 @@ func TestRegistryBetweenAccounts(t *testing.T) {
 	file := filepath.Join(l.dir, "access.yaml")
 	l.must(os.WriteFile(file, []byte(partnersAccessConfig), 0o600))
 	l.run("binding", "apply", "-f", file)
-	l.run("topic", "create", "events", "in-orders", "in-proto", "secret")
+	l.run("topic", "create", "events", "events-2", "in-git", "in-orders", "in-proto", "secret")
 	l.addAgent("shop-1", "shop", rolesOf("produce", "fetch"), l.withCertificate)
 	l.addAgent("supplier-1", "supplier", rolesOf("produce"), l.withCertificate)
 	l.addAgent("reader-1", "reader", rolesOf("fetch"), l.withCertificate)
 	l.sinkFindsVersions()
+	l.versionsCountWithinTheNamedTopic()
 	l.writerFindsImports()
+	l.filesAreNotNormalized()
 	l.ownersSettingsBindPartners()
 
 	// Without the right to create topics, the grant for the whole share makes the owner. Among equals, each group has its own defaults.
@@ -91,6 +93,30 @@ func (l *boundCluster) sinkFindsVersions() {
 		POST /subjects/Sent $first => 404 40403`, names...)
 }
 
+// The topics have two schemas in opposite orders, so the order of the topics' ids can't make this pass.
+func (l *boundCluster) versionsCountWithinTheNamedTopic() {
+	shop, one, other := l.registryAt("shop-1", ""), registration("Both", "int"), registration("Both", "long")
+	oneID, _ := shop.registers("one", one)
+	otherID, _ := shop.registers("other", other)
+	for topic, ids := range map[string][]string{"events": {oneID, otherID}, "events-2": {otherID, oneID}} {
+		for _, id := range ids {
+			l.producesWith("shop-1", topic, id)
+		}
+	}
+	l.registryAt("reader-1", "").plays(`
+		POST /subjects/events-Both?deleted=true $one => 200 "version":1,
+		POST /subjects/events-2-Both?deleted=true $one => 200 "version":2,`, "$one", one)
+}
+
+func (l *boundCluster) filesAreNotNormalized() {
+	shop, file := l.registryAt("shop-1", ""), filepath.Join(l.dir, "git.yaml")
+	shop.plays(`PUT /config/in-git-value {"normalize":true} => 200`)
+	l.must(os.WriteFile(file, []byte(`topics: [{name: in-git, value_schema: {versions: [{type: json, text: '{"type":"string","title":"a"}'}]}}]`), 0o600))
+	l.run("apply", "--yes", "-f", file)
+	l.run("diff", "-f", file) // fails if apply would change anything
+	shop.plays(`POST /subjects/in-git-value {"schemaType":"JSON","schema":"{\"title\":\"a\",\"type\":\"string\"}"} => 200 "version":1,`)
+}
+
 func (l *boundCluster) writerFindsImports() {
 	money := fmt.Sprintf(`{"schemaType":"PROTOBUF","schema":%q}`, `syntax = "proto3"; message Money { int64 cents = 1; }`)
 	order := func(version string) string {
@@ -104,6 +130,8 @@ func (l *boundCluster) writerFindsImports() {
 	l.registryAt("supplier-1", "").plays(`
 		POST /subjects/money.proto $money => 200 "version":$id,"id":$id
 		GET /subjects/money.proto/versions/$id => 200 Money
+		POST /subjects/importer/versions $order => 200
+		POST /subjects/money.proto $money => 200 "version":$id
 		POST /subjects/in-proto-value $order => 200 "id":`+orderID, names...)
 	l.registryAt("reader-1", "").plays(`
 		POST /subjects/money.proto $money => 404 40401
@@ -124,9 +152,9 @@ func (l *boundCluster) ownersSettingsBindPartners() {
 	supplier.plays(`
 		POST /subjects/in-orders-value/versions $long => 409 FULL
 		GET /config/in-orders-value?defaultToGlobal=true => 200 "FULL"
-		PUT /config/in-orders-value {"compatibility":"BACKWARD"} => 403 only make its level stricter
+		PUT /config/in-orders-value {"compatibility":"BACKWARD"} => 422 only make its level stricter
 		PUT /config/in-orders-value {"compatibility":"FULL_TRANSITIVE"} => 200
-		DELETE /config/in-orders-value => 403
+		DELETE /config/in-orders-value => 422 42205
 		POST /subjects/own/versions $int => 200
 		POST /subjects/own/versions $string => 200`, names...)
 

@@ -224,6 +224,7 @@ func (l *boundCluster) registryCalls() {
 		DELETE /config/calls-value => 200 "NONE"
 		DELETE /config => 200 "FULL"
 		PUT /config {} => 200 {}
+		PUT /config {"compatibilityLevel":"FULL"} => 422 42203
 		GET /config => 200 {"compatibilityLevel":"BACKWARD"}
 		GET /subjects?limit=0 => 200 ["a/part","calls-value","whole"]
 		GET /v1/metadata/id => 200 "schema-registry-cluster"
@@ -267,7 +268,7 @@ func (l *boundCluster) registryCalls() {
 		POST /subjects/s/versions {"schema":"{"} => 422 42201
 		POST /subjects/s/versions {"schema":"\"int\"","id":4} => 422 42205
 		POST /subjects/s/versions {"schema":"$huge"} => 422 42209
-		POST /subjects/s/versions {"schema":"\"int\"","references":[$many{}]} => 422 100 references`,
+		POST /subjects/s/versions {"schema":"\"int\"","references":[$many{}]} => 422 250 references`,
 		"$id", id, "$guid", guid, "$part", part, "$whole", whole, "$int", registration("Call", "int"), "$long", registration("Call", "long"),
 		"$string", registration("Call", "string"), "$flink", registration("org.apache.flink.avro.generated.record", "string"),
 		"$huge", strings.Repeat("x", 2<<20), "$many", strings.Repeat("{},", 1000))

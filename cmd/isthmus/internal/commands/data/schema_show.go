@@ -270,7 +270,7 @@ func (s *shownSchema) summary(t *controlpb.TopicSchemas) [][]any {
 	lines := setLines(
 		"subject", s.Subject+textIf(s.ReadOnly, " (read-only)"), "group", s.Group, "schema", strings.TrimSpace(about),
 		"keys", textIf(!s.ofKeys() && slices.ContainsFunc(t.GetSchemas(), (*controlpb.TopicSchema).GetKey), "have schemas too, which --key shows"),
-		"compatibility", cmp.Or(s.Compatibility, fmt.Sprintf("%s, unless the writing group has another default", schema.DefaultLevel)),
+		"compatibility", cmp.Or(s.Compatibility, fmt.Sprintf("%s, unless the topic's owner or the writing group has another default", schema.DefaultLevel)),
 		"contract", textIf(t != nil, words.YesOrNo(t.GetContract())), "fields", textIf(t.GetListFields(), "listed"),
 		"registry", schemas.Registry(t), "fault", t.GetRegistryFault(),
 		"wanted ids", textIf(wanted != "", wanted+" (not copied yet)"),
