@@ -23,6 +23,9 @@ import (
 // fileStream begins the classes of Connect's connectors for files.
 const fileStream = "org.apache.kafka.connect.file.FileStream"
 
+// confluent is the package of Confluent's classes in Apache Pulsar's jar, and confluentVersion is their version there.
+const confluent, confluentVersion = "org.apache.pulsar.kafka.shade.io.confluent.", "7.0.1"
+
 // wholeFile is a batch size in lines that the tests never reach. When the file source fills a batch, it may hold back the
 // last lines of its file until the file grows.
 const wholeFile = "100000"
@@ -209,7 +212,7 @@ func wholeBut(got, text []byte) error {
 	return nil
 }
 
-// worker is a distributed worker of Kafka Connect.
+// worker is a worker of Kafka Connect.
 type worker struct {
 	*process
 	id string // HOST:PORT of its API
@@ -265,8 +268,20 @@ func (w *worker) configure(name, class string, settings map[string]string) {
 // startWorker starts a standalone worker with one connector, and waits until the connector runs.
 func startWorker(t *testing.T, connect driver, brokers, name, class string, settings ...string) *process {
 	t.Helper()
-	dir, rest := t.TempDir(), freeport.Of(t)
-	worker := properties(t, filepath.Join(dir, "worker.properties"),
+	w := startStandalone(t, connect, brokers, properties(t, filepath.Join(t.TempDir(), name+".properties"), append(settings,
+		"name="+name, "connector.class="+class)...))
+	eventually.Succeeds(t, "Connect runs the "+name, func() error {
+		_, err := runs("http://" + w.id + "/connectors/" + name + "/status")
+		return err
+	})
+	return w.process
+}
+
+// startStandalone starts a standalone worker, with the connectors in some files.
+func startStandalone(t *testing.T, connect driver, brokers string, connectors ...string) *worker {
+	t.Helper()
+	dir, id := t.TempDir(), freeport.Of(t)
+	settings := properties(t, filepath.Join(dir, "worker.properties"),
 		"bootstrap.servers="+brokers,
 		"key.converter=org.apache.kafka.connect.storage.StringConverter",
 		"value.converter=org.apache.kafka.connect.storage.StringConverter",
@@ -275,15 +290,8 @@ func startWorker(t *testing.T, connect driver, brokers, name, class string, sett
 		"producer.linger.ms=50",
 		"consumer.auto.offset.reset=earliest",
 		"plugin.discovery=service_load",
-		"listeners=HTTP://"+rest)
-	connector := properties(t, filepath.Join(dir, name+".properties"), append(settings,
-		"name="+name, "connector.class="+class)...)
-	p := connect.job(t, "org.apache.kafka.connect.cli.ConnectStandalone", worker, connector)
-	eventually.Succeeds(t, "Connect runs the "+name, func() error {
-		_, err := runs("http://" + rest + "/connectors/" + name + "/status")
-		return err
-	})
-	return p
+		"listeners=HTTP://"+id)
+	return &worker{id: id, process: connect.job(t, append([]string{"org.apache.kafka.connect.cli.ConnectStandalone", settings}, connectors...)...)}
 }
 
 // runs asks a worker whether a connector and its task run. It returns the id of the worker that runs the task.

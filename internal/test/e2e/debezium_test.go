@@ -46,8 +46,8 @@ var (
 	tenants  = append(slices.Clone(partners), "nobody")
 )
 
-// TestDebezium lets Debezium copy random changes from PostgreSQL, with each converter that Maven Central has. Each partner applies the events
-// of its filtered mirror, and must end with its rows of the table, without ever seeing another row.
+// TestDebezium lets Debezium copy random changes from PostgreSQL, with Connect's converter for JSON and Confluent's for Avro.
+// Each partner applies the events of its filtered mirror, and must end with its rows of the table, without ever seeing another row.
 func TestDebezium(t *testing.T) {
 	t.Parallel()
 	debezium, dir := openDriver(t, "debezium"), t.TempDir()
@@ -66,7 +66,7 @@ func TestDebezium(t *testing.T) {
 	converters := map[string][]string{
 		"json":    {jsonConverter, ".schemas.enable=false"},
 		"wrapped": {jsonConverter, ".schemas.enable=true"},
-		"avro":    {"=AvroConverter", ".schema.registry.url=http://" + c.prod[0].kafka},
+		"avro":    {"=" + confluent + "connect.avro.AvroConverter", ".schema.registry.url=http://" + c.prod[0].kafka},
 	}
 	files := []string{"org.apache.kafka.connect.cli.ConnectStandalone", properties(t, filepath.Join(dir, "worker.properties"),
 		"bootstrap.servers="+brokers(c.prod), "key.converter"+jsonConverter, "value.converter"+jsonConverter, "plugin.discovery=service_load",

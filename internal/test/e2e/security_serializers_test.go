@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/bufbuild/protocompile"
@@ -39,16 +40,7 @@ var orderSchemas = map[string]string{
 //	driver read URL FOLDER HEX HEX  prints both as JSON
 func (w *twoAccounts) serializersCross() {
 	w.t.Helper()
-	dir, topics := w.t.TempDir(), []string{"in-protobuf", "in-json"}
-	for name, text := range orderSchemas {
-		w.check(os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
-	}
-	order := w.compiled(orderSchemas, "order.proto")
-	descriptors, err := proto.Marshal(&descriptorpb.FileDescriptorSet{File: []*descriptorpb.FileDescriptorProto{
-		protodesc.ToFileDescriptorProto(order.Imports().Get(0)), protodesc.ToFileDescriptorProto(order),
-	}})
-	w.check(err)
-	w.check(os.WriteFile(filepath.Join(dir, "descriptors"), descriptors, 0o600))
+	dir, topics := orderFolder(w.t), []string{"in-protobuf", "in-json"}
 	for _, name := range topics {
 		w.operator("topic", "create", name, "--partitions", "1", "--share", ownShare)
 	}
@@ -93,10 +85,27 @@ func (w *twoAccounts) fromHex(text string) []byte {
 	return b
 }
 
-func (w *twoAccounts) compiled(files map[string]string, name string) protoreflect.FileDescriptor {
+// orderFolder returns a folder with orderSchemas and their descriptors.
+func orderFolder(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range orderSchemas {
+		succeeds(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+	order := compiled(t, orderSchemas, "order.proto")
+	descriptors, err := proto.Marshal(&descriptorpb.FileDescriptorSet{File: []*descriptorpb.FileDescriptorProto{
+		protodesc.ToFileDescriptorProto(order.Imports().Get(0)), protodesc.ToFileDescriptorProto(order),
+	}})
+	succeeds(t, err)
+	succeeds(t, os.WriteFile(filepath.Join(dir, "descriptors"), descriptors, 0o600))
+	return dir
+}
+
+func compiled(t *testing.T, files map[string]string, name string) protoreflect.FileDescriptor {
+	t.Helper()
 	compiler := protocompile.Compiler{Resolver: &protocompile.SourceResolver{Accessor: protocompile.SourceAccessorFromMap(files)}}
-	all, err := compiler.Compile(w.brief(), name)
-	w.check(err)
+	all, err := compiler.Compile(t.Context(), name)
+	succeeds(t, err)
 	return all[0]
 }
 
@@ -132,7 +141,7 @@ func (w *twoAccounts) goReads(client *sr.Client, value string) string {
 		files[ref.Name] = imported.Schema.Schema
 	}
 	if found.Type == sr.TypeProtobuf {
-		m := dynamicpb.NewMessage(w.compiled(files, "root").Messages().Get(0))
+		m := dynamicpb.NewMessage(compiled(w.t, files, "root").Messages().Get(0))
 		w.check(proto.Unmarshal(body[1:], m))
 		return protojson.MarshalOptions{}.Format(m)
 	}

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0">
-  <!-- Debezium's connector for PostgreSQL on Kafka Connect, and Apicurio's translation of Connect's data to Avro. -->
+  <!-- Debezium's connector for PostgreSQL on Kafka Connect, and Confluent's AvroConverter as in ../connect/pom.xml. -->
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.isthmus.e2e</groupId>
   <artifactId>debezium</artifactId>
@@ -10,9 +10,9 @@
     <dependency><groupId>io.debezium</groupId><artifactId>debezium-connector-postgres</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-runtime</artifactId><version>4.3.1</version></dependency>
     <dependency><groupId>org.apache.logging.log4j</groupId><artifactId>log4j-slf4j-impl</artifactId><version>2.25.4</version></dependency>
-    <dependency><groupId>org.apache.avro</groupId><artifactId>avro</artifactId><version>1.12.1</version></dependency>
+    <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>31.0.1-jre</version></dependency>
     <dependency>
-      <groupId>io.apicurio</groupId><artifactId>apicurio-registry-utils-converter</artifactId><version>2.6.13.Final</version>
+      <groupId>org.apache.pulsar</groupId><artifactId>kafka-connect-avro-converter-shaded</artifactId><version>2.10.2</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
   </dependencies>

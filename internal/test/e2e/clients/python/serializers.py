@@ -1,4 +1,7 @@
-"""Confluent's serializers for Protobuf and JSON Schema. internal/test/e2e/security_serializers_test.go has the commands."""
+"""Confluent's serializers for Protobuf and JSON Schema.
+
+security_serializers_test.go and connect_schemas_test.go in internal/test/e2e have the commands.
+"""
 
 import json
 import os
@@ -14,10 +17,14 @@ from google.protobuf import descriptor_pb2, message_factory
 
 
 def main(verb, url, folder, *values):
-    client = sr.SchemaRegistryClient({"url": url, "ssl.ca.location": os.environ["SSL_CERT_FILE"]})
+    client = sr.SchemaRegistryClient({"url": url, "ssl.ca.location": os.environ.get("SSL_CERT_FILE")})
     files = pathlib.Path(folder)
     order = message_factory.GetMessages(descriptor_pb2.FileDescriptorSet.FromString((files / "descriptors").read_bytes()).file)["shop.Order"]
     protobuf, text = (SerializationContext(topic, MessageField.VALUE) for topic in ("in-protobuf", "in-json"))
+    if verb in ("register", "reuse"):
+        serializer = ProtobufSerializer(order, client, {"auto.register.schemas": verb == "register"})
+        print(serializer(order(by=verb, total={"cents": 7}), protobuf).hex())
+        return
     if verb == "write":
         by_record = {"subject.name.strategy": sr.record_subject_name_strategy}
         money = client.register_schema_full_response("money.json", sr.Schema((files / "money.json").read_text(), "JSON"))
