@@ -434,14 +434,15 @@ func (x *FindSchemaResponse) GetWaiting() []*SchemaSight {
 type Subject struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Versions      []*SubjectVersion      `protobuf:"bytes,2,rep,name=versions,proto3" json:"versions,omitempty"`                     // rising. A subject that has only settings has none
-	Level         string                 `protobuf:"bytes,3,opt,name=level,proto3" json:"level,omitempty"`                           // empty: the default
-	ReadOnly      bool                   `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`    // in an answer, also because its topic has an outside registry
-	Sight         *SchemaSight           `protobuf:"bytes,5,opt,name=sight,proto3" json:"sight,omitempty"`                           // only in answers
-	Registry      string                 `protobuf:"bytes,6,opt,name=registry,proto3" json:"registry,omitempty"`                     // only in answers: that of its topic
-	Payer         string                 `protobuf:"bytes,7,opt,name=payer,proto3" json:"payer,omitempty"`                           // only in the state: whose budget it counts against
-	ReadWrite     bool                   `protobuf:"varint,8,opt,name=read_write,json=readWrite,proto3" json:"read_write,omitempty"` // only in the state: it can be changed although the default is read-only
-	Normalize     *bool                  `protobuf:"varint,9,opt,name=normalize,proto3,oneof" json:"normalize,omitempty"`            // absent: the default
+	Versions      []*SubjectVersion      `protobuf:"bytes,2,rep,name=versions,proto3" json:"versions,omitempty"`                                  // rising. A subject that has only settings has none
+	Level         string                 `protobuf:"bytes,3,opt,name=level,proto3" json:"level,omitempty"`                                        // empty: the default
+	ReadOnly      bool                   `protobuf:"varint,4,opt,name=read_only,json=readOnly,proto3" json:"read_only,omitempty"`                 // in an answer, also because its topic has an outside registry
+	Sight         *SchemaSight           `protobuf:"bytes,5,opt,name=sight,proto3" json:"sight,omitempty"`                                        // only in answers
+	Registry      string                 `protobuf:"bytes,6,opt,name=registry,proto3" json:"registry,omitempty"`                                  // only in answers: that of its topic
+	Payer         string                 `protobuf:"bytes,7,opt,name=payer,proto3" json:"payer,omitempty"`                                        // only in the state: whose budget it counts against
+	ReadWrite     bool                   `protobuf:"varint,8,opt,name=read_write,json=readWrite,proto3" json:"read_write,omitempty"`              // only in the state: it can be changed although the default is read-only
+	Normalize     *bool                  `protobuf:"varint,9,opt,name=normalize,proto3,oneof" json:"normalize,omitempty"`                         // absent: the default
+	PartnersLevel bool                   `protobuf:"varint,10,opt,name=partners_level,json=partnersLevel,proto3" json:"partners_level,omitempty"` // only in the state: a partner has set the level, so it counts only while it is as strict as the owner's default
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -535,6 +536,13 @@ func (x *Subject) GetReadWrite() bool {
 func (x *Subject) GetNormalize() bool {
 	if x != nil && x.Normalize != nil {
 		return *x.Normalize
+	}
+	return false
+}
+
+func (x *Subject) GetPartnersLevel() bool {
+	if x != nil {
+		return x.PartnersLevel
 	}
 	return false
 }
@@ -2676,7 +2684,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\awaiting\x18\a \x03(\v2\x1f.isthmus.control.v1.SchemaSightR\awaiting\x1a<\n" +
 	"\x0eElsewhereEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc9\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf0\x02\n" +
 	"\aSubject\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12>\n" +
 	"\bversions\x18\x02 \x03(\v2\".isthmus.control.v1.SubjectVersionR\bversions\x12\x14\n" +
@@ -2687,7 +2695,9 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x05payer\x18\a \x01(\tR\x05payer\x12\x1d\n" +
 	"\n" +
 	"read_write\x18\b \x01(\bR\treadWrite\x12!\n" +
-	"\tnormalize\x18\t \x01(\bH\x00R\tnormalize\x88\x01\x01B\f\n" +
+	"\tnormalize\x18\t \x01(\bH\x00R\tnormalize\x88\x01\x01\x12%\n" +
+	"\x0epartners_level\x18\n" +
+	" \x01(\bR\rpartnersLevelB\f\n" +
 	"\n" +
 	"_normalize\"\xc7\x01\n" +
 	"\x0eSubjectVersion\x12\x18\n" +

@@ -83,6 +83,9 @@ func (v View) describe(p place, versions ...*controlpb.SubjectVersion) *controlp
 	if p.subject != nil {
 		s.Normalize = p.subject.Normalize
 	}
+	if p.subject.GetPartnersLevel() {
+		s.Level = string(v.level(p))
+	}
 	if p.holder != "" {
 		s.Sight = v.sight(p.topic)
 	}

@@ -182,7 +182,7 @@ func editSubject(s *controlpb.Subject, name, payer string) *controlpb.Subject {
 	s = cmp.Or(s, &controlpb.Subject{})
 	return &controlpb.Subject{
 		Name: name, Versions: slices.Clone(s.GetVersions()), Payer: cmp.Or(s.GetPayer(), payer),
-		Level: s.GetLevel(), ReadOnly: s.GetReadOnly(), ReadWrite: s.GetReadWrite(), Normalize: s.Normalize,
+		Level: s.GetLevel(), PartnersLevel: s.GetPartnersLevel(), ReadOnly: s.GetReadOnly(), ReadWrite: s.GetReadWrite(), Normalize: s.Normalize,
 	}
 }
 

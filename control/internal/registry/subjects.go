@@ -112,9 +112,9 @@ func (c change) deleteVersions(p place, q *controlpb.ChangeSubjectRequest) (func
 		if q.GetDeleteVersion() == 0 {
 			what = "all versions"
 		}
-		if c.r.host.Rules() < base.RegistryRules && q.GetDeleteVersion() == 0 {
+		if _, partner := c.defaults(p); c.r.host.Rules() < base.RegistryRules && q.GetDeleteVersion() == 0 {
 			s.Level = ""
-		} else if c.r.host.Rules() >= base.RegistryRules && len(s.GetVersions()) == 0 {
+		} else if c.r.host.Rules() >= base.RegistryRules && len(s.GetVersions()) == 0 && !partner {
 			dropSettings(s)
 		}
 		c.r.setSubject(p.holder, s)

@@ -29,7 +29,11 @@ func (v View) defaults(p place) (_ *controlpb.Subject, partner bool) {
 
 func (v View) level(p place) schema.Level {
 	defaults, _ := v.defaults(p)
-	return schema.Level(cmp.Or(p.subject.GetLevel(), defaults.GetLevel(), string(schema.DefaultLevel)))
+	own, byDefault := schema.Level(p.subject.GetLevel()), cmp.Or(schema.Level(defaults.GetLevel()), schema.DefaultLevel)
+	if own == "" || (p.subject.GetPartnersLevel() && !own.Covers(byDefault)) {
+		return byDefault
+	}
+	return own
 }
 
 func (v View) normalizes(p place) bool {
@@ -55,7 +59,7 @@ func hasSettings(s *controlpb.Subject) bool {
 }
 
 func dropSettings(s *controlpb.Subject) {
-	s.Level, s.ReadOnly, s.ReadWrite, s.Normalize = "", false, false, nil
+	s.Level, s.PartnersLevel, s.ReadOnly, s.ReadWrite, s.Normalize = "", false, false, false, nil
 }
 
 func (c change) changeSubject(q *controlpb.ChangeSubjectRequest) (func(), error) {
@@ -80,11 +84,20 @@ func (c change) changeSubject(q *controlpb.ChangeSubjectRequest) (func(), error)
 	if err == nil && action == Write {
 		err = c.writable(p)
 	}
-	if err != nil || proto.Equal(next.subject, editSubject(p.subject, p.stored, c.payer)) {
+	if err != nil {
 		return nil, err
 	}
-	if _, partner := c.defaults(p); partner && (action == Delete || !c.level(next).Covers(c.level(p)) || c.normalizes(next) != c.normalizes(p)) {
+	_, partner := c.defaults(p)
+	if q.GetLevel() != "" || q.GetConfig().GetLevel() != "" || next.subject.GetLevel() == "" {
+		next.subject.PartnersLevel = partner && next.subject.GetLevel() != "" && (p.subject.GetPartnersLevel() || next.subject.GetLevel() != p.subject.GetLevel())
+	}
+	changes := !proto.Equal(next.subject, editSubject(p.subject, p.stored, c.payer))
+	weakens := !cmp.Or(schema.Level(next.subject.GetLevel()), c.level(next)).Covers(c.level(p))
+	if partner && (weakens || (changes && action == Delete) || c.normalizes(next) != c.normalizes(p)) {
 		return nil, schema.Errorf(schema.NotPermitted, "topic %s belongs to another group, so this group can only make its level stricter: ask its owner", p.topic.Name)
+	}
+	if !changes {
+		return nil, nil
 	}
 	if err := c.r.room(c.payer, p.newCost()); err != nil {
 		return nil, err

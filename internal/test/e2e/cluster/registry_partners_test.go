@@ -148,6 +148,7 @@ func (l *boundCluster) ownersSettingsBindPartners() {
 		POST /subjects/in-orders-value/versions $string => 409
 		POST /subjects/in-late-value/versions $int => 200
 		PUT /config/in-late-value {"compatibility":"NONE"} => 200`, names...)
+	supplier.plays(`PUT /config/in-orders-value {"compatibility":"BACKWARD"} => 200`) // that doesn't outlive the owner's next default
 	shop.plays(`PUT /config {"compatibility":"FULL"} => 200`)
 	supplier.plays(`
 		POST /subjects/in-orders-value/versions $long => 409 FULL

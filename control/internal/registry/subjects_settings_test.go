@@ -1,0 +1,89 @@
+package registry
+
+import (
+	"testing"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
+
+// shop is a world with the topic orders, whose subject has the level FULL and one version. The caller may do everything.
+type shop struct {
+	world
+	rules  uint32
+	owners []string
+	orders topic.Topic
+	view   View
+	visits int
+}
+
+func (s *shop) Rules() uint32                { return s.rules }
+func (s *shop) Owners(*topic.Topic) []string { return s.owners }
+func (s *shop) Topic(name string) *topic.Topic {
+	return map[string]*topic.Topic{"orders": &s.orders}[name]
+}
+func (s *shop) TopicWithID(topic.ID) *topic.Topic { return &s.orders }
+func (*shop) May(Action, *topic.Topic) error      { return nil }
+
+func newShop(rules uint32, owners ...string) *shop {
+	s := &shop{rules: rules, owners: owners, orders: topic.Topic{Name: "orders", ID: topic.ID{1}}}
+	r := New(s)
+	id := r.store(newText(&controlpb.StoredSchema{Schema: &schemapb.Schema{Guid: make([]byte, 16)}}, nil)).ID()
+	r.setSubject(topicHolder(s.orders.ID), &controlpb.Subject{Name: "-value", Level: "FULL", Versions: []*controlpb.SubjectVersion{{Version: 1, Id: id}}})
+	s.view = r.For(s, func(n int) { s.visits += n })
+	return s
+}
+
+func (s *shop) change(q *controlpb.ChangeSubjectRequest) error {
+	q.Subject = "orders-value"
+	execute, err := s.view.Prepare(&controlpb.SchemasCommand{TopicId: s.orders.ID[:], Op: &controlpb.SchemasCommand_Change{Change: q}}, nil)
+	if execute != nil {
+		execute()
+	}
+	return err
+}
+
+func TestI4NewSettingsNeedTheirRules(t *testing.T) {
+	for _, q := range []*controlpb.ChangeSubjectRequest{
+		{Change: &controlpb.ChangeSubjectRequest_ReadWrite{ReadWrite: true}}, {Change: &controlpb.ChangeSubjectRequest_ReadWrite{}},
+		{Change: &controlpb.ChangeSubjectRequest_Config{Config: &controlpb.SubjectConfig{}}},
+	} {
+		before, after := newShop(base.RegistryRules-1).change(q), newShop(base.RegistryRules).change(q)
+		if schema.CodeOf(before) != schema.Unsupported || after != nil {
+			t.Errorf("%v: %v, and then %v", q, before, after)
+		}
+	}
+}
+
+func TestWhichDeletionDropsALevel(t *testing.T) {
+	for name, c := range map[string]struct {
+		*shop
+		soft, permanent string
+	}{
+		"older rules": {newShop(base.RegistryRules - 1), "", ""},
+		"the owner":   {newShop(base.RegistryRules), "FULL", ""},
+		"a partner":   {newShop(base.RegistryRules, "owner"), "FULL", "FULL"},
+	} {
+		for i, want := range []string{c.soft, c.permanent} {
+			err := c.change(&controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_DeleteVersion{}, Permanent: i == 1})
+			if got := c.view.resolve("orders-value").subject.GetLevel(); err != nil || got != want {
+				t.Errorf("%s, deletion %d: the level is %q, %v", name, i, got, err)
+			}
+		}
+	}
+}
+
+func TestI10ASharedLookupReportsWhatItScans(t *testing.T) {
+	s := newShop(base.RegistryRules)
+	x := &controlpb.TopicSchemas{TopicId: s.orders.ID[:]}
+	for i := range int32(100) {
+		x.Schemas = append(x.Schemas, &controlpb.TopicSchema{Id: schema.FirstID, OutsideId: 1 + i})
+	}
+	s.view.r.setTopic(x)
+	if found := s.view.Shared(&controlpb.SubmitSchemaRequest{Subject: "Order", Shared: true, Deleted: true}, nil); len(found) != 1 || s.visits < 100 {
+		t.Errorf("it finds %v, and reports %d entries", found, s.visits)
+	}
+}
