@@ -30,7 +30,7 @@ func (s contractSource) Values(ctx context.Context, t *topic.Topic) (map[int32]c
 	}
 	ids := map[int32]contract.Listed{}
 	for _, w := range found[0].GetWanted() {
-		if !w.GetKey() && !w.GetMissing() {
+		if !w.GetKey() && !w.GetMissing() && w.GetId() != 0 {
 			ids[w.GetId()] = contract.Listed{Wanted: true}
 		}
 	}
@@ -47,13 +47,12 @@ func (s contractSource) Values(ctx context.Context, t *topic.Topic) (map[int32]c
 }
 
 func (s contractSource) Find(ctx context.Context, t *topic.Topic, tag schema.Tag) (*schemapb.Bundle, error) {
-	q := &controlpb.FindSchemaRequest{TopicId: t.ID[:], Id: tag.ID}
-	if tag.ID == 0 {
-		q.Guid = tag.GUID[:]
-	}
-	found, err := s.FindSchema(ctx, q)
-	if schema.CodeOf(err) == schema.NoSchema {
+	found, err := s.FindSchema(ctx, &controlpb.FindSchemaRequest{TopicId: t.ID[:], Id: tag.ID, Guid: tag.GUIDBytes()})
+	switch code := schema.CodeOf(err); {
+	case code == schema.NoSchema:
 		return nil, nil
+	case code == schema.NotYet && len(found.GetSights()) > 0:
+		return nil, contract.ErrWanted
 	}
 	return found.GetBundle(), err
 }

@@ -40,10 +40,7 @@ func (f filterSchemas) find(ctx context.Context, from *mirrorpb.Source, tag sche
 	if values == nil {
 		return nil, fmt.Errorf("the agent's file for --source %s has no section registry: add it", from.GetKafka())
 	}
-	if tag.ID == 0 { // only ids are copied, so the mirror's readers couldn't decode the record either
-		return nil, nil
-	}
-	s, err := values.Schema(ctx, from.GetTopic(), tag.ID, since)
+	s, err := values.Schema(ctx, from.GetTopic(), tag, since)
 	if s == nil {
 		return nil, err
 	}
@@ -53,7 +50,7 @@ func (f filterSchemas) find(ctx context.Context, from *mirrorpb.Source, tag sche
 // earlier implements mirror.Deps.EarlierSchemas.
 func (f filterSchemas) earlier(ctx context.Context, from *mirrorpb.Source, tag schema.Tag) ([]int32, error) {
 	if from.GetKafka() != "" {
-		return f.outside[from.GetKafka()].Earlier(ctx, from.GetTopic(), tag.ID)
+		return f.outside[from.GetKafka()].Earlier(ctx, from.GetTopic(), tag)
 	}
 	ids, err := f.inside.IDs(ctx, topicOf(from))
 	return ids, f.public(ctx, from, err)

@@ -19,7 +19,7 @@ func TestAFilterIsToldWhyItHasNoSchema(t *testing.T) {
 	var control contracttest.Source
 	control.Schemas.Store(int32(1), contracttest.Schema{Wanted: true})
 	control.Schemas.Store(int32(2), contracttest.Schema{})
-	f := filterSchemas{contract.NewCache(&control, 1<<20), map[string]*schemacopy.Values{"corp": {}}, wire.NewRateLog(slog.New(slog.DiscardHandler), time.Hour)}
+	f := filterSchemas{contract.NewCache(&control, 1<<20), map[string]*schemacopy.Values{}, wire.NewRateLog(slog.New(slog.DiscardHandler), time.Hour)}
 	for _, c := range []struct {
 		kafka string
 		id    int32
@@ -31,7 +31,6 @@ func TestAFilterIsToldWhyItHasNoSchema(t *testing.T) {
 		{"", 3, false, "<nil>"},
 		{"", 3, true, "the agent's log says why"},
 		{"old", 1, false, "--source old has no section registry"},
-		{"corp", 0, false, "<nil>"},
 	} {
 		control.Away.Store(c.away)
 		s, err := f.find(t.Context(), &mirrorpb.Source{Kafka: c.kafka, Topic: "orders"}, schema.Tag{ID: c.id}, time.Now())

@@ -16,11 +16,7 @@ import (
 // tableSchemas asks only for the schemas of one topic. A worker sees many shares, and a forged id must not put another's fields into a table.
 func (a *Agent) tableSchemas(name string, id topic.ID) columns.TopicSchemas {
 	return func(ctx context.Context, tag schema.Tag) (*schemapb.Bundle, error) {
-		ask := &controlpb.FindSchemaRequest{Id: tag.ID, TopicId: id[:]}
-		if tag.ID == 0 {
-			ask.Guid = tag.GUID[:]
-		}
-		got, err := a.client.FindSchema(ctx, ask)
+		got, err := a.client.FindSchema(ctx, &controlpb.FindSchemaRequest{Id: tag.ID, Guid: tag.GUIDBytes(), TopicId: id[:]})
 		if errors.Is(err, client.ErrOlder) {
 			return nil, columns.ErrNoSchemas
 		}

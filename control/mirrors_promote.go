@@ -10,6 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -106,7 +107,7 @@ func (s *State) checkPromotion(x seenMirror) base.Status {
 	// After a promotion, schemas are looked up by the mirror's name, not its source's. If those differ, all schemas must be copied first.
 	for _, w := range s.schemas.Of(idOfMirror(m)).GetWanted() {
 		if !w.GetMissing() && name != m.GetSource().GetTopic() {
-			return behind(m, "mirror %s has yet to get schema %d from the registry of its source: isthmus schema show %[1]s", name, w.GetId())
+			return behind(m, "mirror %s has yet to get schema %v from the registry of its source: isthmus schema show %[1]s", name, registry.TagOf(w))
 		}
 	}
 	return base.Status{}

@@ -151,6 +151,9 @@ func (h registryHost) Filter(id topic.ID) (_ *mirrorpb.Filter, source *topic.Top
 // Rules implements registry.Host.
 func (h registryHost) Rules() uint32 { return h.s.rules }
 
+// IsMirror reports whether a topic is a mirror that has not been promoted.
+func (s *State) IsMirror(id topic.ID) bool { return s.mirrors.readOnly(id) != nil }
+
 // Mirrored implements registry.Host.
 func (h registryHost) Mirrored(id topic.ID) (mirror, inherits bool) {
 	m := h.s.mirrors.readOnly(id)

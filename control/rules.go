@@ -78,4 +78,6 @@ package control
 //	15 A subject's own mode counts before the default, and a subject keeps its settings until it is deleted permanently.
 //	   A schema may refer to more than 100 others.
 //	   Subjects and defaults have the setting normalize. The settings of a topic's owner bind its partners.
+//	   Topics with an outside registry also want GUIDs, and ids from 2^30 up. A mirror of Kafka takes those only from that registry.
+//	   A mirror of Kafka without a registry notes the tags that its readers can't look up.
 const Rules = 15

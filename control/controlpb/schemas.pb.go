@@ -259,7 +259,7 @@ type FindSchemaRequest struct {
 	Asker         *SchemaAsker           `protobuf:"bytes,1,opt,name=asker,proto3" json:"asker,omitempty"`
 	Id            int32                  `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
 	Guid          []byte                 `protobuf:"bytes,3,opt,name=guid,proto3" json:"guid,omitempty"`                      // instead of id
-	Registry      string                 `protobuf:"bytes,4,opt,name=registry,proto3" json:"registry,omitempty"`              // for an id below 2^30
+	Registry      string                 `protobuf:"bytes,4,opt,name=registry,proto3" json:"registry,omitempty"`              // for an id below 2^30, and for a GUID of an outside registry
 	TopicId       []byte                 `protobuf:"bytes,5,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"` // only a schema that this topic has. Its registry applies
 	Uses          bool                   `protobuf:"varint,6,opt,name=uses,proto3" json:"uses,omitempty"`                     // also list versions and referrers
 	unknownFields protoimpl.UnknownFields
@@ -1536,11 +1536,12 @@ func (x *FieldWords) GetText() string {
 type TopicSchema struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int32                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	OutsideId     int32                  `protobuf:"varint,2,opt,name=outside_id,json=outsideId,proto3" json:"outside_id,omitempty"` // 0: none
-	Key           bool                   `protobuf:"varint,3,opt,name=key,proto3" json:"key,omitempty"`                              // it describes keys, not values
-	Used          bool                   `protobuf:"varint,4,opt,name=used,proto3" json:"used,omitempty"`                            // records may name it, so it stays as long as the topic
-	Compared      bool                   `protobuf:"varint,5,opt,name=compared,proto3" json:"compared,omitempty"`                    // its breaks are known
-	Payer         string                 `protobuf:"bytes,6,opt,name=payer,proto3" json:"payer,omitempty"`                           // only in the state
+	OutsideId     int32                  `protobuf:"varint,2,opt,name=outside_id,json=outsideId,proto3" json:"outside_id,omitempty"`      // 0: none
+	Key           bool                   `protobuf:"varint,3,opt,name=key,proto3" json:"key,omitempty"`                                   // it describes keys, not values
+	Used          bool                   `protobuf:"varint,4,opt,name=used,proto3" json:"used,omitempty"`                                 // records may name it, so it stays as long as the topic
+	Compared      bool                   `protobuf:"varint,5,opt,name=compared,proto3" json:"compared,omitempty"`                         // its breaks are known
+	Payer         string                 `protobuf:"bytes,6,opt,name=payer,proto3" json:"payer,omitempty"`                                // only in the state
+	OutsideGuid   []byte                 `protobuf:"bytes,7,opt,name=outside_guid,json=outsideGuid,proto3" json:"outside_guid,omitempty"` // its GUID in the topic's outside registry; empty: unknown
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1615,6 +1616,13 @@ func (x *TopicSchema) GetPayer() string {
 		return x.Payer
 	}
 	return ""
+}
+
+func (x *TopicSchema) GetOutsideGuid() []byte {
+	if x != nil {
+		return x.OutsideGuid
+	}
+	return nil
 }
 
 // SchemaBreak is a change that running readers may not survive.
@@ -1710,12 +1718,14 @@ func (x *SchemaBreak) GetNotified() bool {
 	return false
 }
 
-// WantedSchema is an id of an outside registry that records name, and that the topic doesn't have yet.
+// WantedSchema is an id or GUID of an outside registry that records name, and that the topic doesn't have yet.
 type WantedSchema struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int32                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Key           bool                   `protobuf:"varint,2,opt,name=key,proto3" json:"key,omitempty"`
-	Missing       bool                   `protobuf:"varint,3,opt,name=missing,proto3" json:"missing,omitempty"` // the registry doesn't have it, or it may not leave
+	Missing       bool                   `protobuf:"varint,3,opt,name=missing,proto3" json:"missing,omitempty"` // the registry doesn't have it, or it may not leave. Or the topic is a mirror without a registry
+	Guid          []byte                 `protobuf:"bytes,4,opt,name=guid,proto3" json:"guid,omitempty"`        // instead of id
+	Likely        bool                   `protobuf:"varint,5,opt,name=likely,proto3" json:"likely,omitempty"`   // there is a sign that the records mean a schema, and don't just begin with such bytes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1767,6 +1777,20 @@ func (x *WantedSchema) GetKey() bool {
 func (x *WantedSchema) GetMissing() bool {
 	if x != nil {
 		return x.Missing
+	}
+	return false
+}
+
+func (x *WantedSchema) GetGuid() []byte {
+	if x != nil {
+		return x.Guid
+	}
+	return nil
+}
+
+func (x *WantedSchema) GetLikely() bool {
+	if x != nil {
+		return x.Likely
 	}
 	return false
 }
@@ -2071,6 +2095,7 @@ type CopySchemaRequest struct {
 	Version       int32            `protobuf:"varint,7,opt,name=version,proto3" json:"version,omitempty"`   // in T-key or T-value at the registry; 0: it is in neither
 	Missing       bool             `protobuf:"varint,8,opt,name=missing,proto3" json:"missing,omitempty"`   // instead of a bundle: see WantedSchema
 	Imported      bool             `protobuf:"varint,9,opt,name=imported,proto3" json:"imported,omitempty"` // instead of an id: the import is complete
+	Guid          []byte           `protobuf:"bytes,10,opt,name=guid,proto3" json:"guid,omitempty"`         // the schema's GUID at the registry, if it has one. With missing: instead of outside_id
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2166,6 +2191,13 @@ func (x *CopySchemaRequest) GetImported() bool {
 		return x.Imported
 	}
 	return false
+}
+
+func (x *CopySchemaRequest) GetGuid() []byte {
+	if x != nil {
+		return x.Guid
+	}
+	return nil
 }
 
 type CopySchemaResponse struct {
@@ -2794,7 +2826,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\n" +
 	"FieldWords\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"\x94\x01\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"\xb7\x01\n" +
 	"\vTopicSchema\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x1d\n" +
 	"\n" +
@@ -2802,7 +2834,8 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x03key\x18\x03 \x01(\bR\x03key\x12\x12\n" +
 	"\x04used\x18\x04 \x01(\bR\x04used\x12\x1a\n" +
 	"\bcompared\x18\x05 \x01(\bR\bcompared\x12\x14\n" +
-	"\x05payer\x18\x06 \x01(\tR\x05payer\"\xad\x01\n" +
+	"\x05payer\x18\x06 \x01(\tR\x05payer\x12!\n" +
+	"\foutside_guid\x18\a \x01(\fR\voutsideGuid\"\xad\x01\n" +
 	"\vSchemaBreak\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\x05R\bprevious\x12\x10\n" +
@@ -2810,11 +2843,13 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x04time\x18\x04 \x01(\x03R\x04time\x12\x18\n" +
 	"\achanges\x18\x05 \x03(\tR\achanges\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bnotified\x18\a \x01(\bR\bnotified\"J\n" +
+	"\bnotified\x18\a \x01(\bR\bnotified\"v\n" +
 	"\fWantedSchema\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\bR\x03key\x12\x18\n" +
-	"\amissing\x18\x03 \x01(\bR\amissing\"\xb9\x01\n" +
+	"\amissing\x18\x03 \x01(\bR\amissing\x12\x12\n" +
+	"\x04guid\x18\x04 \x01(\fR\x04guid\x12\x16\n" +
+	"\x06likely\x18\x05 \x01(\bR\x06likely\"\xb9\x01\n" +
 	"\x17ListTopicSchemasRequest\x125\n" +
 	"\x05asker\x18\x01 \x01(\v2\x1f.isthmus.control.v1.SchemaAskerR\x05asker\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -2842,7 +2877,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\t_registryB\v\n" +
 	"\t_promoted\"X\n" +
 	"\x19AlterTopicSchemasResponse\x12;\n" +
-	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\"\x98\x02\n" +
+	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\"\xac\x02\n" +
 	"\x11CopySchemaRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\fR\atopicId\x12\x1a\n" +
@@ -2853,7 +2888,9 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x06bundle\x18\x06 \x01(\v2\x19.isthmus.schema.v1.BundleR\x06bundle\x12\x18\n" +
 	"\aversion\x18\a \x01(\x05R\aversion\x12\x18\n" +
 	"\amissing\x18\b \x01(\bR\amissing\x12\x1a\n" +
-	"\bimported\x18\t \x01(\bR\bimported\"Q\n" +
+	"\bimported\x18\t \x01(\bR\bimported\x12\x12\n" +
+	"\x04guid\x18\n" +
+	" \x01(\fR\x04guid\"Q\n" +
 	"\x12CopySchemaResponse\x12;\n" +
 	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\"\xcd\x01\n" +
 	"\x15PollRegistriesRequest\x12\x18\n" +

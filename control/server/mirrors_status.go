@@ -29,6 +29,9 @@ func (s *service) mirrorStatuses(st *control.State, r control.Rights, names []st
 			} else {
 				judgeFilter(st, x, s.node.Now(), visited)
 			}
+			if t, ok := st.TopicByName(name); ok && st.IsMirror(t.ID) {
+				x.SchemaProblem = s.schemaProblem(st, &t)
+			}
 			if !yield(x) {
 				return
 			}
@@ -92,6 +95,9 @@ func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited fu
 		}
 		if slices.ContainsFunc(x.GetPartitions(), func(p *mirrorpb.PartitionStatus) bool { return p.GetPosition().GetMissedAt() > recently }) {
 			notable.add("mirror %s has missed %d offsets of its source (isthmus mirror describe %[1]s)", x.GetTopic(), x.GetMissed())
+		}
+		if x.GetSchemaProblem() != "" {
+			broken.add("readers can't decode all of mirror %s: %s", x.GetTopic(), x.GetSchemaProblem())
 		}
 		for _, text := range x.GetFilterProblems() {
 			if text == string(filter.OnlyKey) { // the setting comes first, because isthmus status may cut the line

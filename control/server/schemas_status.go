@@ -47,10 +47,8 @@ func (s *service) registryWarnings(st *control.State, v registry.View) []string 
 	seen := map[string]bool{}
 	v.Copied(func(t *topic.Topic, x *controlpb.TopicSchemas) {
 		name, group := x.GetRegistry(), x.GetRegistryGroup()
-		values := slices.DeleteFunc(slices.Clone(x.GetWanted()), (*controlpb.WantedSchema).GetKey) // keys may only look like ids
-		missing := slices.IndexFunc(values, (*controlpb.WantedSchema).GetMissing)
-		switch fault := s.registries.fault(group, name, s.now()); {
-		case x.GetPromoted() && !x.GetImporting() && len(values) == 0: // it does without the registry
+		switch fault, problem := s.registries.fault(group, name, s.now()), s.schemaProblem(st, t); {
+		case x.GetPromoted() && !x.GetImporting() && len(st.Registry().Lacking(t.ID)) == 0: // it does without the registry
 		case group == "":
 			w.add("the group that copied the schemas of topic %s was deleted: isthmus topic alter %[1]s --registry %s --registry-group GROUP", t.Name, name)
 		case !st.MayProduce(group, t):
@@ -58,11 +56,28 @@ func (s *service) registryWarnings(st *control.State, v registry.View) []string 
 		case fault != "" && !seen[name]:
 			seen[name] = true
 			w.add("schemas can't be copied from the registry %s: %s (docs/use/registry.md)", name, fault)
-		case fault == "" && missing >= 0:
-			w.add("records of topic %s name the schema %d, which the registry %s doesn't have, or which the agents' source file doesn't let leave", t.Name, values[missing].GetId(), name)
+		case fault == "" && problem != "" && !st.IsMirror(t.ID): // mirrorWarnings has the mirrors
+			w.add("%s", problem)
 		}
 	})
 	return w.all("topics lack schemas of outside registries: isthmus schema list")
+}
+
+// schemaProblem says why readers can't decode some records of a topic, or "". All readers may see the text.
+func (s *service) schemaProblem(st *control.State, t *topic.Topic) string {
+	x, lacking := st.Registry().Of(t.ID), st.Registry().Lacking(t.ID)
+	at, why := slices.IndexFunc(lacking, (*controlpb.WantedSchema).GetMissing), ""
+	switch name := x.GetRegistry(); {
+	case at >= 0 && name == "":
+		why = "but no registry is known for them: add the section registry to the agents' source file, and run isthmus topic alter --registry at the mirror of Kafka"
+	case at >= 0:
+		why = "which the registry " + name + " doesn't have, or which the agents' source file doesn't let leave, or which can't be copied"
+	case len(lacking) > 0 && s.registries.fault(x.GetRegistryGroup(), name, s.now()) != "":
+		at, why = 0, "which has not been copied, because the registry "+name+" has a fault"
+	default:
+		return ""
+	}
+	return fmt.Sprintf("records of topic %s name the schema %v, %s (docs/use/registry.md)", t.Name, registry.TagOf(lacking[at]), why)
 }
 
 // notingWarnings names the agents whose records give their topics no schemas.

@@ -2,7 +2,7 @@ package schema
 
 import (
 	"encoding/binary"
-	"encoding/hex"
+	"fmt"
 	"strconv"
 )
 
@@ -18,9 +18,28 @@ type Tag struct {
 	GUID GUID
 }
 
+// NewTag returns the tag that two fields of a message stand for. A GUID counts before an id.
+func NewTag(id int32, guid []byte) Tag {
+	if len(guid) == len(GUID{}) {
+		return Tag{GUID: GUID(guid)}
+	}
+	return Tag{ID: id}
+}
+
+// GUIDBytes returns the GUID for a message, or nil if the tag has none.
+func (t Tag) GUIDBytes() []byte {
+	if t.GUID == (GUID{}) {
+		return nil
+	}
+	return t.GUID[:]
+}
+
+// Low reports whether the tag is an id that only outside registries give.
+func (t Tag) Low() bool { return t.ID > 0 && t.ID < FirstID }
+
 func (t Tag) String() string {
-	if t.ID == 0 {
-		return hex.EncodeToString(t.GUID[:])
+	if g := t.GUID; t.ID == 0 {
+		return fmt.Sprintf("%x-%x-%x-%x-%x", g[:4], g[4:6], g[6:8], g[8:10], g[10:])
 	}
 	return strconv.Itoa(int(t.ID))
 }

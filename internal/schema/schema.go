@@ -27,7 +27,7 @@ const (
 	MaxLinks        = 10_000    // references in a schema and in all that it refers to. Each of these schemas may have to follow them all
 	MaxOfTopic      = 1000      // schemas of a topic, and versions of a subject
 	MaxOfRow        = 128       // ids that a row of a commit names, for keys and for values
-	MaxWanted       = 100       // ids that a topic wants, for keys and for values
+	MaxWanted       = 100       // tags of each kind that a topic wants, for keys and for values
 	MaxNameBytes    = 512       // of a subject or reference
 	MaxRegistries   = 16        // outside registries of an agent
 	MaxClusterBytes = 128 << 20 // of the whole registry

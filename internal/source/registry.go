@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 
@@ -22,6 +23,8 @@ type Registry struct {
 	PasswordFile string   `yaml:"password-file"`
 	Token        string   `yaml:"token"`
 	TokenFile    string   `yaml:"token-file"`
+	Cluster      string   `yaml:"logical-cluster"` // with Pool, for a token at Confluent Cloud
+	Pool         string   `yaml:"identity-pool"`
 	CA           string   `yaml:"tls-ca"`
 	Cert         string   `yaml:"tls-cert"`
 	Key          string   `yaml:"tls-key"`
@@ -32,7 +35,7 @@ type Registry struct {
 }
 
 const (
-	registryKeys = "url, user, password, password-file, token, token-file, tls-ca, tls-cert, tls-key, insecure and subjects"
+	registryKeys = "url, user, password, password-file, token, token-file, logical-cluster, identity-pool, tls-ca, tls-cert, tls-key, insecure and subjects"
 	topicMark    = "$topic"
 )
 
@@ -46,6 +49,7 @@ func (r *Registry) check() error {
 		return errors.New("url: write one address, such as https://registry.example.com:8081")
 	}
 	local, err := units.Loopback(net.JoinHostPort(u.Hostname(), "80"))
+	r.Cluster, r.Pool = strings.TrimSpace(r.Cluster), strings.TrimSpace(r.Pool)
 	secrets := slices.DeleteFunc([]string{r.Password, r.PasswordFile, r.Token, r.TokenFile}, func(s string) bool { return s == "" })
 	switch plain := u.Scheme == "http"; {
 	case err != nil:
@@ -54,6 +58,10 @@ func (r *Registry) check() error {
 		return errors.New("give only one of password, password-file, token and token-file")
 	case (r.User == "") != (r.Password+r.PasswordFile == ""):
 		return errors.New("user, and password or password-file: give both or neither")
+	case r.Cluster+r.Pool != "" && r.Token+r.TokenFile == "":
+		return errors.New("logical-cluster and identity-pool need token or token-file")
+	case strings.ContainsFunc(r.Cluster+r.Pool, func(c rune) bool { return c < ' ' || c > '~' }):
+		return errors.New("logical-cluster and identity-pool: write ids such as lsrc-abc123 and pool-AbCd")
 	case (r.Cert == "") != (r.Key == ""):
 		return errors.New("tls-cert and tls-key: give both or neither")
 	case plain && r.CA+r.Cert != "":
@@ -104,8 +112,23 @@ func (r *Registry) Named(topic string) (patterns []string, literal bool) {
 	return patterns, !slices.ContainsFunc(patterns, func(p string) bool { return strings.Contains(p, "*") })
 }
 
+// Context returns the context of Confluent that the URL ends with, such as .orders. The default context is a single dot.
+func (r *Registry) Context() string {
+	name := ""
+	if dir, last := path.Split(r.URL); strings.HasSuffix(dir, "/contexts/") {
+		name, _ = url.PathUnescape(last) // check has parsed the URL
+	}
+	return "." + strings.TrimPrefix(strings.Trim(name, ":"), ".")
+}
+
+// Local returns a subject without the context of the URL. Answers have names such as :.orders:orders-value.
+func (r *Registry) Local(subject string) string {
+	return strings.TrimPrefix(subject, ":"+r.Context()+":")
+}
+
 // MayLeave reports whether a subject's schemas may be copied to a topic. In a pattern, * is any text, and $topic is the topic's name.
+// Nothing leaves another context, because its ids mean other schemas.
 func (r *Registry) MayLeave(subject, topic string) bool {
 	patterns, _ := r.Named(topic)
-	return Matches(patterns, subject)
+	return !strings.HasPrefix(r.Local(subject), ":.") && (Matches(patterns, subject) || Matches(patterns, r.Local(subject)))
 }

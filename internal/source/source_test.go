@@ -35,6 +35,8 @@ func TestErrorsNameTheCauseAndNoSecret(t *testing.T) {
 		start + "token-file: absent":                  "absent",
 		start + "tls-ca: absent":                      "tls-ca",
 		start + "tls-cert: c":                         "both or neither",
+		start + "identity-pool: pool-1":               "need token",
+		start + "token: t\n  identity-pool: é":        "such as",
 		start + "subjects: []":                        "empty",
 	} {
 		if _, err := Read(write(t, t.TempDir(), "s.yaml", text)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {

@@ -2,7 +2,6 @@ package registryapi
 
 import (
 	"encoding/json"
-	"fmt"
 	"strings"
 	"time"
 
@@ -109,7 +108,7 @@ func guidText(g []byte) string {
 	if len(g) != len(schema.GUID{}) {
 		return ""
 	}
-	return fmt.Sprintf("%x-%x-%x-%x-%x", g[:4], g[4:6], g[6:8], g[8:10], g[10:])
+	return schema.NewTag(0, g).String()
 }
 
 // onlyText answers with the text of another handler's document.

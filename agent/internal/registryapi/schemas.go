@@ -1,6 +1,7 @@
 package registryapi
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -31,10 +32,10 @@ func (r *request) find(q *controlpb.FindSchemaRequest, maxAge time.Duration) (*c
 	case seen && err == nil:
 		return got, nil
 	case seen && code == schema.NotYet, r.seesAny(got.GetWaiting()): // the latter if only hidden topics have it so far
-		return nil, schema.Errorf(schema.NotYet, "schema %d has not been copied from its registry yet: try again", q.GetId())
+		return nil, schema.Errorf(schema.NotYet, "schema %v has not been copied from its registry yet: try again", schema.NewTag(q.GetId(), q.GetGuid()))
 	}
 	if q.GetRegistry() != "" { // the control plane names other paths only for an id that is missing here, which would betray a hidden one
-		return r.find(&controlpb.FindSchemaRequest{Id: q.GetId()}, maxAge)
+		return r.find(&controlpb.FindSchemaRequest{Id: q.GetId(), Guid: q.GetGuid()}, maxAge)
 	}
 	paths := map[string]bool{}
 	for topic, registry := range got.GetElsewhere() {
@@ -52,7 +53,7 @@ func (r *request) find(q *controlpb.FindSchemaRequest, maxAge time.Duration) (*c
 // named reads the schema that the path names.
 func (r *request) named(uses bool) (*controlpb.FindSchemaResponse, error) {
 	q := &controlpb.FindSchemaRequest{Id: r.id, Guid: r.guid, Uses: uses}
-	if r.guid == nil && r.id < schema.FirstID {
+	if r.id < schema.FirstID { // also for a GUID
 		q.Registry = r.registry
 	}
 	if uses { // franz-go looks here for the version that it has just registered, perhaps at another agent
@@ -66,7 +67,9 @@ func (r *request) schemaByID() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.document(got.GetBundle(), version{})
+	d, err := r.document(got.GetBundle(), version{})
+	d.GUID = cmp.Or(guidText(r.guid), d.GUID) // an outside GUID differs from the built-in one
+	return d, err
 }
 
 func (r *request) subjectsOfSchema() (any, error) {

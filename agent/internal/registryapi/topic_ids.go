@@ -31,7 +31,7 @@ func (r *request) idsOfTopic() (any, error) {
 		}
 	}
 	for _, w := range found[0].GetWanted() {
-		if w.GetKey() == key && !w.GetMissing() {
+		if w.GetKey() == key && !w.GetMissing() && w.GetId() != 0 {
 			wanted = append(wanted, w.GetId())
 		}
 	}

@@ -133,16 +133,16 @@ func normalForms(b *schemapb.Bundle) (forms []string, err error) {
 }
 
 // store gives a topic a schema. A refusal becomes a fault.
-func (c *Copier) store(ctx context.Context, w want, b *schemapb.Bundle, version int32) error {
+func (c *Copier) store(ctx context.Context, w want, got found) error {
 	q := c.about(w)
-	q.Bundle, q.Version = b, version
+	q.Bundle, q.Version, q.OutsideId, q.Guid = got.bundle, got.version, got.named.ID, got.named.GUIDBytes()
 	err := c.control.CopySchema(ctx, q)
 	switch schema.CodeOf(err) {
 	case 0, schema.NotYet, schema.TooOften, schema.Unsupported:
 		c.known.listed = time.Time{}
 		return err
 	case schema.Conflict:
-		return anotherSchema(w.id, err)
+		return anotherSchema(got.named.ID, err)
 	case schema.NotPermitted:
 		return &fault{"its topic or the group's budget for schemas is full", err, true}
 	}

@@ -1,6 +1,7 @@
 package schemacopy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,8 @@ type importJob struct {
 	trouble        string
 
 	listed, failed bool
+	repeated       bool     // absent is being read again
+	absent         []string // subjects about which the registry has said 404
 	subjects       []string // that are left
 	subject        string
 	versions       []int32 // of subject, that are left
@@ -60,7 +63,9 @@ func (c *Copier) advance(ctx context.Context, due []*importJob) error {
 		before := *job
 		err := c.step(ctx, job)
 		switch f := faultOf(err); {
-		case err == nil, errors.Is(err, errAbsent) && before.listed: // deleted since it was listed
+		case err == nil:
+		case errors.Is(err, errAbsent) && before.listed: // it doesn't exist, or was deleted since it was listed, or this node lags
+			job.absent = append(job.absent, job.subject)
 		case f == nil:
 			*job = before
 			return err
@@ -84,15 +89,16 @@ func (c *Copier) step(ctx context.Context, job *importJob) error {
 		job.subjects, err = c.subjectsFor(ctx, job.topic)
 		return err
 	case len(job.versions) == 0:
-		var numbers, live []int32
 		job.subject, job.subjects = job.subjects[0], job.subjects[1:]
-		if err := c.registry.get(ctx, versionsPath(job.subject)+withDeleted, &numbers); err != nil {
+		numbers, err := list[int32](ctx, c.registry, versionsPath(job.subject)+withDeleted)
+		if err != nil {
 			return err
 		}
 		if len(numbers) > schema.MaxOfTopic {
 			return unfit("its subject has more than %d versions", schema.MaxOfTopic)
 		}
-		if err := c.registry.get(ctx, versionsPath(job.subject), &live); err != nil && !errors.Is(err, errAbsent) {
+		live, err := list[int32](ctx, c.registry, versionsPath(job.subject)+"?deleted=false")
+		if err != nil && !errors.Is(err, errAbsent) {
 			return err
 		}
 		job.versions, job.latest = slices.Sorted(slices.Values(numbers)), slices.Max(append(live, 0))
@@ -100,15 +106,15 @@ func (c *Copier) step(ctx context.Context, job *importJob) error {
 	}
 	v := version{job.subject, job.versions[0]}
 	job.versions = job.versions[1:]
-	b, id, err := c.registry.bundle(ctx, v.path())
+	b, named, err := c.registry.bundle(ctx, v.path())
 	if err != nil {
 		return err
 	}
-	topic, key := schema.TopicOf(v.Subject)
+	topic, key := schema.TopicOf(c.registry.Local(v.Subject))
 	if topic != job.topic || v.Version > job.latest { // a deleted version must not become the latest here
 		v.Version = 0
 	}
-	return c.store(ctx, want{job.topic, job.topicID, id, key}, b, v.Version)
+	return c.store(ctx, want{topic: job.topic, topicID: job.topicID, key: key}, found{b, named, v.Version})
 }
 
 // subjectsFor returns the subjects that may leave for a topic.
@@ -116,8 +122,8 @@ func (c *Copier) subjectsFor(ctx context.Context, topic string) ([]string, error
 	if names, ok := c.registry.Named(topic); ok { // a large registry's list is not needed
 		return names, nil
 	}
-	var all []string
-	if err := c.registry.get(ctx, "/subjects"+withDeleted, &all); err != nil {
+	all, err := list[string](ctx, c.registry, "/subjects"+withDeleted)
+	if err != nil {
 		return nil, err
 	}
 	if all = slices.DeleteFunc(all, func(s string) bool { return !c.registry.MayLeave(s, topic) }); len(all) > schema.MaxOfTopic {
@@ -128,11 +134,18 @@ func (c *Copier) subjectsFor(ctx context.Context, topic string) ([]string, error
 
 func (c *Copier) finish(ctx context.Context, job *importJob) error {
 	if job.failed {
-		job.listed, job.failed, job.again = false, false, time.Now().Add(retryInterval)
+		*job = importJob{topic: job.topic, topicID: job.topicID, trouble: job.trouble, again: time.Now().Add(retryInterval)}
 		return nil
 	}
-	if err := c.compare(ctx); err != nil { // it may have been wiped meanwhile
+	if err := cmp.Or(c.compare(ctx), c.registry.showsAny(ctx)); err != nil { // it may have been wiped meanwhile
 		return err
+	}
+	if len(job.absent) > 0 && !job.repeated {
+		job.subjects, job.repeated = slices.Compact(job.absent), true
+		if !slices.Equal(job.subjects, []string{schema.SubjectOf(job.topic, true)}) { // most topics have no schemas for keys
+			job.again = time.Now().Add(lagTime)
+		}
+		return nil
 	}
 	if err := c.control.CopySchema(ctx, &controlpb.CopySchemaRequest{TopicId: []byte(job.topicID), Registry: c.name, Imported: true}); err != nil {
 		return fmt.Errorf("end the import for topic %s: %w", job.topic, err)

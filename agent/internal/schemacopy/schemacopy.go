@@ -39,6 +39,8 @@ const (
 	probeInterval = 10 * time.Second
 	// retryInterval is how long it is remembered that a schema is missing or unfit.
 	retryInterval = time.Minute
+	// lagTime is how long a registry must lack a schema before that is believed. Confluent's secondary nodes answer from a cache that lags.
+	lagTime = 10 * time.Second
 )
 
 // Copier copies from one registry.

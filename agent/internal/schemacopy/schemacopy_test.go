@@ -41,10 +41,13 @@ type rig struct {
 	events []string
 }
 
-func withRig(t *testing.T, test func(*rig)) {
+func withRig(t *testing.T, test func(*rig), change ...func(*source.Registry)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{t: t, topic: &controlpb.TopicSchemas{Topic: "orders"}, stored: map[int32]*schemapb.Bundle{}}
 		from := &source.Registry{URL: "https://corp.invalid", User: registry.User, Password: registry.Password, Subjects: []string{"$topic-value", "public.*"}}
+		for _, f := range change {
+			f(from)
+		}
 		c := New("corp", from, r, slog.New(slog.DiscardHandler))
 		c.registry.client.Transport, r.values = r, c.Values(t.Context(), 64<<10)
 		if r.doubt = c.Doubt; r.doubt() == nil {
@@ -85,8 +88,11 @@ func (r *rig) FindSchema(_ context.Context, q *controlpb.FindSchemaRequest) (*co
 func (r *rig) CopySchema(_ context.Context, q *controlpb.CopySchemaRequest) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	id, t := q.GetOutsideId(), r.topic
-	wanted := func(w *controlpb.WantedSchema) bool { return w.GetId() == id }
+	id, guid, t := q.GetOutsideId(), schema.NewTag(0, q.GetGuid()), r.topic
+	wanted := func(w *controlpb.WantedSchema) bool {
+		tag := schema.NewTag(w.GetId(), w.GetGuid())
+		return tag == schema.Tag{ID: id} || tag == guid
+	}
 	switch {
 	case q.GetImported():
 		t.Importing, r.events = false, append(r.events, "imported")
@@ -98,6 +104,9 @@ func (r *rig) CopySchema(_ context.Context, q *controlpb.CopySchemaRequest) erro
 		}
 		t.Wanted, t.Schemas = slices.DeleteFunc(t.Wanted, wanted), append(t.Schemas, &controlpb.TopicSchema{Id: schema.FirstID + id, OutsideId: id})
 		r.stored[schema.FirstID+id], r.events = q.GetBundle(), append(r.events, fmt.Sprint(id, " as ", q.GetVersion()))
+		if guid != (schema.Tag{}) {
+			r.events = append(r.events, fmt.Sprintf("GUID %x", guid.GUID[0]))
+		}
 	}
 	return nil
 }
@@ -139,7 +148,8 @@ func TestOnlyWhatMayLeaveIsCopied(t *testing.T) {
 		all := []registry.Version{orders(1), fixed("public.a/b", 2), fixed("salaries-value", 3), orders(4)}
 		r.Set(all[:3]...)
 		r.want(1, 2, 3, 4)
-		r.after(soon, "1 as 1, 2 as 0, 3 missing, 4 missing", "")
+		r.after(soon, "1 as 1, 2 as 0", "")
+		r.after(lagTime, "3 missing, 4 missing", "")
 		r.Set(all...)
 		r.after(retryInterval/2, "", "")
 		r.after(retryInterval/2, "4 as 4", "")
@@ -170,7 +180,7 @@ func TestAFaultyRegistryIsNotBelieved(t *testing.T) {
 				respelled := orders(1)
 				respelled.Schema = `{"name": "F1", "size": 1, "type": "fixed"}`
 				r.Set(respelled, orders(3)) // its owner has deleted 2
-				r.after(probeInterval+soon, "3 as 3, 4 missing", "")
+				r.after(probeInterval+lagTime+soon, "3 as 3, 4 missing", "")
 			})
 		})
 	}
@@ -254,7 +264,7 @@ func TestAnUnfitSchemaStopsNoOther(t *testing.T) {
 		withRig(t, func(r *rig) {
 			r.Set(append(versions, orders(500))...)
 			r.want(1, 500)
-			r.after(soon, "500 as 500, 1 missing", fault)
+			r.after(lagTime+soon, "500 as 500, 1 missing", fault)
 		})
 	}
 }
@@ -269,8 +279,119 @@ func TestAnImportEndsOnlyWhenItIsComplete(t *testing.T) {
 		r.mu.Unlock()
 		r.after(soon, "1 as 1, 2 as 2, 3 as 0", "incomplete")
 		r.Set(all...)
-		r.after(retryInterval+soon, "5 as 0, 6 as 0, imported", "")
+		r.after(retryInterval+2*soon, "5 as 0, 6 as 0, imported", "")
 	})
+}
+
+func (r *rig) change(f func(*controlpb.TopicSchemas)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	f(r.topic)
+}
+
+func importing(t *controlpb.TopicSchemas) { t.Importing = true }
+
+func guid(n byte) schema.Tag { return schema.Tag{GUID: schema.GUID{n}} }
+
+func withGUID(v registry.Version, n byte) registry.Version {
+	v.GUID = guid(n).String()
+	return v
+}
+
+func forbid(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }
+
+func TestOnlyALastingAbsenceMarksASchema(t *testing.T) {
+	for name, c := range map[string]struct {
+		cause func(*rig)
+		lasts time.Duration
+		fault string
+	}{
+		"a node lags":      {func(r *rig) { r.Set(orders(1)) }, lagTime - soon, ""},
+		"so does a part":   {func(r *rig) { r.Set(orders(2, 1)) }, lagTime - soon, "lacks"},
+		"nothing is shown": {func(r *rig) { r.Set() }, 5 * time.Minute, "no subject at all"},
+		"the id is refused": {func(r *rig) {
+			r.Fail(func(w http.ResponseWriter, q *http.Request) {
+				if q.URL.Path == "/schemas/types" {
+					fmt.Fprint(w, "[]")
+				} else {
+					forbid(w, q)
+				}
+			})
+		}, 5 * time.Minute, "HTTP 403"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withRig(t, func(r *rig) {
+				c.cause(r)
+				r.want(2)
+				r.after(c.lasts, "", c.fault)
+				r.Set(orders(1), orders(2, 1))
+				r.after(retryInterval+soon, "2 as 2", "")
+			})
+		})
+	}
+}
+
+func TestGUIDsAreCopiedFromTheContextOfTheURL(t *testing.T) {
+	part := registry.Version{Subject: ":.parts:outer", Version: 1, ID: 1, Schema: `{"type":"array","items":"F9"}`, References: []registry.Reference{{Name: "F9", Subject: "inner", Version: 9}}}
+	ours := withGUID(fixed(":.shop:orders-value", 2), 0xb)
+	ours.References = []registry.Reference{{Name: "outer", Subject: ":.parts:outer", Version: 1}}
+	all := []registry.Version{withGUID(orders(1), 0xa), withGUID(orders(7), 0xb), ours, withGUID(fixed(":.shop:salaries-value", 3), 0xc), part, fixed(":.parts:inner", 9)}
+	for path, want := range map[string]string{
+		"":                "1 as 1, GUID a, 7 as 7, GUID b, 0 missing",
+		"/contexts/.shop": "2 as 2, GUID b, 0 missing, 0 missing",
+		"/contexts/shop":  "2 as 2, GUID b, 0 missing, 0 missing",
+	} {
+		withRig(t, func(r *rig) {
+			r.Set(all...)
+			r.change(func(t *controlpb.TopicSchemas) {
+				for n := range byte(3) {
+					t.Wanted = append(t.Wanted, &controlpb.WantedSchema{Guid: guid(0xa + n).GUIDBytes()})
+				}
+			})
+			r.after(lagTime+soon, want, "")
+			if s, err := r.values.Schema(r.t.Context(), "orders", guid(0xb), time.Now()); s == nil {
+				t.Errorf("%q: a filter gets no schema: %v", path, err)
+			}
+		}, func(from *source.Registry) { from.URL += path })
+	}
+}
+
+func TestAnImportReadsAllPagesOfItsOwnContext(t *testing.T) {
+	all, want := []registry.Version{fixed(":.other:orders-value", 30)}, ""
+	for id := 1; id <= 8; id++ {
+		all, want = append(all, orders(id)), want+fmt.Sprintf("%d as %[1]d, ", id)
+	}
+	for id := 11; id <= 18; id++ {
+		all, want = append(all, fixed(fmt.Sprint("public.", id), id)), want+fmt.Sprintf("%d as 0, ", id)
+	}
+	for _, pages := range []bool{true, false} {
+		withRig(t, func(r *rig) {
+			if r.Set(all...); !pages {
+				behind := new(registry.Server)
+				behind.Set(all[1:3]...)
+				r.Fail(func(w http.ResponseWriter, q *http.Request) {
+					q.URL.RawQuery = "deleted=true"
+					behind.ServeHTTP(w, q)
+				})
+				want = "1 as 1, 2 as 2, "
+			}
+			r.change(importing)
+			r.after(soon, want+"imported", "")
+		}, func(from *source.Registry) {
+			*from = source.Registry{URL: from.URL, Token: registry.Token, Cluster: registry.Cluster, Pool: registry.Pool, Subjects: []string{"*"}}
+		})
+	}
+}
+
+func TestAnImportBelievesNoSingle404(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.change(importing)
+		r.after(5*time.Minute, "", "no subject at all")
+		r.Set(fixed("salaries-value", 2))
+		r.after(probeInterval, "", "")
+		r.Set(orders(1))
+		r.after(lagTime+soon, "1 as 1, imported", "")
+	}, func(from *source.Registry) { from.Subjects = []string{"$topic-key", "$topic-value"} })
 }
 
 func FuzzAnswer(f *testing.F) {

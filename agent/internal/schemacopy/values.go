@@ -14,6 +14,7 @@ import (
 	"golang.org/x/time/rate"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/formats"
 )
 
@@ -44,7 +45,7 @@ type Values struct {
 
 type lookup struct {
 	topic       string
-	id          int32
+	tag         schema.Tag
 	earlier     bool   // it asks for the ids of the schema's previous versions
 	differences uint64 // what was read before a doubt may be from the wrong registry
 }
@@ -56,6 +57,7 @@ type answer struct {
 	bytes  int
 	err    error
 	began  time.Time
+	healed time.Time // when the registry first answered after an error
 }
 
 // Values returns an empty cache, which reads until life ends. Its schemas take about this many bytes, or what one of them needs.
@@ -67,38 +69,43 @@ func (c *Copier) Values(life context.Context, memory int) *Values {
 	return v
 }
 
-// Schema returns a schema that may leave for a topic at Kafka, or nil if an answer since a time says that there is none. What is at hand is
+// Schema returns a schema that may leave for a topic at Kafka, or nil if the registry still lacks it 10 s after a time. What is at hand is
 // returned even after ctx has ended. The rest is then read for a later call. Other accounts may see the errors.
-func (v *Values) Schema(ctx context.Context, topic string, id int32, since time.Time) (*formats.Schema, error) {
-	a := v.get(ctx, lookup{topic: topic, id: id}, since)
+func (v *Values) Schema(ctx context.Context, topic string, tag schema.Tag, since time.Time) (*formats.Schema, error) {
+	a := v.get(ctx, lookup{topic: topic, tag: tag}, since.Add(lagTime))
 	return a.schema, a.err
 }
 
 // Earlier returns the id of a schema's previous version in each subject that may leave for a topic. It reads like Schema.
-func (v *Values) Earlier(ctx context.Context, topic string, id int32) ([]int32, error) {
-	a := v.get(ctx, lookup{topic: topic, id: id, earlier: true}, time.Time{})
+func (v *Values) Earlier(ctx context.Context, topic string, tag schema.Tag) ([]int32, error) {
+	a := v.get(ctx, lookup{topic: topic, tag: tag, earlier: true}, time.Time{})
 	return a.ids, a.err
 }
 
-func (v *Values) get(ctx context.Context, l lookup, since time.Time) answer {
-	for {
-		l.differences = v.copier.differences.Load()
-		if err := v.copier.Doubt(); err != nil {
-			return answer{err: err}
-		}
-		last, known := v.last(l)
-		if last.bytes > 0 || (known && last.err == nil && !last.began.Before(since)) { // who waits asks again with the same time
-			return last
-		}
+var errLagging = fmt.Errorf("the registry lacks it so far, and gets %v to catch up", lagTime)
+
+// get believes that there is no such schema only if a lookup from the time due on says so. Who waits asks again with the same time.
+func (v *Values) get(ctx context.Context, l lookup, due time.Time) answer {
+	l.differences = v.copier.differences.Load()
+	if err := v.copier.Doubt(); err != nil {
+		return answer{err: err}
+	}
+	final := func(a answer) bool {
+		return a.bytes > 0 || (a.err == nil && !a.began.Before(due) && a.began.Sub(a.healed) >= lagTime)
+	}
+	a, known := v.last(l)
+	if !known || a.err != nil || (!final(a) && time.Since(a.began) >= pollInterval) {
 		select {
 		case done := <-v.flight.DoChan(fmt.Sprint(l), func() (any, error) { return v.keep(l, v.read(l)), nil }):
-			if a := done.Val.(answer); a.bytes > 0 || a.err != nil || !a.began.Before(since) {
-				return a
-			}
+			a = done.Val.(answer)
 		case <-ctx.Done(): // a registry that never answers takes longer to fail than callers wait
-			return answer{err: cmp.Or(last.err, errors.New("the registry has not answered yet"))}
+			return answer{err: cmp.Or(a.err, errors.New("the registry has not answered yet"))}
 		}
 	}
+	if !final(a) {
+		a.err = cmp.Or(a.err, errLagging)
+	}
+	return a
 }
 
 func (v *Values) last(l lookup) (answer, bool) {
@@ -132,26 +139,26 @@ func (v *Values) read(l lookup) answer {
 }
 
 func (v *Values) readSchema(ctx context.Context, l lookup, a *answer) error {
-	b, _, err := v.copier.read(ctx, want{topic: l.topic, id: l.id})
+	got, err := v.copier.read(ctx, want{topic: l.topic, tag: l.tag})
 	if errors.Is(err, errAbsent) {
 		if failing := v.copier.failing.Load(); failing != nil { // a wiped registry lacks everything, and a withheld record doesn't come back
 			return failing
 		}
-		return nil
+		return v.copier.registry.showsAny(ctx)
 	} else if err != nil {
 		return err
 	}
-	if a.schema, err = formats.Parse(b); err != nil {
+	if a.schema, err = formats.Parse(got.bundle); err != nil {
 		return &fault{public: "the agent can't parse the registry's schema, and its log says why", cause: err}
 	}
-	a.bytes = parsedBase + parsedFactor*proto.Size(b)
+	a.bytes = parsedBase + parsedFactor*proto.Size(got.bundle)
 	return nil
 }
 
 func (v *Values) readEarlier(ctx context.Context, l lookup, a *answer) error {
 	from := v.copier.registry
-	var uses []version
-	if err := from.get(ctx, idPath(l.id)+"/versions"+withDeleted, &uses); err != nil {
+	_, uses, err := from.uses(ctx, l.tag)
+	if err != nil {
 		return err
 	}
 	uses = slices.DeleteFunc(uses, func(x version) bool { return !from.MayLeave(x.Subject, l.topic) })
@@ -159,9 +166,12 @@ func (v *Values) readEarlier(ctx context.Context, l lookup, a *answer) error {
 		return errAbsent
 	}
 	for _, use := range uses {
-		var numbers []int32
-		if err := from.get(ctx, versionsPath(use.Subject)+withDeleted, &numbers); err != nil {
+		numbers, err := list[int32](ctx, from, versionsPath(use.Subject)+withDeleted)
+		if err != nil {
 			return err
+		}
+		if !slices.Contains(numbers, use.Version) { // this node lags, and may lack the previous version too
+			return errAbsent
 		}
 		if numbers = slices.DeleteFunc(numbers, func(n int32) bool { return n >= use.Version }); len(numbers) == 0 {
 			continue
@@ -180,6 +190,13 @@ func (v *Values) keep(l lookup, a answer) answer {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if a.bytes == 0 {
+		last, _ := v.misses.Peek(l)
+		if a.healed = last.healed; last.err != nil { // a registry that has just started lags too
+			a.healed = a.began
+		}
+		if a.err != nil && l.earlier && a.err.Error() == errAbsent.public { // if the schema was deleted, the wait for it has an end
+			v.found.Remove(lookup{l.topic, l.tag, false, l.differences})
+		}
 		v.misses.Add(l, a)
 		return a
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/test/standin/registry"
 )
 
@@ -18,7 +19,7 @@ func (r *rig) finds(topic string, id int32, timeout time.Duration, want string) 
 	ctx, cancel := context.WithTimeout(r.t.Context(), timeout)
 	defer cancel()
 	got := "none"
-	if s, err := r.values.Schema(ctx, topic, id, time.Now()); err != nil {
+	if s, err := r.values.Schema(ctx, topic, schema.Tag{ID: id}, time.Now().Add(-lagTime)); err != nil {
 		got = err.Error()
 	} else if s != nil {
 		got = s.Record()
@@ -38,6 +39,7 @@ func TestFiltersGetOnlyWhatMayLeave(t *testing.T) {
 		r.finds("orders", 3, soon, "can't parse")
 		r.finds("orders", 4, soon, "none")
 		r.Set(all...)
+		time.Sleep(pollInterval)
 		r.finds("orders", 4, soon, "F4")
 	})
 }
@@ -47,7 +49,7 @@ func TestFiltersWaitForARegistryThatIsSlowOrFails(t *testing.T) {
 		r.Set(orders(1), orders(2))
 		r.delay.Store(int64(time.Second))
 		r.finds("orders", 1, 0, "not answered yet")
-		time.Sleep(3 * time.Second)
+		time.Sleep(4 * time.Second)
 		r.delay.Store(0)
 		r.Fail(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
 		r.finds("orders", 1, 0, "F1")
@@ -64,12 +66,12 @@ func TestAWaitingFilterNoticesThatTheRegistryIsBack(t *testing.T) {
 		r.finds("orders", 1, soon, "F1")
 		r.Fail(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) })
 		since := time.Now()
-		if _, err := r.values.Schema(r.t.Context(), "orders", 2, since); err == nil {
+		if _, err := r.values.Schema(r.t.Context(), "orders", schema.Tag{ID: 2}, since); err == nil {
 			r.t.Fatal("the registry has answered")
 		}
 		r.Set(orders(1), orders(2))
 		time.Sleep(2 * probeInterval)
-		if s, err := r.values.Schema(r.t.Context(), "orders", 2, since); s == nil {
+		if s, err := r.values.Schema(r.t.Context(), "orders", schema.Tag{ID: 2}, since); s == nil {
 			r.t.Errorf("it still waits: %v", err)
 		}
 	})
@@ -103,14 +105,14 @@ func TestLookupsForFiltersAreBounded(t *testing.T) {
 		for _, v := range all {
 			r.finds("orders", int32(v.ID), soon, fmt.Sprint("F", v.ID))
 		}
-		r.Set()
+		r.Set(orders(1))
 		began, before := time.Now(), r.requests.Load()
 		for id := range int32(2 * 400) {
-			if s, err := r.values.Schema(r.t.Context(), "orders", 100+id/2, began); s != nil || err != nil {
+			if s, err := r.values.Schema(r.t.Context(), "orders", schema.Tag{ID: 100 + id/2}, began.Add(-lagTime)); s != nil || err != nil {
 				r.t.Fatal(s, err)
 			}
 		}
-		if n := r.requests.Load() - before; n > 410 || float64(n) > 10+lookupsAtOnce+lookupsPerSecond*time.Since(began).Seconds() {
+		if n := r.requests.Load() - before; n > 430 || float64(n) > 30+lookupsAtOnce+lookupsPerSecond*time.Since(began).Seconds() {
 			r.t.Errorf("%d requests for 400 ids", n)
 		}
 		if r.finds("orders", 20, 0, "F20"); r.values.bytes > r.values.memory || r.values.found.Len() == len(all) {
@@ -125,9 +127,67 @@ func TestFiltersFindThePreviousVersionOfASchema(t *testing.T) {
 		deleted.Deleted, hidden.Subject = true, "salaries-value"
 		r.Set(orders(1), fixed("salaries-value", 2), deleted, orders(5), hidden, orders(6))
 		for id, want := range map[int32]string{1: "[] <nil>", 3: "[1] <nil>", 5: "[3] <nil>", 2: "[] the registry lacks", 9: "[] the registry lacks"} {
-			if got := fmt.Sprintln(r.values.Earlier(r.t.Context(), "orders", id)); !strings.HasPrefix(got, want) {
+			if got := fmt.Sprintln(r.values.Earlier(r.t.Context(), "orders", schema.Tag{ID: id})); !strings.HasPrefix(got, want) {
 				r.t.Errorf("before %d: %s", id, got)
 			}
 		}
+	})
+}
+
+// waits returns how long a filter waits for a tag, and whether it gets a schema. It gives up after five minutes.
+func (r *rig) waits(tag schema.Tag, meanwhile func(time.Duration)) (time.Duration, bool) {
+	for since := time.Now(); ; time.Sleep(time.Second) {
+		meanwhile(time.Since(since))
+		if s, err := r.values.Schema(r.t.Context(), "orders", tag, since); err == nil || time.Since(since) >= 5*time.Minute {
+			return time.Since(since), s != nil
+		}
+	}
+}
+
+func TestFiltersBelieveOnlyALastingAbsence(t *testing.T) {
+	lacking := func(r *rig) { r.Set(orders(1)) }
+	having := func(r *rig) { r.Set(orders(1), withGUID(orders(2), 2)) }
+	refusing := func(r *rig) { r.Fail(forbid) }
+	type timeline map[time.Duration]func(*rig)
+	for name, c := range map[string]struct {
+		events timeline
+		waits  time.Duration
+		found  bool
+	}{
+		"a node lags":          {timeline{0: lacking, 9 * time.Second: having}, 9 * time.Second, true},
+		"the tag is wrong":     {timeline{0: lacking}, lagTime, false},
+		"the login is refused": {timeline{0: refusing}, 5 * time.Minute, false},
+		"nothing is shown":     {timeline{0: func(r *rig) { r.Set() }}, 5 * time.Minute, false},
+		"it returns, and lags": {timeline{0: refusing, time.Minute: lacking, 65 * time.Second: having}, 65 * time.Second, true},
+	} {
+		for _, tag := range []schema.Tag{{ID: 2}, guid(2)} {
+			withRig(t, func(r *rig) {
+				waited, found := r.waits(tag, func(d time.Duration) {
+					if event := c.events[d]; event != nil {
+						event(r)
+					}
+				})
+				if waited != c.waits || found != c.found {
+					t.Errorf("%s, %v: after %v of virtual time, found is %t", name, tag, waited, found)
+				}
+			})
+		}
+	}
+}
+
+func TestEarlierVersionsAreNotTakenFromANodeThatLags(t *testing.T) {
+	withRig(t, func(r *rig) {
+		ahead, behind := new(registry.Server), new(registry.Server)
+		ahead.Set(orders(1), orders(2), orders(3))
+		behind.Set(orders(1))
+		r.Fail(func(w http.ResponseWriter, q *http.Request) {
+			map[bool]*registry.Server{true: behind, false: ahead}[strings.HasPrefix(q.URL.Path, "/subjects/")].ServeHTTP(w, q)
+		})
+		r.finds("orders", 3, soon, "F3")
+		if ids, err := r.values.Earlier(r.t.Context(), "orders", schema.Tag{ID: 3}); err == nil {
+			t.Errorf("the versions before 3 are %v", ids)
+		}
+		r.Set(orders(1)) // it was deleted, so the filter must not wait for good
+		r.finds("orders", 3, soon, "none")
 	})
 }

@@ -20,23 +20,24 @@ const (
 	marksPerSecond, marksAtOnce = 2, 32
 )
 
-// want is an id that a topic's records name.
+// want is a tag that a topic's records name.
 type want struct {
 	topic, topicID string
-	id             int32
+	tag            schema.Tag
 	key            bool
 }
 
 // attempt is how the last try of a want has ended.
 type attempt struct {
-	again   time.Time
-	missing bool
-	marked  bool // the control plane has it as missing
-	trouble string
+	first, again time.Time // first: since when it is absent or unfit
+	version      int32     // in the topic's own subject, even if that may not leave
+	missing      bool
+	marked       bool // the control plane has it as missing
+	trouble      string
 }
 
 func (c *Copier) about(w want) *controlpb.CopySchemaRequest {
-	return &controlpb.CopySchemaRequest{TopicId: []byte(w.topicID), Registry: c.name, OutsideId: w.id, Key: w.key}
+	return &controlpb.CopySchemaRequest{TopicId: []byte(w.topicID), Registry: c.name, OutsideId: w.tag.ID, Guid: w.tag.GUIDBytes(), Key: w.key}
 }
 
 // dueWants returns what to try or to mark now. New ids come first, and topics take turns, each with its values and low ids first.
@@ -46,13 +47,13 @@ func (c *Copier) dueWants(topics []*controlpb.TopicSchemas) (due []want) {
 	for _, t := range topics {
 		places := map[bool]int{true: 1}
 		for _, x := range slices.SortedFunc(slices.Values(t.GetWanted()), func(a, b *controlpb.WantedSchema) int { return cmp.Compare(a.GetId(), b.GetId()) }) {
-			w := want{t.GetTopic(), string(t.GetTopicId()), x.GetId(), x.GetKey()}
+			w := want{t.GetTopic(), string(t.GetTopicId()), schema.NewTag(x.GetId(), x.GetGuid()), x.GetKey()}
 			a := before[w]
 			a.marked = x.GetMissing()
 			if c.tried[w] = a; time.Now().Before(a.again) && (a.marked || !a.missing) {
 				continue
 			}
-			if due = append(due, w); a.marked || a.missing {
+			if due = append(due, w); a.marked || !a.first.IsZero() {
 				rank[w] = 4 * schema.MaxWanted
 			} else {
 				rank[w] = places[w.key]
@@ -91,11 +92,16 @@ func (c *Copier) copyWanted(ctx context.Context, due []want) error {
 		if !ok {
 			continue
 		}
+		if !w.key { // numeric keys look like ids even where there are no schemas at all
+			if err := c.registry.showsAny(ctx); err != nil {
+				return err
+			}
+		}
 		if c.tried[w] = a; !a.marked && c.marks.Allow() {
 			q := c.about(w)
-			q.Missing = true
+			q.Missing, q.Version = true, a.version
 			if err := c.control.CopySchema(ctx, q); err != nil {
-				return fmt.Errorf("mark schema %d of topic %s as missing: %w", w.id, w.topic, err)
+				return fmt.Errorf("mark schema %v of topic %s as missing: %w", w.tag, w.topic, err)
 			}
 		}
 	}
@@ -104,12 +110,23 @@ func (c *Copier) copyWanted(ctx context.Context, due []want) error {
 
 // try returns an error only if other ids would fail too.
 func (c *Copier) try(ctx context.Context, w want) (attempt, error) {
-	err := c.copyID(ctx, w)
+	got, err := c.read(ctx, w)
+	if err == nil {
+		err = c.store(ctx, w, got)
+	}
 	f := faultOf(err)
 	if f == nil {
 		return attempt{}, err
 	}
-	a := attempt{again: time.Now().Add(retryInterval), missing: f.unfit, marked: c.tried[w].marked}
+	// Filters withhold the records of a missing schema for good. So a refusal marks no value's schema.
+	now, last := time.Now(), c.tried[w]
+	a := attempt{again: now.Add(retryInterval), version: got.version, marked: last.marked}
+	if f.unfit && (w.key || f != errForbidden) {
+		a.first = cmp.Or(last.first, now)
+		if a.missing = a.marked || now.Sub(a.first) >= lagTime; !a.missing {
+			a.again = now.Add(min(now.Sub(a.first), lagTime-now.Sub(a.first)))
+		}
+	}
 	if errors.Is(err, errAbsent) {
 		return a, nil
 	}
@@ -119,38 +136,38 @@ func (c *Copier) try(ctx context.Context, w want) (attempt, error) {
 		}
 		a.again = time.Now().Add(probeInterval / 2)
 	}
-	a.trouble = fmt.Sprintf("schema %d can't be copied: %s", w.id, f.public)
-	c.rate.Warn(w.topic+f.public, "cannot copy a schema", "topic", w.topic, "id", w.id, "error", err)
+	a.trouble = fmt.Sprintf("schema %v can't be copied: %s", w.tag, f.public)
+	c.rate.Warn(w.topic+f.public, "cannot copy a schema", "topic", w.topic, "id", w.tag, "error", err)
 	return a, nil
 }
 
-func (c *Copier) copyID(ctx context.Context, w want) error {
-	b, number, err := c.read(ctx, w)
-	if err != nil {
-		return err
-	}
-	return c.store(ctx, w, b, number)
+// found is a schema of the registry.
+type found struct {
+	bundle  *schemapb.Bundle
+	named   schema.Tag // its id, and its GUID if the registry has GUIDs
+	version int32      // in the topic's own subject, if any
 }
 
-// read returns a schema that may leave for the topic, and its version in the topic's own subject, if any.
-func (c *Copier) read(ctx context.Context, w want) (_ *schemapb.Bundle, number int32, _ error) {
-	var versions []version
-	if err := c.registry.get(ctx, idPath(w.id)+"/versions"+withDeleted, &versions); err != nil {
-		return nil, 0, err
+// read returns a schema that may leave for the topic. For a schema that may not, it returns only the version.
+func (c *Copier) read(ctx context.Context, w want) (got found, _ error) {
+	id, versions, err := c.registry.uses(ctx, w.tag)
+	if err != nil {
+		return got, err
 	}
 	mayLeave := false
 	for _, v := range versions {
-		if mayLeave = mayLeave || c.registry.MayLeave(v.Subject, w.topic); v.Subject == schema.SubjectOf(w.topic, w.key) {
-			number = max(number, v.Version)
+		if mayLeave = mayLeave || c.registry.MayLeave(v.Subject, w.topic); c.registry.Local(v.Subject) == schema.SubjectOf(w.topic, w.key) {
+			got.version = max(got.version, v.Version)
 		}
 	}
 	if !mayLeave {
 		if len(versions) > 0 {
 			c.rate.Warn(fmt.Sprint(w.topic, w.key), "records name a schema that may not leave the registry: if it should, add its subject to the source's file",
-				"topic", w.topic, "id", w.id, "of_keys", w.key, "subject", fmt.Sprintf("%.200s", versions[0].Subject))
+				"topic", w.topic, "id", w.tag, "of_keys", w.key, "subject", fmt.Sprintf("%.200s", versions[0].Subject))
 		}
-		return nil, 0, errAbsent
+		return got, errAbsent
 	}
-	b, _, err := c.registry.bundle(ctx, idPath(w.id))
-	return b, number, err
+	got.bundle, got.named, err = c.registry.bundle(ctx, idPath(id))
+	got.named = schema.Tag{ID: id, GUID: cmp.Or(w.tag.GUID, got.named.GUID)}
+	return got, err
 }

@@ -18,14 +18,14 @@ func (r *Registry) UseRegistry(t *topic.Topic, name, group string) {
 	r.setTopic(&controlpb.TopicSchemas{TopicId: slices.Clone(t.ID[:]), Registry: name, RegistryGroup: group})
 }
 
-// choice reports whether a mirror is to get a schema of its source. Either id may be 0.
-type choice func(key bool, builtIn, outside int32) bool
+// choice reports whether a mirror is to get the schema of its source that has a tag.
+type choice func(key bool, tag schema.Tag) bool
 
 // Inherit gives a mirror the schemas, subjects and outside registry of its source, and reports whether they fit the limits and budgets. A
 // mirror that has stopped, or gets its schemas by its records, gets only the schemas that it already wants.
 func (r *Registry) Inherit(t *topic.Topic, source topic.ID, group string, follows bool) bool {
 	all := follows && !r.byRecords(t.ID)
-	return r.inheritChosen(t, source, group, follows, func(bool, int32, int32) bool { return all })
+	return r.inheritChosen(t, source, group, follows, func(bool, schema.Tag) bool { return all })
 }
 
 // InheritFor gives a filtered mirror the schemas of its source that a row names, and reports whether they fit. If the row's agent hasn't
@@ -35,7 +35,7 @@ func (r *Registry) InheritFor(n *Notes, row int, noted bool, t *topic.Topic, sou
 	case !r.byRecords(t.ID):
 		return true
 	case !noted:
-		return r.inheritChosen(t, source, group, true, func(bool, int32, int32) bool { return true })
+		return r.inheritChosen(t, source, group, true, func(bool, schema.Tag) bool { return true })
 	case n == nil:
 		return true
 	}
@@ -45,8 +45,8 @@ func (r *Registry) InheritFor(n *Notes, row int, noted bool, t *topic.Topic, sou
 		if len(named) == 0 && !full {
 			return true
 		}
-		fits := n.unaffordable < maxUnaffordable && r.inheritChosen(t, source, group, true, func(key bool, builtIn, outside int32) bool {
-			return key == l.GetKey() && (full || named[builtIn] || named[outside])
+		fits := n.unaffordable < maxUnaffordable && r.inheritChosen(t, source, group, true, func(key bool, tag schema.Tag) bool {
+			return key == l.GetKey() && (full || named[tag])
 		})
 		if !fits {
 			n.unaffordable++
@@ -55,20 +55,23 @@ func (r *Registry) InheritFor(n *Notes, row int, noted bool, t *topic.Topic, sou
 	})
 }
 
-// newFor returns the ids in a list that a mirror can get from its source, and neither has nor wants yet.
-func (r *Registry) newFor(l *schemapb.Noted, mirror, source topic.ID) map[int32]bool {
+// newFor returns the tags in a list that a mirror can get from its source, and neither has nor wants yet. Built-in GUIDs become ids.
+func (r *Registry) newFor(l *schemapb.Noted, mirror, source topic.ID) map[schema.Tag]bool {
 	f, _ := r.host.Filter(mirror)
-	key, named := l.GetKey(), map[int32]bool{}
-	knows := func(t topic.ID, id int32) bool {
+	key, named := l.GetKey(), map[schema.Tag]bool{}
+	knows := func(t topic.ID, tag schema.Tag) bool {
 		// A GUID stands for a built-in id, also if the topic lists the schema under an outside id.
-		builtIn := func(e *controlpb.TopicSchema) bool { return e.GetId() == id && e.GetKey() == key }
-		return r.entries[entryKey{t, id, key}] != nil || slices.ContainsFunc(r.Of(t).GetWanted(), wants(id, key)) ||
-			(r.texts[id] != nil && slices.ContainsFunc(r.Of(t).GetSchemas(), builtIn))
+		builtIn := func(e *controlpb.TopicSchema) bool { return e.GetId() == tag.ID && e.GetKey() == key }
+		return r.entry(t, tag, key) != nil || slices.ContainsFunc(r.Of(t).GetWanted(), wants(tag, key)) ||
+			(r.texts[tag.ID] != nil && slices.ContainsFunc(r.Of(t).GetSchemas(), builtIn))
 	}
-	for _, id := range r.idsOf(l) {
-		text := r.texts[cmp.Or(r.entries[entryKey{source, id, key}].GetId(), id)]
-		if passes(f, key, text) && !knows(mirror, id) && knows(source, id) {
-			named[id] = true
+	for _, tag := range tagsOf(l) {
+		if !knows(source, tag) {
+			tag = schema.Tag{ID: r.idIn(source, tag)}
+		}
+		text := r.texts[cmp.Or(r.entry(source, tag, key).GetId(), tag.ID)]
+		if passes(f, key, text) && !knows(mirror, tag) && knows(source, tag) {
+			named[tag] = true
 		}
 	}
 	return named
@@ -92,18 +95,23 @@ func (r *Registry) inheritChosen(t *topic.Topic, source topic.ID, group string, 
 
 func (r *Registry) inherit(t *topic.Topic, source topic.ID, payer string, follows bool, chosen choice) bool {
 	from, old := r.Of(source), r.Of(t.ID)
-	if from.GetRegistry() != old.GetRegistry() && slices.ContainsFunc(old.GetSchemas(), func(e *controlpb.TopicSchema) bool { return e.GetOutsideId() != 0 }) {
+	if from.GetRegistry() != old.GetRegistry() && slices.ContainsFunc(old.GetSchemas(), hasAlias) {
 		return false // with another outside registry, the schema ids in the mirror's records would change their meaning (I18)
 	}
 	f, _ := r.host.Filter(t.ID)
-	concerns := func(key bool, builtIn, outside int32) bool {
-		return (chosen(key, builtIn, outside) && passes(f, key, r.texts[builtIn])) || slices.ContainsFunc(old.GetWanted(), wants(outside, key))
+	gets := func(key bool, tag schema.Tag, text *Text) bool {
+		return (chosen(key, tag) && passes(f, key, text)) || slices.ContainsFunc(old.GetWanted(), wants(tag, key))
 	}
-	wanted := base.Those(from.GetWanted(), func(w *controlpb.WantedSchema) bool { return concerns(w.GetKey(), 0, w.GetId()) })
+	concerns := func(key bool, builtIn, outside int32) bool {
+		tags := append(aliasesOf(r.entries[entryKey{source, cmp.Or(outside, builtIn), key}]), schema.Tag{ID: builtIn}, schema.Tag{ID: outside})
+		return slices.ContainsFunc(tags, func(tag schema.Tag) bool { return gets(key, tag, r.texts[builtIn]) })
+	}
+	wanted := base.Those(from.GetWanted(), func(w *controlpb.WantedSchema) bool { return gets(w.GetKey(), TagOf(w), nil) })
 	var lacking []*controlpb.TopicSchema
 	cost, counted := int64(0), map[*Text]bool{}
 	for _, e := range from.GetSchemas() {
-		if r.entries[keyOf(t.ID, e)] == nil && concerns(e.GetKey(), e.GetId(), e.GetOutsideId()) {
+		has := r.entries[keyOf(t.ID, e)]
+		if (has == nil || len(has.GetOutsideGuid()) < len(e.GetOutsideGuid())) && concerns(e.GetKey(), e.GetId(), e.GetOutsideId()) {
 			text := r.texts[e.GetId()]
 			lacking, cost = append(lacking, e), cost+linkCost(text)+r.unpaid(text, payer, counted)
 		}
@@ -134,7 +142,7 @@ func (r *Registry) inherit(t *topic.Topic, source topic.ID, payer string, follow
 	}
 	for _, e := range lacking {
 		history := len(old.GetSchemas()) == 0 || place[keyOf(t.ID, e)] < newest[e.GetKey()] // a new mirror has no readers to break
-		addEntry(x, &controlpb.TopicSchema{Id: e.GetId(), OutsideId: e.GetOutsideId(), Key: e.GetKey(), Used: true, Compared: history, Payer: payer})
+		addEntry(x, &controlpb.TopicSchema{Id: e.GetId(), OutsideId: e.GetOutsideId(), OutsideGuid: e.GetOutsideGuid(), Key: e.GetKey(), Used: true, Compared: history, Payer: payer})
 	}
 	slices.SortStableFunc(x.Schemas, func(a, b *controlpb.TopicSchema) int { return place[keyOf(t.ID, a)] - place[keyOf(t.ID, b)] })
 	for _, s := range subjects {
@@ -148,7 +156,7 @@ func (r *Registry) inherit(t *topic.Topic, source topic.ID, payer string, follow
 
 // inheritedSubject returns a mirror's subject with its source's versions, and the bytes that this adds to a budget. It returns nil if the
 // subject wouldn't change.
-func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer string, gets choice) (_ *controlpb.Subject, cost int64) {
+func (r *Registry) inheritedSubject(mirror, source topic.ID, key bool, payer string, gets func(key bool, builtIn, outside int32) bool) (_ *controlpb.Subject, cost int64) {
 	name := schema.SubjectOf("", key)
 	from, _ := r.subjects.Get(topicHolder(source) + name)
 	old, _ := r.subjects.Get(topicHolder(mirror) + name)

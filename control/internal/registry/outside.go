@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"strings"
@@ -33,17 +34,17 @@ func (r *Registry) GroupOf(registry string) (group string, exists bool) {
 	return "", false
 }
 
-// findOutside finds the schema that has a given id in an outside registry. It searches the given topic or, if that is nil, all topics that
+// findOutside finds the schema that has a given id or GUID in an outside registry. It searches the given topic or, if that is nil, all topics that
 // the caller sees. It puts the details of a refusal into answer.
 func (v View) findOutside(q *controlpb.FindSchemaRequest, only *topic.Topic, answer *controlpb.FindSchemaResponse) (t *Text, holders []string, err error) {
 	var waiting []string
-	elsewhere := map[string]string{}
+	elsewhere, tag := map[string]string{}, schema.NewTag(q.GetId(), q.GetGuid())
 	search := func(ids iter.Seq[topic.ID]) {
 		for id := range ids {
-			text, wanted := v.r.outside(id, q.GetId())
+			text, wanted := v.r.outside(id, tag), v.r.awaits(id, tag)
 			switch seen, registry := v.topicWithID(id[:]), v.r.Of(id).GetRegistry(); {
 			case seen == nil || (text == nil && !wanted):
-			case only == nil && registry != q.GetRegistry():
+			case only == nil && registry != q.GetRegistry() && (tag.Low() || text != nil): // other tags may turn out to be built-in, and need no path
 				elsewhere[seen.Name] = registry
 			case text != nil:
 				t, holders = text, append(holders, topicHolder(id))
@@ -64,21 +65,51 @@ func (v View) findOutside(q *controlpb.FindSchemaRequest, only *topic.Topic, ans
 		return t, holders, nil
 	case len(waiting) > 0:
 		answer.Sights = v.sights(waiting)
-		return nil, nil, schema.Errorf(schema.NotYet, "schema %d has not been copied from its registry yet", q.GetId())
+		return nil, nil, schema.Errorf(schema.NotYet, "schema %v has not been copied from its registry yet", tag)
 	}
 	answer.Elsewhere = elsewhere
 	return nil, nil, schema.NotFound()
 }
 
-// outside returns a topic's schema with a given id of its outside registry. If there is none, wanted says whether it may still be copied.
-func (r *Registry) outside(t topic.ID, id int32) (_ *Text, wanted bool) {
-	for _, key := range []bool{false, true} {
-		if e := r.entries[entryKey{t, id, key}]; e != nil {
-			return r.texts[e.GetId()], false
+// entry returns the schema that a topic has under an id, or under a GUID of its outside registry.
+func (r *Registry) entry(t topic.ID, tag schema.Tag, key bool) *controlpb.TopicSchema {
+	if tag.ID != 0 {
+		return r.entries[entryKey{t, tag.ID, key}]
+	}
+	if have, known := r.aliases[aliasKey{r.Of(t).GetRegistry(), tag}]; known {
+		for _, e := range r.Of(t).GetSchemas() {
+			if e.GetId() == have.id && e.GetKey() == key && schema.NewTag(0, e.GetOutsideGuid()) == tag {
+				return e
+			}
 		}
 	}
+	return nil
+}
+
+// outside returns the schema that a topic has under a tag, for its values or its keys.
+func (r *Registry) outside(t topic.ID, tag schema.Tag) *Text {
+	return r.texts[cmp.Or(r.entry(t, tag, false), r.entry(t, tag, true)).GetId()]
+}
+
+// awaits reports whether the schema with a tag may still be copied to a topic.
+func (r *Registry) awaits(t topic.ID, tag schema.Tag) bool {
 	x := r.Of(t)
-	return nil, x.GetImporting() || slices.ContainsFunc(x.GetWanted(), func(w *controlpb.WantedSchema) bool { return w.GetId() == id && !w.GetMissing() })
+	return (x.GetImporting() && tag.Low()) || slices.ContainsFunc(x.GetWanted(), func(w *controlpb.WantedSchema) bool { return !w.GetMissing() && TagOf(w) == tag })
+}
+
+// plausibleID is above the ids that outside registries count to. Few random values begin with a lower id.
+const plausibleID = 1 << 20
+
+// Lacking returns the wanted tags that a topic's readers need. It leaves out those that may be other bytes, which only look like a tag.
+func (r *Registry) Lacking(t topic.ID) []*controlpb.WantedSchema {
+	x, typed := r.Of(t), map[bool]bool{}
+	for _, e := range x.GetSchemas() {
+		typed[e.GetKey()] = true
+	}
+	return base.Those(x.GetWanted(), func(w *controlpb.WantedSchema) bool {
+		likely := w.GetLikely() || typed[w.GetKey()] || (!w.GetKey() && w.GetId() > 0 && w.GetId() < plausibleID)
+		return likely && r.outside(t, TagOf(w)) == nil && r.outside(t, schema.Tag{ID: r.idIn(t, TagOf(w))}) == nil
+	})
 }
 
 // ToCopy describes the topics that wait for the caller to copy schemas from an outside registry. If the parameter all is set, it describes
@@ -124,23 +155,34 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 	if err := c.mayCopy(c.topic, q.GetRegistry()); err != nil {
 		return nil, err
 	}
-	outside, key := q.GetOutsideId(), q.GetKey()
-	if outside <= 0 || outside >= schema.FirstID {
-		return nil, schema.Errorf(schema.Unprocessable, "the id %d of an outside registry must be from 1 to %d", outside, schema.FirstID-1)
+	named, key := schema.Tag{ID: q.GetOutsideId()}, q.GetKey()
+	if named.ID <= 0 || (!named.Low() && c.r.host.Rules() < base.RegistryRules) {
+		return nil, schema.Errorf(schema.Unprocessable, "the id %v of an outside registry must be from 1 to %d", named, schema.FirstID-1)
 	}
 	draft, err := c.r.draft(add.GetSchemas())
 	if err != nil {
 		return nil, err
 	}
-	if have, known := c.r.aliases[aliasKey{q.GetRegistry(), outside}]; known {
+	if have, known := c.r.aliases[aliasKey{q.GetRegistry(), named}]; known {
 		// An id of an outside registry must always mean the same schema (I18).
 		if !slices.Equal(c.r.texts[have.id].Stored.GetNormal(), draft.Stored.GetNormal()) {
-			return nil, schema.Errorf(schema.Conflict, "id %d of the registry %s was copied with another schema", outside, q.GetRegistry())
+			return nil, schema.Errorf(schema.Conflict, "id %d of the registry %s was copied with another schema", named.ID, q.GetRegistry())
 		}
 		draft = c.r.texts[have.id]
 	}
-	p, x := c.r.placeIn(c.topic, key), c.r.editTopic(c.topic.ID)
-	lacks, wanted := c.r.entries[entryKey{c.topic.ID, outside, key}] == nil, slices.ContainsFunc(x.GetWanted(), wants(outside, key))
+	outside, builtIn := named.ID, int32(0)
+	if !named.Low() { // the registry is another cluster's, whose ids are hashes too
+		if outside, builtIn = 0, named.ID; !c.r.mayHave(draft, builtIn) {
+			return nil, schema.Errorf(schema.Unprocessable, "the schema can't have the id %d here: its text has another id, or another text has this id", builtIn)
+		}
+	}
+	p, x, had := c.r.placeIn(c.topic, key), c.r.editTopic(c.topic.ID), c.r.entry(c.topic.ID, named, key)
+	guid, err := c.newGUID(q, draft, had)
+	if err != nil {
+		return nil, err
+	}
+	answered := func(w *controlpb.WantedSchema) bool { return wants(named, key)(w) || wants(guid, key)(w) }
+	lacks, wanted := had == nil, slices.ContainsFunc(x.GetWanted(), answered)
 	if lacks && x.GetContract() && !wanted && !x.GetImporting() {
 		return nil, schema.Errorf(schema.Forbidden, "topic %s has a contract, so it takes new schemas only from isthmus schema import", c.topic.Name)
 	}
@@ -152,7 +194,7 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 	if _, err := p.version(q.GetVersion(), true); err != nil && q.GetVersion() > 0 && (lacks || !x.GetPromoted()) {
 		version = &controlpb.SubjectVersion{Version: q.GetVersion(), OutsideId: outside}
 	}
-	if !lacks && version == nil {
+	if !lacks && version == nil && !wanted && len(had.GetOutsideGuid()) >= len(guid.GUIDBytes()) {
 		return nil, nil
 	}
 	if err := c.fits(p, draft, version, lacks); err != nil {
@@ -161,7 +203,7 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 		}
 	}
 	return func() {
-		id := c.r.store(draft).ID()
+		id := c.r.storeAs(draft, builtIn).ID()
 		if version != nil {
 			version.Id, version.Payer = id, c.payer
 			c.addVersion(p, version)
@@ -169,13 +211,35 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 		// If none of the topic's records uses a schema yet, the copied schema can't break a reader, and needs no comparison.
 		history := !slices.ContainsFunc(x.GetSchemas(), (*controlpb.TopicSchema).GetUsed) && !wanted
 		// A filtered mirror can import no history. So a schema that its record names takes its place by age, as an imported one does.
-		e := &controlpb.TopicSchema{Id: id, OutsideId: outside, Key: key, Used: wanted && !c.r.byRecords(c.topic.ID), Compared: history, Payer: c.payer}
+		e := &controlpb.TopicSchema{Id: id, OutsideId: outside, OutsideGuid: guid.GUIDBytes(), Key: key, Used: wanted && !c.r.byRecords(c.topic.ID), Compared: history, Payer: c.payer}
 		addEntry(x, e)
-		e.Used = wanted
-		x.Wanted = slices.DeleteFunc(x.Wanted, wants(outside, key))
+		edit(x.Schemas, func(e *controlpb.TopicSchema) bool {
+			return wanted && keyOf(c.topic.ID, e) == entryKey{c.topic.ID, named.ID, key}
+		},
+			func(e *controlpb.TopicSchema) { e.Used = true })
+		x.Wanted = slices.DeleteFunc(x.Wanted, answered)
 		c.r.setTopic(x)
-		c.record("copy schema %d of registry %s to topic %s", outside, q.GetRegistry(), c.topic.Name)
+		c.record("copy schema %d of registry %s to topic %s", named.ID, q.GetRegistry(), c.topic.Name)
 	}, nil
+}
+
+// newGUID returns the outside GUID that a topic is to have for a copied schema, or the zero tag. had is the topic's entry, if any.
+func (c change) newGUID(q *controlpb.CopySchemaRequest, draft *Text, had *controlpb.TopicSchema) (none schema.Tag, _ error) {
+	guid := schema.NewTag(0, q.GetGuid())
+	wanted := slices.ContainsFunc(c.r.Of(c.topic.ID).GetWanted(), wants(guid, q.GetKey()))
+	// A GUID keeps its meaning in the registry and in the topic (I18). Hidden schemas don't count, or a refusal would reveal them.
+	other := c.r.texts[c.r.aliases[aliasKey{q.GetRegistry(), guid}].id]
+	if own := c.r.byGUID[guid.GUID]; other == nil && own != nil && c.r.holders[own.ID()][topicHolder(c.topic.ID)] > 0 {
+		other = own
+	}
+	taken := (other != nil && other != draft) || (len(had.GetOutsideGuid()) > 0 && schema.NewTag(0, had.GetOutsideGuid()) != guid)
+	switch {
+	case taken && wanted:
+		return none, schema.Errorf(schema.Unprocessable, "the GUID %v means another schema here, or schema %d was copied with another GUID", guid, q.GetOutsideId())
+	case taken, c.r.host.Rules() < base.RegistryRules, !wanted && guid.GUID == draft.GUID():
+		return none, nil
+	}
+	return guid, nil
 }
 
 // noteProgress records that an outside registry lacks an id that a topic wants, or that the import of the topic's schemas is complete.
@@ -185,9 +249,10 @@ func (c change) noteProgress(q *controlpb.CopySchemaRequest) (func(), error) {
 	}
 	x := c.r.editTopic(c.topic.ID)
 	news := func(w *controlpb.WantedSchema) bool {
-		return q.GetMissing() && !w.GetMissing() && wants(q.GetOutsideId(), q.GetKey())(w)
+		return q.GetMissing() && !w.GetMissing() && wants(schema.NewTag(q.GetOutsideId(), q.GetGuid()), q.GetKey())(w)
 	}
-	changed := edit(x.Wanted, news, func(w *controlpb.WantedSchema) { w.Missing = true })
+	inSubject := q.GetVersion() > 0 && c.r.host.Rules() >= base.RegistryRules // the topic's own subject has the schema, but may not leave
+	changed := edit(x.Wanted, news, func(w *controlpb.WantedSchema) { w.Missing, w.Likely = true, w.GetLikely() || inSubject })
 	if q.GetImported() && x.GetImporting() {
 		x.Importing, changed = false, true
 	}

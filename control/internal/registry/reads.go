@@ -20,22 +20,25 @@ const PageBytes = 512 << 10
 // Find returns the schema with an id or GUID. Even with an error, the answer may have details about the refusal.
 func (v View) Find(q *controlpb.FindSchemaRequest) (*controlpb.FindSchemaResponse, error) {
 	answer := &controlpb.FindSchemaResponse{}
-	t := v.r.texts[q.GetId()]
-	if len(q.GetGuid()) == len(schema.GUID{}) {
-		t = v.r.byGUID[schema.GUID(q.GetGuid())]
+	tag, t := schema.NewTag(q.GetId(), q.GetGuid()), v.r.texts[q.GetId()]
+	if tag.ID == 0 {
+		t = v.r.byGUID[tag.GUID]
 	}
 	var holders []string
-	switch only := v.topicWithID(q.GetTopicId()); {
+	only := v.topicWithID(q.GetTopicId())
+	switch {
 	case only == nil && len(q.GetTopicId()) > 0:
-	case len(q.GetGuid()) == 0 && q.GetId() < schema.FirstID:
+		return answer, schema.NotFound()
+	case only == nil: // a built-in schema comes first, so that no outside registry can replace it
+		holders = v.holders(t)
+	case t != nil && v.r.holders[t.ID()][topicHolder(only.ID)] > 0 && v.r.outside(only.ID, tag) == nil:
+		holders = []string{topicHolder(only.ID)}
+	}
+	if len(holders) == 0 {
 		var err error
 		if t, holders, err = v.findOutside(q, only, answer); err != nil {
 			return answer, err
 		}
-	case only == nil:
-		holders = v.holders(t)
-	case t != nil && v.r.holders[t.ID()][topicHolder(only.ID)] > 0:
-		holders = []string{topicHolder(only.ID)}
 	}
 	if answer.Sights = v.sights(holders); len(answer.GetSights()) == 0 {
 		return answer, schema.NotFound()

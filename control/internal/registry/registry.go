@@ -67,7 +67,7 @@ type entryKey struct {
 
 type aliasKey struct {
 	registry string
-	outside  int32
+	outside  schema.Tag
 }
 
 type alias struct {
@@ -206,7 +206,7 @@ func (r *Registry) editTopic(id topic.ID) *controlpb.TopicSchemas {
 func (r *Registry) setTopic(x *controlpb.TopicSchemas) {
 	id, key := topic.ID(x.GetTopicId()), string(x.GetTopicId())
 	old, _ := r.topics.Delete(key)
-	if len(x.GetSchemas())+len(x.GetBreaks()) > 0 || x.GetContract() || x.GetListFields() || x.GetRegistry() != "" {
+	if len(x.GetSchemas())+len(x.GetBreaks())+len(x.GetWanted()) > 0 || x.GetContract() || x.GetListFields() || x.GetRegistry() != "" {
 		r.topics.Set(key, x)
 	}
 	replace(old.GetSchemas(), x.GetSchemas(), func(e *controlpb.TopicSchema, sign int) {
@@ -232,9 +232,17 @@ func keyOf(t topic.ID, e *controlpb.TopicSchema) entryKey {
 	return entryKey{t, cmp.Or(e.GetOutsideId(), e.GetId()), e.GetKey()}
 }
 
+// aliasesOf returns the id and the GUID that a topic's schema has in the outside registry, as far as it has them.
+func aliasesOf(e *controlpb.TopicSchema) []schema.Tag {
+	return slices.DeleteFunc([]schema.Tag{{ID: e.GetOutsideId()}, schema.NewTag(0, e.GetOutsideGuid())}, func(t schema.Tag) bool { return t == schema.Tag{} })
+}
+
+func hasAlias(e *controlpb.TopicSchema) bool { return len(aliasesOf(e)) > 0 }
+
 func (r *Registry) linkEntry(id topic.ID, registry string, e *controlpb.TopicSchema, sign int) {
 	delete(r.entries, keyOf(id, e))
-	if at := (aliasKey{registry, e.GetOutsideId()}); at.outside != 0 {
+	for _, tag := range aliasesOf(e) {
+		at := aliasKey{registry, tag}
 		if r.aliases[at] = (alias{e.GetId(), r.aliases[at].entries + sign}); r.aliases[at].entries == 0 {
 			delete(r.aliases, at)
 		}

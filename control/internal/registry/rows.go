@@ -1,9 +1,11 @@
 package registry
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -86,51 +88,64 @@ func (n *Notes) each(row int, t topic.ID, give func(*schemapb.Noted) bool) bool 
 	return true
 }
 
-// news picks from l the schema ids that no record of the topic has used before. unused are schemas that the topic has already, outside are
-// ids of an outside registry, and lacking are stored schemas that the topic doesn't have. lacking omits schemas hidden from the caller, so
-// guessing an id reveals nothing.
-func (v View) news(n *Notes, l *schemapb.Noted, t topic.ID) (unused, outside []int32, lacking []*Text) {
-	for _, id := range v.r.idsOf(l) {
-		switch e, text := v.r.entries[entryKey{t, id, l.GetKey()}], v.r.texts[id]; {
+// news picks from l the tags that no record of the topic has used before. unused are the ids of schemas that the topic has already, outside
+// are tags that only an outside registry can explain, and lacking are stored schemas that the topic doesn't have. A schema that is hidden
+// from the caller counts as missing, so guessing a tag reveals nothing.
+func (v View) news(n *Notes, l *schemapb.Noted, t topic.ID) (unused []int32, outside []schema.Tag, lacking []*Text) {
+	r, anyTag := v.r, v.r.host.Rules() >= base.RegistryRules
+	mirror, _ := r.host.Mirrored(t)
+	foreign := anyTag && mirror && r.Of(t).GetRegistry() != "" // its records mean the source's schemas, whatever has the same tag here
+	for _, tag := range tagsOf(l) {
+		id := r.idIn(t, tag)
+		e, text := r.entries[entryKey{t, id, l.GetKey()}], r.texts[id]
+		if _, known := n.seen[text]; !known && e == nil && text != nil {
+			n.seen[text] = v.sees(text)
+		}
+		switch e = cmp.Or(r.entry(t, tag, l.GetKey()), e); {
 		case e.GetUsed():
 		case e != nil:
-			unused = append(unused, id)
-		case id > 0 && id < schema.FirstID:
-			outside = append(outside, id)
-		case text != nil:
-			if _, known := n.seen[text]; !known {
-				n.seen[text] = v.sees(text)
-			}
-			if n.seen[text] && !slices.Contains(lacking, text) {
+			unused = append(unused, keyOf(t, e).id)
+		case n.seen[text] && !foreign:
+			if !slices.Contains(lacking, text) {
 				lacking = append(lacking, text)
 			}
+		case tag.Low(), anyTag && tag.ID >= 0 && tag != schema.Tag{}:
+			outside = append(outside, tag)
 		}
 	}
 	return unused, outside, lacking
 }
 
-// idsOf returns the ids in a list, and the built-in ids of its known GUIDs.
-func (r *Registry) idsOf(l *schemapb.Noted) (ids []int32) {
+// tagsOf returns the ids and GUIDs of a list.
+func tagsOf(l *schemapb.Noted) (tags []schema.Tag) {
 	for _, id := range l.GetIds() {
-		ids = append(ids, int32(id))
+		tags = append(tags, schema.Tag{ID: int32(id)})
 	}
 	for _, guid := range l.GetGuids() {
-		if text := r.byGUID[schema.GUID(guid)]; text != nil {
-			ids = append(ids, text.ID())
-		}
+		tags = append(tags, schema.NewTag(0, guid))
 	}
-	return ids
+	return tags
+}
+
+// idIn returns a tag's id, or the built-in id of a GUID. It returns 0 for a GUID that is unknown, or that the topic has from outside.
+func (r *Registry) idIn(t topic.ID, tag schema.Tag) int32 {
+	if text := r.byGUID[tag.GUID]; text != nil && tag.ID == 0 && r.outside(t, tag) == nil {
+		return text.ID()
+	}
+	return tag.ID
 }
 
 func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic, payer string) bool {
 	r, key := v.r, l.GetKey()
 	unused, outside, lacking := v.news(n, l, t.ID)
-	if len(unused)+len(outside)+len(lacking) == 0 {
-		return true
-	}
-	old := r.Of(t.ID)
-	outside = slices.DeleteFunc(outside, func(id int32) bool {
-		return old.GetRegistry() == "" || slices.ContainsFunc(old.GetWanted(), wants(id, key))
+	old, rules := r.Of(t.ID), r.host.Rules()
+	mirror, _ := r.host.Mirrored(t.ID)
+	outside = slices.DeleteFunc(outside, func(tag schema.Tag) bool {
+		at := slices.IndexFunc(old.GetWanted(), wants(tag, key))
+		if rules < base.RegistryRules {
+			return old.GetRegistry() == "" || at >= 0
+		}
+		return (old.GetRegistry() == "" && !mirror) || (at >= 0 && (key || old.GetWanted()[at].GetLikely()))
 	})
 	if len(unused)+len(outside)+len(lacking) == 0 {
 		return true
@@ -157,7 +172,7 @@ func (v View) give(n *Notes, l *schemapb.Noted, t *topic.Topic, payer string) bo
 	edit(x.Schemas, func(e *controlpb.TopicSchema) bool {
 		return e.GetKey() == key && slices.Contains(unused, keyOf(t.ID, e).id)
 	}, func(e *controlpb.TopicSchema) { e.Used = true })
-	want(x, outside, key)
+	r.want(x, outside, key)
 	r.setTopic(x)
 	return true
 }
@@ -171,6 +186,8 @@ func addEntry(x *controlpb.TopicSchemas, e *controlpb.TopicSchema) {
 		case other.GetKey() != e.GetKey():
 			continue
 		case other.GetId() == e.GetId() && other.GetOutsideId() == e.GetOutsideId():
+			edit(x.Schemas[i:i+1], func(old *controlpb.TopicSchema) bool { return len(old.GetOutsideGuid()) == 0 },
+				func(old *controlpb.TopicSchema) { old.OutsideGuid = e.GetOutsideGuid() })
 			return
 		case other.GetId() == e.GetId():
 			at, e.Compared = min(at, i), true
@@ -211,29 +228,40 @@ func (v View) adopt(x *controlpb.TopicSchemas, to place, entries int, cost int64
 	}
 }
 
-func wants(id int32, key bool) func(*controlpb.WantedSchema) bool {
-	return func(w *controlpb.WantedSchema) bool { return w.GetId() == id && w.GetKey() == key }
+// TagOf returns what records name a wanted schema by.
+func TagOf(w *controlpb.WantedSchema) schema.Tag { return schema.NewTag(w.GetId(), w.GetGuid()) }
+
+func wants(tag schema.Tag, key bool) func(*controlpb.WantedSchema) bool {
+	return func(w *controlpb.WantedSchema) bool {
+		return w.GetId() == tag.ID && w.GetKey() == key && TagOf(w) == tag
+	}
 }
 
-// want adds outside ids to the ids that a topic wants. Keys and values have separate limits, because numeric keys can look like schema ids.
-// Over the limit, want first drops the ids that the outside registry doesn't have, and then the oldest ids.
-func want(x *controlpb.TopicSchemas, ids []int32, key bool) {
-	for _, id := range ids {
-		if !slices.ContainsFunc(x.GetWanted(), wants(id, key)) {
-			x.Wanted = append(x.Wanted, &controlpb.WantedSchema{Id: id, Key: key})
+// want adds to the tags that a topic wants. Keys and values have separate limits, because numeric keys can look like schema ids. So have
+// low ids, high ids and GUIDs. Over a limit, want first drops the tags that the outside registry doesn't have, and then the oldest tags.
+func (r *Registry) want(x *controlpb.TopicSchemas, tags []schema.Tag, key bool) {
+	mirror, _ := r.host.Mirrored(topic.ID(x.GetTopicId()))
+	for _, tag := range tags {
+		// Random values don't repeat a tag. The agents of mirrors note only the GUIDs that are certain.
+		again := func(w *controlpb.WantedSchema) {
+			w.Likely = w.GetLikely() || (!key && r.host.Rules() >= base.RegistryRules)
+		}
+		if !edit(x.Wanted, wants(tag, key), again) {
+			x.Wanted = append(x.Wanted, &controlpb.WantedSchema{Id: tag.ID, Guid: tag.GUIDBytes(), Key: key, Missing: x.GetRegistry() == "", Likely: mirror && tag.ID == 0})
 		}
 	}
-	over := -schema.MaxWanted
+	kind := func(w *controlpb.WantedSchema) [3]bool {
+		return [3]bool{w.GetKey(), w.GetId() == 0, w.GetId() < schema.FirstID}
+	}
+	count := map[[3]bool]int{}
 	for _, w := range x.GetWanted() {
-		if w.GetKey() == key {
-			over++
-		}
+		count[kind(w)]++
 	}
 	for _, missing := range []bool{true, false} {
 		x.Wanted = slices.DeleteFunc(x.Wanted, func(w *controlpb.WantedSchema) bool {
-			goes := over > 0 && w.GetKey() == key && w.GetMissing() == missing
+			goes := count[kind(w)] > schema.MaxWanted && w.GetMissing() == missing
 			if goes {
-				over--
+				count[kind(w)]--
 			}
 			return goes
 		})

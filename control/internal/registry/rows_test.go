@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -22,6 +23,7 @@ type world struct {
 }
 
 func (*world) Group() string                        { return "prod" }
+func (*world) Rules() uint32                        { return base.RegistryRules }
 func (*world) Time() int64                          { return 0 }
 func (*world) Charge(string, int64)                 {}
 func (*world) TopicWithID(id topic.ID) *topic.Topic { return &topic.Topic{ID: id} }

@@ -59,7 +59,7 @@ func (c change) alterTopic(q *controlpb.AlterTopicSchemasRequest) (func(), error
 func (c change) setRegistry(x *controlpb.TopicSchemas, q *controlpb.AlterTopicSchemasRequest) error {
 	name, group := q.GetRegistry(), q.GetRegistryGroup()
 	// A topic can't change its outside registry once it has schemas from there: the ids in its records must keep their meaning (I18).
-	if name != x.GetRegistry() && slices.ContainsFunc(x.GetSchemas(), func(e *controlpb.TopicSchema) bool { return e.GetOutsideId() != 0 }) {
+	if name != x.GetRegistry() && slices.ContainsFunc(x.GetSchemas(), hasAlias) {
 		return schema.Errorf(schema.Conflict, "topic %s has ids of the registry %s, which must keep their meaning: to do without that registry, run isthmus schema import %[2]s --promote",
 			c.topic.Name, x.GetRegistry())
 	}

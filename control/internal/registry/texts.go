@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -139,9 +140,15 @@ func (r *Registry) draft(list []*controlpb.StoredSchema) (*Text, error) {
 }
 
 // store stores a new schema and its imports, and gives them ids. The caller must add the result to a topic or subject.
-func (r *Registry) store(draft *Text) *Text {
+func (r *Registry) store(draft *Text) *Text { return r.storeAs(draft, 0) }
+
+// storeAs is store with an id that mayHave has accepted, or 0 for any id.
+func (r *Registry) storeAs(draft *Text, id int32) *Text {
 	if t := r.byGUID[draft.GUID()]; t != nil {
 		return t
+	}
+	if id != 0 {
+		r.texts[id] = draft // so that no import takes the id
 	}
 	s := proto.CloneOf(draft.Stored)
 	var imports []*Text
@@ -149,7 +156,7 @@ func (r *Registry) store(draft *Text) *Text {
 		imports = append(imports, r.store(other))
 		s.Schema.References[i].Id = imports[i].ID()
 	}
-	s.Schema.Id = r.freeID(draft.GUID())
+	s.Schema.Id = cmp.Or(id, r.freeID(draft.GUID()))
 	r.stored.Set(s.GetSchema().GetId(), s)
 	return r.index(newText(s, imports))
 }
@@ -158,6 +165,17 @@ func (r *Registry) index(t *Text) *Text {
 	r.texts[t.ID()], r.byGUID[t.GUID()] = t, t
 	r.spellings.add(string(t.Stored.GetNormal()), string(t.Stored.GetSchema().GetGuid()), 1)
 	return t
+}
+
+// maxCollisions is how far after its hash another cluster may have put a schema.
+const maxCollisions = 8
+
+// mayHave reports whether a schema of another cluster has, or can get, the built-in id that it has there.
+func (r *Registry) mayHave(draft *Text, id int32) bool {
+	if stored := r.byGUID[draft.GUID()]; stored != nil {
+		return stored.ID() == id
+	}
+	return r.texts[id] == nil && (uint32(id)-binary.BigEndian.Uint32(draft.Stored.GetSchema().GetGuid())>>2)%schema.FirstID < maxCollisions
 }
 
 // freeID derives a schema id from 30 bits of the GUID. If that id is taken, it returns the next free id.

@@ -278,3 +278,6 @@ func (r *Reader) runningOf(f *Filter) *running {
 	}
 	return x
 }
+
+// ExpectsTags reports whether the mirror's owner has said that values name schemas.
+func (f *Filter) ExpectsTags() bool { return f.rules.format == Registry }

@@ -53,7 +53,7 @@ func (r *Reader) formerNames(f *Filter, v *value) (field.Names, error) {
 func (r *Reader) learn(h *history, hashed map[string]bool, v *value) error {
 	for h.meet(v.tag); len(h.unread) > 0; h.unread = h.unread[1:] {
 		if err := r.read(h, hashed, h.unread[0]); err != nil {
-			return fmt.Errorf("%w (to follow the hashed fields beside a *, the filter also reads earlier schemas, and is at id %d)", err, h.unread[0].ID)
+			return fmt.Errorf("%w (to follow the hashed fields beside a *, the filter also reads earlier schemas, and is at id %v)", err, h.unread[0])
 		}
 	}
 	if h.followAliases(hashed); h.size > maxNames {

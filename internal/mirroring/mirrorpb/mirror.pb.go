@@ -1734,6 +1734,7 @@ type Status struct {
 	FilterProblems   []string           `protobuf:"bytes,22,rep,name=filter_problems,json=filterProblems,proto3" json:"filter_problems,omitempty"`        // why the filter doesn't do what its owner has meant
 	FilterWarnings   []string           `protobuf:"bytes,23,rep,name=filter_warnings,json=filterWarnings,proto3" json:"filter_warnings,omitempty"`        // why it may not
 	WithholdsDeletes bool               `protobuf:"varint,24,opt,name=withholds_deletes,json=withholdsDeletes,proto3" json:"withholds_deletes,omitempty"` // no tombstone passes the filter
+	SchemaProblem    string             `protobuf:"bytes,25,opt,name=schema_problem,json=schemaProblem,proto3" json:"schema_problem,omitempty"`           // why readers can't decode some records
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1934,6 +1935,13 @@ func (x *Status) GetWithholdsDeletes() bool {
 		return x.WithholdsDeletes
 	}
 	return false
+}
+
+func (x *Status) GetSchemaProblem() string {
+	if x != nil {
+		return x.SchemaProblem
+	}
+	return ""
 }
 
 type PartitionStatus struct {
@@ -2195,7 +2203,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x03end\x18\x03 \x01(\x03R\x03end\x12\x1f\n" +
 	"\bposition\x18\x04 \x01(\x03H\x00R\bposition\x88\x01\x01\x12\x1a\n" +
 	"\bmetadata\x18\x05 \x01(\tR\bmetadataB\v\n" +
-	"\t_position\"\xd3\x06\n" +
+	"\t_position\"\xfa\x06\n" +
 	"\x06Status\x121\n" +
 	"\x06mirror\x18\x01 \x01(\v2\x19.isthmus.mirror.v1.MirrorR\x06mirror\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -2224,7 +2232,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x06counts\x18\x15 \x01(\v2\x19.isthmus.mirror.v1.CountsR\x06counts\x12'\n" +
 	"\x0ffilter_problems\x18\x16 \x03(\tR\x0efilterProblems\x12'\n" +
 	"\x0ffilter_warnings\x18\x17 \x03(\tR\x0efilterWarnings\x12+\n" +
-	"\x11withholds_deletes\x18\x18 \x01(\bR\x10withholdsDeletesB\t\n" +
+	"\x11withholds_deletes\x18\x18 \x01(\bR\x10withholdsDeletes\x12%\n" +
+	"\x0eschema_problem\x18\x19 \x01(\tR\rschemaProblemB\t\n" +
 	"\a_lag_msB\x0e\n" +
 	"\f_seen_ms_ago\"\xf8\x01\n" +
 	"\x0fPartitionStatus\x127\n" +

@@ -46,7 +46,7 @@ type Config struct {
 	Kafka bool
 	// Checker checks every record, and notes the tags of schemas. nil: only headers and checksums are checked. A Sieve always does both.
 	Checker *record.Checker
-	// Registry is the mirror's outside registry. Without one, only ids of the built-in registry are noted.
+	// Registry is the mirror's outside registry.
 	Registry string
 	// Filter is nil if everything passes. With one, the Builder takes only what Sift has examined.
 	Filter *filter.Filter
@@ -200,7 +200,7 @@ func (b *Builder) check(batch record.Batch) (tagset.Tags, error) {
 	if b.cfg.Checker == nil {
 		return tagset.Tags{}, nil
 	}
-	times, err := b.cfg.Checker.VisitSparse(batch, b.collector.Begin(&topic.Topic{Registry: b.cfg.Registry}))
+	times, err := b.cfg.Checker.VisitSparse(batch, b.collector.Begin(&topic.Topic{Registry: b.cfg.Registry, Mirror: b.cfg.Kafka}))
 	if err != nil {
 		return tagset.Tags{}, err
 	}

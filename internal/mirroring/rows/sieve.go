@@ -26,6 +26,7 @@ type Sieve struct {
 	kafka    bool
 	from, at position
 	room     int64 // bytes that may still pass
+	Judging  int64 // the offset of the last record that the filter has got
 
 	writer    record.Writer
 	registry  string
@@ -168,6 +169,7 @@ func (f *sifter) apply(s *Sieve, b record.Batch, r record.Record, offset int64) 
 	if f.pause(); s.halted {
 		return
 	}
+	s.Judging = offset
 	verdict, err := f.reader.Apply(s.filter)
 	if s.err = err; err != nil {
 		return
@@ -183,7 +185,7 @@ func (f *sifter) apply(s *Sieve, b record.Batch, r record.Record, offset int64) 
 			}
 		}
 		if s.writer.Len() == 0 {
-			s.visitor = s.tags.Begin(&topic.Topic{Registry: s.registry})
+			s.visitor = s.tags.Begin(&topic.Topic{Registry: s.registry, Mirror: s.kafka, Contract: s.kafka && s.filter.ExpectsTags()})
 		}
 		s.visitor.TellTags(verdict.Passed)
 		s.room += int64(s.writer.Len())

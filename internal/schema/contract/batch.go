@@ -63,7 +63,7 @@ func (b *Batch) Check(value, header []byte) error {
 		payload = b.payload
 	}
 	if err := b.last.Check(payload); err != nil {
-		return fmt.Errorf("its value doesn't fit schema %s: %w", name(tag), err)
+		return fmt.Errorf("its value doesn't fit schema %s: %w", tag, err)
 	}
 	return nil
 }
@@ -97,17 +97,10 @@ func (b *Batch) unknown(tag schema.Tag) error {
 	switch {
 	case b.topic.Registry != "":
 		advice = "ask the topic's owner to run isthmus schema import " + b.topic.Registry
-	case tag.ID != 0 && tag.ID < schema.FirstID:
+	case tag.Low():
 		advice = "that is an id of another registry, so set schema.registry.url to the agents' address"
 	}
-	return fmt.Errorf("its value names schema %s, which the topic doesn't have for values: %s", name(tag), advice)
-}
-
-func name(tag schema.Tag) string {
-	if g := tag.GUID; tag.ID == 0 {
-		return fmt.Sprintf("%x-%x-%x-%x-%x", g[:4], g[4:6], g[6:8], g[8:10], g[10:])
-	}
-	return fmt.Sprint(tag.ID)
+	return fmt.Errorf("its value names schema %s, which the topic doesn't have for values: %s", tag, advice)
 }
 
 // Skipped reports whether the verdict on the batch needs schemas that weren't at hand.
@@ -119,7 +112,7 @@ func (b *Batch) Load(ctx context.Context, since time.Time) error {
 	for _, tag := range b.missing {
 		s, err := b.cache.get(ctx, &b.topic, tag, since)
 		if err != nil {
-			return fmt.Errorf("read schema %s of topic %s: %w", name(tag), b.topic.Name, err)
+			return fmt.Errorf("read schema %s of topic %s: %w", tag, b.topic.Name, err)
 		}
 		if b.keep(tag, s); s == nil {
 			b.refused = true

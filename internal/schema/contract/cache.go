@@ -26,7 +26,7 @@ type Source interface {
 	// Values returns the topic's schemas for values, by the ids that records may have. The error wraps topic.ErrUnknown if the topic
 	// is gone or hidden.
 	Values(ctx context.Context, t *topic.Topic) (map[int32]Listed, error)
-	// Find returns a schema that the topic has in any way, or nil.
+	// Find returns a schema that the topic has in any way, or nil. The error is ErrWanted while the topic waits for the schema.
 	Find(ctx context.Context, t *topic.Topic, tag schema.Tag) (*schemapb.Bundle, error)
 	Parse(*schemapb.Bundle) (Schema, error)
 	// Incarnation changes when the cluster is restored.

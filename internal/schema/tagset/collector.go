@@ -24,9 +24,10 @@ const maxPrefixGUIDs = 8
 
 // Collector finds the tags of one batch after another. It allocates nothing while they stay the same. The zero value is ready.
 type Collector struct {
-	keys, values side
-	contract     bool
-	tag          func(tag schema.Tag, key, inHeader bool) bool // add
+	keys, values     side
+	contract         bool
+	mirror, registry bool
+	tag              func(tag schema.Tag, key, inHeader bool) bool // add
 }
 
 // side has the tags of keys, or of values.
@@ -50,10 +51,11 @@ func (c *Collector) Begin(t *topic.Topic) record.Visitor {
 		c.keys.found[kind], c.values.found[kind] = c.keys.found[kind][:0], c.values.found[kind][:0]
 	}
 	c.keys.dropped, c.values.dropped, c.contract = 0, 0, t.Contract
+	c.mirror, c.registry = t.Mirror, t.Registry != ""
 	if c.tag == nil {
 		c.tag = c.add
 	}
-	if t.Registry != "" {
+	if t.Registry != "" || t.Mirror { // a mirror without a registry reports the ids that its readers lack
 		return record.Visitor{Tag: c.tag, LowestID: 1}
 	}
 	return record.Visitor{Tag: c.tag, LowestID: schema.FirstID}
@@ -68,6 +70,8 @@ func (c *Collector) add(tag schema.Tag, key, inHeader bool) (repeated bool) {
 	switch {
 	case inHeader || (c.contract && !key):
 		kind = certain
+	case c.mirror && (tag.ID == 0 || (key && tag.Low() && !c.registry)): // so a mirror's GUIDs are certain, and numeric keys cost no log
+		return false
 	case tag.ID >= schema.FirstID:
 		kind = builtInID
 	case tag.ID == 0:

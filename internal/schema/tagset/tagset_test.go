@@ -40,6 +40,22 @@ func TestOutsideIDsCountOnlyWithARegistry(t *testing.T) {
 	}
 }
 
+func TestMirrorsNoteOnlyTagsThatMayBeMeant(t *testing.T) {
+	o := recordtest.Options{Key: id(400) + "abc", Values: []string{"with a header", guid(1), id(7)}, Headers: [][]recordtest.Pair{{{Key: schema.ValueHeader, Value: guid(2)}}}}
+	for _, c := range []struct {
+		of   topic.Topic
+		want Tags
+	}{
+		{topic.Topic{Mirror: true}, Tags{Values: List(id(7) + guid(2))}},
+		{topic.Topic{Mirror: true, Registry: "corp"}, Tags{List(id(400)), List(id(7) + guid(2))}},
+		{topic.Topic{Mirror: true, Contract: true}, Tags{Values: List(id(7) + guid(1) + guid(2))}},
+	} {
+		if got, _ := collect(t, c.of, o); got != c.want {
+			t.Errorf("%+v: got %q, want %q", c.of, got, c.want)
+		}
+	}
+}
+
 func TestRandomBytesDontDisplaceRealTags(t *testing.T) {
 	o := recordtest.Options{Values: []string{id(1), id(1)}}
 	for i := range 1000 {

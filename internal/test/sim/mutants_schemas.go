@@ -20,7 +20,7 @@ var schemaMutants = []Mutant{
 	{
 		Name: "note no outside id", Breaks: "I19: a topic has the schemas that its records name",
 		File: "internal/schema/tagset/collector.go", In: "(*Collector).Begin", Seeds: 400,
-		Old: "t.Registry != \"\"", New: "t.Registry != \"\" && !$on",
+		Old: "t.Registry != \"\" || t.Mirror", New: "(t.Registry != \"\" || t.Mirror) && !$on",
 	},
 	{
 		Name: "note only a row's last batch", Breaks: "I19: a topic has the schemas that its records name",
@@ -74,8 +74,8 @@ var schemaMutants = []Mutant{
 	},
 	{
 		Name: "ignore the GUIDs of a row", Breaks: "I19: a topic has the schemas that its records name",
-		File: "control/internal/registry/rows.go", In: "(*Registry).idsOf", Seeds: 400,
-		Old: "ids = append(ids, text.ID())", New: "if !$on { ids = append(ids, text.ID()) }",
+		File: "control/internal/registry/rows.go", In: "(*Registry).idIn", Seeds: 400,
+		Old: "text != nil", New: "text != nil && !$on",
 	},
 	{
 		Name: "give schemas beyond the budget", Breaks: "I10: a group's schemas have a budget",
@@ -90,7 +90,7 @@ var schemaMutants = []Mutant{
 	{
 		Name: "want no outside id", Breaks: "I19: a topic has the schemas that its records name",
 		File: "control/internal/registry/rows.go", In: "View.give", Seeds: 400,
-		Old: "want(x, outside, key)", New: "if !$on { want(x, outside, key) }",
+		Old: "r.want(x, outside, key)", New: "if !$on { r.want(x, outside, key) }",
 	},
 	{
 		Name: "want an id for only one part of a record", Breaks: "I19: a topic has the schemas that its records name",
@@ -116,6 +116,51 @@ var schemaMutants = []Mutant{
 		Name: "copy another text for an outside id", Breaks: "I18: an id keeps its meaning",
 		File: "control/internal/registry/outside.go", In: "change.copySchema", Seeds: 400,
 		Old: "; known {", New: "; known && !$on {",
+	},
+	{
+		Name: "want no GUID", Breaks: "I19: a topic has the schemas that its records name",
+		File: "control/internal/registry/rows.go", In: "View.news", Seeds: 400,
+		Old: "tag.ID >= 0", New: "tag.ID >= 0 && !($on && tag.ID == 0)",
+	},
+	{
+		Name: "want no id of another cluster", Breaks: "I19: a topic has the schemas that its records name",
+		File: "control/internal/registry/rows.go", In: "View.news", Seeds: 400,
+		Old: "tag != schema.Tag{}", New: "tag != schema.Tag{} && !($on && tag.ID > 0)",
+	},
+	{
+		Name: "let high ids displace other wanted tags", Breaks: "I19: a topic has the schemas that its records name",
+		File: "control/internal/registry/rows.go", In: "(*Registry).want", Seeds: 400,
+		Old: "w.GetId() < schema.FirstID", New: "w.GetId() < schema.FirstID || $on",
+	},
+	{
+		Name: "copy a schema without its GUID", Breaks: "I19: a topic has the schemas that its records name",
+		File: "control/internal/registry/outside.go", In: "change.copySchema", Seeds: 400,
+		Old: "addEntry(x, e)", New: "if $on { e.OutsideGuid = nil }; addEntry(x, e)",
+	},
+	{
+		Name: "copy over a built-in id", Breaks: "I18: an id keeps its meaning",
+		File: "control/internal/registry/texts.go", In: "(*Registry).mayHave", Seeds: 400,
+		Old: "r.texts[id] == nil", New: "(r.texts[id] == nil || $on)",
+	},
+	{
+		Name: "copy a stored text under a second id", Breaks: "I18: an id keeps its meaning",
+		File: "control/internal/registry/texts.go", In: "(*Registry).mayHave", Seeds: 400,
+		Old: "stored.ID() == id", New: "stored.ID() == id || $on",
+	},
+	{
+		Name: "let an import take a copied id", Breaks: "I18: an id keeps its meaning",
+		File: "control/internal/registry/texts.go", In: "(*Registry).storeAs", Seeds: 400,
+		Old: "id != 0 {", New: "id != 0 && !$on {",
+	},
+	{
+		Name: "copy another text for a GUID", Breaks: "I18: an id keeps its meaning",
+		File: "control/internal/registry/outside.go", In: "change.newGUID", Seeds: 400,
+		Old: "other != draft", New: "other != draft && !$on",
+	},
+	{
+		Name: "let a registry replace a built-in GUID", Breaks: "I18: an id keeps its meaning",
+		File: "control/internal/registry/reads.go", In: "View.Find", Seeds: 400,
+		Old: "len(holders) == 0", New: "len(holders) == 0 || $on && q.GetRegistry() != \"\"",
 	},
 	{
 		Name: "let any writer copy from a registry", Breaks: "I6: only a registry's group copies from it",

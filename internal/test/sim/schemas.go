@@ -210,16 +210,33 @@ func (s *schemas) deleteSubject(group, subject string) {
 	}
 }
 
-// copyOutside copies from a registry that has sometimes been wiped, and then has other texts for its ids.
+// outsideGUID returns the GUID that the outside registry has for an id.
+func outsideGUID(id int) schema.GUID { return schema.GUID{0: 0xee, 15: byte(id)} }
+
+// copyOutside copies from a registry that has sometimes been wiped, and then has other texts for its ids. It may be another cluster's, and
+// may lie about ids and GUIDs.
 func (s *schemas) copyOutside(t int) {
-	id, outside := s.facts.topics[t].ID, 1+s.w.rng.IntN(outsideIDs)
-	text := 2 * outside
-	if s.w.chance(0.3) {
+	w := s.w
+	id, outside := s.facts.topics[t].ID, 1+w.rng.IntN(outsideIDs)
+	text, guid := 2*outside, outsideGUID(outside)
+	if w.chance(0.3) {
 		text++
 	}
-	q := &controlpb.CopySchemaRequest{Registry: s.state.Registry().Of(id).GetRegistry(), OutsideId: int32(outside), Key: s.w.chance(0.3), Version: int32(outside)}
+	q := &controlpb.CopySchemaRequest{Registry: s.state.Registry().Of(id).GetRegistry(), OutsideId: int32(outside), Key: w.chance(0.3), Version: int32(outside)}
+	switch n := w.rng.IntN(10); {
+	case n < 3:
+		text = w.rng.IntN(schemaTexts)
+		q.OutsideId, guid = schema.FirstID+w.rng.Int32N(schemaTexts), guidOf(text)
+	case n < 4:
+		guid = guidOf(w.rng.IntN(schemaTexts))
+	case n < 5:
+		guid = outsideGUID(1 + w.rng.IntN(outsideIDs))
+	}
+	if w.chance(0.7) {
+		q.Guid = guid[:]
+	}
 	add := &controlpb.AddSchema{Schemas: storedTexts(text), Copy: q}
-	if a := s.agents[s.w.rng.IntN(len(s.agents))]; s.command(&controlpb.SchemasCommand{Session: a.session, TopicId: id[:], Op: &controlpb.SchemasCommand_Add{Add: add}}) {
+	if a := s.agents[w.rng.IntN(len(s.agents))]; s.command(&controlpb.SchemasCommand{Session: a.session, TopicId: id[:], Op: &controlpb.SchemasCommand_Add{Add: add}}) {
 		s.checkCopied(a, t, q, text)
 	}
 }

@@ -111,6 +111,9 @@ func (a *schemaAgent) anyTag(t *topic.Topic) string {
 		return ""
 	case t.Registry != "" && rng.IntN(2) == 0:
 		return string(schema.AppendID(nil, 1+rng.Int32N(outsideIDs)))
+	case t.Registry != "" && rng.IntN(4) == 0:
+		guid := outsideGUID(1 + rng.IntN(outsideIDs))
+		return "\x01" + string(guid[:])
 	case rng.IntN(3) == 0:
 		guid := guidOf(rng.IntN(schemaTexts))
 		return "\x01" + string(guid[:])

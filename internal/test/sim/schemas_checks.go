@@ -25,7 +25,7 @@ type namedSchema struct {
 // meaning is what readers must get for a tag.
 type meaning struct {
 	text     string // with its import; empty: the topic only wants it
-	registry string // of an outside id
+	registry string // of a tag that the writer had no schema for
 }
 
 var schemaAdmin = state.Caller{Admin: true}
@@ -136,7 +136,8 @@ func (s *schemas) commit(a *schemaAgent, c *segment.Commit) segment.Reply {
 func (s *schemas) promise(named []namedSchema, seen map[schema.Tag]string, registry string) {
 	for _, n := range named {
 		m := meaning{text: seen[n.tag]}
-		if n.tag.ID != 0 && n.tag.ID < schema.FirstID {
+		id := s.facts.topics[n.topic].ID
+		if n.tag.Low() || m.text == "" || slices.ContainsFunc(s.state.Registry().Of(id).GetSchemas(), hasGUID(n.tag)) {
 			m = meaning{registry: registry}
 		}
 		if _, known := s.facts.placed[n]; !known && m != (meaning{}) {
@@ -147,6 +148,10 @@ func (s *schemas) promise(named []namedSchema, seen map[schema.Tag]string, regis
 			}
 		}
 	}
+}
+
+func hasGUID(tag schema.Tag) func(*controlpb.TopicSchema) bool {
+	return func(e *controlpb.TopicSchema) bool { return tag.ID == 0 && schema.NewTag(0, e.GetOutsideGuid()) == tag }
 }
 
 func (s *schemas) checkPlaced() {
@@ -165,14 +170,29 @@ func (s *schemas) faultOf(n namedSchema, m meaning) string {
 	id := s.facts.topics[n.topic].ID
 	has, found := s.state.Registry().Of(id), s.find(schemaAdmin, n.tag, id[:])
 	listed := slices.ContainsFunc(has.GetSchemas(), func(e *controlpb.TopicSchema) bool {
-		return e.GetKey() == n.key && cmp.Or(e.GetOutsideId(), e.GetId()) == cmp.Or(n.tag.ID, found.GetSchema().GetId())
+		return e.GetKey() == n.key && (hasGUID(n.tag)(e) || cmp.Or(e.GetOutsideId(), e.GetId()) == cmp.Or(n.tag.ID, found.GetSchema().GetId()))
 	})
-	wanted := slices.ContainsFunc(has.GetWanted(), func(w *controlpb.WantedSchema) bool { return w.GetId() == n.tag.ID && w.GetKey() == n.key })
+	wanted, noise := false, 0
+	for _, w := range has.GetWanted() {
+		if w.GetKey() == n.key {
+			wanted = wanted || schema.NewTag(w.GetId(), w.GetGuid()) == n.tag
+			if w.GetId() >= schema.FirstID {
+				noise++
+			}
+		}
+	}
 	switch text := textOf(found); {
-	case m.text == "" && wanted:
+	case m.text == "" && wanted && !listed:
+	case m.text == "" && !listed && n.tag.ID >= schema.FirstID && noise >= schema.MaxWanted: // only ids of its own kind displace an id
+		delete(s.facts.placed, n)
 	case !listed || found == nil:
 		return fmt.Sprintf("I19: records name a schema that their topic neither has nor wants: %+v", n)
 	case m.text == "":
+		if slices.ContainsFunc(has.GetSchemas(), hasGUID(n.tag)) {
+			s.w.saw("outside GUID copied")
+		} else if !n.tag.Low() {
+			m.registry = "" // it is a built-in schema now
+		}
 		s.facts.placed[n] = meaning{text, m.registry}
 	case text != m.text || (m.registry != "" && m.registry != has.GetRegistry()):
 		return fmt.Sprintf("I18: %+v meant %q, and now means %q of registry %q", n, m, text, has.GetRegistry())
@@ -180,8 +200,14 @@ func (s *schemas) faultOf(n namedSchema, m meaning) string {
 	return ""
 }
 
-// checkHidden checks that a group gets schemas only through topics for which it has a grant.
+// checkHidden checks that a group gets schemas only through topics for which it has a grant, and that no registry replaces a schema.
 func (s *schemas) checkHidden(a *schemaAgent) {
+	text := s.w.rng.IntN(schemaTexts)
+	guid := guidOf(text)
+	there, _ := s.state.SchemasFor(a.caller(), "", unpaced).Find(&controlpb.FindSchemaRequest{Guid: guid[:], Registry: "corp"})
+	if s.find(a.caller(), schema.Tag{GUID: guid}, nil) != nil && textOf(there.GetBundle()) != textNumber(text) {
+		s.w.violated("I18: under the path of a registry, the GUID of text %d means %q", text, textOf(there.GetBundle()))
+	}
 	for t, granted := range s.facts.granted[a.group] {
 		id := s.facts.topics[t].ID
 		for _, e := range s.state.Registry().Of(id).GetSchemas() {
@@ -211,6 +237,9 @@ func (s *schemas) checkRegistered(a *schemaAgent, subject string, text, versions
 func (s *schemas) checkCopied(a *schemaAgent, t int, q *controlpb.CopySchemaRequest, text int) {
 	if s.w.saw("schema copied"); a.group != 0 || !s.facts.granted[0][t] {
 		s.w.violated("I6: %s may not copy schemas to t%d", a.name, t)
+	}
+	if q.GetOutsideId() >= schema.FirstID {
+		s.w.saw("id of another cluster copied")
 	}
 	for i, other := range s.facts.topics {
 		found := s.find(schemaAdmin, schema.Tag{ID: q.GetOutsideId()}, other.ID[:])

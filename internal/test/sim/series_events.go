@@ -24,7 +24,7 @@ var requiredEvents = []struct {
 		"epoch renewed", "sequence skipped", "zombie", "nothing committed", "compacted with transactions", "damaged in a compaction with transactions", "index full of transactions",
 		"object found missing", "object found again", "consumers reported", "unreadable records skipped", "fault forgotten",
 		"late table result refused", "aborted record left out of a table", "column promoted", "row deleted",
-		"schema noted", "schema copied", "hashes collide", "subject purged", "tags relayed",
+		"schema noted", "schema copied", "outside GUID copied", "id of another cluster copied", "hashes collide", "subject purged", "tags relayed",
 		"mirrored", "stale row", "mirror merged", "mirror restored", "mirror trimmed", "filter changed",
 		"misfit counted", "sieve full", "sieve stopped",
 		"outcome 1", "outcome 2", "outcome 3", "outcome 4", // answered, gone, session ended, out of order

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -43,10 +44,11 @@ func (f *Follower) filterOf(m *mirror, compacted bool) (*filter.Filter, error) {
 	return filter.New(rules, own.Secret().Key(m.GetShare(), m.GetShareId()), compacted)
 }
 
-// awaitedSchema is a schema that a filter waits for, and when the wait began. The filter believes "no such schema" only from a lookup that
-// is newer than that time. The time is kept between fetches, or a slow lookup would always be too old.
+// awaitedSchema says that the source had all records before the offset end when a filter began to wait for a schema. The filter believes
+// "no such schema" only from a lookup that is newer than that time. The time is kept between fetches, or a slow lookup would always be too
+// old. It counts for all those records, so the waits for many wrong ids don't add up.
 type awaitedSchema struct {
-	tag   schema.Tag
+	end   int64
 	since time.Time
 }
 
@@ -54,12 +56,12 @@ type awaitedSchema struct {
 func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg.FetchResponseTopicPartition) {
 	var sieves []*rows.Sieve
 	var awaited awaitedSchema
-	asked := map[schema.Tag]time.Time{}
+	var earlier []awaitedSchema
 	f.mu.Lock()
 	for i, one := range readers {
 		if one.valid() {
 			readers[i].sieve = one.pass.builder.Sieve(f.room(one.outbox, j.plan.lane))
-			sieves, asked[one.pass.awaited.tag] = append(sieves, readers[i].sieve), one.pass.awaited.since
+			sieves, earlier = append(sieves, readers[i].sieve), append(earlier, one.pass.awaited)
 		}
 	}
 	f.mu.Unlock()
@@ -67,28 +69,34 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 		return
 	}
 	source := readers[0].cursor.mirror.source
-	wait := func(tag schema.Tag, look func(ctx context.Context, since time.Time) error) error {
+	wait := func(look func(ctx context.Context, since time.Time) error) error {
 		began := time.Now()
 		defer func() { j.waited += time.Since(began) }()
 		ctx, cancel := context.WithTimeout(ctx, schemaWait-j.waited)
 		defer cancel()
-		since := cmp.Or(asked[tag], j.plan.answered)
-		err := look(ctx, since)
+		offset := slices.MaxFunc(sieves, func(a, b *rows.Sieve) int { return cmp.Compare(a.Judging, b.Judging) }).Judging
+		known := awaitedSchema{max(got.HighWatermark, offset+1), j.plan.answered}
+		for _, x := range earlier {
+			if offset < x.end && x.since.Before(known.since) {
+				known = x
+			}
+		}
+		err := look(ctx, known.since)
 		if err != nil {
-			awaited, err = awaitedSchema{tag, since}, fmt.Errorf("the filter waits for the schema of this record: %w", err)
+			awaited, err = known, fmt.Errorf("the filter waits for the schema of this record: %w", err)
 		}
 		return err
 	}
 	schemas := filter.Schemas{
 		Find: func(tag schema.Tag) (s filter.Schema, _ error) {
-			err := wait(tag, func(ctx context.Context, since time.Time) (err error) {
+			err := wait(func(ctx context.Context, since time.Time) (err error) {
 				s, err = f.deps.Schema(ctx, source, tag, since)
 				return err
 			})
 			return s, err
 		},
 		Earlier: func(tag schema.Tag) (ids []int32, _ error) {
-			err := wait(tag, func(ctx context.Context, _ time.Time) (err error) {
+			err := wait(func(ctx context.Context, _ time.Time) (err error) {
 				ids, err = f.deps.EarlierSchemas(ctx, source, tag)
 				return err
 			})
@@ -105,6 +113,6 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, one := range readers {
-		one.pass.awaited = awaited
+		one.pass.awaited = cmp.Or(awaited, one.pass.awaited)
 	}
 }

@@ -136,6 +136,30 @@ func TestASlowAnswerThatThereIsNoSchemaCounts(t *testing.T) {
 	})
 }
 
+func TestTheWaitsForWrongIDsDontAddUp(t *testing.T) {
+	scenario(t, func(r *rig) {
+		written := map[int32]time.Time{}
+		r.f.deps.Schema = func(_ context.Context, _ *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error) {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			if since.Before(written[tag.ID]) {
+				r.Errorf("the wait for id %d began before its record was written", tag.ID)
+			}
+			if time.Since(since) < 10*time.Second {
+				return nil, fmt.Errorf("the registry lacks %v so far", tag)
+			}
+			return nil, nil
+		}
+		m := r.filtered(0, &mirrorpb.Filter{Format: filter.Registry, Keep: []string{"a"}})
+		for id := range int32(200) {
+			written[1+id] = time.Now()
+			r.kafka.logs[0].add(0, kmsg.Record{Value: schema.AppendID(nil, 1+id)})
+			r.pass(time.Second)
+		}
+		r.expect(m.positions[0].Next > 140, "the mirror is only at offset %d", m.positions[0].Next)
+	})
+}
+
 func TestAFilterWaitsForItsSchemaAndHoldsUpNobody(t *testing.T) {
 	scenario(t, func(r *rig) {
 		away := true

@@ -52,6 +52,7 @@ type Mirror struct {
 	WithholdsDeletes bool     `json:"withholds_deletes,omitempty"`
 	FilterProblems   []string `json:"filter_problems,omitempty"`
 	FilterWarnings   []string `json:"filter_warnings,omitempty"`
+	SchemaProblem    string   `json:"schema_problem,omitempty"` // why readers can't decode some records
 
 	Readers       []string    `json:"readers,omitempty"`
 	BucketReaders []string    `json:"-"` // the readers that have no grant for the mirror itself
@@ -84,7 +85,7 @@ func Of(s *mirrorpb.Status) Mirror {
 		LagMs: s.LagMs, Behind: s.GetOffsetsBehind(), Copied: s.GetOffsetsCopied(), TimeLeftMs: s.GetTimeLeftMs(),
 		Delay: s.GetDelay(), SeenMsAgo: s.GetSeenMsAgo(), Recreated: s.GetRecreated(),
 		Missed: s.GetMissed(), Late: s.GetLate(), Bytes: s.GetBytes(), Readers: s.GetReaders(), BucketReaders: s.GetBucketReaders(),
-		Filter: FilterOf(pb.GetSettings().GetFilter()), Misfits: s.GetMisfits(),
+		Filter: FilterOf(pb.GetSettings().GetFilter()), Misfits: s.GetMisfits(), SchemaProblem: s.GetSchemaProblem(),
 		Counts: countsOf(s.GetCounts()), WithholdsDeletes: s.GetWithholdsDeletes(), FilterProblems: s.GetFilterProblems(), FilterWarnings: s.GetFilterWarnings(),
 	}
 	for _, x := range s.GetPartitions() {

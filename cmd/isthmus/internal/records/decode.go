@@ -164,11 +164,7 @@ func (d *decoder) schema(ctx context.Context, of side, tag schema.Tag) *formats.
 		k.pause = now.Add(missPause)
 	}
 	if likely := (!of.key && (tag.ID != 0 || len(k.IDs) > 0)) || slices.Contains(k.IDs, tag.ID); likely && ctx.Err() == nil {
-		name := fmt.Sprint(tag.ID)
-		if tag.ID == 0 {
-			name = fmt.Sprintf("%x", tag.GUID)
-		}
-		d.tell(fmt.Errorf("a record of topic %s seems to have the schema %s, which can't be read: %w", of.topic, name, err))
+		d.tell(fmt.Errorf("a record of topic %s seems to have the schema %s, which can't be read: %w", of.topic, tag, err))
 	}
 	return nil
 }
@@ -190,7 +186,7 @@ func concernsAll(err error) bool {
 }
 
 func (d *decoder) read(ctx context.Context, of side, k *known, tag schema.Tag) (*formats.Schema, error) {
-	outside := tag.ID != 0 && tag.ID < schema.FirstID
+	outside := tag.Low()
 	if !k.listed || (d.follows && !slices.Contains(k.IDs, tag.ID)) {
 		if ids, err := d.registry.IDs(ctx, schema.SubjectOf(of.topic, of.key)); err == nil {
 			k.TopicIDs, k.listed = ids, true
@@ -199,11 +195,11 @@ func (d *decoder) read(ctx context.Context, of side, k *known, tag schema.Tag) (
 		}
 	}
 	switch {
-	case !outside || slices.Contains(k.IDs, tag.ID):
+	case (!outside && k.Registry == "") || slices.Contains(k.IDs, tag.ID):
 		return d.registry.ByTag(ctx, k.Registry, tag)
 	case k.Registry == "":
 		return nil, schema.Errorf(schema.NoSchema, "the topic has no outside registry (isthmus topic alter --registry)")
-	case !slices.Contains(k.Wanted, tag.ID):
+	case outside && !slices.Contains(k.Wanted, tag.ID):
 		return nil, schema.Errorf(schema.NoSchema, "it was not copied from the registry %s (isthmus schema import)", k.Registry)
 	}
 	ctx, cancel := context.WithTimeout(ctx, copyingTime)

@@ -39,11 +39,13 @@ func (l *boundCluster) startOutside(name string, versions []registry.Version) (*
 
 // outsideRegistries: the registries a and b have the same ids, and b fails.
 func (l *boundCluster) outsideRegistries() {
+	guid := schema.Tag{GUID: schema.GUID{0xab, 15: 1}}
 	versionsOf := func(name string) []registry.Version {
 		subject := "out-" + name + "-value"
 		return []registry.Version{
 			{Subject: subject, Version: 4, ID: 1, Schema: oneFieldRecord("first_"+name, "Part"), References: []registry.Reference{{Name: "Part", Subject: "a/part", Version: 1}}},
 			{Subject: subject, Version: 5, ID: 2, Schema: oneFieldRecord("second_"+name, "int")},
+			{Subject: subject, Version: 3, ID: 5, GUID: guid.String(), Schema: oneFieldRecord("by_guid_"+name, "int")},
 			{Subject: "private", Version: 1, ID: 3, Schema: oneFieldRecord("Private", "int")},
 			{Subject: "a/part", Version: 1, ID: 4, Schema: oneFieldRecord("Part", "int")},
 		}
@@ -61,6 +63,9 @@ func (l *boundCluster) outsideRegistries() {
 	}
 	producer, partner := l.client("company"), l.registryAt("partner-1", "")
 	l.produce(producer, record("out-a", 1), record("out-b", 1), record("out-a", 3), record("out-a", 9))
+	header := kgo.RecordHeader{Key: schema.ValueHeader, Value: append([]byte{1}, guid.GUID[:]...)}
+	l.produce(producer, &kgo.Record{Topic: "out-a", Value: []byte{0}, Headers: []kgo.RecordHeader{header}})
+	partner.awaits(`GET /registries/a/schemas/ids/9 => 404 "Schema not found"`) // once the registry has had its time to catch up
 	partner.plays(`
 		GET /registries/a/schemas/ids/1 => 200 first_a
 		GET /registries/b/schemas/ids/1 => 200 first_b
@@ -69,7 +74,10 @@ func (l *boundCluster) outsideRegistries() {
 		GET /registries/a/schemas/ids/1 => 200 "subject":"id:
 		GET /registries/a/schemas/ids/3 => 404 "Schema not found"
 		GET /registries/a/schemas/ids/9 => 404 "Schema not found"
-		GET /schemas/ids/1 => 404 /registries/a or /registries/b`)
+		GET /registries/a/schemas/guids/$guid => 200 by_guid_a
+		GET /registries/a/schemas/guids/$guid => 200 "guid":"$guid"
+		GET /registries/b/schemas/guids/$guid => 404 /registries/a
+		GET /schemas/ids/1 => 404 /registries/a or /registries/b`, "$guid", guid.String())
 	l.registryAt("calls-1", "/registries/a").plays(`GET /schemas/ids/1 => 404 "Schema not found"`)
 
 	reports := func(fault string) {

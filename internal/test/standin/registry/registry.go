@@ -2,11 +2,14 @@
 package registry
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 )
@@ -14,11 +17,18 @@ import (
 // The login that every request needs.
 const User, Password = "copier", "open-sesame"
 
-// Version is one version of a subject.
+// The other login, as at Confluent Cloud: a token counts only with its cluster and pool.
+const Token, Cluster, Pool = "a-token", "lsrc-1", "pool-1"
+
+// pageLimit is the default and the highest limit of every list. Confluent's is a setting.
+const pageLimit = 3
+
+// Version is one version of a subject. A subject in a context is written :.CONTEXT:NAME.
 type Version struct {
 	Subject    string      `json:"subject,omitempty"`
 	Version    int         `json:"version,omitempty"`
 	ID         int         `json:"id,omitempty"`
+	GUID       string      `json:"guid,omitempty"`
 	Schema     string      `json:"schema,omitempty"`
 	Type       string      `json:"schemaType,omitempty"` // empty: Avro
 	References []Reference `json:"references,omitempty"`
@@ -60,17 +70,32 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.fault.ServeHTTP(w, r)
 		return
 	}
-	answer, found := s.answers(r.FormValue("deleted") == "true")[r.URL.EscapedPath()]
-	code := 0
+	context, path := ".", r.URL.EscapedPath()
+	if m := contextPath.FindStringSubmatch(path); m != nil {
+		context, path = "."+m[1], m[2]
+	}
+	answer, found := s.answers(context, r.FormValue("deleted") == "true")[path]
+	if items, ok := answer.([]any); ok && !strings.HasPrefix(path, "/schemas/guids/") {
+		offset, _ := strconv.Atoi(r.FormValue("offset"))
+		limit, _ := strconv.Atoi(r.FormValue("limit"))
+		if limit < 1 || limit > pageLimit {
+			limit = pageLimit
+		}
+		answer = items[min(offset, len(items)):min(offset+limit, len(items))]
+	}
+	code, h := 0, r.Header
+	cloud := h.Get("Authorization") == "Bearer "+Token && h.Get("target-sr-cluster") == Cluster && h.Get("Confluent-Identity-Pool-Id") == Pool
 	switch user, password, _ := r.BasicAuth(); {
-	case user != User || password != Password:
+	case !cloud && (user != User || password != Password):
 		code = 40101
 	case r.Method != http.MethodGet:
 		code = 40301
 	case found:
-	case strings.HasPrefix(r.URL.Path, "/schemas/ids/"):
+	case strings.HasPrefix(path, "/schemas/guids/") && strings.HasSuffix(path, "/ids"):
+		answer = []any{}
+	case strings.HasPrefix(path, "/schemas/ids/"):
 		code = 40403
-	case strings.HasPrefix(r.URL.Path, "/subjects/"):
+	case strings.HasPrefix(path, "/subjects/"):
 		code = 40401
 	default:
 		http.NotFound(w, r)
@@ -83,24 +108,49 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(answer) // fails only if the client has gone
 }
 
-// answers returns them by path.
-func (s *Server) answers(deleted bool) map[string]any {
+var (
+	contextPath = regexp.MustCompile(`^/contexts/\.?([^/]*)(/.*)`)
+	qualified   = regexp.MustCompile(`^(?::(\.[^:]*):)?(.*)`)
+)
+
+// answers returns them by path. Each context has its own ids. GUIDs are found in all contexts, and so are subjects that name theirs.
+func (s *Server) answers(context string, deleted bool) map[string]any {
 	all := map[string]any{"/schemas/types": []string{"AVRO"}, "/subjects": []any{}}
 	add := func(path string, item any) {
-		list, _ := all[path].([]any)
-		all[path] = append(list, item)
+		if list, _ := all[path].([]any); !slices.Contains(list, item) {
+			all[path] = append(list, item)
+		}
 	}
 	for _, v := range s.versions {
-		id, versions := fmt.Sprint("/schemas/ids/", v.ID), "/subjects/"+url.PathEscape(v.Subject)+"/versions"
-		if all[id] = (Version{Schema: v.Schema, Type: v.Type, References: v.References}); v.Deleted && !deleted {
+		parts := qualified.FindStringSubmatch(v.Subject)
+		in, id := cmp.Or(parts[1], "."), fmt.Sprint("/schemas/ids/", v.ID)
+		names := []string{":" + in + ":" + parts[2]}
+		if v.GUID != "" {
+			add("/schemas/guids/"+v.GUID+"/ids", struct {
+				Context string `json:"context"`
+				ID      int    `json:"id"`
+			}{in, v.ID})
+		}
+		if in == context {
+			all[id], names = Version{GUID: v.GUID, Schema: v.Schema, Type: v.Type, References: v.References}, append(names, parts[2])
+		}
+		if v.Deleted && !deleted {
 			continue
 		}
-		if !slices.Contains(all["/subjects"].([]any), any(v.Subject)) {
+		if in == context || context == "." { // without a context, the list has those of all contexts
 			add("/subjects", v.Subject)
 		}
-		add(id+"/versions", Version{Subject: v.Subject, Version: v.Version})
-		add(versions, v.Version)
-		all[fmt.Sprint(versions, "/", v.Version)] = v
+		if in == context {
+			add(id+"/versions", struct {
+				Subject string `json:"subject"`
+				Version int    `json:"version"`
+			}{v.Subject, v.Version})
+		}
+		for _, name := range names {
+			versions := "/subjects/" + url.PathEscape(name) + "/versions"
+			add(versions, v.Version)
+			all[fmt.Sprint(versions, "/", v.Version)] = v
+		}
 	}
 	return all
 }

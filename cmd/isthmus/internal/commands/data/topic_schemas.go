@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -99,9 +98,10 @@ type topicSchemas struct {
 }
 
 type wantedID struct {
-	ID      int32 `json:"id"`
-	Key     bool  `json:"key"`
-	Missing bool  `json:"missing"`
+	GUID    string `json:"guid,omitempty"` // instead of the id
+	ID      int32  `json:"id"`
+	Key     bool   `json:"key"`
+	Missing bool   `json:"missing"`
 }
 
 type schemaBreak struct {
@@ -118,7 +118,7 @@ func topicSchemasOf(t *controlpb.TopicSchemas) *topicSchemas {
 		t.GetRegistry(), t.GetRegistryGroup(), t.GetRegistryFault(), t.GetImporting(), t.GetPromoted(), []wantedID{}, []schemaBreak{},
 	}
 	for _, w := range t.GetWanted() {
-		x.Wanted = append(x.Wanted, wantedID{w.GetId(), w.GetKey(), w.GetMissing()})
+		x.Wanted = append(x.Wanted, wantedID{textIf(w.GetId() == 0, schema.NewTag(0, w.GetGuid()).String()), w.GetId(), w.GetKey(), w.GetMissing()})
 	}
 	for _, b := range t.GetBreaks() {
 		x.Breaks = append(x.Breaks, schemaBreak{time.UnixMilli(b.GetTime()).UTC(), b.GetId(), b.GetKey(), b.GetChanges(), b.GetReason()})
@@ -157,7 +157,7 @@ func wantedIDs(t *controlpb.TopicSchemas, key, missing bool) string {
 	var ids []string
 	for _, w := range t.GetWanted() {
 		if w.GetKey() == key && w.GetMissing() == missing {
-			ids = append(ids, strconv.Itoa(int(w.GetId())))
+			ids = append(ids, schema.NewTag(w.GetId(), w.GetGuid()).String())
 		}
 	}
 	return schemas.Few(ids)

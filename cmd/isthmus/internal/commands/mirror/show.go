@@ -111,6 +111,9 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 	if m.WithholdsDeletes {
 		rows = append(rows, []any{"deletes", mirrortext.DeletesWithheld})
 	}
+	if m.SchemaProblem != "" {
+		rows = append(rows, []any{"problem", m.SchemaProblem})
+	}
 	for _, text := range m.FilterProblems {
 		rows = append(rows, []any{"problem", text})
 	}
