@@ -34,7 +34,11 @@ func (a *Agent) filterSchemas() filterSchemas {
 // find implements mirror.Deps.Schema.
 func (f filterSchemas) find(ctx context.Context, from *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error) {
 	if from.GetKafka() == "" {
-		return f.findInside(ctx, from, tag, since)
+		s, err := f.inside.Schema(ctx, topicOf(from), tag, since)
+		if err != nil || s == nil {
+			return nil, f.public(ctx, from, err)
+		}
+		return s.(filter.Schema), nil // contractSource parses with package formats
 	}
 	values := f.outside[from.GetKafka()]
 	if values == nil {
@@ -54,14 +58,6 @@ func (f filterSchemas) earlier(ctx context.Context, from *mirrorpb.Source, tag s
 	}
 	ids, err := f.inside.IDs(ctx, topicOf(from))
 	return ids, f.public(ctx, from, err)
-}
-
-func (f filterSchemas) findInside(ctx context.Context, from *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error) {
-	s, err := f.inside.Schema(ctx, topicOf(from), tag, since)
-	if err != nil || s == nil {
-		return nil, f.public(ctx, from, err)
-	}
-	return s.(filter.Schema), nil // contractSource parses with package formats
 }
 
 func topicOf(from *mirrorpb.Source) *topic.Topic {

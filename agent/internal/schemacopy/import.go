@@ -118,13 +118,12 @@ func (c *Copier) step(ctx context.Context, job *importJob) error {
 }
 
 // subjectsFor returns the subjects that may leave for a topic.
-func (c *Copier) subjectsFor(ctx context.Context, topic string) ([]string, error) {
-	if names, ok := c.registry.Named(topic); ok { // a large registry's list is not needed
-		return names, nil
-	}
-	all, err := list[string](ctx, c.registry, "/subjects"+withDeleted)
-	if err != nil {
-		return nil, err
+func (c *Copier) subjectsFor(ctx context.Context, topic string) (_ []string, err error) {
+	all, literal := c.registry.Named(topic)
+	if !literal { // only patterns need the list, which may be large
+		if all, err = list[string](ctx, c.registry, "/subjects"+withDeleted); err != nil {
+			return nil, err
+		}
 	}
 	if all = slices.DeleteFunc(all, func(s string) bool { return !c.registry.MayLeave(s, topic) }); len(all) > schema.MaxOfTopic {
 		return nil, unfit("more than %d subjects may leave for its topic", schema.MaxOfTopic)

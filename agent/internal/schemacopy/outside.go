@@ -157,12 +157,13 @@ func list[T comparable](ctx context.Context, o *outside, path string) (all []T, 
 }
 
 // showsAny returns a fault if the registry lists no subject. Its 404 then proves nothing: Karapace answers a login without rights so.
+// Without the empty prefix, Confluent would list the subjects of other contexts too.
 func (o *outside) showsAny(ctx context.Context) error {
 	if time.Since(time.Unix(0, o.shown.Load())) < pollInterval {
 		return nil
 	}
 	var some []string
-	if err := o.get(ctx, "/subjects"+withDeleted+"&limit=1", &some); err != nil && !errors.Is(err, errLarge) {
+	if err := o.get(ctx, "/subjects"+withDeleted+"&subjectPrefix=&limit=1", &some); err != nil && !errors.Is(err, errLarge) {
 		return err
 	} else if err == nil && len(some) == 0 {
 		return &fault{public: "the registry shows no subject at all: check the rights of the agent's login, and the context in url"}
@@ -245,11 +246,7 @@ func (w *walk) read(ctx context.Context, path, within string) (*schemapb.Schema,
 	}
 	s := &schemapb.Schema{Id: d.ID, Type: cmp.Or(d.SchemaType, schema.Avro), Text: d.Schema, Metadata: kept(d.Metadata), RuleSet: kept(d.RuleSet)}
 	s.Guid, _ = hex.DecodeString(strings.ReplaceAll(d.GUID, "-", "")) // anything but 16 bytes counts as no GUID
-	for _, to := range d.References {
-		if to != nil {
-			s.References = append(s.References, to)
-		}
-	}
+	s.References = slices.Clone(slices.DeleteFunc(d.References[:], func(to *schemapb.Reference) bool { return to == nil }))
 	if w.bytes += proto.Size(s); w.bytes > schema.MaxBundleBytes {
 		return nil, unfit("it has more than %d MiB with its references", schema.MaxBundleBytes>>20)
 	}

@@ -147,7 +147,9 @@ func (c *Copier) round(ctx context.Context, topics []*controlpb.TopicSchemas) {
 		return
 	}
 	err := c.compare(ctx)
-	if err == nil {
+	if err != nil {
+		clear(c.tried) // a registry that comes back may lag, so the time for which it has lacked a schema begins again
+	} else {
 		if c.broken != nil {
 			c.log.Info("the outside registry works again")
 		}

@@ -331,6 +331,27 @@ func TestOnlyALastingAbsenceMarksASchema(t *testing.T) {
 	}
 }
 
+func TestAnOutageIsNoLastingAbsence(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.Set(orders(1))
+		r.want(2)
+		r.after(soon, "", "")
+		r.Fail(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) })
+		r.after(time.Minute, "", "HTTP 401")
+		r.Set(orders(1))
+		r.after(lagTime, "", "")
+		r.after(probeInterval+soon, "2 missing", "")
+	})
+}
+
+func TestAnImportIgnoresANamedSubjectOfAnotherContext(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.Set(orders(1), fixed(":.shop:orders-value", 2))
+		r.change(importing)
+		r.after(soon, "1 as 1, imported", "")
+	}, func(from *source.Registry) { from.Subjects = []string{"$topic-value", ":.shop:$topic-value"} })
+}
+
 func TestGUIDsAreCopiedFromTheContextOfTheURL(t *testing.T) {
 	part := registry.Version{Subject: ":.parts:outer", Version: 1, ID: 1, Schema: `{"type":"array","items":"F9"}`, References: []registry.Reference{{Name: "F9", Subject: "inner", Version: 9}}}
 	ours := withGUID(fixed(":.shop:orders-value", 2), 0xb)

@@ -41,6 +41,7 @@ type Values struct {
 	found  *simplelru.LRU[lookup, answer]
 	misses *simplelru.LRU[lookup, answer] // kept apart, so that wrong ids displace no right ones
 	bytes  int                            // of found
+	healed time.Time                      // when a lookup that had failed last got an answer. A registry that has just started lags too
 }
 
 type lookup struct {
@@ -57,7 +58,7 @@ type answer struct {
 	bytes  int
 	err    error
 	began  time.Time
-	healed time.Time // when the registry first answered after an error
+	healed time.Time // that of Values, when the answer came
 }
 
 // Values returns an empty cache, which reads until life ends. Its schemas take about this many bytes, or what one of them needs.
@@ -189,11 +190,10 @@ func (v *Values) readEarlier(ctx context.Context, l lookup, a *answer) error {
 func (v *Values) keep(l lookup, a answer) answer {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if a.bytes == 0 {
-		last, _ := v.misses.Peek(l)
-		if a.healed = last.healed; last.err != nil { // a registry that has just started lags too
-			a.healed = a.began
-		}
+	if last, _ := v.misses.Peek(l); last.err != nil && !last.began.IsZero() && a.err == nil { // a lookup over the budget never began
+		v.healed = a.began
+	}
+	if a.healed = v.healed; a.bytes == 0 {
 		if a.err != nil && l.earlier && a.err.Error() == errAbsent.public { // if the schema was deleted, the wait for it has an end
 			v.found.Remove(lookup{l.topic, l.tag, false, l.differences})
 		}

@@ -158,6 +158,7 @@ func TestFiltersBelieveOnlyALastingAbsence(t *testing.T) {
 		"the tag is wrong":     {timeline{0: lacking}, lagTime, false},
 		"the login is refused": {timeline{0: refusing}, 5 * time.Minute, false},
 		"nothing is shown":     {timeline{0: func(r *rig) { r.Set() }}, 5 * time.Minute, false},
+		"only another context": {timeline{0: func(r *rig) { r.Set(fixed(":.shop:orders-value", 2)) }}, 5 * time.Minute, false},
 		"it returns, and lags": {timeline{0: refusing, time.Minute: lacking, 65 * time.Second: having}, 65 * time.Second, true},
 	} {
 		for _, tag := range []schema.Tag{{ID: 2}, guid(2)} {
@@ -173,6 +174,20 @@ func TestFiltersBelieveOnlyALastingAbsence(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestAfterAnOutageTheRegistryMayLagForEveryID(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.Fail(forbid)
+		r.finds("orders", 1, soon, "HTTP 403")
+		time.Sleep(time.Minute)
+		r.Set(orders(1))
+		time.Sleep(probeInterval)
+		r.finds("orders", 1, soon, "F1")
+		r.finds("orders", 2, soon, "lacks it so far")
+		time.Sleep(lagTime)
+		r.finds("orders", 2, soon, "none")
+	})
 }
 
 func TestEarlierVersionsAreNotTakenFromANodeThatLags(t *testing.T) {

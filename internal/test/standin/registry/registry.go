@@ -75,6 +75,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		context, path = "."+m[1], m[2]
 	}
 	answer, found := s.answers(context, r.FormValue("deleted") == "true")[path]
+	if items, _ := answer.([]any); path == "/subjects" && context == "." && r.Form.Has("subjectPrefix") { // only the empty one is known
+		answer = slices.DeleteFunc(items, func(subject any) bool { return strings.HasPrefix(subject.(string), ":.") })
+	}
 	if items, ok := answer.([]any); ok && !strings.HasPrefix(path, "/schemas/guids/") {
 		offset, _ := strconv.Atoi(r.FormValue("offset"))
 		limit, _ := strconv.Atoi(r.FormValue("limit"))
