@@ -88,3 +88,14 @@ func TestAMirrorWithoutARegistryTellsWhatItsReadersLack(t *testing.T) {
 	b.useRegistry("carts")
 	b.equal(b.reads("carts", 7, nil), "50301")
 }
+
+func TestNumericKeysLackNoSchema(t *testing.T) {
+	b := newMirrorBed(t)
+	b.ok(b.creation("carts", "carts", "acme"))
+	b.useRegistry("carts")
+	b.equal(b.copyNaming("carts", &schemapb.Noted{Key: true, Ids: []uint32{1, 2, 3}}), 0)
+	b.ok(b.copyText("carts", "of values", 1, &controlpb.CopySchemaRequest{OutsideId: 1, Key: true}))
+	b.equal(b.lacking("carts"), "[]")
+	b.ok(b.copyText("carts", "of keys", 2, &controlpb.CopySchemaRequest{OutsideId: 2, Key: true, Version: 1}))
+	b.equal(b.lacking("carts"), "[3]")
+}

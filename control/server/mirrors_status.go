@@ -97,7 +97,7 @@ func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited fu
 			notable.add("mirror %s has missed %d offsets of its source (isthmus mirror describe %[1]s)", x.GetTopic(), x.GetMissed())
 		}
 		if x.GetSchemaProblem() != "" {
-			broken.add("readers can't decode all of mirror %s: %s", x.GetTopic(), x.GetSchemaProblem())
+			broken.add("readers can't decode all of mirror %s: %s (isthmus mirror describe %[1]s)", x.GetTopic(), x.GetSchemaProblem())
 		}
 		for _, text := range x.GetFilterProblems() {
 			if text == string(filter.OnlyKey) { // the setting comes first, because isthmus status may cut the line

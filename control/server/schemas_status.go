@@ -69,7 +69,7 @@ func (s *service) schemaProblem(st *control.State, t *topic.Topic) string {
 	at, why := slices.IndexFunc(lacking, (*controlpb.WantedSchema).GetMissing), ""
 	switch name := x.GetRegistry(); {
 	case at >= 0 && name == "":
-		why = "but no registry is known for them: add the section registry to the agents' source file, and run isthmus topic alter --registry at the mirror of Kafka"
+		why = "but no registry is known for them: add the section registry to the agents' source file, and for the mirror of Kafka run isthmus topic alter MIRROR --registry SOURCE"
 	case at >= 0:
 		why = "which the registry " + name + " doesn't have, or which the agents' source file doesn't let leave, or which can't be copied"
 	case len(lacking) > 0 && s.registries.fault(x.GetRegistryGroup(), name, s.now()) != "":

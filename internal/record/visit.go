@@ -17,6 +17,8 @@ type Visitor struct {
 	Tag func(tag schema.Tag, key, inHeader bool) (enough bool)
 	// LowestID is the lowest id that Tag gets.
 	LowestID int32
+	// NoNumbers keeps from Tag the low ids at the start of 8 bytes, because most 64-bit numbers begin like that.
+	NoNumbers bool
 	// Value gets each value that isn't null, with its record's last schema.ValueHeader or nil. It must not keep them.
 	Value func(index int32, value, header []byte)
 }
@@ -41,9 +43,13 @@ func (v *Visitor) tellTag(b []byte, header string, headers []Header) {
 	if !inHeader {
 		t = tagOf(b)
 	}
-	if t.ok && (t.tag.ID == 0 || t.tag.ID >= v.LowestID) {
+	if v.wants(t, inHeader) {
 		v.Tag(t.tag, header == schema.KeyHeader, inHeader)
 	}
+}
+
+func (v *Visitor) wants(t keptTag, inHeader bool) bool {
+	return t.ok && (t.tag.ID == 0 || t.tag.ID >= v.LowestID) && (inHeader || !t.number || !v.NoNumbers)
 }
 
 const (
@@ -62,8 +68,8 @@ type field struct {
 
 // keptTag is a tag, unless ok is false.
 type keptTag struct {
-	tag schema.Tag
-	ok  bool
+	tag        schema.Tag
+	ok, number bool
 }
 
 // news reports whether n bytes at b[at:] may begin with a tag that the visitor wants. It must stay small enough to be inlined.
@@ -77,12 +83,12 @@ func (f *field) news(b []byte, at int, n int64) bool {
 
 func tagOf(b []byte) keptTag {
 	tag, _, ok := schema.CutTag(b)
-	return keptTag{tag, ok}
+	return keptTag{tag, ok, len(b) == 8 && tag.Low()}
 }
 
 // tell passes a tag to the visitor.
 func (s *scanner) tell(f *field, t keptTag, inHeader bool) {
-	if t.ok && s.Tag != nil && (t.tag.ID == 0 || (t.tag.ID >= s.LowestID && t.tag.ID != f.skipped)) && s.Tag(t.tag, f == &s.key, inHeader) {
+	if s.Tag != nil && s.wants(t, inHeader) && (t.tag.ID == 0 || t.tag.ID != f.skipped) && s.Tag(t.tag, f == &s.key, inHeader) {
 		f.skipped = t.tag.ID
 	}
 }

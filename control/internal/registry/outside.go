@@ -102,11 +102,9 @@ const plausibleID = 1 << 20
 
 // Lacking returns the wanted tags that a topic's readers need. It leaves out those that may be other bytes, which only look like a tag.
 func (r *Registry) Lacking(t topic.ID) []*controlpb.WantedSchema {
-	x, typed := r.Of(t), map[bool]bool{}
-	for _, e := range x.GetSchemas() {
-		typed[e.GetKey()] = true
-	}
-	return base.Those(x.GetWanted(), func(w *controlpb.WantedSchema) bool {
+	keys, _ := r.subjects.Get(topicHolder(t) + schema.SubjectOf("", true)) // a numeric key gives the topic any schema whose id it resembles, but no version
+	typed := map[bool]bool{true: len(keys.GetVersions()) > 0, false: len(r.side(r.Of(t).GetSchemas(), false)) > 0}
+	return base.Those(r.Of(t).GetWanted(), func(w *controlpb.WantedSchema) bool {
 		likely := w.GetLikely() || typed[w.GetKey()] || (!w.GetKey() && w.GetId() > 0 && w.GetId() < plausibleID)
 		return likely && r.outside(t, TagOf(w)) == nil && r.outside(t, schema.Tag{ID: r.idIn(t, TagOf(w))}) == nil
 	})

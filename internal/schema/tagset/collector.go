@@ -56,7 +56,7 @@ func (c *Collector) Begin(t *topic.Topic) record.Visitor {
 		c.tag = c.add
 	}
 	if t.Registry != "" || t.Mirror { // a mirror without a registry reports the ids that its readers lack
-		return record.Visitor{Tag: c.tag, LowestID: 1}
+		return record.Visitor{Tag: c.tag, LowestID: 1, NoNumbers: t.Registry == ""}
 	}
 	return record.Visitor{Tag: c.tag, LowestID: schema.FirstID}
 }

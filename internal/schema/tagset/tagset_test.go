@@ -56,6 +56,15 @@ func TestMirrorsNoteOnlyTagsThatMayBeMeant(t *testing.T) {
 	}
 }
 
+func TestNumbersAreNoIDsInAMirrorWithoutARegistry(t *testing.T) {
+	o := recordtest.Options{Values: []string{id(107214) + "abc", id(7) + "abc", id(7) + "abcd", id(schema.FirstID) + "abc", id(107215) + "abc"}}
+	for registry, want := range map[string]string{"": id(7), "corp": id(7) + id(107214) + id(107215)} {
+		if got, _ := collect(t, topic.Topic{Mirror: true, Registry: registry}, o); got.Values != List(want+id(schema.FirstID)) {
+			t.Errorf("registry %q: got %q", registry, got.Values)
+		}
+	}
+}
+
 func TestRandomBytesDontDisplaceRealTags(t *testing.T) {
 	o := recordtest.Options{Values: []string{id(1), id(1)}}
 	for i := range 1000 {
