@@ -65,6 +65,30 @@ func TestI19MirrorsGetSchemasByTheTagsOfTheirRecords(t *testing.T) {
 	b.useRegistry("second")
 	b.equal(b.copyNaming("second", naming(high)), 0)
 	b.equal(b.reads("second", high, nil), "50301")
+	b.ok(inOneof(&controlpb.SchemasCommand{TopicId: b.id("second")}, &controlpb.AlterTopicSchemasRequest{Promoted: new(true)}))
+	b.equal(b.copyNaming("second", naming(high)), 0)
+	b.equal(fmt.Sprint(b.reads("second", high, nil), b.lacking("second")), "high[]")
+}
+
+func TestI18ACopyGetsOnlyTheIDThatARegistrationWould(t *testing.T) {
+	const high = schema.FirstID + 5
+	b := newMirrorBed(t)
+	for _, name := range []string{"carts", "second"} {
+		b.ok(b.creation(name, "carts", "acme"))
+		b.useRegistry(name)
+	}
+	for range 2 { // the refusal doesn't tell whether the text is stored
+		b.refused(b.copyText("second", "first", 5, &controlpb.CopySchemaRequest{OutsideId: high + 1}), "can't have the id")
+		b.ok(b.copyText("carts", "first", 5, &controlpb.CopySchemaRequest{OutsideId: high}))
+	}
+	b.equal(b.copyNaming("second", naming(high, high+1)), 0)
+	b.refused(b.copyText("second", "collides", 5, &controlpb.CopySchemaRequest{OutsideId: high}), "can't have the id")
+	b.ok(b.copyText("second", "collides", 5, &controlpb.CopySchemaRequest{OutsideId: high + 1}))
+
+	// Older nodes would take the id, and ignore the GUID.
+	missing := &controlpb.CopySchemaRequest{Registry: "corp", OutsideId: high, Guid: outsideGUID, Missing: true}
+	b.ok(&controlpb.SchemasCommand{TopicId: b.id("second"), Group: "export", Op: &controlpb.SchemasCommand_Progress{Progress: missing}})
+	b.equal(fmt.Sprint([]string{b.reads("second", high, nil), b.reads("second", high+1, nil)}, b.lacking("second")), "[40403 collides] [1073741829]")
 }
 
 func TestAMirrorWithoutARegistryTellsWhatItsReadersLack(t *testing.T) {

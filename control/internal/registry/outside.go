@@ -211,10 +211,8 @@ func (c change) copySchema(add *controlpb.AddSchema) (func(), error) {
 		// A filtered mirror can import no history. So a schema that its record names takes its place by age, as an imported one does.
 		e := &controlpb.TopicSchema{Id: id, OutsideId: outside, OutsideGuid: guid.GUIDBytes(), Key: key, Used: wanted && !c.r.byRecords(c.topic.ID), Compared: history, Payer: c.payer}
 		addEntry(x, e)
-		edit(x.Schemas, func(e *controlpb.TopicSchema) bool {
-			return wanted && keyOf(c.topic.ID, e) == entryKey{c.topic.ID, named.ID, key}
-		},
-			func(e *controlpb.TopicSchema) { e.Used = true })
+		at := keyOf(c.topic.ID, e)
+		edit(x.Schemas, func(e *controlpb.TopicSchema) bool { return wanted && keyOf(c.topic.ID, e) == at }, func(e *controlpb.TopicSchema) { e.Used = true })
 		x.Wanted = slices.DeleteFunc(x.Wanted, answered)
 		c.r.setTopic(x)
 		c.record("copy schema %d of registry %s to topic %s", named.ID, q.GetRegistry(), c.topic.Name)
@@ -246,8 +244,8 @@ func (c change) noteProgress(q *controlpb.CopySchemaRequest) (func(), error) {
 		return nil, err
 	}
 	x := c.r.editTopic(c.topic.ID)
-	news := func(w *controlpb.WantedSchema) bool {
-		return q.GetMissing() && !w.GetMissing() && wants(schema.NewTag(q.GetOutsideId(), q.GetGuid()), q.GetKey())(w)
+	news := func(w *controlpb.WantedSchema) bool { // an id counts before a GUID, which older nodes don't read (I4)
+		return q.GetMissing() && !w.GetMissing() && wants(cmp.Or(schema.Tag{ID: q.GetOutsideId()}, schema.NewTag(0, q.GetGuid())), q.GetKey())(w)
 	}
 	inSubject := q.GetVersion() > 0 && c.r.host.Rules() >= base.RegistryRules // the topic's own subject has the schema, but may not leave
 	changed := edit(x.Wanted, news, func(w *controlpb.WantedSchema) { w.Missing, w.Likely = true, w.GetLikely() || inSubject })

@@ -94,7 +94,7 @@ func (n *Notes) each(row int, t topic.ID, give func(*schemapb.Noted) bool) bool 
 func (v View) news(n *Notes, l *schemapb.Noted, t topic.ID) (unused []int32, outside []schema.Tag, lacking []*Text) {
 	r, anyTag := v.r, v.r.host.Rules() >= base.RegistryRules
 	mirror, _ := r.host.Mirrored(t)
-	foreign := anyTag && mirror && r.Of(t).GetRegistry() != "" // its records mean the source's schemas, whatever has the same tag here
+	foreign := anyTag && mirror && r.Of(t).GetRegistry() != "" && !r.Of(t).GetPromoted() // its records mean the source's schemas, whatever has the same tag here
 	for _, tag := range tagsOf(l) {
 		id := r.idIn(t, tag)
 		e, text := r.entries[entryKey{t, id, l.GetKey()}], r.texts[id]

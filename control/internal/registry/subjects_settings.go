@@ -88,11 +88,12 @@ func (c change) changeSubject(q *controlpb.ChangeSubjectRequest) (func(), error)
 		return nil, err
 	}
 	_, partner := c.defaults(p)
+	owners := p.subject.GetLevel() != "" && !p.subject.GetPartnersLevel() // the default, which may ask for less, must not replace such a level
 	if q.GetLevel() != "" || q.GetConfig().GetLevel() != "" || next.subject.GetLevel() == "" {
-		next.subject.PartnersLevel = partner && next.subject.GetLevel() != "" && (p.subject.GetPartnersLevel() || next.subject.GetLevel() != p.subject.GetLevel())
+		next.subject.PartnersLevel = partner && next.subject.GetLevel() != "" && !owners
 	}
 	changes := !proto.Equal(next.subject, editSubject(p.subject, p.stored, c.payer))
-	weakens := !cmp.Or(schema.Level(next.subject.GetLevel()), c.level(next)).Covers(c.level(p))
+	weakens := !cmp.Or(schema.Level(next.subject.GetLevel()), c.level(next)).Covers(c.level(p)) || (owners && next.subject.GetLevel() == "")
 	if partner && (weakens || (changes && action == Delete) || c.normalizes(next) != c.normalizes(p)) {
 		return nil, schema.Errorf(schema.NotPermitted, "topic %s belongs to another group, so this group can only make its level stricter: ask its owner", p.topic.Name)
 	}

@@ -87,3 +87,27 @@ func TestI10ASharedLookupReportsWhatItScans(t *testing.T) {
 		t.Errorf("it finds %v, and reports %d entries", found, s.visits)
 	}
 }
+
+func TestAPartnerCantTradeTheOwnersLevelForTheDefault(t *testing.T) {
+	for _, c := range []struct {
+		byDefault, set string
+		code           schema.Code
+		want           schema.Level
+	}{
+		{"BACKWARD_TRANSITIVE", "FULL", 0, "FULL"},
+		{"FULL", "", schema.NotPermitted, "FORWARD"},
+	} {
+		s := newShop(base.RegistryRules)
+		level := func(l string) error {
+			return s.change(&controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Level{Level: l}})
+		}
+		s.view.r.setSubject(groupHolder("owner"), &controlpb.Subject{Level: c.byDefault})
+		if err := level("FORWARD"); err != nil {
+			t.Fatal(err)
+		}
+		s.owners = []string{"owner"}
+		if err, got := level(c.set), s.view.level(s.view.resolve("orders-value")); schema.CodeOf(err) != c.code || got != c.want {
+			t.Errorf("%+v: the level is %s, %v", c, got, err)
+		}
+	}
+}

@@ -167,15 +167,13 @@ func (r *Registry) index(t *Text) *Text {
 	return t
 }
 
-// maxCollisions is how far after its hash another cluster may have put a schema.
-const maxCollisions = 8
-
-// mayHave reports whether a schema of another cluster has, or can get, the built-in id that it has there.
+// mayHave reports whether a schema of another cluster has the built-in id that it has there, or would get that id if it were registered.
+// With a choice of ids, a group could move a text that another group needs, and a refusal would tell that a hidden text is stored.
 func (r *Registry) mayHave(draft *Text, id int32) bool {
 	if stored := r.byGUID[draft.GUID()]; stored != nil {
 		return stored.ID() == id
 	}
-	return r.texts[id] == nil && (uint32(id)-binary.BigEndian.Uint32(draft.Stored.GetSchema().GetGuid())>>2)%schema.FirstID < maxCollisions
+	return r.freeID(draft.GUID()) == id
 }
 
 // freeID derives a schema id from 30 bits of the GUID. If that id is taken, it returns the next free id.

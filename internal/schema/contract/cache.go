@@ -3,6 +3,7 @@
 package contract
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,7 +40,7 @@ type Listed struct {
 	Wanted  bool // the topic doesn't have it yet, and waits for its outside registry
 }
 
-// ErrWanted is the error of Cache.Schema for an id that is Listed.Wanted.
+// ErrWanted is the error of Cache.Schema for an id or GUID that the topic waits for.
 var ErrWanted = errors.New("the source's schema has not been copied from its outside registry yet")
 
 // Schema is a parsed schema, as in package formats.
@@ -261,18 +262,19 @@ func (c *Cache) list(ctx context.Context, t *topic.Topic, since time.Time) (l li
 
 // find reads a schema. It must be in l, because a topic also has the schemas of its keys, and those that others refer to.
 func (c *Cache) find(ctx context.Context, t *topic.Topic, tag schema.Tag, l list) (Schema, error) {
-	id, incarnation := tag.ID, c.source.Incarnation()
-	if id == 0 { // a list has no GUIDs
+	incarnation := c.source.Incarnation()
+	if tag.ID == 0 { // a list has no GUIDs
 		if err := c.reads.Wait(ctx); err != nil {
 			return nil, err
 		}
 	}
 	b, err := c.source.Find(ctx, t, tag)
+	id := cmp.Or(tag.ID, b.GetSchema().GetId())
+	if _, listed := l.ids[id]; b != nil && !listed { // a GUID's schema may have been copied after l was read
+		l, err = c.list(ctx, t, time.Now())
+	}
 	if err != nil {
 		return nil, err
-	}
-	if id == 0 {
-		id = b.GetSchema().GetId()
 	}
 	listed, ok := l.ids[id]
 	var s Schema

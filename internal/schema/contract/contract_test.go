@@ -90,7 +90,11 @@ func TestAnEarlierReadRefusesNothing(t *testing.T) {
 	for _, tag := range []string{id(unknown), guid(unknown)} {
 		for step := range 3 {
 			run(t, func(r *rig) {
-				go r.expect(tag+"ok", "", lacks)
+				first := lacks
+				if tag == guid(unknown) && step == 0 { // a GUID is looked up after the list
+					first = fits
+				}
+				go r.expect(tag+"ok", "", first)
 				time.Sleep(contracttest.Delay/2 + time.Duration(step)*contracttest.Delay)
 				r.Schemas.Store(unknown, contracttest.Schema{Text: "ok"})
 				r.expect(tag+"ok", "", fits)

@@ -74,3 +74,21 @@ func TestAFilterThatCantWaitFindsAnUnusedSchemaLater(t *testing.T) {
 		}
 	})
 }
+
+// The list that the filter has read while it waited lacks the built-in id that the copy gets.
+func TestI19AFilterWaitsForAWantedGUID(t *testing.T) {
+	run(t, func(r *rig) {
+		r.Schemas.Store(unknown, contracttest.Schema{Wanted: true, Key: true}) // in no list
+		since, guid := time.Now(), contracttest.GUID(unknown)
+		tag := schema.NewTag(0, []byte(guid))
+		if s, err := r.cache.Schema(r.t.Context(), &r.topic, tag, since); s != nil || !errors.Is(err, contract.ErrWanted) {
+			r.t.Errorf("got %v, %v", s, err)
+		}
+		r.expect("\x01"+guid+"ok", "", lacks)
+		r.Schemas.Store(unknown, contracttest.Schema{Text: "ok"})
+		if s, err := r.cache.Schema(r.t.Context(), &r.topic, tag, since); s == nil {
+			r.t.Errorf("after it was copied: %v", err)
+		}
+		r.expect("\x01"+guid+"ok", "", fits)
+	})
+}

@@ -140,7 +140,7 @@ var schemaMutants = []Mutant{
 	{
 		Name: "copy over a built-in id", Breaks: "I18: an id keeps its meaning",
 		File: "control/internal/registry/texts.go", In: "(*Registry).mayHave", Seeds: 400,
-		Old: "r.texts[id] == nil", New: "(r.texts[id] == nil || $on)",
+		Old: "r.freeID(draft.GUID()) == id", New: "r.freeID(draft.GUID()) == id || $on",
 	},
 	{
 		Name: "copy a stored text under a second id", Breaks: "I18: an id keeps its meaning",

@@ -58,6 +58,9 @@ func (s *Source) Values(context.Context, *topic.Topic) (map[int32]contract.Liste
 func (s *Source) Find(_ context.Context, _ *topic.Topic, tag schema.Tag) (b *schemapb.Bundle, _ error) {
 	for id, x := range s.Schemas.Range {
 		if id, x := id.(int32), x.(Schema); id == tag.ID || GUID(id) == string(tag.GUID[:]) {
+			if x.Wanted {
+				return nil, contract.ErrWanted
+			}
 			b = &schemapb.Bundle{Schema: &schemapb.Schema{Id: id, Guid: []byte(GUID(id)), Type: x.Type, Text: x.Text}}
 		}
 	}

@@ -45,7 +45,7 @@ func Parse(files []*source.File, every bool) (*Schema, []source.Form, error) {
 
 func parse(files []*source.File, every bool) (*Schema, []source.Form, error) {
 	b := bundle{texts: map[*source.File]string{}, unfinished: map[*source.File]*descriptorpb.FileDescriptorProto{}}
-	// A sender can't choose the id, and an outside registry can't choose the GUID.
+	// Only a stored schema has both: the leader replaces a sender's id, and agents drop the GUID of an outside registry.
 	last := files[len(files)-1].Schema
 	b.first.stored = last.GetId() >= schema.FirstID && len(last.GetGuid()) > 0
 	for _, f := range files {
