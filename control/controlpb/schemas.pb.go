@@ -1941,7 +1941,8 @@ type AlterTopicSchemasRequest struct {
 	Promoted      *bool                  `protobuf:"varint,6,opt,name=promoted,proto3,oneof" json:"promoted,omitempty"`
 	Import        bool                   `protobuf:"varint,7,opt,name=import,proto3" json:"import,omitempty"`
 	CheckOnly     bool                   `protobuf:"varint,8,opt,name=check_only,json=checkOnly,proto3" json:"check_only,omitempty"`
-	TakeOver      bool                   `protobuf:"varint,9,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"` // only in the log: an admin gives the registry, with all its topics, to registry_group
+	TakeOver      bool                   `protobuf:"varint,9,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`                 // only in the log: an admin gives the registry, with all its topics, to registry_group
+	ForgetMissing bool                   `protobuf:"varint,10,opt,name=forget_missing,json=forgetMissing,proto3" json:"forget_missing,omitempty"` // drop the wanted ids that are missing. From rules 15 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2035,6 +2036,13 @@ func (x *AlterTopicSchemasRequest) GetCheckOnly() bool {
 func (x *AlterTopicSchemasRequest) GetTakeOver() bool {
 	if x != nil {
 		return x.TakeOver
+	}
+	return false
+}
+
+func (x *AlterTopicSchemasRequest) GetForgetMissing() bool {
+	if x != nil {
+		return x.ForgetMissing
 	}
 	return false
 }
@@ -2859,7 +2867,7 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x18ListTopicSchemasResponse\x12;\n" +
 	"\arefusal\x18\x01 \x01(\v2!.isthmus.control.v1.SchemaRefusalR\arefusal\x128\n" +
 	"\x06topics\x18\x02 \x03(\v2 .isthmus.control.v1.TopicSchemasR\x06topics\x12\x12\n" +
-	"\x04next\x18\x03 \x01(\tR\x04next\"\xeb\x02\n" +
+	"\x04next\x18\x03 \x01(\tR\x04next\"\x92\x03\n" +
 	"\x18AlterTopicSchemasRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1f\n" +
 	"\bcontract\x18\x02 \x01(\bH\x00R\bcontract\x88\x01\x01\x12$\n" +
@@ -2871,7 +2879,9 @@ const file_control_controlpb_schemas_proto_rawDesc = "" +
 	"\x06import\x18\a \x01(\bR\x06import\x12\x1d\n" +
 	"\n" +
 	"check_only\x18\b \x01(\bR\tcheckOnly\x12\x1b\n" +
-	"\ttake_over\x18\t \x01(\bR\btakeOverB\v\n" +
+	"\ttake_over\x18\t \x01(\bR\btakeOver\x12%\n" +
+	"\x0eforget_missing\x18\n" +
+	" \x01(\bR\rforgetMissingB\v\n" +
 	"\t_contractB\x0e\n" +
 	"\f_list_fieldsB\v\n" +
 	"\t_registryB\v\n" +

@@ -66,7 +66,8 @@ func (s *service) registryWarnings(st *control.State, v registry.View) []string 
 // schemaProblem says why readers can't decode some records of a topic, or "". All readers may see the text.
 func (s *service) schemaProblem(st *control.State, t *topic.Topic) string {
 	x, lacking := st.Registry().Of(t.ID), st.Registry().Lacking(t.ID)
-	at, why := slices.IndexFunc(lacking, (*controlpb.WantedSchema).GetMissing), ""
+	at := slices.IndexFunc(lacking, (*controlpb.WantedSchema).GetMissing)
+	var why string
 	switch name := x.GetRegistry(); {
 	case at >= 0 && name == "":
 		why = "but no registry is known for them: add the section registry to the agents' source file, and for the mirror of Kafka run isthmus topic alter MIRROR --registry SOURCE"

@@ -207,7 +207,7 @@ func (c change) checkMirror(command *controlpb.SchemasCommand) error {
 	switch mirror, inherits := c.r.host.Mirrored(c.topic.ID); {
 	case mirror && q.GetContract():
 		return schema.Errorf(schema.NotPermitted, "topic %s is a mirror, which can refuse no record: give its source the contract", c.topic.Name)
-	case inherits && (command.GetAdd() != nil || command.GetChange() != nil || (q != nil && (q.Registry != nil || q.GetImport() || q.GetPromoted()))):
+	case inherits && (command.GetAdd() != nil || command.GetChange() != nil || (q != nil && (q.Registry != nil || q.GetImport() || q.GetPromoted() || q.GetForgetMissing()))):
 		return schema.Errorf(schema.NotPermitted, "topic %s is a mirror, and has the schemas of its source: change them there", c.topic.Name)
 	}
 	return nil

@@ -39,6 +39,11 @@ func (c change) alterTopic(q *controlpb.AlterTopicSchemasRequest) (func(), error
 			*f.have, changes = *f.want, append(changes, fmt.Sprintf("%s %t", f.name, *f.want))
 		}
 	}
+	if q.GetForgetMissing() && c.r.host.Rules() < base.RegistryRules {
+		return nil, schema.Errorf(schema.Unsupported, "forgetting missing schemas %s", base.NeedsUpgrade)
+	} else if q.GetForgetMissing() && slices.ContainsFunc(x.GetWanted(), (*controlpb.WantedSchema).GetMissing) {
+		x.Wanted, changes = slices.DeleteFunc(x.Wanted, (*controlpb.WantedSchema).GetMissing), append(changes, "forget missing schemas")
+	}
 	if len(changes) == 0 {
 		return nil, nil
 	}

@@ -28,6 +28,8 @@ func (s *shop) Topic(name string) *topic.Topic {
 func (s *shop) TopicWithID(topic.ID) *topic.Topic { return &s.orders }
 func (*shop) May(Action, *topic.Topic) error      { return nil }
 
+func (*shop) Changed(*topic.Topic) {}
+
 func newShop(rules uint32, owners ...string) *shop {
 	s := &shop{rules: rules, owners: owners, orders: topic.Topic{Name: "orders", ID: topic.ID{1}}}
 	r := New(s)
@@ -54,6 +56,21 @@ func TestI4NewSettingsNeedTheirRules(t *testing.T) {
 		before, after := newShop(base.RegistryRules-1).change(q), newShop(base.RegistryRules).change(q)
 		if schema.CodeOf(before) != schema.Unsupported || after != nil {
 			t.Errorf("%v: %v, and then %v", q, before, after)
+		}
+	}
+}
+
+func TestI4ForgettingMissingSchemasNeedsItsRules(t *testing.T) {
+	for rules, left := range map[uint32]int{base.RegistryRules - 1: 2, base.RegistryRules: 1} {
+		s := newShop(rules)
+		s.view.r.setTopic(&controlpb.TopicSchemas{TopicId: s.orders.ID[:], Registry: "corp", Wanted: []*controlpb.WantedSchema{{Id: 1, Missing: true}, {Id: 2}}})
+		alter := &controlpb.SchemasCommand_Alter{Alter: &controlpb.AlterTopicSchemasRequest{ForgetMissing: true}}
+		execute, err := s.view.Prepare(&controlpb.SchemasCommand{TopicId: s.orders.ID[:], Op: alter}, nil)
+		if execute != nil {
+			execute()
+		}
+		if wanted := s.view.r.Of(s.orders.ID).GetWanted(); len(wanted) != left || wanted[left-1].GetId() != 2 || (err == nil) != (left == 1) {
+			t.Errorf("rules %d: %v, %v", rules, wanted, err)
 		}
 	}
 }

@@ -85,3 +85,28 @@ func TestTablesFiltersAndContractsReadOutsideTags(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusReportsWhatAMirrorsReadersCannotDecode(t *testing.T) {
+	t.Parallel()
+	l := startControl(t)
+	_, source := (&boundCluster{testCluster: l}).startOutside("corp", []registry.Version{{Subject: "carts-value", Version: 1, ID: 5, Schema: oneFieldRecord("Cart", "int")}})
+	l.operate("share", "create", "out", "--bucket", l.bucket)
+	l.must(l.dialControl().PutGrant(l.ctx, client.AccessGrant{Name: "write", Group: "prod", Share: "default", Access: "produce", Create: true}))
+	l.addAgent("prod-1", "prod", rolesOf("produce"), func(c *agent.Config) { c.Sources = []string{source} })
+	l.addAgent("mirror-1", "prod", rolesOf("mirror"), func(c *agent.Config) { c.Kafka = l.address("prod-1") })
+	l.create("carts", 1)
+	l.operate("topic", "alter", "carts", "--registry", "corp", "--registry-group", "prod")
+	l.operate("mirror", "create", "copy", "--from", "carts", "--share", "out", "--group", "prod", "--freshness", "100ms", "--yes")
+	l.produce(l.client("prod"), &kgo.Record{Topic: "carts", Value: []byte(withSchemaID(9, "\x0e"))})
+	reports := func(want bool) {
+		for line, words := range map[string]string{"status": "can't decode all of mirror copy", "mirror describe copy": "name the schema 9"} {
+			eventually.True(t, fmt.Sprintf("%s says %q: %t", line, words, want), func() bool {
+				_, stdout, _ := command(t, append(strings.Fields(line), "--output", "json", "--control", l.controlAddr())...)
+				return stdout != "" && strings.Contains(stdout, words) == want
+			})
+		}
+	}
+	reports(true)
+	l.operate("topic", "alter", "carts", "--forget-missing-schemas")
+	reports(false)
+}

@@ -20,6 +20,7 @@ import (
 type contractFlags struct {
 	flags                *pflag.FlagSet
 	contract, listFields bool
+	forgetMissing        bool
 	registry, group      string
 }
 
@@ -30,12 +31,15 @@ func addContractFlags(cmd *cobra.Command) *contractFlags {
 		f.BoolVar(&c.listFields, "list-fields", false, "show the fields of its schema to all who can find the topic, also without a grant")
 		f.StringVar(&c.registry, "registry", "", "outside registry whose ids the records have, as named in the agents' --source; '' for none")
 		f.StringVar(&c.group, "registry-group", "", "group whose agents copy from that registry; default: the one that writes the topic")
+		if cmd.Name() == "alter" {
+			f.BoolVar(&c.forgetMissing, "forget-missing-schemas", false, "stop reporting the schemas that couldn't be copied, until a record names them again")
+		}
 	})
 	return c
 }
 
 func (c *contractFlags) given() bool {
-	return slices.ContainsFunc([]string{"contract", "list-fields", "registry", "registry-group"}, c.flags.Changed)
+	return slices.ContainsFunc([]string{"contract", "list-fields", "registry", "registry-group", "forget-missing-schemas"}, c.flags.Changed)
 }
 
 // check comes before the command's other changes.
@@ -51,7 +55,7 @@ func (c *contractFlags) put(ctx context.Context, o *cli.Operator, name string) e
 	if !c.given() {
 		return nil
 	}
-	r := &controlpb.AlterTopicSchemasRequest{Topic: name, RegistryGroup: c.group}
+	r := &controlpb.AlterTopicSchemasRequest{Topic: name, RegistryGroup: c.group, ForgetMissing: c.forgetMissing}
 	if c.flags.Changed("contract") {
 		r.Contract = &c.contract
 	}
