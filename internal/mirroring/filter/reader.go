@@ -46,6 +46,8 @@ const (
 type Reader struct {
 	lookup  Schemas
 	schemas map[schema.Tag]foundSchema
+	last    foundSchema // most records have the schema of the record before
+	lastTag schema.Tag
 	running map[*Filter]*running
 
 	record          record.Content
@@ -147,6 +149,9 @@ func (r *Reader) parse(v *value, format string) error {
 }
 
 func (r *Reader) schema(tag schema.Tag) (Schema, error) {
+	if r.last.Schema != nil && tag == r.lastTag {
+		return r.last.Schema, nil
+	}
 	found, known := r.schemas[tag]
 	if !known {
 		if found.Schema, found.err = r.lookup.Find(tag); found.Schema == nil && found.err == nil {
@@ -156,6 +161,9 @@ func (r *Reader) schema(tag schema.Tag) (Schema, error) {
 			clear(r.schemas)
 		}
 		r.schemas[tag] = found
+	}
+	if found.err == nil {
+		r.last, r.lastTag = found, tag
 	}
 	return found.Schema, found.err
 }

@@ -57,6 +57,11 @@ func (d *decoder) whole(s *Schema) error {
 }
 
 func (d *decoder) long() (int64, error) {
+	if d.at < len(d.in) && d.in[d.at] < 0x80 { // most lengths and branches have one byte
+		b := int64(d.in[d.at])
+		d.at++
+		return (b >> 1) ^ -(b & 1), nil
+	}
 	n, size := binary.Varint(d.in[d.at:])
 	if size == 0 {
 		return 0, errShort

@@ -59,7 +59,14 @@ func (d *decoder) block() (int64, error) {
 	return count, err
 }
 
-func (d *decoder) skip(s *Schema) error { return d.value(s, 0) }
+// skip moves past a value of a vetted payload, whose strings need no second check.
+func (d *decoder) skip(s *Schema) error {
+	if s.kind != kindString {
+		return d.value(s, 0)
+	}
+	_, err := d.sized()
+	return err
+}
 
 // enter moves to a part of a value, and returns its type. That is nil if there is no such part.
 func (d *decoder) enter(s *Schema, part string) (*Schema, error) {

@@ -43,7 +43,7 @@ func (s *Schema) Doubtful(payload []byte) bool {
 }
 
 func (s *Schema) fits(m protoreflect.MessageDescriptor, body []byte) bool {
-	return m != nil && new(walker).message(s.plans[m], body, 0) == nil
+	return m != nil && new(walker).message(s.planOf(m), body, 0) == nil
 }
 
 func (s *Schema) named(payload []byte, skipsEntries bool) (m protoreflect.MessageDescriptor, body []byte, err error) {
@@ -58,10 +58,10 @@ func (s *Schema) named(payload []byte, skipsEntries bool) (m protoreflect.Messag
 	for range max(count, 1) {
 		i, n := binary.Varint(payload)
 		if skipsEntries && m != nil && i >= 0 {
-			if i >= int64(len(s.plans[m].nested)) {
+			if i >= int64(len(s.planOf(m).nested)) {
 				return nil, nil, errIndexes
 			}
-			i = int64(s.plans[m].nested[i].Index())
+			i = int64(s.planOf(m).nested[i].Index())
 		}
 		if n <= 0 || i < 0 || i >= int64(messages.Len()) || messages.Get(int(i)).IsMapEntry() {
 			return nil, nil, errIndexes
@@ -78,7 +78,7 @@ func (s *Schema) Check(payload []byte) error {
 	if err != nil {
 		return err
 	}
-	return new(walker).message(s.plans[m], body, 0)
+	return new(walker).message(s.planOf(m), body, 0)
 }
 
 // plan has what checking and filters need of a message.

@@ -21,7 +21,7 @@ func (s *Schema) Find(payload []byte, path field.Path) (field.Value, error) {
 	if len(path) == 1 && path[0] == typeKey && m != s.file.Messages().Get(0) {
 		return field.Value{Kind: field.String, Text: []byte(m.FullName())}, nil
 	}
-	return s.plans[m].find(body, path)
+	return s.planOf(m).find(body, path)
 }
 
 // find looks into a message that is printed by its fields.

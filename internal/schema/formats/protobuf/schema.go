@@ -3,6 +3,7 @@
 package protobuf
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"iter"
@@ -26,6 +27,7 @@ type Schema struct {
 	file  protoreflect.FileDescriptor
 	types *dynamicpb.Types
 	plans plans
+	first *plan // of the first message, which most records have
 
 	spelled bool // the text has the entries of maps as messages
 }
@@ -82,10 +84,17 @@ func parse(files []*source.File, every bool) (*Schema, []source.Form, error) {
 		}
 	}
 	for _, m := range allMessages(root.file.Messages()) {
-		root.plans.of(m)
+		root.first = cmp.Or(root.first, root.plans.of(m))
 	}
 	root.plans.markAmbiguous(root.file, false)
 	return root, forms, nil
+}
+
+func (s *Schema) planOf(m protoreflect.MessageDescriptor) *plan {
+	if m == s.first.of {
+		return s.first
+	}
+	return s.plans[m]
 }
 
 // view returns the files that f can import. If two versions of a file have one name, the nearest counts, and the view is ambiguous: it

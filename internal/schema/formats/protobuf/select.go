@@ -20,7 +20,7 @@ func (s *Schema) Select(out, payload []byte, passes *field.Selection, hash field
 		return nil, err
 	}
 	w := selector{append(out, payload[:len(payload)-len(body)]...), hash, former, 4096 + 64*len(payload)}
-	err = w.fields(s.plans[m], body, passes)
+	err = w.fields(s.planOf(m), body, passes)
 	return w.out, err
 }
 

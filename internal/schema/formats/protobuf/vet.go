@@ -22,10 +22,10 @@ func (s *Schema) Vet(payload []byte) error {
 		return err
 	}
 	m, body, err := s.named(payload, false)
-	if err != nil || s.plans[m].ambiguous { // after an error here, Check has taken Java's count
+	if err != nil || s.planOf(m).ambiguous { // after an error here, Check has taken Java's count
 		return errAmbiguous
 	}
-	return s.plans[m].vet(body, new(int))
+	return s.planOf(m).vet(body, new(int))
 }
 
 // declarer is a file or a message.
