@@ -18,6 +18,7 @@ type shop struct {
 	orders topic.Topic
 	view   View
 	visits int
+	mirror bool // orders is a mirror of a topic in this cluster
 }
 
 func (s *shop) Rules() uint32                { return s.rules }
@@ -29,6 +30,8 @@ func (s *shop) TopicWithID(topic.ID) *topic.Topic { return &s.orders }
 func (*shop) May(Action, *topic.Topic) error      { return nil }
 
 func (*shop) Changed(*topic.Topic) {}
+
+func (s *shop) Mirrored(topic.ID) (mirror, inherits bool) { return s.mirror, s.mirror }
 
 func newShop(rules uint32, owners ...string) *shop {
 	s := &shop{rules: rules, owners: owners, orders: topic.Topic{Name: "orders", ID: topic.ID{1}}}
@@ -72,6 +75,15 @@ func TestI4ForgettingMissingSchemasNeedsItsRules(t *testing.T) {
 		if wanted := s.view.r.Of(s.orders.ID).GetWanted(); len(wanted) != left || wanted[left-1].GetId() != 2 || (err == nil) != (left == 1) {
 			t.Errorf("rules %d: %v, %v", rules, wanted, err)
 		}
+	}
+}
+
+func TestAMirrorForgetsMissingSchemasOnlyWithItsSource(t *testing.T) {
+	s := newShop(base.RegistryRules)
+	s.mirror = true
+	alter := &controlpb.SchemasCommand_Alter{Alter: &controlpb.AlterTopicSchemasRequest{ForgetMissing: true}}
+	if _, err := s.view.Prepare(&controlpb.SchemasCommand{TopicId: s.orders.ID[:], Op: alter}, nil); schema.CodeOf(err) != schema.NotPermitted {
+		t.Errorf("got %v, want a refusal", err)
 	}
 }
 
