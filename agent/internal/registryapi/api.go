@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/kafka/aclgate"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
@@ -107,7 +108,7 @@ func (a *API) Answer(ctx context.Context, in *wire.HTTPRequest) wire.HTTPAnswer 
 			return a.answer(http.StatusOK, result)
 		case code == 0 && notYet != nil && ctx.Err() != nil:
 			return a.failure(notYet)
-		case code != schema.NotYet && code != schema.TooOften, !sleep(ctx, retryPause):
+		case code != schema.NotYet && code != schema.TooOften, !sched.Pause(ctx, retryPause):
 			return a.failure(err)
 		}
 		notYet = err
@@ -162,14 +163,4 @@ func (a *API) answer(status int, result any) wire.HTTPAnswer {
 	}
 	a.requests.WithLabelValues(strconv.Itoa(status)).Inc()
 	return wire.HTTPAnswer{Status: status, ContentType: contentType, Body: body.Bytes()}
-}
-
-// sleep returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

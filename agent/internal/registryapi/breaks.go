@@ -7,6 +7,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
@@ -15,7 +16,7 @@ const breaksInterval = 30 * time.Second
 // WatchBreaks counts the recent breaks of the topics that the group may read, and logs each once, until the agent ends.
 func (a *API) WatchBreaks() {
 	var logged map[breakID]bool
-	for again := true; again; again = sleep(a.Life, breaksInterval) {
+	for again := true; again; again = sched.Pause(a.Life, breaksInterval) {
 		topics, err := a.Control.ListTopicSchemas(a.Life, &controlpb.ListTopicSchemasRequest{RecentBreaks: true})
 		switch {
 		case err == nil:

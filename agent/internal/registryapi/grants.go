@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
@@ -57,7 +58,7 @@ func (a *API) ConfirmGrants() {
 				a.cache.wake()
 				pause = time.Second
 			}
-			if !sleep(a.Life, pause) {
+			if !sched.Pause(a.Life, pause) {
 				return
 			}
 		}

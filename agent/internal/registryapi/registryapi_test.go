@@ -20,6 +20,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka/aclgate"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/wire"
@@ -54,7 +55,7 @@ func withRig(t *testing.T, test func(*rig)) {
 
 func (r *rig) reach(ctx context.Context) error {
 	r.asked.Add(1)
-	for sleep(ctx, 10*time.Millisecond) {
+	for sched.Pause(ctx, 10*time.Millisecond) {
 		if r.older.Load() {
 			return client.ErrOlder
 		} else if !r.away.Load() {
