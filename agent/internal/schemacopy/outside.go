@@ -29,6 +29,7 @@ import (
 const (
 	requestTimeout      = 5 * time.Second
 	maxAnswerBytes      = 4 << 20
+	maxListBytes        = 32 << 20 // of all pages
 	guidsPath           = "/schemas/guids/"
 	maxRedirects        = 3
 	pageItems, maxItems = 1000, 200_000
@@ -143,7 +144,7 @@ var (
 
 // list reads all pages of a list. The path has a query. A registry may send fewer items than it is asked for, or ignore offset and limit.
 func list[T comparable](ctx context.Context, o *outside, path string) (all []T, _ error) {
-	for len(all) <= maxItems {
+	for size := 0; len(all) <= maxItems && size <= maxListBytes; {
 		var page []T
 		if err := o.get(ctx, fmt.Sprintf("%s&offset=%d&limit=%d", path, len(all), pageItems), &page); err != nil {
 			return nil, err
@@ -151,9 +152,9 @@ func list[T comparable](ctx context.Context, o *outside, path string) (all []T, 
 		if len(page) == 0 || (len(all) > 0 && slices.Contains(page, all[0])) {
 			return all, nil
 		}
-		all = append(all, page...)
+		all, size = append(all, page...), size+len(fmt.Sprint(page))
 	}
-	return nil, unfit("a list of the registry has more than %d items", maxItems)
+	return nil, unfit("a list of the registry has more than %d items or %d MiB", maxItems, maxListBytes>>20)
 }
 
 // showsAny returns a fault if the registry lists no subject. Its 404 then proves nothing: Karapace answers a login without rights so.

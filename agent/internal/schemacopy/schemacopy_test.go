@@ -430,3 +430,24 @@ func FuzzAnswer(f *testing.F) {
 		}
 	})
 }
+
+func TestAListWithoutEndIsRefused(t *testing.T) {
+	for length, most := range map[int]int{1: maxItems/pageItems + 1, 3000: maxListBytes/(3000*pageItems) + 1} {
+		withRig(t, func(r *rig) {
+			pages := 0
+			r.Fail(func(w http.ResponseWriter, q *http.Request) {
+				if q.URL.Path != "/endless" {
+					http.NotFound(w, q)
+					return
+				}
+				pages++
+				name := fmt.Sprintf(`"%0*d"`, length, pages)
+				fmt.Fprintf(w, "[%s%s]", strings.Repeat(name+",", pageItems-1), name)
+			})
+			_, err := list[string](r.t.Context(), r.values.copier.registry, "/endless"+withDeleted)
+			if !strings.Contains(fmt.Sprint(err), "200000 items or 32 MiB") || pages > most {
+				t.Errorf("names of %d bytes: %v after %d pages", length, err, pages)
+			}
+		})
+	}
+}
