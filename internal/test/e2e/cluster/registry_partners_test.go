@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -143,6 +144,9 @@ func (l *boundCluster) ownersSettingsBindPartners() {
 	shop, supplier := l.registryAt("shop-1", ""), l.registryAt("supplier-1", "")
 	names := []string{"$int", registration("Order", "int"), "$long", registration("Order", "long"), "$string", registration("Order", "string")}
 	shop.plays("POST /subjects/in-orders-value/versions $int => 200", names...)
+	if shown := l.run("schema", "show", "in-orders"); !strings.Contains(shown, "unless the topic's owner") {
+		l.t.Errorf("schema show doesn't say whose default counts:\n%s", shown)
+	}
 	supplier.plays(`
 		PUT /config {"compatibility":"NONE"} => 200
 		POST /subjects/in-orders-value/versions $string => 409

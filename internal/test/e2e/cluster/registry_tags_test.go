@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/agent"
@@ -109,4 +110,25 @@ func TestStatusReportsWhatAMirrorsReadersCannotDecode(t *testing.T) {
 	reports(true)
 	l.operate("topic", "alter", "carts", "--forget-missing-schemas")
 	reports(false)
+}
+
+func TestStatusAdvisesAMirrorOfKafkaWithoutARegistry(t *testing.T) {
+	t.Parallel()
+	l := startControl(t)
+	kafka, err := kfake.NewCluster(kfake.SeedTopics(1, "carts"))
+	l.must(err)
+	t.Cleanup(kafka.Close)
+	file := filepath.Join(l.dir, "old.yaml")
+	l.must(os.WriteFile(file, fmt.Appendf(nil, "kafka: {brokers: [%q], topics: [carts]}", kafka.ListenAddrs()[0]), 0o600))
+	l.operate("share", "create", "out", "--bucket", l.bucket)
+	l.must(l.dialControl().PutGrant(l.ctx, client.AccessGrant{Name: "write", Group: "prod", Share: "default", Access: "produce"}))
+	l.addAgent("prod-1", "prod", rolesOf("produce"))
+	l.addAgent("mirror-1", "prod", rolesOf("mirror"), func(c *agent.Config) { c.Sources, c.Kafka = []string{"old=" + file}, l.address("prod-1") })
+	l.operate("mirror", "create", "baskets", "--from", "old/carts", "--share", "out", "--group", "prod", "--freshness", "100ms", "--yes")
+	l.produce(l.client("prod", kgo.SeedBrokers(kafka.ListenAddrs()...)), &kgo.Record{Topic: "carts", Value: []byte(withSchemaID(7, "\x0e"))})
+	eventually.True(t, "status advises a registry", func() bool {
+		_, stdout, _ := command(t, "status", "--output", "json", "--control", l.controlAddr())
+		return strings.Contains(stdout, "isthmus topic alter MIRROR --registry SOURCE")
+	})
+	l.operate("topic", "alter", "baskets", "--registry", "old")
 }
