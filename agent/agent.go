@@ -173,7 +173,7 @@ func (a *Agent) buildRoles(_, _ context.Context) (err error) {
 		a.producer, err = produce.NewRunner(a.config.Produce, produce.Deps{
 			Sequencer: sequencer{a.client, a.membership, a.config.Group}, Uploader: a.stores.putter, Log: a.log, Metrics: a.deps.Registry, Meter: a.meter, Wall: a.deps.Wall,
 			Transactions: a.client, Group: a.config.Group, ACLs: a.rules.gate, Tracer: a.deps.Tracer, Peers: relayPeers{a}, Changes: a.membership,
-			Contracts: a.contracts, HeldBack: &a.heldBack,
+			Contracts: a.contracts, HeldBack: &a.heldBack, Aliases: a.aliasesAt,
 		})
 		if err != nil {
 			return err

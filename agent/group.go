@@ -5,6 +5,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/agentgroup"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/kafka/alias"
 	"github.com/isthmusdata/isthmus/internal/kafka/broker"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -53,6 +54,11 @@ type brokerGroup struct {
 // groupAt returns the group as the clients of a listener see it.
 func (a *Agent) groupAt(listener string) broker.Group {
 	return brokerGroup{a.group, a.group.At(listener)}
+}
+
+// aliasesAt returns the broker ids that a client of a listener knows.
+func (a *Agent) aliasesAt(listener, clientID string) *alias.View {
+	return broker.Aliases(a.groupAt(listener), clientID)
 }
 
 func (n brokerGroup) Self() broker.Member { return asBroker(n.view.Self()) }

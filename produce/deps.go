@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/internal/kafka/aclgate"
+	"github.com/isthmusdata/isthmus/internal/kafka/alias"
 	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/obs/tracing"
 	"github.com/isthmusdata/isthmus/internal/schema/contract"
@@ -45,6 +46,8 @@ type Deps struct {
 	Contracts *contract.Cache
 	// HeldBack collects the producers that are slowed down by their own settings. It may be nil.
 	HeldBack *HeldBack
+	// Aliases returns the broker ids that Metadata has for a client of a listener. If it is nil, redirects name real ids.
+	Aliases func(listener, clientID string) *alias.View
 }
 
 // Changes applies changes of topics to the agent's cache. Its methods block the goroutine that reads the connection, so no later batch

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/kafka/alias"
 	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
@@ -18,8 +19,9 @@ const window = 5
 // flow tracks the requests of a connection, to learn when the client waits at its limit of requests in flight. Its methods take the time as
 // an argument. pace.go shortens such waits, and held_back.go reports the waits that remain.
 type flow struct {
-	cfg     *Config
-	library slowproducer.Library
+	cfg         *Config
+	library     slowproducer.Library
+	connections int // how many the client asks for, to each agent
 
 	mu       sync.Mutex
 	inFlight int
@@ -58,14 +60,14 @@ func (s *stall) bunched(cfg *Config) bool {
 type flowKey struct{}
 
 // flowOf returns the statistics of a connection's Produce requests, or nil if conn is nil. Only the goroutine that reads conn may call it.
-func (h *Handler) flowOf(conn *wire.Conn) *flow {
+func (h *Handler) flowOf(conn *wire.Conn, clientID string) *flow {
 	if conn == nil {
 		return nil
 	}
 	f, known := conn.Value(flowKey{}).(*flow)
 	if !known {
 		software, _ := conn.Software()
-		f = &flow{cfg: &h.cfg, library: slowproducer.LibraryOf(software)}
+		f = &flow{cfg: &h.cfg, library: slowproducer.LibraryOf(software), connections: alias.Asked(clientID)}
 		conn.SetValue(flowKey{}, f)
 		conn.AtEnd(func() { h.runner.deps.HeldBack.note(f, nil) })
 	}
@@ -74,7 +76,7 @@ func (h *Handler) flowOf(conn *wire.Conn) *flow {
 
 // follow adds a request's accepted batches to the statistics of its connection, and notes whether the client's settings slow it down.
 func (h *Handler) follow(r *wire.Request, p *pending, batches []*Batch) {
-	f := h.flowOf(r.Conn)
+	f := h.flowOf(r.Conn, r.ClientID)
 	if f == nil || p.req.Acks == 0 {
 		return
 	}
@@ -122,7 +124,7 @@ func (f *flow) arrive(now time.Duration, batches []*Batch) (records int, found *
 	return r.records, found, judged
 }
 
-// largeRequest is the size of a request, in bytes, above which a client gains little from changing its settings.
+// largeRequest is the size of a request, in bytes, above which a client gains little from a longer linger or larger batches.
 const largeRequest = slowproducer.AdvisedRequest / 2
 
 // answer removes an answered request, and returns how long the client should pause. next is the time until the next segment, or 0.

@@ -1,6 +1,7 @@
 package produce
 
 import (
+	"cmp"
 	"encoding/binary"
 	"io"
 	"math/rand/v2"
@@ -18,11 +19,13 @@ import (
 // model is a producer that behaves like a client library, in steps of a millisecond.
 type model struct {
 	software      string
-	rate          int // records a second
-	size          int // bytes of a value
+	id            string // empty: app
+	rate          int    // records a second
+	size          int    // bytes of a value
 	partitions    int
 	linger        time.Duration
 	batch         int  // bytes
+	request       int  // bytes; 0: as much as one advised batch
 	limit         int  // requests in flight
 	buffer        int  // records; 0: no limit
 	burst         int  // the program sends so many records and waits for all of them; 0: it sends at its rate
@@ -139,7 +142,7 @@ func (m *model) connect(c *client, seed uint64) {
 }
 
 func (m *model) write(req kmsg.Request) {
-	if _, err := m.client.conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID("app")).AppendRequest(nil, req, 0)); err != nil {
+	if _, err := m.client.conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID(cmp.Or(m.id, "app"))).AppendRequest(nil, req, 0)); err != nil {
 		m.client.t.Fatal(err)
 	}
 	synctest.Wait()
@@ -186,7 +189,7 @@ func (m *model) send(now time.Time, id int64) bool {
 	for _, i := range m.random.Perm(m.partitions) {
 		q := m.queues[i]
 		n := min(len(q), perBatch)
-		if n == 0 || (m.single && !due(q)) || (len(parts) > 0 && (m.single || (len(records)+n)*m.size > slowproducer.AdvisedRequest)) {
+		if n == 0 || (m.single && !due(q)) || (len(parts) > 0 && (m.single || (len(records)+n)*m.size > cmp.Or(m.request, slowproducer.AdvisedRequest))) {
 			continue
 		}
 		parts = append(parts, part{"events", int32(i), recordtest.Batch(recordtest.Options{

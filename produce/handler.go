@@ -155,7 +155,7 @@ func (h *Handler) accept(ctx context.Context, p *pending, client *aclgate.Client
 				s.refuse(r)
 				continue
 			}
-			if h.redirected(s, topic.Partition{Topic: found.ID, Index: t.Partitions[pi].Partition}, p.req.Acks) {
+			if h.redirected(s, &found, t.Partitions[pi].Partition, p.req.Acks) {
 				continue
 			}
 			if bad := h.checkCurrent(ctx, s, &found, &t.Partitions[pi], now); bad != nil {

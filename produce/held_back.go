@@ -18,6 +18,8 @@ const (
 	leastGain = 20 * time.Millisecond
 	// defaultBatch is the default size of a batch in Java and Python, in bytes.
 	defaultBatch = 16 << 10
+	// defaultRequest is Java's default max.request.size, in bytes.
+	defaultRequest = 1 << 20
 )
 
 // measure holds the statistics of a connection for one period of measureFor.
@@ -25,6 +27,7 @@ type measure struct {
 	from                              time.Duration
 	requests, batches, bytes, records int
 	largest                           int       // the size of the largest batch, in bytes
+	largestRequest                    int       // in bytes
 	compressed                        bool      // at least one batch was compressed
 	partitions                        [4]uint64 // the partitions that got batches, as a bit set of their hashes
 	longest                           int64     // the most milliseconds between the first and the last record of any batch
@@ -61,13 +64,14 @@ func (m *measure) resumed(s *stall, lag time.Duration, cfg *Config) {
 // add adds a request to a connection's statistics. before and after are the numbers of records in flight without and with the request.
 func (m *measure) add(batches []*Batch, before, after int, l slowproducer.Library) {
 	m.requests, m.batches, m.records = m.requests+1, m.batches+len(batches), m.records+after-before
+	earlier := m.bytes
 	for _, b := range batches {
 		m.bytes, m.largest, m.compressed = m.bytes+len(b.Bytes), max(m.largest, len(b.Bytes)), m.compressed || b.Bytes.Codec() != 0
 		m.longest = max(m.longest, b.Bytes.MaxTimestamp()-b.Bytes.FirstTimestamp())
 		hash := b.Partition.Topic[0] + byte(b.Partition.Index)
 		m.partitions[hash/64] |= 1 << (hash % 64)
 	}
-	m.maxRecords = max(m.maxRecords, after)
+	m.maxRecords, m.largestRequest = max(m.maxRecords, after), max(m.largestRequest, m.bytes-earlier)
 	if near := bufferOf(l, m.maxRecords) * 9 / 10; before < near && after >= near {
 		m.filled++
 	}
@@ -104,13 +108,17 @@ func (f *flow) judge(now time.Duration) *slowproducer.Producer {
 	case full && (manyInFlight || m.bytes/m.filled <= window*largeRequest):
 		p.Cause, p.Possible = slowproducer.Buffer, 2*p.Bytes
 	case f.library == slowproducer.Librdkafka:
-		// With idempotence, librdkafka mostly has one request in flight for each partition, and five in all. So a longer linger helps only with
-		// more than five partitions. If the linger is long enough already, no batch's timestamps span much more than the time between two
-		// requests for its partition.
-		if f.limit != window || partitions <= window || !mostly(m.stalled) || m.longest < turn.Milliseconds()*7/2 {
+		// With idempotence, librdkafka mostly has one request in flight for each partition, and five in all. So the advice helps only with
+		// more than five partitions, and only as long as librdkafka sends one partition in each request. If a long linger has ended the
+		// waits, no batch's timestamps span much more than the time between two requests for its partition.
+		if f.limit != window || partitions <= window || m.batches != m.requests || !mostly(m.stalled) || m.longest < turn.Milliseconds()*7/2 {
 			return nil
 		}
-		p.Cause, p.Wait = slowproducer.Partitions, turn
+		p.Cause, p.Wait, p.Connections = slowproducer.Partitions, turn, slowproducer.ConnectionsFor(partitions, f.connections)
+	case f.library == slowproducer.Java && f.limit == window && m.stalls >= leastStalls && m.stalled >= took/2 && m.fullRequests(partitions):
+		// A request has at most one batch of each partition. Larger requests take longer, so count on only half of the advised size.
+		size := min(partitions*(m.bytes/m.batches)*3/4, slowproducer.JavaRequest/2)
+		p.Cause, p.Possible = slowproducer.Requests, int64(float64(m.requests*size)/took.Seconds())
 	// franz-go and Sarama have large batches by default.
 	case mostly(m.backlog) && m.fullBatches(f.limit) && f.library != slowproducer.FranzGo && f.library != slowproducer.Sarama:
 		// Estimate the throughput with larger batches. Large batches seldom fill a request exactly, so assume that they fill 3/4.
@@ -137,6 +145,13 @@ func (m *measure) fullBatches(limit int) bool {
 		return mean >= defaultBatch/2 && mean <= defaultBatch*5/4
 	}
 	return mean >= defaultBatch*3/4 && mean >= m.largest*3/4
+}
+
+// fullRequests reports whether Java's default limit has kept batches out of the client's requests, and the batches of all its partitions would
+// make a request twice as large. The limit applies to estimated sizes, so compressed batches may exceed it a little.
+func (m *measure) fullRequests(partitions int) bool {
+	request, batch := m.bytes/m.requests, m.bytes/m.batches
+	return m.largestRequest <= defaultRequest*5/4 && request+batch >= defaultRequest*7/8 && partitions*batch >= 2*request
 }
 
 // HeldBack collects the producers that are slowed down by their own settings. The zero value is ready for use.

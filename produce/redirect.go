@@ -47,10 +47,10 @@ func (h *Handler) RedirectAt(next func(listener string, p topic.Partition) (Lead
 }
 
 // redirected answers a partition with NOT_LEADER_OR_FOLLOWER (6) if this agent is stopping and sends the client to another agent. Requests
-// with acks=0 are always served, because they have no answer.
-func (h *Handler) redirected(s *slot, p topic.Partition, acks int16) bool {
-	r := h.redirect.Load()
-	if r == nil || acks == 0 {
+// with acks=0 are always served, because they have no answer. A partition that doesn't exist has no leader, and is refused here.
+func (h *Handler) redirected(s *slot, t *topic.Topic, index int32, acks int16) bool {
+	r, p := h.redirect.Load(), topic.Partition{Topic: t.ID, Index: index}
+	if r == nil || acks == 0 || checkPartition(t, index) != nil {
 		return false
 	}
 	now := time.Since(r.began)
@@ -62,6 +62,10 @@ func (h *Handler) redirected(s *slot, p topic.Partition, acks int16) bool {
 	if !ok {
 		return false
 	}
+	if aliases := h.runner.deps.Aliases; aliases != nil && !s.p.redirected {
+		s.p.aliases, s.p.redirected = aliases(s.p.listener, s.p.clientID), true
+	}
+	leader.NodeID = s.p.aliases.Leader(p, leader.NodeID)
 	s.leader = &leader
 	s.answer = Answer{Code: kafka.NotLeaderForPartition, Offset: topic.NoOffset, LogStart: topic.NoOffset}
 	return true

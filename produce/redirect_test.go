@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/kafka/alias"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -64,6 +65,36 @@ func TestRedirectSkipsAcksZero(t *testing.T) {
 		defer r.seq.mu.Unlock()
 		if got := r.seq.ends[topic.Partition{Topic: topic.ID{1}}]; got != 1 {
 			t.Errorf("%d records are stored, want 1", got)
+		}
+	})
+}
+
+// A hint names the alias that Metadata has. Partitions that don't exist get no hint, so no client can make the agent count up to them.
+func TestRedirectNamesAliases(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, nil)
+		defer r.stop()
+		synctest.Wait()
+		looks := 0
+		r.runner.deps.Aliases = func(_, clientID string) *alias.View {
+			return alias.NewView(alias.Asked(clientID+",connections=2"), []int32{7}, func(topic.Partition) int32 { looks++; return 7 })
+		}
+		r.handler.Redirect(func(topic.Partition) (Leader, bool) { return Leader{NodeID: 7, Host: "other"}, true })
+		var parts []part
+		for _, index := range []int32{2, 1, 0, 1<<31 - 1, -1} {
+			parts = append(parts, part{"events", index, batchOf(1)})
+		}
+		req := request(-1, parts...)
+		req.Version = 10
+		res := (<-r.serve(req)).Body.(*kmsg.ProduceResponse)
+		for i, want := range []int32{7 + 1<<24, 7, 7 + 1<<24, -1, -1} {
+			p := res.Topics[0].Partitions[i]
+			if p.CurrentLeader.LeaderID != want || (want < 0) != (p.ErrorCode == kafka.UnknownTopicOrPartition) {
+				t.Errorf("partition %d: code %d, leader %d, want %d", p.Partition, p.ErrorCode, p.CurrentLeader.LeaderID, want)
+			}
+		}
+		if len(res.Brokers) != 2 || res.Brokers[0].NodeID != 7+1<<24 || res.Brokers[0].Host != "other" || res.Brokers[1].NodeID != 7 || looks != 3 {
+			t.Errorf("brokers %+v, after %d looks at partitions", res.Brokers, looks)
 		}
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/kafka/alias"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/obs/tracing"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -28,6 +29,9 @@ type pending struct {
 	clientID string
 	read     time.Time     // when the request was read
 	waited   time.Duration // how long the request has waited for the schemas of contracts
+
+	redirected bool        // at least one partition is, so aliases is set
+	aliases    *alias.View // the broker ids that the client knows
 
 	waiting int    // batches that are not answered
 	holding int    // batches whose bytes may still be read

@@ -15,7 +15,7 @@ func heldReport(hooks *Hooks) (all []*controlpb.HeldProducer) {
 	for _, p := range hooks.HeldBack() {
 		all = append(all, &controlpb.HeldProducer{
 			ClientId: toUTF8(p.ClientID), Software: toUTF8(p.Software), Cause: string(p.Cause),
-			BytesIn: p.Bytes, PossibleBytesIn: p.Possible, WaitMs: p.Wait.Milliseconds(),
+			BytesIn: p.Bytes, PossibleBytesIn: p.Possible, WaitMs: p.Wait.Milliseconds(), Connections: int32(p.Connections),
 		})
 	}
 	return all
@@ -27,6 +27,7 @@ func heldOf(reported []*controlpb.HeldProducer) (all []slowproducer.Producer) {
 		p, known := slowproducer.Producer{
 			ClientID: r.GetClientId(), Software: r.GetSoftware(), Cause: slowproducer.Cause(r.GetCause()),
 			Bytes: r.GetBytesIn(), Possible: r.GetPossibleBytesIn(), Wait: time.Duration(r.GetWaitMs()) * time.Millisecond,
+			Connections: int(r.GetConnections()),
 		}.Bounded()
 		if known {
 			all = append(all, p)

@@ -5139,6 +5139,7 @@ type HeldProducer struct {
 	BytesIn         int64                  `protobuf:"varint,4,opt,name=bytes_in,json=bytesIn,proto3" json:"bytes_in,omitempty"`                           // per second
 	PossibleBytesIn int64                  `protobuf:"varint,5,opt,name=possible_bytes_in,json=possibleBytesIn,proto3" json:"possible_bytes_in,omitempty"` // with other settings; 0: they would only shorten the wait
 	WaitMs          int64                  `protobuf:"varint,6,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`                              // its meaning depends on the cause; 0: none
+	Connections     int32                  `protobuf:"varint,7,opt,name=connections,proto3" json:"connections,omitempty"`                                  // to each agent, that it should ask for; 0: no such advice
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -5211,6 +5212,13 @@ func (x *HeldProducer) GetPossibleBytesIn() int64 {
 func (x *HeldProducer) GetWaitMs() int64 {
 	if x != nil {
 		return x.WaitMs
+	}
+	return 0
+}
+
+func (x *HeldProducer) GetConnections() int32 {
+	if x != nil {
+		return x.Connections
 	}
 	return 0
 }
@@ -10612,14 +10620,15 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"ShareFault\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xbd\x01\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xdf\x01\n" +
 	"\fHeldProducer\x12\x1b\n" +
 	"\tclient_id\x18\x01 \x01(\tR\bclientId\x12\x1a\n" +
 	"\bsoftware\x18\x02 \x01(\tR\bsoftware\x12\x14\n" +
 	"\x05cause\x18\x03 \x01(\tR\x05cause\x12\x19\n" +
 	"\bbytes_in\x18\x04 \x01(\x03R\abytesIn\x12*\n" +
 	"\x11possible_bytes_in\x18\x05 \x01(\x03R\x0fpossibleBytesIn\x12\x17\n" +
-	"\await_ms\x18\x06 \x01(\x03R\x06waitMs\":\n" +
+	"\await_ms\x18\x06 \x01(\x03R\x06waitMs\x12 \n" +
+	"\vconnections\x18\a \x01(\x05R\vconnections\":\n" +
 	"\n" +
 	"ShareMeter\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x16\n" +

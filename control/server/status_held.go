@@ -10,7 +10,7 @@ func heldProducers(reports []*controlpb.HeldProducer) (all []*controlpb.HeldProd
 	for _, p := range reports[:min(len(reports), slowproducer.MaxOfAgent)] {
 		all = append(all, &controlpb.HeldProducer{
 			ClientId: slowproducer.Text(p.GetClientId()), Software: slowproducer.Text(p.GetSoftware()), Cause: slowproducer.Text(p.GetCause()),
-			BytesIn: p.GetBytesIn(), PossibleBytesIn: p.GetPossibleBytesIn(), WaitMs: p.GetWaitMs(),
+			BytesIn: p.GetBytesIn(), PossibleBytesIn: p.GetPossibleBytesIn(), WaitMs: p.GetWaitMs(), Connections: p.GetConnections(),
 		})
 	}
 	return all

@@ -20,7 +20,7 @@ func TestAgentsReportHeldBackProducers(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	one := slowproducer.Producer{ClientID: "app", Software: "kgo", Cause: slowproducer.Buffer, Bytes: 1, Possible: 2, Wait: 3 * time.Millisecond}
+	one := slowproducer.Producer{ClientID: "app", Software: "kgo", Cause: slowproducer.Buffer, Bytes: 1, Possible: 2, Wait: 3 * time.Millisecond, Connections: 4}
 	report := func(agent, group string, producers *[]slowproducer.Producer) *client.Membership {
 		m := client.NewMembership(b.dial(), client.LoginRequest{Agent: agent, Group: group, Roles: []string{control.RoleProduce}}, client.Hooks{
 			Granted: func(client.Grant) {}, Ended: func(uint64) {}, Seeds: func([]string) {}, HeldBack: func() []slowproducer.Producer { return *producers },

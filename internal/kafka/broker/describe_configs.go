@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -11,17 +12,37 @@ import (
 )
 
 // DescribeConfigs is tunnelled. The answer has every config of a topic with its source, synonyms
-// (version 1) and documentation (version 3). Unlike Metadata, it has room to say that an unknown topic may lack a grant.
+// (version 1) and documentation (version 3). Unlike Metadata, it has room to say that an unknown topic may lack a grant. An alias from
+// the client's Metadata has the configs of its agent.
 func (b *broker) describeConfigs() wire.API {
 	return b.api(kmsg.DescribeConfigs, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
+		asked := b.replaceAliases(r)
 		resp := b.call(ctx, r, describeConfigsFailed).(*kmsg.DescribeConfigsResponse)
 		for i := range resp.Resources {
-			if res := &resp.Resources[i]; res.ErrorCode == kafka.UnknownTopicOrPartition {
+			res := &resp.Resources[i]
+			if name, replaced := asked[i]; replaced {
+				res.ResourceName = name
+			}
+			if res.ErrorCode == kafka.UnknownTopicOrPartition {
 				res.ErrorMessage = new(topic.Hidden(b.GroupName, res.ResourceName))
 			}
 		}
 		return resp, nil
 	})
+}
+
+// replaceAliases puts real broker ids into a DescribeConfigs request. It returns the names that it has replaced, by their positions, which
+// are the same in the response.
+func (b *broker) replaceAliases(r *wire.Request) map[int]string {
+	resources, asked := r.Body.(*kmsg.DescribeConfigsRequest).Resources, map[int]string{}
+	aliases := Aliases(b.brokersOf(r), r.ClientID)
+	for i, res := range resources {
+		id, err := strconv.ParseInt(res.ResourceName, 10, 32)
+		if agent := aliases.Agent(int32(id)); err == nil && res.ResourceType == kmsg.ConfigResourceTypeBroker && agent != int32(id) {
+			asked[i], resources[i].ResourceName = res.ResourceName, strconv.Itoa(int(agent))
+		}
+	}
+	return asked
 }
 
 func describeConfigsFailed(r kmsg.Request, f fault) kmsg.Response {

@@ -20,6 +20,7 @@ import (
 //
 //   - A cursor with a negative partition, or with a topic that the request doesn't name, gets INVALID_REQUEST (42).
 //   - Topics that the ACLs don't let the client describe come last, with TOPIC_AUTHORIZATION_FAILED (29).
+//   - Leaders have their real ids, never aliases. Java's admin client looks them up in the answer to DescribeCluster.
 //   - While the control plane doesn't answer, the topics come from the cache, as for Metadata.
 func (b *broker) describeTopicPartitions() wire.API {
 	return withWeight(localWeight, b.inVersions(kmsg.DescribeTopicPartitions, 0, 0, b.serveTopicPartitions))
@@ -116,8 +117,7 @@ func (b *broker) topicsFrom(ctx context.Context, r *wire.Request, client *aclgat
 
 // fillPage adds topics to the response until it is full, and then the cursor.
 func (b *broker) fillPage(r *wire.Request, resp *kmsg.DescribeTopicPartitionsResponse, wanted []wantedTopic, from kmsg.DescribeTopicPartitionsRequestCursor) {
-	group := b.brokersOf(r)
-	v := view{brokers: group, zone: clientZone(r.ClientID), epoch: int32(b.Incarnation()), members: group.members(), replicas: map[replicaKey][]int32{}}
+	v := b.viewOf(r)
 	room := min(max(r.Body.(*kmsg.DescribeTopicPartitionsRequest).ResponsePartitionLimit, 1), maxPagePartitions)
 	for i, w := range wanted {
 		if room == 0 || i == maxPagePartitions {

@@ -3,9 +3,9 @@
 // # Guarantees
 //
 //   - Metadata, DescribeCluster and FindCoordinator name only members of the agent's own group. The leader of a
-//     partition and the coordinator of a consumer group are only hints.
+//     partition and the coordinator of a consumer group are only hints. Only Metadata has aliases (see package alias).
 //   - Agents that know the same members name the same leaders and coordinators to a client. What clients collect from all
-//     brokers is in the answer of one agent.
+//     brokers is in the answer of one agent. A client that asks each alias gets that answer each time.
 //   - A topic is reported as unknown only after a confirmed read at the control plane. Once one agent has answered
 //     CreateTopics, every agent shows the topic.
 //   - While the control plane is unavailable, every request still gets a valid response in time, with cached data or an

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/internal/kafka/alias"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
@@ -35,6 +36,24 @@ func (g brokers) leaderOf(t *topic.Topic, index int32, zone string) Member {
 		}
 	}
 	return g.choose(Group.Leader, p, zone)
+}
+
+// Aliases returns the broker ids that Metadata has for a client. Every answer that names a leader must use them.
+func Aliases(g Group, clientID string) *alias.View {
+	connections := alias.Asked(clientID)
+	if connections == 1 {
+		return nil
+	}
+	group := brokers{g}
+	return group.aliases(connections, clientZone(clientID), group.members())
+}
+
+func (g brokers) aliases(connections int, zone string, members []Member) *alias.View {
+	ids := make([]int32, len(members))
+	for i, m := range members {
+		ids[i] = m.NodeID
+	}
+	return alias.NewView(connections, ids, func(p topic.Partition) int32 { return g.choose(Group.Leader, p, zone).NodeID })
 }
 
 // coordinatorOf returns the agent that clients in zone should use for a consumer group, a share group or a transactional id. That agent

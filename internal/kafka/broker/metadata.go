@@ -12,6 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/kafka/aclgate"
+	"github.com/isthmusdata/isthmus/internal/kafka/alias"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
@@ -21,6 +22,8 @@ import (
 //
 //   - The leader of a partition is a hint. It depends on the zone that the client names with zone= in its client.id.
 //     The leader epoch is the cluster's incarnation.
+//   - With connections=N in its client.id, a client gets N broker ids for each agent: see package alias. Every answer lists them all,
+//     because librdkafka drops a broker that is missing. The controller has its real id.
 //   - There are as many replicas as the topic's replication factor says, because tools count them.
 //   - The agent names itself as the controller. Clients don't expect brokers to agree on it: Apache Kafka names a random one.
 //   - A missing topic is created if the configuration and the client allow it. Clients can forbid it from version 4.
@@ -42,6 +45,7 @@ type allTopicsRequest struct {
 	version  int16
 	listener string
 	zone     string
+	aliases  int  // at most alias.MaxOfAgent
 	topics   bool // with the authorized operations of topics
 	cluster  bool // with those of the cluster
 }
@@ -52,7 +56,10 @@ func (b *broker) serveMetadata(ctx context.Context, r *wire.Request) (wire.Reply
 	if !asksForAll(req) {
 		return wire.Reply{Body: b.describe(ctx, r, &client)}, nil
 	}
-	key := allTopicsRequest{client.Key(), r.Version, r.Conn.Listener(), clientZone(r.ClientID), req.IncludeTopicAuthorizedOperations, req.IncludeClusterAuthorizedOperations}
+	key := allTopicsRequest{
+		client.Key(), r.Version, r.Conn.Listener(), clientZone(r.ClientID), alias.Asked(r.ClientID),
+		req.IncludeTopicAuthorizedOperations, req.IncludeClusterAuthorizedOperations,
+	}
 	body, err := b.lists.ask(ctx, key, func() ([]byte, time.Duration) {
 		// Other clients may wait for the response even if this one is gone.
 		resp := b.describe(context.WithoutCancel(ctx), r, new(b.ACLs.Client(r)))
@@ -69,19 +76,18 @@ func asksForAll(req *kmsg.MetadataRequest) bool {
 func (b *broker) describe(ctx context.Context, r *wire.Request, client *aclgate.Client) kmsg.Response {
 	req := r.Body.(*kmsg.MetadataRequest)
 	resp := kmsg.NewPtrMetadataResponse()
-	group := b.brokersOf(r)
-	self := group.Self()
-	resp.ClusterID, resp.ControllerID = new(b.ClusterID), self.NodeID
-	members := group.members()
-	for _, m := range members {
-		rb := kmsg.NewMetadataResponseBroker()
-		rb.NodeID, rb.Host, rb.Port, rb.Rack = m.NodeID, m.Host, m.Port, rack(m)
-		resp.Brokers = append(resp.Brokers, rb)
+	v := b.viewOf(r)
+	resp.ClusterID, resp.ControllerID = new(b.ClusterID), v.Self().NodeID
+	for _, m := range v.members {
+		for _, id := range v.aliases.IDs(m.NodeID) {
+			rb := kmsg.NewMetadataResponseBroker()
+			rb.NodeID, rb.Host, rb.Port, rb.Rack = id, m.Host, m.Port, rack(m)
+			resp.Brokers = append(resp.Brokers, rb)
+		}
 	}
 	if req.IncludeClusterAuthorizedOperations {
 		resp.AuthorizedOperations = b.clusterOperations(ctx, r)
 	}
-	v := view{brokers: group, zone: clientZone(r.ClientID), epoch: int32(b.Incarnation()), members: members, replicas: map[replicaKey][]int32{}}
 	wanted, code := b.wanted(ctx, r, client)
 	resp.ErrorCode = code
 	for _, f := range wanted {
@@ -297,7 +303,14 @@ type view struct {
 	zone     string
 	epoch    int32
 	members  []Member
+	aliases  *alias.View
 	replicas map[replicaKey][]int32
+}
+
+func (b *broker) viewOf(r *wire.Request) *view {
+	group, zone := b.brokersOf(r), clientZone(r.ClientID)
+	members := group.members()
+	return &view{group, zone, int32(b.Incarnation()), members, group.aliases(alias.Asked(r.ClientID), zone, members), map[replicaKey][]int32{}}
 }
 
 type replicaKey struct {
@@ -312,7 +325,7 @@ func (v *view) replicasOf(leader int32, factor int) []int32 {
 	if have := v.replicas[key]; have != nil {
 		return have
 	}
-	first := max(0, slices.IndexFunc(v.members, func(m Member) bool { return m.NodeID == leader }))
+	first := max(0, slices.IndexFunc(v.members, func(m Member) bool { return m.NodeID == v.aliases.Agent(leader) }))
 	replicas := []int32{leader}
 	for i := 1; i < factor; i++ {
 		replicas = append(replicas, v.members[(first+i)%len(v.members)].NodeID)
@@ -336,7 +349,7 @@ func (v *view) topic(w wantedTopic) kmsg.MetadataResponseTopic {
 		p := &t.Partitions[i]
 		p.Default()
 		p.Partition, p.LeaderEpoch = int32(i), v.epoch
-		p.Leader = v.leaderOf(&w.Topic, int32(i), v.zone).NodeID
+		p.Leader = v.aliases.Leader(topic.Partition{Topic: w.Topic.ID, Index: p.Partition}, v.leaderOf(&w.Topic, p.Partition, v.zone).NodeID)
 		p.Replicas = v.replicasOf(p.Leader, int(w.Topic.ReplicationFactor))
 		p.ISR = p.Replicas
 	}

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/kafka/alias"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // Library is a family of clients with the same settings.
@@ -34,6 +37,8 @@ var libraries = map[string]Library{"apache-kafka-java": Java, "kgo": FranzGo, "k
 const (
 	AdvisedLinger  = 50 * time.Millisecond
 	AdvisedRequest = 1_000_000 // bytes
+	// JavaRequest is Java's advised max.request.size, in bytes. With its default, a request has room for only one advised batch.
+	JavaRequest = 8 << 20
 	// JavaPartitions is for how many partitions Java's advised buffer has room. Each batch takes batch.size of it, however empty.
 	JavaPartitions = 24
 )
@@ -42,7 +47,7 @@ const (
 func (l Library) Settings() []string {
 	switch l {
 	case Java:
-		return []string{"linger.ms=50", "batch.size=1000000", "buffer.memory=134217728"}
+		return []string{"linger.ms=50", "batch.size=1000000", "buffer.memory=134217728", fmt.Sprint("max.request.size=", JavaRequest)}
 	case Librdkafka:
 		return []string{"linger.ms=50", "batch.num.messages=100000", "queue.buffering.max.messages=500000"}
 	case FranzGo:
@@ -58,11 +63,37 @@ func (l Library) Settings() []string {
 	}
 }
 
+// ConnectionsFor returns how many connections to an agent to advise, for a producer that has some and writes so many partitions on one of
+// them. That is a third of all these partitions, rounded up to a power of two. It returns 0 if the producer can't get more.
+func ConnectionsFor(partitions, has int) int {
+	n := 1
+	for 3*n < partitions*has && n < alias.MaxOfAgent {
+		n *= 2
+	}
+	if n <= has {
+		return 0
+	}
+	return n
+}
+
+// plainID matches a client id that may be a part of the advice. Any other could pass for further settings, or may have been shortened.
+var plainID = lazyregexp.New(`^[\w.,=-]{0,50}$`)
+
 // Settings returns the settings that help the producer.
 func (p Producer) Settings() []string {
 	all := LibraryOf(p.Software).Settings()
 	if p.Cause == Linger { // its batches aren't full. Larger ones would only use up Java's buffer
 		return []string{strings.TrimSuffix(all[0], ",")}
+	}
+	if p.Cause == Requests && LibraryOf(p.Software) == Java { // it may have too many partitions for larger batches
+		return all[2:]
+	}
+	if p.Connections > 0 {
+		id := p.ClientID
+		if !plainID.MatchString(id) {
+			id = "ID"
+		}
+		return []string{"client.id=" + alias.Asking(id, p.Connections)}
 	}
 	if p.Cause == Partitions {
 		// With a quarter more than a turn takes, a partition finds a free request when its batch is due.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/kafka/alias"
 )
 
 // Cause says which setting holds a producer back.
@@ -18,6 +20,8 @@ const (
 	Linger Cause = "linger"
 	// Batches means that all its requests are in flight, and all its batches are full, but small.
 	Batches Cause = "batches"
+	// Requests means that all its requests are in flight, and all are full at Java's default size.
+	Requests Cause = "requests"
 	// Buffer means that all records that it may buffer are in flight.
 	Buffer Cause = "buffer"
 	// Partitions means that it sends one partition in each request, and its partitions wait for a free request.
@@ -35,6 +39,9 @@ type Producer struct {
 	// Wait is by how much they shorten the average wait of a record at least. For Partitions, it is the average time between two batches
 	// of a partition.
 	Wait time.Duration
+	// Connections is, for Partitions, how many connections to each agent it should ask for. It is 0 if it has the most already, or if its
+	// agent is of a version that has no aliases.
+	Connections int
 }
 
 // Limits of reports.
@@ -54,7 +61,8 @@ func Text(s string) string { return strings.Clone(strings.ToValidUTF8(s[:min(len
 func (p Producer) Bounded() (Producer, bool) {
 	p.ClientID, p.Software = Text(p.ClientID), Text(p.Software)
 	p.Bytes, p.Possible, p.Wait = min(max(p.Bytes, 0), maxBytes), min(max(p.Possible, 0), maxBytes), min(max(p.Wait, 0), maxWait)
-	return p, slices.Contains([]Cause{Linger, Batches, Buffer, Partitions}, p.Cause)
+	p.Connections = min(max(p.Connections, 0), alias.MaxOfAgent)
+	return p, slices.Contains([]Cause{Linger, Batches, Requests, Buffer, Partitions}, p.Cause)
 }
 
 // Merge sums up the connections of each producer, and returns the busiest first. It changes all.
@@ -70,8 +78,8 @@ func Merge(all []Producer) (merged []Producer) {
 		}
 		sum := &merged[len(merged)-1]
 		sum.Bytes, sum.Possible = sum.Bytes+p.Bytes, sum.Possible+p.Possible
-		if p.Cause == Partitions { // the linger must fit the connection with the most partitions
-			sum.Wait = max(sum.Wait, p.Wait)
+		if p.Cause == Partitions { // the advice must fit the connection with the most partitions
+			sum.Wait, sum.Connections = max(sum.Wait, p.Wait), max(sum.Connections, p.Connections)
 		} else {
 			sum.Wait = min(sum.Wait, p.Wait)
 		}

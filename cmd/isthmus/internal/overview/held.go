@@ -21,7 +21,7 @@ type HeldProducer struct {
 	ClientID string   `json:"client_id"`
 	Group    string   `json:"group"`
 	Software string   `json:"software"` // as the client names its library; may be empty
-	Cause    string   `json:"cause"`    // linger, batches, buffer or partitions
+	Cause    string   `json:"cause"`    // linger, batches, requests, buffer or partitions
 	BytesIn  int64    `json:"bytes_in"`
 	Possible int64    `json:"possible_bytes_in"` // what the settings allow at least; 0: they only shorten waits
 	Gain     string   `json:"gain"`
@@ -31,7 +31,8 @@ type HeldProducer struct {
 // Why says what holds the producer back.
 func (p HeldProducer) Why() string {
 	return map[slowproducer.Cause]string{
-		slowproducer.Linger: "a short linger", slowproducer.Batches: "small batches", slowproducer.Buffer: "a small buffer", slowproducer.Partitions: "a short linger",
+		slowproducer.Linger: "a short linger", slowproducer.Batches: "small batches", slowproducer.Buffer: "a small buffer",
+		slowproducer.Requests: "small requests", slowproducer.Partitions: "too many partitions on a connection",
 	}[slowproducer.Cause(p.Cause)]
 }
 
@@ -62,7 +63,7 @@ func gainOf(p slowproducer.Producer) string {
 		return "half the worst latency"
 	}
 	room := "room for " + Size(p.Possible) + "/s"
-	if slowproducer.LibraryOf(p.Software) == slowproducer.Java { // no agent knows the partitions at the others
+	if slowproducer.LibraryOf(p.Software) == slowproducer.Java && p.Cause != slowproducer.Requests { // no agent knows the partitions at the others
 		room += fmt.Sprintf(" in up to %d partitions", slowproducer.JavaPartitions)
 	}
 	return room
@@ -91,7 +92,7 @@ func (r *Report) liveHeld(v View) *table {
 	t := &table{headings: []string{"HELD-BACK PRODUCER", "GROUP ", "IN/S", "GAIN WITH THESE SETTINGS "}}
 	for _, p := range all {
 		t.add(p.ClientID, p.Group, Size(p.BytesIn), p.Gain)
-		t.below = append(t.below, "  "+strings.Join(p.Settings, " "))
+		t.below = append(t.below, strings.Join(p.Settings, " "))
 	}
 	return t
 }

@@ -15,7 +15,7 @@ func heldBack() *cluster {
 	orders := slowproducer.Producer{ClientID: "orders", Software: "apache-kafka-java", Cause: slowproducer.Batches, Bytes: 2 << 20, Possible: 25 << 20}
 	c.status.Agents[0].HeldBack = []slowproducer.Producer{orders, {ClientID: "\x1b[2J\u202e", Software: "kgo", Cause: slowproducer.Linger, Bytes: 5000, Wait: 50 * time.Millisecond}}
 	c.status.Agents[1].HeldBack = []slowproducer.Producer{orders}
-	c.status.Agents[2].HeldBack = []slowproducer.Producer{{ClientID: "rdkafka", Software: "confluent-kafka-go", Cause: slowproducer.Partitions, Bytes: 1 << 20, Wait: 960 * time.Millisecond}}
+	c.status.Agents[2].HeldBack = []slowproducer.Producer{{ClientID: "rdkafka", Software: "confluent-kafka-go", Cause: slowproducer.Partitions, Bytes: 1 << 20, Wait: 960 * time.Millisecond, Connections: 8}}
 	return c
 }
 
@@ -29,9 +29,9 @@ func TestHeldBackProducersAreNotes(t *testing.T) {
 	}
 	want := append(without.Notes(),
 		`producer "orders" in prod is held back by small batches. To get room for 50 MiB/s in up to 24 partitions, set `+
-			`linger.ms=50 batch.size=1000000 buffer.memory=134217728`,
-		`producer "a\" is fine\x1b[2J" in analytics is held back by a short linger. To get half the worst latency, set linger.ms=1200 `+
-			`batch.num.messages=100000 queue.buffering.max.messages=500000`,
+			`linger.ms=50 batch.size=1000000 buffer.memory=134217728 max.request.size=8388608`,
+		`producer "a\" is fine\x1b[2J" in analytics is held back by too many partitions on a connection. To get half the worst latency, set `+
+			`client.id=ID,connections=8`,
 		"1 more held-back producer: isthmus top --once")
 	if got := r.Notes(); !slices.Equal(got, want) {
 		t.Errorf("%q", got)
@@ -41,7 +41,7 @@ func TestHeldBackProducersAreNotes(t *testing.T) {
 // No client id or group pushes the settings off the screen.
 func TestSettingsAreShownInFull(t *testing.T) {
 	for _, software := range []string{"", "apache-kafka-java", "librdkafka", "kgo", "kafka-python", "aiokafka", "sarama"} {
-		for _, cause := range []slowproducer.Cause{slowproducer.Linger, slowproducer.Batches, slowproducer.Buffer} {
+		for _, cause := range []slowproducer.Cause{slowproducer.Linger, slowproducer.Batches, slowproducer.Requests, slowproducer.Buffer} {
 			c := healthy()
 			p := slowproducer.Producer{ClientID: strings.Repeat("長 \"\n", 16), Software: software, Cause: cause, Bytes: 999 << 20, Possible: 999 << 20, Wait: time.Second}
 			c.status.Agents[0].Group, c.status.Agents[0].HeldBack = strings.Repeat("g", 63), []slowproducer.Producer{p}

@@ -17,7 +17,7 @@ const gap = 2
 type table struct {
 	headings []string
 	rows     [][]string
-	below    []string // a line below each row; may be nil
+	below    []string // a line below each row, indented if there is room; may be nil
 	total    int      // number of rows in the whole cluster; 0 if these are all
 }
 
@@ -50,7 +50,7 @@ func (t *table) lines(width, height int) []string {
 	for i, row := range rows {
 		all = append(all, t.line(row, widths))
 		if t.below != nil {
-			all = append(all, t.below[i])
+			all = append(all, strings.Repeat(" ", min(max(width-widthOf(t.below[i]), 0), 2))+t.below[i])
 		}
 	}
 	return all

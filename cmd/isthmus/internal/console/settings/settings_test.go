@@ -64,5 +64,5 @@ func TestFlinkGetsTheColumnsAndTheRegistryOfAvro(t *testing.T) {
 	c.Writes = true
 	has("(`id` BIGINT NOT NULL, `a``b` STRING)", "'avro-confluent.schema'")
 	c.Format = schema.Protobuf
-	has("'1000000',\n  'properties.buffer.memory' = '134217728',\n  'format' = 'raw'", "lower batch.size")
+	has("'1000000',\n  'properties.buffer.memory' = '134217728',\n  'properties.max.request.size' = '8388608',\n  'format' = 'raw'", "lower batch.size")
 }
