@@ -14,6 +14,7 @@
 //     is never sent too early, and 59 is never sent for an idempotent batch.
 //   - Whatever a client believes to be stored is placed. An agent commits no batch that passes an earlier one, vouches only
 //     for a client's lowest, and commits none without a producer id whose connection has closed.
+//   - Each leader is a broker of the client's Metadata, and an alias belongs to the partition's agent and to no other.
 //   - A producing agent meets its deadlines, answers every batch once, and releases its bytes once, when no upload
 //     reads them.
 //   - Every fetch response matches what was placed, byte for byte. Without faults, watches alone wake every consumer.

@@ -106,7 +106,7 @@ func (c *idempotent) run() {
 
 func (c *idempotent) move() {
 	for _, s := range c.streams {
-		s.leader = c.w.rng.IntN(len(c.w.agents))
+		s.refresh()
 	}
 }
 
@@ -171,8 +171,8 @@ func (b *outgoing) last() int32 { return b.sequence + int32(b.records) - 1 }
 type partitionStream struct {
 	c         *idempotent
 	partition int32
-	leader    int // agent that the metadata names
-	conns     map[int]*conn
+	to        route // what the metadata names
+	conns     map[int32]*conn
 	batches   []*outgoing
 	epoch     int16
 	next      int32 // sequence of the next new batch
@@ -190,7 +190,7 @@ type partitionStream struct {
 }
 
 func newStream5(c *idempotent, partition int32, batches int) *partitionStream {
-	s := &partitionStream{c: c, partition: partition, conns: map[int]*conn{}, lastAcked: -1}
+	s := &partitionStream{c: c, partition: partition, conns: map[int32]*conn{}, lastAcked: -1}
 	for i := range batches {
 		records := 1 + i%3
 		if i%7 == 0 {
@@ -236,11 +236,11 @@ func (s *partitionStream) pump() {
 	if s.done() || s.pumping {
 		return
 	}
-	if s.c.w.chance(0.04) || (s.c.profile == java && s.batches[0].status < acknowledged && s.c.w.chance(0.5)) {
-		s.leader = s.c.w.rng.IntN(len(s.c.w.agents)) // the metadata was refreshed
+	if s.c.w.chance(s.c.w.refreshRate()) || (s.c.profile == java && s.batches[0].status < acknowledged && s.c.w.chance(0.5)) {
+		s.refresh()
 	}
 	if last := len(s.c.w.agents) - 1; s.c.steady && s.c.w.agents[last].accepts() {
-		s.leader = last
+		s.to = route{last, int32(last)}
 	}
 	if s.c.w.now >= s.waitUntil {
 		for range 1 + s.c.w.rng.IntN(2) {
@@ -292,7 +292,7 @@ func (s *partitionStream) sendable() *outgoing {
 		switch b.status {
 		case flying:
 			inFlight++
-			elsewhere = elsewhere || b.on != s.conns[s.leader]
+			elsewhere = elsewhere || b.on != s.conns[s.to.broker]
 			flyingAfter = flyingAfter || firstQueued != nil
 		case queued:
 			if firstQueued == nil {
@@ -344,14 +344,14 @@ func (s *partitionStream) sendable() *outgoing {
 }
 
 func (s *partitionStream) send(b *outgoing) bool {
-	a, c := s.c.w.agents[s.leader], s.conns[s.leader]
+	a, c := s.c.w.agents[s.to.agent], s.conns[s.to.broker]
 	if !a.up || (c == nil && a.draining) {
-		s.leader = s.c.w.rng.IntN(len(s.c.w.agents))
+		s.refresh()
 		return false
 	}
 	if c == nil {
 		c = dial(a, s.received, s.lost)
-		s.conns[s.leader] = c
+		s.conns[s.to.broker] = c
 	}
 	if s.heard == 0 {
 		s.heard = s.c.w.now
@@ -410,7 +410,7 @@ func (s *partitionStream) lost(c *conn) {
 			s.retry(b)
 		}
 	}
-	s.leader = s.c.w.rng.IntN(len(s.c.w.agents))
+	s.refresh()
 	s.settle()
 	s.pump()
 }

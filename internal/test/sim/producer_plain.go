@@ -14,8 +14,9 @@ type plain struct {
 	index   int
 	batches []*outgoing
 	at      int // the batch that is being sent
-	leader  int
+	to      route
 	conn    *conn
+	broker  int32 // for which conn is
 	parts   int
 }
 
@@ -29,7 +30,14 @@ func newPlain(w *World, index, partitions, batches int) *plain {
 
 func (p *plain) run()       { p.send() }
 func (p *plain) done() bool { return p.at == len(p.batches) }
-func (p *plain) move()      { p.leader = p.w.rng.IntN(len(p.w.agents)) }
+
+func (p *plain) move() {
+	if p.w.brokerIDs == nil {
+		p.to = p.w.anyRoute()
+	} else {
+		p.to = p.w.refreshAliases(p.index, true, int32(p.at%p.parts), map[int32]*conn{p.broker: p.conn})
+	}
+}
 
 func (p *plain) describe() string {
 	return fmt.Sprintf("client %d (plain): batch %d of %d", p.index, p.at, len(p.batches))
@@ -42,8 +50,8 @@ func (p *plain) send() {
 		return
 	}
 	b := p.batches[p.at]
-	a := p.w.agents[p.leader]
-	connected := p.conn != nil && !p.conn.closed && p.conn.agent == a
+	a := p.w.agents[p.to.agent]
+	connected := p.conn != nil && !p.conn.closed && p.broker == p.to.broker
 	switch {
 	case b.status == flying:
 		return
@@ -52,13 +60,16 @@ func (p *plain) send() {
 		p.later(200 * time.Millisecond)
 		return
 	case !connected:
-		p.conn = dial(a, p.received, p.lost)
+		p.conn, p.broker = dial(a, p.received, p.lost), p.to.broker
 	}
 	b.status, b.on = flying, p.conn
 	b.try++
 	x := &batchCopy{batch: batchID{p.index, b.number}, try: b.try, partition: int32(p.at % p.parts), producer: -1, records: b.records}
 	p.w.logf("client %d (plain) sends %s to %s", p.index, x, a.name)
 	p.conn.send(x)
+	if p.w.brokerIDs != nil && p.w.chance(p.w.refreshRate()) {
+		p.w.after(p.w.between(0, 300*time.Millisecond), "refresh", p.move)
+	}
 }
 
 func (p *plain) received(x *batchCopy, a produce.Answer) {

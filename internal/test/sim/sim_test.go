@@ -45,6 +45,13 @@ func TestI16I17Mirrors(t *testing.T) {
 	check(t, Series{Seeds: 4 * *seeds, First: *first, Scenario: runMirrors})
 }
 
+func TestAliases(t *testing.T) {
+	seen := check(t, Series{Seeds: max(*seeds/2, 1), First: *first, Scenario: runAliases}).Seen
+	if seen["alias changed in flight"] == 0 || seen["alias closed in flight"] == 0 {
+		t.Error("no alias has changed or closed with batches in flight")
+	}
+}
+
 func TestLosses(t *testing.T) { check(t, Series{Seeds: 20, Scenario: runLosses}) }
 
 func TestTables(t *testing.T) { check(t, Series{Seeds: *seeds, First: *first, Scenario: runTables}) }

@@ -27,6 +27,7 @@ type World struct {
 	control            *controlPlane
 	bucket             *bucket
 	agents             []*agent
+	brokerIDs          []int32 // of the agents; nil unless producers ask for aliases
 	clients            []client
 	busyClient         int // index in clients; see finished
 	readPath           *readPath
@@ -106,6 +107,9 @@ func Run(seed uint64, o Options) Outcome {
 	}
 	if seed%trimsEvery == trimsEvery-1 { // not the seeds that have most to run already
 		others = append(others, runTrims(seed), runTableTrims(seed))
+	}
+	if seed%aliasesEvery == aliasesEvery/2-1 {
+		others = append(others, runAliases(seed))
 	}
 	for _, o := range others {
 		if o.Violation != "" {
