@@ -21,36 +21,35 @@ import (
 // second (0: full speed), the milliseconds of warm-up and of measuring, and settings. It prints how many records it has sent, how many
 // were acknowledged in the measured time, and p50 and p99 in nanoseconds since a record was due. It fails if a record is refused.
 type library struct {
-	name, title string
-	family      slowproducer.Library
-	command     []string
+	title   string
+	command []string
 }
 
 func defaultsCases() []Case {
-	var all []Case
-	for _, l := range []library{
-		{"java", "Java's client", slowproducer.Java, []string{
-			"java", "-Xmx512m", "-XX:+UseSerialGC", "-Dlog4j2.configurationFile=.cache/clients/java/log4j2.properties",
-			"-cp", ".cache/clients/java/jars/*", "bench/testdata/Load.java",
-		}},
-		{"librdkafka", "librdkafka", slowproducer.Librdkafka, []string{".cache/clients/confluent-kafka/venv/bin/python", "bench/testdata/load.py"}},
-	} {
-		name, advised := "defaults-"+l.name, l.family.Settings()
-		both, only := []System{KafkaRF1, Isthmus}, []System{Isthmus}
-		all = append(all,
-			Case{name, "one producer of " + l.title + " with its defaults, 1,000 records of 1 KB a second with keys, 24 partitions, " +
-				"a bucket as slow as S3 Standard", both, l.load(1000, 1000, nil)},
-			Case{name + "-advised", "the same with the advised settings", only, l.load(1000, 1000, advised)},
-			Case{name + "-full", "with its defaults, records of 100 B at full speed", both, l.load(100, 0, nil)},
-			Case{name + "-full-advised", "the same with the advised settings", only, l.load(100, 0, advised)},
-		)
-		if l.family == slowproducer.Librdkafka {
-			settings := append(slowproducer.Producer{Software: l.name, Cause: slowproducer.Partitions, Wait: 960 * time.Millisecond}.Settings(), "enable.idempotence=true")
-			all = append(all, Case{name + "-idempotent", "1,000 records a second with idempotence, and the linger that is advised for 24 partitions",
-				only, l.load(1000, 1000, settings)})
-		}
+	java := library{"Java's client", []string{
+		"java", "-Xmx512m", "-XX:+UseSerialGC", "-Dlog4j2.configurationFile=.cache/clients/java/log4j2.properties",
+		"-cp", ".cache/clients/java/jars/*", "bench/testdata/Load.java",
+	}}
+	rdkafka := library{"librdkafka", []string{".cache/clients/confluent-kafka/venv/bin/python", "bench/testdata/load.py"}}
+	const (
+		steady = " with its defaults, 1,000 records of 1 KB a second with keys, 24 partitions, a bucket as slow as S3 Standard"
+		full   = "with its defaults, records of 100 B at full speed"
+	)
+	advised := slowproducer.Java.Settings()
+	aliases := slowproducer.Producer{ClientID: "load", Cause: slowproducer.Partitions, Connections: slowproducer.ConnectionsFor(24, 1)}.Settings()
+	both, only := []System{KafkaRF1, Isthmus}, []System{Isthmus}
+	return []Case{
+		{"defaults-java", "one producer of " + java.title + steady, both, java.load(1000, 1000, nil)},
+		{"defaults-java-full", full, both, java.load(100, 0, nil)},
+		{"defaults-java-full-advised", "the same with the advised settings, at both systems", both, java.load(100, 0, advised)},
+		{"defaults-java-full-advised-1k", "the same with records of 1 KB", both, java.load(1000, 0, advised)},
+		{"defaults-java-full-advised-5k", "the same with records of 5 KB", both, java.load(5000, 0, advised)},
+		{"defaults-librdkafka", "one producer of " + rdkafka.title + steady, both, rdkafka.load(1000, 1000, nil)},
+		{"defaults-librdkafka-idempotent", "the same with idempotence, and the advised connections=8", only,
+			rdkafka.load(1000, 1000, append(aliases, "enable.idempotence=true"))},
+		{"defaults-librdkafka-full", full, both, rdkafka.load(100, 0, nil)},
+		{"defaults-librdkafka-full-advised", "the same with the advised settings", only, rdkafka.load(100, 0, slowproducer.Librdkafka.Settings())},
 	}
-	return all
 }
 
 // load measures one producer. Kafka's figures become extras of the sample of isthmus that follows, so that they share a row.
