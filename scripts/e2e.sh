@@ -12,7 +12,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 slow=' otel clickhouse duckdb pyiceberg spark-sql stores '
 
-whole='TestFlinkResumes|TestFlinkRunsOn|TestFlinkIsRefused|TestScale|TestLoginErrors' # not in a short run
+whole='TestFlinkResumes|TestFlinkRunsOn|TestFlinkIsRefused|TestScale|TestLoginErrors|TestAliasesInAnUpgrade' # not in a short run
 case ${1:-} in
   -short) set -- -short -skip "^(TestSecurity|TestPackages|TestReadmeInstalls|TestTrino|$whole)\$" ;;
   -install) slow= ;;

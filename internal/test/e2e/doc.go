@@ -23,6 +23,14 @@
 // transact sends four transactions with the transactional id TAG, and aborts every second one. Their records have the tags
 // TAG1 to TAG4. Transaction i also commits the offset i of partition 0 for the group.
 //
+// The drivers of confluent-kafka and Java also have this command:
+//
+//	driver stream --bootstrap B --topic T --tag TAG --partitions N --settings 'KEY=VALUE ...'
+//
+// It sends about 400 records a second to the partitions in turn, until standard input has a line. It prints each record that is stored, and
+// an error with the key of each that isn't. With a transactional id, a hundred records are a transaction, and every fourth is aborted. Java
+// also takes --count for so many records at full speed, --size, and --large N for a record of 2 MB among every N.
+//
 // The drivers in loginClients also have this command:
 //
 //	driver login --logins FILE --topic T [--timeout 60s]

@@ -15,7 +15,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -56,7 +58,7 @@ public final class Driver {
   public static void main(String[] args) throws Exception {
     PrintStream out = new PrintStream(System.out, true, "UTF-8");
     if (args.length == 0) {
-      System.err.println("usage: driver produce|transact|mix|consume|seek|version [--option value]...");
+      System.err.println("usage: driver produce|transact|mix|stream|consume|seek|version [--option value]...");
       System.exit(1);
     }
     Map<String, String> options = new HashMap<>();
@@ -69,6 +71,7 @@ public final class Driver {
       case "produce": driver.produce(); break;
       case "transact": driver.transact(); break;
       case "mix": driver.mix(); break;
+      case "stream": driver.stream(); break;
       case "consume": driver.consume(); break;
       case "seek": driver.seek(); break;
       case "login": driver.login(); break;
@@ -208,6 +211,58 @@ public final class Driver {
       producer.initTransactions();
     }
     return producer;
+  }
+
+  /** Sends records to all partitions in turn: --count of them at full speed, or else slowly until standard input has a line. */
+  private void stream() throws Exception {
+    Properties p = new Properties();
+    p.put("bootstrap.servers", need("--bootstrap"));
+    for (String setting : need("--settings").split(" ")) {
+      String[] pair = setting.split("=", 2);
+      p.put(pair[0], pair[1]);
+    }
+    boolean transactional = p.containsKey("transactional.id");
+    int partitions = Integer.parseInt(need("--partitions"));
+    int count = Integer.parseInt(option("--count", "0"));
+    int large = Integer.parseInt(option("--large", "0"));
+    String value = "x".repeat(Integer.parseInt(option("--size", "1")));
+    Queue<String> stored = new ConcurrentLinkedQueue<>();
+    try (KafkaProducer<String, String> producer = new KafkaProducer<>(p, new StringSerializer(), new StringSerializer())) {
+      if (transactional) {
+        producer.initTransactions();
+      }
+      for (int turn = 1, i = 0; count > 0 ? i < count : System.in.available() == 0; turn++) {
+        if (transactional) {
+          producer.beginTransaction();
+        }
+        for (; i < 100 * turn; i++) {
+          String key = need("--tag") + "-" + i;
+          String sent = large > 0 && i % large == large / 2 ? "x".repeat(2_000_000) : value;
+          producer.send(new ProducerRecord<>(need("--topic"), i % partitions, key, sent), (at, e) -> {
+            if (e == null) {
+              stored.add(String.format("{\"partition\":%d,\"offset\":%d,\"key\":%s}", at.partition(), at.offset(), quoted(key)));
+            } else {
+              out.printf("{\"event\":\"error\",\"key\":%s,\"code\":%d,\"message\":%s}%n", quoted(key), Errors.forException(e).code(), quoted(e.toString()));
+            }
+          });
+          if (count == 0) {
+            Thread.sleep(2);
+          }
+        }
+        if (transactional && turn % 4 == 0) {
+          producer.flush();
+          producer.abortTransaction();
+          stored.clear();
+        } else if (transactional) {
+          producer.commitTransaction();
+        }
+        while (!stored.isEmpty()) {
+          out.println(stored.remove());
+        }
+      }
+    }
+    stored.forEach(out::println);
+    out.println("{\"event\":\"done\"}");
   }
 
   private void login() throws Exception {

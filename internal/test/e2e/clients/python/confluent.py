@@ -1,6 +1,8 @@
 """confluent-kafka: librdkafka, from Python."""
 
+import itertools
 import pathlib
+import select
 import sys
 import threading
 import time
@@ -104,6 +106,47 @@ def mix(args):
         if errors:  # the producer may be of no more use, and the next one ends its transaction
             producer = renew(transactional)
         say("round", delivered=delivered, ended=ended, message=errors[0] if errors else "")
+
+
+def stream(args):
+    """Sends records to all partitions in turn, until standard input has a line."""
+    settings = dict(setting.split("=", 1) for setting in args.settings.split())
+    producer = Producer({"bootstrap.servers": args.bootstrap, **settings})
+    transactional, numbers, stored = "transactional.id" in settings, itertools.count(), []
+
+    def delivered(error, message):
+        if error:
+            say("error", key=message.key().decode(), code=error.code(), name=error.name(), message=error.str())
+        else:
+            offset = -1 if message.offset() is None else message.offset()
+            stored.append({"partition": message.partition(), "offset": offset, "key": message.key().decode()})
+
+    def report():
+        for record in stored:
+            say(**record)
+        stored.clear()
+
+    if transactional:
+        producer.init_transactions(60)
+    for turn in itertools.count(1):
+        if select.select([sys.stdin], [], [], 0)[0]:
+            break
+        if transactional:
+            producer.begin_transaction()
+        for i in itertools.islice(numbers, 100):
+            producer.produce(args.topic, b"x", f"{args.tag}-{i}", partition=i % args.partitions, on_delivery=delivered)
+            producer.poll(0)
+            time.sleep(0.002)
+        if transactional and turn % 4 == 0:
+            producer.flush()
+            producer.abort_transaction(60)
+            stored.clear()
+        elif transactional:
+            producer.commit_transaction(60)
+        report()
+    producer.flush()
+    report()
+    say("done")
 
 
 def login(args):
@@ -231,7 +274,7 @@ def seek(args):
 def main():
     args = arguments(f"confluent-kafka {confluent_kafka.__version__}")
     try:
-        {"produce": produce, "transact": transact, "consume": consume, "seek": seek, "mix": mix, "login": login}[args.verb](args)
+        {"produce": produce, "transact": transact, "consume": consume, "seek": seek, "mix": mix, "stream": stream, "login": login}[args.verb](args)
     except KafkaException as e:  # of a call that asked the cluster something
         error = e.args[0]
         say("error", code=error.code(), name=error.name(), message=error.str())

@@ -52,6 +52,10 @@ def arguments(version):
     for option in ("--bootstrap", "--topic", "--tag"):
         mix.add_argument(option, required=True)
     mix.add_argument("--partition", type=int, required=True)
+    stream = verbs.add_parser("stream", help="only for confluent-kafka")
+    for option in ("--bootstrap", "--topic", "--tag", "--settings"):
+        stream.add_argument(option, required=True)
+    stream.add_argument("--partitions", type=int, required=True)
     args = top.parse_args()
     if args.verb == "version":
         print(version)
