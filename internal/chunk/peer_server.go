@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/gather"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -65,7 +66,7 @@ func (s *PeerServer) Serve(l net.Listener) error {
 			return fmt.Errorf("accept peers on %s: %w", l.Addr(), err)
 		}
 		if s.reader.tls != nil {
-			conn = tls.Server(conn, s.reader.tls)
+			conn = tls.Server(gather.Under(conn), s.reader.tls)
 		}
 		s.start(conn)
 	}
@@ -213,8 +214,11 @@ func (r *Reader) answerPeer(ctx context.Context, q *peerRequest, w io.Writer, be
 		return refusePeer(w, status, failed)
 	}
 	bufs[0] = appendPeerHead(make([]byte, 0, peerAnswerHead), peerOK, total)
-	n, err := bufs.WriteTo(w)
-	r.metrics.peerSent.Add(float64(n))
+	err := gather.Records(w, total, func() error {
+		n, err := bufs.WriteTo(w)
+		r.metrics.peerSent.Add(float64(n))
+		return err
+	})
 	if err == nil {
 		r.metrics.peerServed.WithLabelValues("ok").Inc()
 	}

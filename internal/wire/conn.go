@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/gather"
 )
 
 // Conn is one client's connection.
@@ -126,7 +128,7 @@ func newConn(s *Server, socket net.Conn, l *listener) *Conn {
 			c.limited = &limitedConn{socket, maxHandshakeBytes}
 			socket = c.limited
 		}
-		c.raw = tls.Server(socket, l.TLS)
+		c.raw = tls.Server(gather.Under(socket), l.TLS)
 	}
 	if host, _, err := net.SplitHostPort(c.remote); err == nil {
 		c.remote = host

@@ -12,13 +12,15 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/gather"
 )
 
 const (
-	flushBytes  = 1 << 20   // answers are written when this many bytes are encoded
-	keepScratch = 64 << 10  // an idle connection keeps no larger buffer
-	tlsWrite    = 256 << 10 // bytes of one write with TLS; each write has its own deadline
-	tlsRecord   = 16 << 10  // the most that TLS encrypts at once
+	flushBytes  = 1 << 20      // answers are written when this many bytes are encoded
+	keepScratch = 64 << 10     // an idle connection keeps no larger buffer
+	tlsWrite    = gather.Bytes // of one write with TLS. Each has its own deadline, and may also send what earlier ones have gathered
+	tlsRecord   = 16 << 10     // the most that TLS encrypts at once
 )
 
 // writer collects answers and writes many at once. Encoded answers are in one scratch buffer, gathered ones are
@@ -186,7 +188,7 @@ func (w *writer) flush() error {
 				buffers[i] = w.scratch[p.from:p.to]
 			}
 		}
-		if err := w.conn.writeAll(buffers, w.awaited); err != nil {
+		if err := w.conn.writeAll(buffers, w.size, w.awaited); err != nil {
 			return err
 		}
 		w.conn.server.metrics.written.Add(float64(w.size))
@@ -219,11 +221,11 @@ func (w *writer) release() {
 	}
 }
 
-// writeAll writes buffers. It fails if the peer reads nothing for WriteTimeout, or for StallTimeout while other
+// writeAll writes buffers, which have size bytes. It fails if the peer reads nothing for WriteTimeout, or for StallTimeout while other
 // requests wait for the memory of answers.
-func (c *Conn) writeAll(buffers net.Buffers, awaited func() bool) error {
+func (c *Conn) writeAll(buffers net.Buffers, size int, awaited func() bool) error {
 	if _, ok := c.raw.(*tls.Conn); ok {
-		return c.writeTLS(buffers, awaited)
+		return gather.Records(c.raw, int64(size), func() error { return c.writeTLS(buffers, awaited) })
 	}
 	for last := time.Now(); len(buffers) > 0; {
 		if err := c.raw.SetWriteDeadline(time.Now().Add(min(c.server.cfg.StallTimeout, c.server.cfg.WriteTimeout))); err != nil {
