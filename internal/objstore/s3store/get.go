@@ -3,6 +3,7 @@ package s3store
 import (
 	"context"
 	"errors"
+	"runtime"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -20,6 +21,7 @@ func (s *Store) GetRange(ctx context.Context, key string, position, length int64
 	if err := objstore.CheckGet(ctx, key, position, length); err != nil {
 		return nil, err
 	}
+	growStack()
 	for attempt := 1; ; attempt++ {
 		b, err := s.get(ctx, key, position, length)
 		if err == nil || attempt == bodyAttempts || !errors.Is(err, remote.ErrBroken) {
@@ -38,7 +40,7 @@ func (s *Store) get(ctx context.Context, key string, position, length int64) ([]
 	}
 	var out *s3.GetObjectOutput
 	err := r.do(ctx, func(ctx context.Context) (err error) {
-		out, err = s.client.GetObject(ctx, in, s.withReadRetryer)
+		out, err = s.client.GetObject(ctx, in, s.forReads)
 		return err
 	})
 	if err != nil {
@@ -54,4 +56,13 @@ func (s *Store) get(ctx context.Context, key string, position, length int64) ([]
 		return nil, objstore.Invalid("get", key, err)
 	}
 	return r.ReadAll(ctx, out.Body, n)
+}
+
+// growStack makes room for the SDK's deep calls. Most GETs run on a new goroutine, and a stack that doubles on the way down is
+// copied each time with all its frames.
+//
+//go:noinline
+func growStack() {
+	var room [40 << 10]byte
+	runtime.KeepAlive(&room)
 }

@@ -20,12 +20,13 @@ import (
 
 // Store is a bucket. Its methods are safe for concurrent use.
 type Store struct {
-	cfg         Config
-	client      *s3.Client
-	transport   *remote.Transport
-	tls         bool        // payloads are not signed
-	owner       *string     // nil: not checked
-	readRetryer aws.Retryer // for GET: retries all but throttled requests
+	cfg          Config
+	client       *s3.Client
+	transport    *remote.Transport
+	tls          bool        // payloads are not signed
+	owner        *string     // nil: not checked
+	readRetryer  aws.Retryer // for GET: retries all but throttled requests
+	readEndpoint readEndpoint
 
 	// bound limits the time of a request. Tests replace it.
 	bound remote.Bound
@@ -63,6 +64,7 @@ func New(ctx context.Context, c Config) (*Store, error) {
 		s.owner = aws.String(c.BucketOwner)
 	}
 	s.client = s3.NewFromConfig(sdk, s.options)
+	s.readEndpoint.rules = s.client.Options().EndpointResolverV2
 	endpoint := aws.ToString(s.client.Options().BaseEndpoint) // the environment may set one too
 	if s.client.Options().Region == "" {
 		return nil, invalid(errors.New("no region is configured"), "add ?region=… to the bucket URL, or set AWS_REGION")
@@ -126,8 +128,10 @@ func notThrottled(err error) aws.Ternary {
 	return aws.UnknownTernary
 }
 
-// withReadRetryer returns throttling to the caller of a read, instead of retrying it.
-func (s *Store) withReadRetryer(o *s3.Options) { o.Retryer = s.readRetryer }
+// forReads has the options of a GET. Throttling is returned to the caller, instead of being retried.
+func (s *Store) forReads(o *s3.Options) {
+	o.Retryer, o.EndpointResolverV2 = s.readRetryer, &s.readEndpoint
+}
 
 // Client returns an SDK client for the bucket, without retries. It is for checks of what the bucket refuses. shut
 // closes its idle connections.
