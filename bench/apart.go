@@ -13,9 +13,8 @@ const historyReaders = 8
 
 func apartCases() []Case {
 	return []Case{
-		{"apart", "8 MB/s to readers at the tail, while 8 others read 2 GB of history at full speed, at latency=s3-standard", []System{Isthmus}, apart("latency=s3-standard", besideHistoryReaders)},
-		{"apart-file", "the same without latency", []System{Isthmus}, apart("", besideHistoryReaders)},
-		{"apart-compaction", "8 MB/s to readers at the tail, while an agent compacts 2 GB of history at full speed, at latency=s3-standard", []System{Isthmus}, apart("latency=s3-standard", besideCompaction)},
+		{"apart", "8 MB/s to readers at the tail, while 8 others read 2 GB of history at full speed, at latency=s3-standard", []System{Isthmus}, apart(besideHistoryReaders)},
+		{"apart-compaction", "8 MB/s to readers at the tail, while an agent compacts 2 GB of history at full speed, at latency=s3-standard", []System{Isthmus}, apart(besideCompaction)},
 	}
 }
 
@@ -39,9 +38,9 @@ func besideCompaction(ctx context.Context, t *Target, _ string) (read func() (fl
 //
 // The sample has the second measurement. Extra has the latencies of the first one, their ratio, and the rate of the
 // others.
-func apart(query string, others func(context.Context, *Target, string) (func() (float64, error), func() error, error)) func(context.Context, *Env, System) (Sample, error) {
+func apart(others func(context.Context, *Target, string) (func() (float64, error), func() error, error)) func(context.Context, *Env, System) (Sample, error) {
 	return func(ctx context.Context, e *Env, s System) (Sample, error) {
-		t, err := e.Target(ctx, s, Options{Query: query, Control: []string{"--compact-after", "1s"}})
+		t, err := e.Target(ctx, s, Options{Query: standard, Control: []string{"--compact-after", "1s"}})
 		if err != nil {
 			return Sample{}, err
 		}

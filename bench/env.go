@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/isthmusdata/isthmus/internal/bench"
 	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
@@ -27,6 +29,7 @@ type Env struct {
 	Out      io.Writer // progress
 
 	log   *slog.Logger
+	cert  certificate
 	kafka map[System]*Kafka
 	round int
 }
@@ -62,6 +65,7 @@ func (e *Env) pick(full, short time.Duration) time.Duration {
 // Kafka is a cluster of brokers that runs for all cases, because a JVM is slow at first.
 type Kafka struct {
 	Addresses []string
+	TLS       []string // the same brokers with TLS
 	PIDs      []int
 	folder    string
 }
@@ -75,7 +79,11 @@ func (e *Env) Kafka(ctx context.Context, s System) (*Kafka, error) {
 	}
 	k := &Kafka{folder: filepath.Join(e.Dir, string(s))}
 	cmd := exec.CommandContext(ctx, "scripts/kafka.sh", "up", strconv.Itoa(brokers[s]), k.folder)
-	cmd.Env = append(os.Environ(), "KAFKA_PORT="+map[System]string{KafkaRF1: "17190", KafkaRF3: "17290", kafkaCopy: "17390"}[s])
+	port := map[System]int{KafkaRF1: 17190, KafkaRF3: 17290, kafkaCopy: 17390}[s]
+	cmd.Env = append(os.Environ(), "KAFKA_PORT="+strconv.Itoa(port), "KAFKA_TLS="+e.cert.both)
+	for n := 1; n <= brokers[s]; n++ {
+		k.TLS = append(k.TLS, fmt.Sprintf("127.0.0.1:%d", port+6+n))
+	}
 	if e.Short { // the optimizing compiler would use more processor time than it saves
 		cmd.Env = append(cmd.Env, "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1")
 	}
@@ -125,7 +133,7 @@ func (e *Env) stopKafka(s System, k *Kafka) {
 func (e *Env) warm(ctx context.Context, k *Kafka) error {
 	fmt.Fprintf(e.Out, "  warming %d broker(s)\n", len(k.PIDs))
 	c := large()
-	c.Brokers, c.Topic = k.Addresses, "warm"
+	c.Brokers, c.Topic, c.Connection = k.TLS, "warm", e.overTLS()
 	c.Warmup, c.For = 0, 45*time.Second
 	c.Rate = 60_000 // enough to compile the code, but little enough to fit in memory
 	if _, err := bench.EndToEnd(ctx, c, e.log, nil); err != nil {
@@ -170,24 +178,34 @@ type Target struct {
 	cluster          *Cluster // of isthmus
 	kafka            *Kafka
 	topic            string
+	connection       []kgo.Opt
 }
 
 // Target prepares a system for one sample: a new cluster of isthmus, or a new topic in Kafka.
 func (e *Env) Target(ctx context.Context, s System, o Options) (*Target, error) {
-	topic := fmt.Sprintf("bench-%d", time.Now().UnixNano())
+	t := &Target{topic: fmt.Sprintf("bench-%d", time.Now().UnixNano())}
+	if o.TLS {
+		t.connection = e.overTLS()
+	}
+	var err error
 	if s == Isthmus {
-		c, err := e.StartIsthmus(ctx, o)
-		if err != nil {
+		if t.cluster, err = e.StartIsthmus(ctx, o); err != nil {
 			return nil, err
 		}
-		return &Target{Produce: c.ProduceAddresses(), Consume: c.FetchAddresses(), PIDs: c.PIDs(), cluster: c, topic: topic}, nil
+		t.Produce, t.Consume, t.PIDs = t.cluster.ProduceAddresses(), t.cluster.FetchAddresses(), t.cluster.PIDs()
+		return t, nil
 	}
-	k, err := e.Kafka(ctx, s)
-	if err != nil {
+	if t.kafka, err = e.Kafka(ctx, s); err != nil {
 		return nil, err
 	}
-	return &Target{Produce: k.Addresses, Consume: k.Addresses, PIDs: k.PIDs, kafka: k, topic: topic}, nil
+	t.Produce, t.Consume, t.PIDs = t.kafka.Addresses, t.kafka.Addresses, t.kafka.PIDs
+	if o.TLS {
+		t.Produce, t.Consume = t.kafka.TLS, t.kafka.TLS
+	}
+	return t, nil
 }
+
+func (e *Env) overTLS() []kgo.Opt { return []kgo.Opt{kgo.DialTLSConfig(e.cert.config)} }
 
 // Close deletes the sample's data.
 func (t *Target) Close(ctx context.Context, e *Env) {
@@ -203,6 +221,7 @@ func (t *Target) Close(ctx context.Context, e *Env) {
 // Aim sets the addresses and the topic of a load.
 func (t *Target) Aim(c bench.Config) bench.Config {
 	c.Brokers, c.ConsumeBrokers, c.ServerPIDs, c.Topic = t.Produce, t.Consume, t.PIDs, t.topic
+	c.Connection = slices.Concat(c.Connection, t.connection)
 	return c
 }
 

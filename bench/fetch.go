@@ -11,24 +11,16 @@ import (
 func fetchCases() []Case {
 	both := []System{Isthmus, KafkaRF1}
 	return []Case{
-		{"tail-base", "40 MB/s in, nobody reads", both, tail(0)},
-		{"tail-1", "40 MB/s in, 40 MB/s out", both, tail(1)},
-		{"tail-4", "40 MB/s in, 160 MB/s out", both, tail(4)},
-		{"cold-1", "1 GB from its beginning, one client", both, cold(1, 1, 1, false)},
-		{"cold-8", "1 GB from its beginning, 8 clients that each read all of it", both, cold(8, 1, 1, false)},
-		{"history-loop", "a bare loop that reads 4 GB in pieces, checks each and writes it to a socket", []System{BareLoop}, bareLoop},
-		{"history-1", "8 GB from its beginning, one client", both, cold(1, 1, 8, false)},
-		{"history-shared", "8 GB from its beginning, 8 clients that share its partitions", both, cold(1, 8, 8, false)},
-		{"history-8", "8 GB from its beginning, 8 clients that each read all of it", both, cold(8, 1, 8, false)},
-		{"compacted-1", "4 GB of compacted history, one client", []System{Isthmus}, cold(1, 1, 4, true)},
-		{"compacted-8", "4 GB of compacted history, 8 clients that each read all of it", []System{Isthmus}, cold(8, 1, 4, true)},
+		{"tail-1", "40 MB/s in, one reader of new records", both, tail(1)},
+		{"history-8", "1 GB of history, eight readers that each read all of it", both, cold(8, 1, 1, false)},
+		{"compacted-shared", "as history-shared, after compaction", []System{Isthmus}, cold(1, 8, 4, true)},
 	}
 }
 
 // tail produces 40 MB a second, while n readers each read all of it.
 func tail(n int) func(context.Context, *Env, System) (Sample, error) {
 	return func(ctx context.Context, e *Env, s System) (Sample, error) {
-		t, err := e.Target(ctx, s, Options{})
+		t, err := e.Target(ctx, s, Options{TLS: true})
 		if err != nil {
 			return Sample{}, err
 		}
@@ -37,9 +29,6 @@ func tail(n int) func(context.Context, *Env, System) (Sample, error) {
 		c.Clients, c.Fanout, c.Rate = 4, n, 40e6/float64(c.RecordSize)
 		c.Warmup, c.For = e.Warmup(), e.pick(8*time.Second, 2*time.Second)
 		defer e.profile(ctx, t.cluster, fmt.Sprintf("tail-%d", n), c.Warmup, c.For)()
-		if n == 0 {
-			return e.checked(bench.Produce(ctx, c, e.log, nil))
-		}
 		return e.checked(bench.EndToEnd(ctx, c, e.log, nil))
 	}
 }
@@ -52,6 +41,7 @@ func cold(n, members, gb int, compacted bool) func(context.Context, *Env, System
 		if compacted {
 			options = compacting()
 		}
+		options.TLS = true
 		t, err := e.Target(ctx, s, options)
 		if err != nil {
 			return Sample{}, err
@@ -76,9 +66,16 @@ func cold(n, members, gb int, compacted bool) func(context.Context, *Env, System
 			}
 			t.Consume, t.PIDs = t.cluster.FetchAddresses(), t.cluster.PIDs()
 		}
-		c = t.Aim(c)
+		stop, err := e.reserve(1 << 30) // frees touched pages, for the cache of the new agent
+		if err != nil {
+			return Sample{}, err
+		}
+		if err := stop(); err != nil {
+			return Sample{}, err
+		}
+		c = t.Aim(large())
 		c.Clients, c.Fanout, c.Once, c.For = members, n, true, 2*waitLimit
-		defer e.profile(ctx, t.cluster, fmt.Sprintf("cold-%dx%d-%dgb-%t", n, members, gb, compacted), 0, e.pick(2*time.Second, time.Second))()
+		defer e.profile(ctx, t.cluster, fmt.Sprintf("cold-%dx%d-%dgb-%t", n, members, gb, compacted), 0, e.pick(time.Duration(2*gb)*time.Second, time.Second))()
 		sample, err := e.checked(bench.Fetch(ctx, c, e.log, nil))
 		sample.EndToEndP50Ms, sample.EndToEndP99Ms = 0, 0 // that would be the age of the records
 		if err != nil || t.cluster == nil {

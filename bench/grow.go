@@ -17,7 +17,7 @@ const (
 
 func growCases() []Case {
 	var all []Case
-	for _, size := range [][2]int{{1, 1}, {2, 2}, {3, 3}, {4, 4}, {1, 4}} {
+	for _, size := range [][2]int{{1, 1}, {4, 4}, {1, 4}} {
 		all = append(all, Case{
 			fmt.Sprintf("grow-%d-%d", size[0], size[1]),
 			fmt.Sprintf("%d MB/s in, %d MB/s out, %d agents that produce and %d that fetch, at latency=s3-standard", growRate, growRate*growFanout, size[0], size[1]),

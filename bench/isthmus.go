@@ -19,7 +19,7 @@ import (
 
 // Options are a case's settings for a cluster of isthmus. Empty ones mean the defaults of isthmus.
 type Options struct {
-	Bucket  string   // URL; empty: a folder on the tmpfs
+	TLS     bool     // clients use TLS, and the bucket is an S3 server over TLS. Otherwise it is a folder
 	Query   string   // added to the folder's URL, such as "latency=s3-standard"
 	Produce int      // agents in group prod; 0 means 1
 	Fetch   int      // agents in group analytics; 0 means 1, and a negative number none
@@ -42,6 +42,7 @@ type Cluster struct {
 	bucket  string
 	options Options
 	control *proc.Process
+	s3      *proc.Process // nil: the bucket is a folder
 	address string
 	far     *faultnet.Link // from the fetch agents to the control plane; nil: no distance
 
@@ -63,13 +64,10 @@ func (e *Env) StartIsthmus(ctx context.Context, o Options) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{env: e, dir: dir, bucket: o.Bucket, options: o}
-	if c.bucket == "" {
-		if o.Distance > 0 {
-			o.Query = strings.TrimPrefix(o.Query+"&distance="+o.Distance.String(), "&")
-		}
-		c.bucket = strings.TrimSuffix("file://"+filepath.Join(dir, "bucket")+"?"+o.Query, "?")
+	if o.Distance > 0 {
+		o.Query = strings.TrimPrefix(o.Query+"&distance="+o.Distance.String(), "&")
 	}
+	c := &Cluster{env: e, dir: dir, bucket: strings.TrimSuffix("file://"+filepath.Join(dir, "bucket")+"?"+o.Query, "?"), options: o}
 	if err := c.start(ctx); err != nil {
 		c.Stop()
 		return nil, err
@@ -92,6 +90,11 @@ func (c *Cluster) startControl(ctx context.Context) error {
 }
 
 func (c *Cluster) start(ctx context.Context) error {
+	if c.options.TLS {
+		if err := c.startS3(ctx); err != nil {
+			return err
+		}
+	}
 	startControl := c.startControl
 	if c.options.Diskless > 0 {
 		startControl = c.startDiskless
@@ -258,6 +261,10 @@ func (c *Cluster) Stop() {
 	for _, p := range c.Processes() {
 		p.Kill()
 		c.env.keepLog(p)
+	}
+	if c.s3 != nil {
+		c.s3.Kill()
+		c.env.keepLog(c.s3)
 	}
 	if c.far != nil {
 		c.far.Close()

@@ -59,7 +59,7 @@ func (r *Result) Latest() Latest {
 	return Latest{
 		ProduceLargeVsRF1: to("produce-large", KafkaRF1), Produce16kVsRF1: to("produce-16k", KafkaRF1),
 		Produce100bVsRF1: to("produce-100b", KafkaRF1), ProduceLargeVsRF3: to("produce-large", KafkaRF3),
-		TailFanout1: to("tail-1", KafkaRF1), TailFanout4: to("tail-4", KafkaRF1), Cold1: to("cold-1", KafkaRF1), Cold8: to("cold-8", KafkaRF1),
+		TailFanout1: to("tail-1", KafkaRF1), TailFanout4: to("tail-4", KafkaRF1), Cold1: to("history-1", KafkaRF1), Cold8: to("history-8", KafkaRF1),
 		InOutMiBPerCPUSecond: of("tail-1", func(s Sample) float64 { return s.MBPerCPUSecond * 1e6 / (1 << 20) }),
 		ProduceP50Ms:         of("latency-default", func(s Sample) float64 { return s.ProduceP50Ms }),
 		ProduceP99Ms:         of("latency-default", func(s Sample) float64 { return s.ProduceP99Ms }),
@@ -119,13 +119,13 @@ func (l Latest) sum() (*Result, error) {
 	return l.Runs[last].over(l.Runs[:last]), nil
 }
 
-// over adds the cases of earlier results that r doesn't have.
+// over adds the cases of earlier results that r doesn't have, unless they were removed from the benchmark.
 func (r *Result) over(earlier []*Result) *Result {
 	sum := *r
 	sum.Samples, sum.runs = nil, []*Result{r}
 	found := r.names()
 	for _, e := range slices.Backward(earlier) {
-		left := slices.DeleteFunc(slices.Clone(e.Samples), func(s Sample) bool { return slices.Contains(found, s.Case) })
+		left := slices.DeleteFunc(slices.Clone(e.Samples), func(s Sample) bool { return slices.Contains(found, s.Case) || about(s.Case) == "" })
 		if len(left) > 0 {
 			sum.Samples = append(left, sum.Samples...)
 			sum.runs = append([]*Result{e}, sum.runs...)

@@ -29,7 +29,7 @@ func produceLoggedIn(name string, c bench.Config) func(context.Context, *Env, Sy
 	user := scram.Auth{User: "bench", Pass: rand.Text()}
 	c.Connection = []kgo.Opt{kgo.SASL(user.AsSha256Mechanism())}
 	return produceWith(name, c, Options{
-		Fetch: -1, Agent: []string{"--kafka-logins", "scram", "--connections-max-reauth", "1h"},
+		Fetch: -1, TLS: true, Agent: []string{"--kafka-logins", "scram", "--connections-max-reauth", "1h"},
 		Prepare: func(ctx context.Context, cluster *Cluster) error {
 			file := filepath.Join(cluster.dir, "password")
 			if err := os.WriteFile(file, []byte(user.Pass), 0o600); err != nil {

@@ -9,6 +9,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"syscall"
 	"time"
 
@@ -27,9 +28,9 @@ func main() {
 
 // runOptions are the flags of the command run.
 type runOptions struct {
-	pattern, binary, dir, out, page, profiles string
-	short, kafka                              bool
-	rounds                                    int
+	pattern, binary, before, dir, out, page, profiles string
+	short, kafka                                      bool
+	rounds                                            int
 }
 
 func newRun() *cobra.Command {
@@ -38,6 +39,7 @@ func newRun() *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&o.pattern, "run", "", "only cases whose name matches this regular expression")
 	f.StringVar(&o.binary, "binary", "./isthmus", "the isthmus program")
+	f.StringVar(&o.before, "before", "", "an earlier isthmus program, which takes turns with the other systems")
 	f.StringVar(&o.dir, "dir", "/dev/shm", "a folder on a tmpfs, for the data of all systems")
 	f.StringVar(&o.out, "out", "bench/results", "folder of results; nothing is written when empty")
 	f.StringVar(&o.page, "page", "", "a page of documentation to write the tables into")
@@ -86,7 +88,11 @@ func newEnv(o runOptions) (*Env, error) {
 	if o.binary, err = filepath.Abs(o.binary); err != nil {
 		return nil, err
 	}
-	return &Env{Binary: o.binary, Dir: dir, Logs: logs, Profiles: o.profiles, Short: o.short, Out: os.Stderr, kafka: map[System]*Kafka{},
+	cert, err := newCertificate(dir)
+	if err != nil {
+		return nil, err
+	}
+	return &Env{cert: cert, Binary: o.binary, Dir: dir, Logs: logs, Profiles: o.profiles, Short: o.short, Out: os.Stderr, kafka: map[System]*Kafka{},
 		log: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))}, nil
 }
 
@@ -152,16 +158,25 @@ func (o runOptions) save(result *Result) error {
 	return all.WritePage(o.page)
 }
 
+// systems returns the systems that take turns in a case.
+func (o runOptions) systems(c Case) []System {
+	all := slices.DeleteFunc(slices.Clone(c.Systems), func(s System) bool { return brokers[s] > 0 && !o.kafka })
+	if o.before != "" && slices.Contains(all, Isthmus) {
+		all = append(all, Before)
+	}
+	return all
+}
+
 // runCase measures a case on its systems in turn, round by round. If a sample fails, it continues with the next one.
 func (e *Env) runCase(ctx context.Context, o runOptions, c Case, result *Result) error {
 	var failed []error
 	for round := 1; round <= o.rounds && (round == 1 || !once(c.Name)); round++ {
-		for _, s := range c.Systems {
-			if brokers[s] > 0 && !o.kafka {
-				continue
+		for _, s := range o.systems(c) {
+			turn, as := *e, s
+			if turn.round = round; s == Before {
+				turn.Binary, turn.Profiles, as = o.before, "", Isthmus
 			}
-			e.round = round
-			sample, err := c.Run(ctx, e, s)
+			sample, err := c.Run(ctx, &turn, as)
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}

@@ -27,26 +27,19 @@ func (r *Result) WritePage(file string) error {
 	return os.WriteFile(file, []byte(head+pageBegin+"\n"+r.markdown()+pageEnd+tail), 0o644)
 }
 
-// overS3 has cases that repeat another one with an S3 server over TLS instead of a local folder, by the name of the
-// other one. The table has them in the next row, with the same figures for Kafka.
-var overS3 = map[string]string{"produce-large": "produce-s3-tls"}
-
 // markdown returns the tables of a result.
 func (r *Result) markdown() string {
 	var b strings.Builder
 	b.WriteString(r.measured())
 	b.WriteString("\n| case | isthmus MB/CPU-s | Kafka RF 1 | Kafka RF 3 | to RF 1 | to RF 3 | isthmus MB/s | CPU of others | rounds of isthmus |\n| --- | --- | --- | --- | --- | --- | --- | --- | --- |\n")
-	for _, load := range r.names() {
-		k, k3 := r.Median(load, KafkaRF1, perCPU), r.Median(load, KafkaRF3, perCPU)
-		for _, name := range []string{load, overS3[load]} {
-			i := r.Median(name, Isthmus, perCPU)
-			if i == 0 || k == 0 {
-				continue
-			}
-			others := r.Median(name, Isthmus, func(s Sample) float64 { return s.OtherCPUSeconds / s.Seconds * 100 })
-			fmt.Fprintf(&b, "| %s: %s | %.0f | %.0f | %s | %.2f | %s | %.0f | %.0f %% of a core | %s |\n", name, about(name), i, k, orNone(k3, "%.0f"), i/k, orNone(ratio(i, k3), "%.1f"),
-				r.Median(name, Isthmus, func(s Sample) float64 { return s.MBPerSecond }), others, r.spread(name, Isthmus))
+	for _, name := range r.names() {
+		i, k, k3 := r.Median(name, Isthmus, perCPU), r.Median(name, KafkaRF1, perCPU), r.Median(name, KafkaRF3, perCPU)
+		if i == 0 || k == 0 {
+			continue
 		}
+		others := r.Median(name, Isthmus, func(s Sample) float64 { return s.OtherCPUSeconds / s.Seconds * 100 })
+		fmt.Fprintf(&b, "| %s: %s | %.0f | %.0f | %s | %.2f | %s | %.0f | %.0f %% of a core | %s |\n", name, about(name), i, k, orNone(k3, "%.0f"), i/k, orNone(ratio(i, k3), "%.1f"),
+			r.Median(name, Isthmus, func(s Sample) float64 { return s.MBPerSecond }), others, r.spread(name, Isthmus))
 	}
 	b.WriteString("\n| case | produce p50/p99 ms | end to end p50/p99 ms | resident MB | more |\n| --- | --- | --- | --- | --- |\n")
 	for _, name := range r.names() {
@@ -107,8 +100,8 @@ func (r *Result) more(name string) string {
 		add("%.0f MB/CPU-s", m(perCPU))
 	}
 	add("%.0f MB/CPU-s", r.Median(name, BareLoop, perCPU))
-	if name == "history-1" || name == "history-shared" {
-		add("%.2f of the bare loop", ratio(m(perCPU), r.Median("history-loop", BareLoop, perCPU)))
+	if slices.Contains([]string{"produce-large", "produce-16k", "history-1", "history-shared", "compacted-shared"}, name) {
+		add("%.2f of the bare loop", ratio(m(perCPU), r.Median("loop", BareLoop, perCPU)))
 	}
 	add("%.4f cents/GiB", m(func(s Sample) float64 { return s.CentsPerGiB }))
 	if m(func(s Sample) float64 { return s.CentsPerGiB }) > 0 {

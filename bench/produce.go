@@ -25,19 +25,14 @@ func with(change func(*bench.Config)) bench.Config {
 }
 
 func produceCases() []Case {
-	all := []System{Isthmus, KafkaRF1, KafkaRF3}
+	both := []System{Isthmus, KafkaRF1}
 	return []Case{
-		{"produce-large", "produce, batches of 150 KB", all, produce("produce-large", large())},
-		{"produce-large-lz4", "as produce-large, with lz4", all[:2], produce("produce-large-lz4", with(func(c *bench.Config) { c.Compression = "lz4" }))},
-		{"produce-16k", "produce, batches of 16 KB", all, produce("produce-16k", with(func(c *bench.Config) { c.BatchSize = 16 * units.KiB }))},
-		{"produce-100b", "produce, 50,000 records of 100 B a second, no linger", all, produce("produce-100b", with(func(c *bench.Config) {
+		{"produce-large-lz4", "as produce-large, with lz4", both, produce("produce-large-lz4", with(func(c *bench.Config) { c.Compression = "lz4" }))},
+		{"produce-100b", "produce, 50,000 records of 100 B a second, no linger", both, produce("produce-100b", with(func(c *bench.Config) {
 			c.RecordSize, c.Linger, c.Rate = 100, 0, 50_000
 		}))},
-		{"produce-100b-full", "the same at full speed: buffers are full, so batches are large", all[:2], produce("produce-100b-full", with(func(c *bench.Config) {
-			c.RecordSize, c.Linger = 100, 0
-		}))},
-		{"bursts", "200 producers that send 100 records of 1 KiB at a time, 40 MB a second together", all, produce("bursts", bursts(false))},
-		{"transactions", "the same, each time in a transaction", all, produce("transactions", bursts(true))},
+		{"bursts", "200 producers that send 100 records of 1 KiB at a time, 40 MB a second together", both, produce("bursts", bursts(false))},
+		{"transactions", "the same, each time in a transaction", both, produce("transactions", bursts(true))},
 	}
 }
 
@@ -49,7 +44,7 @@ func bursts(transactional bool) bench.Config {
 
 // produce measures producers at full speed.
 func produce(name string, c bench.Config) func(context.Context, *Env, System) (Sample, error) {
-	return produceWith(name, c, Options{Fetch: -1})
+	return produceWith(name, c, Options{Fetch: -1, TLS: true})
 }
 
 func produceWith(name string, c bench.Config, o Options) func(context.Context, *Env, System) (Sample, error) {

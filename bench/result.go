@@ -121,11 +121,11 @@ func perCPU(s Sample) float64 { return s.MBPerCPUSecond }
 // Print writes the table, with one line for each case.
 func (r *Result) Print(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(t, "case\tisthmus\tkafka-rf1\tkafka-rf3\tto rf1\tto rf3\tMB/s\tproduce p50/p99\te2e p50/p99\tresident\t")
+	fmt.Fprintln(t, "case\tbefore\tisthmus\tkafka-rf1\tkafka-rf3\tto rf1\tto rf3\tMB/s\tproduce p50/p99\te2e p50/p99\tresident\t")
 	for _, name := range r.names() {
 		i, k1, k3 := r.Median(name, Isthmus, perCPU), r.Median(name, KafkaRF1, perCPU), r.Median(name, KafkaRF3, perCPU)
 		m := func(f func(Sample) float64) float64 { return r.Median(name, Isthmus, f) }
-		fmt.Fprintf(t, "%s\t%.0f\t%.0f\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f/%.0f\t%.0f/%.0f\t%.0f MB\t\n", name, i, k1, k3, ratio(i, k1), ratio(i, k3), m(func(s Sample) float64 { return s.MBPerSecond }),
+		fmt.Fprintf(t, "%s\t%s\t%.0f\t%.0f\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f/%.0f\t%.0f/%.0f\t%.0f MB\t\n", name, orNone(r.Median(name, Before, perCPU), "%.0f"), i+r.Median(name, BareLoop, perCPU), k1, k3, ratio(i, k1), ratio(i, k3), m(func(s Sample) float64 { return s.MBPerSecond }),
 			m(func(s Sample) float64 { return s.ProduceP50Ms }), m(func(s Sample) float64 { return s.ProduceP99Ms }),
 			m(func(s Sample) float64 { return s.EndToEndP50Ms }), m(func(s Sample) float64 { return s.EndToEndP99Ms }), m(func(s Sample) float64 { return s.ResidentMB }))
 	}

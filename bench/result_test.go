@@ -52,12 +52,12 @@ func TestLatestIsFlat(t *testing.T) {
 	}
 }
 
-// TestPageNamesTheCommitOfEachCase: cases that a later run has left out keep their commit, and the S3 case is listed
-// beside the same figures of Kafka.
+// TestPageNamesTheCommitOfEachCase: cases that a later run has left out keep their commit. Cases that the benchmark no longer has
+// are dropped.
 func TestPageNamesTheCommitOfEachCase(t *testing.T) {
 	folder := t.TempDir()
 	first := someResult(1)
-	first.Samples = append(first.Samples, Sample{Case: "produce-s3-tls", System: Isthmus, Seconds: 1, MBPerCPUSecond: 76})
+	first.Samples = append(first.Samples, Sample{Case: "removed", System: Isthmus, Seconds: 1, MBPerCPUSecond: 76})
 	if _, err := first.Write(folder); err != nil {
 		t.Fatal(err)
 	}
@@ -78,16 +78,16 @@ func TestPageNamesTheCommitOfEachCase(t *testing.T) {
 	if page != written.markdown() {
 		t.Error("the page differs from that of the run")
 	}
-	for _, want := range []string{"| `c0ffee` | 1 January 0001 | all others |", "| `decade` | 1 January 0001 | idle |", "|\n| produce-s3-tls: " + about("produce-s3-tls") + " | 76 | 152 |  | 0.50 |"} {
-		if !strings.Contains(page, want) {
-			t.Errorf("no %q in\n%s", want, page)
+	for _, want := range []string{"| `c0ffee` | 1 January 0001 | all others |", "| `decade` | 1 January 0001 | idle |"} {
+		if !strings.Contains(page, want) || strings.Contains(page, "removed") {
+			t.Errorf("no %q, or a removed case, in\n%s", want, page)
 		}
 	}
 }
 
 func TestPageComparesHistoryWithTheBareLoop(t *testing.T) {
 	r := &Result{Samples: []Sample{
-		{Case: "history-loop", System: BareLoop, Seconds: 1, MBPerCPUSecond: 2000},
+		{Case: "loop", System: BareLoop, Seconds: 1, MBPerCPUSecond: 2000},
 		{Case: "history-1", System: Isthmus, Seconds: 1, MBPerCPUSecond: 1000, Extra: map[string]float64{"gets per GB read": 250}},
 		{Case: "history-1", System: KafkaRF1, Seconds: 1, MBPerCPUSecond: 4000},
 	}}

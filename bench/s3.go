@@ -2,107 +2,176 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
+	"crypto/rand"
+	"encoding/base64"
+	"encoding/binary"
+	"encoding/xml"
+	"errors"
 	"fmt"
-	"net"
+	"io"
+	"log"
 	"net/http"
-	"os"
-	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
 
-	"github.com/johannesboyne/gofakes3"
-	"github.com/johannesboyne/gofakes3/backend/s3mem"
 	"github.com/spf13/cobra"
 
-	"github.com/isthmusdata/isthmus/internal/bench"
-	"github.com/isthmusdata/isthmus/internal/test/freeport"
-	"github.com/isthmusdata/isthmus/internal/test/proc"
-	"github.com/isthmusdata/isthmus/internal/test/testca"
+	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/filestore"
 )
 
-func s3Cases() []Case {
-	return []Case{{"produce-s3-tls", "produce 100 MB/s into an S3 server over TLS, whose CPU is not counted", []System{Isthmus}, produceToS3}}
-}
-
-// produceToS3 uses a fixed rate, because the S3 server copies and hashes the data on the same processors.
-func produceToS3(ctx context.Context, e *Env, s System) (Sample, error) {
-	dir, err := os.MkdirTemp(e.Dir, "s3-")
-	if err != nil {
-		return Sample{}, err
-	}
-	own, err := os.Executable()
-	if err != nil {
-		return Sample{}, err
-	}
-	address, err := freeport.Address()
-	if err != nil {
-		return Sample{}, err
-	}
-	ca := filepath.Join(dir, "ca.pem")
-	server, err := start(dir, "s3", "", nil, own, "s3", "--listen", address, "--ca", ca)
-	if err != nil {
-		return Sample{}, err
-	}
-	defer server.Kill()
-	if err := listening(ctx, server, address); err != nil {
-		return Sample{}, err
-	}
-	t, err := e.Target(ctx, s, Options{
-		Bucket:  fmt.Sprintf("s3://bench?endpoint=https://%s&path-style=true&ca=%s", address, ca),
-		Environ: []string{"AWS_ACCESS_KEY_ID=bench", "AWS_SECRET_ACCESS_KEY=bench"}, Fetch: -1,
-	})
-	if err != nil {
-		return Sample{}, err
-	}
-	defer t.Close(ctx, e)
-	c := t.Aim(large())
-	c.Rate = 100e6 / float64(c.RecordSize)
-	c.Warmup, c.For = e.Warmup(), e.Measure()
-	defer e.profile(ctx, t.cluster, "produce-s3-tls", c.Warmup, c.For)()
-	return e.checked(bench.Produce(ctx, c, e.log, nil))
-}
-
-// listening waits until a server accepts connections.
-func listening(ctx context.Context, p *proc.Process, address string) error {
-	return p.Await(ctx, waitLimit, func() error {
-		c, err := net.Dial("tcp", address)
-		if err != nil {
-			return err
-		}
-		return c.Close()
-	})
+// s3Server speaks as much of S3's protocol as isthmus uses, and keeps the objects in a folder. It shares the cores with what is measured,
+// so it computes no MD5 and checks no signature. It is no stand-in for tests: make stores has real servers.
+type s3Server struct {
+	store   objstore.Store
+	buffers sync.Pool // of *[]byte
+	uploads sync.Map  // of objstore.Multipart, by id
 }
 
 func newS3() *cobra.Command {
-	var listen, ca string
-	cmd := &cobra.Command{Use: "s3", Short: "Serve an S3 server in memory over TLS, with a bucket named bench", Hidden: true, Args: cobra.NoArgs}
-	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9000", "address")
-	cmd.Flags().StringVar(&ca, "ca", "ca.pem", "file to write the certificate to")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		certificate, err := selfSigned(ca)
+	cmd := &cobra.Command{Use: "s3 ADDRESS FOLDER CERTIFICATE KEY", Short: "Serve a folder as the S3 bucket bench, over TLS", Hidden: true, Args: cobra.ExactArgs(4)}
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		store, err := filestore.Open(args[1])
 		if err != nil {
 			return err
 		}
-		backend := s3mem.New()
-		if err := backend.CreateBucket("bench"); err != nil {
-			return err
-		}
-		server := &http.Server{
-			Addr: listen, Handler: gofakes3.New(backend, gofakes3.WithLogger(gofakes3.DiscardLog())).Server(),
-			TLSConfig: &tls.Config{Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS13}, ReadHeaderTimeout: waitLimit,
-		}
-		return server.ListenAndServeTLS("", "")
+		server := &http.Server{Addr: args[0], Handler: &s3Server{store: store}, ReadHeaderTimeout: waitLimit}
+		return server.ListenAndServeTLS(args[2], args[3])
 	}
 	return cmd
 }
 
-// selfSigned creates a certificate for 127.0.0.1 that is valid for a day, and writes it to file.
-func selfSigned(file string) (tls.Certificate, error) {
-	pair, err := testca.Sign(nil, &x509.Certificate{
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
-	})
-	if err != nil {
-		return tls.Certificate{}, err
+func (s *s3Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	buffer, ok := s.buffers.Get().(*[]byte)
+	if !ok {
+		buffer = new(make([]byte, 8<<20))
 	}
-	return pair.TLS(), os.WriteFile(file, pair.PEM(), 0o600)
+	defer s.buffers.Put(buffer)
+	err := s.serve(objstore.Lend(r.Context(), *buffer), w, r)
+	status, code := http.StatusInternalServerError, "InternalError"
+	switch {
+	case err == nil:
+		return
+	case errors.Is(err, objstore.ErrNotFound):
+		status, code = http.StatusNotFound, "NoSuchKey"
+	case errors.Is(err, objstore.ErrExists):
+		status, code = http.StatusPreconditionFailed, "PreconditionFailed"
+	default:
+		log.Println(r.Method, r.URL, err)
+	}
+	http.Error(w, "<Error><Code>"+code+"</Code></Error>", status)
+}
+
+func (s *s3Server) serve(ctx context.Context, w http.ResponseWriter, r *http.Request) error {
+	key, query := strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, "/bench"), "/"), r.URL.Query()
+	body := objstore.Room(ctx, max(r.ContentLength, 0))
+	if _, err := io.ReadFull(r.Body, body); err != nil {
+		return err
+	}
+	switch {
+	case query.Has("list-type"):
+		return s.list(ctx, w, r)
+	case query.Has("uploads"), query.Has("uploadId"):
+		return s.multipart(ctx, w, r, key, body)
+	case r.Method == http.MethodPut:
+		sum, err := base64.StdEncoding.DecodeString(r.Header.Get("X-Amz-Checksum-Crc32c"))
+		if err != nil || len(sum) != 4 {
+			return errors.New("the request has no CRC-32C")
+		}
+		return s.store.PutNew(ctx, key, [][]byte{body}, binary.BigEndian.Uint32(sum))
+	case r.Method == http.MethodDelete:
+		return s.store.Delete(ctx, key)
+	}
+	return s.get(ctx, w, r, key)
+}
+
+// get answers GET and HEAD.
+func (s *s3Server) get(ctx context.Context, w http.ResponseWriter, r *http.Request, key string) error {
+	info, err := s.store.Head(ctx, key)
+	if err != nil {
+		return err
+	}
+	first, last, status := int64(0), info.Size-1, http.StatusOK
+	if wanted := r.Header.Get("Range"); wanted != "" {
+		if strings.HasSuffix(wanted, "-") {
+			wanted += strconv.FormatInt(last, 10)
+		}
+		if _, err := fmt.Sscanf(wanted, "bytes=%d-%d", &first, &last); err != nil {
+			return err
+		}
+		w.Header().Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", first, last, info.Size))
+		status = http.StatusPartialContent
+	}
+	var body []byte
+	if r.Method == http.MethodGet && info.Size > 0 {
+		if body, err = s.store.GetRange(ctx, key, first, last-first+1); err != nil {
+			return err
+		}
+	}
+	w.Header().Set("Content-Length", strconv.FormatInt(last-first+1, 10))
+	w.Header().Set("Last-Modified", info.Modified.UTC().Format(http.TimeFormat))
+	w.WriteHeader(status)
+	_, _ = w.Write(body) // fails if the agent has left, as it does for the slower of two GETs
+	return nil
+}
+
+func (s *s3Server) list(ctx context.Context, w io.Writer, r *http.Request) error {
+	query := r.URL.Query()
+	limit, err := strconv.Atoi(query.Get("max-keys"))
+	if err != nil {
+		return err
+	}
+	page, more, err := s.store.List(ctx, query.Get("prefix"), max(query.Get("start-after"), query.Get("continuation-token")), limit)
+	if err != nil {
+		return err
+	}
+	type object struct {
+		Key          string
+		Size         int64
+		LastModified time.Time
+	}
+	type ListBucketResult struct {
+		Contents              []object
+		IsTruncated           bool
+		NextContinuationToken string
+	}
+	result := ListBucketResult{IsTruncated: more}
+	for _, o := range page {
+		result.Contents, result.NextContinuationToken = append(result.Contents, object{o.Key, o.Size, o.Modified.UTC()}), o.Key
+	}
+	return xml.NewEncoder(w).Encode(result)
+}
+
+// multipart relies on isthmus to send the parts of an upload in order.
+func (s *s3Server) multipart(ctx context.Context, w http.ResponseWriter, r *http.Request, key string, body []byte) error {
+	id := r.URL.Query().Get("uploadId")
+	if id == "" {
+		upload, err := s.store.Multipart(context.WithoutCancel(ctx), key)
+		if err != nil {
+			return err
+		}
+		id = rand.Text()
+		s.uploads.Store(id, upload)
+		_, err = fmt.Fprintf(w, "<InitiateMultipartUploadResult><UploadId>%s</UploadId></InitiateMultipartUploadResult>", id)
+		return err
+	}
+	found, ok := s.uploads.Load(id)
+	if !ok {
+		return objstore.ErrNotFound
+	}
+	upload := found.(objstore.Multipart)
+	if r.Method == http.MethodPut {
+		return upload.Part(ctx, [][]byte{body})
+	}
+	s.uploads.Delete(id)
+	if r.Method == http.MethodDelete {
+		return upload.Abort(ctx)
+	}
+	if err := upload.Complete(ctx); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, "<CompleteMultipartUploadResult></CompleteMultipartUploadResult>")
+	return err
 }

@@ -10,7 +10,8 @@ const (
 	Isthmus  System = "isthmus"
 	KafkaRF1 System = "kafka-rf1" // one broker: the fastest, but it loses data with its disk
 	KafkaRF3 System = "kafka-rf3" // three brokers, min.insync.replicas=2
-	BareLoop System = "bare-loop" // reads, checks and sends history, and does nothing else
+	BareLoop System = "bare-loop" // decrypts, checks and encrypts, and does nothing else
+	Before   System = "before"    // an earlier program of isthmus
 
 	kafkaCopy System = "kafka-copy" // one broker, to which MirrorMaker writes
 )

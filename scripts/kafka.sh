@@ -11,7 +11,8 @@
 # KAFKA_PORT (17192): broker n listens on KAFKA_PORT+n, and its controller on KAFKA_PORT+10+n. KAFKA_HEAP (2g) is the heap of
 # a broker. With KAFKA_AUTHORIZER=yes brokers keep ACLs, and clients are super users. KAFKA_SETTINGS has more settings, as
 # in 'a=1 b=2', and KAFKA_CLASSES is a folder with plugins. Other settings are Kafka's defaults, except that the files of deleted
-# topics are deleted at once. With KAFKA_SCRAM=yes, broker n also takes logins by SCRAM-SHA-512 on KAFKA_PORT+3+n.
+# topics are deleted at once. With KAFKA_SCRAM=yes, broker n also takes logins by SCRAM-SHA-512 on KAFKA_PORT+3+n. If KAFKA_TLS
+# names a PEM file with a key and its certificate, broker n also takes TLS on KAFKA_PORT+6+n.
 set -euo pipefail
 
 scripts=$(cd "$(dirname "$0")" && pwd)
@@ -30,6 +31,7 @@ install() {
 
 broker() { echo "$host:$((port + $1))"; }
 scram() { echo "$host:$((port + 3 + $1))"; }
+tls() { echo "$host:$((port + 6 + $1))"; }
 controller() { echo "$host:$((port + 10 + $1))"; }
 
 # running N: whether broker N runs and was started by this script.
@@ -46,10 +48,10 @@ settings() { # N NODES
 process.roles=broker,controller
 node.id=$1
 controller.quorum.voters=$voters
-listeners=PLAINTEXT://$(broker "$1")${KAFKA_SCRAM:+,SCRAM://$(scram "$1")},CONTROLLER://$(controller "$1")
-advertised.listeners=PLAINTEXT://$(broker "$1")${KAFKA_SCRAM:+,SCRAM://$(scram "$1")}
+listeners=PLAINTEXT://$(broker "$1")${KAFKA_SCRAM:+,SCRAM://$(scram "$1")}${KAFKA_TLS:+,SSL://$(tls "$1")},CONTROLLER://$(controller "$1")
+advertised.listeners=PLAINTEXT://$(broker "$1")${KAFKA_SCRAM:+,SCRAM://$(scram "$1")}${KAFKA_TLS:+,SSL://$(tls "$1")}
 controller.listener.names=CONTROLLER
-listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT${KAFKA_SCRAM:+,SCRAM:SASL_PLAINTEXT}
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL${KAFKA_SCRAM:+,SCRAM:SASL_PLAINTEXT}
 log.dirs=$folder/$1/data
 default.replication.factor=$2
 min.insync.replicas=$(($2 > 1 ? 2 : 1))
@@ -65,6 +67,7 @@ CONF
     printf '%s\n' authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer super.users=User:ANONYMOUS
   [ -z "${KAFKA_SCRAM:-}" ] || printf 'listener.name.scram.%s\n' sasl.enabled.mechanisms=SCRAM-SHA-512 \
     'scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;'
+  [ -z "${KAFKA_TLS:-}" ] || printf '%s\n' ssl.keystore.type=PEM "ssl.keystore.location=$KAFKA_TLS"
   tr ' ' '\n' <<<"${KAFKA_SETTINGS:-}"
 }
 
