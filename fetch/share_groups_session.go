@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/kafka/alias"
 	"github.com/isthmusdata/isthmus/internal/kafka/groupconfig"
 	"github.com/isthmusdata/isthmus/internal/queue/queuepb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -36,7 +37,10 @@ type shareSession struct {
 }
 
 // shareKey has the principal, so that no user can end the session of another.
-type shareKey struct{ principal, group, member string }
+type shareKey struct {
+	principal, group, member string
+	conn                     *wire.Conn // only for a client with aliases, which opens a session at each of them
+}
 
 // shareSessions are the sessions of an agent. They have the same limits as those of Fetch, apart from them. The zero value is ready to use.
 // Callers must hold the handler's lock.
@@ -79,6 +83,9 @@ func (s *shareFetch) begin() (before *shareFetch) {
 	key := shareKey{group: s.group, member: s.member}
 	if conn != nil {
 		key.principal = conn.Principal()
+		if alias.Asked(s.from.ClientID) > 1 {
+			key.conn = conn
+		}
 		if conn.Value(shareSessionsOf{}) == nil {
 			conn.SetValue(shareSessionsOf{}, true)
 			defer conn.AtEnd(func() { h.endShareSessions(conn) })
