@@ -3,6 +3,8 @@ package chunk
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +16,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
+	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
 
 // ring is Owners that always names one agent.
@@ -28,6 +32,11 @@ func servePeers(t *testing.T, r *Reader) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return servePeersOn(t, r, l)
+}
+
+func servePeersOn(t *testing.T, r *Reader, l net.Listener) string {
+	t.Helper()
 	s := r.PeerServer()
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(l) }()
@@ -112,6 +121,30 @@ func TestIdlePeerConnectionsEnd(t *testing.T) {
 		return len(c.pool.idle)
 	}
 	eventually.True(t, "idle connections are closed", func() bool { return idle() == 0 })
+}
+
+// TestALargeChunkOverTLSTakesFewWrites: it has more than 60 TLS records.
+func TestALargeChunkOverTLSTakesFewWrites(t *testing.T) {
+	pair := testca.MustSign(t, nil, &x509.Certificate{DNSNames: []string{"peer"}})
+	config := &tls.Config{Certificates: []tls.Certificate{pair.TLS()}, RootCAs: pair.Pool(), ServerName: "peer"}
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var writes faultnet.Writes
+	b := newBucket()
+	r := b.reader(t, func(_ *Config, d *Deps) { d.PeerTLS = config })
+	addr := servePeersOn(t, r, writes.Listener(l))
+	large := b.put(t, 1, 330_000) // three values
+	c := newPeerClient(r.cfg, &Deps{Sched: r.sched, PeerTLS: config})
+	defer c.close()
+	data, err := c.get(t.Context(), &load{object: large.Object, size: int64(large.Size), peer: addr, entries: []*entry{{span: spanOf(&large)}}})
+	if err != nil || !bytes.Equal(data, b.bytes(large)) {
+		t.Fatalf("%d bytes, %v", len(data), err)
+	}
+	if n := writes.Load(); n > 20 {
+		t.Errorf("the handshake and %d bytes took %d writes", len(data), n)
+	}
 }
 
 // TestPeerRefuses: the server refuses missing objects and invalid requests, and keeps the connection where it can.

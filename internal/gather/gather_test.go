@@ -9,41 +9,30 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
 
-// counted counts the writes to a connection.
-type counted struct {
-	net.Conn
-	writes atomic.Int64
-}
-
-func (c *counted) Write(b []byte) (int, error) {
-	c.writes.Add(1)
-	return c.Conn.Write(b)
-}
-
 // connect returns both ends of TLS on a pipe, so a write waits until the receiver reads.
-func connect(t *testing.T, version uint16) (sender, receiver *tls.Conn, network *counted) {
+func connect(t *testing.T, version uint16) (sender, receiver *tls.Conn, writes *faultnet.Writes) {
 	t.Helper()
 	pair := testca.MustSign(t, nil, &x509.Certificate{DNSNames: []string{"server"}})
 	a, b := net.Pipe()
 	t.Cleanup(func() { a.Close(); b.Close() })
-	network = &counted{Conn: a}
-	sender = tls.Server(Under(network), &tls.Config{Certificates: []tls.Certificate{pair.TLS()}, MinVersion: version, MaxVersion: version, SessionTicketsDisabled: true})
+	writes = new(faultnet.Writes)
+	sender = tls.Server(Under(writes.Conn(a)), &tls.Config{Certificates: []tls.Certificate{pair.TLS()}, MinVersion: version, MaxVersion: version, SessionTicketsDisabled: true})
 	receiver = tls.Client(b, &tls.Config{RootCAs: pair.Pool(), ServerName: "server", MinVersion: version})
 	shaken := make(chan error, 1)
 	go func() { shaken <- receiver.Handshake() }()
 	if err := errors.Join(sender.Handshake(), <-shaken); err != nil {
 		t.Fatal(err)
 	}
-	network.writes.Store(0)
-	return sender, receiver, network
+	writes.Store(0)
+	return sender, receiver, writes
 }
 
 // send announces n bytes, and writes b in pieces of random sizes.
@@ -90,14 +79,14 @@ func TestEveryByteArrivesWithoutALaterWrite(t *testing.T) {
 
 func writesForAMiB(t *testing.T) int64 {
 	t.Helper()
-	sender, receiver, network := connect(t, tls.VersionTLS13)
+	sender, receiver, writes := connect(t, tls.VersionTLS13)
 	sent := make(chan error)
 	go func() { sent <- sendMiB(sender) }()
 	_, err := io.CopyN(io.Discard, receiver, 1<<20)
 	if err := errors.Join(err, <-sent); err != nil {
 		t.Fatal(err)
 	}
-	return network.writes.Load()
+	return writes.Load()
 }
 
 // TestPeersThatDoNotReadTakeBoundedMemory: once they have all buffers, others write as they would without this package.

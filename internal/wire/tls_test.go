@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -8,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"math/big"
+	"math/rand/v2"
 	"net"
 	"os"
 	"strings"
@@ -17,6 +19,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
+	"github.com/isthmusdata/isthmus/internal/kafka/quota"
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
 
@@ -98,6 +102,41 @@ func TestTLS(t *testing.T) {
 	<-served
 	if !strings.Contains(r.logs.String(), "does not use TLS") || testutil.ToFloat64(r.metrics.accepted.WithLabelValues("handshake")) != 1 {
 		t.Errorf("log: %s", r.logs)
+	}
+}
+
+// TestALargeAnswerOverTLSTakesFewWrites: it has 64 TLS records. It is throttled, so its first bytes come from another buffer.
+func TestALargeAnswerOverTLSTakesFewWrites(t *testing.T) {
+	want := make([]byte, 1<<20)
+	if _, err := rand.NewChaCha8([32]byte{}).Read(want[4:]); err != nil {
+		t.Fatal(err)
+	}
+	r := newRig(t, Default(), nil, FetchAPI(HandlerFunc(func(_ context.Context, _ *Request, reply func(Reply)) {
+		reply(Reply{Throttle: true, Gathered: net.Buffers{want[:10], want[10:300_000], want[300_000:]}})
+	})))
+	r.SetQuota(quota.Limits{BytesOut: 10_000})
+	ln, err := Listen("127.0.0.1:0", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var writes faultnet.Writes
+	pair := testca.MustSign(t, nil, &x509.Certificate{DNSNames: []string{"kafka"}})
+	secure := &Listener{Name: DefaultListener, TLS: &tls.Config{Certificates: []tls.Certificate{pair.TLS()}}}
+	served := make(chan error, 1)
+	go func() { served <- r.Server.Serve(secure.On(writes.Listener(ln))) }()
+	defer func() { r.Server.Close(); <-served }()
+	c, err := tls.Dial("tcp", ln.Addr().String(), &tls.Config{RootCAs: pair.Pool(), ServerName: "kafka"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	mustSend(t, c, fetchOf())
+	_, got, err := answer(c)
+	if err != nil || !bytes.HasSuffix(got, want[4:]) || bytes.HasSuffix(got, want) {
+		t.Fatalf("%d bytes came, which differ or have no throttle time: %v", len(got), err)
+	}
+	if n := writes.Load(); n > 20 {
+		t.Errorf("the handshake and a MiB took %d writes", n)
 	}
 }
 

@@ -16,7 +16,8 @@ import (
 // connectTimeout limits opening a connection, and then its handshake.
 const connectTimeout = 5 * time.Second
 
-var dialer = net.Dialer{Timeout: connectTimeout, KeepAlive: 15 * time.Second}
+// dial opens a connection without TLS. Tests replace it.
+var dial = (&net.Dialer{Timeout: connectTimeout, KeepAlive: 15 * time.Second}).DialContext
 
 // dialTLS opens a connection that sends bodies in few system calls.
 func dialTLS(ctx context.Context, config *tls.Config, network, address string) (net.Conn, error) {
@@ -24,7 +25,7 @@ func dialTLS(ctx context.Context, config *tls.Config, network, address string) (
 	if err != nil {
 		return nil, err
 	}
-	plain, err := dialer.DialContext(ctx, network, address)
+	plain, err := dial(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}

@@ -24,6 +24,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/gather"
+	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
 
@@ -80,7 +81,18 @@ func TestARefusingProxyIsNamed(t *testing.T) {
 }
 
 // TestBodiesOfEverySizeArriveOnOneConnection: records that stayed behind would hold up their request, or spoil the next one.
+// Records are gathered only as long as net/http passes a body to ReadFrom with its length.
 func TestBodiesOfEverySizeArriveOnOneConnection(t *testing.T) {
+	var writes faultnet.Writes
+	uncounted := dial
+	defer func() { dial = uncounted }()
+	dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		c, err := uncounted(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return writes.Conn(c), nil
+	}
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		sum := crc32.NewIEEE()
 		if _, err := io.Copy(sum, r.Body); err != nil {
@@ -105,6 +117,7 @@ func TestBodiesOfEverySizeArriveOnOneConnection(t *testing.T) {
 			t.Fatal(err)
 		}
 		request.ContentLength = body.Size()
+		writes.Store(0)
 		answer, err := client.Do(request)
 		if err != nil {
 			t.Fatal(err)
@@ -115,6 +128,9 @@ func TestBodiesOfEverySizeArriveOnOneConnection(t *testing.T) {
 		first = cmp.Or(first, from)
 		if want := fmt.Sprint(first, " ", crc32.ChecksumIEEE(all[:size])); err != nil || string(text) != want {
 			t.Errorf("%d bytes: the server saw %q, not %q: %v", size, text, want, err)
+		}
+		if n := writes.Load(); n == 0 || n > 20 {
+			t.Errorf("%d bytes took %d writes", size, n)
 		}
 	}
 }
