@@ -158,10 +158,10 @@ func (o runOptions) save(result *Result) error {
 	return all.WritePage(o.page)
 }
 
-// systems returns the systems that take turns in a case.
+// systems returns the systems that take turns in a case. The case sequencer measures the source tree, so it has no earlier program.
 func (o runOptions) systems(c Case) []System {
 	all := slices.DeleteFunc(slices.Clone(c.Systems), func(s System) bool { return brokers[s] > 0 && !o.kafka })
-	if o.before != "" && slices.Contains(all, Isthmus) {
+	if o.before != "" && slices.Contains(all, Isthmus) && c.Name != "sequencer" {
 		all = append(all, Before)
 	}
 	return all

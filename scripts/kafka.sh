@@ -12,7 +12,8 @@
 # a broker. With KAFKA_AUTHORIZER=yes brokers keep ACLs, and clients are super users. KAFKA_SETTINGS has more settings, as
 # in 'a=1 b=2', and KAFKA_CLASSES is a folder with plugins. Other settings are Kafka's defaults, except that the files of deleted
 # topics are deleted at once. With KAFKA_SCRAM=yes, broker n also takes logins by SCRAM-SHA-512 on KAFKA_PORT+3+n. If KAFKA_TLS
-# names a PEM file with a key and its certificate, broker n also takes TLS on KAFKA_PORT+6+n.
+# names a PEM file with a key and its certificate, broker n also takes TLS on KAFKA_PORT+6+n. Its cipher is AES-128, which
+# isthmus chooses too. Java would choose AES-256, which costs more.
 set -euo pipefail
 
 scripts=$(cd "$(dirname "$0")" && pwd)
@@ -67,7 +68,7 @@ CONF
     printf '%s\n' authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer super.users=User:ANONYMOUS
   [ -z "${KAFKA_SCRAM:-}" ] || printf 'listener.name.scram.%s\n' sasl.enabled.mechanisms=SCRAM-SHA-512 \
     'scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;'
-  [ -z "${KAFKA_TLS:-}" ] || printf '%s\n' ssl.keystore.type=PEM "ssl.keystore.location=$KAFKA_TLS"
+  [ -z "${KAFKA_TLS:-}" ] || printf '%s\n' ssl.keystore.type=PEM "ssl.keystore.location=$KAFKA_TLS" ssl.cipher.suites=TLS_AES_128_GCM_SHA256
   tr ' ' '\n' <<<"${KAFKA_SETTINGS:-}"
 }
 
