@@ -69,15 +69,14 @@ func TestRedirectSkipsAcksZero(t *testing.T) {
 	})
 }
 
-// A hint names the alias that Metadata has. Partitions that don't exist get no hint, so no client can make the agent count up to them.
+// A hint names the alias that Metadata has. Partitions that don't exist get no hint.
 func TestRedirectNamesAliases(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, nil)
 		defer r.stop()
 		synctest.Wait()
-		looks := 0
 		r.runner.deps.Aliases = func(_, clientID string) *alias.View {
-			return alias.NewView(alias.Asked(clientID+",connections=2"), []int32{7}, func(topic.Partition) int32 { looks++; return 7 })
+			return alias.NewView(alias.Asked(clientID+",connections=2"), []int32{7})
 		}
 		r.handler.Redirect(func(topic.Partition) (Leader, bool) { return Leader{NodeID: 7, Host: "other"}, true })
 		var parts []part
@@ -93,8 +92,8 @@ func TestRedirectNamesAliases(t *testing.T) {
 				t.Errorf("partition %d: code %d, leader %d, want %d", p.Partition, p.ErrorCode, p.CurrentLeader.LeaderID, want)
 			}
 		}
-		if len(res.Brokers) != 2 || res.Brokers[0].NodeID != 7+1<<24 || res.Brokers[0].Host != "other" || res.Brokers[1].NodeID != 7 || looks != 3 {
-			t.Errorf("brokers %+v, after %d looks at partitions", res.Brokers, looks)
+		if len(res.Brokers) != 2 || res.Brokers[0].NodeID != 7+1<<24 || res.Brokers[0].Host != "other" || res.Brokers[1].NodeID != 7 {
+			t.Errorf("brokers %+v", res.Brokers)
 		}
 	})
 }

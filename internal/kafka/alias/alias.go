@@ -52,25 +52,17 @@ func Asking(clientID string, n int) string {
 
 // View has the broker ids for one answer to a client. A nil View has no aliases.
 type View struct {
-	each    int32 // broker ids of an agent
-	agentOf func(topic.Partition) int32
-	topics  map[topic.ID]*places
+	each int32 // broker ids of an agent
 }
 
-// places numbers the first partitions of a topic among those of their agents.
-type places struct {
-	of  []int32         // by partition
-	led map[int32]int32 // how many of these partitions each agent leads
-}
-
-// NewView returns the view of a client that asks for so many connections. agents are the broker ids of the group, and agentOf returns the
-// one that leads a partition. A group with a very large id has no aliases, because that id could be the alias of another agent.
-func NewView(connections int, agents []int32, agentOf func(topic.Partition) int32) *View {
+// NewView returns the view of a client that asks for so many connections. agents are the broker ids of the group. A group with a very large
+// id has no aliases, because that id could be the alias of another agent.
+func NewView(connections int, agents []int32) *View {
 	each := min(connections, MaxOfGroup/len(agents))
 	if each <= 1 || slices.Max(agents) >= step {
 		return nil
 	}
-	return &View{int32(each), agentOf, map[topic.ID]*places{}}
+	return &View{int32(each)}
 }
 
 // IDs returns all broker ids of an agent, the real one first.
@@ -90,23 +82,15 @@ func (v *View) Agent(id int32) int32 {
 	return id % step
 }
 
-// Leader returns the broker id under which an agent leads p, which must exist. The partitions of a topic that an agent leads take its ids in
-// turn. Each topic begins at another id, so that topics with one partition spread too. The result doesn't depend on earlier calls, and all
-// calls together look at each partition of a topic once.
+// Leader returns the broker id under which an agent leads p, which must exist. The partitions of a topic take the ids in turn. Each topic
+// begins at another id, so that topics with one partition spread too.
+//
+// The ids would get more equal parts if only the agent's own partitions took turns. But a new agent would then change the alias of
+// partitions that stay where they are, and librdkafka without idempotence can reorder records at each such change.
 func (v *View) Leader(p topic.Partition, agent int32) int32 {
 	if v == nil || agent >= step {
 		return agent
 	}
-	t := v.topics[p.Topic]
-	if t == nil {
-		t = &places{led: map[int32]int32{}}
-		v.topics[p.Topic] = t
-	}
-	for i := int32(len(t.of)); i <= p.Index; i++ {
-		leader := v.agentOf(topic.Partition{Topic: p.Topic, Index: i})
-		t.of = append(t.of, t.led[leader])
-		t.led[leader]++
-	}
-	turn := (int32(p.Topic[0]) + t.of[p.Index]) % v.each // the ids of topics are random
+	turn := (int32(p.Topic[0]) + p.Index) % v.each // the ids of topics are random
 	return agent + turn*step
 }

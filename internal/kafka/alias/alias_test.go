@@ -1,8 +1,6 @@
 package alias
 
 import (
-	"math/rand/v2"
-	"slices"
 	"strings"
 	"testing"
 
@@ -46,46 +44,23 @@ func TestAskingKeepsTheRest(t *testing.T) {
 	}
 }
 
-// The order of the calls is random, because a redirect asks for any partition first.
-func TestAliasesGetEqualParts(t *testing.T) {
-	rng := rand.New(rand.NewPCG(1, 2))
-	agents, leaders := []int32{1, 2, step - 1}, make([]int32, 500)
-	for i := range leaders {
-		leaders[i] = agents[rng.IntN(len(agents))]
-	}
+func TestPartitionsTakeAliasesInTurn(t *testing.T) {
+	const agent = step - 1
 	for connections := 2; connections <= MaxOfAgent; connections++ {
-		looks, id := 0, topic.ID{byte(rng.IntN(256))}
-		agentOf := func(p topic.Partition) int32 { looks++; return leaders[p.Index] }
-		v, led := NewView(connections, agents, agentOf), map[int32]int{}
-		var named [500]int32
-		for _, i := range rng.Perm(len(leaders)) {
-			named[i] = v.Leader(topic.Partition{Topic: id, Index: int32(i)}, leaders[i])
-			led[named[i]]++
+		v, led := NewView(connections, []int32{1, agent}), map[int32]int{}
+		for i := range int32(3 * connections) {
+			led[v.Leader(topic.Partition{Topic: topic.ID{byte(7 * connections)}, Index: i}, agent)]++
 		}
-		if looks != len(leaders) {
-			t.Errorf("%d looks at %d partitions", looks, len(leaders))
-		}
-		inOrder := NewView(connections, agents, agentOf)
-		for i, got := range named {
-			want := inOrder.Leader(topic.Partition{Topic: id, Index: int32(i)}, leaders[i])
-			if got != want || v.Agent(got) != leaders[i] || !slices.Contains(v.IDs(leaders[i]), got) {
-				t.Fatalf("%d connections: partition %d of agent %d has %d, and in order %d", connections, i, leaders[i], got, want)
-			}
-		}
-		for _, agent := range agents {
-			var parts []int
-			for _, id := range v.IDs(agent) {
-				parts = append(parts, led[id])
-			}
-			if len(parts) != connections || slices.Max(parts)-slices.Min(parts) > 1 {
-				t.Errorf("%d connections: the ids of agent %d lead %v", connections, agent, parts)
+		for _, id := range v.IDs(agent) {
+			if len(led) != connections || led[id] != 3 || v.Agent(id) != agent {
+				t.Fatalf("%d connections: the ids %v lead %v", connections, v.IDs(agent), led)
 			}
 		}
 	}
 }
 
 func TestTopicsWithOnePartitionSpread(t *testing.T) {
-	v, used := NewView(8, []int32{1}, func(topic.Partition) int32 { return 1 }), map[int32]bool{}
+	v, used := NewView(8, []int32{1}), map[int32]bool{}
 	for i := range byte(8) {
 		used[v.Leader(topic.Partition{Topic: topic.ID{i}}, 1)] = true
 	}
@@ -100,15 +75,15 @@ func TestLimitsOfAGroup(t *testing.T) {
 		for i := range agents {
 			agents[i] = int32(i + 1)
 		}
-		if got := len(NewView(MaxOfAgent, agents, nil).IDs(1)); got != want {
+		if got := len(NewView(MaxOfAgent, agents).IDs(1)); got != want {
 			t.Errorf("%d agents have %d ids each, want %d", size, got, want)
 		}
 	}
-	v := NewView(8, []int32{1, step + 1}, nil)
+	v := NewView(8, []int32{1, step + 1})
 	if len(v.IDs(1)) != 1 || v.Agent(step+1) != step+1 || v.Leader(topic.Partition{Index: 3}, 1) != 1 {
 		t.Errorf("beside a large id, agent 1 has the ids %v", v.IDs(1))
 	}
-	if got := NewView(8, []int32{1}, nil).Leader(topic.Partition{Topic: topic.ID{3}}, 1<<31-1); got != 1<<31-1 {
+	if got := NewView(8, []int32{1}).Leader(topic.Partition{Topic: topic.ID{3}}, 1<<31-1); got != 1<<31-1 {
 		t.Errorf("an agent with a large id that has just joined is %d", got)
 	}
 }

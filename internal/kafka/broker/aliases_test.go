@@ -32,7 +32,7 @@ func TestMetadataHasAliases(t *testing.T) {
 		orders.ReplicationFactor = 3
 		control.topics["orders"] = orders
 		named := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new("orders")}}}
-		for zone, each := range map[string]int{"": 2, ",zone=b": 3} {
+		for _, zone := range []string{"", ",zone=b"} {
 			client, group := "app,connections=4"+zone, threeAgents(2)
 			a := newAgent(t, Default(), control, group, nil)
 			plain, got := a.ask(named, 13, "app"+zone).(*kmsg.MetadataResponse), a.ask(named, 13, client).(*kmsg.MetadataResponse)
@@ -46,22 +46,18 @@ func TestMetadataHasAliases(t *testing.T) {
 			if len(listed) != 12 || len(plain.Brokers) != 3 || got.ControllerID != 2 {
 				t.Errorf("%d brokers, %d without the word, controller %d", len(listed), len(plain.Brokers), got.ControllerID)
 			}
-			led := map[int32]int{}
+			led := map[int32]int{} // by the number of the alias
 			for i, p := range got.Topics[0].Partitions {
 				without := plain.Topics[0].Partitions[i]
 				hint := Aliases(group, client).Leader(topic.Partition{Topic: orders.ID, Index: p.Partition}, without.Leader)
-				if led[p.Leader]++; p.Leader%aliasStep != without.Leader || !listed[p.Leader] || hint != p.Leader {
+				if led[p.Leader/aliasStep]++; p.Leader%aliasStep != without.Leader || !listed[p.Leader] || hint != p.Leader {
 					t.Errorf("partition %d is led by %d, without the word by %d, and in a hint by %d", i, p.Leader, without.Leader, hint)
 				}
 				if !slices.Equal(p.Replicas, append([]int32{p.Leader}, without.Replicas[1:]...)) || !slices.Equal(p.ISR, p.Replicas) {
 					t.Errorf("partition %d has the replicas %v, and %v without the word", i, p.Replicas, without.Replicas)
 				}
 			}
-			for id, n := range led {
-				if n != each {
-					t.Errorf("%s: broker %d leads %d partitions, want %d", client, id, n, each)
-				}
-			}
+			expect(t, "partitions by alias", fmt.Sprint(led), "map[0:6 1:6 2:6 3:6]")
 			other := newAgent(t, Default(), control, threeAgents(1), nil)
 			all := other.ask(kmsg.NewPtrMetadataRequest(), 13, client).(*kmsg.MetadataResponse)
 			all.Topics = all.Topics[len(all.Topics)-1:]
@@ -69,6 +65,30 @@ func TestMetadataHasAliases(t *testing.T) {
 			if none := a.ask(&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}, 13, client).(*kmsg.MetadataResponse); len(none.Brokers) != 12 {
 				t.Errorf("without topics, there are %d brokers", len(none.Brokers))
 			}
+		}
+	})
+}
+
+// librdkafka without idempotence can reorder records when a partition's broker id changes. So only a change of its agent may change the id.
+func TestANewAgentChangesNoOtherAlias(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		control, two := newFakeControl(), threeAgents(1)
+		control.create("orders", 24)
+		two.members = two.members[:2]
+		leaders := func(g *fakeGroup) []kmsg.MetadataResponseTopicPartition {
+			req := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new("orders")}}}
+			return newAgent(t, Default(), control, g, nil).ask(req, 13, "app,connections=8").(*kmsg.MetadataResponse).Topics[0].Partitions
+		}
+		before, stayed := leaders(two), 0
+		for i, p := range leaders(threeAgents(1)) {
+			if was := before[i].Leader; was%aliasStep == p.Leader%aliasStep {
+				if stayed++; was != p.Leader {
+					t.Errorf("partition %d stays at its agent, but goes from broker %d to %d", i, was, p.Leader)
+				}
+			}
+		}
+		if stayed == 0 {
+			t.Error("all partitions have moved")
 		}
 	})
 }

@@ -44,16 +44,15 @@ func Aliases(g Group, clientID string) *alias.View {
 	if connections == 1 {
 		return nil
 	}
-	group := brokers{g}
-	return group.aliases(connections, clientZone(clientID), group.members())
+	return aliasesOf(brokers{g}.members(), connections)
 }
 
-func (g brokers) aliases(connections int, zone string, members []Member) *alias.View {
+func aliasesOf(members []Member, connections int) *alias.View {
 	ids := make([]int32, len(members))
 	for i, m := range members {
 		ids[i] = m.NodeID
 	}
-	return alias.NewView(connections, ids, func(p topic.Partition) int32 { return g.choose(Group.Leader, p, zone).NodeID })
+	return alias.NewView(connections, ids)
 }
 
 // coordinatorOf returns the agent that clients in zone should use for a consumer group, a share group or a transactional id. That agent

@@ -310,7 +310,7 @@ type view struct {
 func (b *broker) viewOf(r *wire.Request) *view {
 	group, zone := b.brokersOf(r), clientZone(r.ClientID)
 	members := group.members()
-	return &view{group, zone, int32(b.Incarnation()), members, group.aliases(alias.Asked(r.ClientID), zone, members), map[replicaKey][]int32{}}
+	return &view{group, zone, int32(b.Incarnation()), members, aliasesOf(members, alias.Asked(r.ClientID)), map[replicaKey][]int32{}}
 }
 
 type replicaKey struct {

@@ -56,7 +56,7 @@ func (w *World) refreshAliases(client int, closes bool, partition int32, conns m
 		members = w.brokerIDs
 	}
 	agentOf := func(p topic.Partition) int32 { return members[int(p.Index)%len(members)] }
-	view, listed := alias.NewView(alias.Asked(clientID), members, agentOf), map[int32]int32{}
+	view, listed := alias.NewView(alias.Asked(clientID), members), map[int32]int32{}
 	for _, agent := range members {
 		for _, id := range view.IDs(agent) {
 			if other, taken := listed[id]; taken {
