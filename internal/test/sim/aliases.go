@@ -16,14 +16,20 @@ const aliasesEvery = 20
 // runAliases runs the main scenario with producers that ask for aliases. A partition keeps its agent while both agents are up. But its
 // broker id changes often, because the first agent ignores the word until the faults end, as an earlier version does. So a client has
 // batches of one partition on two connections to one agent, or closes a connection with batches in flight.
-func runAliases(seed uint64) Outcome {
+func runAliases(seed uint64) Outcome { return playAliases(seed, 2) }
+
+// runAliasesOfOneAgent lists only the first agent. So only a change of alias puts the batches of a partition on two open connections.
+func runAliasesOfOneAgent(seed uint64) Outcome { return playAliases(seed, 1) }
+
+func playAliases(seed uint64, listed int) Outcome {
 	o := Defaults()
 	o.Partitions, o.Batches = 4, 60
 	w := newWorld(rand.New(rand.NewPCG(seed, 0xa11a5)), o)
-	w.brokerIDs = []int32{0, 1}
+	ids := []int32{0, 1}
 	if w.rng.IntN(8) == 0 {
-		w.brokerIDs[1] = 1 << 24 // it would be the first alias of the other agent
+		ids[1] = 1 << 24 // it would be the first alias of the other agent
 	}
+	w.brokerIDs = ids[:listed]
 	return w.play(o)
 }
 
@@ -47,7 +53,7 @@ func (w *World) refreshAliases(client int, closes bool, partition int32, conns m
 		clientID = ""
 	}
 	var members []int32
-	for i, a := range w.agents {
+	for i, a := range w.agents[:len(w.brokerIDs)] {
 		if a.accepts() && !a.draining {
 			members = append(members, w.brokerIDs[i])
 		}

@@ -1,6 +1,6 @@
 package sim
 
-// aliasMutants break the broker ids that a client gets, and what keeps the order of its batches when they change.
+// aliasMutants break the broker ids that a client gets.
 var aliasMutants = []Mutant{
 	{
 		Name: "lead under an alias that isn't listed", Breaks: "a leader is a broker of the client's Metadata",
@@ -20,9 +20,14 @@ var aliasMutants = []Mutant{
 		Old: "slices.Max(agents) >= step",
 		New: "(slices.Max(agents) >= step && !$on)",
 	},
+}
+
+// aliasOrderMutants break what keeps the order of a client's batches when their alias changes. With two agents, a change of agent would
+// catch them first.
+var aliasOrderMutants = []Mutant{
 	{
 		Name: "place a batch that begins a run on another connection", Breaks: "I5: a batch waits for a lower one on another connection to its agent",
-		File: "control/commit_sequence.go", In: "(*State).sameEpoch", Seeds: 20,
+		File: "control/commit_sequence.go", In: "(*State).sameEpoch", Seeds: 60,
 		Old: "return s.refuseGap(p, b.Epoch)",
 		New: "if $on && b.Order == segment.Lowest { return s.producers.accept(p, b, end) }; return s.refuseGap(p, b.Epoch)",
 	},

@@ -46,9 +46,11 @@ func TestI16I17Mirrors(t *testing.T) {
 }
 
 func TestAliases(t *testing.T) {
-	seen := check(t, Series{Seeds: max(*seeds/2, 1), First: *first, Scenario: runAliases}).Seen
-	if seen["alias changed in flight"] == 0 || seen["alias closed in flight"] == 0 {
-		t.Error("no alias has changed or closed with batches in flight")
+	for _, scenario := range []func(uint64) Outcome{runAliases, runAliasesOfOneAgent} {
+		seen := check(t, Series{Seeds: max(*seeds/2, 1), First: *first, Scenario: scenario}).Seen
+		if seen["alias changed in flight"] == 0 || seen["alias closed in flight"] == 0 {
+			t.Error("no alias has changed or closed with batches in flight")
+		}
 	}
 }
 

@@ -27,7 +27,7 @@ type World struct {
 	control            *controlPlane
 	bucket             *bucket
 	agents             []*agent
-	brokerIDs          []int32 // of the agents; nil unless producers ask for aliases
+	brokerIDs          []int32 // of the agents that Metadata lists; nil unless producers ask for aliases
 	clients            []client
 	busyClient         int // index in clients; see finished
 	readPath           *readPath
@@ -109,7 +109,7 @@ func Run(seed uint64, o Options) Outcome {
 		others = append(others, runTrims(seed), runTableTrims(seed))
 	}
 	if seed%aliasesEvery == aliasesEvery/2-1 {
-		others = append(others, runAliases(seed))
+		others = append(others, runAliases(seed), runAliasesOfOneAgent(seed))
 	}
 	for _, o := range others {
 		if o.Violation != "" {
