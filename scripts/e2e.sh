@@ -12,11 +12,13 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 slow=' otel clickhouse duckdb pyiceberg spark-sql stores '
 
-whole='TestFlinkResumes|TestFlinkRunsOn|TestFlinkIsRefused|TestScale|TestLoginErrors|TestAliasesInAnUpgrade' # not in a short run
+# Not in a short run:
+whole='TestFlinkResumes|TestFlinkRunsOn|TestFlinkIsRefused|TestScale|TestLoginErrors|TestAliasesInAnUpgrade'
+whole+='|TestIcebergSink|TestKafkaConnectDistributed|TestKafkaStreamsRestore|TestDebezium'
 case ${1:-} in
   -short) set -- -short -skip "^(TestSecurity|TestPackages|TestReadmeInstalls|TestTrino|$whole)\$" ;;
   -install) slow= ;;
-  -long) set -- -run "^(TestClients|TestKafkaTools|TestKafkaStreamsRestore|TestKgoSuite|TestReconnect|TestReleasedVersion|TestRollingUpgrade|$whole)\$" ;;
+  -long) set -- -run "^(TestClients|TestKafkaTools|TestKgoSuite|TestReconnect|TestReleasedVersion|TestRollingUpgrade|$whole)\$" ;;
   *) set -- -skip '^(TestSecurity|TestPackages|TestReadmeInstalls|TestTrino)$' "$@" ;;
 esac
 
