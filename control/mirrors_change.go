@@ -199,7 +199,11 @@ func (s *State) startLater(q *controlpb.CreateMirror, n *newMirror) base.Status 
 }
 
 func (s *State) roomAtSource(t *topicEntry) base.Status {
-	if len(s.mirrors.ofSource[string(t.topic.ID[:])]) >= mirroring.MaxOfSource {
+	const earlierMax = 100
+	switch n := len(s.mirrors.ofSource[string(t.topic.ID[:])]); {
+	case n >= earlierMax && s.rules < base.MeshRules:
+		return base.Refuse(kafka.PolicyViolation, "a topic with more than %d mirrors %s", earlierMax, base.NeedsUpgrade)
+	case n >= mirroring.MaxOfSource:
 		return base.Refuse(kafka.PolicyViolation, "the source has %d mirrors, which is the limit: delete one", mirroring.MaxOfSource)
 	}
 	return base.Status{}

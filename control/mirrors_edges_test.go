@@ -2,6 +2,7 @@ package control
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -165,4 +166,62 @@ func TestARestoredMirrorsTableLosesRowsOnlyForATrimThatItHasMissed(t *testing.T)
 		b.ok(&controlpb.RestoreTopicCommand{Id: id})
 		b.equal(b.tables.of(topic.ID(id)).GetPartitions()[0].GetDeleted(), want)
 	}
+}
+
+// addPartner gives a group a share of its own, with a mirror of orders.
+func (b *mirrorBed) addPartner(name string) {
+	b.ok(&controlpb.CreateShareCommand{Share: &controlpb.Share{Name: name}})
+	for group, access := range map[string]string{"export": RoleProduce, name: RoleFetch} {
+		b.ok(&controlpb.ChangeWallsCommand{Change: inOneof(&controlpb.WallChange{}, &controlpb.Grant{Name: name + "-" + access, Group: group, Share: name, Access: access})})
+	}
+	b.ok(b.creation(name, "orders", name))
+}
+
+func TestReviewsAndListsOfMirrorsGrowWithThePartners(t *testing.T) {
+	visits := func(partners int) (review, list int) {
+		b, admin := newMirrorBed(t), Rights{Admin: true}
+		for i := range partners {
+			b.addPartner(fmt.Sprintf("partner-%03d", i))
+		}
+		reviews := b.access.Reviews(&access.Viewer{Rights: admin}, &controlpb.ReviewsRequest{}, func(n int) { review += n }).GetReviews()
+		mirrors := reviews[slices.IndexFunc(reviews, func(r *controlpb.Review) bool { return r.GetShare() == "default" })].GetMirrors()
+		b.equal(len(mirrors), partners)
+		for _, m := range mirrors {
+			b.equal(m.GetReaders(), []string{m.GetShare()})
+			b.equal(b.MirrorReaders(admin, m.GetTopic(), func(n int) { list += n }), m.GetReaders())
+		}
+		return review, list
+	}
+	review, list := visits(20)
+	if moreReview, moreList := visits(200); moreReview > 10*review || moreList > 10*list {
+		t.Errorf("with ten times the partners, reviews visit %d entries instead of %d, and the list of mirrors %d instead of %d", moreReview, review, moreList, list)
+	}
+}
+
+func TestAReviewListsAMirrorOnceIfItsChainPassesTheShareTwice(t *testing.T) {
+	b := newMirrorBed(t)
+	b.ok(b.creation("first", "orders", "acme"))
+	b.ok(b.creation("second", "first", "default"))
+	b.ok(b.creation("third", "second", "more"))
+	b.equal(len(b.access.Reviews(&access.Viewer{Rights: Rights{Admin: true}}, &controlpb.ReviewsRequest{Share: "default"}, unpaced).GetReviews()[0].GetMirrors()), 3)
+}
+
+func TestI10OnlyItsOwnerUsesUpThePlacesAtATopic(t *testing.T) {
+	b := newMirrorBedWith(t, 15)
+	create := func(from, to int) {
+		for i := from; i < to; i++ {
+			b.ok(b.creation(fmt.Sprint("copy-", i), "orders", "acme"))
+		}
+	}
+	create(0, 100)
+	b.refused(b.creation("further", "orders", "acme"), "more than 100 mirrors needs the new version")
+	b.ok(&controlpb.ElectCommand{Term: 2, Rules: Rules})
+
+	byPartner := b.creation("further", "orders", "acme")
+	byPartner.Limited, byPartner.Own, byPartner.Member = true, []string{"acme"}, []string{"export"}
+	b.refused(byPartner, "own for the share of topic")
+	create(100, mirroring.MaxOfSource)
+	b.refused(b.creation("further", "orders", "acme"), "the source has 1000 mirrors")
+	b.ok(mirrorDeletion("copy-0"))
+	b.ok(b.creation("further", "orders", "acme"))
 }

@@ -118,16 +118,19 @@ func (h accessHost) Mirror(name string) *mirrorpb.Mirror {
 }
 
 // MirrorsFrom implements access.Lookups.
-func (h accessHost) MirrorsFrom(share string, addReaders func(*mirrorpb.Status), visited func(int)) (all []*mirrorpb.Status) {
+func (h accessHost) MirrorsFrom(wanted func(share string) bool, visited func(int)) map[string][]*mirrorpb.Status {
+	all := map[string][]*mirrorpb.Status{}
 	for _, m := range base.Each(&h.s.mirrors.byID, "") {
-		if t := h.s.topics.byID[idOfMirror(m)]; t != nil && slices.Contains(h.s.sharesOf(t)[1:], share) {
-			x := &mirrorpb.Status{Mirror: m, Topic: t.topic.Name, Share: t.topic.Share}
-			addReaders(x)
-			all = append(all, x)
+		if t := h.s.topics.byID[idOfMirror(m)]; t != nil {
+			for _, share := range base.Sorted(base.Those(h.s.sharesOf(t)[1:], wanted)) { // a chain may pass a share twice
+				all[share] = append(all[share], &mirrorpb.Status{Mirror: m, Topic: t.topic.Name, Share: t.topic.Share})
+			}
 		}
 		visited(1)
 	}
-	slices.SortFunc(all, func(a, b *mirrorpb.Status) int { return cmp.Compare(a.GetTopic(), b.GetTopic()) })
+	for _, list := range all {
+		slices.SortFunc(list, func(a, b *mirrorpb.Status) int { return cmp.Compare(a.GetTopic(), b.GetTopic()) })
+	}
 	return all
 }
 

@@ -80,4 +80,5 @@ package control
 //	   Subjects and defaults have the setting normalize. The settings of a topic's owner bind its partners.
 //	   Topics with an outside registry also want GUIDs, and ids from 2^30 up. A mirror of Kafka takes those only from that registry.
 //	   A mirror of Kafka without a registry notes the tags that its readers can't look up.
-const Rules = 15
+//	16 A topic may have 1,000 mirrors instead of 100.
+const Rules = 16

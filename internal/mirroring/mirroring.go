@@ -11,7 +11,7 @@ import (
 // Limits of mirrors.
 const (
 	MaxOfGroup  = 1000 // that one group copies
-	MaxOfSource = 100  // of one topic in this cluster
+	MaxOfSource = 1000 // of one topic in this cluster, because a command that changes the topic changes them all
 	MaxChain    = 4    // mirrors of mirrors, in a row
 
 	// MaxPartitions bounds the partitions in one report, and in one answer about a source. An answer has at most MaxOfGroup topics.

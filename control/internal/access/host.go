@@ -21,10 +21,10 @@ type Lookups interface {
 	// HasDeletedTopics reports whether a share has deleted topics that can still be restored.
 	HasDeletedTopics(share string) bool
 	HasTable(id topic.ID) bool
-	// Mirror returns the mirror with a topic's name, or nil if the topic is not a mirror. MirrorsFrom describes the mirrors that have records
-	// of a share, for the review of who can use that share.
+	// Mirror returns the mirror with a topic's name, or nil if the topic is not a mirror. MirrorsFrom lists, for each wanted share, the
+	// mirrors that have records of that share, sorted by name and without their readers.
 	Mirror(topic string) *mirrorpb.Mirror
-	MirrorsFrom(share string, addReaders func(*mirrorpb.Status), visited func(int)) []*mirrorpb.Status
+	MirrorsFrom(wanted func(share string) bool, visited func(int)) map[string][]*mirrorpb.Status
 	// FieldWords returns the words by which a search finds the fields of a topic's schema, and whether people without a grant may search them.
 	FieldWords(id topic.ID) (words string, listed bool)
 

@@ -14,12 +14,14 @@ type accessIndex struct {
 	offersIn      base.Counts            // for each share, the number of its offers
 	writers       base.Counts            // for each group, the number of its grants to produce that have not expired
 	writersOf     map[string]base.Counts // by share and then by group, the number of grants to produce that have not expired
+	usersOf       map[string]base.Counts // by share and then by group, the number of grants
 }
 
 func newAccessIndex() accessIndex {
 	return accessIndex{
 		joined: map[string]string{},
 		groups: base.Counts{}, members: base.Counts{}, offersIn: base.Counts{}, writers: base.Counts{}, writersOf: map[string]base.Counts{},
+		usersOf: map[string]base.Counts{},
 	}
 }
 
@@ -53,6 +55,7 @@ func (x *accessIndex) countBinding(b *Binding, sign int) {
 // countGrant adds a grant to the counts (sign 1), or subtracts it (sign -1).
 func (x *accessIndex) countGrant(g *grant, sign int) {
 	group, share := g.pb.GetGroup(), g.pb.GetShare()
+	countIn(x.usersOf, share, group, sign)
 	if !g.unasked {
 		x.groups.Add(group, sign)
 	}
@@ -60,10 +63,14 @@ func (x *accessIndex) countGrant(g *grant, sign int) {
 		return
 	}
 	x.writers.Add(group, sign)
-	if x.writersOf[share] == nil {
-		x.writersOf[share] = base.Counts{}
+	countIn(x.writersOf, share, group, sign)
+}
+
+func countIn(byShare map[string]base.Counts, share, group string, sign int) {
+	if byShare[share] == nil {
+		byShare[share] = base.Counts{}
 	}
-	if x.writersOf[share].Add(group, sign); len(x.writersOf[share]) == 0 {
-		delete(x.writersOf, share)
+	if byShare[share].Add(group, sign); len(byShare[share]) == 0 {
+		delete(byShare, share)
 	}
 }

@@ -79,7 +79,8 @@ type shareReader struct {
 func (s *Reader) readersOf(share string, now int64) []shareReader {
 	sh, _ := s.config.shares.Get(share)
 	all := map[string]shareReader{}
-	for group, of := range s.config.grantsOf {
+	for group := range s.config.index.usersOf[share] {
+		of := s.config.grantsOf[group]
 		if g := of.find(share, "", RoleFetch, false, now); g != nil {
 			all[group] = shareReader{group: group, bucket: true, all: g.pb.GetTopic() == ""}
 		} else if of.find(share, "", AccessTable, false, now) != nil {
@@ -103,7 +104,7 @@ func (s *Reader) readersOf(share string, now int64) []shareReader {
 }
 
 // Readers returns a function that fills in the groups that can read a mirror's records: by a grant for the mirror or its table, or at the
-// bucket. The parameter most limits the names; a longer list ends with "and N more". The function scans all groups once per share.
+// bucket. The parameter most limits the names; a longer list ends with "and N more". The function scans the groups of a share once.
 func (s *Reader) Readers(most int, visited func(int)) func(*mirrorpb.Status) {
 	now, ofShare := s.clock.Now(), map[string][]shareReader{}
 	return func(x *mirrorpb.Status) {
@@ -111,7 +112,7 @@ func (s *Reader) Readers(most int, visited func(int)) func(*mirrorpb.Status) {
 		if !known {
 			all = s.readersOf(x.GetShare(), now)
 			ofShare[x.GetShare()] = all
-			visited(len(s.config.grantsOf))
+			visited(len(s.config.index.usersOf[x.GetShare()]))
 		}
 		n, lookups := 0, 0
 		granted := func(r shareReader) bool {

@@ -78,12 +78,13 @@ type reviewer struct {
 	grants   map[string][]*grant // by share
 	bindings map[string][]*Binding
 	topics   map[string]int32
+	mirrors  map[string][]*mirrorpb.Status // by the share that their records come from
 	readers  func(*mirrorpb.Status)
 }
 
 func (s *Reader) newReviewer(v *Viewer, wanted func(share string) bool, visited func(int)) *reviewer {
 	x := &reviewer{s: s, v: v, visited: visited, grants: map[string][]*grant{}, bindings: s.bindingsByGroup(visited), topics: s.topicsByShare(visited)}
-	x.readers = s.Readers(maxLineIdentities, visited)
+	x.mirrors, x.readers = s.rest.MirrorsFrom(wanted, visited), s.Readers(maxLineIdentities, visited)
 	for _, g := range base.Each(&s.config.grants, "") {
 		if share := g.pb.GetShare(); wanted(share) {
 			x.grants[share] = append(x.grants[share], g)
@@ -99,7 +100,10 @@ func (x *reviewer) review(share string) *controlpb.Review {
 	sh, _ := s.config.shares.Get(share)
 	r := &controlpb.Review{
 		Share: share, Listing: s.listingOfShare(share), Bucket: sh.PB.GetBucket(), Topics: x.topics[share], At: s.clock.At(x.v.Now),
-		Unenforced: s.config.needsNoGrant(share), Mirrors: s.rest.MirrorsFrom(share, x.readers, x.visited), OpenRoles: s.openRoles(sh.PB),
+		Unenforced: s.config.needsNoGrant(share), Mirrors: x.mirrors[share], OpenRoles: s.openRoles(sh.PB),
+	}
+	for _, m := range r.GetMirrors() {
+		x.readers(m)
 	}
 	r.Due, _ = s.sharing.reviewDue.Get(share)
 	previous, grants := s.lastReviewOf(share), x.grants[share]

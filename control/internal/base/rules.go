@@ -62,6 +62,8 @@ const (
 	FilterRules = 14 // the counts of filters, and each owner's part of the group that copies
 
 	RegistryRules = 15 // the registry's settings follow Confluent's and bind partners; more references; ids and GUIDs of other registries
+
+	MeshRules = 16 // a topic may have more than 100 mirrors
 )
 
 // SchemaSnapshot is the first version of snapshots with the schema registry and its budget.
