@@ -59,7 +59,9 @@ func TestSnapshotsOfEarlierVersions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := NewState(testLimits())
+	limits := testLimits()
+	limits.MaxMeterRows = 100_000 // the default when the snapshots were written. The log is older than this limit
+	s := NewState(limits)
 	for line := range strings.Lines(string(log)) {
 		encoded, _, _ := strings.Cut(line, " ")
 		command, err := hex.DecodeString(encoded)

@@ -189,7 +189,7 @@ func (s *service) countUsage(ctx context.Context, x *control.Session, r *control
 	}
 	who, now := whoOf(x), s.now()
 	return s.readFor(ctx, func(st *control.State, visited func(int)) {
-		s.meters.add(x.ID, slices.DeleteFunc(metered[:min(len(metered), control.MaxMetered)], func(m *controlpb.ShareMeter) bool {
+		s.meters.add(x.ID, slices.DeleteFunc(metered[:min(len(metered), maxReportedShares)], func(m *controlpb.ShareMeter) bool {
 			return !st.MayReport(x.Group, m.GetShare())
 		}))
 		for _, u := range fetched[:min(len(fetched), maxUsage)] {

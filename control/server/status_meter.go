@@ -16,6 +16,8 @@ const (
 	// maxReported is how many reports of sessions and shares may wait to be written. Agents repeat those that
 	// do not fit.
 	maxReported = 100_000
+	// maxReportedShares is how many shares of one session count. An agent that copies mirrors uses the shares of all its partners.
+	maxReportedShares = 4096
 	// meterPart is about how many shares one command contains.
 	meterPart = 512
 )
@@ -43,9 +45,9 @@ func (m *meters) add(session uint64, reports []*controlpb.ShareMeter) {
 		of = map[string]*controlpb.ShareMeter{}
 		m.reported[session] = of
 	}
-	for _, t := range reports[:min(len(reports), control.MaxMetered)] {
+	for _, t := range reports[:min(len(reports), maxReportedShares)] {
 		if _, again := of[t.GetShare()]; !again {
-			if m.n >= maxReported || len(of) >= control.MaxMetered {
+			if m.n >= maxReported || len(of) >= maxReportedShares {
 				continue
 			}
 			m.n++
@@ -65,19 +67,18 @@ func (m *meters) commands(known func(session uint64, report *controlpb.ShareMete
 	for _, session := range slices.Sorted(maps.Keys(reports)) {
 		of := reports[session]
 		maps.DeleteFunc(of, func(_ string, t *controlpb.ShareMeter) bool { return known(session, t) })
-		if len(of) == 0 {
-			continue
+		for shares := range slices.Chunk(slices.Sorted(maps.Keys(of)), control.MaxMetered) { // the state ignores further shares of a report
+			if room < len(shares) {
+				part, room = &controlpb.MeterCommand{}, meterPart
+				all = append(all, &controlpb.Command{Op: &controlpb.Command_Meter{Meter: part}})
+			}
+			x := &controlpb.SessionMeter{Session: session}
+			for _, share := range shares {
+				x.Shares = append(x.Shares, of[share])
+			}
+			part.Metered = append(part.Metered, x)
+			room -= len(shares)
 		}
-		if room < len(of) || part == nil {
-			part, room = &controlpb.MeterCommand{}, meterPart
-			all = append(all, &controlpb.Command{Op: &controlpb.Command_Meter{Meter: part}})
-		}
-		x := &controlpb.SessionMeter{Session: session}
-		for _, share := range slices.Sorted(maps.Keys(of)) {
-			x.Shares = append(x.Shares, of[share])
-		}
-		part.Metered = append(part.Metered, x)
-		room -= len(of)
 	}
 	return all
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
@@ -154,5 +155,32 @@ func TestRepeatedReportsAreNotWrittenAgain(t *testing.T) {
 	a.did(t, "default", 3, 301)
 	if n := news(); n != 1 {
 		t.Errorf("%d commands of something new", n)
+	}
+}
+
+// TestUsageCountsInHundredsOfShares: an agent that copies mirrors reports a share for each partner.
+func TestUsageCountsInHundredsOfShares(t *testing.T) {
+	t.Parallel()
+	const shares = 2*control.MaxMetered + 1
+	w := newSecured(t)
+	var changes []*controlpb.WallChange
+	var totals []meter.Total
+	for i := range shares {
+		total := meter.Total{Share: fmt.Sprint("for-", i)}
+		total.Counts[meter.Requests(meter.Put, meter.OK)] = 1
+		totals = append(totals, total)
+		changes = append(changes, client.Share{Name: total.Share, Bucket: "s3://partners"}.Put(),
+			client.AccessGrant{Name: total.Share, Group: "prod", Share: total.Share, Access: control.RoleProduce}.Put())
+	}
+	faults, err := w.op.PutAll(t.Context(), changes)
+	must(t, errors.Join(append(faults, err)...))
+	a := w.metering("m1", "prod", control.RoleProduce)
+	a.totals = totals
+	must(t, a.Report(t.Context()))
+	w.testbed.stop()
+	w.start()
+	w.op = w.operator()
+	if got := strings.Count(w.metered(time.Hour), " 1 puts"); got != shares {
+		t.Errorf("the usage of %d shares has counted, want %d", got, shares)
 	}
 }

@@ -109,7 +109,7 @@ func Default() Limits {
 		MaxBindings:             100_000,
 		MaxJoinTokens:           10_000,
 		MaxAuditEvents:          50_000,
-		MaxMeterRows:            100_000,
+		MaxMeterRows:            300_000,
 		DeletionDelay:           10 * time.Minute,
 		UndeleteWindow:          24 * time.Hour,
 		SweepInterval:           24 * time.Hour,
