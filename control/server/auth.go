@@ -277,13 +277,15 @@ func certificateBinding(b *controlpb.Binding) string {
 func (s *service) bindAgent(c authority.Claims, r *controlpb.AuthenticateRequest, means func(*controlpb.Binding) bool) (_ authority.Claims, why string) {
 	why = inNoBinding
 	s.read(func(st *control.State, visited func(int)) {
-		for b := range st.Bindings() {
-			if visited(1); !means(b) {
-				continue
-			}
-			if why = notCovered(b, r); why == "" {
-				c = withBinding(c, b)
-				return
+		for _, anyGroup := range []bool{false, true} { // matching is slow, and the bindings of other groups can only explain a refusal
+			for b := range st.Bindings() {
+				if visited(1); (!anyGroup && b.GetGroup() != r.GetGroup()) || !means(b) {
+					continue
+				}
+				if why = notCovered(b, r); why == "" {
+					c = withBinding(c, b)
+					return
+				}
 			}
 		}
 	})

@@ -382,3 +382,16 @@ func TestKeysAreRotatedInTwoPhases(t *testing.T) {
 		t.Errorf("by an old certificate: %v", err)
 	}
 }
+
+func TestALoginIsMatchedOnlyWithTheBindingsOfItsGroup(t *testing.T) {
+	t.Parallel()
+	b, _ := boundBed(t)
+	var matched []string
+	claims, why := b.node.service.bindAgent(authority.Claims{}, &controlpb.AuthenticateRequest{Group: "prod"}, func(x *controlpb.Binding) bool {
+		matched = append(matched, x.GetName())
+		return x.GetName() == "prod"
+	})
+	if claims.Binding != "prod" || why != "" || len(matched) != 1 {
+		t.Errorf("the login got the binding %q (%s), after it was matched with %q", claims.Binding, why, matched)
+	}
+}

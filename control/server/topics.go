@@ -108,12 +108,7 @@ func (s *service) describe(ctx context.Context, who control.Caller, r *controlpb
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
 		as := readerOf(st, who, r)
 		if r.GetAll() {
-			for t := range st.Topics() {
-				if f := as.visible(t, kafka.UnknownTopicOrPartition); f.Code == 0 {
-					found = append(found, f)
-				}
-				visited(1)
-			}
+			found = as.all(visited)
 			return
 		}
 		for _, name := range r.GetNames() {
@@ -157,6 +152,26 @@ func readerOf(st *control.State, who control.Caller, r *controlpb.TopicsRequest)
 		as.understands = func(t topic.Topic) (topic.Topic, bool) { return control.Plain(t), true }
 	}
 	return as
+}
+
+// all returns the topics that the caller sees. Every agent asks again and again, so the shares of other groups must cost next to nothing.
+func (as reader) all(visited func(int)) (found []topic.Found) {
+	x, isAgent := as.st.Session(as.Session)
+	confined, shares := isAgent && !as.st.Rights(as.Caller).Admin, map[string]bool{}
+	if confined {
+		for _, share := range as.st.SharesOf(x) {
+			shares[share.GetName()] = true
+		}
+	}
+	for t := range as.st.Topics() {
+		if !confined || t.Internal || shares[t.Share] {
+			if f := as.visible(t, kafka.UnknownTopicOrPartition); f.Code == 0 {
+				found = append(found, f)
+			}
+		}
+		visited(1)
+	}
+	return found
 }
 
 // visible returns a topic as the caller may see it. A topic without a grant does not exist for the caller and gets the code hidden, as does

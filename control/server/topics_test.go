@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"testing"
 
 	"google.golang.org/grpc"
@@ -81,4 +82,23 @@ func TestTopicsOfOlderPrograms(t *testing.T) {
 			t.Errorf("%s gets %s, wanted %s", name, got, tc.want)
 		}
 	}
+}
+
+func TestAListOfTopicsExaminesOnlyTheSharesOfItsAgent(t *testing.T) {
+	t.Parallel()
+	w := newSecured(t)
+	grant, err := w.metering("m1", "analytics", control.RoleFetch).Grant(t.Context())
+	must(t, err)
+	w.node.Peek(func(st *control.State) {
+		x, _ := st.Session(grant.Session)
+		as, examined := readerOf(st, x.Caller(), nil), map[string]bool{}
+		as.understands = func(t topic.Topic) (topic.Topic, bool) { examined[t.Share] = true; return t, true }
+		var names []string
+		for _, f := range as.all(func(int) {}) {
+			names = append(names, f.Topic.Name)
+		}
+		if examined["secret"] || !slices.Contains(names, "events") || !slices.Contains(names, control.OffsetsTopic) {
+			t.Errorf("the agent gets %q, after the shares %v were examined", names, examined)
+		}
+	})
 }
