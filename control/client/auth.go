@@ -26,6 +26,9 @@ import (
 	"github.com/isthmusdata/isthmus/iam/identity"
 )
 
+// loginCall is the name of a login among the calls of a client.
+const loginCall = "Authenticate"
+
 // methodOpen is the login method for callers from loopback while the cluster has no bindings.
 const methodOpen = "open"
 
@@ -64,8 +67,9 @@ type login struct {
 
 	// Guarded by loggingIn. After a refused login, all calls fail with the same error for a while instead of
 	// trying again.
-	denied      error
-	deniedUntil time.Time
+	denied        error
+	deniedUntil   time.Time
+	reachedLeader bool // by the last attempt
 
 	token      atomic.Pointer[token]
 	renewing   atomic.Bool
@@ -178,7 +182,7 @@ func (c *Client) logIn(ctx context.Context, old *token) error {
 		return l.denied
 	}
 	var got *token
-	err := c.try(ctx, nil, "Authenticate", always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
+	err := c.try(ctx, nil, loginCall, always, func(ctx context.Context, n node, trailer *metadata.MD) (err error) {
 		got, err = c.loginAt(ctx, n, trailer)
 		return err
 	})
@@ -206,7 +210,7 @@ func (c *Client) loginAt(ctx context.Context, n node, trailer *metadata.MD) (*to
 	defer func() { _ = conn.Close() }() // no call is in progress on it
 	service := controlpb.NewAuthServiceClient(conn)
 	begun, err := c.begin(ctx, service, trailer)
-	if err != nil {
+	if c.login.reachedLeader = err == nil; err != nil {
 		if !n.learned { // a load balancer may have chosen a follower. A client that knows of several nodes tries again sooner
 			c.learn(trailer.Get(controlpb.NodesTrailer), false)
 		}

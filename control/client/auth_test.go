@@ -221,3 +221,16 @@ func TestLoginMethodsAreTriedInOrder(t *testing.T) {
 		}
 	}
 }
+
+// TestALoginThatTheLeaderPutsOffIsRepeatedSlowly: each attempt opens a connection, and hundreds of agents may wait together.
+func TestALoginThatTheLeaderPutsOffIsRepeatedSlowly(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		d := &authServer{methods: []string{"aws-sigv4"}, refuse: codes.Unavailable}
+		c := serveWith(t, func(c *Config) {
+			c.BackoffMin, c.BackoffMax, c.Auth = Default().BackoffMin, Default().BackoffMax, &Auth{Sources: []identity.Source{fakeSource{"aws-sigv4", "p", nil}}}
+		}, d, &script{}, nil)
+		if err := ask(t, c); !errors.Is(err, ErrUnavailable) || len(d.proofs) < 30 || len(d.proofs) > 70 {
+			t.Errorf("%d attempts in a minute: %v", len(d.proofs), err)
+		}
+	})
+}

@@ -188,7 +188,7 @@ func (c *Client) try(ctx context.Context, x *change, method string, r retryPolic
 		defer cancel()
 	}
 	atOnce := true // whether to retry without a pause after a late attempt
-	for pause := c.config.BackoffMin; ; pause = min(2*pause, c.longestPause()) {
+	for pause := c.config.BackoffMin; ; pause = min(2*pause, c.longestPause(method)) {
 		f := c.attempt(x.mark(ctx), try)
 		if f == nil {
 			return nil
@@ -216,8 +216,11 @@ func (c *Client) try(ctx context.Context, x *change, method string, r retryPolic
 	}
 }
 
-func (c *Client) longestPause() time.Duration {
-	if c.nodes.count() > 1 {
+// longestPause is short if another node may soon lead. But a login that a leader puts off waits longer: each attempt costs the leader a TLS
+// handshake, so hundreds of agents that start together would keep it from finishing any login.
+func (c *Client) longestPause(method string) time.Duration {
+	putOff := method == loginCall && c.login.reachedLeader && !c.nodes.lacksLeader()
+	if c.nodes.count() > 1 && !putOff {
 		return min(c.config.BackoffMax, electionPause)
 	}
 	return c.config.BackoffMax

@@ -30,8 +30,8 @@ func (ns *nodes) mayBeBalancer(n node) bool {
 		return false
 	case n.conn.GetState() == connectivity.TransientFailure: // gRPC opens new connections by itself
 		return false
-	case len(ns.named) < 2:
-		return true
+	case len(ns.named) < 2: // more handshakes would only slow down a node that is too busy to finish the first
+		return n.conn.GetState() == connectivity.Ready
 	case slices.Contains(ns.named, n.addr): // a node's own address
 		return false
 	}

@@ -205,3 +205,16 @@ func TestCallsWithoutALeaderOpenFewConnections(t *testing.T) {
 		}
 	})
 }
+
+// TestASlowHandshakeCausesNoFurtherOnes: when hundreds of agents start together, the first handshakes take longer than a search.
+func TestASlowHandshakeCausesNoFurtherOnes(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		b := &balancer{delay: 2500 * time.Millisecond}
+		c := b.start(t, 1)
+		c.addNode("198.51.100.9:7400", "198.51.100.9:7400") // with a second address, the client searches
+		callWithin(t, c, 15*time.Second, "at the start")
+		if b.connections() != 2 {
+			t.Errorf("%d connections, want one for calls and one for the login", b.connections())
+		}
+	})
+}
