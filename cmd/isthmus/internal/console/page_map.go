@@ -60,6 +60,11 @@ func (v *visit) draw(uses []use, shares []string) *drawing {
 	if len(shares) > 1 { // every cluster has the share default, and many don't use it
 		shares = where(shares, func(name string) bool { return used[name] || v.cluster.shares[name].Topics > 0 })
 	}
+	sources := map[string]bool{} // they come first, because the edges of all their mirrors begin there
+	for _, x := range v.cluster.Mirrors {
+		sources[x.SourceShare] = true
+	}
+	shares = slices.Concat(where(shares, func(name string) bool { return sources[name] }), where(shares, func(name string) bool { return !sources[name] }))
 	m := mesh.Draw(plain, shares, first(strings.Split(v.query.Get("order"), ","), 3*mesh.MaxRows))
 	d := &drawing{Map: m, Left: v.boxes(m.Writers, "w"), Right: v.boxes(m.Readers, "r")}
 	d.drawMirrors(v.cluster.Mirrors)

@@ -47,6 +47,7 @@ type Row struct {
 	Index  int // in its column
 
 	key    string
+	named  int // 1 if the map names a share that it uses
 	uses   []Use
 	middle int // distance from the top of the map
 }
@@ -66,7 +67,7 @@ type Map struct {
 	Order []string
 }
 
-// Draw lays out uses and shares. Rows in order keep their places.
+// Draw lays out uses and shares. Rows in order keep their places. If equally busy shares don't all fit, the earlier ones are named.
 func Draw(uses []Use, shares []string, order []string) *Map {
 	m := &Map{}
 	place := m.drawShares(uses, shares, order)
@@ -87,16 +88,19 @@ func Draw(uses []Use, shares []string, order []string) *Map {
 // drawShares fills the middle column, and returns the row of each share.
 func (m *Map) drawShares(uses []Use, shares, order []string) map[string]*Row {
 	place := map[string]*Row{}
+	var rows []*Row
 	for _, name := range shares {
 		place[name] = &Row{Share: name, key: "s" + name}
+		rows = append(rows, place[name])
 	}
 	for _, u := range uses {
 		if row := place[u.Share]; row != nil {
 			row.add(u)
 		}
 	}
-	rows := slices.SortedFunc(maps.Values(place), func(a, b *Row) int { return cmp.Compare(a.key, b.key) })
-	if len(rows) > MaxRows {
+	if len(rows) <= MaxRows {
+		slices.SortFunc(rows, func(a, b *Row) int { return cmp.Compare(a.key, b.key) })
+	} else {
 		shown := m.rank(rows, order, "share")
 		for _, hidden := range rows[MaxRows:] {
 			place[hidden.Share] = shown[MaxRows]
@@ -118,6 +122,11 @@ func (m *Map) drawSide(side string, uses []Use, place map[string]*Row, order []s
 		}
 		return Row{Account: u.Account, key: side + "a" + u.Account}
 	})
+	for _, row := range slices.Concat(groups, accounts) {
+		if slices.ContainsFunc(row.uses, func(u Use) bool { return place[u.Share] != nil && place[u.Share].Rest == 0 }) {
+			row.named = 1
+		}
+	}
 	switch {
 	case len(groups) <= MaxRows:
 		// Rows go next to their shares, so that few lines cross.
@@ -189,7 +198,8 @@ func (r *Row) centre(place map[string]*Row) float64 {
 	return float64(sum) / float64(len(r.uses))
 }
 
-// rank sorts rows by urgency, then by rate. It returns the first MaxRows, and one row for the rest.
+// rank sorts rows by urgency, then by rate. The users of named shares come before others, or the lines of hundreds of partners with a share
+// each would only join the names to the rests. It returns the first MaxRows, and one row for the rest.
 func (m *Map) rank(rows []*Row, order []string, what string) []*Row {
 	kept := func(r *Row) int {
 		if i := slices.Index(order, r.key); i >= 0 {
@@ -198,7 +208,7 @@ func (m *Map) rank(rows []*Row, order []string, what string) []*Row {
 		return len(order)
 	}
 	slices.SortStableFunc(rows, func(a, b *Row) int {
-		return cmp.Or(cmp.Compare(kept(a), kept(b)), cmp.Compare(b.Worst.Level, a.Worst.Level), cmp.Compare(b.Rate, a.Rate))
+		return cmp.Or(cmp.Compare(kept(a), kept(b)), cmp.Compare(b.Worst.Level, a.Worst.Level), cmp.Compare(b.named, a.named), cmp.Compare(b.Rate, a.Rate))
 	})
 	shown := slices.Clone(rows[:min(len(rows), MaxRows)])
 	for _, row := range shown {

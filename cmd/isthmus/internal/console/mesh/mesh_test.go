@@ -124,3 +124,22 @@ func TestEveryMapIsSmallAndComplete(t *testing.T) {
 		}
 	}
 }
+
+func TestPartnersWithAShareEachAreNamedWithTheirShares(t *testing.T) {
+	shares, uses := []string{"source"}, []Use{{Account: "owner", Group: "owner", Share: "source", Reads: true}}
+	for i := range 500 {
+		name := fmt.Sprintf("%03d", i)
+		shares = append(shares, "for-"+name)
+		uses = append(uses, Use{Account: name, Group: name, Share: "for-" + name, Reads: true})
+		if i >= 493 { // these get records, which they have yet to read
+			uses = append(uses, Use{Account: "owner", Group: "owner", Share: "for-" + name, Rate: 100})
+		}
+	}
+	m := Draw(uses, shares, nil)
+	if got, want := names(m.Shares), "for-493 for-494 for-495 for-496 for-497 for-498 for-499 source +493 share"; got != want {
+		t.Errorf("the shares are %q, want %q", got, want)
+	}
+	if got, want := names(m.Readers), "493 494 495 496 497 498 499 owner +493 account"; got != want {
+		t.Errorf("the readers are %q, want %q", got, want)
+	}
+}
