@@ -233,10 +233,11 @@ bench-throttle: build ## plot a share whose bucket throttles beside another shar
 hostile: build ## the throughput and latency that honest clients keep beside hostile clients, and beside a hostile account
 	ISTHMUS_BIN=$(CURDIR)/isthmus ISTHMUS_HOSTILE=each go test -tags e2e -count=1 -timeout 30m -v -run 'TestHostile(Crowd|Account)$$' ./internal/test/e2e | grep -v '^=== '
 
-scale: build ## what 6,000 partitions and 2,000 connections cost one agent of each role, how long reads hold the control plane's state, how soon 2,000 clients have logged in again, and how long the console's pages take
+scale: build ## what 6,000 partitions and 2,000 connections cost one agent of each role, how long reads hold the control plane's state, how soon 2,000 clients have logged in again, how long the console's pages take, and what 500 partners cost
 	ISTHMUS_BIN=$(CURDIR)/isthmus go test -tags e2e -count=1 -timeout 10m -v -run '(TestScale|TestReconnect)$$' ./internal/test/e2e | grep -v '^=== '
 	scripts/apt.sh chromium
 	ISTHMUS_MEASURE=1 $(CONSOLE_TEST) -tags e2e -v -run TestALargeCluster | grep -v '^=== '
+	ISTHMUS_MEASURE=1 $(CONSOLE_TEST) -tags e2e -v -run TestAMesh | grep -v '^=== '
 
 scale-sim: ## clusters of 2 to 1,000 agents in virtual time, and what limits them
 	go run ./internal/test/scale/simulate

@@ -204,10 +204,10 @@ const flaws = `(() => {
 		if (Math.max(a / b, b / a) < 4.5) found.push("too little contrast: " + e.textContent.slice(0, 40));
 	}
 	// The server draws the map's lines for the heights in the style sheet.
-	for (const svg of shown(".mesh svg")) for (const path of svg.children) for (const name of path.classList) {
+	for (const svg of shown(".mesh svg")) for (const path of svg.querySelectorAll(":scope > path:not(.mirror)")) for (const name of path.classList) {
 		const box = document.querySelector(".mesh .node." + name)?.getBoundingClientRect();
 		const atStart = name[0] === "w" || name[0] === "s" && svg.classList.contains("out");
-		const y = svg.getBoundingClientRect().top + path.getPointAtLength(atStart ? 0 : path.getTotalLength()).y;
+		const y = (svg.ownerSVGElement ?? svg).getBoundingClientRect().top + path.getPointAtLength(atStart ? 0 : path.getTotalLength()).y;
 		if (name !== "blocked" && !(y > box.top && y < box.bottom)) found.push("a line misses the box " + name);
 	}
 	return found;

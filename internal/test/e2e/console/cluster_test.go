@@ -33,6 +33,7 @@ type cluster struct {
 	dir       string
 	nodes     map[string]*proc.Process // by id
 	addresses []string
+	pages     []string // the addresses of their health checks and metrics
 	admin     *client.Client
 	people    *testca.Pair // signs for people, because a certificate of the cluster's own authority is always an admin's
 }
@@ -44,7 +45,7 @@ func startCluster(t *testing.T, nodes int, flags ...string) *cluster {
 	c.people = sign(t, nil, testca.Authority("people"))
 	people, _ := c.people.MustWrite(t, c.dir, "people")
 	flags = append(flags, "--client-ca", "people="+people)
-	var peers, pages []string
+	var peers []string
 	for i := range nodes {
 		peers = append(peers, fmt.Sprintf("%d=%s", i+1, freeport.Of(t)))
 	}
@@ -53,13 +54,13 @@ func startCluster(t *testing.T, nodes int, flags ...string) *cluster {
 	}
 	for i := range nodes {
 		id := strconv.Itoa(i + 1)
-		c.addresses, pages = append(c.addresses, freeport.Of(t)), append(pages, freeport.Of(t))
+		c.addresses, c.pages = append(c.addresses, freeport.Of(t)), append(c.pages, freeport.Of(t))
 		c.nodes[id] = start(t, nil, append([]string{
 			"control", "--id", id, "--cluster", clusterName, "--data-dir", filepath.Join(c.dir, "node-"+id), "--bucket", "file://" + filepath.Join(c.dir, "bucket"),
-			"--listen", c.addresses[i], "--http", pages[i],
+			"--listen", c.addresses[i], "--http", c.pages[i],
 		}, flags...)...)
 	}
-	for _, page := range pages {
+	for _, page := range c.pages {
 		proc.AwaitReady(t, "a control node", page)
 	}
 	sh(t, nil, fmt.Sprintf("isthmus control admin-cert --data-dir %s --out %s --name operator", c.file("node-1", ""), c.file("operator", "")))
@@ -114,7 +115,13 @@ var printedLink = regexp.MustCompile(`(?m)^(http://\S+)\n`)
 // console starts isthmus console for a person, and returns the link that it prints.
 func (c *cluster) console(t *testing.T, person string) (link string) {
 	t.Helper()
-	p := start(t, c.as(person), "console", "--open=false")
+	_, link = c.startConsole(t, person)
+	return link
+}
+
+func (c *cluster) startConsole(t *testing.T, person string) (p *proc.Process, link string) {
+	t.Helper()
+	p = start(t, c.as(person), "console", "--open=false")
 	eventually.True(t, "the console prints its link", func() bool { return printedLink.MatchString(p.Tail(math.MaxInt)) })
-	return printedLink.FindStringSubmatch(p.Tail(math.MaxInt))[1]
+	return p, printedLink.FindStringSubmatch(p.Tail(math.MaxInt))[1]
 }
