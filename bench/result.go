@@ -155,6 +155,7 @@ func (r *Result) printExtra(w io.Writer) error {
 	return t.Flush()
 }
 
+// names returns the cases of a result in the order of the benchmark, because a line such as "the same with…" must follow the right one.
 func (r *Result) names() []string {
 	var all []string
 	for _, s := range r.Samples {
@@ -162,6 +163,9 @@ func (r *Result) names() []string {
 			all = append(all, s.Case)
 		}
 	}
+	known := cases()
+	place := func(name string) int { return slices.IndexFunc(known, func(c Case) bool { return c.Name == name }) }
+	slices.SortStableFunc(all, func(a, b string) int { return place(a) - place(b) })
 	return all
 }
 

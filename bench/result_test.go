@@ -177,3 +177,10 @@ func TestARunOfSomeCasesKeepsTheOthers(t *testing.T) {
 		t.Fatalf("%d samples: %v", len(all.Samples), err)
 	}
 }
+
+func TestCasesOfSeveralRunsKeepTheirOrder(t *testing.T) {
+	r := &Result{Samples: []Sample{{Case: "transactions"}, {Case: "loop"}, {Case: "bursts"}}}
+	if got := strings.Join(r.names(), " "); got != "loop bursts transactions" {
+		t.Errorf("the order is %s", got)
+	}
+}
