@@ -67,6 +67,9 @@ func (a *Agent) checkRoles(ctx, _ context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	late := slices.DeleteFunc(slices.Clone(checks), func(c *roleCheck) bool {
+		return bounded.Err() == nil || a.config.AllowExcess || c.own || c.excess() != nil || c.unconfirmed() == ""
+	})
 	var excess, own []error
 	for _, c := range checks {
 		if c.own {
@@ -95,9 +98,16 @@ func (a *Agent) checkRoles(ctx, _ context.Context) error {
 		return a.refuseStart(ctx, fmt.Errorf("not serving with excess privilege: %w", err))
 	}
 	for _, c := range bad {
-		a.log.Error("not serving with excess privilege in one share; the agent serves its others", "share", c.share.Name, "excess", c.excess().Error())
 		a.stores.refuse(c)
 	}
+	a.stores.Spawn(func() { // the checks of hundreds of roles don't fit into checkTimeout, so the rest follow one by one
+		for ; len(late) > 0 && a.stores.Life.Err() == nil; late = late[1:] {
+			c := late[0]
+			if c.checks, c.err = a.stores.check(a.stores.Life, c); c.excess() != nil {
+				a.stores.refuse(c)
+			}
+		}
+	})
 	return nil
 }
 
@@ -118,6 +128,10 @@ func (s *stores) refuse(c *roleCheck) {
 	key, why := shareRole{c.share.Name, c.role.Role}, fmt.Errorf("not serving with excess privilege: %w", c.excess())
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if share := s.shares[key.share]; settingsOf(share, s.roleOf(share, key.role)) != settingsOf(c.share, c.role) {
+		return // since the agent started, the share has named another role or is no longer granted
+	}
+	s.Log.Error("not serving with excess privilege in one share; the agent serves its others", "share", key.share, "excess", c.excess().Error())
 	s.refused[key] = refusal{settingsOf(c.share, c.role), why}
 	s.Failing(key.share, key.role, why.Error())
 	s.Spawn(func() {
@@ -127,9 +141,7 @@ func (s *stores) refuse(c *roleCheck) {
 				return
 			case <-time.After(refusalPause):
 			}
-			ctx, cancel := context.WithTimeout(s.Life, checkTimeout)
-			c.checks, c.err = s.check(ctx, c)
-			cancel()
+			c.checks, c.err = s.check(s.Life, c)
 		}
 	})
 }
@@ -201,6 +213,8 @@ func (a *Agent) rolesToCheck() (checks []*roleCheck, without []string) {
 
 // check uses a session of its own, with the same options as the one that the agent serves with.
 func (s *stores) check(ctx context.Context, c *roleCheck) ([]preflight.Check, error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
 	if cloudcheck.Known(c.spec) {
 		return s.checkCloud(ctx, c)
 	}

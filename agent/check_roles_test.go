@@ -94,15 +94,15 @@ func TestAConflictInOneShareOfTwoIsOnlyLogged(t *testing.T) {
 	}
 }
 
-// TestABadRoleInTheOnlyShareStopsNoStartIfUnasked: the agent starts, and doesn't use the role.
-func TestABadRoleInTheOnlyShareStopsNoStartIfUnasked(t *testing.T) {
+// agentWithBadRole returns an agent whose role in the unasked share ads may do everything. Each request to AWS first calls before.
+func agentWithBadRole(t *testing.T, before func()) *Agent {
 	allowsAll := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodPost && r.URL.Path == "/" {
+		if before(); r.Method == http.MethodPost && r.URL.Path == "/" {
 			fmt.Fprint(w, `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>a</AccessKeyId><SecretAccessKey>b</SecretAccessKey>
 <SessionToken>c</SessionToken><Expiration>2200-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>`)
 		}
 	}))
-	defer allowsAll.Close()
+	t.Cleanup(allowsAll.Close)
 	a := agentWith(t, client.Share{
 		Name: "ads", Bucket: "s3://ads?region=us-east-1&endpoint=" + allowsAll.URL, Unasked: true,
 		Roles: []client.ShareRole{{Group: "prod", Role: "fetch", ARN: "arn:aws:iam::111111111111:role/ads"}},
@@ -110,10 +110,42 @@ func TestABadRoleInTheOnlyShareStopsNoStartIfUnasked(t *testing.T) {
 	a.config.Roles, a.stores.Credentials = []string{"fetch"}, Default().Credentials
 	c := &a.stores.Credentials
 	c.Mode, c.STSEndpoint, c.Own = "assume", allowsAll.URL, credentials.NewStaticCredentialsProvider("key", "secret", "")
+	return a
+}
+
+// TestABadRoleInTheOnlyShareStopsNoStartIfUnasked: the agent starts, and doesn't use the role.
+func TestABadRoleInTheOnlyShareStopsNoStartIfUnasked(t *testing.T) {
+	a := agentWithBadRole(t, func() {})
 	if err := a.checkRoles(t.Context(), t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := a.stores.getter("ads"); !errors.Is(err, objstore.ErrDenied) || !strings.Contains(err.Error(), "excess privilege") {
 		t.Errorf("the use of the role: %v", err)
+	}
+}
+
+// TestACheckThatHadNoTimeIsRepeated: with hundreds of roles, many checks are still waiting when the agent must begin to serve.
+func TestACheckThatHadNoTimeIsRepeated(t *testing.T) {
+	t.Parallel()
+	started := make(chan struct{})
+	a := agentWithBadRole(t, func() { <-started })
+	var spawned []func()
+	a.stores.Spawn = func(f func()) { spawned = append(spawned, f) }
+	err := a.checkRoles(t.Context(), t.Context())
+	if close(started); err != nil || len(a.outage.reported()) > 0 || len(spawned) != 1 {
+		t.Fatalf("the start: %v; reported: %v; %d tasks in the background", err, a.outage.reported(), len(spawned))
+	}
+	spawned[0]()
+	if _, err := a.stores.getter("ads"); !errors.Is(err, objstore.ErrDenied) || len(a.outage.reported()) != 1 {
+		t.Errorf("the use of the role: %v; reported: %v", err, a.outage.reported())
+	}
+}
+
+func TestALateCheckDoesNotRefuseTheNextRole(t *testing.T) {
+	inbox := client.Share{Name: "inbox", Bucket: "file://" + t.TempDir()}
+	a, earlier := agentWith(t, inbox), client.ShareRole{Group: "prod", Role: "produce", ARN: "arn:aws:iam::111111111111:role/earlier"}
+	a.stores.refuse(&roleCheck{share: inbox, role: earlier, checks: []preflight.Check{{Name: "list", Result: preflight.Excess}}})
+	if _, err := a.stores.putter(t.Context(), "inbox"); err != nil || len(a.outage.reported()) > 0 {
+		t.Errorf("the use of the share: %v; reported: %v", err, a.outage.reported())
 	}
 }
