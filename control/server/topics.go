@@ -157,8 +157,8 @@ func readerOf(st *control.State, who control.Caller, r *controlpb.TopicsRequest)
 // all returns the topics that the caller sees. Every agent asks again and again, so the shares of other groups must cost next to nothing.
 func (as reader) all(visited func(int)) (found []topic.Found) {
 	x, isAgent := as.st.Session(as.Session)
-	confined, shares := isAgent && !as.st.Rights(as.Caller).Admin, map[string]bool{}
-	if confined {
+	confined, shares := isAgent && x.Binding == as.Binding && !as.st.Rights(as.Caller).Admin, map[string]bool{}
+	if confined { // not if a renewed login has another binding than the session, because that binding may cover other shares
 		for _, share := range as.st.SharesOf(x) {
 			shares[share.GetName()] = true
 		}

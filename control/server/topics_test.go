@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -99,6 +101,25 @@ func TestAListOfTopicsExaminesOnlyTheSharesOfItsAgent(t *testing.T) {
 		}
 		if examined["secret"] || !slices.Contains(names, "events") || !slices.Contains(names, control.OffsetsTopic) {
 			t.Errorf("the agent gets %q, after the shares %v were examined", names, examined)
+		}
+	})
+}
+
+// TestAListOfTopicsFollowsTheBindingOfTheLogin: a session keeps its binding when its agent renews the login by another one.
+func TestAListOfTopicsFollowsTheBindingOfTheLogin(t *testing.T) {
+	t.Parallel()
+	w, roles := newSecured(t), []string{control.RoleProduce}
+	grant, err := w.metering("m1", "prod", roles...).Grant(t.Context())
+	must(t, errors.Join(err,
+		w.op.PutBinding(t.Context(), client.Binding{Name: "prod", Match: client.Match{Method: "mtls", URI: "spiffe://test/prod"}, Group: "prod", Roles: roles, Shares: []string{"default"}}),
+		w.op.PutBinding(t.Context(), client.Binding{Name: "wide", Match: client.Match{Method: "mtls", URI: "spiffe://test/wide"}, Group: "prod", Roles: roles})))
+	w.node.Peek(func(st *control.State) {
+		for binding, want := range map[string]bool{"prod": false, "wide": true} {
+			who := control.Caller{Session: grant.Session, Agent: "m1", Group: "prod", Roles: roles, Binding: binding}
+			found := readerOf(st, who, nil).all(func(int) {})
+			if got := slices.ContainsFunc(found, func(f topic.Found) bool { return f.Topic.Name == "hidden" }); got != want {
+				t.Errorf("by the binding %s, the list has the topic of the other share: %t, want %t", binding, got, want)
+			}
 		}
 	})
 }
