@@ -218,3 +218,14 @@ func TestASlowHandshakeCausesNoFurtherOnes(t *testing.T) {
 		}
 	})
 }
+
+// TestAFirstConnectionThatHangsIsGivenUp: the client knows no nodes yet, so it opens no further connections meanwhile.
+func TestAFirstConnectionThatHangsIsGivenUp(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		b := &balancer{}
+		c := b.start(t, 3)
+		b.frozen.Store(0)
+		c.addNode("198.51.100.9:7400", "198.51.100.9:7400") // dead, too
+		callWithin(t, c, 15*time.Second, "at the start")
+	})
+}
