@@ -249,6 +249,7 @@ func (x *Cluster) Export(only []string) (*clusterfile.File, error) {
 	})
 	f.Bindings = those(f.Bindings, func(b clusterfile.Binding) bool {
 		_, joined := slices.BinarySearch(x.facts.GetJoinedBindings(), b.Name)
+		x.leaveOut(!joined && b.Grant.Group != "" && len(b.Grant.IDPrefixes) == 0, "the empty id_prefixes of binding", b.Name, "a file can't say so: apply sets GROUP-")
 		return !x.leaveOut(joined, "binding", b.Name, "a join token has made it")
 	})
 	if i := slices.IndexFunc(f.Shares, func(s clusterfile.Share) bool { return s.Name == topic.DefaultShare }); i >= 0 {

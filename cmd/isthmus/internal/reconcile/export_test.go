@@ -6,6 +6,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
+	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -30,6 +31,19 @@ func TestExportMarksVersionsOfAnOutsideRegistry(t *testing.T) {
 		t.Fatalf("%+v, %v", h, err)
 	}
 	if want := []string{`versions of subject "orders-value", because a cluster copies them from an outside registry, with their ids`}; !slices.Equal(x.LeftOut, want) {
+		t.Errorf("%q, want %q", x.LeftOut, want)
+	}
+}
+
+func TestExportMarksABindingWithoutIDPrefixes(t *testing.T) {
+	x := &Cluster{}
+	for _, b := range []client.Binding{{Name: "bare", Group: "lab"}, {Name: "usual", Group: "lab", IDPrefixes: []string{"lab-"}}, {Name: "person"}} {
+		x.file.Bindings = append(x.file.Bindings, clusterfile.BindingOf(b))
+	}
+	if f, err := x.Export(nil); err != nil || len(f.Bindings) != 3 {
+		t.Fatalf("%+v, %v", f, err)
+	}
+	if want := []string{`the empty id_prefixes of binding "bare", because a file can't say so: apply sets GROUP-`}; !slices.Equal(x.LeftOut, want) {
 		t.Errorf("%q, want %q", x.LeftOut, want)
 	}
 }
