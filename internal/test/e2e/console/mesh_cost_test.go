@@ -63,6 +63,8 @@ func (f *figures) set(row string, value float64) {
 	f.values[row] = both
 }
 
+func (f *figures) get(row string) float64 { return f.values[row][f.column] }
+
 func (f *figures) String() string {
 	var text strings.Builder
 	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
@@ -93,6 +95,9 @@ func measureMesh(t *testing.T, partners int, table *figures) {
 		time.Sleep(*window) // the leader writes the logins and the first usage meanwhile
 	}
 	m.rates(table, "idle", func() { time.Sleep(*window) })
+	// The start lasts long, and the idle load rises with each agent meanwhile.
+	idle := (table.get("idle: leader, CPU ms/s") + table.get("idle: two followers, CPU ms/s")) / 1000
+	table.set("all agents start: beyond the idle load, CPU s", table.get("all agents start: control nodes, CPU s")-table.get("all agents start: s")*idle/2)
 	m.trickle(1, time.Second) // opens the buckets
 	m.awaitRecords()
 	progress("idle")
@@ -160,7 +165,7 @@ func measureMesh(t *testing.T, partners int, table *figures) {
 func (m *mesh) commands(table *figures) {
 	t, last := m.t, m.partners[len(m.partners)-1]
 	leader := m.nodes[strconv.Itoa(m.leader()+1)].Pid()
-	idle := table.values["idle: leader, CPU ms/s"][table.column] / 1000
+	idle := table.get("idle: leader, CPU ms/s") / 1000
 	measure := func(what string, runs int, pause time.Duration, run func() (cpu float64)) {
 		var own, all []float64
 		for range runs {

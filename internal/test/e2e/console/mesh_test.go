@@ -62,6 +62,15 @@ type partner struct {
 
 	mu        sync.Mutex
 	sent, got []string // sent has the values that the filter must leave
+	trouble   []string // the last warnings of its agent and errors of its consumer
+}
+
+// Write keeps a line that may explain a missing record.
+func (p *partner) Write(line []byte) (int, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.trouble = append(p.trouble[max(len(p.trouble)-9, 0):], string(line))
+	return len(line), nil
 }
 
 func (p *partner) mirror() string { return meshTopic + "-for-" + p.group }
@@ -215,7 +224,8 @@ func (m *mesh) startPartner(p *partner) (err error) {
 	}
 	ctx, cancel := context.WithTimeout(m.t.Context(), timeout)
 	defer cancel()
-	if p.agent, err = agent.Start(ctx, config, agent.Deps{Log: slog.New(slog.DiscardHandler), Registry: p.metrics, Version: "dev"}); err != nil {
+	log := slog.New(slog.NewTextHandler(p, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	if p.agent, err = agent.Start(ctx, config, agent.Deps{Log: log, Registry: p.metrics, Version: "dev"}); err != nil {
 		return err
 	}
 	m.t.Cleanup(p.agent.Kill)
@@ -227,7 +237,11 @@ func (m *mesh) startPartner(p *partner) (err error) {
 	m.t.Cleanup(func() { reading.Wait(); k.Close() })
 	reading.Go(func() {
 		for m.t.Context().Err() == nil {
-			for _, r := range k.PollFetches(m.t.Context()).Records() {
+			fetches := k.PollFetches(m.t.Context())
+			if err := fetches.Err(); err != nil {
+				log.Warn("the consumer has failed", "error", err)
+			}
+			for _, r := range fetches.Records() {
 				p.mu.Lock()
 				p.got = append(p.got, string(r.Value))
 				p.mu.Unlock()
@@ -263,7 +277,7 @@ func (m *mesh) awaitRecords() {
 			p.mu.Lock()
 			defer p.mu.Unlock()
 			if !slices.Equal(slices.Sorted(slices.Values(p.got)), slices.Sorted(slices.Values(p.sent))) {
-				return fmt.Errorf("got %q, want %q", p.got, p.sent)
+				return fmt.Errorf("got %q, want %q, after:\n%s", p.got, p.sent, strings.Join(p.trouble, ""))
 			}
 			return nil
 		})
