@@ -60,7 +60,7 @@ func feedLoop(ctx context.Context, address string, config *tls.Config, pieces in
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
+	defer func() { _ = conn.Close() }() // all bytes have come back, or another error is returned
 	received := make(chan error, 1)
 	go func() {
 		_, err := io.CopyN(io.Discard, conn, int64(pieces)*loopPiece)

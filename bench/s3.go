@@ -9,8 +9,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log"
 	"net/http"
+	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -59,7 +59,7 @@ func (s *s3Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case errors.Is(err, objstore.ErrExists):
 		status, code = http.StatusPreconditionFailed, "PreconditionFailed"
 	default:
-		log.Println(r.Method, r.URL, err)
+		fmt.Fprintln(os.Stderr, r.Method, r.URL, err)
 	}
 	http.Error(w, "<Error><Code>"+code+"</Code></Error>", status)
 }
