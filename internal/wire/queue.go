@@ -37,13 +37,18 @@ func (q *queue) init(bound int) {
 	q.freed = make(chan struct{}, 1)
 }
 
-func (q *queue) push(s *slot) {
+// push adds s, unless the connection is closed. In a closed queue, both the answer and the writer would release s.
+func (q *queue) push(s *slot) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.closed {
+		return false
+	}
 	if s.req.Key != keyProduce {
 		q.others.Add(1)
 	}
-	q.mu.Lock()
 	q.slots = append(q.slots, s)
-	q.mu.Unlock()
+	return true
 }
 
 // answer stores the reply of s. gone means that the connection is closed and nobody will write the reply. once is

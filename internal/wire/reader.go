@@ -103,7 +103,10 @@ func (c *Conn) readOne(in *bufio.Reader) error {
 	r.Conn, r.Read, r.charge = c, time.Now(), charged
 	c.countRequest(r, 4+size)
 	s := &slot{conn: c, req: r}
-	c.queue.push(s)
+	if !c.queue.push(s) {
+		charged.release()
+		return net.ErrClosed
+	}
 	c.server.metrics.requests[r.Key].Inc()
 	c.server.metrics.read.Add(float64(4 + size))
 	c.dispatch(api, h, s)
