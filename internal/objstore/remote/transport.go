@@ -120,17 +120,14 @@ func (t *Transport) CloseIdleConnections() { t.current.Load().CloseIdleConnectio
 
 // connections returns a pool of connections that trust roots, or the system's certificates if that is nil.
 func connections(l Limits, roots *x509.CertPool) *http.Transport {
-	config := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12, ClientSessionCache: tls.NewLRUClientSessionCache(64)}
+	dialer := net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
 	return &http.Transport{
-		Proxy:       http.ProxyFromEnvironment,
-		DialContext: dial,
-		DialTLSContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			return dialTLS(ctx, config, network, address)
-		},
-		TLSClientConfig:        config, // for tunnels through a proxy
-		TLSHandshakeTimeout:    connectTimeout,
+		Proxy:                  http.ProxyFromEnvironment,
+		DialContext:            dialer.DialContext,
+		TLSClientConfig:        &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12, ClientSessionCache: tls.NewLRUClientSessionCache(64)},
+		TLSHandshakeTimeout:    5 * time.Second,
 		ResponseHeaderTimeout:  l.Timeout,
 		IdleConnTimeout:        20 * time.Second, // shorter than that of servers, so that a put rarely uses a closed connection
 		MaxIdleConns:           l.MaxConns,

@@ -1,18 +1,9 @@
 package remote
 
 import (
-	"cmp"
-	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/pem"
-	"errors"
-	"fmt"
-	"hash/crc32"
 	"io"
 	"log"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -20,11 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"github.com/isthmusdata/isthmus/internal/gather"
-	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 	"github.com/isthmusdata/isthmus/internal/test/testca"
 )
 
@@ -78,70 +66,4 @@ func TestARefusingProxyIsNamed(t *testing.T) {
 	if want := "the proxy " + host + " of HTTPS_PROXY answers 403 Forbidden for bucket.example:443"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}
-}
-
-// TestBodiesOfEverySizeArriveOnOneConnection: records that stayed behind would hold up their request, or spoil the next one.
-// Records are gathered only as long as net/http passes a body to ReadFrom with its length.
-func TestBodiesOfEverySizeArriveOnOneConnection(t *testing.T) {
-	var writes faultnet.Writes
-	uncounted := dial
-	defer func() { dial = uncounted }()
-	dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-		c, err := uncounted(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		return writes.Conn(c), nil
-	}
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		sum := crc32.NewIEEE()
-		if _, err := io.Copy(sum, r.Body); err != nil {
-			t.Error(err)
-		}
-		fmt.Fprint(w, r.RemoteAddr, " ", sum.Sum32())
-	}))
-	defer server.Close()
-	roots := x509.NewCertPool()
-	roots.AddCert(server.Certificate())
-	client := http.Client{Transport: connections(Limits{Timeout: time.Minute, MaxConns: 1}, roots)}
-	defer client.CloseIdleConnections()
-	all := make([]byte, 1<<20+1)
-	if _, err := rand.NewChaCha8([32]byte{}).Read(all); err != nil {
-		t.Fatal(err)
-	}
-	var first string
-	for _, size := range []int{1, 32 << 10, 32<<10 + 1, 64 << 10, gather.Bytes, 1 << 20, 1<<20 + 1, 1} {
-		body := NewBody([][]byte{all[:size/3], all[size/3 : size]})
-		request, err := http.NewRequestWithContext(t.Context(), http.MethodPut, server.URL, body)
-		if err != nil {
-			t.Fatal(err)
-		}
-		request.ContentLength = body.Size()
-		writes.Store(0)
-		answer, err := client.Do(request)
-		if err != nil {
-			t.Fatal(err)
-		}
-		text, err := io.ReadAll(answer.Body)
-		answer.Body.Close()
-		from, _, _ := strings.Cut(string(text), " ")
-		first = cmp.Or(first, from)
-		if want := fmt.Sprint(first, " ", crc32.ChecksumIEEE(all[:size])); err != nil || string(text) != want {
-			t.Errorf("%d bytes: the server saw %q, not %q: %v", size, text, want, err)
-		}
-		if n := writes.Load(); n == 0 || n > 20 {
-			t.Errorf("%d bytes took %d writes", size, n)
-		}
-	}
-}
-
-func TestASilentServerEndsTheHandshake(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ours, theirs := net.Pipe()
-		defer theirs.Close()
-		err := handshake(t.Context(), tls.Client(ours, &tls.Config{ServerName: "bucket", MinVersion: tls.VersionTLS12}))
-		if err == nil || !strings.Contains(err.Error(), "no answer to the TLS handshake within 5s") || errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("got %v", err)
-		}
-	})
 }
