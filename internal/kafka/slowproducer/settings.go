@@ -93,7 +93,8 @@ func (p Producer) Settings() []string {
 		if !plainID.MatchString(id) {
 			id = "ID"
 		}
-		return []string{"client.id=" + alias.Asking(id, p.Connections)}
+		// With one request for each partition and flush, a connection's five requests are never all in flight.
+		return []string{"client.id=" + alias.Asking(id, p.Connections), "linger.ms=200"}
 	}
 	if p.Cause == Partitions {
 		// With a quarter more than a turn takes, a partition finds a free request when its batch is due.
