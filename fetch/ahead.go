@@ -61,7 +61,11 @@ func (f *fetch) ahead(began time.Duration) {
 		// A partition may be spread over thousands of small objects. More locations than GETs at once would only wait, and each response
 		// would look at them again.
 		width := t.history.note(began, now, max(1, maxWidth/len(cold)))
-		next = append(next, h.planner.following(now, p.partition, p.reached, int64(width)*h.cfg.PrefetchBytes, min(width, 2)*h.cfg.ColdReads)...)
+		following := h.planner.following(now, p.partition, p.reached, int64(width)*h.cfg.PrefetchBytes, min(width, 2)*h.cfg.ColdReads)
+		if f.convoy > 0 {
+			following = spanning(following, convoyAhead*f.convoy)
+		}
+		next = append(next, following...)
 	}
 	h.mu.Unlock()
 	h.reader.ReadAhead(next)

@@ -11,6 +11,9 @@ import (
 // again. For the same reason it takes a round only if all of it fits, and keeps the partitions together (see order).
 func (f *fetch) choose() {
 	left := min(f.maxBytes(), f.allowed)
+	if f.convoy > 0 {
+		f.narrow()
+	}
 	o := newOrder(f.parts)
 	for some := false; ; {
 		round := o.next()

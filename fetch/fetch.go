@@ -29,6 +29,7 @@ type fetch struct {
 	epoch       int32  // the incarnation when the request arrived
 	wants       []wanted
 	parts       []part
+	convoy      int64 // the unit of distances, if the consumer is in a convoy; otherwise 0
 	reads       []*chunk.Read
 	scratch     scratch
 	trace       *fetchTrace    // nil: tracing is off

@@ -76,7 +76,7 @@ func (f *fetch) lookOnce(wake func()) summary {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s := summary{}
-	memory := h.reader.HistoryMemory() / 2 / int64(max(1, len(f.parts)))
+	memory := h.reader.HistoryMemory()
 	left := f.maxBytes()
 	room := h.cfg.MaxRequestLocations
 	var watched []topic.Partition
@@ -100,7 +100,8 @@ func (f *fetch) lookOnce(wake func()) summary {
 		case ready:
 			if !v.tail && !p.internal && !f.paced && f.reader != 0 {
 				s.cold = true
-				s.lead = max(s.lead, h.planner.tracks[p.partition].lead(now, f.reader, p.offset, window(v, p.offset, memory)))
+				all, offsets := &h.planner.tracks[p.partition].scans, window(v, p.offset, memory/2/int64(len(f.parts)))
+				s.lead = max(s.lead, all.lead(all.note(now, f.reader, int64(p.offset)), offsets, scanReach*offsets))
 			}
 			n := min(v.bytes, int64(max(p.maxBytes, 0)), left)
 			if s.bytes == 0 {
@@ -122,7 +123,9 @@ func (f *fetch) lookOnce(wake func()) summary {
 			s.refused = append(s.refused, i)
 		}
 	}
-	f.paced = f.paced || s.cold
+	if s.cold {
+		f.paced, s.lead = true, max(s.lead, f.joinConvoy(now, memory))
+	}
 	if wake != nil {
 		s.waiter = &waiter{need: max(1, f.minBytes()-s.bytes), wake: wake}
 		h.planner.wait(s.waiter, watched)

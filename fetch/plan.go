@@ -79,7 +79,7 @@ type track struct {
 	hasFail   bool
 	read      uint64 // tick of the latest confirmed read
 	negatives []negative
-	scans     []scan
+	scans     scans
 	history   history
 	removed   bool // the watch has dropped it; if a confirmed read finds it again, it is watched again
 	waiting   waiting
@@ -130,6 +130,7 @@ type planner struct {
 	tracks  map[topic.Partition]*track
 	recent  *list.List // of *track, least recently looked at first
 	watched map[topic.Partition]bool
+	writers map[writer]scans
 	dirty   []topic.Partition
 	raised  []pendingQuery
 	tick    uint64
@@ -137,7 +138,8 @@ type planner struct {
 }
 
 func newPlanner(cfg *Config) *planner {
-	return &planner{cfg: cfg, tracks: map[topic.Partition]*track{}, recent: list.New(), watched: map[topic.Partition]bool{}}
+	return &planner{cfg: cfg, tracks: map[topic.Partition]*track{}, recent: list.New(), watched: map[topic.Partition]bool{},
+		writers: map[writer]scans{}}
 }
 
 // arrive returns the tick of a request that arrives now. Only confirmed reads that begin after it may tell this

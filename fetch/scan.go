@@ -12,50 +12,70 @@ import (
 // of another one, which is about as fast. It waits as long as the consumer took since its last request, so a consumer loses at
 // most half of its speed, and only until the others have caught up or are out of reach.
 
-// scan is the progress of one consumer through the history of a partition.
+// scan is the progress of one consumer through history. A position is an offset of a partition, or the sequence of a writer's segment.
 type scan struct {
-	reader        uint64 // its connection
-	first, offset topic.Offset
-	since, at     time.Duration // of the first and the latest request
+	reader          uint64 // its connection
+	first, position int64
+	since           time.Duration // of the first request
+	at              time.Duration // when the latest request arrived, plus its wait
+	waited          time.Duration // all its waits for others
+	took            time.Duration // from the request before it, without that one's wait
+
+	// In the scans of a writer:
+	wants     float64 // the fraction of each segment that the consumer reads
+	narrowed  bool    // its latest response spans few segments
+	fullSpeed float64 // positions per second with the latest response that wasn't narrowed
 }
+
+// scans are those of one partition, or of one writer.
+type scans []scan
 
 const (
 	scanIdle  = 2 * time.Second        // without a request for so long, a scan has ended
 	scanReach = 4                      // how many windows behind another consumer still counts
 	maxLead   = 500 * time.Millisecond // longest wait of one request
-	maxScans  = 64                     // of a partition
+	maxScans  = 64                     // of a partition or a writer
 )
 
-// speed returns offsets per second. It is 0 for the first request.
+// speed returns the positions per second that the consumer would reach without waits. It is 0 for the first request.
 func (s *scan) speed() float64 {
-	return float64(s.offset-s.first) / max(s.at-s.since, time.Millisecond).Seconds()
+	return float64(s.position-s.first) / max(s.at-s.since-s.waited, time.Millisecond).Seconds()
 }
 
-// lead notes that a consumer reads history from an offset on, and returns how long it should wait for others. window is how many
-// offsets it may be ahead.
-func (t *track) lead(now time.Duration, reader uint64, offset, window topic.Offset) (wait time.Duration) {
-	t.scans = slices.DeleteFunc(t.scans, func(s scan) bool { return now-s.at > scanIdle || (s.reader == reader && s.offset > offset) })
-	i := slices.IndexFunc(t.scans, func(s scan) bool { return s.reader == reader })
+// note notes that a consumer reads history from a position on. It returns the consumer's scan, or nil if there are too many.
+func (all *scans) note(now time.Duration, reader uint64, position int64) *scan {
+	*all = slices.DeleteFunc(*all, func(s scan) bool { return now-s.at > scanIdle || (s.reader == reader && s.position > position) })
+	i := slices.IndexFunc(*all, func(s scan) bool { return s.reader == reader })
 	if i < 0 {
-		if len(t.scans) < maxScans {
-			t.scans = append(t.scans, scan{reader: reader, first: offset, offset: offset, since: now, at: now})
+		if i = len(*all); i == maxScans {
+			return nil
 		}
-		return 0
+		*all = append(*all, scan{reader: reader, first: position, position: position, since: now, at: now})
 	}
-	me := &t.scans[i]
-	last := me.at
-	me.offset, me.at = offset, now
-	for k := range t.scans {
-		other := &t.scans[k]
-		if gap := offset - other.offset; gap > window && gap < scanReach*window && 2*other.speed() >= me.speed() {
-			return min(now-last, maxLead)
-		}
+	me := &(*all)[i]
+	me.took = max(0, now-me.at)
+	if !me.narrowed {
+		me.fullSpeed = float64(position-me.position) / max(me.took, time.Millisecond).Seconds()
 	}
-	return 0
+	me.position, me.at = position, now
+	return me
+}
+
+// lead returns how long a consumer should wait for others. window is how many positions it may be ahead, and reach is how far behind
+// another consumer still counts.
+func (all *scans) lead(me *scan, window, reach int64) (wait time.Duration) {
+	if me != nil && slices.ContainsFunc(*all, func(other scan) bool {
+		gap := me.position - other.position
+		return gap > window && gap < reach && 2*other.speed() >= me.speed()
+	}) {
+		wait = min(me.took, maxLead)
+		me.waited, me.at = me.waited+wait, me.at+wait
+	}
+	return wait
 }
 
 // window estimates how many offsets at the start of a view fit in the given bytes.
-func window(v *view, offset topic.Offset, bytes int64) topic.Offset {
+func window(v *view, offset topic.Offset, bytes int64) int64 {
 	last := &v.locations[len(v.locations)-1]
-	return topic.Offset(float64(last.End()-offset) / float64(max(v.bytes, 1)) * float64(bytes))
+	return int64(float64(last.End()-offset) / float64(max(v.bytes, 1)) * float64(bytes))
 }

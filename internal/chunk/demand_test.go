@@ -208,3 +208,19 @@ func TestABucketThatThrottlesGetsOneGetForAChunk(t *testing.T) {
 		s.check("afterwards", 10*8, 1.01)
 	})
 }
+
+// Parts are charged when they are read ahead. If a cached chunk were charged only when consumers get there, whole chunks would seem dearer
+// as soon as they are chosen.
+func TestReadingAheadKeepsChunksWhole(t *testing.T) {
+	const consumers, ahead, segments = 8, 28, 400
+	s := newScene(t, segments+ahead, 3*consumers)
+	for n := range segments {
+		for c := range consumers {
+			next := s.segments[n+ahead]
+			s.reader.ReadAhead([]segment.Location{next[c], next[c+consumers], next[c+2*consumers]})
+			s.reader.loads.Wait()
+			s.ask(Cold, n, c, c+consumers, c+2*consumers)
+		}
+	}
+	s.check("eight consumers", (segments+ahead)*5/4, 1.1)
+}

@@ -38,6 +38,7 @@ func (r *Reader) lookUp(reads []*Read) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var hits [classes][]*segment.Location
+	var present []*segment.Location // of reads ahead
 	now := r.sched.Now()
 	for _, read := range reads {
 		l := &read.Location
@@ -50,6 +51,7 @@ func (r *Reader) lookUp(reads []*Read) {
 		case read.ahead:
 			if r.aheads.renew(now, read) {
 				read.err = errPresent
+				present = append(present, l)
 			}
 		default:
 			if read.entry = r.cache.find(l.Object, spanOf(l), read.Class); read.entry != nil {
@@ -60,10 +62,12 @@ func (r *Reader) lookUp(reads []*Read) {
 	}
 	r.aheads.expire(now)
 	for c := range Class(classes) {
-		if len(hits[c]) == 0 {
-			continue
+		if len(hits[c]) > 0 {
+			r.metrics.hits.WithLabelValues(c.String()).Add(float64(len(hits[c])))
 		}
-		r.metrics.hits.WithLabelValues(c.String()).Add(float64(len(hits[c])))
+		if c == Cold { // parts would be read now, so they must count now. Otherwise whole chunks seem dearer as soon as they are chosen
+			hits[c] = append(hits[c], present...)
+		}
 		for _, w := range r.byChunk(hits[c]) {
 			r.demand.hit(c, w.name, w.spans)
 		}

@@ -1,0 +1,161 @@
+package fetch
+
+import (
+	"bytes"
+	"context"
+	"math"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/topic"
+	"github.com/isthmusdata/isthmus/internal/wire"
+)
+
+const (
+	historySegments = 1000
+	cachedSegments  = 64
+)
+
+// sharedHistory has segments with four partitions of the topic events, and a little of the topic small.
+type sharedHistory struct {
+	*fixture
+	h            *Handler
+	size, gotten int // bytes of a segment, and of all GETs
+}
+
+func newSharedHistory(t *testing.T) *sharedHistory {
+	w := &sharedHistory{fixture: newFixture(t, "events", "small")}
+	for n := range uint64(historySegments) {
+		frames := []frame{{w.partition("small", 0), batches(batchOf(n, 1, 1))}}
+		for i := range int32(4) {
+			frames = append(frames, frame{w.partition("events", i), batches(batchOf(n*4+uint64(i), 1, 4000))})
+		}
+		w.size = len(w.objects[w.produce(frames...)])
+	}
+	w.onGet = func(context.Context, int, string) error { time.Sleep(5 * time.Millisecond); return nil }
+	w.corrupt = func(_ int, data []byte) []byte { w.set(func() { w.gotten += len(data) }); return data }
+	w.h = w.handler(func(c *Config, _ *Deps) {
+		size := int64(w.size)
+		c.MaxChunk, c.CoalesceGap, c.PrefetchBytes, c.HedgeBudget = 2*size, size/8, 12*size, 0
+		c.CacheBytes, c.FlightBytes = 2*size, 2*size
+		c.ColdCacheBytes, c.ColdFlightBytes = (cachedSegments-4)*size, cachedSegments*size
+	})
+	return w
+}
+
+// connection passes requests to a handler as if they came on the connection with an id.
+type connection struct {
+	h  *Handler
+	id uint64
+}
+
+func (c connection) Serve(ctx context.Context, r *wire.Request, reply func(wire.Reply)) {
+	f := &fetch{h: c.h, req: r.Body.(*kmsg.FetchRequest), version: r.Version, start: c.h.now(), reader: c.id,
+		refused: r.Refused, forget: r.Forget, allowance: r.Allowance}
+	if f.begin(r, reply) {
+		reply(f.serve(ctx))
+	}
+}
+
+// consumer reads one partition, and asks for 25 segments' worth at a time.
+type consumer struct {
+	topic                  string
+	index                  int32
+	perResponse, perRecord time.Duration // what it needs after a response
+}
+
+// run returns how long each consumer took. They all start at once.
+func (w *sharedHistory) run(t *testing.T, consumers ...consumer) []time.Duration {
+	took, began := make([]time.Duration, len(consumers)), time.Now()
+	var all sync.WaitGroup
+	for i, c := range consumers {
+		all.Go(func() {
+			var got []byte
+			want := w.from(w.partition(c.topic, c.index), 0)
+			for offset := topic.Offset(0); offset < historySegments; {
+				request := w.request(12, 500, 1, math.MaxInt32, ask{c.topic, c.index, offset, int32(25 * len(want) / historySegments)})
+				rest := only(t, serve(t, connection{w.h, uint64(i + 1)}, request)).RecordBatches
+				got = append(got, rest...)
+				for time.Sleep(c.perResponse); len(rest) > 0; offset++ {
+					var err error
+					if _, rest, err = record.Split(rest); err != nil {
+						t.Error(err)
+						return
+					}
+					time.Sleep(c.perRecord)
+				}
+			}
+			if took[i] = time.Since(began); !bytes.Equal(got, want) {
+				t.Errorf("%s %d: %d wrong bytes", c.topic, c.index, len(got))
+			}
+		})
+	}
+	all.Wait()
+	return took
+}
+
+// members are four consumers of events. The fastest needs 2 ms for a record, and the slowest 2.9 ms.
+func members() (all []consumer) {
+	for i := range int32(4) {
+		all = append(all, consumer{topic: "events", index: i, perRecord: time.Duration(2000+300*i) * time.Microsecond})
+	}
+	return all
+}
+
+func TestMembersOfAGroupShareWholeSegments(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSharedHistory(t)
+		took := w.run(t, members()...)
+		if gets, all := w.getCount(), historySegments*w.size; gets > historySegments*3/2 || w.gotten > all*11/10 {
+			t.Errorf("%d GETs for %d segments, and %d bytes of %d", gets, historySegments, w.gotten, all)
+		}
+		if alone := historySegments * members()[3].perRecord; took[3] > alone*11/10 {
+			t.Errorf("the slowest member took %v, and needs %v itself", took[3], alone)
+		}
+	})
+}
+
+func TestAConsumerKeepsAboutHalfOfItsSpeed(t *testing.T) {
+	pausing := func(pause time.Duration) (all []consumer) {
+		for i := range int32(4) {
+			all = append(all, consumer{topic: "events", index: 3 - i, perResponse: pause + time.Duration(3-i)*time.Millisecond})
+		}
+		return all
+	}
+	for about, consumers := range map[string][]consumer{ // the first one is measured
+		"a fast member":                     append([]consumer{{"events", 0, 0, 300 * time.Microsecond}}, members()[1:]...),
+		"a consumer of a small topic":       append([]consumer{{"small", 0, 20 * time.Millisecond, 0}}, members()...),
+		"members that take long to respond": pausing(time.Second),
+		"members that are far away":         pausing(100 * time.Millisecond),
+		"members that pause between scans":  pausing(scanIdle + time.Second),
+	} {
+		var alone, together time.Duration
+		synctest.Test(t, func(t *testing.T) { alone = newSharedHistory(t).run(t, consumers[0])[0] })
+		synctest.Test(t, func(t *testing.T) { together = newSharedHistory(t).run(t, consumers...)[0] })
+		most := alone * 21 / 10
+		if consumers[0].perResponse > scanIdle { // each request begins a new scan, whose speed is unknown
+			most = alone * 11 / 10
+		}
+		if together > most {
+			t.Errorf("%s: %v alone, and %v beside others", about, alone, together)
+		}
+	}
+}
+
+func TestASpanHasWholeSegments(t *testing.T) {
+	at := func(sequence uint64) segment.Location {
+		return segment.Location{Object: segment.Object{ID: segment.ID{Session: 1, Sequence: sequence}}, Size: 100}
+	}
+	locations := []segment.Location{at(1), at(1), at(2), at(3), at(3), at(4)}
+	for size, want := range map[int64]int{0: 2, 1: 2, 100: 2, 101: 3, 300: 5, 301: 6, 1000: 6} {
+		if got := len(spanning(locations, size)); got != want {
+			t.Errorf("%d bytes span %d locations, want %d", size, got, want)
+		}
+	}
+}
