@@ -75,10 +75,10 @@ func (f *fetch) samples() (all map[writer]*sample, stored int64) {
 	return all, stored
 }
 
-// joinConvoy notes where the consumer is in the segments of each writer. If it is in a convoy, joinConvoy sets f.convoy and returns how long
-// the request should wait for the others. The caller holds mu.
-func (f *fetch) joinConvoy(now time.Duration, memory int64) (wait time.Duration) {
-	unit, writers := memory/convoyUnits, f.h.planner.writers
+// joinConvoy notes where the consumer is in the segments of each writer, and returns these scans. If it is in a convoy, joinConvoy sets
+// f.convoy and returns how long the request should wait for the others. The caller holds mu.
+func (f *fetch) joinConvoy(now time.Duration, memory int64) (mine []*scan, wait time.Duration) {
+	unit, writers, near := memory/convoyUnits, f.h.planner.writers, false
 	samples, stored := f.samples()
 	for w, s := range samples {
 		all, wants := writers[w], float64(s.wanted)/float64(max(s.stored, 1))
@@ -92,20 +92,29 @@ func (f *fetch) joinConvoy(now time.Duration, memory int64) (wait time.Duration)
 		if writers[w] = all; me == nil {
 			continue
 		}
-		me.wants = wants
+		me.wants, mine = wants, append(mine, me)
 		perUnit := float64(unit) * float64(s.segments) / float64(max(stored, 1)) // this writer's segments
-		reach := int64(convoyReach * perUnit)
-		if me.narrowed = me.keepsHalfItsSpeed() && all.inConvoy(me, reach); me.narrowed {
-			f.convoy, wait = max(unit, 1), max(wait, all.lead(me, max(1, int64(convoyWindow*perUnit)), reach))
+		if reach := int64(convoyReach * perUnit); all.inConvoy(me, reach) {
+			near, wait = true, max(wait, all.lead(me, max(1, int64(convoyWindow*perUnit)), reach))
 		}
 	}
-	return wait
+	if !near || !keepsHalfItsSpeed(mine) {
+		return mine, 0
+	}
+	f.convoy = max(unit, 1)
+	return mine, wait
 }
 
-// keepsHalfItsSpeed reports whether the consumer is known to be at least half as fast as with full responses and no waits. Some consumers
-// take long for a response however small it is.
-func (s *scan) keepsHalfItsSpeed() bool {
-	return s.fullSpeed > 0 && 2*float64(s.position-s.first) >= s.fullSpeed*(s.at-s.since).Seconds()
+// keepsHalfItsSpeed reports whether a consumer is known to be at least half as fast as with full responses and no waits. Some consumers
+// take long for a response however small it is. A response is narrowed for all writers or for none, so their scans count together.
+func keepsHalfItsSpeed(mine []*scan) bool {
+	var read, possible float64 // segments
+	for _, s := range mine {
+		if s.fullSpeed > 0 {
+			read, possible = read+float64(s.position-s.first), possible+s.fullSpeed*(s.at-s.since).Seconds()
+		}
+	}
+	return possible > 0 && 2*read >= possible
 }
 
 // inConvoy reports whether a consumer has others within reach, with whom it wants most of each segment.

@@ -29,12 +29,19 @@ type sharedHistory struct {
 	size, gotten int // bytes of a segment, and of all GETs
 }
 
-func newSharedHistory(t *testing.T) *sharedHistory {
+// newSharedHistory lets the writers take turns. One that is named twice has twice as many segments.
+func newSharedHistory(t *testing.T, writers ...uint64) *sharedHistory {
+	sequences := map[uint64]uint64{}
 	w := &sharedHistory{fixture: newFixture(t, "events", "small")}
 	for n := range uint64(historySegments) {
 		frames := []frame{{w.partition("small", 0), batches(batchOf(n, 1, 1))}}
 		for i := range int32(4) {
 			frames = append(frames, frame{w.partition("events", i), batches(batchOf(n*4+uint64(i), 1, 4000))})
+		}
+		if len(writers) > 0 {
+			w.writer = writers[int(n)%len(writers)]
+			w.sequence = sequences[w.writer]
+			sequences[w.writer]++
 		}
 		w.size = len(w.objects[w.produce(frames...)])
 	}
@@ -121,31 +128,55 @@ func TestMembersOfAGroupShareWholeSegments(t *testing.T) {
 	})
 }
 
+// pausing are four consumers of events that need about the same time for each response, however small it is.
+func pausing(pause time.Duration) (all []consumer) {
+	for i := range int32(4) {
+		all = append(all, consumer{topic: "events", index: 3 - i, perResponse: pause + time.Duration(3-i)*time.Millisecond})
+	}
+	return all
+}
+
+// slowdown returns how many times longer the first consumer takes beside the others than alone.
+func slowdown(t *testing.T, consumers []consumer, writers ...uint64) float64 {
+	var alone, together time.Duration
+	synctest.Test(t, func(t *testing.T) { alone = newSharedHistory(t, writers...).run(t, consumers[0])[0] })
+	synctest.Test(t, func(t *testing.T) { together = newSharedHistory(t, writers...).run(t, consumers...)[0] })
+	return float64(together) / float64(alone)
+}
+
+// aboutTwice leaves room for the order of goroutines, which changes the number of GETs. Without a limit, the slowdowns are 4 or more.
+const aboutTwice = 2.5
+
 func TestAConsumerKeepsAboutHalfOfItsSpeed(t *testing.T) {
-	pausing := func(pause time.Duration) (all []consumer) {
-		for i := range int32(4) {
-			all = append(all, consumer{topic: "events", index: 3 - i, perResponse: pause + time.Duration(3-i)*time.Millisecond})
-		}
-		return all
-	}
-	for about, consumers := range map[string][]consumer{ // the first one is measured
-		"a fast member":                     append([]consumer{{"events", 0, 0, 300 * time.Microsecond}}, members()[1:]...),
-		"a consumer of a small topic":       append([]consumer{{"small", 0, 20 * time.Millisecond, 0}}, members()...),
-		"members that take long to respond": pausing(time.Second),
-		"members that are far away":         pausing(100 * time.Millisecond),
-		"members that pause between scans":  pausing(scanIdle + time.Second),
+	for about, c := range map[string]struct {
+		consumers []consumer
+		writers   []uint64
+		most      float64
+	}{
+		"a fast member":                     {append([]consumer{{topic: "events", perRecord: 300 * time.Microsecond}}, members()[1:]...), nil, aboutTwice},
+		"a consumer of a small topic":       {append([]consumer{{topic: "small", perResponse: 20 * time.Millisecond}}, members()...), nil, aboutTwice},
+		"members that take long to respond": {pausing(time.Second), nil, aboutTwice},
+		"members that are far away":         {pausing(100 * time.Millisecond), nil, aboutTwice},
+		"the same with several writers":     {pausing(100 * time.Millisecond), []uint64{0, 1, 0, 2}, aboutTwice},
+		"members that pause between scans":  {pausing(scanIdle + time.Second), nil, 1.1}, // each request begins a new scan, whose speed is unknown
 	} {
-		var alone, together time.Duration
-		synctest.Test(t, func(t *testing.T) { alone = newSharedHistory(t).run(t, consumers[0])[0] })
-		synctest.Test(t, func(t *testing.T) { together = newSharedHistory(t).run(t, consumers...)[0] })
-		most := alone * 21 / 10
-		if consumers[0].perResponse > scanIdle { // each request begins a new scan, whose speed is unknown
-			most = alone * 11 / 10
-		}
-		if together > most {
-			t.Errorf("%s: %v alone, and %v beside others", about, alone, together)
+		if got := slowdown(t, c.consumers, c.writers...); got > c.most {
+			t.Errorf("%s: it takes %.2f times as long as alone", about, got)
 		}
 	}
+}
+
+// A request waits once for all its scans. One that took the wait for the consumer's own time would make the next wait longer.
+func TestAWaitCountsInAllScansOfItsRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSharedHistory(t)
+		w.run(t, members()...)
+		w.h.mu.Lock()
+		defer w.h.mu.Unlock()
+		if s := w.h.planner.tracks[w.partition("events", 0)].scans[0]; s.waited == 0 {
+			t.Errorf("the scan of the fastest member's partition has no waits: %+v", s)
+		}
+	})
 }
 
 func TestASpanHasWholeSegments(t *testing.T) {

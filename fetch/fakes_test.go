@@ -40,6 +40,7 @@ type fixture struct {
 	topics      []topic.Topic
 	watches     []*fakeWatch
 	sequence    uint64
+	writer      uint64 // of the next segment
 	plans       int
 	away        bool // the control plane does not answer
 	dropEvents  bool // nor does it push
@@ -131,7 +132,7 @@ func (w *fixture) produce(frames ...frame) string {
 		b.Add(f.partition, f.batches...)
 	}
 	w.sequence++
-	o := segment.Object{Share: "s1", Group: "prod", ID: segment.ID{Incarnation: w.incarnation, Session: 7, Sequence: w.sequence}, Nonce: segment.Nonce{1, byte(w.sequence)}}
+	o := segment.Object{Share: "s1", Group: "prod", ID: segment.ID{Incarnation: w.incarnation, Session: 7 + w.writer, Sequence: w.sequence}, Nonce: segment.Nonce{1, byte(w.sequence)}}
 	sealed, err := b.Finish(o.ID)
 	if err != nil {
 		w.t.Fatal(err)

@@ -65,7 +65,6 @@ type summary struct {
 	retry   bool          // a query failed and must be retried, because no event may ever wake the request
 	errors  bool          // there are errors to delay
 	urgent  bool          // there is an error that the client acts on at once
-	cold    bool          // there are records of history
 	lead    time.Duration // how long to wait for consumers that are behind
 	refused []int         // indexes of partitions whose topic is gone, by a confirmed read
 }
@@ -80,6 +79,7 @@ func (f *fetch) lookOnce(wake func()) summary {
 	left := f.maxBytes()
 	room := h.cfg.MaxRequestLocations
 	var watched []topic.Partition
+	var mine []*scan
 	now := h.now()
 	for i := range f.parts {
 		p := &f.parts[i]
@@ -99,9 +99,9 @@ func (f *fetch) lookOnce(wake func()) summary {
 		switch v.verdict {
 		case ready:
 			if !v.tail && !p.internal && !f.paced && f.reader != 0 {
-				s.cold = true
 				all, offsets := &h.planner.tracks[p.partition].scans, window(v, p.offset, memory/2/int64(len(f.parts)))
-				s.lead = max(s.lead, all.lead(all.note(now, f.reader, int64(p.offset)), offsets, scanReach*offsets))
+				me := all.note(now, f.reader, int64(p.offset))
+				mine, s.lead = append(mine, me), max(s.lead, all.lead(me, offsets, scanReach*offsets))
 			}
 			n := min(v.bytes, int64(max(p.maxBytes, 0)), left)
 			if s.bytes == 0 {
@@ -123,8 +123,12 @@ func (f *fetch) lookOnce(wake func()) summary {
 			s.refused = append(s.refused, i)
 		}
 	}
-	if s.cold {
-		f.paced, s.lead = true, max(s.lead, f.joinConvoy(now, memory))
+	if len(mine) > 0 {
+		ofWriters, wait := f.joinConvoy(now, memory)
+		f.paced, s.lead = true, max(s.lead, wait)
+		for _, me := range append(mine, ofWriters...) {
+			me.served(s.lead, f.convoy > 0)
+		}
 	}
 	if wake != nil {
 		s.waiter = &waiter{need: max(1, f.minBytes()-s.bytes), wake: wake}

@@ -63,15 +63,22 @@ func (all *scans) note(now time.Duration, reader uint64, position int64) *scan {
 
 // lead returns how long a consumer should wait for others. window is how many positions it may be ahead, and reach is how far behind
 // another consumer still counts.
-func (all *scans) lead(me *scan, window, reach int64) (wait time.Duration) {
+func (all *scans) lead(me *scan, window, reach int64) time.Duration {
 	if me != nil && slices.ContainsFunc(*all, func(other scan) bool {
 		gap := me.position - other.position
 		return gap > window && gap < reach && 2*other.speed() >= me.speed()
 	}) {
-		wait = min(me.took, maxLead)
-		me.waited, me.at = me.waited+wait, me.at+wait
+		return min(me.took, maxLead)
 	}
-	return wait
+	return 0
+}
+
+// served notes how the latest request is served. All scans of the request must know, or they would blame the consumer for what one of
+// them has caused.
+func (s *scan) served(wait time.Duration, narrowed bool) {
+	if s != nil {
+		s.waited, s.at, s.narrowed = s.waited+wait, s.at+wait, narrowed
+	}
 }
 
 // window estimates how many offsets at the start of a view fit in the given bytes.

@@ -58,7 +58,9 @@ func TestWaitsAtMostHalveTheSpeed(t *testing.T) {
 	var now, waited time.Duration
 	for position := int64(0); position < 10_000; position += 10 {
 		all.note(now, 1, int64(now/step)*6)
-		wait := all.lead(all.note(now, 2, position), window, 1<<40)
+		me := all.note(now, 2, position)
+		wait := all.lead(me, window, 1<<40)
+		me.served(wait, false)
 		if wait > step {
 			t.Fatalf("at position %d, a wait of %v after a request of %v", position, wait, step)
 		}
