@@ -75,6 +75,7 @@ type consumer struct {
 	topic                  string
 	index                  int32
 	perResponse, perRecord time.Duration // what it needs after a response
+	warmUp                 time.Duration // and once more after the first
 }
 
 // run returns how long each consumer took. They all start at once.
@@ -88,7 +89,9 @@ func (w *sharedHistory) run(t *testing.T, consumers ...consumer) []time.Duration
 			for offset := topic.Offset(0); offset < historySegments; {
 				request := w.request(12, 500, 1, math.MaxInt32, ask{c.topic, c.index, offset, int32(25 * len(want) / historySegments)})
 				rest := only(t, serve(t, connection{w.h, uint64(i + 1)}, request)).RecordBatches
-				got = append(got, rest...)
+				if got = append(got, rest...); offset == 0 {
+					time.Sleep(c.warmUp)
+				}
 				for time.Sleep(c.perResponse); len(rest) > 0; offset++ {
 					var err error
 					if _, rest, err = record.Split(rest); err != nil {
@@ -163,6 +166,17 @@ func TestAConsumerKeepsAboutHalfOfItsSpeed(t *testing.T) {
 		if got := slowdown(t, c.consumers, c.writers...); got > c.most {
 			t.Errorf("%s: it takes %.2f times as long as alone", about, got)
 		}
+	}
+}
+
+// The first response is often the slowest, so it must not stand for the consumer's full speed for ever.
+func TestASlowStartIsForgotten(t *testing.T) {
+	all := pausing(100 * time.Millisecond)
+	for i := range all {
+		all[i].warmUp = time.Second
+	}
+	if got := slowdown(t, all); got > aboutTwice {
+		t.Errorf("it takes %.2f times as long as alone", got)
 	}
 }
 

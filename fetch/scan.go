@@ -22,19 +22,21 @@ type scan struct {
 	took            time.Duration // from the request before it, without that one's wait
 
 	// In the scans of a writer:
-	wants     float64 // the fraction of each segment that the consumer reads
-	narrowed  bool    // its latest response spans few segments
-	fullSpeed float64 // positions per second with the latest response that wasn't narrowed
+	wants     float64       // the fraction of each segment that the consumer reads
+	narrowed  bool          // its latest response spans few segments
+	fullSpeed float64       // positions per second with the latest response that wasn't narrowed; 0: unknown
+	measured  time.Duration // the scan's age at that response
 }
 
 // scans are those of one partition, or of one writer.
 type scans []scan
 
 const (
-	scanIdle  = 2 * time.Second        // without a request for so long, a scan has ended
-	scanReach = 4                      // how many windows behind another consumer still counts
-	maxLead   = 500 * time.Millisecond // longest wait of one request
-	maxScans  = 64                     // of a partition or a writer
+	scanIdle   = 2 * time.Second        // without a request for so long, a scan has ended
+	scanReach  = 4                      // how many windows behind another consumer still counts
+	maxLead    = 500 * time.Millisecond // longest wait of one request
+	firstCheck = 5 * time.Second        // a scan's full speed is measured again at this age, and whenever its age has doubled
+	maxScans   = 64                     // of a partition or a writer
 )
 
 // speed returns the positions per second that the consumer would reach without waits. It is 0 for the first request.
@@ -54,8 +56,10 @@ func (all *scans) note(now time.Duration, reader uint64, position int64) *scan {
 	}
 	me := &(*all)[i]
 	me.took = max(0, now-me.at)
-	if !me.narrowed {
-		me.fullSpeed = float64(position-me.position) / max(me.took, time.Millisecond).Seconds()
+	if age := now - me.since; !me.narrowed {
+		me.fullSpeed, me.measured = float64(position-me.position)/max(me.took, time.Millisecond).Seconds(), age
+	} else if age > max(2*me.measured, firstCheck) { // that response may have been unusually slow, as the first often is
+		me.fullSpeed = 0
 	}
 	me.position, me.at = position, now
 	return me
