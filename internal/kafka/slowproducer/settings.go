@@ -93,7 +93,7 @@ func (p Producer) Settings() []string {
 		if !plainID.MatchString(id) {
 			id = "ID"
 		}
-		// With one request for each partition and flush, a connection's five requests are never all in flight.
+		// The linger is the default flush interval. With one request for each partition and flush, five in flight are mostly enough.
 		return []string{"client.id=" + alias.Asking(id, p.Connections), "linger.ms=200"}
 	}
 	if p.Cause == Partitions {
