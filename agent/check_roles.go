@@ -77,10 +77,7 @@ func (a *Agent) checkRoles(ctx, _ context.Context) error {
 		} else {
 			excess = append(excess, c.excess())
 		}
-		if why := c.unconfirmed(); why != "" {
-			a.log.Log(ctx, c.level(), "cannot confirm that a role may do what it needs and nothing else; the agent serves anyway",
-				"share", c.share.Name, "role", c.role.Role, "role_arn", c.role.ARN, "why", why)
-		}
+		a.logUnconfirmed(ctx, c)
 	}
 	if err := errors.Join(own...); err != nil {
 		a.log.Warn("the credentials of this machine can do more at buckets than the agent needs. Whoever takes over the agent can do the same",
@@ -101,14 +98,23 @@ func (a *Agent) checkRoles(ctx, _ context.Context) error {
 		a.stores.refuse(c)
 	}
 	a.stores.Spawn(func() { // the checks of hundreds of roles don't fit into checkTimeout, so the rest follow one by one
-		for ; len(late) > 0 && a.stores.Life.Err() == nil; late = late[1:] {
-			c := late[0]
-			if c.checks, c.err = a.stores.check(a.stores.Life, c); c.excess() != nil {
+		for _, c := range late {
+			if c.checks, c.err = a.stores.check(a.stores.Life, c); a.stores.Life.Err() != nil {
+				return
+			}
+			if a.logUnconfirmed(a.stores.Life, c); c.excess() != nil {
 				a.stores.refuse(c)
 			}
 		}
 	})
 	return nil
+}
+
+func (a *Agent) logUnconfirmed(ctx context.Context, c *roleCheck) {
+	if why := c.unconfirmed(); why != "" {
+		a.log.Log(ctx, c.level(), "cannot confirm that a role may do what it needs and nothing else; the agent serves anyway",
+			"share", c.share.Name, "role", c.role.Role, "role_arn", c.role.ARN, "why", why)
+	}
 }
 
 // noneServed reports whether a group has agreed to use some shares, and all of them fail.
@@ -132,6 +138,9 @@ func (s *stores) refuse(c *roleCheck) {
 		return // since the agent started, the share has named another role or is no longer granted
 	}
 	s.Log.Error("not serving with excess privilege in one share; the agent serves its others", "share", key.share, "excess", c.excess().Error())
+	if s.opened[key] != nil { // it would go on renewing and probing with the role, and its reports would replace this one
+		s.retire(key)
+	}
 	s.refused[key] = refusal{settingsOf(c.share, c.role), why}
 	s.Failing(key.share, key.role, why.Error())
 	s.Spawn(func() {

@@ -9,6 +9,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
@@ -16,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/preflight"
 	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/objstore/failing"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/obs"
 )
@@ -94,22 +97,24 @@ func TestAConflictInOneShareOfTwoIsOnlyLogged(t *testing.T) {
 	}
 }
 
-// agentWithBadRole returns an agent whose role in the unasked share ads may do everything. Each request to AWS first calls before.
+// agentWithBadRole returns an agent whose role in the unasked share ads fetches, but may only write. Each request to AWS first calls before.
 func agentWithBadRole(t *testing.T, before func()) *Agent {
-	allowsAll := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	allowsPut := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if before(); r.Method == http.MethodPost && r.URL.Path == "/" {
 			fmt.Fprint(w, `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>a</AccessKeyId><SecretAccessKey>b</SecretAccessKey>
 <SessionToken>c</SessionToken><Expiration>2200-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>`)
+		} else if r.Method == http.MethodGet {
+			w.WriteHeader(http.StatusForbidden)
 		}
 	}))
-	t.Cleanup(allowsAll.Close)
+	t.Cleanup(allowsPut.Close)
 	a := agentWith(t, client.Share{
-		Name: "ads", Bucket: "s3://ads?region=us-east-1&endpoint=" + allowsAll.URL, Unasked: true,
+		Name: "ads", Bucket: "s3://ads?region=us-east-1&endpoint=" + allowsPut.URL, Unasked: true,
 		Roles: []client.ShareRole{{Group: "prod", Role: "fetch", ARN: "arn:aws:iam::111111111111:role/ads"}},
 	})
 	a.config.Roles, a.stores.Credentials = []string{"fetch"}, Default().Credentials
 	c := &a.stores.Credentials
-	c.Mode, c.STSEndpoint, c.Own = "assume", allowsAll.URL, credentials.NewStaticCredentialsProvider("key", "secret", "")
+	c.Mode, c.STSEndpoint, c.Own = "assume", allowsPut.URL, credentials.NewStaticCredentialsProvider("key", "secret", "")
 	return a
 }
 
@@ -135,7 +140,11 @@ func TestACheckThatHadNoTimeIsRepeated(t *testing.T) {
 	if close(started); err != nil || len(a.outage.reported()) > 0 || len(spawned) != 1 {
 		t.Fatalf("the start: %v; reported: %v; %d tasks in the background", err, a.outage.reported(), len(spawned))
 	}
-	spawned[0]()
+	var log strings.Builder
+	a.log = slog.New(slog.NewTextHandler(&log, nil))
+	if spawned[0](); !strings.Contains(log.String(), "canary") {
+		t.Errorf("the canary is denied, but the log has %q", log.String())
+	}
 	if _, err := a.stores.getter("ads"); !errors.Is(err, objstore.ErrDenied) || len(a.outage.reported()) != 1 {
 		t.Errorf("the use of the role: %v; reported: %v", err, a.outage.reported())
 	}
@@ -148,4 +157,44 @@ func TestALateCheckDoesNotRefuseTheNextRole(t *testing.T) {
 	if _, err := a.stores.putter(t.Context(), "inbox"); err != nil || len(a.outage.reported()) > 0 {
 		t.Errorf("the use of the share: %v; reported: %v", err, a.outage.reported())
 	}
+}
+
+// brokenReads is a bucket whose reads fail with err, or succeed if it is nil.
+type brokenReads struct {
+	objstore.Store
+	err error
+}
+
+func (b *brokenReads) GetRange(context.Context, string, int64, int64) ([]byte, error) {
+	return nil, b.err
+}
+
+func (*brokenReads) Close() error { return nil }
+
+// TestALateRefusalOutlastsAFaultOfTheBucket: the agent has used the role before its check, and a read that began then succeeds afterwards.
+func TestALateRefusalOutlastsAFaultOfTheBucket(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		inbox, bucket := client.Share{Name: "inbox", Bucket: "file:///unused"}, &brokenReads{err: errors.New("broken")}
+		a := agentWith(t, inbox)
+		a.stores.Unreachable = func(string, bool) {}
+		a.stores.Open = func(context.Context, string, open.Access) (objstore.Store, error) { return bucket, nil }
+		getter, err := a.stores.getter("inbox")
+		if err != nil {
+			t.Fatal(err)
+		}
+		read := func() {
+			if _, err := getter.GetRange(t.Context(), "key", 0, 1); !errors.Is(err, bucket.err) {
+				t.Fatal(err)
+			}
+		}
+		read()
+		time.Sleep(failing.Timeout)
+		read()
+		a.stores.refuse(&roleCheck{share: inbox, role: a.stores.roleOf(inbox, "fetch"), checks: []preflight.Check{{Name: "list", Result: preflight.Excess}}})
+		bucket.err = nil
+		read()
+		if got := fmt.Sprint(a.outage.reported()); !strings.Contains(got, "excess privilege") || a.stores.isOpen("inbox", "fetch") {
+			t.Errorf("reported: %s; still open: %t", got, a.stores.isOpen("inbox", "fetch"))
+		}
+	})
 }
