@@ -46,7 +46,7 @@ func defaultsCases() []Case {
 		{"defaults-java-full-advised-5k", "the same with records of 5 KB", both, java.load(5000, 0, advised)},
 		{"defaults-librdkafka", "one producer of " + rdkafka.title + steady, both, rdkafka.load(1000, 1000, nil)},
 		{"defaults-librdkafka-idempotent", "the same with idempotence, and the advised connections=8 and linger", only,
-			rdkafka.load(1000, 1000, append(aliases, "enable.idempotence=true"))},
+			rdkafka.load(1000, 1000, append(aliases, "linger.ms=200", "enable.idempotence=true"))},
 		{"defaults-librdkafka-full", full, both, rdkafka.load(100, 0, nil)},
 		{"defaults-librdkafka-full-advised", "the same with the advised settings", only, rdkafka.load(100, 0, slowproducer.Librdkafka.Settings())},
 	}

@@ -2,7 +2,6 @@ package produce
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -73,15 +72,12 @@ func TestHeldBackProducersGainWhatIsPromised(t *testing.T) {
 
 // With the advised connections, each has three partitions, and nobody is named. With too few, the advice counts those that the client has.
 func TestConnectionsEndTheWaitsOfLibrdkafka(t *testing.T) {
-	run := func(connections int, settings ...string) (outcome, *model) {
+	run := func(connections int) (outcome, *model) {
 		var all []*model
 		for range connections {
 			all = append(all, java(func(m *model) {
 				librdkafka(m)
 				m.id, m.partitions, m.rate, m.size = fmt.Sprint("app,connections=", connections), 24/connections, 480/connections, 10
-				if slices.Contains(settings, "linger.ms=200") {
-					m.linger = 200 * ms
-				}
 			}))
 		}
 		return runModels(t, longRun, 70*ms, nil, all...), all[0]
@@ -93,7 +89,7 @@ func TestConnectionsEndTheWaitsOfLibrdkafka(t *testing.T) {
 			t.Fatalf("named %+v", o.named)
 		}
 	}
-	eight, after := run(8, one.named[0].Settings()...)
+	eight, after := run(8)
 	worst := func(m *model) time.Duration { return m.took[len(m.took)-1] }
 	t.Logf("median %v to %v, worst %v to %v, %d to %d uploads", before.median(), after.median(), worst(before), worst(after), one.puts, eight.puts)
 	if len(eight.named) > 0 || worst(after) > worst(before)/2 || after.median() > before.median()/2 || eight.puts > one.puts+1 {

@@ -93,8 +93,7 @@ func (p Producer) Settings() []string {
 		if !plainID.MatchString(id) {
 			id = "ID"
 		}
-		// The linger is the default flush interval. With one request for each partition and flush, five in flight are mostly enough.
-		return []string{"client.id=" + alias.Asking(id, p.Connections), "linger.ms=200"}
+		return []string{"client.id=" + alias.Asking(id, p.Connections)}
 	}
 	if p.Cause == Partitions {
 		// With a quarter more than a turn takes, a partition finds a free request when its batch is due.

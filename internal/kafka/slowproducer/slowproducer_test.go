@@ -30,7 +30,6 @@ func TestSettingsFitTheLibrary(t *testing.T) {
 		"max.request.size=8388608":            {Software: "apache-kafka-java", Cause: Batches},
 		"client.id=a,zone=b,connections=8":    {ClientID: "a,zone=b", Software: "librdkafka", Cause: Partitions, Connections: 8},
 		"client.id=a,connections=16":          {ClientID: "a,connections=2", Software: "librdkafka", Cause: Partitions, Connections: 16},
-		"linger.ms=200":                       {ClientID: "a", Software: "librdkafka", Cause: Partitions, Connections: 8},
 		"client.id=ID,connections=4":          {ClientID: "a\nacks=0", Software: "librdkafka", Cause: Partitions, Connections: 4},
 		"batch.size=1000000":                  {},
 	} {

@@ -31,7 +31,7 @@ func TestHeldBackProducersAreNotes(t *testing.T) {
 		`producer "orders" in prod is held back by small batches. To get room for 50 MiB/s in up to 24 partitions, set `+
 			`linger.ms=50 batch.size=1000000 buffer.memory=134217728 max.request.size=8388608`,
 		`producer "a\" is fine\x1b[2J" in analytics is held back by too many partitions on a connection. To get half the worst latency, set `+
-			`client.id=ID,connections=8 linger.ms=200`,
+			`client.id=ID,connections=8`,
 		"1 more held-back producer: isthmus top --once")
 	if got := r.Notes(); !slices.Equal(got, want) {
 		t.Errorf("%q", got)

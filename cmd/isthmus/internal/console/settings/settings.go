@@ -58,7 +58,7 @@ func (c Connection) For(program string) (text string, notes []string) {
 		s.set("linger.ms", "50")
 		s.set("batch.size", "1000000")
 		if program == Librdkafka {
-			s.note("With more than five partitions for each agent, add connections=N to client.id, and set linger.ms=200: docs/use/clients.md#librdkafka-with-idempotence")
+			s.note("With more than five partitions for each agent, add connections=N to client.id: docs/use/clients.md#librdkafka-with-idempotence")
 		} else { // Java's default buffer has room for only 33 such batches
 			s.set("buffer.memory", "134217728")
 			s.set("max.request.size", "8388608")
