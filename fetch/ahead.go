@@ -53,6 +53,9 @@ func (f *fetch) ahead(began time.Duration) {
 	var next []segment.Location
 	h.mu.Lock()
 	now := h.now()
+	if f.narrowed && now-began >= longRead {
+		h.planner.starvedUntil = now + scanIdle
+	}
 	for _, p := range cold {
 		t := h.planner.tracks[p.partition]
 		if t == nil {

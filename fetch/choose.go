@@ -11,7 +11,7 @@ import (
 // again. For the same reason it takes a round only if all of it fits, and keeps the partitions together (see order).
 func (f *fetch) choose() {
 	left := min(f.maxBytes(), f.allowed)
-	if f.convoy > 0 {
+	if f.narrowed {
 		f.narrow()
 	}
 	o := newOrder(f.parts)

@@ -1,6 +1,7 @@
 package fetch
 
 import (
+	"slices"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -76,7 +77,7 @@ func (f *fetch) samples() (all map[writer]*sample, stored int64) {
 }
 
 // joinConvoy notes where the consumer is in the segments of each writer, and returns these scans. If it is in a convoy, joinConvoy sets
-// f.convoy and returns how long the request should wait for the others. The caller holds mu.
+// f.convoy and f.narrowed, and returns how long the request should wait for the others. The caller holds mu.
 func (f *fetch) joinConvoy(now time.Duration, memory int64) (mine []*scan, wait time.Duration) {
 	unit, writers, near := memory/convoyUnits, f.h.planner.writers, false
 	samples, stored := f.samples()
@@ -98,10 +99,14 @@ func (f *fetch) joinConvoy(now time.Duration, memory int64) (mine []*scan, wait 
 			near, wait = true, max(wait, all.lead(me, max(1, int64(convoyWindow*perUnit)), reach))
 		}
 	}
-	if !near || !keepsHalfItsSpeed(mine) {
+	if near {
+		// While convoys wait for the bucket, a full response only takes speed from the other members, and scatters them.
+		starved := now < f.h.planner.starvedUntil && slices.ContainsFunc(mine, func(s *scan) bool { return s.position > s.first })
+		f.convoy, f.narrowed = max(unit, 1), starved || keepsHalfItsSpeed(mine)
+	}
+	if !f.narrowed {
 		return mine, 0
 	}
-	f.convoy = max(unit, 1)
 	return mine, wait
 }
 

@@ -27,6 +27,7 @@ type sharedHistory struct {
 	*fixture
 	h            *Handler
 	size, gotten int // bytes of a segment, and of all GETs
+	lateFull     int // responses beyond the first fifth of the history that had nearly all they asked for
 }
 
 // newSharedHistory lets the writers take turns. One that is named twice has twice as many segments.
@@ -89,6 +90,9 @@ func (w *sharedHistory) run(t *testing.T, consumers ...consumer) []time.Duration
 			for offset := topic.Offset(0); offset < historySegments; {
 				request := w.request(12, 500, 1, math.MaxInt32, ask{c.topic, c.index, offset, int32(25 * len(want) / historySegments)})
 				rest := only(t, serve(t, connection{w.h, uint64(i + 1)}, request)).RecordBatches
+				if offset > historySegments/5 && len(rest) > 20*len(want)/historySegments {
+					w.set(func() { w.lateFull++ })
+				}
 				if got = append(got, rest...); offset == 0 {
 					time.Sleep(c.warmUp)
 				}
@@ -127,6 +131,20 @@ func TestMembersOfAGroupShareWholeSegments(t *testing.T) {
 		}
 		if alone := historySegments * members()[3].perRecord; took[3] > alone*11/10 {
 			t.Errorf("the slowest member took %v, and needs %v itself", took[3], alone)
+		}
+	})
+}
+
+// The scan lasts long enough for its speed to be measured again, which would scatter the members for nothing.
+func TestAConvoyThatWaitsForTheBucketStaysTogether(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSharedHistory(t)
+		w.set(func() {
+			w.onGet = func(context.Context, int, string) error { time.Sleep(500 * time.Millisecond); return nil }
+		})
+		w.run(t, members()...)
+		if w.lateFull > 0 {
+			t.Errorf("%d responses were full", w.lateFull)
 		}
 	})
 }

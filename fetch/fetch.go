@@ -30,6 +30,7 @@ type fetch struct {
 	wants       []wanted
 	parts       []part
 	convoy      int64 // the unit of distances, if the consumer is in a convoy; otherwise 0
+	narrowed    bool  // the response spans few segments
 	reads       []*chunk.Read
 	scratch     scratch
 	trace       *fetchTrace    // nil: tracing is off

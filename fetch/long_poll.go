@@ -127,7 +127,7 @@ func (f *fetch) lookOnce(wake func()) summary {
 		ofWriters, wait := f.joinConvoy(now, memory)
 		f.paced, s.lead = true, max(s.lead, wait)
 		for _, me := range append(mine, ofWriters...) {
-			me.served(s.lead, f.convoy > 0)
+			me.served(s.lead, f.narrowed)
 		}
 	}
 	if wake != nil {

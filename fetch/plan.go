@@ -135,6 +135,8 @@ type planner struct {
 	raised  []pendingQuery
 	tick    uint64
 	held    int // locations
+
+	starvedUntil time.Duration // until then, convoys count as waiting for the bucket
 }
 
 func newPlanner(cfg *Config) *planner {
