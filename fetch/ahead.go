@@ -54,7 +54,9 @@ func (f *fetch) ahead(began time.Duration) {
 	h.mu.Lock()
 	now := h.now()
 	if f.narrowed && now-began >= longRead {
-		h.planner.starvedUntil = now + scanIdle
+		for _, r := range f.company {
+			r.starvedUntil = now + scanIdle
+		}
 	}
 	for _, p := range cold {
 		t := h.planner.tracks[p.partition]

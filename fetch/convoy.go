@@ -1,7 +1,6 @@
 package fetch
 
 import (
-	"slices"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -36,6 +35,12 @@ const (
 type writer struct {
 	session uint64
 	share   string
+}
+
+// readers are the consumers of one writer's segments.
+type readers struct {
+	scans
+	starvedUntil time.Duration // until then, their convoy counts as waiting for the bucket
 }
 
 // sample is what a request wants of the next segments of one writer.
@@ -79,29 +84,33 @@ func (f *fetch) samples() (all map[writer]*sample, stored int64) {
 // joinConvoy notes where the consumer is in the segments of each writer, and returns these scans. If it is in a convoy, joinConvoy sets
 // f.convoy and f.narrowed, and returns how long the request should wait for the others. The caller holds mu.
 func (f *fetch) joinConvoy(now time.Duration, memory int64) (mine []*scan, wait time.Duration) {
-	unit, writers, near := memory/convoyUnits, f.h.planner.writers, false
+	unit, writers, starved := memory/convoyUnits, f.h.planner.writers, false
 	samples, stored := f.samples()
 	for w, s := range samples {
 		all, wants := writers[w], float64(s.wanted)/float64(max(s.stored, 1))
 		if wants < minMemberWants || wants > maxMemberWants {
 			continue
 		}
-		if all == nil && len(writers) >= maxWriters {
-			clear(writers)
+		if all == nil {
+			if len(writers) >= maxWriters {
+				clear(writers)
+			}
+			all = new(readers)
+			writers[w] = all
 		}
 		me := all.note(now, f.reader, s.first)
-		if writers[w] = all; me == nil {
+		if me == nil {
 			continue
 		}
 		me.wants, mine = wants, append(mine, me)
 		perUnit := float64(unit) * float64(s.segments) / float64(max(stored, 1)) // this writer's segments
 		if reach := int64(convoyReach * perUnit); all.inConvoy(me, reach) {
-			near, wait = true, max(wait, all.lead(me, max(1, int64(convoyWindow*perUnit)), reach))
+			f.company, wait = append(f.company, all), max(wait, all.lead(me, max(1, int64(convoyWindow*perUnit)), reach))
+			starved = starved || (now < all.starvedUntil && me.position > me.first)
 		}
 	}
-	if near {
-		// While convoys wait for the bucket, a full response only takes speed from the other members, and scatters them.
-		starved := now < f.h.planner.starvedUntil && slices.ContainsFunc(mine, func(s *scan) bool { return s.position > s.first })
+	if len(f.company) > 0 {
+		// While a convoy waits for the bucket, a full response only takes speed from the other members, and scatters them.
 		f.convoy, f.narrowed = max(unit, 1), starved || keepsHalfItsSpeed(mine)
 	}
 	if !f.narrowed {
@@ -110,8 +119,9 @@ func (f *fetch) joinConvoy(now time.Duration, memory int64) (mine []*scan, wait 
 	return mine, wait
 }
 
-// keepsHalfItsSpeed reports whether a consumer is known to be at least half as fast as with full responses and no waits. Some consumers
-// take long for a response however small it is. A response is narrowed for all writers or for none, so their scans count together.
+// keepsHalfItsSpeed reports whether a consumer is known to be at least half as fast as with full responses and no waits. Both have the
+// convoy's limit on reading ahead. Some consumers take long for a response however small it is.
+// A response is narrowed for all writers or for none, so their scans count together.
 func keepsHalfItsSpeed(mine []*scan) bool {
 	var read, possible float64 // segments
 	for _, s := range mine {

@@ -33,7 +33,7 @@ type sharedHistory struct {
 // newSharedHistory lets the writers take turns. One that is named twice has twice as many segments.
 func newSharedHistory(t *testing.T, writers ...uint64) *sharedHistory {
 	sequences := map[uint64]uint64{}
-	w := &sharedHistory{fixture: newFixture(t, "events", "small")}
+	w := &sharedHistory{fixture: newFixture(t, "events", "small", "far")}
 	for n := range uint64(historySegments) {
 		frames := []frame{{w.partition("small", 0), batches(batchOf(n, 1, 1))}}
 		for i := range int32(4) {
@@ -46,12 +46,13 @@ func newSharedHistory(t *testing.T, writers ...uint64) *sharedHistory {
 		}
 		w.size = len(w.objects[w.produce(frames...)])
 	}
-	w.onGet = func(context.Context, int, string) error { time.Sleep(5 * time.Millisecond); return nil }
+	w.onGet = func(context.Context, int, string) error { time.Sleep(2 * time.Millisecond); return nil }
 	w.corrupt = func(_ int, data []byte) []byte { w.set(func() { w.gotten += len(data) }); return data }
 	w.h = w.handler(func(c *Config, _ *Deps) {
 		size := int64(w.size)
 		c.MaxChunk, c.CoalesceGap, c.PrefetchBytes, c.HedgeBudget = 2*size, size/8, 12*size, 0
 		c.CacheBytes, c.FlightBytes = 2*size, 2*size
+		c.ColdReads = 1024 // so no GET waits for the slot of a slow one
 		c.ColdCacheBytes, c.ColdFlightBytes = (cachedSegments-4)*size, cachedSegments*size
 	})
 	return w
@@ -143,10 +144,42 @@ func TestAConvoyThatWaitsForTheBucketStaysTogether(t *testing.T) {
 			w.onGet = func(context.Context, int, string) error { time.Sleep(500 * time.Millisecond); return nil }
 		})
 		w.run(t, members()...)
-		if w.lateFull > 0 {
-			t.Errorf("%d responses were full", w.lateFull)
+		if gets := w.getCount(); w.lateFull > 0 || gets > 2*historySegments {
+			t.Errorf("%d responses were full, and %d segments took %d GETs", w.lateFull, historySegments, gets)
 		}
 	})
+}
+
+func TestASlowBucketNarrowsNoOtherConvoy(t *testing.T) {
+	var alone, beside time.Duration
+	synctest.Test(t, func(t *testing.T) { alone = newSharedHistory(t).run(t, pausing(100 * time.Millisecond)[0])[0] })
+	synctest.Test(t, func(t *testing.T) {
+		w := newSharedHistory(t)
+		far, all := map[string]bool{}, pausing(100*time.Millisecond)
+		w.writer = 1
+		for n := range uint64(historySegments) {
+			var frames []frame
+			for i := range int32(4) {
+				frames = append(frames, frame{w.partition("far", i), batches(batchOf(n*4+uint64(i), 1, 4000))})
+			}
+			far[w.produce(frames...)] = true
+		}
+		w.set(func() {
+			w.onGet = func(_ context.Context, _ int, key string) error {
+				if far[key] {
+					time.Sleep(500 * time.Millisecond)
+				}
+				return nil
+			}
+		})
+		for i := range int32(4) {
+			all = append(all, consumer{topic: "far", index: i})
+		}
+		beside = w.run(t, all...)[0]
+	})
+	if float64(beside) > aboutTwice*float64(alone) {
+		t.Errorf("a member takes %v alone, and %v in its convoy while another waits for its bucket", alone, beside)
+	}
 }
 
 // pausing are four consumers of events that need about the same time for each response, however small it is.

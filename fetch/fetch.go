@@ -29,8 +29,9 @@ type fetch struct {
 	epoch       int32  // the incarnation when the request arrived
 	wants       []wanted
 	parts       []part
-	convoy      int64 // the unit of distances, if the consumer is in a convoy; otherwise 0
-	narrowed    bool  // the response spans few segments
+	convoy      int64      // the unit of distances, if the consumer is in a convoy; otherwise 0
+	narrowed    bool       // the response spans few segments
+	company     []*readers // of the writers in whose segments the consumer is in a convoy
 	reads       []*chunk.Read
 	scratch     scratch
 	trace       *fetchTrace    // nil: tracing is off
@@ -45,7 +46,7 @@ type fetch struct {
 	place  *list.Element // in parked.order, while it waits
 	waiter *waiter       // the latest one
 	noWait bool          // it must no longer wait for records
-	paced  bool          // it has waited for consumers that are behind
+	paced  bool          // its scans are noted, so it waits no more for other consumers
 }
 
 // part is one partition of the request.

@@ -130,18 +130,16 @@ type planner struct {
 	tracks  map[topic.Partition]*track
 	recent  *list.List // of *track, least recently looked at first
 	watched map[topic.Partition]bool
-	writers map[writer]scans
+	writers map[writer]*readers
 	dirty   []topic.Partition
 	raised  []pendingQuery
 	tick    uint64
 	held    int // locations
-
-	starvedUntil time.Duration // until then, convoys count as waiting for the bucket
 }
 
 func newPlanner(cfg *Config) *planner {
 	return &planner{cfg: cfg, tracks: map[topic.Partition]*track{}, recent: list.New(), watched: map[topic.Partition]bool{},
-		writers: map[writer]scans{}}
+		writers: map[writer]*readers{}}
 }
 
 // arrive returns the tick of a request that arrives now. Only confirmed reads that begin after it may tell this

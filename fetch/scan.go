@@ -35,7 +35,7 @@ const (
 	scanIdle   = 2 * time.Second        // without a request for so long, a scan has ended
 	scanReach  = 4                      // how many windows behind another consumer still counts
 	maxLead    = 500 * time.Millisecond // longest wait of one request
-	firstCheck = 5 * time.Second        // a scan's full speed is measured again at this age, and whenever its age has doubled
+	firstCheck = 5 * time.Second        // unless its convoy waits for the bucket, a scan's full speed is measured again at this age, and at each doubling
 	maxScans   = 64                     // of a partition or a writer
 )
 
