@@ -100,7 +100,7 @@ func (r *Result) more(name string) string {
 		add("%.0f MB/CPU-s", m(perCPU))
 	}
 	add("%.0f MB/CPU-s", r.Median(name, BareLoop, perCPU))
-	if slices.Contains([]string{"produce-large", "produce-16k", "history-1", "history-shared", "compacted-shared"}, name) {
+	if slices.Contains([]string{"produce-large", "produce-16k", "history-1", "history-shared"}, name) {
 		add("%.2f of the bare loop", ratio(m(perCPU), r.Median("loop", BareLoop, perCPU)))
 	}
 	add("%.4f cents/GiB", m(func(s Sample) float64 { return s.CentsPerGiB }))
