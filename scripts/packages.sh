@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Tests what "make package" builds, as users install it: the Debian and RPM packages in an empty Debian, the container image, and the
-# commands in README.md. It needs root, for chroot and network namespaces. The empty Debian is kept in .cache/debian.
+# commands in README.md and docs/operate/install.md. It needs root, for chroot and network namespaces.
+# The empty Debian is kept in .cache/debian.
 #   packages.sh [FLAG...]    flags of go test
 #   packages.sh -install     only installs what the test needs
 set -euo pipefail

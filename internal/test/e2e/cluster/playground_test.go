@@ -139,12 +139,13 @@ func TestAPlaygroundWithoutAFolderLeavesNothing(t *testing.T) {
 	}
 }
 
-// TestPlaygroundBehindAPublishedPort runs the playground as README.md runs it in a container. A link takes the place of Docker's proxy.
+// TestPlaygroundBehindAPublishedPort runs the playground as docs/start/playground.md runs it in a container.
+// A link takes the place of Docker's proxy.
 func TestPlaygroundBehindAPublishedPort(t *testing.T) {
 	t.Parallel()
-	line := regexp.MustCompile(`docker run -p 9092:9092 isthmus playground (.*)`).FindStringSubmatch(readPage(t, "README.md"))
+	line := regexp.MustCompile(`docker run -p 9092:9092 isthmus playground (.*)`).FindStringSubmatch(readPage(t, "docs/start/playground.md"))
 	if line == nil {
-		t.Fatal("README.md does not say how to run a playground in a container")
+		t.Fatal("docs/start/playground.md does not say how to run a playground in a container")
 	}
 	inside, published := freeport.Of(t), freeport.Of(t)
 	link, err := faultnet.Open(published, inside)
