@@ -14,11 +14,11 @@ import (
 
 const (
 	page         = "../../docs/evidence/cost-example.md"
-	formulasPage = "../../docs/judge/cost.md"
+	formulasPage = "../../docs/reference/cost-formulas.md"
 )
 
 // TestTheDocumentedExample works out the arithmetic that docs/evidence/cost-example.md has for the default load, line by line, and compares the
-// results with this code. Every line of every bill must be there, and its formula in docs/judge/cost.md.
+// results with this code. Every line of every bill must be there, and its formula in docs/reference/cost-formulas.md.
 func TestTheDocumentedExample(t *testing.T) {
 	raw, err := os.ReadFile(page)
 	if err != nil {
