@@ -154,7 +154,7 @@ func TestKafkaConnectExactlyOnce(t *testing.T) {
 	appendTo(t, in, nil)
 	either.configure("source", fileStream+"SourceConnector", map[string]string{
 		"file": in, "topic": "lines", "batch.size": wholeFile, "exactly.once.support": "required",
-		"offsets.storage.topic": "source-offsets", // see docs/use/clients.md
+		"offsets.storage.topic": "source-offsets", // see docs/reference/programs.md
 	})
 	var victim string
 	eventually.Succeeds(t, "the source runs", func() (err error) {

@@ -16,7 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
 
-// TestOtherConsoles shows a topic and a consumer group in consoles for Apache Kafka, with the settings of docs/use/clients.md#consoles-for-apache-kafka.
+// TestOtherConsoles shows a topic and a consumer group in consoles for Apache Kafka, with the settings of docs/reference/kafka-tools.md#consoles-for-apache-kafka.
 func TestOtherConsoles(t *testing.T) {
 	t.Parallel()
 	c := startClusterWithGrants(t)

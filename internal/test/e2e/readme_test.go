@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// TestReadmeInstalls runs the commands with which README.md starts the demo and docs/operate/install.md installs the program, as they
-// are written there, in a clone of the last commit. The user has a home of their own. To save time, downloaded modules are shared, and also
-// what TestPackages compiled, which needs the same settings.
+// TestReadmeInstalls runs the commands with which README.md starts the demo and installs the program, as they are written there, in a
+// clone of the last commit. The user has a home of their own. To save time, downloaded modules are shared, and also what TestPackages compiled,
+// which needs the same settings.
 func TestReadmeInstalls(t *testing.T) {
 	home, checkout := t.TempDir(), filepath.Join(t.TempDir(), "isthmus")
 	if out, err := exec.Command("git", "clone", "--quiet", "../../..", checkout).CombinedOutput(); err != nil {
@@ -22,11 +22,7 @@ func TestReadmeInstalls(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	guide, err := os.ReadFile(filepath.Join(checkout, "docs/operate/install.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	install, demo := commandIn(t, string(guide), "go install "), commandIn(t, string(readme), "go run ./cmd/isthmus demo")
+	install, demo := commandIn(t, string(readme), "go install "), commandIn(t, string(readme), "go run ./cmd/isthmus demo")
 
 	caches, err := exec.Command("go", "env", "GOCACHE", "GOMODCACHE").Output()
 	if err != nil {
@@ -55,6 +51,6 @@ func commandIn(t *testing.T, page, begin string) string {
 			return strings.TrimSpace(command)
 		}
 	}
-	t.Fatalf("the page has no line that begins with %s", begin)
+	t.Fatalf("README.md has no line that begins with %s", begin)
 	return ""
 }

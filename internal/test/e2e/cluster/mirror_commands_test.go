@@ -35,6 +35,14 @@ func (d *desk) followsMirrors(text string) {
 	}
 }
 
+func TestThePageAboutSharing(t *testing.T) {
+	t.Parallel()
+	d, page := deskWithRealAccount(t), readPage(t, "docs/use/sharing.md")
+	startAccounts(d, regexp.MustCompile("`isthmus (playground [^`]*)`").FindStringSubmatch(page)[1])
+	story, rest, _ := strings.Cut(page, "\n## At AWS")
+	d.playing("shop").followsMirrors(story + docpage.Section(rest, "Ends"))
+}
+
 func TestThePageAboutMirrors(t *testing.T) {
 	t.Parallel()
 	d, page := deskWithRealAccount(t), readPage(t, mirrorsPage)
