@@ -40,7 +40,7 @@ type writer struct {
 // readers are the consumers of one writer's segments.
 type readers struct {
 	scans
-	starvedUntil time.Duration // until then, their convoy counts as waiting for the bucket
+	starvedUntil time.Duration // until then, all their convoys count as waiting for the bucket
 }
 
 // sample is what a request wants of the next segments of one writer.
@@ -82,7 +82,7 @@ func (f *fetch) samples() (all map[writer]*sample, stored int64) {
 }
 
 // joinConvoy notes where the consumer is in the segments of each writer, and returns these scans. If it is in a convoy, joinConvoy sets
-// f.convoy and f.narrowed, and returns how long the request should wait for the others. The caller holds mu.
+// f.convoy, f.company and f.narrowed, and returns how long the request should wait for the others. The caller holds mu.
 func (f *fetch) joinConvoy(now time.Duration, memory int64) (mine []*scan, wait time.Duration) {
 	unit, writers, starved := memory/convoyUnits, f.h.planner.writers, false
 	samples, stored := f.samples()
@@ -119,8 +119,8 @@ func (f *fetch) joinConvoy(now time.Duration, memory int64) (mine []*scan, wait 
 	return mine, wait
 }
 
-// keepsHalfItsSpeed reports whether a consumer is known to be at least half as fast as with full responses and no waits. Both have the
-// convoy's limit on reading ahead. Some consumers take long for a response however small it is.
+// keepsHalfItsSpeed reports whether a consumer is known to be at least half as fast as with full responses and no waits. The limit on
+// reading ahead applies either way. Some consumers take long for a response however small it is.
 // A response is narrowed for all writers or for none, so their scans count together.
 func keepsHalfItsSpeed(mine []*scan) bool {
 	var read, possible float64 // segments

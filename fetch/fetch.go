@@ -31,7 +31,7 @@ type fetch struct {
 	parts       []part
 	convoy      int64      // the unit of distances, if the consumer is in a convoy; otherwise 0
 	narrowed    bool       // the response spans few segments
-	company     []*readers // of the writers in whose segments the consumer is in a convoy
+	company     []*readers // for each writer in whose segments the consumer is in a convoy
 	reads       []*chunk.Read
 	scratch     scratch
 	trace       *fetchTrace    // nil: tracing is off
