@@ -255,3 +255,23 @@ func TestASpanHasWholeSegments(t *testing.T) {
 		}
 	}
 }
+
+// A member's first response is full. If the agent also read ahead of it in full, the member would leave the others behind at once.
+func TestAFullResponseInAConvoyReadsLittleAhead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newSharedHistory(t)
+		w.h.mu.Lock()
+		other := scan{reader: 2, first: 1, position: 1, at: w.h.now(), wants: 0.5}
+		w.h.planner.writers[writer{7, "s1"}] = &readers{scans: scans{other}}
+		w.h.mu.Unlock()
+		const asked, ahead = 25, cachedSegments * convoyAhead / convoyUnits
+		request := w.request(12, 500, 1, math.MaxInt32, ask{"events", 0, 0, int32(asked * w.size / 4)})
+		if got := len(only(t, serve(t, connection{w.h, 1}, request)).RecordBatches); got < (asked-2)*w.size/4 {
+			t.Errorf("the response has only %d bytes", got)
+		}
+		time.Sleep(time.Second) // of the fake clock: all GETs have ended
+		if gets := w.getCount(); gets <= asked || gets > asked+ahead+3 {
+			t.Errorf("%d GETs, want about %d", gets, asked+ahead)
+		}
+	})
+}
