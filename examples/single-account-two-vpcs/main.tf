@@ -1,4 +1,4 @@
-# One account: two VPCs that share a bucket and nothing else
+# One account: two VPCs that share only a bucket and a control plane
 
 provider "aws" {
   region              = var.region

@@ -1,4 +1,4 @@
-# Options of isthmus-agent.service. "isthmus agent --help" explains all of them. After a change, check the file:
+# Options of isthmus-agent.service. "isthmus agent --help --all" explains them. After a change, check the file:
 #   isthmus agent --config /etc/isthmus/agent.yaml --print-config
 
 # The agent's group, and what the agent does. Each cluster needs an agent with the role jobs in the bucket's account.

@@ -1,4 +1,4 @@
-# Options of isthmus-catalog.service. "isthmus catalog --help" explains all of them. After a change, check the file:
+# Options of isthmus-catalog.service. "isthmus catalog --help --all" explains them. After a change, check the file:
 #   isthmus catalog --config /etc/isthmus/catalog.yaml --print-config
 
 # The control nodes. The catalog's identity needs a binding with --catalog.

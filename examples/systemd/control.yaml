@@ -1,4 +1,4 @@
-# Options of isthmus-control.service. "isthmus control --help" explains all of them. After a change, check the file:
+# Options of isthmus-control.service. "isthmus control --help --all" explains them. After a change, check the file:
 #   isthmus control --config /etc/isthmus/control.yaml --print-config
 
 # The log of the control plane. The service can write only below this folder.

@@ -61,8 +61,8 @@ var flagLine = regexp.MustCompile(`^ +(?:(-\w), )?(--[\w-]+)(?: ([\w]+))? {2,}(.
 // help reads the help of one command, such as "isthmus topic create".
 func (p program) help(ctx context.Context, command string) (help, error) {
 	a, err := p.run(ctx, "", nil, append(strings.Fields(command)[1:], "--help")...)
-	if err == nil && command == "isthmus" && strings.Contains(a.stdout, "isthmus --help --all") { // older versions show everything at once
-		a, err = p.run(ctx, "", nil, "--help", "--all")
+	if err == nil && strings.Contains(a.stdout, command+" --help --all") { // older versions show everything at once
+		a, err = p.run(ctx, "", nil, append(strings.Fields(command)[1:], "--help", "--all")...)
 	}
 	if err != nil {
 		return help{}, err

@@ -43,7 +43,7 @@ func newGrant() *cobra.Command {
 	restore := grantObject.restoreCommand("analytics-fetch-orders", restoreGrant)
 	cli.AddYesFlag(restore)
 	return cli.Parent("grant", "Control which topics a group of agents may produce to or fetch from",
-		"  isthmus grant create --group analytics --access fetch --share orders --until 30d\n  isthmus grant list",
+		"  isthmus grant create --group analytics --access read --share orders --until 30d\n  isthmus grant list",
 		newGrantCreate(), newGrantList(), grantObject.describeCommand("analytics-fetch-orders"), newGrantAlter(), newGrantAccept(),
 		grantObject.deleteCommand("Delete a grant; agents lose that access at once, and for tables a note says when query engines do", "analytics-fetch-orders"),
 		restore, newGrantEnforce())
@@ -101,8 +101,8 @@ outlast a deleted grant at Google and Azure, and at AWS while no agent with the 
 Other grants for single topics do not protect against a compromised agent. Each object in the bucket holds records of many topics of a share, so
 such an agent can read all of them. Use separate shares for data that must stay separate. --mirror does that for readers: it copies each
 --topic into a share for the group, and creates the roles at the bucket. The flags about clouds are for those roles.`,
-		Example: `  isthmus grant create --group prod --access produce --share orders --create-topics
-  isthmus grant create auditors --group audit --access fetch --share orders --prefix paid- --until 2026-12-31T18:00:00Z
+		Example: `  isthmus grant create --group prod --access write --share orders --create-topics
+  isthmus grant create auditors --group audit --access read --share orders --prefix paid- --until 2026-12-31T18:00:00Z
   isthmus grant create --group acme --access read --topic paid --mirror
   isthmus grant create --group acme --access read --topic paid --where tenant=acme --keep id,total
   isthmus grant create --group maintenance --access jobs --share orders
@@ -124,7 +124,7 @@ such an agent can read all of them. Use separate shares for data that must stay 
 			return err
 		}
 		if f.Create && access != "produce" {
-			return usage.Error{Err: errors.New("--create-topics needs --access produce")}
+			return usage.Error{Err: errors.New("--create-topics needs --access write")}
 		}
 		if !instead.Wanted() && cloud.Print+cloud.Role != "" {
 			return usage.Error{Err: errors.New("--print and --bucket-role need --mirror: without it, isthmus share role creates the role at the bucket")}

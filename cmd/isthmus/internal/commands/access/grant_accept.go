@@ -13,7 +13,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
 // accessToChange returns the access config without the offers to groups that the caller acts for. The caller's changes take effect at
@@ -88,25 +87,25 @@ func newGrantAccept() *cobra.Command {
 	var name, prefix string
 	cmd := &cobra.Command{
 		Use: "accept NAME", Short: "Accept a grant that the owner of a share has given your group", Args: cobra.ExactArgs(1),
-		Long: `accept puts an owner's grant to produce or for jobs into effect. Until then it gives nothing, so no owner can draw your records into
+		Long: `accept puts an owner's grant to write or for jobs into effect. Until then it gives nothing, so no owner can draw your records into
 their share. Read it first with isthmus grant describe: the owners of its share decide who reads what you write there.
 
 An owner's grant to read works at once. Once you accept it, isthmus status warns you of its end and of faults in its share.
 
 It needs a binding with member for the group, or admin. Asking for a grant or joining its invitation counts as accepting it.`,
-		Example: "  isthmus grant accept lab-fetch-ads\n  isthmus grant accept prod-produce-ads --access produce --share ads --prefix ads- --create-topics",
+		Example: "  isthmus grant accept lab-fetch-ads\n  isthmus grant accept prod-produce-ads --access write --share ads --prefix ads- --create-topics",
 	}
 	cmd.Flags().StringVar(&f.Group, "group", "", "accept it only if it is for this group")
-	cmd.Flags().StringVar(&f.Access, "access", "", "accept it only if it gives this access; needed for produce and jobs")
+	cmd.Flags().StringVar(&f.Access, "access", "", "accept it only if it gives this access; needed for write and jobs")
 	cmd.Flags().StringVar(&f.Share, "share", "", "accept it only if it is for this share")
 	cmd.Flags().StringVar(&name, "topic", "", "accept it only if it is for this topic")
 	cmd.Flags().StringVar(&prefix, "prefix", "", "accept it only if its topics begin with this")
 	cmd.Flags().BoolVar(&f.Create, "create-topics", false, "accept it also if new topics of the group would be created in its share")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		f.Access, f.Topics, f.Prefixes = grants.ParseAccess(f.Access), strings.Fields(name), strings.Fields(prefix)
-		if err := cli.CheckOneOf(grants.Accesses, f.Access); err != nil && f.Access != "" {
-			return usage.Error{Err: fmt.Errorf("--access %w", err)}
+		if _, err := grants.AccessFlag(f.Access, grants.Accesses); err != nil && strings.TrimSpace(f.Access) != "" {
+			return err
 		}
+		f.Access, f.Topics, f.Prefixes = grants.ParseAccess(f.Access), strings.Fields(name), strings.Fields(prefix)
 		g, err := grantObject.get(ctx, o, args[0])
 		if err != nil {
 			return err

@@ -24,10 +24,10 @@ command again when the group gets another grant or a later end. The role trusts 
 of --principal. Without --principal, a role that exists keeps whom it trusts.
 
 It uses this machine's credentials: those of AWS, or gcloud or az. With --print it prints commands or Terraform instead.`,
-		Example: `  isthmus share role orders --group analytics --access fetch
-  isthmus share role orders --group analytics --access fetch --print terraform > role.tf
+		Example: `  isthmus share role orders --group analytics --access read
+  isthmus share role orders --group analytics --access read --print terraform > role.tf
   isthmus share role orders --group lake --access table --principal 333333333333
-  isthmus share role orders --group analytics --access fetch --bucket-role arn:aws:iam::222222222222:role/readers`,
+  isthmus share role orders --group analytics --access read --bucket-role arn:aws:iam::222222222222:role/readers`,
 	}
 	cmd.Flags().StringVar(&group, "group", "", "group of agents")
 	cmd.Flags().StringVar(&access, "access", grants.Fetch, "read (or fetch), write (or produce), jobs or table")

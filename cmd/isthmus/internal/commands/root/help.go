@@ -2,6 +2,7 @@ package root
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -28,22 +29,22 @@ Share   isthmus topic        create and list topics
         isthmus join         accept an invitation, in the other account
         isthmus produce      write records
         isthmus consume      read records
+        isthmus mirror       copy a topic, or only some of its rows and fields
         isthmus why          find out why an account can't read or write
-        isthmus grant        give and end access; isthmus revoke ends all
+        isthmus revoke       end an account's access
 
 Watch   isthmus console      see and decide everything in a browser
         isthmus status       see what is wrong
         isthmus audit        see who did what
 
 Files   isthmus export       write topics and access to a file
-        isthmus diff         see what a file would change
-        isthmus apply        make those changes
+        isthmus apply        apply such a file; isthmus diff shows the changes
 
 isthmus COMMAND --help describes a command.
 isthmus --help --all lists all commands, also those that run a real cluster.
 `
 
-// allFlag asks for the whole help of isthmus in place of firstScreen.
+// allFlag asks for the whole help: all commands in place of firstScreen, and all flags in place of the usual ones.
 const allFlag = "all"
 
 // purposes are the groups of commands in the whole help of isthmus. A command without a group is under "Other commands".
@@ -78,7 +79,34 @@ func groupCommands(root *cobra.Command) {
 
 // printHelp prints the help of a command.
 func printHelp(cmd *cobra.Command, _ []string) {
-	if !cmd.HasParent() && cmd.Flag(allFlag).Value.String() != "true" {
+	all := cmd.Flag(allFlag)
+	writeHelp(cmd, all != nil && all.Value.String() == "true")
+}
+
+// wholeHelp returns the handler of wrong flags for a command line. It prints the whole help if the wrong flag is --all beside --help.
+// As a real flag, --all would be accepted and ignored in isthmus topic delete orders --all.
+func wholeHelp(line []string) func(*cobra.Command, error) error {
+	return func(cmd *cobra.Command, err error) error {
+		if unknown, ok := errors.AsType[*pflag.NotExistError](err); !ok || unknown.GetSpecifiedName() != allFlag {
+			return cli.FlagFault(cmd, err)
+		}
+		if cmd.Name() == "help" {
+			if about, rest, _ := cmd.Root().Find(cmd.Flags().Args()); len(rest) == 0 { // the rest is a word that is no command
+				about.InitDefaultHelpFlag()
+				writeHelp(about, true)
+				return nil
+			}
+		}
+		if !slices.Contains(line, "--help") && !slices.Contains(line, "-h") {
+			return cli.FlagFault(cmd, err)
+		}
+		writeHelp(cmd, true)
+		return nil
+	}
+}
+
+func writeHelp(cmd *cobra.Command, whole bool) {
+	if !cmd.HasParent() && !whole {
 		fmt.Fprint(cmd.OutOrStdout(), firstScreen)
 		return
 	}
@@ -99,7 +127,7 @@ func printHelp(cmd *cobra.Command, _ []string) {
 		}
 	}
 	printCommands(&b, cmd)
-	printFlags(&b, cmd)
+	printFlags(&b, cmd, whole)
 	if cmd.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "\n%s [command] --help describes a command.\n", cmd.CommandPath())
 	}
@@ -126,72 +154,6 @@ func printCommands(w io.Writer, cmd *cobra.Command) {
 			fmt.Fprintf(w, "  %-*s%s\n", left-2, child.Name(), short)
 		}
 	}
-}
-
-// The headings of flags that have no heading of their own.
-const ownFlags, connectionFlags, globalFlags = "Flags:", "Connection flags (or use a context):", "Global flags:"
-
-// flagsByHeading sorts the flags of a command: its own, those under headings, those of its connection, and those of all commands.
-func flagsByHeading(cmd *cobra.Command) (titles []string, flags map[string]*pflag.FlagSet) {
-	titles, flags = []string{ownFlags}, map[string]*pflag.FlagSet{}
-	client := (cmd.Flags().Lookup(cli.ContextFlag) != nil && cmd.Flags().Lookup("login") != nil) || cmd.Flags().Lookup("brokers") != nil
-	add := func(f *pflag.Flag) {
-		title := ownFlags
-		switch of := f.Annotations[cli.HeadingOf]; {
-		case slices.Contains([]string{"help", "version", "log-level"}, f.Name):
-			title = globalFlags
-		case of != nil:
-			title = of[0]
-		case client && cmd.Parent().Name() != "context" && (cli.IsConnection(f.Name) || f.Name == cli.ContextFlag || f.Name == "print-config"):
-			title = connectionFlags
-		}
-		if !slices.Contains(titles, title) {
-			titles = append(titles, title)
-		}
-		if flags[title] == nil {
-			flags[title] = pflag.NewFlagSet("", pflag.ContinueOnError)
-		}
-		flags[title].AddFlag(f)
-	}
-	cmd.LocalFlags().VisitAll(add)
-	cmd.InheritedFlags().VisitAll(add)
-	last := func(title string) int { return slices.Index([]string{connectionFlags, globalFlags}, title) }
-	slices.SortStableFunc(titles, func(a, b string) int { return last(a) - last(b) })
-	return titles, flags
-}
-
-func printFlags(w io.Writer, cmd *cobra.Command) {
-	titles, flags := flagsByHeading(cmd)
-	for _, title := range titles {
-		if f := flags[title]; f != nil && f.HasAvailableFlags() {
-			fmt.Fprintf(w, "\n%s\n%s", title, usages(f))
-		}
-	}
-}
-
-// usageColumn is the column where flag descriptions start.
-const usageColumn = 30
-
-// usages returns the flags with their descriptions. A description starts on the next line if the flag is too long.
-func usages(f *pflag.FlagSet) string {
-	var b strings.Builder
-	for line := range strings.Lines(f.FlagUsages()) {
-		line = strings.TrimRight(line, " \n")
-		end := len(line)
-		if at := strings.Index(strings.TrimLeft(line, " "), "   "); at > 0 {
-			end = len(line) - len(strings.TrimLeft(line, " ")) + at
-		}
-		flag, usage := line[:end], strings.Split(words.Fill(strings.TrimSpace(line[end:]), helpWidth-usageColumn), "\n")
-		if len(flag)+2 > usageColumn {
-			fmt.Fprintln(&b, flag)
-			flag = ""
-		}
-		for _, part := range usage {
-			fmt.Fprintf(&b, "%-*s%s\n", usageColumn, flag, part)
-			flag = ""
-		}
-	}
-	return b.String()
 }
 
 // fold wraps a long example command before its flags, in a way that a shell still reads as one command.

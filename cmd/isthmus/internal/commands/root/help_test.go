@@ -2,6 +2,9 @@ package root
 
 import (
 	"errors"
+	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -56,9 +59,8 @@ func TestHelpFitsTheTerminal(t *testing.T) {
 	eachCommand(New(), func(cmd *cobra.Command) {
 		var out strings.Builder
 		cmd.SetOut(&out)
-		if err := cmd.Help(); err != nil {
-			t.Error(err)
-		}
+		writeHelp(cmd, false)
+		writeHelp(cmd, true)
 		for line := range strings.Lines(out.String()) {
 			if width := utf8.RuneCountInString(strings.TrimRight(line, "\n")); width > helpWidth {
 				t.Errorf("%s --help: a line has %d columns: %s", cmd.CommandPath(), width, line)
@@ -81,6 +83,11 @@ func TestHelpBeginsWithOneScreen(t *testing.T) {
 	if lines := strings.Count(first, "\n"); lines >= 24 || !strings.Contains(first, "isthmus --help --all") {
 		t.Errorf("the help has %d lines, or doesn't lead to the rest:\n%s", lines, first)
 	}
+	for _, name := range []string{"invite", "join", "mirror", "why", "revoke"} {
+		if !strings.Contains(first, "\n        isthmus "+name+" ") {
+			t.Errorf("the help has no line for %s", name)
+		}
+	}
 	_, all, _ := command(t, "--help", "--all")
 	var names []string
 	for _, cmd := range New().Commands() {
@@ -96,6 +103,78 @@ func TestHelpBeginsWithOneScreen(t *testing.T) {
 			t.Errorf("the whole help lacks the command %s", name)
 		}
 	}
+}
+
+var shownFlag = regexp.MustCompile(`(?m)^  (?:-\w,|   ) --([\w-]+)`)
+
+func flagsIn(help string) (names []string) {
+	for _, found := range shownFlag.FindAllStringSubmatch(help, -1) {
+		names = append(names, found[1])
+	}
+	return names
+}
+
+func TestHelpShowsTheUsualFlagsAndLeadsToTheRest(t *testing.T) {
+	t.Parallel()
+	const most = 17 // with those of the connection
+	root := New()
+	eachCommand(root, func(cmd *cobra.Command) {
+		if cmd.DisableFlagsInUseLine || !cmd.HasParent() {
+			return
+		}
+		var short, whole strings.Builder
+		cmd.SetOut(&short)
+		writeHelp(cmd, false)
+		cmd.SetOut(&whole)
+		writeHelp(cmd, true)
+		usual, all := flagsIn(short.String()), flagsIn(whole.String())
+		if len(usual) > most {
+			t.Errorf("%s --help shows %d flags: add the command to usualFlags", cmd.CommandPath(), len(usual))
+		}
+		if way := fmt.Sprintf("%s --help --all shows %d more flag", cmd.CommandPath(), len(all)-len(usual)); !strings.Contains(short.String(), way) {
+			t.Errorf("the help lacks %q:\n%s", way, short.String())
+		}
+		for _, f := range visible(cmd.Flags()) {
+			if !slices.Contains(all, f.Name) {
+				t.Errorf("%s --help --all lacks --%s", cmd.CommandPath(), f.Name)
+			}
+		}
+	})
+	for path, names := range usualFlags {
+		for name := range strings.FieldsSeq(names) {
+			if find(t, root, strings.Fields(path)...).Flag(name) == nil {
+				t.Errorf("isthmus %s has no flag --%s", path, name)
+			}
+		}
+	}
+}
+
+func TestAllIsOnlyForHelp(t *testing.T) {
+	for line, whole := range map[string]bool{
+		"invite create --help": false, "help invite create": false, "invite create --help --all": true, "invite create --all -h": true,
+		"help invite create --all": true, "invite create acme --topic t --help --all": true, "acl delete --help": false, "acl delete --all --help": true,
+	} {
+		if code, stdout, stderr := command(t, strings.Fields(line)...); code != 0 || slices.Contains(flagsIn(stdout), "login-region") != whole {
+			t.Errorf("isthmus %s: code %d, and the whole help is not %v:\n%s%s", line, code, whole, stdout, stderr)
+		}
+	}
+	if _, stdout, _ := command(t, "invite", "create", "--help"); !slices.Equal(flagsIn(stdout)[:2], []string{"account", "topic"}) {
+		t.Errorf("the flags that every invitation needs don't come first:\n%s", stdout)
+	}
+	if code, _, stderr := command(t, "topic", "delete", "orders", "--all"); code != 2 || !strings.Contains(stderr, "unknown flag: --all") {
+		t.Errorf("code %d: %s", code, stderr)
+	}
+}
+
+func TestHelpTeachesReadAndWrite(t *testing.T) {
+	eachCommand(New(), func(cmd *cobra.Command) {
+		var out strings.Builder
+		cmd.SetOut(&out)
+		writeHelp(cmd, true)
+		if found := regexp.MustCompile(`--access (fetch|produce)|bucket\s+and\s+nothing\s+else`).FindString(out.String()); found != "" {
+			t.Errorf("%s --help says %q", cmd.CommandPath(), found)
+		}
+	})
 }
 
 func TestFill(t *testing.T) {

@@ -44,7 +44,7 @@ func comparePage(t *testing.T, name, want string) {
 
 func commandsPage(t *testing.T, root *cobra.Command) string {
 	var b strings.Builder
-	b.WriteString("# Commands\n\n`make reference` writes this page from the program's help texts. `--help` shows the same text, with examples.\n\n")
+	b.WriteString("# Commands\n\n`make reference` writes this page from the program's help texts. `isthmus COMMAND --help` shows the same text, with examples and the\nusual flags. `--help --all` shows all flags.\n\n")
 	b.WriteString("| purpose | commands |\n| --- | --- |\n")
 	var all []*cobra.Command
 	for _, p := range purposes {

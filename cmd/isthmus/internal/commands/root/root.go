@@ -29,9 +29,9 @@ func New() *cobra.Command { return newRoot(true) }
 func newRoot(completes bool) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "isthmus",
-		Short: "A Kafka-compatible cluster across cloud accounts that share only a bucket",
+		Short: "A Kafka-compatible cluster that shares topics across cloud accounts",
 		Long: `isthmus is a Kafka-compatible cluster that spans cloud accounts. Agents in one account produce, agents
-in another fetch. The accounts share a bucket and nothing else.
+in another fetch. The accounts share only a bucket and a control plane.
 
   isthmus demo              shows how it works
   isthmus playground        runs an empty cluster to try things

@@ -20,7 +20,7 @@ import (
 
 func newInvite() *cobra.Command {
 	return cli.Parent("invite", "Invite another account to a share, and see how far it has come",
-		"  isthmus invite create analytics --account 333333333333 --share orders --access fetch --until 90d\n  isthmus invite list",
+		"  isthmus invite create analytics --account 333333333333 --share orders --access read --until 90d\n  isthmus invite list",
 		newInviteCreate(), newInviteList(), newInviteDescribe(), newInviteDelete())
 }
 
@@ -134,8 +134,10 @@ func accountText(a client.Account) string {
 func newInviteDelete() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Delete an invitation, so that its line stops working",
-		Long: `delete deletes an invitation. If nobody has joined with it, its grant goes too, and so does a group that it has created. An account
-that has joined keeps its access: end that with isthmus grant delete. The role at the bucket stays in both cases.`,
+		Long: `delete deletes an invitation. If nobody has joined with it, its grant goes too, and so does a group that it has created. The role at
+the bucket stays.
+
+An account that has joined keeps its access. isthmus revoke GROUP ends all of that access, also at the bucket.`,
 		Example: "  isthmus invite delete analytics-fetch-orders",
 	}
 	return cli.AsOperatorForEach(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
@@ -147,7 +149,7 @@ that has joined keeps its access: end that with isthmus grant delete. The role a
 			return err
 		}
 		if !i.Joined.IsZero() && i.Stage != client.StageEnded {
-			fmt.Fprintf(o.Err, "%s has joined and keeps its access: isthmus grant delete %s ends it\n", i.Grant.Group, i.Name)
+			fmt.Fprintf(o.Err, "%s has joined and keeps its access. This ends all its access, also at the bucket: isthmus revoke %[1]s\n", i.Grant.Group)
 		}
 		noteOtherGrants(ctx, o, i)
 		return o.Print(map[string]string{"name": i.Name}, "", [][]any{{"deleted invitation " + i.Name}})

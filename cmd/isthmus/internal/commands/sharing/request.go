@@ -21,7 +21,7 @@ import (
 
 func newRequest() *cobra.Command {
 	return cli.Parent("request", "Ask for access to a share, and decide on requests",
-		"  isthmus request create --group lab --share clicks --access fetch --reason 'churn model'\n  isthmus request approve 41",
+		"  isthmus request create --group lab --share clicks --access read --reason 'churn model'\n  isthmus request approve 41",
 		newRequestCreate(), newRequestList(), newRequestDescribe(), newRequestApprove(), newRequestRefuse(), newRequestWithdraw(), newRequestRenew())
 }
 
@@ -91,16 +91,16 @@ With --access table, the group's query engines read only the tables that the req
 To write, name a share for your group alone and a topic. Neither has to exist: the approval creates the topic together with the grant.
 
 Each --topic gets a request of its own. A new request for the same access replaces one that waits.`,
-		Example: `  isthmus request create --group lab --share clicks --access fetch --until 90d --reason 'churn model'
+		Example: `  isthmus request create --group lab --share clicks --access read --until 90d --reason 'churn model'
   isthmus request create --group lab --topic paid --access table --reason 'monthly report'
-  isthmus request create --group lab --share from-lab --access produce --topic scores --partitions 6 --reason 'daily scores'`,
+  isthmus request create --group lab --share from-lab --access write --topic scores --partitions 6 --reason 'daily scores'`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&a.Group, "group", "", "group of agents that gets the access; default: yours, if you are a member of one")
 	flags.StringVar(&a.Share, "share", "", "share; default: that of --topic")
 	flags.StringVar(&a.Access, "access", grants.Fetch, "read (or fetch), write (or produce), or table")
 	topics.AddTopics(flags)
-	flags.Int32VarP(&a.Partitions, "partitions", "p", 0, "with --access produce: partitions of --topic, if it is new; default: one")
+	flags.Int32VarP(&a.Partitions, "partitions", "p", 0, "with --access write: partitions of --topic, if it is new; default: one")
 	f.add(cmd, "90 days after the approval")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
 		access, err := grants.AccessFlag(a.Access, grants.AskedAccesses)
