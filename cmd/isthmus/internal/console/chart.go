@@ -9,7 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
-// chart draws a topic's last hour, in a space of 100 by 100. Its bottom is 0, and its top the peak.
+// chart draws a topic's last hour, in a space of 100 by 100. Its bottom is 0, and its top the peak, rounded up.
 type chart struct {
 	In, Out    string // points of lines; empty: there are too few
 	Peak, Half int64
@@ -23,6 +23,7 @@ func chartOf(h client.History, now overview.Throughput, most int) chart {
 		return c
 	}
 	c.Peak = max(slices.Max(h.BytesIn), slices.Max(h.BytesOut), now.BytesIn, now.BytesOut)
+	c.Peak += c.Peak % 2 // so that the middle of the axis is a whole number
 	c.Half = c.Peak / 2
 	points := func(rates []int64, last int64) string {
 		parts := append(slices.Collect(slices.Chunk(rates, (len(rates)+most-1)/most)), []int64{last})

@@ -130,8 +130,9 @@ func (v *visit) invitedAccount(f *form, group string) {
 }
 
 func (v *visit) inviteForm(f *form) {
-	f.Title, f.Button, f.words, f.Back = "Invite an account", "Create the invitation", []string{"invite", "create"}, "/access/invitations"
-	f.Notes = []string{"You get one line to send to the other account. It works only for that account, and the console shows it only once."}
+	f.Title, f.Button, f.words, f.Back = "Invite a new account", "Create the invitation", []string{"invite", "create"}, "/access/invitations"
+	f.Notes = []string{"You get one line to send to the other account. It works only for that account, and the console shows it only once.",
+		"If the account's agents can log in already, let its existing group in instead."}
 	group := f.add(field{Name: "group", Label: "Group", Needed: "GROUP", Hint: "A name for the other account's agents, such as analytics.", known: v.knownGroups, oftenNew: true})
 	v.invitedAccount(f, group.Value)
 	if v.needsOwner(f, v.shareAndTopic(f, v.ownedShare())) {
@@ -162,7 +163,7 @@ func (v *visit) deleteInvitationForm(f *form) {
 }
 
 func (v *visit) grantForm(f *form) {
-	f.Title, f.Button, f.words, f.Back = "Let a group in", "Create the grant", []string{"grant", "create"}, "/access"
+	f.Title, f.Button, f.words, f.Back = "Let an existing group in", "Create the grant", []string{"grant", "create"}, "/access"
 	f.Notes = []string{"This is for a group whose agents can already log in. For a new account, create an invitation."}
 	f.add(field{Name: "group", Label: "Group", flag: "group", Needed: "GROUP", Suggest: suggestions(slices.Sorted(maps.Keys(v.cluster.groups))), known: v.knownGroups})
 	if v.needsOwner(f, v.shareAndTopic(f, v.ownedShare())) {

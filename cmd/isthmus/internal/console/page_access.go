@@ -46,7 +46,7 @@ func (v *visit) accessPage(part string, p accessPage) *page {
 		p.Parts = append(p.Parts, c)
 	}
 	if v.decidesAny() {
-		p.Actions = []choice{{Label: "Invite an account", Link: "/do/invite", Class: "primary"}, {Label: "Let a group in", Link: "/do/grant"}}
+		p.Actions = []choice{{Label: "Invite a new account", Link: "/do/invite", Class: "primary"}, {Label: "Let an existing group in", Link: "/do/grant"}}
 	}
 	if len(v.rights.Member) > 0 {
 		p.Actions = append(p.Actions, choice{Label: "Ask for access", Link: "/do/ask"})

@@ -32,7 +32,7 @@ func (v *visit) describeShare(name string) *sharePage {
 	}
 	if v.rights.Decides(name) {
 		p.Actions = []choice{
-			{Label: "Invite an account", Link: link("/do/invite", "share", name), Class: "primary"}, {Label: "Let a group in", Link: link("/do/grant", "share", name)},
+			{Label: "Invite a new account", Link: link("/do/invite", "share", name), Class: "primary"}, {Label: "Let an existing group in", Link: link("/do/grant", "share", name)},
 			{Label: "Review access", Link: link("/do/review", "share", name)}, {Label: "Create a topic", Link: link("/do/create-topic", "share", name)},
 		}
 	}

@@ -105,8 +105,8 @@ func (v *visit) topic() *page {
 	p := &topicPage{CatalogueEntry: entry, Consume: commandLine([]string{"consume"}, []string{name}, nil)}
 	if v.rights.Decides(entry.Share) {
 		p.Actions = []choice{
-			{Label: "Invite an account", Link: link("/do/invite", "share", entry.Share, "topic", name), Class: "primary"},
-			{Label: "Let a group in", Link: link("/do/grant", "share", entry.Share, "topic", name)},
+			{Label: "Invite a new account", Link: link("/do/invite", "share", entry.Share, "topic", name), Class: "primary"},
+			{Label: "Let an existing group in", Link: link("/do/grant", "share", entry.Share, "topic", name)},
 			{Label: "Mirror it", Link: link("/do/mirror", "from", name)},
 			{Label: "Delete", Link: link("/do/delete-topic", "topic", name), Class: "danger"},
 		}

@@ -29,7 +29,7 @@ func TestATopicShowsItsTableAndItsReaders(t *testing.T) {
 	if found := foreign.FindString(body); found != "" {
 		t.Errorf("the page contains %s", found)
 	}
-	if _, body := s.get("admin", pathTo("topic", topicName(1))); strings.Contains(body, `id="table"`) {
+	if _, body := s.get("admin", pathTo("topic", topicName(1))); strings.Contains(body, `id="table"`) || strings.Contains(body, "its table") {
 		t.Error("a topic without a table shows one")
 	}
 }

@@ -95,9 +95,18 @@ func TestOnlyRecordedUseCountsAsNone(t *testing.T) {
 }
 
 func TestAChartReachesThePresentRate(t *testing.T) {
-	c := chartOf(client.History{BytesIn: []int64{0, 48}, BytesOut: []int64{0, 0}}, overview.Throughput{BytesIn: 57}, chartPoints)
-	if c.Peak != 57 || c.In != "0,100 50,16 100,0" {
+	c := chartOf(client.History{BytesIn: []int64{0, 48}, BytesOut: []int64{0, 0}}, overview.Throughput{BytesIn: 58}, chartPoints)
+	if c.Peak != 58 || c.In != "0,100 50,17 100,0" {
 		t.Errorf("%+v", c)
+	}
+}
+
+func TestTheAxisOfAQuietTopicHasThreeValues(t *testing.T) {
+	for rate, half := range map[int64]int64{1: 1, 2: 1, 3: 2} {
+		c := chartOf(client.History{BytesIn: []int64{rate}, BytesOut: []int64{0}}, overview.Throughput{}, chartPoints)
+		if c.Half != half || c.Peak != 2*half {
+			t.Errorf("at %d B/s, the axis has 0, %d and %d", rate, c.Half, c.Peak)
+		}
 	}
 }
 

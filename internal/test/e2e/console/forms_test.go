@@ -93,7 +93,7 @@ func TestFormsAndCommandsGiveTheSameState(t *testing.T) {
 		command            string
 	}{
 		{
-			"invite", "olga", "/shares/orders", "main", "Invite an account", []string{"group", "carrier", "account", "888888888888", "until", day(60)},
+			"invite", "olga", "/shares/orders", "main", "Invite a new account", []string{"group", "carrier", "account", "888888888888", "until", day(60)},
 			"invite create carrier --account 888888888888 --share orders --access read --until " + day(60) + " --print sh",
 		},
 		{
