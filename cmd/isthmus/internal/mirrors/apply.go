@@ -117,17 +117,30 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 	if len(faults) > 0 && len(lines) > len(faults) {
 		o.Note("what was created stays, and the same command continues from there")
 	}
+	printed := slices.ContainsFunc(made.Roles, func(r Role) bool { return r.Printed != "" }) // nothing is copied until somebody applies that
+	if p.order.Reader != "" && p.order.Settings.GetFilter() != nil && len(made.Mirrors) > 0 && !printed {
+		noteFirstRecords(o, made.Mirrors)
+	}
 	return made, errors.Join(faults...)
 }
 
 // putGrants creates grants. It fails if a group has yet to accept one.
 func putGrants(o *cli.Operator, all []client.AccessGrant) error {
-	for _, g := range all {
-		if err := step(o, func(ctx context.Context) error { return o.Client.PutGrant(ctx, g) }); err != nil {
-			return fmt.Errorf("create grant %s: %w", g.Name, err)
-		}
-	}
 	return step(o, func(ctx context.Context) error {
+		// One request, because after the cluster's first grant, a write is refused until its own grant has come.
+		changes := make([]*controlpb.WallChange, len(all))
+		for i, g := range all {
+			changes[i] = g.Put()
+		}
+		refusals, err := o.Client.PutAll(ctx, changes)
+		for i, refusal := range refusals {
+			if refusal != nil {
+				err = errors.Join(err, fmt.Errorf("create grant %s: %w", all[i].Name, refusal))
+			}
+		}
+		if err != nil {
+			return err
+		}
 		w, err := o.Client.AccessConfig(ctx)
 		if err != nil {
 			return err
@@ -148,8 +161,9 @@ func putGrants(o *cli.Operator, all []client.AccessGrant) error {
 
 func (p *Plan) createRoles(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (made []Role, err error) {
 	defer func(was setup.Flags) {
-		cloud.Yes, cloud.Role, cloud.Options = was.Yes, was.Role, was.Options
+		cloud.Yes, cloud.Role, cloud.Options, cloud.Step = was.Yes, was.Role, was.Options, was.Step
 	}(*cloud)
+	cloud.Step = true
 	cloud.Yes = cloud.Yes || play.Current() != nil // its cloud is made up
 	// These flags are about a reader's role.
 	if cloud.Principals, cloud.ExternalID = nil, ""; !strings.EqualFold(strings.TrimSpace(cloud.Role), "none") {

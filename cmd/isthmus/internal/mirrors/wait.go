@@ -72,6 +72,38 @@ func AwaitBackfill(o *cli.Operator, timeout time.Duration, names []string) (all 
 	return all, err
 }
 
+// firstRecordsTimeout is how long a command that gives a reader a new filter waits to see a record pass.
+const firstRecordsTimeout = 5 * time.Second
+
+// noteFirstRecords warns of new filters that pass nothing, before their reader waits for records. The mirrors exist, so an error is only a note.
+func noteFirstRecords(o *cli.Operator, names []string) {
+	var all []mirrortext.Mirror
+	unseen := func(m mirrortext.Mirror) bool {
+		return m.State == mirrortext.Following && (m.Counts == nil || m.Counts.Passed == 0) && (m.LagMs == nil || m.Behind > 0)
+	}
+	err := Await(o, firstRecordsTimeout, func(ctx context.Context) (string, error) {
+		chosen, err := Select(ctx, o, names)
+		if all = mirrortext.OfAll(chosen); slices.ContainsFunc(all, unseen) {
+			return "waiting for the first records to pass the filter", err
+		}
+		return "", err
+	})
+	if NoteEmpty(o, all); errors.Is(err, ErrWaited) {
+		o.Note("the filter hasn't got through its source yet: isthmus mirror describe %s shows how many records pass", all[slices.IndexFunc(all, unseen)].Topic)
+	} else if err != nil {
+		o.Note("cannot tell whether records pass the filter: %v", err)
+	}
+}
+
+// NoteEmpty warns of the mirrors whose filters have withheld every record.
+func NoteEmpty(o *cli.Operator, all []mirrortext.Mirror) {
+	for _, m := range all {
+		if text := m.NothingPassed(); text != "" {
+			fmt.Fprintln(o.Err, "warning:", text)
+		}
+	}
+}
+
 // backfill is a wait for mirrors.
 type backfill struct {
 	began time.Time

@@ -1,6 +1,7 @@
 package mirrortext
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -103,6 +104,16 @@ func (c *Counts) String() string {
 	}
 	return fmt.Sprintf("%s passed, %s failed a condition, %s lacked its field, %s withheld",
 		words.Count(c.Passed), words.Count(c.Failed), words.Count(c.Lacking), words.CountOf(c.Deletes, "tombstone"))
+}
+
+// NothingPassed returns a warning if a filter has seen records and withheld them all, because that is how a typo in a condition shows.
+func (m Mirror) NothingPassed() string {
+	c := cmp.Or(m.Counts, &Counts{})
+	if c.Passed > 0 || c.Failed+c.Lacking+m.Misfits == 0 || m.State != Following {
+		return ""
+	}
+	return fmt.Sprintf("no record has passed the filter of mirror %s so far: %s failed a condition, %s lacked its field, and the filter couldn't judge %s. "+
+		"Check the spelling and the letter case. This shows why: isthmus mirror alter %[1]s --dry-run", m.Topic, words.Count(c.Failed), words.Count(c.Lacking), words.Count(m.Misfits))
 }
 
 // Misfits are the records of a partition that a filter has withheld, because it couldn't judge them.

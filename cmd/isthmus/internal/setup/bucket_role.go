@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -59,7 +60,7 @@ func BucketRole(o *cli.Operator, cmd *cobra.Command, flags *Flags, share, group,
 		if role, result, err = flags.CarryOut(o, plan, form, facts); err != nil {
 			return result, err
 		}
-		if plan.Needs != "" {
+		if plan.Needs != "" && play.Current() == nil { // a playground's agents may assume the roles of their groups
 			fmt.Fprintf(o.Err, "\n  %s\n", plan.Needs)
 		}
 	}
@@ -76,7 +77,7 @@ func BucketRole(o *cli.Operator, cmd *cobra.Command, flags *Flags, share, group,
 			fmt.Fprintf(flags.Talk(o), " and the external id %s", role.ExternalID)
 		}
 		fmt.Fprintln(flags.Talk(o), ".")
-	} else if result.Created {
+	} else if result.Created && !flags.Step {
 		fmt.Fprintf(flags.Talk(o), "\n  The role is ready, and %s names it for %s. Running agents start to use it by themselves.\n", share, group)
 	}
 	return result, nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,7 +34,9 @@ type Flags struct {
 	Yes   bool
 	Print string
 	Role  string // of the bucket
+	Step  bool   // the role is a step of a larger plan, which reports its own success
 
+	ahead   string        // an answer that was read before its question
 	answers *bufio.Reader // the only reader of standard input, so that no answer is lost in a buffer
 	printed cloudsetup.Blocks
 	warned  string // the last warning of a missing key
@@ -110,6 +113,10 @@ func (f *Flags) ReadLine(cmd *cobra.Command) (string, error) {
 		line string
 		err  error
 	}
+	if line := f.ahead; line != "" {
+		f.ahead = ""
+		return line, nil
+	}
 	if f.answers == nil {
 		f.answers = bufio.NewReader(cmd.InOrStdin())
 	}
@@ -131,6 +138,32 @@ func (f *Flags) ReadLine(cmd *cobra.Command) (string, error) {
 
 // ErrDeclined means that the user did not agree to a plan.
 var ErrDeclined = errors.New("nothing was changed")
+
+var errNoAnswer = fmt.Errorf("%w: no answer came (in a script, give --yes or --print)", ErrDeclined)
+
+// ExpectAnswer is for a command that changes something before it calls Decide. It fails if a script has no answer for Decide, or a no.
+func (f *Flags) ExpectAnswer(cmd *cobra.Command) (err error) {
+	if f.Yes || f.Print != "" || cli.ConsoleClient(cmd.Context()) != nil || cli.CanAsk(cmd) {
+		return nil
+	}
+	switch f.ahead, err = f.ReadLine(cmd); {
+	case errors.Is(err, io.EOF):
+		return errNoAnswer
+	case err != nil:
+		return fmt.Errorf("%w: %w", ErrDeclined, err)
+	case !slices.Contains([]string{"y", "yes", "p", "print", AsShell, AsTerraform}, answerIn(f.ahead)):
+		return ErrDeclined
+	}
+	return nil
+}
+
+// answerIn returns the word in a line of input.
+func answerIn(line string) string {
+	if text, err := userfile.Text([]byte(line)); err == nil {
+		line = string(text)
+	}
+	return strings.ToLower(strings.TrimSpace(line))
+}
 
 // ErrMirror means that the user has chosen a mirror instead of a plan.
 var ErrMirror = errors.New("a mirror was chosen")
@@ -169,15 +202,12 @@ func (f *Flags) Decide(cmd *cobra.Command, o *cli.Operator, p *cloudsetup.Plan, 
 			fmt.Fprintln(w)
 		}
 		if errors.Is(err, io.EOF) {
-			return "", fmt.Errorf("%w: no answer came (in a script, give --yes or --print)", ErrDeclined)
+			return "", errNoAnswer
 		}
 		if err != nil {
 			return "", fmt.Errorf("%w: %w", ErrDeclined, err)
 		}
-		if text, err := userfile.Text([]byte(line)); err == nil {
-			line = string(text)
-		}
-		switch strings.ToLower(strings.TrimSpace(line)) {
+		switch answerIn(line) {
 		case "m", "mirror":
 			if !offered {
 				continue

@@ -5,10 +5,12 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -161,6 +163,17 @@ func TestAMirrorsFirstGrantTakesNothingAway(t *testing.T) {
 	l.addAgent("prod-1", "prod", rolesOf("produce"))
 	l.operate("topic", "create", "events", "other")
 	l.prints("mirror create copy --from events --share out --group export --wait 0", "first grant", "and create topics", "whole share default", "no group maintains share out", "nothing is copied without one")
+	// The commands of one log entry have one time, and no write can come between them.
+	times := map[string]int{}
+	_, audit, _ := command(t, "audit", "-o", "json", "--control", l.controlAddr())
+	for _, e := range decode[[]struct{ Time, Detail string }](t, audit) {
+		if strings.Contains(e.Detail, "prod-produce-default") || strings.Contains(e.Detail, "export-") {
+			times[e.Time]++
+		}
+	}
+	if len(times) != 1 || slices.Collect(maps.Values(times))[0] < 3 {
+		t.Errorf("the first grants don't come together: %v", times)
+	}
 	l.prints("access events", "prod-produce-default", "export-fetch-events")
 	l.prints("mirror alter copy --group other", "other-fetch-events", "other-produce-copy", "altered mirror copy")
 

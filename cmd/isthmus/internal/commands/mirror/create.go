@@ -99,6 +99,7 @@ It needs admin, or own for both shares. For Kafka, an owner must be a member of 
 		} else if err != nil {
 			return fmt.Errorf("the mirrors exist, but their progress is not known: %w", err)
 		}
+		mirrors.NoteEmpty(o, all)
 		if all, err = mirrors.WithReaders(o, all...); err != nil {
 			return fmt.Errorf("the mirrors exist, but their readers are not known: %w", err)
 		}
@@ -135,6 +136,6 @@ func printCreated(w io.Writer, all []mirrortext.Mirror) {
 	if slices.Contains(m.Readers, m.Group) {
 		fmt.Fprintf(w, "  Read it at an agent of group %s\n    isthmus consume %s\n", m.Group, m.Topic)
 	}
-	fmt.Fprintf(w, "  Let a group or another account read all topics of share %s\n    isthmus grant create --group GROUP --access read --share %[1]s\n"+
-		"    isthmus invite create GROUP --account ACCOUNT --share %[1]s\n", m.Share)
+	fmt.Fprintf(w, "  Let another account read all topics of share %s\n    isthmus invite create GROUP --account ACCOUNT --share %[1]s\n"+
+		"  Or let a group read them whose agents can log in already\n    isthmus grant create --group GROUP --access read --share %[1]s\n", m.Share)
 }

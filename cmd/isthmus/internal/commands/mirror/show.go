@@ -117,6 +117,9 @@ func describe(o *cli.Operator, m mirrortext.Mirror) error {
 	for _, text := range m.FilterProblems {
 		rows = append(rows, []any{"problem", text})
 	}
+	if text := m.NothingPassed(); text != "" {
+		rows = append(rows, []any{"warning", text})
+	}
 	for _, text := range m.FilterWarnings {
 		rows = append(rows, []any{"warning", text})
 	}

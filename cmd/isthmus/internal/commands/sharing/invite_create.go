@@ -54,12 +54,12 @@ the command.
 With several topics, the invitation has the first. Each other gets a grant of its own, with a number after its name.
 
 Run it again to get a new line. The old one stops working. It needs admin, or own for the share.`,
-		Example: `  isthmus invite create analytics --account 333333333333 --share orders --access fetch --until 90d
+		Example: `  isthmus invite create analytics --account 333333333333 --topic orders --access read --until 90d
   isthmus invite create lab --account acme-lab --share orders
   isthmus invite create acme --account 333333333333 --topic paid --mirror
   isthmus invite create acme --account 333333333333 --topic paid --where tenant=acme --keep id,total
   isthmus invite create lake --account 333333333333 --share orders --access table --topic paid
-  isthmus invite create partner --account 0b0f7a5c-3c1e-4d52-9a5e-6d3f0a1b2c3d --share inbox --access produce --create-topics`,
+  isthmus invite create partner --account 0b0f7a5c-3c1e-4d52-9a5e-6d3f0a1b2c3d --share inbox --access write --create-topics`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.account, "account", "", "the other account: 12 digits of AWS, the id of a Google Cloud project, or the id of an Azure tenant")
@@ -68,7 +68,7 @@ Run it again to get a new line. The old one stops working. It needs admin, or ow
 	flags.StringVar(&f.Access, "access", grants.Fetch, "read (or fetch), write (or produce), or table")
 	flags.StringVar(&f.Until, "until", defaultInvitedAccess, "when the access ends: a time (2026-12-31T18:00:00Z), after a day in UTC (2026-12-31), a duration from now (30d), or never")
 	f.AddTopics(flags)
-	flags.BoolVar(&f.Create, "create-topics", false, "with --access produce: let the group create topics whose names begin with GROUP-")
+	flags.BoolVar(&f.Create, "create-topics", false, "with --access write: let the group create topics whose names begin with GROUP-")
 	flags.StringVar(&f.name, "name", "", "name of the invitation and its grant (default GROUP-ACCESS-SHARE)")
 	flags.StringSliceVar(&f.addresses, "address", nil, "HOST:PORT at which the other account reaches the control plane (default: as you do, or as its nodes advertise)")
 	cloud, instead := setup.AddFlags(cmd), mirrors.AddInstead(cmd)
@@ -150,6 +150,9 @@ func (f *inviteFlags) mirror(ctx context.Context, o *cli.Operator, cmd *cobra.Co
 		return made, err
 	}
 	if _, err := f.route(cmd, draft); err != nil {
+		return made, err
+	}
+	if err := cloud.ExpectAnswer(cmd); err != nil { // or a script would leave a mirror that nobody reads
 		return made, err
 	}
 	all[0].Name = cmp.Or(f.name, invite.Name(all[0]))
