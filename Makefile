@@ -244,7 +244,7 @@ scale-sim: ## clusters of 2 to 1,000 agents in virtual time, and what limits the
 
 ### Maintenance
 
-console-picture: build ## take the picture of the console in docs/operate/console.png again
+console-picture: build ## take the pictures of the console and the demo in docs/ again
 	scripts/apt.sh chromium
 	$(CONSOLE_TEST) -tags e2e,picture -run TestPicture
 

@@ -118,6 +118,11 @@ func startAccounts(ctx context.Context, log *slog.Logger) (_ *accounts, err erro
 	return w, nil
 }
 
+// everything is the permission of an account's administrator.
+var everything = policy.Document{Version: policy.Version, Statement: []policy.Statement{
+	{Effect: "Allow", Action: policy.Strings{"*"}, Resource: policy.Strings{"*"}},
+}}
+
 func (w *accounts) createAccounts(ctx context.Context) error {
 	w.world.Bucket(dataAccount, bucketName)
 	l := layout("")
@@ -127,9 +132,6 @@ func (w *accounts) createAccounts(ctx context.Context) error {
 		return err
 	}
 	w.control = w.createUser(dataAccount, "control", control)
-	everything := policy.Document{Version: policy.Version, Statement: []policy.Statement{
-		{Effect: "Allow", Action: policy.Strings{"*"}, Resource: policy.Strings{"*"}},
-	}}
 	w.member = w.createUser(analytics.account, memberName, everything)
 	w.stranger = w.createUser(strangerAccount, "admin", everything)
 	for _, g := range allGroups {

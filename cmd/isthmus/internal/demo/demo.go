@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/internal/obs"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
@@ -45,6 +46,8 @@ type Demo struct {
 	page     *obs.Server
 	start    time.Time
 	over     chan struct{} // closed when the numbers are final
+
+	published bool // commands can find the demo
 
 	cutShort atomic.Bool     // an interrupt came before the consumer had caught up
 	life     context.Context // of the actions started from the page
@@ -207,8 +210,12 @@ type Output struct {
 // error if an event was lost, duplicated or reordered, if an email address passed the filter, or if the thief got anything.
 func (d *Demo) Run(ctx context.Context, duration time.Duration, o Output) error {
 	if !o.JSON {
-		fmt.Fprintf(o.Out, "page       %s\nproduce    bootstrap.servers=%s (group prod, produce-only)\nconsume    bootstrap.servers=%s (group analytics, fetch-only)\nbucket     %s\n%s\n",
-			d.URL(), strings.Join(d.brokers(prod), ","), strings.Join(d.brokers(analytics), ","), d.accounts.bucketURL(), d.load.user.Settings)
+		fmt.Fprintf(o.Out, "page       %s\nproduce    bootstrap.servers=%s (group prod, produce-only)\nconsume    bootstrap.servers=%s (group analytics, fetch-only)\nbucket     %s\n",
+			d.URL(), strings.Join(d.brokers(prod), ","), strings.Join(d.brokers(analytics), ","), d.accounts.bucketURL())
+		if d.published {
+			fmt.Fprintf(o.Out, "commands   %s (in another terminal)\n", play.As(play.Demo, "isthmus status"))
+		}
+		fmt.Fprintln(o.Out, d.load.user.Settings)
 	}
 	err := d.runLoad(ctx, duration, o)
 	result := d.result()

@@ -37,17 +37,22 @@ type Playground interface {
 	StartAgent(context.Context, Agent) (string, error)
 }
 
-// addressFile returns the path of the file with the playground's URL. The URL has a secret, which keeps out other users and web pages.
-func addressFile() (string, error) {
+// Address names a file with the URL of a playground. The URL has a secret, which keeps out other users and web pages.
+type Address string
+
+// The demo has a file of its own, so that it can run beside a playground.
+const OfPlayground, OfDemo Address = "playground", "demo"
+
+func (a Address) file() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
 		return "", fmt.Errorf("find the folder for the playground's address: %w", err)
 	}
-	return filepath.Join(dir, "isthmus", "playground"), nil
+	return filepath.Join(dir, "isthmus", string(a)), nil
 }
 
 // Publish adds a playground to a server at base, and lets the user's commands find it until withdraw is called.
-func Publish(p Playground, mux *http.ServeMux, base string) (withdraw func() error, err error) {
+func Publish(at Address, p Playground, mux *http.ServeMux, base string) (withdraw func() error, err error) {
 	path := "/_play/" + rand.Text() // no bucket has such a name
 	mux.HandleFunc("POST "+path+"/accounts", func(w http.ResponseWriter, _ *http.Request) { respond(w, p.Accounts(), nil) })
 	mux.HandleFunc("POST "+path+"/agent", func(w http.ResponseWriter, r *http.Request) {
@@ -64,7 +69,7 @@ func Publish(p Playground, mux *http.ServeMux, base string) (withdraw func() err
 			<-r.Context().Done()
 		}
 	})
-	file, err := addressFile()
+	file, err := at.file()
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +79,12 @@ func Publish(p Playground, mux *http.ServeMux, base string) (withdraw func() err
 	if err != nil {
 		return nil, fmt.Errorf("write the playground's address: %w", err)
 	}
-	return func() error { return os.RemoveAll(file) }, nil
+	return func() error {
+		if now, err := os.ReadFile(file); err == nil && string(now) != base+path { // a later demo has taken the file
+			return nil
+		}
+		return os.RemoveAll(file)
+	}, nil
 }
 
 func respond(w http.ResponseWriter, answer any, err error) {
@@ -86,8 +96,8 @@ func respond(w http.ResponseWriter, answer any, err error) {
 }
 
 // Find returns the first account of the user's running playground.
-func Find(ctx context.Context) (*Player, error) {
-	file, err := addressFile()
+func Find(ctx context.Context, at Address) (*Player, error) {
+	file, err := at.file()
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,9 @@ import (
 // Variable names the account that commands play.
 const Variable = "ISTHMUS_PLAY"
 
+// Demo is the value of Variable that leads to a running isthmus demo, unless the playground has an account of that name.
+const Demo = "demo"
+
 // Start is the command that messages suggest.
 const Start = "isthmus playground --accounts shop,analytics,ads"
 
@@ -27,6 +30,7 @@ type Account struct {
 	Name, ID string
 	Dir      string            // for files that are useless after the playground
 	Kafka    string            // address of its agent; empty: it has none yet
+	Group    string            // of that agent
 	Env      map[string]string // its credentials, and the ways to the playground
 }
 
@@ -46,12 +50,19 @@ func Current() *Player { return current }
 
 // Become makes this process an account of the user's playground.
 func Become(ctx context.Context, name string) error {
-	p, err := Find(ctx)
+	p, err := Find(ctx, OfPlayground)
 	if err != nil {
-		return fmt.Errorf("%s is set, but no playground with accounts answers: %w (start one with %s, or leave it with unset %[1]s)", Variable, err, Start)
+		err = fmt.Errorf("%s is set, but no playground with accounts answers: %w (start one with %s, or leave it with unset %[1]s)", Variable, err, Start)
+	} else if p.Account, err = p.Named(name); err != nil {
+		err = fmt.Errorf("%s %w", Variable, err)
 	}
-	if p.Account, err = p.Named(name); err != nil {
-		return fmt.Errorf("%s %w", Variable, err)
+	if err != nil && strings.EqualFold(strings.TrimSpace(name), Demo) {
+		if p, err = Find(ctx, OfDemo); err != nil {
+			err = fmt.Errorf("%s is %s, but no demo answers: %w (start one with isthmus demo, or leave it with unset %[1]s)", Variable, Demo, err)
+		}
+	}
+	if err != nil {
+		return err
 	}
 	current = p
 	env := maps.Clone(p.Env)

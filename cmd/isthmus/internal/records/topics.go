@@ -52,9 +52,15 @@ func describe(ctx context.Context, client *brokers.Client, role string, names ..
 // why returns the command that explains a refusal. Only the answer about an unknown topic tells the agents' group.
 func why(topic, group, role string) string {
 	first, _, _ := strings.Cut(topic, " ") // of several, if the answer doesn't tell which is refused
+	if p := play.Current(); p != nil {
+		group = cmp.Or(group, p.Group)
+	}
 	command := "isthmus why " + first + " --group " + cmp.Or(group, "GROUP")
 	if role == producing {
 		command += " --access write"
+	}
+	if group == "" {
+		command += " (GROUP is the group of these agents)"
 	}
 	return play.Pasted(command)
 }

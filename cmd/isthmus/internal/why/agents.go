@@ -29,7 +29,7 @@ func (in *inquiry) binding(granted bool) Check {
 		return Check{Result: Unknown, Title: "Its agents must be able to log in", Text: "You see that once it has a grant."}
 	case ids[0].Binding == "" && ids[0].Lacks == controlpb.LacksBinding:
 		return Check{
-			Result: No, Title: "Its agents can't log in", Text: "No identity is bound to this group for this share. An owner's invitation binds one, and gives the grant.",
+			Result: No, Title: "Its agents can't log in", Text: "No identity is bound to this group for this share.", advice: "An owner's invitation binds one, and gives the grant.",
 			Command: in.withTerms("invite create") + " --account ID", Form: formIf(in.Rights.Decides(in.share), "invite", "Invite its account", in.terms()...),
 		}
 	case granted || !slices.ContainsFunc(ids, func(id client.AccessIdentity) bool { return id.Lacks != controlpb.LacksRole }):
@@ -53,11 +53,11 @@ func (in *inquiry) agents() Check {
 	case in.hidden():
 		return Check{Result: Unknown, Title: "Its agents must be running"}
 	case play.Current() != nil:
-		return Check{Result: No, Title: "No agent is running with the role " + in.Access, Text: "The playground starts an agent after the account has joined and passed the check of the bucket."}
+		return Check{Result: No, Title: "No agent is running with the role " + in.Access, advice: "The playground starts an agent after the account has joined and passed the check of the bucket."}
 	}
 	return Check{
 		Result: No, Title: "No agent is running with the role " + in.Access, Command: command("agent --group %s --roles %s", in.Group, in.Access),
-		Text: "Clients connect to agents. The group's account starts one with this command, and its login options.",
+		Text: "Clients connect to agents.", advice: "The group's account starts one with this command, and its login options.",
 	}
 }
 
@@ -85,7 +85,7 @@ func (in *inquiry) bucket() Check {
 	case obstacle == reach.Closed:
 		return Check{
 			Result: No, Title: "Its role at the bucket is closed", Command: reach.OpenCommand(in.share, in.Group, in.Access),
-			Text: "A revocation has denied the role everything. This command, with credentials of the bucket's account, opens the role.",
+			Text: "A revocation has denied the role everything.", advice: "This command, with credentials of the bucket's account, opens the role.",
 		}
 	case faulty && fault.Role == "":
 		return Check{Result: No, Title: "Its agents can't reach the bucket", Detail: fault.Reason, Command: command("doctor")}
@@ -96,24 +96,24 @@ func (in *inquiry) bucket() Check {
 		}
 		return Check{
 			Result: result, Title: "The bucket has no role for it", Command: createRole,
-			Text: "Other groups reach this bucket through a role. Run this command with credentials of the bucket's account, unless the agents' own credentials are enough.",
+			Text: "Other groups reach this bucket through a role.", advice: "Run this command with credentials of the bucket's account, unless the agents' own credentials are enough.",
 		}
 	case faulty && cloudsetup.LooksRevoked(fault.Reason):
 		return Check{
 			Result: No, Title: "The bucket refuses its agents", Detail: fault.Reason, Command: reach.OpenCommand(in.share, in.Group, in.Access),
-			Text: "A policy denies the request. If the group was revoked, this command opens its role again. Otherwise run isthmus doctor with an agent's options.",
+			Text: "A policy denies the request.", advice: "If the group was revoked, this command opens its role again. Otherwise run isthmus doctor with an agent's options.",
 		}
 	case faulty:
 		return Check{
 			Result: No, Title: "The bucket refuses its agents", Detail: fault.Reason, Command: createRole,
-			Text: "This command, with credentials of the bucket's account, repairs the group's role. isthmus doctor, with an agent's options, says what is missing.",
+			advice: "This command, with credentials of the bucket's account, repairs the group's role. isthmus doctor, with an agent's options, says what is missing.",
 		}
 	case refused >= 0 && !used:
 		// Only a warning: the role may have been repaired since, or may allow too much.
 		_, repair := invite.Progress(in.Report.Invitations[refused])
 		return Check{
 			Result: Warning, Title: "The last check of the bucket failed", Command: repair,
-			Text: "isthmus invite list shows the reason. If the group should have access, fix the cause with credentials of the bucket's account. " +
+			Text: "isthmus invite list shows the reason.", advice: "If the group should have access, fix the cause with credentials of the bucket's account. " +
 				"Then the group's account runs its invitation's line again, or isthmus doctor --report with the group's --role-arn (see isthmus doctor --help).",
 		}
 	case !a.Allowed || !in.runs():

@@ -2,6 +2,7 @@ package why
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
@@ -69,9 +70,23 @@ func (in *inquiry) missingGrant() Check {
 		c.Command, c.Form = in.withTerms("grant create --group"), formIf(decides, "grant", "Let "+in.Group+" in", in.terms()...)
 	}
 	if c.Form == nil {
-		c.Text += " An owner of the share can change that."
+		c.advice = "An owner of the share can change that."
+	}
+	if others := in.otherTopics(); asks && len(others) > 0 { // a partner isn't told the source of its mirror, but knows the name
+		c.Text += fmt.Sprintf(" In other shares, it may %s %s.", words.ShortVerb(in.Access), strings.Join(others, ", "))
 	}
 	return c
+}
+
+// otherTopics returns a few topics that the group's grants name in other shares.
+func (in *inquiry) otherTopics() (names []string) {
+	const most = 3
+	for _, g := range in.known.Grants {
+		if g.Group == in.Group && g.Access == in.Access && g.Share != in.share && g.Topic != "" && g.Topic != in.Topic && !reach.Ended(g, in.known.Now) && len(names) < most {
+			names = append(names, grants.TopicsOf(g))
+		}
+	}
+	return names
 }
 
 // terms are those of the smallest grant that gives the access, as the values of a form.

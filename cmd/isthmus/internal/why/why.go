@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
@@ -92,6 +93,8 @@ type Check struct {
 	Detail  string `json:"detail,omitempty"`  // what an agent has reported
 	Command string `json:"command,omitempty"` // that helps, for a shell
 	Form    *Form  `json:"-"`                 // nil: there is none that the person may use
+
+	advice string // becomes the end of Text, unless another check makes the command useless
 }
 
 // Form is the console's form that does the same as a command.
@@ -136,9 +139,12 @@ func Ask(ctx context.Context, from Source, c Cluster, q Question) (Answer, error
 	a.Checks = slices.Concat([]Check{binding.named("binding"), grant.named("grant"), agents.named("agents"), bucket.named("bucket")}, clients, ids)
 	if first, found := in.overruling(grant); found {
 		for i := range a.Checks {
-			a.Checks[i].Command, a.Checks[i].Form = "", nil
+			a.Checks[i].Command, a.Checks[i].Form, a.Checks[i].advice = "", nil, ""
 		}
 		a.Checks = slices.Insert(a.Checks, 0, first)
+	}
+	for i, c := range a.Checks {
+		a.Checks[i].Text = strings.TrimSpace(c.Text + " " + c.advice)
 	}
 	who, can := q.Group, "can"
 	if q.User != "" {

@@ -48,15 +48,24 @@ func howToJoin(p *play.Player) string {
 		play.As(p.All[0].Name, fmt.Sprintf("isthmus invite create %s --account %s --access read --topic TOPIC", p.Name, p.ID))
 }
 
-// suggestPlaying adds the way into a running playground to the error of a command that has found no control plane, or is a stranger there.
+// suggestPlaying adds the way in to the error of a command that has found no control plane, or is a stranger there. It never turns to a
+// playground or a demo by itself: isthmus status would then call a real cluster healthy while its control plane is down.
 func suggestPlaying(ctx context.Context, err error) error {
 	if p := play.Current(); p != nil && p.ID != p.All[0].ID && err != nil && strings.Contains(err.Error(), "is in no binding") {
+		if p.Group != "" {
+			return fmt.Errorf("%w\nThis terminal plays %s, which has joined but can no longer log in, as after a revocation. The owner can ask why:\n  %s",
+				err, p.Name, play.As(p.All[0].Name, "isthmus why TOPIC --group "+p.Group))
+		}
 		return fmt.Errorf("%w\nThis terminal plays %s, which must join first. %s", err, p.Name, howToJoin(p))
 	}
-	if errors.Is(err, cli.ErrRefused) && play.Current() == nil {
-		if p, none := play.Find(ctx); none == nil {
-			return fmt.Errorf("%w\nA playground with accounts is running. To use it: export %s=%s", err, play.Variable, p.Name)
-		}
+	if !errors.Is(err, cli.ErrRefused) || play.Current() != nil {
+		return err
+	}
+	if p, none := play.Find(ctx, play.OfPlayground); none == nil {
+		err = fmt.Errorf("%w\nA playground with accounts is running. To use it: export %s=%s", err, play.Variable, p.Name)
+	}
+	if _, none := play.Find(ctx, play.OfDemo); none == nil {
+		err = fmt.Errorf("%w\nA demo is running. To use it: export %s=%s", err, play.Variable, play.Demo)
 	}
 	return err
 }

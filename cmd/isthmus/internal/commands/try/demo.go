@@ -38,7 +38,7 @@ func newDemo(forms console.Runner) *cobra.Command {
 		Short: "Run a demo of two accounts on one machine, with a live page",
 		Long: `demo runs a control plane, two produce-only agents (group prod) and two fetch-only agents
 (group analytics) in this process. They speak gRPC, gossip and Kafka over loopback. Each group is a
-separate account. The accounts share a bucket and nothing else: agents log in by their AWS identity,
+separate account. The accounts share only a bucket and the control plane. Agents log in by their AWS identity,
 and reach the bucket by a role with the policy that isthmus iam policy prints. An S3 and an STS in this
 process stand in for those of AWS and enforce the policies. The bucket is in memory and holds 1 GiB.
 
@@ -49,6 +49,8 @@ groups' agents tries forbidden requests every few seconds. The page follows indi
 account through the bucket to the other. It can kill agents, and revoke and restore the access of the analytics account.
 
 Sign-ups are in a share that analytics can't read. It reads them from a filtered mirror, without their email addresses.
+
+To run commands against the demo, set ISTHMUS_PLAY=demo in another terminal. They then act as its operator, and read at an agent of analytics.
 
 The command exits with 1 if an acknowledged event was lost, duplicated or reordered, if an email address
 reached analytics, or if one of the thief's attempts was allowed. With --for it waits until the consumer has
@@ -82,11 +84,18 @@ read every game event. Ctrl-C waits only a second for that, and reports the rest
 			return err
 		}
 		clients := demo.User{Name: user.name, Password: user.password, Settings: user.settings()}
-		d, err := demo.Start(cmd.Context(), http, clients, logger, func(ctx context.Context, c demo.Control) (demo.Cluster, error) {
-			return startDemoCluster(ctx, dir, c, user, forms, logger)
+		var cluster *demoCluster
+		d, err := demo.Start(cmd.Context(), http, clients, logger, func(ctx context.Context, c demo.Control) (_ demo.Cluster, err error) {
+			cluster, err = startDemoCluster(ctx, dir, c, user, forms, logger)
+			return cluster, err
 		})
 		if err != nil {
 			return cli.UnlessInterrupted(cmd.Context(), err, logger)
+		}
+		if withdraw, fault := d.Publish(dir, cluster.variables()); fault != nil { // the demo also runs without a home directory
+			fmt.Fprintf(cmd.ErrOrStderr(), "note: commands in other terminals can't find this demo: %v\n", fault)
+		} else {
+			defer func() { err = errors.Join(err, withdraw()) }()
 		}
 		if open && !out.JSON() {
 			cli.OpenBrowser(d.URL())
@@ -118,7 +127,7 @@ type demoCluster struct {
 	admin    string // folder of the operator's certificate
 }
 
-func startDemoCluster(ctx context.Context, dir string, c demo.Control, user firstUser, forms console.Runner, log *slog.Logger) (demo.Cluster, error) {
+func startDemoCluster(ctx context.Context, dir string, c demo.Control, user firstUser, forms console.Runner, log *slog.Logger) (*demoCluster, error) {
 	cluster, err := local.Start(ctx, local.Options{
 		Dir: dir, Bucket: c.Bucket, Version: cli.Version, Log: log, Observe: c.Observe,
 		Control: func(config *node.Config, deps *node.Deps) {
@@ -148,11 +157,21 @@ func (c *demoCluster) awsLogin(credentials aws.CredentialsProvider) login.Config
 	return l
 }
 
-// Operator implements demo.Cluster.
-func (c *demoCluster) Operator() (*client.Client, error) {
+func (c *demoCluster) operatorLogin() login.Config {
 	l := c.login()
 	l.Method, l.Cert, l.Key = identity.MethodMTLS, filepath.Join(c.admin, "admin.crt"), filepath.Join(c.admin, "admin.key")
-	return cli.DialControl(&l, c.log)
+	return l
+}
+
+// variables returns those with which commands log in as the demo's operator.
+func (c *demoCluster) variables() map[string]string {
+	l := c.operatorLogin()
+	return c.user.variables(map[string]string{"control": c.ControlAddress(), "control-ca": l.CA, "login": l.Method, "login-cert": l.Cert, "login-key": l.Key})
+}
+
+// Operator implements demo.Cluster.
+func (c *demoCluster) Operator() (*client.Client, error) {
+	return cli.DialControl(new(c.operatorLogin()), c.log)
 }
 
 // Person implements demo.Cluster.

@@ -187,7 +187,7 @@ func runPlayground(cmd *cobra.Command, p playground) (err error) {
 		printPlayground(cmd.OutOrStdout(), c, p, dir, bucket, tables.URL())
 	} else {
 		var withdraw func() error
-		if withdraw, err = play.Publish(p.stage, p.stage.calls, p.stage.url); err != nil {
+		if withdraw, err = play.Publish(play.OfPlayground, p.stage, p.stage.calls, p.stage.url); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, withdraw()) }()
@@ -298,8 +298,8 @@ Access: a group needs a grant for each topic. The group playground has them for 
 	fmt.Fprintf(w, `
 Share a topic
   isthmus topic create orders%[1]s
-  isthmus grant create --group %[2]s --access produce --topic orders%[1]s
-  isthmus grant create --group %[4]s --access fetch --topic orders%[1]s
+  isthmus grant create --group %[2]s --access write --topic orders%[1]s
+  isthmus grant create --group %[4]s --access read --topic orders%[1]s
   echo 'order 1' | isthmus produce orders --brokers %[3]s
   isthmus consume orders --brokers %[5]s
 `, option, writer.Group, writer.Kafka+sasl, reader.Group, reader.Kafka+sasl)

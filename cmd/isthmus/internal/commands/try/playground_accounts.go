@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -84,7 +85,7 @@ type stage struct {
 
 // startStage creates the accounts and the bucket. From then on, this process has only the credentials of the first account.
 func startStage(ctx context.Context, p *playground, dir string, log *slog.Logger) (*stage, error) {
-	if _, err := play.Find(ctx); err == nil {
+	if _, err := play.Find(ctx, play.OfPlayground); err == nil {
 		return nil, fmt.Errorf("another playground with accounts is running, and %s can lead to only one: stop it first", play.Variable)
 	}
 	c, err := startCloud(ctx, log)
@@ -205,16 +206,7 @@ func createRole(ctx context.Context, facts client.BucketRoleFacts) (client.Share
 // introduce tells an account where the cluster is. It also creates the account's group, without access, so that one can ask why it has none.
 func (s *stage) introduce(ctx context.Context, a play.Account) error {
 	options := map[string]string{"control": s.cluster.ControlAddress(), "control-pin": s.cluster.Control().Pin(), "login": identity.MethodSigV4}
-	if u := s.options.user; u.name != "" {
-		file, err := filepath.Abs(u.file)
-		if err != nil {
-			return err
-		}
-		options["sasl-user"], options["sasl-password-file"] = u.name, file
-	}
-	for option, value := range options {
-		a.Env[cli.EnvName(option)] = value
-	}
+	maps.Copy(a.Env, s.options.user.variables(options))
 	if err := s.operator.PutGroup(ctx, client.AgentGroup{Name: a.Name}); err != nil {
 		return err
 	}
@@ -234,7 +226,7 @@ func (s *stage) Accounts() []play.Account {
 	all := slices.Clone(s.accounts)
 	for _, running := range s.cluster.States() {
 		if i := slices.Index(s.options.accounts, running.Name); i >= 0 {
-			all[i].Kafka = running.Kafka
+			all[i].Kafka, all[i].Group = running.Kafka, running.Group
 		}
 	}
 	return all

@@ -23,6 +23,7 @@ import (
 type firstUser struct {
 	name     string
 	file     string // with the password
+	path     string // of that file, from any folder
 	password string
 	drawn    bool
 }
@@ -50,7 +51,8 @@ func (u *firstUser) check() (err error) {
 	if u.password, err = cli.ReadPassword(u.file); err != nil {
 		return fmt.Errorf("--password-file %s: %w", u.file, err)
 	}
-	return nil
+	u.path, err = filepath.Abs(u.file)
+	return err
 }
 
 // keepPassword draws a password unless one was given. It keeps it in a folder, where the next start and isthmus produce find it.
@@ -67,7 +69,8 @@ func (u *firstUser) keepPassword(dir string) (err error) {
 		return fmt.Errorf("keep the password in %s: %w", u.file, err)
 	}
 	u.drawn = true
-	return nil
+	u.path, err = filepath.Abs(u.file)
+	return err
 }
 
 // require makes an agent's clients log in. Passwords and tokens cross only loopback in plain text.
@@ -99,6 +102,18 @@ func (u *firstUser) create(ctx context.Context, operator *client.Client, own str
 	}
 	_, err = operator.ChangeUser(ctx, change)
 	return err
+}
+
+// variables returns the environment that sets some options, and the user's login.
+func (u *firstUser) variables(options map[string]string) map[string]string {
+	env := map[string]string{}
+	for option, value := range options {
+		env[cli.EnvName(option)] = value
+	}
+	if u.name != "" {
+		env[cli.EnvName("sasl-user")], env[cli.EnvName("sasl-password-file")] = u.name, u.path
+	}
+	return env
 }
 
 // options returns what isthmus produce and consume need after --brokers.

@@ -1,0 +1,107 @@
+//go:build e2e
+
+package cluster
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
+)
+
+// lacks runs a command with any exit code, and fails if it says one of the words.
+func (d *desk) lacks(typed, line string, words ...string) (said string) {
+	d.t.Helper()
+	p := d.begin(nil, typed, strings.Fields(line)...)
+	p.wait()
+	said = p.stdout.String() + p.stderr.String()
+	for _, word := range words {
+		if strings.Contains(strings.Join(strings.Fields(said), " "), word) {
+			d.t.Errorf("isthmus %s says %q:\n%s", line, word, said)
+		}
+	}
+	return said
+}
+
+func TestAScriptWithoutAYesLeavesNoMirror(t *testing.T) {
+	t.Parallel()
+	d := deskWithRealAccount(t)
+	startAccounts(d, "playground --accounts shop,acme")
+	d = d.playing("shop")
+	d.types(`{"id":1}`+"\n", "produce orders --create", 0)
+	const invite = "invite create acme --account acme --topic orders --keep id"
+	d.types("", invite, 1, "nothing was changed", "give --yes")
+	d.types("no\n", invite, 1, "nothing was changed")
+	d.lacks("", "share list", "for-acme")
+	d.lacks("", "grant list", "for-acme")
+	if said := d.lacks("\ufeffYes\r\n", invite, "source-policy", "The role is ready", "warning"); !invitationText.MatchString(said) {
+		t.Errorf("one yes doesn't invite:\n%s", said)
+	}
+}
+
+func TestAFilterThatPassesNothingIsReported(t *testing.T) {
+	t.Parallel()
+	d := deskWithRealAccount(t)
+	startAccounts(d, "playground --accounts shop,acme")
+	d = d.playing("shop")
+	d.types(`{"id":1,"tenant":"acme"}`+"\n", "produce orders --create", 0)
+	const warning = "no record has passed the filter"
+	// A busy machine may not get through the source while the command waits.
+	said := d.lacks("", "invite create acme --account acme --topic orders --where tenant=Acme --yes")
+	if !strings.Contains(said, warning) && !strings.Contains(said, "hasn't got through its source yet") {
+		t.Errorf("the invitation doesn't warn:\n%s", said)
+	}
+	d.awaitsWords("mirror describe orders-for-acme", warning+" of mirror orders-for-acme so far: 1 failed a condition")
+	d.runs("mirror alter orders-for-acme --dry-run", "1 failed a condition")
+	d.runs("mirror create misspelt --from orders --share out --where tennant=acme --wait 1m --yes", warning, "1 lacked its field")
+	d.types(`{"id":2,"tenant":"Acme"}`+"\n", "produce orders", 0)
+	d.awaitsWords("mirror describe orders-for-acme", "1 passed")
+	d.lacks("", "mirror describe orders-for-acme", warning)
+}
+
+func TestAPartnerLearnsWhatItMayDo(t *testing.T) {
+	t.Parallel()
+	d := deskWithRealAccount(t)
+	startAccounts(d, "playground --accounts shop,acme")
+	shop, acme := d.playing("shop"), d.playing("acme")
+	shop.types(`{"id":1}`+"\n", "produce orders --create", 0)
+	acme.runs("join --yes " + invitationText.FindString(shop.runs("invite create partner --account acme --topic orders --keep id --yes")))
+	if said := acme.lacks("", "why orders"); !regexp.MustCompile(`it\s+may\s+read\s+orders-for-partner`).MatchString(said) {
+		t.Errorf("the partner isn't told of its mirror:\n%s", said)
+	}
+	acme.awaitsWords("consume orders-for-partner", `{"id":1}`)
+	shop.runs("invite delete partner", "isthmus revoke partner")
+
+	shop.runs("revoke partner --yes")
+	eventually.True(t, "the partner is refused", func() bool {
+		return strings.Contains(acme.lacks("", "consume orders-for-partner", "GROUP"), "why orders-for-partner --group partner")
+	})
+	acme.types("", "topic list", 1, "can no longer log in", "ISTHMUS_PLAY=shop isthmus why TOPIC --group partner")
+	if said := shop.lacks("", "why orders-for-partner --group partner", "This command", "this command"); !strings.Contains(said, "revoke partner --undo") {
+		t.Errorf("the answer doesn't name the way back:\n%s", said)
+	}
+}
+
+func TestCommandsFindTheDemo(t *testing.T) {
+	t.Parallel()
+	d := deskWithRealAccount(t)
+	inDemo := d.playing("demo")
+	inDemo.types("", "status", 1, "no demo answers")
+	startAccounts(d, "playground --accounts shop,acme")
+	demo := d.begin(nil, "", "demo", "--open=false", "--user", "ada")
+	eventually.True(t, "the demo names the command", func() bool {
+		return strings.Contains(demo.stdout.String(), "ISTHMUS_PLAY=demo isthmus status") || demo.Exited()
+	})
+	inDemo.awaitsWords("status", "analytics")
+	inDemo.awaitsWords("consume game-events -n 1", "{")
+	inDemo.runs("why game-events --group analytics")
+	console := inDemo.begin(nil, "", "console", "--open=false")
+	eventually.True(t, "the console has a link", func() bool { return strings.Contains(console.stdout.String(), "http://127.0.0.1:") })
+	d.playing("shop").lacks("", "topic list", "game-events")
+
+	// Without the variable, a command must not answer for the demo as if that were the cluster.
+	d.types("", "status --context= --control 127.0.0.1:1", 1, "no control plane", "export ISTHMUS_PLAY=demo", "export ISTHMUS_PLAY=shop")
+	demo.stops()
+	inDemo.types("", "status", 1, "no demo answers")
+}
