@@ -166,8 +166,8 @@ func TestAMirrorsFirstGrantTakesNothingAway(t *testing.T) {
 	// The commands of one log entry have one time, and no write can come between them.
 	times := map[string]int{}
 	_, audit, _ := command(t, "audit", "-o", "json", "--control", l.controlAddr())
-	for _, e := range decode[[]struct{ Time, Detail string }](t, audit) {
-		if strings.Contains(e.Detail, "prod-produce-default") || strings.Contains(e.Detail, "export-") {
+	for line := range strings.Lines(audit) {
+		if e := decode[struct{ Time, Detail string }](t, line); strings.HasPrefix(e.Detail, "put grant") {
 			times[e.Time]++
 		}
 	}
