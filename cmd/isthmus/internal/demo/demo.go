@@ -49,7 +49,7 @@ type Demo struct {
 
 	published bool // commands can find the demo
 
-	cutShort atomic.Bool     // an interrupt came before the consumer had caught up
+	cutShort atomic.Bool     // the consumer had no time or no access to catch up
 	life     context.Context // of the actions started from the page
 	end      context.CancelFunc
 
@@ -227,7 +227,7 @@ func (d *Demo) Run(ctx context.Context, duration time.Duration, o Output) error 
 		fmt.Fprintf(o.Out, "\n%d events produced, %d consumed, %d lost, %d duplicated, %d reordered; thief: %d attempts, %d denied\n",
 			result.Produced, result.Consumed, result.Lost, result.Duplicated, result.Reordered, result.Thief.Attempts, result.Thief.Denied)
 		if result.Unread > 0 {
-			fmt.Fprintf(o.Out, "%d events were not read yet when the demo was interrupted\n", result.Unread)
+			fmt.Fprintf(o.Out, "%d events were not read yet when the demo ended\n", result.Unread)
 		}
 	}
 	if err == nil && result.Lost+result.Duplicated+result.Reordered > 0 {
@@ -276,10 +276,11 @@ func (d *Demo) runLoad(ctx context.Context, duration time.Duration, o Output) er
 	if d.revoked() && ctx.Err() == nil { // the consumer must read everything that was acknowledged
 		err = errors.Join(err, d.restore())
 	}
-	for d.load.ledger.Counts().Lost > 0 && settling.Err() == nil {
+	refused := d.lacksGrant()
+	for !refused && d.load.ledger.Counts().Lost > 0 && settling.Err() == nil {
 		time.Sleep(20 * time.Millisecond)
 	}
-	d.cutShort.Store(interrupted(settling))
+	d.cutShort.Store(refused || interrupted(settling))
 	settled(nil)
 	return errors.Join(err, <-read, <-filtered)
 }

@@ -166,8 +166,7 @@ func (l *load) read(ctx context.Context, brokers ...string) error {
 
 func (l *load) consumed(r *kgo.Record) {
 	var e gameEvent
-	if err := json.Unmarshal(r.Value, &e); err != nil {
-		l.fail(fmt.Errorf("decode the event at %s/%d, offset %d: %w", r.Topic, r.Partition, r.Offset, err))
+	if json.Unmarshal(r.Value, &e) != nil || e.Sent == 0 { // the user may write to the topic too. A damaged event counts as lost
 		return
 	}
 	l.ledger.Consumed(e.Stream, e.Sequence)

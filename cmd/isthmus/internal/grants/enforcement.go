@@ -8,6 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // A cluster without bindings may let every group use the share default. Anyone who writes access rules there would assume that they
@@ -48,6 +49,24 @@ func Putting(ctx context.Context, o *cli.Operator, before client.AccessConfig, p
 	}
 	NoteLost(o, lost, "has lost")
 	return nil
+}
+
+// PutTogether stores grants with one request, and returns those that were stored. With a request for each, the cluster's first grant would
+// refuse the writes that the second allows.
+func PutTogether(ctx context.Context, o *cli.Operator, all []client.AccessGrant) (stored []client.AccessGrant, err error) {
+	changes := make([]*controlpb.WallChange, len(all))
+	for i, g := range all {
+		changes[i] = g.Put()
+	}
+	refusals, err := o.Client.PutAll(ctx, changes)
+	for i, refusal := range refusals {
+		if refusal == nil {
+			stored = append(stored, all[i])
+		} else {
+			err = errors.Join(err, fmt.Errorf("put grant %s: %w", all[i].Name, refusal))
+		}
+	}
+	return stored, err
 }
 
 // LostAccess is a role in which running agents of a group have no grant for the share default.

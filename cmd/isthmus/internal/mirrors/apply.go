@@ -82,6 +82,11 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 	if err := o.ConfirmOnTerminal(cmd, cloud.Yes || len(lines) == 0, "create this"); err != nil {
 		return made, err
 	}
+	if p.Question != "" && len(lines) > 0 {
+		if err := cloud.AskAhead(cmd, o, p.Question); err != nil {
+			return made, err
+		}
+	}
 	if p.newShare {
 		if err := step(o, func(ctx context.Context) error { return o.Client.PutShare(ctx, p.share) }); err != nil {
 			return made, fmt.Errorf("create share %s: %w", p.share.Name, err)
@@ -127,18 +132,7 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 // putGrants creates grants. It fails if a group has yet to accept one.
 func putGrants(o *cli.Operator, all []client.AccessGrant) error {
 	return step(o, func(ctx context.Context) error {
-		// One request, because after the cluster's first grant, a write is refused until its own grant has come.
-		changes := make([]*controlpb.WallChange, len(all))
-		for i, g := range all {
-			changes[i] = g.Put()
-		}
-		refusals, err := o.Client.PutAll(ctx, changes)
-		for i, refusal := range refusals {
-			if refusal != nil {
-				err = errors.Join(err, fmt.Errorf("create grant %s: %w", all[i].Name, refusal))
-			}
-		}
-		if err != nil {
+		if _, err := grants.PutTogether(ctx, o, all); err != nil {
 			return err
 		}
 		w, err := o.Client.AccessConfig(ctx)
@@ -170,11 +164,8 @@ func (p *Plan) createRoles(o *cli.Operator, cmd *cobra.Command, cloud *setup.Fla
 		cloud.Role = ""
 	}
 	for _, r := range p.roles {
-		if r.BucketRoleResult, err = setup.BucketRole(o, cmd, cloud, r.Share, r.Group, r.Access); errors.Is(err, setup.ErrDeclined) {
-			err = errors.New("it got no yes (in a script, give --yes or --print)")
-		}
-		if err != nil {
-			return made, fmt.Errorf("share and grants are there, but a role at the bucket is not: %w. Create it with %s, and then try again", err, cloudsetup.RoleCommand(r.Share, r.Group, r.Access))
+		if r.BucketRoleResult, err = setup.BucketRole(o, cmd, cloud, r.Share, r.Group, r.Access); err != nil {
+			return made, fmt.Errorf("share and grants are there, but a role at the bucket is not: %w. Create it with %s, and then try again", setup.AfterChanges(err), cloudsetup.RoleCommand(r.Share, r.Group, r.Access))
 		}
 		made = append(made, r)
 	}

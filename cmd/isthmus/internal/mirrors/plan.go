@@ -44,6 +44,9 @@ type Order struct {
 
 // Plan is what an order still lacks.
 type Plan struct {
+	// Question is set if the plan is of no use without the yes to a later question. A script then gives that answer before anything is created.
+	Question string
+
 	order    Order
 	mirrors  []planned
 	share    client.Share

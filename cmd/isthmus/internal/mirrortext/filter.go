@@ -112,8 +112,18 @@ func (m Mirror) NothingPassed() string {
 	if c.Passed > 0 || c.Failed+c.Lacking+m.Misfits == 0 || m.State != Following {
 		return ""
 	}
-	return fmt.Sprintf("no record has passed the filter of mirror %s so far: %s failed a condition, %s lacked its field, and the filter couldn't judge %s. "+
-		"Check the spelling and the letter case. This shows why: isthmus mirror alter %[1]s --dry-run", m.Topic, words.Count(c.Failed), words.Count(c.Lacking), words.Count(m.Misfits))
+	var causes []string
+	for i, n := range []int64{c.Failed, c.Lacking, m.Misfits} {
+		if n > 0 {
+			causes = append(causes, words.Count(n)+[]string{" failed a condition", " lacked the field of a condition", " couldn't be judged"}[i])
+		}
+	}
+	check := "the spelling and the letter case"
+	if c.Failed+c.Lacking == 0 {
+		check = "that the values have the filter's --format"
+	}
+	return fmt.Sprintf("no record has passed the filter of mirror %s so far: %s. Check %s. This shows why: isthmus mirror alter %[1]s --dry-run",
+		m.Topic, strings.Join(causes, ", "), check)
 }
 
 // Misfits are the records of a partition that a filter has withheld, because it couldn't judge them.

@@ -79,12 +79,7 @@ func Publish(at Address, p Playground, mux *http.ServeMux, base string) (withdra
 	if err != nil {
 		return nil, fmt.Errorf("write the playground's address: %w", err)
 	}
-	return func() error {
-		if now, err := os.ReadFile(file); err == nil && string(now) != base+path { // a later demo has taken the file
-			return nil
-		}
-		return os.RemoveAll(file)
-	}, nil
+	return func() error { return os.RemoveAll(file) }, nil
 }
 
 func respond(w http.ResponseWriter, answer any, err error) {
@@ -108,7 +103,7 @@ func Find(ctx context.Context, at Address) (*Player, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Player{url: string(address)}
+	p := &Player{Of: at, url: string(address)}
 	if err := p.call(ctx, findTimeout, "/accounts", nil, &p.All); err != nil {
 		return nil, err
 	}

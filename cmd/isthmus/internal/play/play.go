@@ -25,6 +25,9 @@ const Demo = "demo"
 // Start is the command that messages suggest.
 const Start = "isthmus playground --accounts shop,analytics,ads"
 
+// ErrDemoIsFull refuses an account that a command wants to add to the demo.
+var ErrDemoIsFull = errors.New("the demo takes no further accounts: try that with " + Start)
+
 // Account is a made-up AWS account.
 type Account struct {
 	Name, ID string
@@ -39,6 +42,7 @@ type Player struct {
 	Account
 	All      []Account // the first owns the cluster and the bucket
 	Commands []string  // the first words of the commands that use an account
+	Of       Address   // the playground, or the demo
 	url      string
 }
 
@@ -77,6 +81,9 @@ func (p *Player) Named(name string) (Account, error) {
 		if strings.EqualFold(a.Name, name) || a.ID == strings.NewReplacer("-", "", " ", "").Replace(name) {
 			return a, nil
 		}
+	}
+	if p.Of == OfDemo {
+		return Account{}, fmt.Errorf("%q: %w", name, ErrDemoIsFull)
 	}
 	return Account{}, fmt.Errorf("%q: the playground has only the accounts %s", name, List(p.All))
 }

@@ -141,20 +141,35 @@ var ErrDeclined = errors.New("nothing was changed")
 
 var errNoAnswer = fmt.Errorf("%w: no answer came (in a script, give --yes or --print)", ErrDeclined)
 
-// ExpectAnswer is for a command that changes something before it calls Decide. It fails if a script has no answer for Decide, or a no.
-func (f *Flags) ExpectAnswer(cmd *cobra.Command) (err error) {
+// AskAhead is for a command that changes something before it calls Decide, and has no terminal on which to ask about that. It fails
+// unless Decide will go on. The answer stays for Decide, because scripts give only one.
+func (f *Flags) AskAhead(cmd *cobra.Command, o *cli.Operator, question string) (err error) {
 	if f.Yes || f.Print != "" || cli.ConsoleClient(cmd.Context()) != nil || cli.CanAsk(cmd) {
 		return nil
 	}
-	switch f.ahead, err = f.ReadLine(cmd); {
+	fmt.Fprintf(o.Err, "\n  %s [yes / no] ", question)
+	f.ahead, err = f.ReadLine(cmd)
+	fmt.Fprintln(o.Err)
+	switch answer := answerIn(f.ahead); {
 	case errors.Is(err, io.EOF):
 		return errNoAnswer
 	case err != nil:
 		return fmt.Errorf("%w: %w", ErrDeclined, err)
-	case !slices.Contains([]string{"y", "yes", "p", "print", AsShell, AsTerraform}, answerIn(f.ahead)):
+	case answer == "y" || answer == "yes":
+	case !slices.Contains([]string{"p", "print", AsShell, AsTerraform}, answer):
 		return ErrDeclined
+	case play.Current() != nil:
+		return errPrintsNothing
 	}
 	return nil
+}
+
+// AfterChanges rewords a refused question for a command that has changed something before it asked.
+func AfterChanges(err error) error {
+	if errors.Is(err, ErrDeclined) {
+		return errors.New("it got no yes (in a script, give --yes or --print)")
+	}
+	return err
 }
 
 // answerIn returns the word in a line of input.

@@ -52,7 +52,7 @@ func (in *inquiry) agents() Check {
 		return Check{Result: Yes, Title: "Its agents are running"}
 	case in.hidden():
 		return Check{Result: Unknown, Title: "Its agents must be running"}
-	case play.Current() != nil:
+	case play.Current() != nil && play.Current().Of == play.OfPlayground:
 		return Check{Result: No, Title: "No agent is running with the role " + in.Access, advice: "The playground starts an agent after the account has joined and passed the check of the bucket."}
 	}
 	return Check{

@@ -27,7 +27,7 @@ func TestAFailedCheckOfAnInvitationIsNamedWithItsRepair(t *testing.T) {
 		Cluster:  Cluster{Report: &overview.Report{Invitations: []client.Invitation{refused}}},
 		Question: Question{Group: "lab", Access: "fetch"}, share: "orders", access: client.GroupAccess{Allowed: true}, known: &reach.Map{},
 	}
-	if c := in.bucket(); c.Result != Warning || !strings.Contains(c.Command, "--restore") || !strings.Contains(c.Text, "doctor --report with the group's --role-arn") {
+	if c := in.bucket(); c.Result != Warning || !strings.Contains(c.Command, "--restore") || !strings.Contains(c.advice, "doctor --report with the group's --role-arn") {
 		t.Errorf("without agents: %+v", c)
 	}
 	in.access.Agents = 1

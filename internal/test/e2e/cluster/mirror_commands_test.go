@@ -157,23 +157,36 @@ func TestCommandsMoveOverFromKafka(t *testing.T) {
 	}
 }
 
+// grantsCameTogether checks that the cluster's grants have one time, as the commands of one log entry do. No write can come between those.
+func (l *testCluster) grantsCameTogether(n int) {
+	l.t.Helper()
+	times := map[string]int{}
+	_, audit, _ := command(l.t, "audit", "-o", "json", "--control", l.controlAddr())
+	for line := range strings.Lines(audit) {
+		if e := decode[struct{ Time, Detail string }](l.t, line); strings.HasPrefix(e.Detail, "put grant") {
+			times[e.Time]++
+		}
+	}
+	if !slices.Equal(slices.Collect(maps.Values(times)), []int{n}) {
+		l.t.Errorf("%d grants didn't come together: %v", n, times)
+	}
+}
+
+func TestTheFirstGrantsComeTogether(t *testing.T) {
+	t.Parallel()
+	l := startControl(t)
+	l.operate("topic", "create", "a", "b")
+	l.prints("grant create --group prod --access write --topic a --topic b", "this was the first grant")
+	l.grantsCameTogether(2)
+}
+
 func TestAMirrorsFirstGrantTakesNothingAway(t *testing.T) {
 	t.Parallel()
 	l := startControl(t)
 	l.addAgent("prod-1", "prod", rolesOf("produce"))
 	l.operate("topic", "create", "events", "other")
 	l.prints("mirror create copy --from events --share out --group export --wait 0", "first grant", "and create topics", "whole share default", "no group maintains share out", "nothing is copied without one")
-	// The commands of one log entry have one time, and no write can come between them.
-	times := map[string]int{}
-	_, audit, _ := command(t, "audit", "-o", "json", "--control", l.controlAddr())
-	for line := range strings.Lines(audit) {
-		if e := decode[struct{ Time, Detail string }](t, line); strings.HasPrefix(e.Detail, "put grant") {
-			times[e.Time]++
-		}
-	}
-	if len(times) != 1 || slices.Collect(maps.Values(times))[0] < 3 {
-		t.Errorf("the first grants don't come together: %v", times)
-	}
+	l.grantsCameTogether(3)
 	l.prints("access events", "prod-produce-default", "export-fetch-events")
 	l.prints("mirror alter copy --group other", "other-fetch-events", "other-produce-copy", "altered mirror copy")
 

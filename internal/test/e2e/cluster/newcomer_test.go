@@ -3,6 +3,7 @@
 package cluster
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
@@ -31,12 +32,20 @@ func TestAScriptWithoutAYesLeavesNoMirror(t *testing.T) {
 	d = d.playing("shop")
 	d.types(`{"id":1}`+"\n", "produce orders --create", 0)
 	const invite = "invite create acme --account acme --topic orders --keep id"
-	d.types("", invite, 1, "nothing was changed", "give --yes")
+	d.types("", invite, 1, "This creates", "keeps id", "invite AWS 333333333333 to read it? [yes / no]", "nothing was changed", "give --yes")
+	d.types("print\n", invite, 1, "prints no plans")
 	d.types("no\n", invite, 1, "nothing was changed")
 	d.lacks("", "share list", "for-acme")
 	d.lacks("", "grant list", "for-acme")
 	if said := d.lacks("\ufeffYes\r\n", invite, "source-policy", "The role is ready", "warning"); !invitationText.MatchString(said) {
 		t.Errorf("one yes doesn't invite:\n%s", said)
+	}
+
+	// A grant needs no yes, so only its role is missing.
+	d.playing("acme").runs("join --yes " + invitationText.FindString(d.runs(invite+" --yes")))
+	said := d.lacks("", "grant create --group acme --access read --topic orders --keep id --mirror-share second", "nothing was changed")
+	if !strings.Contains(said, "mirror and grant are there") {
+		t.Errorf("it doesn't say what it has created:\n%s", said)
 	}
 }
 
@@ -47,14 +56,22 @@ func TestAFilterThatPassesNothingIsReported(t *testing.T) {
 	d = d.playing("shop")
 	d.types(`{"id":1,"tenant":"acme"}`+"\n", "produce orders --create", 0)
 	const warning = "no record has passed the filter"
-	// A busy machine may not get through the source while the command waits.
-	said := d.lacks("", "invite create acme --account acme --topic orders --where tenant=Acme --yes")
-	if !strings.Contains(said, warning) && !strings.Contains(said, "hasn't got through its source yet") {
+	const invite = "invite create %s --account acme --topic orders --where tenant=Acme --yes"
+	d.runs(fmt.Sprintf(invite, "acme"))
+	said, tries := "", 0
+	eventually.True(t, "an invitation warns", func() bool { // a busy machine may not get through the source while the command waits
+		tries++
+		said = d.lacks("", fmt.Sprintf(invite, fmt.Sprint("acme", tries)))
+		return strings.Contains(said, warning) || !strings.Contains(said, "hasn't got through its source yet")
+	})
+	if !strings.Contains(said, warning) {
 		t.Errorf("the invitation doesn't warn:\n%s", said)
 	}
 	d.awaitsWords("mirror describe orders-for-acme", warning+" of mirror orders-for-acme so far: 1 failed a condition")
 	d.runs("mirror alter orders-for-acme --dry-run", "1 failed a condition")
-	d.runs("mirror create misspelt --from orders --share out --where tennant=acme --wait 1m --yes", warning, "1 lacked its field")
+	d.runs("mirror create misspelt --from orders --share out --where tennant=acme --wait 1m --yes", warning, "so far: 1 lacked the field of a condition. Check the spelling")
+	d.types("no JSON\n", "produce lines --create", 0)
+	d.runs("mirror create unread --from lines --share out --keep id --wait 1m --yes", warning, "so far: 1 couldn't be judged", "--format")
 	d.types(`{"id":2,"tenant":"Acme"}`+"\n", "produce orders", 0)
 	d.awaitsWords("mirror describe orders-for-acme", "1 passed")
 	d.lacks("", "mirror describe orders-for-acme", warning)
@@ -99,9 +116,21 @@ func TestCommandsFindTheDemo(t *testing.T) {
 	console := inDemo.begin(nil, "", "console", "--open=false")
 	eventually.True(t, "the console has a link", func() bool { return strings.Contains(console.stdout.String(), "http://127.0.0.1:") })
 	d.playing("shop").lacks("", "topic list", "game-events")
+	inDemo.types("", "invite create acme --account 333333333333 --topic game-events --yes", 2, "the demo takes no further accounts")
+	d.runs("demo --open=false --for 1s", "they find another demo")
+
+	// What a user does to the demo is no fault of the demo.
+	prod := regexp.MustCompile(`bootstrap.servers=([\d.:]+)`).FindStringSubmatch(demo.stdout.String())[1]
+	inDemo.types("{}\nmine\n", "produce game-events --brokers "+prod, 0)
+	inDemo.awaitsWords("consume game-events --grep ^mine", "mine")
+	inDemo.runs("revoke analytics --yes")
+	eventually.True(t, "analytics falls behind", func() bool { return regexp.MustCompile(`lag \d{4}`).MatchString(demo.stdout.String()) })
 
 	// Without the variable, a command must not answer for the demo as if that were the cluster.
 	d.types("", "status --context= --control 127.0.0.1:1", 1, "no control plane", "export ISTHMUS_PLAY=demo", "export ISTHMUS_PLAY=shop")
 	demo.stops()
+	if said := demo.stdout.String(); !strings.Contains(said, " 0 lost, 0 duplicated") {
+		t.Error(said)
+	}
 	inDemo.types("", "status", 1, "no demo answers")
 }

@@ -37,7 +37,7 @@ func TestPictureOfTheDemo(t *testing.T) {
 	proc.Start(t, command(t, nil, program(t), "demo", "--open=false", "--http", page))
 	time.Sleep(20 * time.Second)
 	b := openTab(t, startBrowser(t), "http://"+page+"/")
-	b.do(chromedp.EmulateViewport(1280, 640))
+	b.do(chromedp.EmulateViewport(1280, 540))
 	time.Sleep(5 * time.Second)
 	savePicture(t, b, "docs/start/demo.png")
 }

@@ -46,7 +46,7 @@ func grantMirrors(ctx context.Context, o *cli.Operator, cmd *cobra.Command, clou
 	role := mirrors.Role{Share: all[0].Share, Group: all[0].Group, Access: grants.Fetch}
 	if !w.Open {
 		if role.BucketRoleResult, err = setup.BucketRole(o, cmd, cloud, role.Share, role.Group, role.Access); err != nil {
-			return fmt.Errorf("mirror and grant are there, but the group's role at the bucket is not: %w (%s creates it)", err, cloudsetup.RoleCommand(role.Share, role.Group, role.Access))
+			return fmt.Errorf("mirror and grant are there, but the group's role at the bucket is not: %w (%s creates it)", setup.AfterChanges(err), cloudsetup.RoleCommand(role.Share, role.Group, role.Access))
 		}
 		made.Roles = append(made.Roles, role)
 	}

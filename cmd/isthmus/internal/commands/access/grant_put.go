@@ -3,6 +3,7 @@ package access
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -86,18 +87,26 @@ func confirmGrants(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes
 func putGrants(o *cli.Operator, w client.AccessConfig, all []client.AccessGrant, done func(old, g client.AccessGrant) error) error {
 	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
 	defer cancel()
-	have := grants.ByName(w)
-	for _, g := range all {
-		if err := grants.Putting(ctx, o, w, func() error { return o.Client.PutGrant(ctx, g) }); err != nil {
-			return err
+	var stored []client.AccessGrant
+	var refused error
+	err := grants.Putting(ctx, o, w, func() error {
+		if stored, refused = grants.PutTogether(ctx, o, all); len(stored) == 0 {
+			return refused
 		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	have := grants.ByName(w)
+	for _, g := range stored {
 		grants.NoteTableRole(o, w, have[g.Name], g)
 		if err := done(have[g.Name], noteOffers(ctx, o, g)[0]); err != nil {
-			return err
+			return errors.Join(err, refused)
 		}
 	}
-	noteUnbound(ctx, o, all)
-	return nil
+	noteUnbound(ctx, o, stored)
+	return refused
 }
 
 // noteUnbound prints a note for each grant that the bindings of its group make useless. An error is only a note too.

@@ -90,14 +90,17 @@ func wholeHelp(line []string) func(*cobra.Command, error) error {
 		if unknown, ok := errors.AsType[*pflag.NotExistError](err); !ok || unknown.GetSpecifiedName() != allFlag {
 			return cli.FlagFault(cmd, err)
 		}
-		if cmd.Name() == "help" {
-			if about, rest, _ := cmd.Root().Find(cmd.Flags().Args()); len(rest) == 0 { // the rest is a word that is no command
-				about.InitDefaultHelpFlag()
-				writeHelp(about, true)
-				return nil
-			}
+		if end := slices.Index(line, "--"); end >= 0 {
+			line = line[:end]
 		}
-		if !slices.Contains(line, "--help") && !slices.Contains(line, "-h") {
+		switch {
+		case cmd.Name() == "help":
+			path := slices.DeleteFunc(slices.Clone(line), func(word string) bool { return word == "help" || strings.HasPrefix(word, "-") })
+			if cmd, _, err = cmd.Root().Find(path); err != nil {
+				return cli.UsageError(err)
+			}
+			cmd.InitDefaultHelpFlag()
+		case !slices.Contains(line, "--help") && !slices.Contains(line, "-h"):
 			return cli.FlagFault(cmd, err)
 		}
 		writeHelp(cmd, true)

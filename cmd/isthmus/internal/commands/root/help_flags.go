@@ -54,6 +54,8 @@ var usualFlags = map[string]string{
 	"bench produce":      "for rate record-size partitions clients compression topic output",
 	"catalog":            "listen advertise glue config",
 	"consume":            "follow from last max consumer-group partition key where grep output",
+	"context alter":      "control control-pin control-ca login brokers tls sasl-user sasl-password-file unset",
+	"context create":     "control control-pin control-ca login brokers tls sasl-user sasl-password-file use",
 	"control":            "bucket data-dir diskless cluster listen advertise id peers sts-regions tls-cert tls-key config",
 	"cost":               "write read retention cloud region zones partitions compression since output",
 	"doctor":             "bucket cluster share group role role-arn external-id kms-key report output",

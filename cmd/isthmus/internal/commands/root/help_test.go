@@ -108,6 +108,7 @@ func TestHelpBeginsWithOneScreen(t *testing.T) {
 var shownFlag = regexp.MustCompile(`(?m)^  (?:-\w,|   ) --([\w-]+)`)
 
 func flagsIn(help string) (names []string) {
+	help = regexp.MustCompile(`(?s)\nExamples:\n.*?\n\n`).ReplaceAllString(help, "\n")
 	for _, found := range shownFlag.FindAllStringSubmatch(help, -1) {
 		names = append(names, found[1])
 	}
@@ -152,7 +153,7 @@ func TestHelpShowsTheUsualFlagsAndLeadsToTheRest(t *testing.T) {
 func TestAllIsOnlyForHelp(t *testing.T) {
 	for line, whole := range map[string]bool{
 		"invite create --help": false, "help invite create": false, "invite create --help --all": true, "invite create --all -h": true,
-		"help invite create --all": true, "invite create acme --topic t --help --all": true, "acl delete --help": false, "acl delete --all --help": true,
+		"help invite create --all": true, "help --all invite create": true, "invite create acme --topic t --help --all": true, "acl delete --help": false, "acl delete --all --help": true,
 	} {
 		if code, stdout, stderr := command(t, strings.Fields(line)...); code != 0 || slices.Contains(flagsIn(stdout), "login-region") != whole {
 			t.Errorf("isthmus %s: code %d, and the whole help is not %v:\n%s%s", line, code, whole, stdout, stderr)
@@ -161,7 +162,7 @@ func TestAllIsOnlyForHelp(t *testing.T) {
 	if _, stdout, _ := command(t, "invite", "create", "--help"); !slices.Equal(flagsIn(stdout)[:2], []string{"account", "topic"}) {
 		t.Errorf("the flags that every invitation needs don't come first:\n%s", stdout)
 	}
-	if code, _, stderr := command(t, "topic", "delete", "orders", "--all"); code != 2 || !strings.Contains(stderr, "unknown flag: --all") {
+	if code, _, stderr := command(t, "topic", "delete", "orders", "--all", "--", "--help"); code != 2 || !strings.Contains(stderr, "unknown flag: --all") {
 		t.Errorf("code %d: %s", code, stderr)
 	}
 }

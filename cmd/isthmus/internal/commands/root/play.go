@@ -26,7 +26,7 @@ func playAccount(cmd *cobra.Command) error {
 	}
 	f := cmd.Flags()
 	if f.Changed(cli.ContextFlag) || path[1] == "context" {
-		return usage.Error{Err: fmt.Errorf("contexts are for real clusters, and this terminal plays an account of a playground: leave it with unset %s", play.Variable)}
+		return usage.Error{Err: fmt.Errorf("contexts are for real clusters, and this terminal plays an account of a playground or a demo: leave it with unset %s", play.Variable)}
 	}
 	if err := play.Become(cmd.Context(), name); err != nil {
 		return err

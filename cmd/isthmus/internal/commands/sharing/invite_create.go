@@ -152,9 +152,7 @@ func (f *inviteFlags) mirror(ctx context.Context, o *cli.Operator, cmd *cobra.Co
 	if _, err := f.route(cmd, draft); err != nil {
 		return made, err
 	}
-	if err := cloud.ExpectAnswer(cmd); err != nil { // or a script would leave a mirror that nobody reads
-		return made, err
-	}
+	plan.Question = fmt.Sprintf("Create this, and invite %s to read it?", r.Account)
 	all[0].Name = cmp.Or(f.name, invite.Name(all[0]))
 	return plan.Apply(o, cmd, cloud)
 }

@@ -92,7 +92,7 @@ read every game event. Ctrl-C waits only a second for that, and reports the rest
 		if err != nil {
 			return cli.UnlessInterrupted(cmd.Context(), err, logger)
 		}
-		if withdraw, fault := d.Publish(dir, cluster.variables()); fault != nil { // the demo also runs without a home directory
+		if withdraw, fault := d.Publish(cmd.Context(), dir, cluster.variables()); fault != nil { // the demo also runs without a home directory
 			fmt.Fprintf(cmd.ErrOrStderr(), "note: commands in other terminals can't find this demo: %v\n", fault)
 		} else {
 			defer func() { err = errors.Join(err, withdraw()) }()
