@@ -293,6 +293,17 @@ func TestOneObjectKeepsNoOthersWaiting(t *testing.T) {
 	})
 }
 
+func TestOnlyARepeatedFailureOfASweepIsAnError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newFixture(t)
+		b.tasks = []Task{{Number: 1, Kind: Sweep, Share: "new"}, {Number: 2, Kind: Sweep, Share: "new"}}
+		b.run(time.Minute)
+		if first, second, _ := strings.Cut(b.log.String(), "\n"); !strings.Contains(first, "WARN") || !strings.Contains(second, "ERROR") {
+			t.Errorf("the log: %s", b.log)
+		}
+	})
+}
+
 // TestAFaultyShareIsSkipped while the others continue. The log names the share and the object.
 func TestAFaultyShareIsSkipped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

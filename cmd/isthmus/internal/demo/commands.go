@@ -5,11 +5,8 @@ import (
 	"errors"
 	"maps"
 	"net/http"
-	"slices"
-	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
-	"github.com/isthmusdata/isthmus/control/client"
 )
 
 // player lets commands in other terminals be the demo's operator, and clients of analytics.
@@ -44,12 +41,4 @@ func (d *Demo) Publish(ctx context.Context, dir string, login map[string]string)
 	withdraw, err = play.Publish(play.OfDemo, player{account, d.load}, calls, "http://"+d.page.Addr())
 	d.published = err == nil
 	return withdraw, err
-}
-
-// lacksGrant reports whether analytics is known to have lost its grant, as after a command or a form of the console.
-func (d *Demo) lacksGrant() bool {
-	ctx, cancel := context.WithTimeout(d.life, time.Second)
-	defer cancel()
-	answer, err := d.accounts.operator.Access(ctx, client.AccessQuery{Topic: topicName, Group: analytics.name})
-	return err == nil && !slices.ContainsFunc(answer.Groups, func(a client.GroupAccess) bool { return a.Allowed })
 }

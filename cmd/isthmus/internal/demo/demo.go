@@ -212,6 +212,7 @@ func (d *Demo) Run(ctx context.Context, duration time.Duration, o Output) error 
 	if !o.JSON {
 		fmt.Fprintf(o.Out, "page       %s\nproduce    bootstrap.servers=%s (group prod, produce-only)\nconsume    bootstrap.servers=%s (group analytics, fetch-only)\nbucket     %s\n",
 			d.URL(), strings.Join(d.brokers(prod), ","), strings.Join(d.brokers(analytics), ","), d.accounts.bucketURL())
+		fmt.Fprintln(o.Out, "thief      tries forbidden requests with the credentials of both groups' agents")
 		if d.published {
 			fmt.Fprintf(o.Out, "commands   %s (in another terminal)\n", play.As(play.Demo, "isthmus status"))
 		}
@@ -276,11 +277,13 @@ func (d *Demo) runLoad(ctx context.Context, duration time.Duration, o Output) er
 	if d.revoked() && ctx.Err() == nil { // the consumer must read everything that was acknowledged
 		err = errors.Join(err, d.restore())
 	}
-	refused := d.lacksGrant()
-	for !refused && d.load.ledger.Counts().Lost > 0 && settling.Err() == nil {
+	for d.load.ledger.Counts().Lost > 0 && settling.Err() == nil {
 		time.Sleep(20 * time.Millisecond)
 	}
-	d.cutShort.Store(refused || interrupted(settling))
+	stalled := d.load.stalled()
+	if d.cutShort.Store(stalled != nil || interrupted(settling)); !interrupted(settling) {
+		err = errors.Join(err, stalled)
+	}
 	settled(nil)
 	return errors.Join(err, <-read, <-filtered)
 }
@@ -377,7 +380,7 @@ type Result struct {
 	Produced    int64   `json:"produced"`
 	Consumed    int64   `json:"consumed"`
 	Lost        int64   `json:"lost"`
-	Unread      int64   `json:"unread,omitempty"` // acknowledged, but an interrupt came before the consumer got to them
+	Unread      int64   `json:"unread,omitempty"` // acknowledged, but the consumer had no time or no access to read them
 	Duplicated  int64   `json:"duplicated"`
 	Reordered   int64   `json:"reordered"`
 	ProduceP50  float64 `json:"produce_p50_ms"`

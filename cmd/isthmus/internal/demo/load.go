@@ -68,6 +68,7 @@ type load struct {
 	produce  *hdrhistogram.Histogram // microseconds to the acknowledgement
 	endToEnd *hdrhistogram.Histogram // microseconds from sent to consumed
 	failed   error                   // the first failure of either client
+	refusal  error                   // the consumer's last error since its last record
 	lastRead time.Time               // when the consumer got its last record
 
 	positions [partitions]int64 // the next offset that the consumer reads, by partition
@@ -123,6 +124,7 @@ func (l *load) send(settling context.Context, client *kgo.Client, partition int,
 		return
 	}
 	record := &kgo.Record{Topic: topicName, Partition: int32(partition), Key: fmt.Appendf(nil, "player-%d", e.Player), Value: value}
+	record.Headers = []kgo.RecordHeader{{Key: ownHeader}}
 	l.follower.sent(e, sent)
 	client.Produce(settling, record, func(r *kgo.Record, err error) {
 		if err != nil {
@@ -155,8 +157,8 @@ func (l *load) read(ctx context.Context, brokers ...string) error {
 	for ctx.Err() == nil {
 		fetches := client.PollFetches(ctx)
 		fetches.EachError(func(topic string, partition int32, err error) {
-			if ctx.Err() == nil && !errors.Is(err, context.Canceled) && !l.expectsErrors() {
-				l.fail(fmt.Errorf("consume %s/%d: %w", topic, partition, err))
+			if ctx.Err() == nil && !errors.Is(err, context.Canceled) {
+				l.refused(fmt.Errorf("consume %s/%d: %w", topic, partition, err))
 			}
 		})
 		fetches.EachRecord(l.consumed)
@@ -164,15 +166,22 @@ func (l *load) read(ctx context.Context, brokers ...string) error {
 	return nil
 }
 
+// ownHeader marks the demo's own events, because the user may write to the topic too.
+const ownHeader = "demo"
+
 func (l *load) consumed(r *kgo.Record) {
+	if len(r.Headers) == 0 || r.Headers[0].Key != ownHeader {
+		return
+	}
 	var e gameEvent
-	if json.Unmarshal(r.Value, &e) != nil || e.Sent == 0 { // the user may write to the topic too. A damaged event counts as lost
+	if err := json.Unmarshal(r.Value, &e); err != nil {
+		l.fail(fmt.Errorf("decode the event at %s/%d, offset %d: %w", r.Topic, r.Partition, r.Offset, err))
 		return
 	}
 	l.ledger.Consumed(e.Stream, e.Sequence)
 	l.follower.read(e, time.Now())
 	l.mu.Lock()
-	l.lastRead, l.positions[r.Partition] = time.Now(), r.Offset+1
+	l.lastRead, l.positions[r.Partition], l.refusal = time.Now(), r.Offset+1, nil
 	l.mu.Unlock()
 	l.measure(l.endToEnd, time.Since(time.Unix(0, e.Sent)))
 }
@@ -200,6 +209,25 @@ func (l *load) expectsErrors() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.disturbed
+}
+
+// refused takes an error of the consumer.
+func (l *load) refused(err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.refusal = err; !l.disturbed && l.failed == nil {
+		l.failed = err
+	}
+}
+
+// stalled returns an error if the consumer is behind because it is refused. Nobody knows then whether the newest events are lost.
+func (l *load) stalled() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.refusal == nil || l.ledger.Counts().Lost == 0 {
+		return nil
+	}
+	return fmt.Errorf("the newest events were not checked: %w", l.refusal)
 }
 
 // last is when the consumer got its last record.

@@ -51,9 +51,17 @@ func Putting(ctx context.Context, o *cli.Operator, before client.AccessConfig, p
 	return nil
 }
 
-// PutTogether stores grants with one request, and returns those that were stored. With a request for each, the cluster's first grant would
-// refuse the writes that the second allows.
-func PutTogether(ctx context.Context, o *cli.Operator, all []client.AccessGrant) (stored []client.AccessGrant, err error) {
+// Put stores grants up to the first that is refused, and returns those that were stored. A cluster's first grants go in one request
+// instead, or the first would refuse the writes that the second allows. One refusal then doesn't stop the others.
+func Put(ctx context.Context, o *cli.Operator, all []client.AccessGrant, first bool) (stored []client.AccessGrant, err error) {
+	if !first || len(all) < 2 {
+		for i, g := range all {
+			if err := o.Client.PutGrant(ctx, g); err != nil {
+				return all[:i], err
+			}
+		}
+		return all, nil
+	}
 	changes := make([]*controlpb.WallChange, len(all))
 	for i, g := range all {
 		changes[i] = g.Put()
@@ -62,8 +70,8 @@ func PutTogether(ctx context.Context, o *cli.Operator, all []client.AccessGrant)
 	for i, refusal := range refusals {
 		if refusal == nil {
 			stored = append(stored, all[i])
-		} else {
-			err = errors.Join(err, fmt.Errorf("put grant %s: %w", all[i].Name, refusal))
+		} else if err == nil {
+			err = fmt.Errorf("put grant %s: %w", all[i].Name, refusal)
 		}
 	}
 	return stored, err

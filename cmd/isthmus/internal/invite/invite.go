@@ -215,7 +215,7 @@ func Progress(i client.Invitation) (text, command string) {
 		if i.Detail != "" {
 			return "its line no longer works: " + i.Detail, ""
 		}
-		return "its grant has ended", "isthmus invite delete " + i.Name
+		return "its grant has expired, or was deleted or revoked", "isthmus invite delete " + i.Name
 	case client.StageReady:
 		if g.Access == "table" {
 			return "ready", ""

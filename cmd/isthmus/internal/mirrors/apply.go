@@ -94,7 +94,7 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 		made.Share = &p.share
 	}
 	made.Grants = slices.Concat(p.kept, p.grants)
-	if err := putGrants(o, made.Grants); err != nil {
+	if err := putGrants(o, made.Grants, p.enforces); err != nil {
 		if len(p.kept) > 0 { // the next plan no longer makes the first grant
 			o.Note("running this again does not give groups their access to the share default back: compare isthmus grant list with the list above")
 		}
@@ -129,10 +129,10 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 	return made, errors.Join(faults...)
 }
 
-// putGrants creates grants. It fails if a group has yet to accept one.
-func putGrants(o *cli.Operator, all []client.AccessGrant) error {
+// putGrants creates grants, which may be the cluster's first. It fails if a group has yet to accept one.
+func putGrants(o *cli.Operator, all []client.AccessGrant, first bool) error {
 	return step(o, func(ctx context.Context) error {
-		if _, err := grants.PutTogether(ctx, o, all); err != nil {
+		if _, err := grants.Put(ctx, o, all, first); err != nil {
 			return err
 		}
 		w, err := o.Client.AccessConfig(ctx)

@@ -126,7 +126,8 @@ func (r *pageReader) follow(c docpage.Command) {
 		}
 	}
 	named := contextUsed.FindStringSubmatch(text)
-	if !runsHere(r.t, text) || (named != nil && slices.Contains(r.left, named[1])) {
+	inStory := r.tour && (path == "why" || path == "revoke") // other pages don't create the groups that these name
+	if (!runsHere(r.t, text) && !inStory) || (named != nil && slices.Contains(r.left, named[1])) {
 		if path == "context create" && named != nil {
 			r.left = append(r.left, named[1])
 		}

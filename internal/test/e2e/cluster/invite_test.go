@@ -234,7 +234,7 @@ func TestInvitedAccountOfAWS(t *testing.T) {
 	analytics.types("", "join --yes --settle 0s "+line, 1, "doesn't trust isthmus-agent-analytics")
 	const repair = "share role orders --group analytics --access fetch"
 	w.owner.runs("invite list", "the check of the bucket failed", "isthmus "+repair)
-	w.owner.types("yes\n", repair, 0)
+	w.owner.types("yes\n", repair, 0, "iam source-policy", "role/isthmus-main-*-analytics-fetch")
 	colleague := w.administrator(analyticsAccount, "colleague")
 	colleague.types("\uFEFF> Hi!\r\n> isthmus join "+line[:70]+"\r\n> "+line[70:]+"\r\n> Bye.\r\n", "join - --yes", 0, "can read orders")
 	analytics.runs("join --no-create --yes "+line, "can read orders")

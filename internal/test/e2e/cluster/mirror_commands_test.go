@@ -178,6 +178,12 @@ func TestTheFirstGrantsComeTogether(t *testing.T) {
 	l.operate("topic", "create", "a", "b")
 	l.prints("grant create --group prod --access write --topic a --topic b", "this was the first grant")
 	l.grantsCameTogether(2)
+
+	full := startControl(t, func(c *controlConfig) { c.Raft.Limits.MaxGrants = 1 })
+	code, stdout, stderr := command(t, strings.Fields("grant create g --group prod --access write --topic a,b,c --control "+full.controlAddr())...)
+	if code != 1 || !strings.Contains(stdout, "created grant g") || !strings.Contains(stderr, "first grant") || strings.Count(stderr, "put grant g-") != 1 {
+		t.Errorf("one of three grants fits: code %d\n%s%s", code, stdout, stderr)
+	}
 }
 
 func TestAMirrorsFirstGrantTakesNothingAway(t *testing.T) {

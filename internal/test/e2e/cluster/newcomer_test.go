@@ -80,17 +80,18 @@ func TestAFilterThatPassesNothingIsReported(t *testing.T) {
 func TestAPartnerLearnsWhatItMayDo(t *testing.T) {
 	t.Parallel()
 	d := deskWithRealAccount(t)
-	startAccounts(d, "playground --accounts shop,acme")
+	startAccounts(d, "playground --accounts shop,acme,lab")
 	shop, acme := d.playing("shop"), d.playing("acme")
 	shop.types(`{"id":1}`+"\n", "produce orders --create", 0)
 	acme.runs("join --yes " + invitationText.FindString(shop.runs("invite create partner --account acme --topic orders --keep id --yes")))
-	if said := acme.lacks("", "why orders"); !regexp.MustCompile(`it\s+may\s+read\s+orders-for-partner`).MatchString(said) {
+	if said := acme.lacks("", "why orders"); !regexp.MustCompile(`It\s+may\s+read\s+orders-for-partner`).MatchString(said) {
 		t.Errorf("the partner isn't told of its mirror:\n%s", said)
 	}
 	acme.awaitsWords("consume orders-for-partner", `{"id":1}`)
-	shop.runs("invite delete partner", "isthmus revoke partner")
 
 	shop.runs("revoke partner --yes")
+	shop.runs("invite list", "or was deleted or revoked", "takes it off the list")
+	acme.lacks("", "topic list", "binding create")
 	eventually.True(t, "the partner is refused", func() bool {
 		return strings.Contains(acme.lacks("", "consume orders-for-partner", "GROUP"), "why orders-for-partner --group partner")
 	})
@@ -98,6 +99,9 @@ func TestAPartnerLearnsWhatItMayDo(t *testing.T) {
 	if said := shop.lacks("", "why orders-for-partner --group partner", "This command", "this command"); !strings.Contains(said, "revoke partner --undo") {
 		t.Errorf("the answer doesn't name the way back:\n%s", said)
 	}
+
+	d.playing("lab").runs("join --yes " + invitationText.FindString(shop.runs("invite create lab --account lab --topic orders --yes")))
+	shop.runs("invite delete lab", "keeps its access", "isthmus revoke lab")
 }
 
 func TestCommandsFindTheDemo(t *testing.T) {
@@ -110,6 +114,9 @@ func TestCommandsFindTheDemo(t *testing.T) {
 	eventually.True(t, "the demo names the command", func() bool {
 		return strings.Contains(demo.stdout.String(), "ISTHMUS_PLAY=demo isthmus status") || demo.Exited()
 	})
+	if said := demo.stdout.String(); !strings.Contains(said, "thief      tries") {
+		t.Errorf("the thief isn't introduced:\n%s", said)
+	}
 	inDemo.awaitsWords("status", "analytics")
 	inDemo.awaitsWords("consume game-events -n 1", "{")
 	inDemo.runs("why game-events --group analytics")

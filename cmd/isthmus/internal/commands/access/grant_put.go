@@ -90,7 +90,7 @@ func putGrants(o *cli.Operator, w client.AccessConfig, all []client.AccessGrant,
 	var stored []client.AccessGrant
 	var refused error
 	err := grants.Putting(ctx, o, w, func() error {
-		if stored, refused = grants.PutTogether(ctx, o, all); len(stored) == 0 {
+		if stored, refused = grants.Put(ctx, o, all, w.Open && len(w.Grants) == 0); len(stored) == 0 {
 			return refused
 		}
 		return nil

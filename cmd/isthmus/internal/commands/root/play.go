@@ -53,8 +53,9 @@ func howToJoin(p *play.Player) string {
 func suggestPlaying(ctx context.Context, err error) error {
 	if p := play.Current(); p != nil && p.ID != p.All[0].ID && err != nil && strings.Contains(err.Error(), "is in no binding") {
 		if p.Group != "" {
-			return fmt.Errorf("%w\nThis terminal plays %s, which has joined but can no longer log in, as after a revocation. The owner can ask why:\n  %s",
-				err, p.Name, play.As(p.All[0].Name, "isthmus why TOPIC --group "+p.Group))
+			refusal, _, _ := strings.Cut(err.Error(), ": isthmus binding create") // which this account can't run
+			return fmt.Errorf("%s\nThis terminal plays %s, which has joined but can no longer log in, as after a revocation. The owner can ask why:\n  %s",
+				refusal, p.Name, play.As(p.All[0].Name, "isthmus why TOPIC --group "+p.Group))
 		}
 		return fmt.Errorf("%w\nThis terminal plays %s, which must join first. %s", err, p.Name, howToJoin(p))
 	}
