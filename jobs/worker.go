@@ -131,11 +131,11 @@ func (w *taskLoop) next(ctx context.Context) bool {
 	case err != nil && len(r.Left) < len(t.Keys):
 		w.deps.Log.Error("some objects could not be deleted and will be retried", "share", t.Share, "objects", len(r.Left), "error", err)
 	case err != nil:
-		w.backOff(t.Share)
 		level := slog.LevelError
-		if t.Kind == Sweep && w.backoffs[t.Share].last == w.cfg.RestMin { // a new share is swept at once, often before it has its role
+		if _, again := w.backoffs[t.Share]; t.Kind == Sweep && !again { // a new share is swept at once, often before it has its role
 			level = slog.LevelWarn
 		}
+		w.backOff(t.Share)
 		w.deps.Log.Log(ctx, level, "task failed and will be retried", "share", t.Share, "task", string(t.Kind), "rest", w.backoffs[t.Share].last, "error", err)
 	case lost != nil:
 		w.deps.Log.Warn("cannot report the result of a task; it may run again", "share", t.Share, "task", string(t.Kind), "error", lost)

@@ -70,8 +70,8 @@ func Put(ctx context.Context, o *cli.Operator, all []client.AccessGrant, first b
 	for i, refusal := range refusals {
 		if refusal == nil {
 			stored = append(stored, all[i])
-		} else if err == nil {
-			err = fmt.Errorf("put grant %s: %w", all[i].Name, refusal)
+		} else {
+			err = errors.Join(err, fmt.Errorf("put grant %s: %w", all[i].Name, refusal))
 		}
 	}
 	return stored, err

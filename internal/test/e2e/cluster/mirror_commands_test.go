@@ -179,10 +179,16 @@ func TestTheFirstGrantsComeTogether(t *testing.T) {
 	l.prints("grant create --group prod --access write --topic a --topic b", "this was the first grant")
 	l.grantsCameTogether(2)
 
-	full := startControl(t, func(c *controlConfig) { c.Raft.Limits.MaxGrants = 1 })
-	code, stdout, stderr := command(t, strings.Fields("grant create g --group prod --access write --topic a,b,c --control "+full.controlAddr())...)
-	if code != 1 || !strings.Contains(stdout, "created grant g") || !strings.Contains(stderr, "first grant") || strings.Count(stderr, "put grant g-") != 1 {
-		t.Errorf("one of three grants fits: code %d\n%s%s", code, stdout, stderr)
+	// One of three grants fits. Only a cluster's first grants go on after a refusal.
+	for had, refusals := range []int{2, 1} {
+		full := startControl(t, func(c *controlConfig) { c.Raft.Limits.MaxGrants = had + 1 })
+		if had > 0 {
+			full.prints("grant create --group lab --access read")
+		}
+		code, stdout, stderr := command(t, strings.Fields("grant create g --group prod --access write --topic a,b,c --control "+full.controlAddr())...)
+		if code != 1 || !strings.Contains(stdout, "created grant g") || strings.Count(stderr, "put grant g-") != refusals {
+			t.Errorf("after %d grants: code %d, want %d refusals\n%s%s", had, code, refusals, stdout, stderr)
+		}
 	}
 }
 

@@ -90,7 +90,7 @@ func TestAPartnerLearnsWhatItMayDo(t *testing.T) {
 	acme.awaitsWords("consume orders-for-partner", `{"id":1}`)
 
 	shop.runs("revoke partner --yes")
-	shop.runs("invite list", "or was deleted or revoked", "takes it off the list")
+	shop.runs("invite list", "or was deleted or revoked", "Unless partner was revoked, its role at the bucket may still be open")
 	acme.lacks("", "topic list", "binding create")
 	eventually.True(t, "the partner is refused", func() bool {
 		return strings.Contains(acme.lacks("", "consume orders-for-partner", "GROUP"), "why orders-for-partner --group partner")

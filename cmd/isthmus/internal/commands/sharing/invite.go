@@ -60,7 +60,8 @@ func newInviteList() *cobra.Command {
 			v := viewOf(i)
 			views, rows = append(views, v), append(rows, []any{i.Name, i.Account, i.Grant.Access, i.Grant.Share, grants.UntilOf(i.Grant), v.Progress})
 			if v.Command != "" && i.Stage == client.StageEnded {
-				help += fmt.Sprintf("\n%s gives no access any more. This takes it off the list: %s", i.Name, v.Command)
+				help += fmt.Sprintf("\nThe grant of %s has ended. Unless %s was revoked, its role at the bucket may still be open. This takes the invitation off the list: %s",
+					i.Name, i.Grant.Group, v.Command)
 			} else if v.Command != "" {
 				help += fmt.Sprintf("\n%s needs: %s", i.Name, v.Command)
 			}

@@ -51,7 +51,7 @@ account through the bucket to the other. It can kill agents, and revoke and rest
 Sign-ups are in a share that analytics can't read. It reads them from a filtered mirror, without their email addresses.
 
 To run commands against the demo, set ISTHMUS_PLAY=demo in another terminal. They then act as its operator, and read at an agent of analytics.
-If they take access away, the demo may fail: prod must write, and with --for, analytics must read at the end.
+The demo fails if prod can't write, or if analytics can't read when --for ends.
 
 The command exits with 1 if an acknowledged event was lost, duplicated or reordered, if an email address
 reached analytics, or if one of the thief's attempts was allowed. With --for it waits until the consumer has
