@@ -83,29 +83,33 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	writeHelp(cmd, all != nil && all.Value.String() == "true")
 }
 
-// wholeHelp returns the handler of wrong flags for a command line. It prints the whole help if the wrong flag is --all beside --help.
-// As a real flag, --all would be accepted and ignored in isthmus topic delete orders --all.
-func wholeHelp(line []string) func(*cobra.Command, error) error {
-	return func(cmd *cobra.Command, err error) error {
-		if unknown, ok := errors.AsType[*pflag.NotExistError](err); !ok || unknown.GetSpecifiedName() != allFlag {
-			return cli.FlagFault(cmd, err)
-		}
-		if end := slices.Index(line, "--"); end >= 0 {
-			line = line[:end]
-		}
-		switch {
+// allowWholeHelp makes a command line print the whole help if it has --all beside --help. It does so in the handler of wrong flags,
+// because as a real flag, --all would be accepted and ignored in isthmus topic delete orders --all.
+func allowWholeHelp(cmd *cobra.Command, line []string) {
+	for _, child := range cmd.Commands() { // some have a handler of their own
+		allowWholeHelp(child, line)
+	}
+	if end := slices.Index(line, "--"); end >= 0 {
+		line = line[:end]
+	}
+	otherwise := cmd.FlagErrorFunc()
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		switch unknown, ok := errors.AsType[*pflag.NotExistError](err); {
+		case !ok || unknown.GetSpecifiedName() != allFlag:
+			return otherwise(cmd, err)
+		case slices.Contains(line, "--help") || slices.Contains(line, "-h"):
 		case cmd.Name() == "help":
 			path := slices.DeleteFunc(slices.Clone(line), func(word string) bool { return word == "help" || strings.HasPrefix(word, "-") })
 			if cmd, _, err = cmd.Root().Find(path); err != nil {
 				return cli.UsageError(err)
 			}
 			cmd.InitDefaultHelpFlag()
-		case !slices.Contains(line, "--help") && !slices.Contains(line, "-h"):
-			return cli.FlagFault(cmd, err)
+		default:
+			return otherwise(cmd, err)
 		}
 		writeHelp(cmd, true)
 		return nil
-	}
+	})
 }
 
 func writeHelp(cmd *cobra.Command, whole bool) {

@@ -150,6 +150,17 @@ func TestHelpShowsTheUsualFlagsAndLeadsToTheRest(t *testing.T) {
 	}
 }
 
+func TestEveryCommandPrintsItsWholeHelp(t *testing.T) {
+	root := New()
+	root.InitDefaultHelpCmd()
+	eachCommand(root, func(cmd *cobra.Command) {
+		code, stdout, stderr := command(t, append(strings.Fields(cmd.CommandPath())[1:], "--help", "--all")...)
+		if code != 0 || !strings.Contains(stdout, "Usage:\n  "+cmd.CommandPath()) || !slices.Contains(flagsIn(stdout), "log-level") {
+			t.Errorf("%s --help --all: code %d:\n%s%s", cmd.CommandPath(), code, stdout, stderr)
+		}
+	})
+}
+
 func TestAllIsOnlyForHelp(t *testing.T) {
 	for line, whole := range map[string]bool{
 		"invite create --help": false, "help invite create": false, "invite create --help --all": true, "invite create --all -h": true,

@@ -53,7 +53,7 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		return errors.Join(cli.WarnOfRepeats(cmd, args), mirrors.CheckStrayWord(cmd, args), playAccount(cmd))
 	}
-	root.SetFlagErrorFunc(wholeHelp(args))
+	allowWholeHelp(root, args)
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
