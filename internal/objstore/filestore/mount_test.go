@@ -331,6 +331,24 @@ func TestStaleHandles(t *testing.T) {
 	}
 }
 
+// TestAPutIntoAFolderOfAnotherMachine: the put's first look finds no folder, and another machine creates it before the link.
+func TestAPutIntoAFolderOfAnotherMachine(t *testing.T) {
+	s, nfs := remote(t)
+	if err := put(t, s, "first", "x"); err != nil {
+		t.Fatal(err)
+	}
+	stale := true
+	nfs.fail = func(op, path string) (error, bool) {
+		if stale = stale && (op != "refresh" || path != s.root); stale && op == "link" {
+			return syscall.ENOENT, false
+		}
+		return nil, false
+	}
+	if err := put(t, s, "a/b", "x"); err != nil {
+		t.Error(err)
+	}
+}
+
 // TestForgottenNames: the kernel remembers that a name was missing. Another machine has stored it since.
 func TestForgottenNames(t *testing.T) {
 	s, nfs := remote(t)

@@ -161,7 +161,8 @@ func (t *temp) link(ctx context.Context, c *call, key string) error {
 		return err
 	}
 	err := s.disk.link(t.path, target)
-	if errors.Is(err, fs.ErrNotExist) { // an empty folder in s.synced was removed
+	if errors.Is(err, fs.ErrNotExist) { // an empty folder in s.synced was removed, or another machine has just created the folder
+		s.lookAgain(err, target)
 		s.forgetFolders()
 		if err := s.makeFolders(c.op, filepath.Dir(target)); err != nil {
 			return err
