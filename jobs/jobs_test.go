@@ -296,6 +296,7 @@ func TestOneObjectKeepsNoOthersWaiting(t *testing.T) {
 func TestOnlyARepeatedFailureOfASweepIsAnError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFixture(t)
+		b.worker.cfg.RestMax = b.worker.cfg.RestMin // the length of the rest must not decide
 		b.tasks = []Task{{Number: 1, Kind: Sweep, Share: "new"}, {Number: 2, Kind: Sweep, Share: "new"}}
 		b.run(time.Minute)
 		if first, second, _ := strings.Cut(b.log.String(), "\n"); !strings.Contains(first, "WARN") || !strings.Contains(second, "ERROR") {

@@ -337,15 +337,17 @@ func TestAPutIntoAFolderOfAnotherMachine(t *testing.T) {
 	if err := put(t, s, "first", "x"); err != nil {
 		t.Fatal(err)
 	}
-	stale := true
-	nfs.fail = func(op, path string) (error, bool) {
-		if stale = stale && (op != "refresh" || path != s.root); stale && op == "link" {
-			return syscall.ENOENT, false
+	for _, key := range []string{"a/b", "c/d/e"} {
+		stale := true
+		nfs.fail = func(op, path string) (error, bool) {
+			if stale = stale && (op != "refresh" || path != s.root); stale && strings.HasPrefix(path, s.root+"/"+key[:2]) {
+				return syscall.ENOENT, false
+			}
+			return nil, false
 		}
-		return nil, false
-	}
-	if err := put(t, s, "a/b", "x"); err != nil {
-		t.Error(err)
+		if err := put(t, s, key, "x"); err != nil {
+			t.Error(err)
+		}
 	}
 }
 

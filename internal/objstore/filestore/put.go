@@ -239,7 +239,11 @@ func (s *Store) makeFolders(op, dir string) error {
 	for name := range strings.SplitSeq(inside, string(filepath.Separator)) {
 		folder := filepath.Join(parent, name)
 		if !s.isSynced(folder) {
-			if err := s.disk.mkdir(folder); err != nil && !errors.Is(err, fs.ErrExist) {
+			err := s.disk.mkdir(folder)
+			if s.lookAgain(err, folder) { // another machine has just created the parent
+				err = s.disk.mkdir(folder)
+			}
+			if err != nil && !errors.Is(err, fs.ErrExist) {
 				return s.classify(op, folder, err)
 			}
 			if err := s.disk.syncFolder(parent); err != nil {

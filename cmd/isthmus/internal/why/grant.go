@@ -73,7 +73,7 @@ func (in *inquiry) missingGrant() Check {
 		c.advice = "An owner of the share can change that."
 	}
 	if others := in.otherTopics(); asks && len(others) > 0 { // a partner isn't told the source of its mirror, but knows the name
-		c.Text += fmt.Sprintf(" It may %s %s in other shares. A mirror of this topic would be there.", words.ShortVerb(in.Access), strings.Join(others, ", "))
+		c.Text += fmt.Sprintf(" It may %s %s in other shares. One of these may be a mirror of this topic.", words.ShortVerb(in.Access), strings.Join(others, ", "))
 	}
 	return c
 }
