@@ -1,9 +1,15 @@
 package topic
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
+
+// AccessWord returns an access as the manual teaches it: read for fetch, and write for produce. Advised commands use this word.
+func AccessWord(access string) string {
+	return cmp.Or(map[string]string{"fetch": "read", "produce": "write"}[access], access)
+}
 
 // MissingGrant says which grant a group of agents lacks, and how an operator creates it. access is produce, fetch or jobs. Without a
 // name, it is about the whole share.
@@ -12,7 +18,7 @@ func MissingGrant(group, access, share, name string) string {
 	if to == "" {
 		to = access
 	}
-	about, command := fmt.Sprintf("share %q", share), fmt.Sprintf("isthmus grant create --group %s --access %s --share %s", group, access, share)
+	about, command := fmt.Sprintf("share %q", share), fmt.Sprintf("isthmus grant create --group %s --access %s --share %s", group, AccessWord(access), share)
 	if name != "" {
 		about, command = fmt.Sprintf("topic %q of share %q", name, share), command+" --topic "+name
 	}

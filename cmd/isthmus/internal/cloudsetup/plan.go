@@ -24,6 +24,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // Options say what the cluster doesn't know.
@@ -160,7 +161,7 @@ func (p *Plan) byScript(program string, role client.ShareRole) {
 
 // RoleCommand returns the command that creates or repairs the role of a share for a group.
 func RoleCommand(share, group, access string) string {
-	return fmt.Sprintf("isthmus share role %s --group %s --access %s", shell.Quote(share), shell.Quote(group), shell.Quote(access))
+	return fmt.Sprintf("isthmus share role %s --group %s --access %s", shell.Quote(share), shell.Quote(group), shell.Quote(topic.AccessWord(access)))
 }
 
 // LooksRevoked reports whether a bucket's refusal may come from isthmus iam revoke, which adds a policy to the role itself.

@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // reviewRows is how many grants one form of a review shows.
@@ -78,7 +79,7 @@ func (v *visit) shareAndTopic(f *form, share field) string {
 	return x.Value
 }
 
-func accessArgs(access string) []string { return []string{"--access", accessWord(access)} }
+func accessArgs(access string) []string { return []string{"--access", topic.AccessWord(access)} }
 
 // access adds the field for the kind of access, and says what the chosen one really opens.
 func (f *form) access() {

@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // connectPanel has what a program needs to connect to a group.
@@ -50,10 +51,10 @@ func (v *visit) connect(g *group) *connectPanel {
 		p.Warning = "The group has no grant to read or write yet."
 	}
 	for i, role := range roles {
-		roles[i] = accessWord(role)
+		roles[i] = topic.AccessWord(role)
 	}
 	role := fetch
-	if p.pick(v, "access", roles...) == accessWord(produce) {
+	if p.pick(v, "access", roles...) == topic.AccessWord(produce) {
 		role = produce
 	}
 	p.Prefixes, p.AnyName = v.idPrefixes(g.Name, role)
@@ -149,7 +150,7 @@ func (v *visit) exampleTopic(group, access string) string {
 func (v *visit) connectLinks(e client.CatalogueEntry) (all []choice) {
 	for _, group := range v.rights.Member {
 		if reads := slices.Contains(e.Readers, group); reads || slices.Contains(e.Writers, group) {
-			all = append(all, choice{Label: "Connect as " + group, Link: link(pathTo("group", group), "topic", e.Topic, "access", classIf(!reads, accessWord(produce)))})
+			all = append(all, choice{Label: "Connect as " + group, Link: link(pathTo("group", group), "topic", e.Topic, "access", classIf(!reads, topic.AccessWord(produce)))})
 		}
 	}
 	return first(all, maxCards)

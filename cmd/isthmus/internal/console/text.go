@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"fmt"
 	"html/template"
 	"net/url"
@@ -155,11 +154,6 @@ const (
 	produce     = "produce"
 	tableAccess = "table" // by query engines
 )
-
-// accessWord returns a kind of access as people say it.
-func accessWord(access string) string {
-	return cmp.Or(map[string]string{fetch: "read", produce: "write"}[access], access)
-}
 
 // covers names the topics of a grant or request.
 func covers(topic string, prefix bool) string {

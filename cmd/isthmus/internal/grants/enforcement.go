@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // A cluster without bindings may let every group use the share default. Anyone who writes access rules there would assume that they
@@ -93,7 +94,7 @@ func WithoutGrants(ctx context.Context, o *cli.Operator) ([]LostAccess, error) {
 		if a.Allowed || a.Agents == 0 {
 			continue
 		}
-		command := fmt.Sprintf("isthmus grant create --group %s --access %s", a.Group, a.Role)
+		command := fmt.Sprintf("isthmus grant create --group %s --access %s", a.Group, topic.AccessWord(a.Role))
 		if a.Role == "produce" {
 			command += " --create-topics"
 		}

@@ -8,12 +8,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // Names are the names of all grants and offers.
@@ -69,6 +72,15 @@ func AccessFlag(typed string, allowed []string) (string, error) {
 		return "", usage.Error{Err: fmt.Errorf("--access %w", err)}
 	}
 	return access, nil
+}
+
+// CompleteAccess offers values of --access to a shell, in the manual's words.
+func CompleteAccess(allowed []string) cobra.CompletionFunc {
+	offers := make([]string, len(allowed))
+	for i, access := range allowed {
+		offers[i] = topic.AccessWord(access)
+	}
+	return cli.OneOf(offers...)
 }
 
 // ByAccess is the filter --access of a list.

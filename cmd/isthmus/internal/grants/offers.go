@@ -6,6 +6,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // DescribeOffer says that a grant waits for its group, and how to accept it.
@@ -30,7 +31,7 @@ func NoteWaiting(ctx context.Context, o *cli.Operator, concerns func(client.Acce
 
 // AcceptCommand names the terms of a grant, so that its owner can't widen them unseen.
 func AcceptCommand(g client.AccessGrant) string {
-	line := fmt.Sprintf("isthmus grant accept %s --group %s --access %s --share %s", g.Name, g.Group, g.Access, g.Share)
+	line := fmt.Sprintf("isthmus grant accept %s --group %s --access %s --share %s", g.Name, g.Group, topic.AccessWord(g.Access), g.Share)
 	if g.Prefix {
 		line += " --prefix=" + g.Topic
 	} else if g.Topic != "" {

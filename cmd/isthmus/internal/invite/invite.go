@@ -21,6 +21,7 @@ import (
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 	"github.com/isthmusdata/isthmus/internal/text/units"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 var (
@@ -231,7 +232,7 @@ func Progress(i client.Invitation) (text, command string) {
 // again returns the command that replaces an invitation. Its names are valid ones, so they need no quotes.
 func again(i client.Invitation) string {
 	g := i.Grant
-	command := fmt.Sprintf("isthmus invite create %s --account %s --share %s --access %s", g.Group, i.Account.ID, g.Share, g.Access)
+	command := fmt.Sprintf("isthmus invite create %s --account %s --share %s --access %s", g.Group, i.Account.ID, g.Share, topic.AccessWord(g.Access))
 	switch {
 	case g.Prefix:
 		command += " --prefix " + g.Topic

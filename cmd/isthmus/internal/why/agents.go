@@ -80,7 +80,7 @@ func (in *inquiry) bucket() Check {
 	})
 	obstacle := in.known.Obstacle(in.Group, in.share, in.Access)
 	used := slices.ContainsFunc(in.access.Identities, func(id client.AccessIdentity) bool { return !id.LastUsed.IsZero() })
-	createRole := command("share role %s --group %s --access %s", in.share, in.Group, in.Access)
+	createRole := command("share role %s --group %s --access %s", in.share, in.Group, in.operation())
 	switch a := in.access; {
 	case obstacle == reach.Closed:
 		return Check{

@@ -140,7 +140,7 @@ func TestAccessOfATopic(t *testing.T) {
 	for _, name := range []string{"secret", "absent"} {
 		refusal(t, 1, []string{"consume", name, "--brokers", w.address("analytics-1")}, "no topic "+name+", or ", "isthmus why "+name+" --group analytics")
 	}
-	w.prints("access secret --group analytics"+login, "isthmus grant create --group analytics --access fetch --share default --topic secret",
+	w.prints("access secret --group analytics"+login, "isthmus grant create --group analytics --access read --share default --topic secret",
 		`binding "analytics" does not have the role produce`)
 	w.prints("access events --group analytcs"+login, "no binding lets agents", "did you mean analytics?")
 	refusal(t, 1, strings.Fields("access evens --control "+w.controlAddr()+login), "no topic evens; did you mean events?")

@@ -43,7 +43,7 @@ func TestOlderClusterKeepsItsRule(t *testing.T) {
 	l.prints("access events --group etl", "none needed")
 	var done enforced
 	l.must(json.Unmarshal([]byte(l.operate("grant", "enforce", "-o", "json")), &done))
-	if want := (enforced{true, []lostAccess{{"etl", "fetch", 1, "isthmus grant create --group etl --access fetch"}}}); !reflect.DeepEqual(done, want) {
+	if want := (enforced{true, []lostAccess{{"etl", "fetch", 1, "isthmus grant create --group etl --access read"}}}); !reflect.DeepEqual(done, want) {
 		t.Errorf("%+v, want %+v", done, want)
 	}
 	if said := l.prints("access events --group etl", `group "etl" has no grant to fetch`); strings.Contains(said, "not enforced") {

@@ -84,7 +84,7 @@ func TestInvitedAccountsOfGoogleAndAzure(t *testing.T) {
 	w.writes()
 	goesOn := func(d *desk, group, line string) {
 		d.runs("join --yes "+line, "its owner has yet to create a role")
-		repair := "share role orders --group " + group + " --access fetch"
+		repair := "share role orders --group " + group + " --access read"
 		w.admin.runs("status", "isthmus "+repair)
 		w.owner.runs(repair + " --yes")
 		w.stageIs(group, client.StageUnchecked)

@@ -232,7 +232,7 @@ func TestInvitedAccountOfAWS(t *testing.T) {
 	// The owner sees a role that refuses, and repairs it. The line works again, even from a mail that has wrapped and quoted it.
 	w.aws.SetTrust(w.aws.RoleARN(prodAccount, "isthmus-main-orders-analytics-fetch"), policyOf(t, `{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"arn:aws:iam::`+prodAccount+`:root"}}`))
 	analytics.types("", "join --yes --settle 0s "+line, 1, "doesn't trust isthmus-agent-analytics")
-	const repair = "share role orders --group analytics --access fetch"
+	const repair = "share role orders --group analytics --access read"
 	w.owner.runs("invite list", "the check of the bucket failed", "isthmus "+repair)
 	w.owner.types("yes\n", repair, 0, "iam source-policy", "role/isthmus-main-*-analytics-fetch")
 	colleague := w.administrator(analyticsAccount, "colleague")

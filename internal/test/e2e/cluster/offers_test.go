@@ -26,7 +26,7 @@ func TestAnOwnersGrantWaitsForItsGroup(t *testing.T) {
 	admin.says("binding create owner --uri spiffe://lab/owner --own ads")
 	admin.says("binding create member --uri spiffe://lab/member --member prod")
 
-	const accept = "grant accept w --group prod --access produce --share ads --prefix=ads- --create-topics"
+	const accept = "grant accept w --group prod --access write --share ads --prefix=ads- --create-topics"
 	file := filepath.Join(t.TempDir(), "grants.yaml")
 	l.must(os.WriteFile(file, []byte("grants:\n- {name: w, group: prod, share: ads, access: produce, topic: ads-, prefix: true, create: true}\n"), 0o600))
 	owner.says("binding apply -f "+file, "created", accept)

@@ -21,7 +21,7 @@ var Completions = cli.Completions{
 		"share NAME":   cli.Asked(cli.ShareNames),
 	},
 	Flags: map[string]cobra.CompletionFunc{
-		"access":              cli.OneOf(grants.Accesses...),
+		"access":              grants.CompleteAccess(grants.Accesses),
 		"binding --member":    cli.SeveralAsked(cli.AgentGroups),
 		"binding --own":       cli.SeveralAsked(cli.ShareNames),
 		"review --end":        cli.SeveralAsked(grants.Names),
@@ -31,7 +31,7 @@ var Completions = cli.Completions{
 		"review --shorten":    cli.Freely,
 		"share --remove-role": cli.Asked(shareRoles),
 		"share --role":        cli.Freely,
-		"share role --access": cli.OneOf(grants.NamedRoles...),
+		"share role --access": grants.CompleteAccess(grants.NamedRoles),
 	},
 	Free: []string{
 		"arn", "audience", "claim", "google-account", "id-prefixes", "issuer", "jwks", "subject", "topic-prefix", "unique-id",

@@ -130,7 +130,7 @@ func leftToDo(st *control.State, sh *controlpb.Share) (notes []string) {
 		notes = append(notes, fmt.Sprintf("check its key, account and region, which were %s: isthmus share alter %s", strings.Join(kept, ", "), name))
 	}
 	for _, role := range sh.GetRoles() {
-		notes = append(notes, fmt.Sprintf("a role needs a policy for the new bucket: isthmus share role %s --group %s --access %s", name, role.GetGroup(), role.GetRole()))
+		notes = append(notes, fmt.Sprintf("a role needs a policy for the new bucket: isthmus share role %s --group %s --access %s", name, role.GetGroup(), topic.AccessWord(role.GetRole())))
 	}
 	for _, t := range st.Tables() {
 		if t.GetShare() == name {

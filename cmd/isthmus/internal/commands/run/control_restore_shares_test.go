@@ -133,7 +133,7 @@ func TestARestoreSaysWhereEachShareIs(t *testing.T) {
 		"share stays uncopied in /old, and gets new records there that is the OLD bucket",
 		"share moved hidden from /old/hidden to /new/hidden NOT CHECKED",
 		"share stays own in /own",
-		"share moved terraform from /old to /new Terraform owns", "arn:key", "isthmus share role terraform --group g --access fetch",
+		"share moved terraform from /old to /new Terraform owns", "arn:key", "isthmus share role terraform --group g --access read",
 	} {
 		if !strings.Contains(said, want) {
 			t.Errorf("no %q in\n%s", want, &out)

@@ -15,9 +15,9 @@ var Completions = cli.Completions{
 	Flags: map[string]cobra.CompletionFunc{
 		"find --after":     cli.Freely,
 		"find --kind":      cli.OneOf("share", "topic"),
-		"invite --access":  cli.OneOf(grants.AskedAccesses...),
+		"invite --access":  grants.CompleteAccess(grants.AskedAccesses),
 		"reason":           cli.Freely,
-		"request --access": cli.OneOf(grants.AskedAccesses...),
+		"request --access": grants.CompleteAccess(grants.AskedAccesses),
 		"request --until":  cli.Freely,
 	},
 	Free: []string{"address", "module"},
