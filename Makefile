@@ -209,7 +209,7 @@ nfs: ## buckets in folders on an NFS server, in a virtual machine. Installs qemu
 
 ### Measurements
 
-bench: build ## compare isthmus with Apache Kafka, in about 100 minutes on an idle machine. Writes bench/results and docs/evidence/benchmarks.md. RUN=pattern runs some cases
+bench: build ## compare isthmus with Apache Kafka, in about 90 minutes on an idle machine. Writes bench/results and docs/evidence/benchmarks.md. RUN=pattern runs some cases
 	scripts/kafka.sh install
 	scripts/clients/java.sh
 	scripts/clients/confluent-kafka.sh
