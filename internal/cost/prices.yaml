@@ -163,8 +163,8 @@ isthmus:
   control: m7g.large
   control_nodes: 3
   control_disk_gb: 50
-  # MB on the wire per second of processor, without TLS. That is what `make bench` measures for a busy agent with large batches
-  # (docs/judge/performance.md). TLS, 16 KB batches, 100-byte records and low rates take more processor time.
+  # MB on the wire per second of processor, without TLS. These are estimates for a busy agent with large batches
+  # (docs/reference/cost-formulas.md). TLS, 16 KB batches, 100-byte records and low rates take more processor time.
   produce_mb_per_cpu_second: 400
   fetch_mb_per_cpu_second: 400
   utilization: 0.5 # of processor and network at the load given: room for peaks, TLS, and the loss of a zone
@@ -179,7 +179,7 @@ kafka:
   controllers: 3
   controller_disk_gb: 50
   replication: 3
-  # Of all brokers together, with replication 3, large batches, no TLS: the same table. Smaller batches cost more.
+  # Estimates for all brokers together, with replication 3, large batches and no TLS. Smaller batches cost more.
   produce_mb_per_cpu_second: 78
   fetch_mb_per_cpu_second: 300
   utilization: 0.5 # of processor, network and disk bandwidth
