@@ -72,6 +72,15 @@ func (m mirroredOrders) run(line string) string {
 	return stdout + stderr
 }
 
+// decode reads only stdout, because a slow command says on stderr that it waits.
+func (m mirroredOrders) decode(line string, into any) {
+	m.t.Helper()
+	code, stdout, stderr := command(m.t, m.args(line+" -o json")...)
+	if err := json.Unmarshal([]byte(stdout), into); err != nil || code != 0 {
+		m.t.Fatalf("%s: exit code %d, %v\n%s%s", line, code, err, stdout, stderr)
+	}
+}
+
 func (m mirroredOrders) mirror(name, source, flags string) {
 	m.t.Helper()
 	m.run("mirror create " + name + " --from " + source + " --share for-" + name + " --bucket file://" + m.t.TempDir() + " --group export --jobs-group jobs --yes --wait 0s " + flags)
@@ -81,13 +90,12 @@ func (m mirroredOrders) mirror(name, source, flags string) {
 func (m mirroredOrders) copies(name string, wants ...[]string) (lines []string) {
 	m.t.Helper()
 	var got struct{ Copies []map[string]string }
-	if err := json.Unmarshal([]byte(m.run("topic describe "+name+" --copies -o json")), &got); err != nil {
-		m.t.Fatal(err)
-	}
+	m.decode("topic describe "+name+" --copies", &got)
 	text := m.run("topic describe " + name + " --copies")
 	for _, f := range got.Copies {
 		lines = append(lines, f["kind"]+" "+f["name"]+": "+f["holds"]+": "+f["what"]+"; until "+f["until"]+"; "+f["step"])
-		if !strings.Contains(text, f["what"]) || (f["holds"] != "none known" && f["step"] == "") || (f["holds"] == "maybe" && f["until"] == "") {
+		what, _, _ := strings.Cut(f["what"], " to copy (") // a mirror's progress can change between the two commands
+		if !strings.Contains(text, what) || (f["holds"] != "none known" && f["step"] == "") || (f["holds"] == "maybe" && f["until"] == "") {
 			m.t.Errorf("%v lacks a step or an end, or isn't in:\n%s", f, text)
 		}
 	}
@@ -189,8 +197,9 @@ func TestTurningCompactionOnWarnsOfTheMirrorsThatStop(t *testing.T) {
 	m.run(alter)
 	m.copies("filtered", []string{"topic filtered: maybe", "no more tombstones"})
 	var mirrors []struct{ Topic, State string }
-	if err := json.Unmarshal([]byte(m.run("mirror list -o json")), &mirrors); err != nil || len(mirrors) != 8 {
-		t.Fatal(mirrors, err)
+	m.decode("mirror list", &mirrors)
+	if len(mirrors) != 8 {
+		t.Fatal(mirrors)
 	}
 	for _, x := range mirrors {
 		if (x.State == "stopped") != slices.Contains([]string{"filtered", "once", "stopped"}, x.Topic) {
