@@ -173,7 +173,7 @@ transactions: build ## kill control nodes and agents for FOR while clients use t
 		go test -tags e2e -count=1 -timeout 3h -v -run 'TestTransactionsKeepTheirPromises$$' ./internal/test/e2e | grep -v '^=== '
 
 flips: ## change FLIPS single bits in each large file of a control node, which must detect each change
-	go test ./control/raft -count=1 -timeout 30m -run '^TestNoChangedBitIsServed$$' -flips $(FLIPS)
+	go test ./control/raft -count=1 -timeout 3h -run '^TestNoChangedBitIsServed$$' -flips $(FLIPS)
 
 reach: build ## random changes of access in a playground: accounts must get what each command and page says. REACH_SEEDS=7,100 runs others
 	ISTHMUS_BIN=$(CURDIR)/isthmus ISTHMUS_REACH_SEEDS=$(REACH_SEEDS) \

@@ -112,8 +112,8 @@ units() {
   done
 }
 
-# compare runs the tests that compare the modules with isthmus.
-compare() { ISTHMUS_TERRAFORM_RESULTS=$work/data go test -exec "$offline" -tags e2e -count=1 -timeout 20m ./iam/tfpolicy "$@"; }
+# compare runs the tests that compare the modules with isthmus. The timeout is long, because make nightly gives them the lowest priority.
+compare() { ISTHMUS_TERRAFORM_RESULTS=$work/data go test -exec "$offline" -tags e2e -count=1 -timeout 3h ./iam/tfpolicy "$@"; }
 
 tests() {
   "$offline" "$ISTHMUS_TERRAFORM" fmt -check -recursive -diff terraform examples
