@@ -207,6 +207,16 @@ func (c *Conn) drop() {
 	}
 }
 
+// reset is close with a TCP reset, after which clients retry. If a connection closes normally before its first answer, franz-go
+// assumes that TLS or SASL is missing, and can fail the records that it has buffered.
+func (c *Conn) reset() {
+	if tcp, ok := c.socket.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // fails only on a closed socket
+		_ = tcp.Close()      // before TLS can announce a normal end
+	}
+	c.close()
+}
+
 // close closes the connection at once and drops unanswered requests.
 func (c *Conn) close() {
 	c.cancel()

@@ -213,14 +213,14 @@ func (s *Server) Drain(ctx context.Context) error {
 	}
 }
 
-// Disconnect closes the open connections and drops their unanswered requests, so that clients connect to other agents.
+// Disconnect resets the open connections and drops their unanswered requests, so that clients connect to other agents.
 // The server still accepts new connections.
 func (s *Server) Disconnect() (closed int) {
 	s.mu.Lock()
 	conns := s.open()
 	s.mu.Unlock()
 	for _, c := range conns {
-		c.close()
+		c.reset()
 	}
 	return len(conns)
 }
