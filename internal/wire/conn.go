@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"crypto/tls"
+	"errors"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -208,13 +209,19 @@ func (c *Conn) drop() {
 }
 
 // reset is close with a TCP reset, after which clients retry. If a connection closes normally before its first answer, franz-go
-// assumes that TLS or SASL is missing, and can fail the records that it has buffered.
+// assumes that TLS or SASL is missing, and can fail the records that it has buffered. A reset also drops the answers that are
+// still in the socket's buffer.
 func (c *Conn) reset() {
 	if tcp, ok := c.socket.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0) // fails only on a closed socket
 		_ = tcp.Close()      // before TLS can announce a normal end
 	}
 	c.close()
+}
+
+// closedHere reports whether a read or write failed with err because the server closed the connection.
+func (c *Conn) closedHere(err error) bool {
+	return c.ctx.Err() != nil || errors.Is(err, net.ErrClosed)
 }
 
 // close closes the connection at once and drops unanswered requests.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"net"
 	"sync/atomic"
 	"testing"
 
@@ -52,5 +53,24 @@ func TestFranzGoRetriesAFirstRequestAfterDisconnect(t *testing.T) {
 				t.Errorf("serve: %v", err)
 			}
 		})
+	}
+}
+
+// A reset closes the socket before it cancels the connection's context. What fails in between is no fault of the client.
+func TestClosingOurOwnSocketLogsNoWarning(t *testing.T) {
+	r := newRig(t, Default(), nil)
+	socket := r.dial()
+	if err := socket.Close(); err != nil {
+		t.Fatal(err)
+	}
+	c := newConn(r.Server, socket, &listener{Listener: Listener{TLS: new(tls.Config)}})
+	defer c.close()
+	err := c.handshake(t.Context())
+	if !errors.Is(err, net.ErrClosed) {
+		t.Fatalf("handshake: %v", err)
+	}
+	c.writeFailed(new(Request), err)
+	if logs := r.logs.String(); logs != "" {
+		t.Errorf("logged:\n%s", logs)
 	}
 }

@@ -101,7 +101,7 @@ func (c *Conn) handshake(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, c.server.cfg.FrameTimeout)
 	defer cancel()
 	err := t.HandshakeContext(ctx)
-	if err == nil || c.ctx.Err() != nil {
+	if err == nil || c.closedHere(err) {
 		return err
 	}
 	if plain := (tls.RecordHeaderError{}); errors.As(err, &plain) {

@@ -295,7 +295,7 @@ func inRecords(buffers net.Buffers, write func([]byte) error) error {
 
 // writeFailed logs why answers could not be written, unless the connection was closed.
 func (c *Conn) writeFailed(r *Request, err error) {
-	if c.ctx.Err() != nil {
+	if c.closedHere(err) {
 		return
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
