@@ -50,6 +50,7 @@ func (f *Follower) filterOf(m *mirror, compacted bool) (*filter.Filter, error) {
 type awaitedSchema struct {
 	end   int64
 	since time.Time
+	tag   schema.Tag // of the last lookup that the filter waited for
 }
 
 // sift applies a job's filters for a source's partition to its fetched records, in one scan. It holds no lock during the scan.
@@ -69,13 +70,13 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 		return
 	}
 	source := readers[0].cursor.mirror.source
-	wait := func(look func(ctx context.Context, since time.Time) error) error {
+	wait := func(tag schema.Tag, look func(ctx context.Context, since time.Time) error) error {
 		began := time.Now()
 		defer func() { j.waited += time.Since(began) }()
 		ctx, cancel := context.WithTimeout(ctx, schemaWait-j.waited)
 		defer cancel()
 		offset := slices.MaxFunc(sieves, func(a, b *rows.Sieve) int { return cmp.Compare(a.Judging, b.Judging) }).Judging
-		known := awaitedSchema{max(got.HighWatermark, offset+1), j.plan.answered}
+		known := awaitedSchema{end: max(got.HighWatermark, offset+1), since: j.plan.answered}
 		for _, x := range earlier {
 			if offset < x.end && x.since.Before(known.since) {
 				known = x
@@ -83,23 +84,28 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 		}
 		err := look(ctx, known.since)
 		if err != nil {
+			known.tag = tag
 			awaited, err = known, fmt.Errorf("the filter waits for the schema of this record: %w", err)
 		}
 		return err
 	}
+	var arrived bool // an awaited schema was found
+	var learnt bool  // a filter has finished with one of the earlier schemas
 	schemas := filter.Schemas{
 		Find: func(tag schema.Tag) (s filter.Schema, _ error) {
-			err := wait(func(ctx context.Context, since time.Time) (err error) {
+			err := wait(tag, func(ctx context.Context, since time.Time) (err error) {
 				s, err = f.deps.Schema(ctx, source, tag, since)
 				return err
 			})
+			arrived = arrived || (s != nil && slices.ContainsFunc(earlier, func(x awaitedSchema) bool { return x.tag == tag }))
 			return s, err
 		},
 		Earlier: func(tag schema.Tag) (ids []int32, _ error) {
-			err := wait(func(ctx context.Context, _ time.Time) (err error) {
+			err := wait(tag, func(ctx context.Context, _ time.Time) (err error) {
 				ids, err = f.deps.EarlierSchemas(ctx, source, tag)
 				return err
 			})
+			learnt = learnt || err == nil
 			return ids, err
 		},
 	}
@@ -114,5 +120,9 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 	defer f.mu.Unlock()
 	for _, one := range readers {
 		one.pass.awaited = cmp.Or(awaited, one.pass.awaited)
+		// A filter may need a fetch for each of many schemas, so its pauses must not grow while it gets further. Wrong ids don't count.
+		if one.sieve != nil && (learnt || (arrived && one.sieve.Judging > one.next)) {
+			one.cursor.reading = trouble{}
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -14,6 +15,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/schema/formats"
+	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/source"
 )
 
@@ -182,6 +185,60 @@ func TestAFilterWaitsForItsSchemaAndHoldsUpNobody(t *testing.T) {
 		r.says(waiting, "", "")
 		r.expect(waiting.positions[0].Next == 21, "it is at %d", waiting.positions[0].Next)
 	})
+}
+
+// slowRegistry makes each lookup take longer than a job waits. All ids stand for versions of one Avro schema.
+func (r *rig) slowRegistry() {
+	s, err := formats.Parse(&schemapb.Bundle{Schema: &schemapb.Schema{
+		Type: schema.Avro, Text: `{"type":"record","name":"R","fields":[{"name":"a","type":"string"}]}`,
+	}})
+	r.expect(err == nil, "%v", err)
+	var arrivals sync.Map
+	await := func(ctx context.Context, key any) error {
+		at, _ := arrivals.LoadOrStore(key, time.Now().Add(schemaWait+time.Millisecond))
+		if Sleep(ctx, time.Until(at.(time.Time)), nil); time.Now().Before(at.(time.Time)) {
+			return ctx.Err()
+		}
+		return nil
+	}
+	r.f.deps.Schema = func(ctx context.Context, _ *mirrorpb.Source, tag schema.Tag, _ time.Time) (filter.Schema, error) {
+		if err := await(ctx, tag); err != nil {
+			return nil, err
+		}
+		return s, nil
+	}
+	r.f.deps.EarlierSchemas = func(ctx context.Context, _ *mirrorpb.Source, tag schema.Tag) ([]int32, error) {
+		if err := await(ctx, tag.ID); err != nil || tag.ID == 1 {
+			return nil, err
+		}
+		return []int32{tag.ID - 1}, nil
+	}
+}
+
+func TestPausesDontGrowWhileSchemasArrive(t *testing.T) {
+	const secret, versions = "0123456789abcdef0123456789abcdef", 30
+	for name, c := range map[string]struct {
+		filter  *mirrorpb.Filter
+		records int32
+	}{
+		"each record has another schema": {&mirrorpb.Filter{Format: filter.Registry, Keep: []string{"a"}}, versions},
+		"a hash needs all earlier schemas": {&mirrorpb.Filter{
+			Format: filter.Registry, Keep: []string{"*"}, Hash: []string{"a"}, SecretFingerprint: filter.Secret(secret).Fingerprint(),
+		}, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scenario(t, func(r *rig) {
+				r.slowRegistry()
+				r.agentFile("filters: {secret: " + secret + "}")
+				m := r.filtered(0, c.filter)
+				for i := range c.records {
+					r.kafka.logs[0].add(0, kmsg.Record{Value: append(schema.AppendID(nil, versions-i), 2, 'x')})
+				}
+				r.pass(time.Minute)
+				r.expect(len(m.offsets[0]) == int(c.records), "the mirror has %d of %d records: %v", len(m.offsets[0]), c.records, m.progress)
+			})
+		})
+	}
 }
 
 func TestARefusalForSchemasNamesTheLimits(t *testing.T) {
