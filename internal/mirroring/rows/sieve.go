@@ -49,6 +49,9 @@ func (b *Builder) Sieve(room int64) *Sieve {
 // Full reports whether the sieve has stopped for lack of room.
 func (s *Sieve) Full() bool { return s.full }
 
+// Advanced reports whether the sieve has got past at least one offset.
+func (s *Sieve) Advanced() bool { return s.at.next > s.from.next }
+
 // Stop makes the sieve examine no further record. What it has examined stays valid, and a later sieve continues from there.
 func (s *Sieve) Stop() { s.halted = true }
 

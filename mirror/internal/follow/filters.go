@@ -90,7 +90,7 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 		return err
 	}
 	var arrived bool // an awaited schema was found
-	var learnt bool  // a filter has finished with one of the earlier schemas
+	var learnt bool  // a filter has got one step further through a schema's previous versions
 	schemas := filter.Schemas{
 		Find: func(tag schema.Tag) (s filter.Schema, _ error) {
 			err := wait(tag, func(ctx context.Context, since time.Time) (err error) {
@@ -120,8 +120,9 @@ func (f *Follower) sift(ctx context.Context, j *job, readers []reader, got *kmsg
 	defer f.mu.Unlock()
 	for _, one := range readers {
 		one.pass.awaited = cmp.Or(awaited, one.pass.awaited)
-		// A filter may need a fetch for each of many schemas, so its pauses must not grow while it gets further. Wrong ids don't count.
-		if one.sieve != nil && (learnt || (arrived && one.sieve.Judging > one.next)) {
+		// A filter may need a fetch for each of many schemas, so its pauses must not grow while it gets further. An id that the registry
+		// doesn't know is no progress.
+		if one.sieve != nil && one.valid() && (learnt || (arrived && one.sieve.Advanced())) {
 			one.cursor.reading = trouble{}
 		}
 	}

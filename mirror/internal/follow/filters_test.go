@@ -215,21 +215,40 @@ func (r *rig) slowRegistry() {
 	}
 }
 
+const hashSecret = "0123456789abcdef0123456789abcdef"
+
+func hashBesideStar() *mirrorpb.Filter {
+	return &mirrorpb.Filter{Format: filter.Registry, Keep: []string{"*"}, Hash: []string{"a"}, SecretFingerprint: filter.Secret(hashSecret).Fingerprint()}
+}
+
+func TestAFilterThatIsStuckAfterAGapReportsItsFault(t *testing.T) {
+	scenario(t, func(r *rig) {
+		r.slowRegistry()
+		r.f.deps.EarlierSchemas = func(context.Context, *mirrorpb.Source, schema.Tag) ([]int32, error) {
+			return nil, context.DeadlineExceeded
+		}
+		r.agentFile("filters: {secret: " + hashSecret + "}")
+		m := r.filtered(0, hashBesideStar())
+		r.kafka.logs[0].end += 5
+		r.kafka.logs[0].add(0, kmsg.Record{Value: append(schema.AppendID(nil, 1), 2, 'x')})
+		r.pass(time.Minute)
+		r.says(m, "waits for the schema", "")
+	})
+}
+
 func TestPausesDontGrowWhileSchemasArrive(t *testing.T) {
-	const secret, versions = "0123456789abcdef0123456789abcdef", 30
+	const versions = 30
 	for name, c := range map[string]struct {
 		filter  *mirrorpb.Filter
 		records int32
 	}{
-		"each record has another schema": {&mirrorpb.Filter{Format: filter.Registry, Keep: []string{"a"}}, versions},
-		"a hash needs all earlier schemas": {&mirrorpb.Filter{
-			Format: filter.Registry, Keep: []string{"*"}, Hash: []string{"a"}, SecretFingerprint: filter.Secret(secret).Fingerprint(),
-		}, 1},
+		"each record has another schema":   {&mirrorpb.Filter{Format: filter.Registry, Keep: []string{"a"}}, versions},
+		"a hash needs all earlier schemas": {hashBesideStar(), 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			scenario(t, func(r *rig) {
 				r.slowRegistry()
-				r.agentFile("filters: {secret: " + secret + "}")
+				r.agentFile("filters: {secret: " + hashSecret + "}")
 				m := r.filtered(0, c.filter)
 				for i := range c.records {
 					r.kafka.logs[0].add(0, kmsg.Record{Value: append(schema.AppendID(nil, versions-i), 2, 'x')})
