@@ -21,6 +21,7 @@ go test -tags e2e -vet=off -c -o "$work/rehearsal" ./internal/test/rehearsal
 printf 'provider_installation {\n  dev_overrides {\n    "hashicorp/aws" = "%s"\n  }\n}\n' "$terraform"/plugins/*/hashicorp/aws/*/* >"$work/terraformrc"
 export ISTHMUS_MOTO ISTHMUS_BIN=${ISTHMUS_BIN:-$PWD/isthmus} ISTHMUS_CLOUD=$work/cloud ISTHMUS_TERRAFORM=$terraform/bin/terraform
 export TF_CLI_CONFIG_FILE=$work/terraformrc CHECKPOINT_DISABLE=1 TMPDIR=$work GOPROXY=off PYTHONPYCACHEPREFIX=$PWD/.cache/tools/pycache
+unset PYTHONDONTWRITEBYTECODE # with it, every start of moto would compile moto and Python's library again
 
 # With its own processes and mounts, the test leaves no process and no namespace behind, even if it is killed.
 cd internal/test/rehearsal
