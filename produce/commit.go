@@ -115,6 +115,8 @@ func (w *Writer) handleReply(s *share, g *sealedSegment, r *segment.Reply) {
 	switch {
 	case r.Outcome == segment.SessionEnded && w.phase == live:
 		w.ask(fmt.Sprintf("the answer to commit %s/%d says so", s.name, r.Sequence))
+	case r.SessionForgotten() && w.phase == live:
+		w.ask("the control plane has forgotten the session")
 	case g == nil:
 	case r.Outcome == segment.Answered:
 		w.answered(g, r.Answers)

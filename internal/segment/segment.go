@@ -145,7 +145,8 @@ type Outcome uint8
 const (
 	// Answered means that Answers has one answer for each row, so none for an empty commit.
 	Answered Outcome = iota + 1
-	// Gone means that the sequence was decided, but the control plane no longer has its answers.
+	// Gone means that the commit's result is unknown. The control plane has dropped the answers to this sequence, or has
+	// forgotten the whole session.
 	Gone
 	// SessionEnded means that the session ended before the sequence was committed. It will never be committed.
 	SessionEnded
@@ -166,6 +167,10 @@ type Reply struct {
 	Answers  []Answer
 	Last     uint64 // the last sequence of this session and share that was committed or abandoned
 }
+
+// SessionForgotten reports whether the control plane no longer knows the commit's session. For a session that the control plane knows,
+// only sequences up to Last can be gone.
+func (r *Reply) SessionForgotten() bool { return r.Outcome == Gone && r.Last < r.Sequence }
 
 // Location says where the bytes of consecutive records are. Without records there are no bytes and no object.
 type Location struct {
