@@ -3,7 +3,7 @@
 //
 // The package is pure: it computes Bills from a Workload and Prices, without clock and network. The prices are in an
 // embedded file with a date (prices.yaml). Users can print it, change it, and use the complete copy instead. Every Line
-// has its formula, and docs/judge/cost.md explains them. A test compares the example in docs/evidence/cost-example.md with this code.
+// has its formula, and docs/reference/cost-formulas.md explains them. A test compares docs/evidence/cost-example.md with this code.
 //
 // Terms:
 //

@@ -37,7 +37,7 @@ With --cloud, or a region of Google Cloud, Azure or Cloudflare R2, it estimates 
 are available only for AWS.
 
 The prices are public list prices as of the date that cost prints. isthmus cost prices prints them as a file, and --prices uses your own file.
-docs/judge/cost.md has all formulas.`,
+docs/reference/cost-formulas.md has all formulas.`,
 		Example: `  isthmus cost --write 100 --fanout 3 --retention 7d --zones 3 --region us-east-1
   isthmus cost --write 50 --read 200 --compression 4 --flush-interval 250ms --segment-size 8MiB --prices mine.yaml
   isthmus cost --cloud gcp --region europe-west1
@@ -257,7 +257,7 @@ func (c *costCommand) estimate(cmd *cobra.Command, asJSON bool) error {
 func printEstimate(o *cli.Operator, e *cost.Estimate) error {
 	w := &e.Workload
 	fmt.Fprintf(o.Out, "%v MiB/s written, %v MiB/s read, kept %s, %d zones of %s, compressed %v:1. List prices of %s in %s, a month of 730 hours;\n"+
-		"the bills have all clients and agents in this region. Formulas: docs/judge/cost.md.\n", w.Write, w.Read, new(days(w.Retention)), w.Zones, w.Region, w.Compression, e.Date, e.Currency)
+		"the bills have all clients and agents in this region. Formulas: docs/reference/cost-formulas.md.\n", w.Write, w.Read, new(days(w.Retention)), w.Zones, w.Region, w.Compression, e.Date, e.Currency)
 	for i := range e.Bills {
 		if err := printBill(o, &e.Bills[i]); err != nil {
 			return err
