@@ -215,7 +215,7 @@ func (t *tenant) commit() {
 
 func (t *tenant) answered(c *segment.Commit, r segment.Reply, own map[int]int32) {
 	switch {
-	case r.Outcome == segment.SessionEnded, r.Outcome == segment.Unauthorized:
+	case r.Outcome == segment.SessionEnded, r.Outcome == segment.Unauthorized, r.SessionForgotten():
 		t.session, t.id = 0, -1
 		t.w.saw("tenant logged out")
 		return

@@ -256,7 +256,12 @@ func (k *jobsAgent) look(n *node, search *state.Search, done func()) {
 		done()
 		return
 	}
-	k.w.after(k.w.between(0, 20*time.Millisecond), "look", func() { k.look(n, search, done) })
+	pause := k.w.between(0, 20*time.Millisecond)
+	if k.w.slowSweeps && k.w.chance(0.3) {
+		pause = k.w.between(30*time.Second, time.Minute)
+		k.stall(pause)
+	}
+	k.w.after(pause, "look", func() { k.look(n, search, done) })
 }
 
 // Finish implements jobs.Control.

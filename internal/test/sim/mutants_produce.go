@@ -21,6 +21,18 @@ var produceMutants = []Mutant{
 		New: "r.Outcome == segment.SessionEnded && w.phase == live && !$on",
 	},
 	{
+		Name: "keep a forgotten session", Breaks: "liveness: an agent leaves a session that the control plane has forgotten",
+		File: "produce/commit.go", In: "(*Writer).handleReply", Seeds: 200, World: runLostSessions,
+		Old: "r.SessionForgotten()",
+		New: "r.SessionForgotten() && !$on",
+	},
+	{
+		Name: "refuse the batches of a forgotten session", Breaks: "I11: a forgotten session may have placed the batch",
+		File: "produce/commit.go", In: "(*Writer).handleReply", Seeds: 200, World: runLostSessions,
+		Old: "case r.Outcome == segment.Gone:",
+		New: "case $on && r.SessionForgotten():\n\t\tw.notPlaced(g)\n\tcase r.Outcome == segment.Gone:",
+	},
+	{
 		Name: "believe a heartbeat that a session has ended", Breaks: "I11: what was sent is answered by the control plane alone",
 		File: "produce/session.go", In: "(*Writer).SessionEnded", Seeds: 500,
 		Old: `w.ask("a heartbeat says so")`,

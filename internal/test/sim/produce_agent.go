@@ -415,7 +415,7 @@ func (a *agent) send(session uint64, c *segment.Commit) {
 			a.w.after(arrive(1), "reply arrives", func() {
 				if !s.broken && a.life == life {
 					a.hear(c, r)
-					a.input(func() { a.writer.Reply(a.clock(), &r) })
+					a.input(func() { a.checks.hears(&r); a.writer.Reply(a.clock(), &r) })
 					if a.w.fragile && r.Outcome == segment.SessionEnded && a.w.chance(0.7) {
 						a.breakStream()
 					}

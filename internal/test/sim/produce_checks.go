@@ -22,6 +22,7 @@ type writerChecks struct {
 	refused   []*batchCopy        // failed by the agent itself since the last input, and not just held back
 	kept      map[*batchCopy]bool // copies whose bytes are not released
 	uploading []*produce.Put      // uploads that read the bytes of their batches
+	forgotten uint64              // the last session that a reply has shown to be forgotten
 }
 
 func newWriterChecks(a *agent) *writerChecks {
@@ -52,6 +53,14 @@ func (p *writerChecks) uploaded(put *produce.Put) {
 	p.uploading = slices.DeleteFunc(p.uploading, func(o *produce.Put) bool { return o == put })
 }
 
+// hears records a reply that the writer is about to handle.
+func (p *writerChecks) hears(r *segment.Reply) {
+	if r.SessionForgotten() {
+		p.a.w.saw("session forgotten")
+		p.forgotten = r.Session
+	}
+}
+
 // sends records which batches only the control plane can answer from now on.
 func (p *writerChecks) sends(c *segment.Commit) {
 	for _, x := range p.waiting {
@@ -64,6 +73,9 @@ func (p *writerChecks) sends(c *segment.Commit) {
 		return
 	}
 	p.committed[at] = true
+	if c.Session == p.forgotten {
+		p.a.w.violated("liveness: %s commits new batches in session %d, which it knows to be forgotten", p.a.name, c.Session)
+	}
 	for i := range c.Manifest.Rows {
 		for _, one := range p.held[at] {
 			if r := &c.Manifest.Rows[i]; one.position >= r.Position && one.position < r.Position+r.Length {

@@ -33,7 +33,7 @@ var requiredEvents = []struct {
 	{400, []string{"mirror missed offsets", "mirror stopped", "promoted", "late records", "position imported", "Kafka rewound", "tombstone removed"}},
 	{200, []string{"alias changed in flight", "alias closed in flight"}},
 	{400, []string{"filter changed with a trim", "mirror starts inside a batch", "tombstone for a withheld record"}},
-	{500, []string{"frozen target", "success concluded", "late sweep refused", "finished by another process", "index nearly full with transactions", "compaction refused", "code 46", "clock not trusted", "index full", "object gone", "tail lost", "time found", "gone", "row expired", "table missed records", "log compacted beside a table"}},
+	{500, []string{"frozen target", "success concluded", "late sweep refused", "session forgotten", "finished by another process", "index nearly full with transactions", "compaction refused", "code 46", "clock not trusted", "index full", "object gone", "tail lost", "time found", "gone", "row expired", "table missed records", "log compacted beside a table"}},
 }
 
 // Unreached lists the events that a series of this length should have reached, but did not.

@@ -54,6 +54,15 @@ func TestAliases(t *testing.T) {
 	}
 }
 
+func TestLostSessions(t *testing.T) {
+	seen := check(t, Series{Seeds: *seeds, First: *first, Scenario: runLostSessions}).Seen
+	for _, event := range []string{"session forgotten", "late sweep refused"} {
+		if seen[event] == 0 {
+			t.Errorf("no seed reaches %q", event)
+		}
+	}
+}
+
 func TestLosses(t *testing.T) { check(t, Series{Seeds: 20, Scenario: runLosses}) }
 
 func TestTables(t *testing.T) { check(t, Series{Seeds: *seeds, First: *first, Scenario: runTables}) }

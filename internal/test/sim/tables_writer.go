@@ -113,7 +113,7 @@ func (t *tablesWriter) commit() {
 	t.control.order(c, func(r segment.Reply) {
 		switch {
 		case t.session != c.Session:
-		case r.Outcome == segment.SessionEnded, r.Outcome == segment.Unauthorized:
+		case r.Outcome == segment.SessionEnded, r.Outcome == segment.Unauthorized, r.SessionForgotten():
 			t.session = 0
 		default:
 			t.last = max(t.last, r.Last)

@@ -118,7 +118,7 @@ func (t *compactedTopic) commit() {
 	t.control.order(c, func(r segment.Reply) {
 		switch {
 		case t.life != life:
-		case r.Outcome == segment.SessionEnded, r.Outcome == segment.Unauthorized:
+		case r.Outcome == segment.SessionEnded, r.Outcome == segment.Unauthorized, r.SessionForgotten():
 			t.session = 0
 		default:
 			t.last = max(t.last, r.Last)

@@ -44,6 +44,7 @@ type World struct {
 	writer             produce.Config // of producing agents
 	fragile            bool           // streams often break between the last answers of a session
 	crowded            bool           // offset commits sometimes wait long at the leader
+	slowSweeps         bool           // the search for orphans sometimes outlasts the worker's session
 	stamped            bool           // the topic of the second share has the agents' timestamps
 	transientProducers int            // number of short-lived producers
 	foreignIDs         map[int64]bool // producer ids of other clusters
@@ -110,6 +111,9 @@ func Run(seed uint64, o Options) Outcome {
 	}
 	if seed%aliasesEvery == aliasesEvery/2-1 {
 		others = append(others, runAliases(seed), runAliasesOfOneAgent(seed))
+	}
+	if seed%lostSessionsEvery == 3 { // no other long scenario has these seeds
+		others = append(others, runLostSessions(seed))
 	}
 	for _, o := range others {
 		if o.Violation != "" {
