@@ -55,9 +55,10 @@ func TestAliases(t *testing.T) {
 }
 
 func TestLostSessions(t *testing.T) {
+	const enough = 6 // a single seed often misses an event
 	seen := check(t, Series{Seeds: *seeds, First: *first, Scenario: runLostSessions}).Seen
 	for _, event := range []string{"session forgotten", "late sweep refused"} {
-		if seen[event] == 0 {
+		if *seeds >= enough && seen[event] == 0 {
 			t.Errorf("no seed reaches %q", event)
 		}
 	}

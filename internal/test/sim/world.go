@@ -112,7 +112,7 @@ func Run(seed uint64, o Options) Outcome {
 	if seed%aliasesEvery == aliasesEvery/2-1 {
 		others = append(others, runAliases(seed), runAliasesOfOneAgent(seed))
 	}
-	if seed%lostSessionsEvery == 3 { // no other long scenario has these seeds
+	if seed%lostSessionsEvery == 3 { // not the seeds of the aliases
 		others = append(others, runLostSessions(seed))
 	}
 	for _, o := range others {
