@@ -8,9 +8,12 @@ import (
 	"testing"
 )
 
+// fewSeeds is enough seeds to reach the events of a scenario. A single seed often misses an event.
+const fewSeeds = 6
+
 // These tests run only a few seeds, to find gross faults early. make sim runs hundreds, each with all scenarios.
 var (
-	seeds = flag.Int("seeds", 6, "number of seeds that TestSeeds runs")
+	seeds = flag.Int("seeds", fewSeeds, "number of seeds that TestSeeds runs")
 	first = flag.Uint64("first", 0, "first seed that TestSeeds runs")
 )
 
@@ -55,10 +58,9 @@ func TestAliases(t *testing.T) {
 }
 
 func TestLostSessions(t *testing.T) {
-	const enough = 6 // a single seed often misses an event
 	seen := check(t, Series{Seeds: *seeds, First: *first, Scenario: runLostSessions}).Seen
 	for _, event := range []string{"session forgotten", "late sweep refused"} {
-		if *seeds >= enough && seen[event] == 0 {
+		if *seeds >= fewSeeds && seen[event] == 0 {
 			t.Errorf("no seed reaches %q", event)
 		}
 	}
