@@ -6,16 +6,18 @@ MAKEFLAGS += --no-print-directory
 
 # Most targets compile as go run does, so they share its work. These measure, build packages or need a static program, so they use the
 # settings of released programs throughout.
-bench e2e e2e-packages e2e-pods e2e-install nightly rehearsal: export GOFLAGS := -trimpath $(filter-out -trimpath,$(GOFLAGS))
-bench e2e e2e-packages e2e-pods e2e-install nightly rehearsal: export CGO_ENABLED := 0
+bench e2e e2e-packages e2e-pods e2e-install rehearsal: export GOFLAGS := -trimpath $(filter-out -trimpath,$(GOFLAGS))
+bench e2e e2e-packages e2e-pods e2e-install rehearsal: export CGO_ENABLED := 0
 
 # With fewer garbage collections, the compiler and the linker take a sixth less time. Programs and tests run with the usual settings.
 ROOMY := -toolexec 'env GOGC=400 GOMEMLIMIT=2GiB'
 
-BIN := $(CURDIR)/.cache/tools/bin
+# Tools that scripts/tools.sh installs.
+BIN = $(shell . scripts/cache.sh && echo "$$cache")/tools/bin
 SEEDS ?= 300
 REACH_SEEDS ?= 2,3,100,101,102,103,104,105,106,107
-QUICK ?= 0
+FIRST ?= 0
+MUTANTS ?= true
 COVERAGE ?= true
 FUZZTIME ?= 10s
 GUIDE ?= all
@@ -28,7 +30,7 @@ PLATFORMS ?= linux/amd64,linux/arm64,darwin/amd64,darwin/arm64
 VERSION ?=
 
 # No target is a file.
-.PHONY: $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile)
+.PHONY: $(shell sed -n 's/^\([a-z][a-z0-9 -]*\):.*/\1/p' Makefile)
 
 help:
 	@awk -F ':[^#]*## ' '/^### / { print "\n" substr($$0, 5) } /^[a-z][a-z0-9-]*:.*## / { printf "  %-18s %s\n", $$1, $$2 }' Makefile
@@ -40,11 +42,11 @@ build: ## the program ./isthmus
 
 package: ## archives, Debian and RPM packages, container images, SBOMs and the Helm chart, in dist/. PLATFORMS=linux/amd64 builds one platform
 	scripts/tools.sh package
-	$(BIN)/package -chart -platforms '$(PLATFORMS)' -version '$(VERSION)'
+	.cache/package -chart -platforms '$(PLATFORMS)' -version '$(VERSION)'
 
 push: ## build the container image for linux/amd64, store it in Amazon ECR, and print its name: PROFILE=production REGION=eu-west-1
 	@scripts/tools.sh package
-	@$(BIN)/package -push -profile '$(PROFILE)' -region '$(REGION)' -version '$(VERSION)'
+	@.cache/package -push -profile '$(PROFILE)' -region '$(REGION)' -version '$(VERSION)'
 
 gen: ## generate the code of control/controlpb
 	scripts/tools.sh gen
@@ -60,6 +62,9 @@ reference: monitoring ## generate the pages in docs/reference, and the list of t
 	go test -count=1 ./internal/test/lint -run 'TestDependencies|TestPackageList' -update
 
 ### Checks for every change
+
+check: ## what continuous integration runs, without the conditional steps that have passed before. STEPS='test records' runs some. Needs root
+	@WITHIN='$(WITHIN)' scripts/steps.sh check $(STEPS)
 
 test: ## all tests that need only Go
 	go test $(ROOMY) -vet=off ./...
@@ -79,15 +84,15 @@ race: ## the packages that a record passes, under the race detector
 race-compile: ## only compile what make race needs
 	CGO_ENABLED=1 go list $(ROOMY) -race -gcflags=all=-dwarf=false -export -test $(DATA_PATH) >/dev/null
 
-sim: ## SEEDS seeds of the simulation, then its mutants, which must all be caught. QUICK=n leaves out mutants that need more than n seeds
-	GOGC=400 go run ./internal/test/sim/simulate -seeds $(SEEDS) -quick $(QUICK) -coverage=$(COVERAGE)
+sim: ## SEEDS seeds of the simulation from FIRST on, then its mutants, which must all be caught. MUTANTS=false leaves them out
+	GOGC=400 go run ./internal/test/sim/simulate -seeds $(SEEDS) -first $(FIRST) -mutants=$(MUTANTS) -coverage=$(COVERAGE)
 
-fuzz: ## every fuzz target for FUZZTIME, with corpora in .cache/fuzz. RUN=pattern runs some. GUIDE=own ignores the coverage of libraries, and compiles faster
+fuzz: ## every fuzz target for FUZZTIME. Corpora are kept for the next run. RUN=pattern runs some. GUIDE=own ignores the coverage of libraries, and compiles faster
 	GUIDE=$(GUIDE) scripts/fuzz.sh $(FUZZTIME) '$(or $(RUN),.)'
 
-lint: gen-check ## linters, dead code, go.mod and generated code
+lint: gen-check ## linters, dead code, go.mod and generated code. Needs micromamba
 	scripts/tools.sh lint
-	$(BIN)/golangci-lint run --allow-serial-runners ./...
+	"$(BIN)/golangci-lint" run --allow-serial-runners ./...
 	scripts/deadcode.sh
 	scripts/lint-other.sh
 	go mod verify
@@ -109,9 +114,8 @@ helm: build ## render the Helm chart, compare it with the program, and install a
 
 ### End-to-end tests. They install what they need, or fail
 
-e2e: build ## the next six. Needs root
-	$(MAKE) --assume-old=build --jobs=2 --output-sync e2e-security e2e-packages e2e-pods
-	$(MAKE) --assume-old=build e2e-cluster e2e-console e2e-programs
+e2e: build ## the next six, also if one fails. Needs root
+	$(MAKE) --assume-old=build --keep-going e2e-programs e2e-cluster e2e-security e2e-console e2e-packages e2e-pods
 
 e2e-cluster: build ## commands and franz-go against whole clusters
 	ISTHMUS_BIN=$(CURDIR)/isthmus go test -tags e2e -count=1 -timeout 30m ./internal/test/e2e/cluster ./internal/test/cloud
@@ -123,8 +127,17 @@ e2e-console: build ## every page and form of the console in Chromium. Screenshot
 	rm -rf .cache/screenshots
 	$(CONSOLE_TEST) -tags e2e -parallel 2
 
-e2e-programs: build ## a short case with each client, tool, stream processor and object store, and faults under load
-	scripts/e2e.sh -short
+# E2E runs the tests that scripts/steps.txt names for some steps.
+E2E = tests=$$(scripts/steps.sh tests $(1)) && scripts/e2e.sh -run "$$tests"
+
+e2e-programs: build ## a short case with each client, tool, stream processor and object store, and faults under load. Its parts are e2e-records, e2e-access, e2e-engines, e2e-monitoring and e2e-demo
+	$(call E2E,records access engines monitoring console) -short
+
+e2e-records e2e-access e2e-engines e2e-monitoring: build
+	$(call E2E,$(@:e2e-%=%)) -short
+
+e2e-demo: build
+	$(call E2E,console) -short
 
 e2e-security: build ## attacks between two accounts, in network namespaces. ISTHMUS_SECURITY=write updates docs/evidence/attacks.md
 	scripts/security.sh
@@ -134,6 +147,9 @@ e2e-packages: ## install, upgrade and remove the packages in an empty Debian, an
 
 e2e-pods: build ## run the pods of the Helm chart as processes, in network namespaces
 	scripts/helm.sh pods
+
+e2e-runner: ## test the script behind make check and make nightly, with a small table
+	go test -tags e2e -count=1 ./internal/test/steps
 
 e2e-install: ## only install what make e2e needs
 	scripts/security.sh -install
@@ -148,18 +164,18 @@ compatibility: build ## run the tests with real programs, and write docs/evidenc
 
 ### Long tests
 
-nightly: build ## many seeds, long fuzzing, make bench-short and the targets below, with a table of results. STEPS='sim soak' runs some
-	scripts/nightly.sh $(STEPS)
+nightly: ## many seeds, long fuzzing and the targets below, without what has passed with this code. STEPS='sim-1 soak' runs some. WITHIN=60m stops in time
+	@WITHIN='$(WITHIN)' scripts/steps.sh nightly $(STEPS)
 
 race-long: build ## all packages with goroutines, and whole clusters, under the race detector
 	CGO_ENABLED=1 go test $(RACE) -skip '^TestNodesMove' $(DATA_PATH) ./internal/objstore/... ./control/... ./agent/... ./cmd/...
 	ISTHMUS_BIN=$(CURDIR)/isthmus CGO_ENABLED=1 go test $(RACE) -tags e2e -count=1 ./internal/test/e2e/cluster
 
 flakes: ## the tests of make test, shuffled, on one and two cores, idle and loaded. Short tests repeat for REPEAT seconds in each. PACKAGES=./control/... runs some
-	scripts/flakes.sh $(REPEAT) $(PACKAGES)
+	SETTINGS='$(SETTINGS)' scripts/flakes.sh $(REPEAT) $(PACKAGES)
 
-e2e-long: build ## the complete suites of the programs that make e2e tests only briefly
-	scripts/e2e.sh -long
+e2e-long: build ## the complete suites of the programs that make e2e tests only briefly. PART=clients-long or engines-long runs half
+	$(call E2E,$(or $(PART),clients-long engines-long))
 
 kafkadiff: build ## send the same requests to Apache Kafka and to isthmus, and compare the answers. UPDATE=yes writes docs/evidence/kafka-comparison.md. RUN=pattern runs some scenarios
 	ISTHMUS_BIN=$(CURDIR)/isthmus go test -tags e2e -count=1 -timeout 30m -v -run TestSameAnswers ./internal/test/kafkadiff \
@@ -193,8 +209,8 @@ full-requests: ## fill each list of each Kafka request to its limit, and check w
 stores: build ## test every object store that installs here, and write docs/evidence/stores.md. Fails if that changes. STORES='minio ceph' tests some
 	ISTHMUS_STORES=write scripts/stores.sh test $(STORES)
 
-terraform-all: build ## validate and test every Terraform module and example, and all Terraform that isthmus prints, with the real providers and checkov
-	scripts/terraform.sh all
+terraform-all: build ## validate and test every Terraform module and example, and all Terraform that isthmus prints, with the real providers and checkov. PART=modules, examples or scan runs one part
+	scripts/terraform.sh $(or $(PART),all)
 
 helm-long: ## install, upgrade and restore the Helm chart with the manual's commands, with the newest Helm and Kubernetes and the oldest
 	scripts/helm.sh long

@@ -11,7 +11,7 @@ import (
 // TestPatternsNameCases: a name that no case has any more would run nothing, and say nothing.
 func TestPatternsNameCases(t *testing.T) {
 	patterns, names := regexp.MustCompile(`bench(?: run|-short) .*\^\((.*?)\)\)?'`), regexp.MustCompile(`(?:[^|(]|\(.*?\))+`)
-	for file, want := range map[string]int{"../Makefile": 2, "../.ci/run": 1} {
+	for file, want := range map[string]int{"../Makefile": 2, "../scripts/steps.txt": 1} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

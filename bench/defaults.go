@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
+	"github.com/isthmusdata/isthmus/internal/test/testcache"
 )
 
 // library is a real client with a program that loads it. The program's arguments are the topic, the bytes of a value, the records a
@@ -27,10 +28,10 @@ type library struct {
 
 func defaultsCases() []Case {
 	java := library{"Java's client", []string{
-		"java", "-Xmx512m", "-XX:+UseSerialGC", "-Dlog4j2.configurationFile=.cache/clients/java/log4j2.properties",
-		"-cp", ".cache/clients/java/jars/*", "bench/testdata/Load.java",
+		"java", "-Xmx512m", "-XX:+UseSerialGC", "-Dlog4j2.configurationFile=" + testcache.Path("clients/java/log4j2.properties"),
+		"-cp", testcache.Path("clients/java/jars/*"), "bench/testdata/Load.java",
 	}}
-	rdkafka := library{"librdkafka", []string{".cache/clients/confluent-kafka/venv/bin/python", "bench/testdata/load.py"}}
+	rdkafka := library{"librdkafka", []string{testcache.Path("clients/confluent-kafka/venv/bin/python"), "bench/testdata/load.py"}}
 	const (
 		steady = " with its defaults, 1,000 records of 1 KB a second with keys, 24 partitions, a bucket as slow as S3 Standard"
 		full   = "with its defaults, records of 100 B at full speed"

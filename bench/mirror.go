@@ -14,6 +14,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/bench"
 	"github.com/isthmusdata/isthmus/internal/test/proc"
+	"github.com/isthmusdata/isthmus/internal/test/testcache"
 )
 
 func mirrorCases() []Case {
@@ -181,7 +182,7 @@ func (e *Env) mirrorMaker(ctx context.Context, load bench.Config) (Sample, error
 		return Sample{}, err
 	}
 	// The driver of the tests would turn the optimizing compiler off.
-	p, err := start(e.Logs, "mirror-maker", "", nil, "java", "-Xms1g", "-Xmx1g", "-cp", ".cache/clients/connect/jars/*", "org.apache.kafka.connect.mirror.MirrorMaker", file)
+	p, err := start(e.Logs, "mirror-maker", "", nil, "java", "-Xms1g", "-Xmx1g", "-cp", testcache.Path("clients/connect/jars/*"), "org.apache.kafka.connect.mirror.MirrorMaker", file)
 	if err != nil {
 		return Sample{}, err
 	}

@@ -2,12 +2,14 @@
 # Lets the real gcloud and az parse every command that isthmus prints or runs, and those of the manual. They get no network and no account.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/cache.sh
 package=cmd/isthmus/internal/cloudsetup
 
 gcloud=$(scripts/conda.sh gcloud google-cloud-sdk=588)
 
 # All of az has more than a hundred packages. The list has those that our commands load.
-az=$(realpath .cache/conda)/../az
+az=$cache/az
+lock "$az"
 if ! cmp -s "$package/testdata/az.txt" "$az/installed"; then
   rm -rf "$az"
   "$gcloud/bin/python3" -m venv "$az"

@@ -3,7 +3,7 @@
 # Azurite. They listen on loopback without TLS, and keep all data in memory. A second Azurite has TLS and accepts tokens of
 # Entra ID, without checking who signed them.
 #
-#   clouds.sh install   installs both into .cache/clouds
+#   clouds.sh install   installs both into $cache/clouds
 #   clouds.sh up        starts them if they don't run, installs them if necessary, and prints the name of their settings file
 #   clouds.sh env       prints the settings: eval "$(scripts/clouds.sh env)"
 #   clouds.sh down      stops them
@@ -12,11 +12,12 @@
 # (17491) and AZURE_TLS_PORT (17492). Downloads are tried three times.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/cache.sh
 
 FAKE_GCS_SERVER=v1.56.1
 AZURITE=3.37.0
 
-home=$PWD/.cache/clouds
+home=$cache/clouds
 dir=${ISTHMUS_E2E_DIR:-/tmp/isthmus-e2e}/clouds
 gcs_port=${GCS_PORT:-17490}
 azure_port=${AZURE_PORT:-17491}
@@ -30,10 +31,9 @@ die() { echo "clouds.sh: $*" >&2; exit 1; }
 retry() { for pause in 3 10 0; do "$@" && return 0; sleep "$pause"; done; return 1; }
 
 install() {
-  local stamp="$FAKE_GCS_SERVER $AZURITE $(node --version 2>/dev/null || true)"
-  mkdir -p "$home"
-  exec 9> "$home/lock"
-  flock 9 # another run of this script
+  local stamp
+  stamp="$FAKE_GCS_SERVER $AZURITE $(node --version 2>/dev/null || true)"
+  lock "$home"
   [ "$(cat "$home/stamp" 2>/dev/null)" != "$stamp" ] || return 0
   command -v npm >/dev/null || scripts/apt.sh nodejs npm
   GOBIN=$home retry scripts/go-quick.sh install "github.com/fsouza/fake-gcs-server@$FAKE_GCS_SERVER" >&2 || die "could not install fake-gcs-server"

@@ -3,8 +3,9 @@
 # It ignores test support, and exported names outside internal/, which other modules may use.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/cache.sh
 
-unreachable=$(.cache/tools/bin/deadcode ./...)
+unreachable=$("$cache/tools/bin/deadcode" ./...)
 dead=$(awk '
   $1 ~ /^internal\/test\/|[a-z]test\// { next }
   $1 ~ /^internal\/objstore\/memstore\// { next } # the bucket of tests

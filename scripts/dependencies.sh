@@ -3,7 +3,7 @@
 # It uses Go's vulnerability database and the module proxy. So its result can change without a commit, and continuous
 # integration doesn't run it.
 set -uo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/.." || exit
 
 GOVULNCHECK=v1.11.0
 

@@ -3,11 +3,11 @@
 # two, alone and beside a load.
 #   flakes.sh SECONDS [PACKAGE...]
 # In each setting, a package runs once whole. Its tests that took less than a second then repeat for SECONDS, at most five times a second.
-# SETTINGS='1-loaded 2-idle' chooses settings. The output of each failed run is kept in .cache/flakes, with the seed of its order.
+# SETTINGS='1-loaded 2-idle' chooses settings. The output of each failed run is kept below .cache/flakes, with the seed of its order.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-export seconds=${1:-} out=$PWD/.cache/flakes
-settings=${SETTINGS:-2-idle 1-idle 2-loaded 1-loaded}
+export seconds=${1:-} settings=${SETTINGS:-2-idle 1-idle 2-loaded 1-loaded}
+export out=$PWD/.cache/flakes/${settings// /_}
 refuse() { echo "flakes.sh: $1" >&2; exit 2; }
 [[ $seconds =~ ^(0|[1-9][0-9]*)$ ]] || refuse "give a whole number of seconds, such as: flakes.sh 10 ./produce"
 for setting in $settings; do

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the fuzz targets of the repository:
-#   fuzz.sh [TIME [PATTERN]]  each target (whose name matches) for TIME (10s). New inputs are kept in .cache/fuzz for the
+#   fuzz.sh [TIME [PATTERN]]  each target (whose name matches) for TIME (10s). New inputs are kept in $cache/fuzz for the
 #                             next run. An input that fails is written to testdata/fuzz next to its test
 #   fuzz.sh list [PATTERN]    only prints these targets, as FILE:NAME
 #   fuzz.sh keep              copies a few small inputs of each target from there to testdata/fuzz. Every go test runs
@@ -10,7 +10,6 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 time=${1:-10s}
 pattern=${2:-.}
-corpus=$PWD/.cache/fuzz
 kept=6       # inputs for each target in testdata/fuzz
 largest=400  # bytes of an input
 
@@ -19,6 +18,9 @@ if [ "$time" = list ]; then
   targets
   exit 0
 fi
+
+. scripts/cache.sh
+corpus=$cache/fuzz
 
 # keep copies small inputs of one target, evenly distributed by size.
 keep() {

@@ -1,21 +1,20 @@
 #!/usr/bin/env bash
 # Installs a Java program for the end-to-end tests: java-jobs.sh NAME [JAVA-OPTION...]
 # It downloads the jars in internal/test/e2e/clients/NAME/pom.xml and compiles the classes next to it, if there are any. The result
-# is .cache/clients/NAME/driver, which runs a class with these options of the virtual machine:
+# is $cache/clients/NAME/driver, which runs a class with these options of the virtual machine:
 #   driver version | driver CLASS ARG...
 # It does nothing if the installed driver has the same sources.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/cache.sh
 
 name=${1:?usage: java-jobs.sh NAME [JAVA-OPTION...]}
 shift
 source=internal/test/e2e/clients/$name
-mkdir -p ".cache/clients/$name"
-home=$(realpath ".cache/clients/$name")
-exec 9>"$home/lock"
-flock 9
+home=$cache/clients/$name
+lock "$home"
 scripts/maven.sh "$home/jars" "$source/pom.xml"
-stamp=$(cat "$source"/* "$0" - <<<"$*" | sha256sum)
+stamp=$(cat "$source"/* scripts/java-jobs.sh - <<<"$*" | sha256sum)
 [ "$(cat "$home/stamp" 2>/dev/null)" != "$stamp" ] || exit 0
 
 rm -rf "$home/classes"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Apache Kafka on loopback, for the comparison in bench/ and for end-to-end tests.
 #
-#   kafka.sh install            downloads its jars to .cache/kafka, if they are missing
+#   kafka.sh install            downloads its jars to $cache/kafka, if they are missing
 #   kafka.sh up 1|3 FOLDER      starts a new KRaft cluster with its data in FOLDER: one broker, or three with replication
 #                               factor 3 and min.insync.replicas 2. Prints a line for each broker, with process id and
 #                               HOST:PORT
@@ -17,9 +17,11 @@
 set -euo pipefail
 
 scripts=$(cd "$(dirname "$0")" && pwd)
+# shellcheck source=scripts/cache.sh
+. "$scripts/cache.sh"
 version=4.3.1
 log4j=2.25.4
-jars=$scripts/../.cache/kafka/$version
+jars=$cache/kafka/$version
 port=${KAFKA_PORT:-17192}
 heap=${KAFKA_HEAP:-2g}
 host=127.0.0.1

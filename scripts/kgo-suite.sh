@@ -10,11 +10,12 @@ broker=${1:?usage: kgo-suite.sh HOST:PORT}
 version=v1.22.2
 package=github.com/twmb/franz-go/pkg/kgo
 root=$(cd "$(dirname "$0")/.." && pwd)
-work=$root/.cache/kgo-suite-$version
+. "$root/scripts/cache.sh"
+work=$cache/kgo-suite-$version
 tests=(-test.skip '^(TestSCRAM|TestIssueProduceBrokerTooOldFailsRecords)')
 [ -z "${KGO_TESTS:-}" ] || tests=(-test.run "$KGO_TESTS")
 
-mkdir -p "$work"
+lock "$work"
 cd "$work"
 if [ ! -x kgo.test ]; then
   rm -f go.mod go.sum
@@ -23,9 +24,11 @@ if [ ! -x kgo.test ]; then
   for pause in 3 10 0; do GOFLAGS=-mod=mod go get -t "$package@$version" && break; sleep "$pause"; done
   go test -mod=mod -c -o kgo.test "$package"
 fi
+exec 9>&-
 # Some tests read the package's source files from the working directory.
 cd "$(GOFLAGS=-mod=mod go list -f '{{.Dir}}' "$package")"
-log=$work/last.log
+log=$(mktemp)
+trap 'rm -f "$log"' EXIT
 status=0
 KGO_SEEDS=$broker KGO_TEST_RF=1 KGO_TEST_RECORDS=${KGO_RECORDS:-50000} KGO_LOG_LEVEL=none \
   "$work/kgo.test" -test.v -test.timeout 15m -test.parallel 16 "${tests[@]}" >"$log" 2>&1 || status=$?

@@ -6,18 +6,20 @@
 # because two would damage each other's files.
 set -euo pipefail
 [ $# -gt 1 ] || { echo "usage: maven.sh FOLDER GROUP:NAME:VERSION...|POM" >&2; exit 2; }
+# shellcheck source=scripts/cache.sh
+. "$(dirname "$0")/cache.sh"
 folder=$1
 shift
 wanted=$*
-[ ! -f "$1" ] || wanted=$(sha256sum "$1")
-[ "$(cat "$folder/artifacts" 2>/dev/null)" != "$wanted" ] || exit 0
+[ ! -f "$1" ] || wanted=$(sha256sum <"$1")
+installed() { [ "$(cat "$folder/artifacts" 2>/dev/null)" = "$wanted" ]; }
+if installed; then exit 0; fi
 
 { command -v mvn && command -v javac; } >/dev/null || "$(dirname "$0")/apt.sh" maven openjdk-17-jdk-headless
 plugin=org.apache.maven.plugins:maven-dependency-plugin:3.8.1
 build=$folder.build
-mkdir -p "$(dirname "$0")/../.cache/clients"
-exec 8> "$(dirname "$0")/../.cache/clients/maven.lock"
-flock 8
+lock "$cache/clients"
+if installed; then exit 0; fi
 rm -rf "$build"
 mkdir -p "$build"
 if [ -f "$1" ]; then

@@ -3,8 +3,9 @@
 # tests of internal/objstore/filestore there. The machine has no network and needs no virtualization by the processor.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-dir=$PWD/.cache/nfs
-mkdir -p "$dir"
+. scripts/cache.sh
+dir=$cache/nfs
+lock "$dir"
 
 scripts/apt.sh qemu-system-x86 busybox-static cpio kmod
 if [ ! -e "$dir/complete" ]; then

@@ -1,16 +1,15 @@
 #!/usr/bin/env bash
 # Installs a client library for Node.js and its driver, for the tests of clients: node-client.sh NAME
 # internal/test/e2e/clients/node/NAME/package.json has the packages and their versions. The driver is
-# .cache/clients/NAME/driver. The script does nothing if that is up to date. Downloads are tried three times.
+# $cache/clients/NAME/driver. The script does nothing if that is up to date. Downloads are tried three times.
 set -euo pipefail
 name=${1:?usage: node-client.sh NAME}
 cd "$(dirname "$0")/.."
+. scripts/cache.sh
 sources=internal/test/e2e/clients/node
 
-mkdir -p ".cache/clients/$name"
-home=$(realpath ".cache/clients/$name")
-exec 9> "$home/lock"
-flock 9 # another run of this script, for the same client
+home=$cache/clients/$name
+lock "$home"
 command -v npm >/dev/null || scripts/apt.sh nodejs npm
 stamp="$(node --version) $(cat "$sources/conversation.mjs" "$sources/$name"/* scripts/node-client.sh | sha256sum)"
 [ "$(cat "$home/stamp" 2>/dev/null)" != "$stamp" ] || exit 0

@@ -1,19 +1,18 @@
 #!/usr/bin/env bash
 # Installs a client library for Python and its driver, for the tests of clients:
 #   python-client.sh NAME DRIVER.py LIBRARY==VERSION [DEPENDENCY==VERSION...]
-# The driver is .cache/clients/NAME/driver. The script does nothing if that is up to date. Downloads are tried three times. It
+# The driver is $cache/clients/NAME/driver. The script does nothing if that is up to date. Downloads are tried three times. It
 # installs only binary packages. So it fails if there is none for this version of Python, and never compiles one.
 set -euo pipefail
 [ $# -gt 2 ] || { echo "usage: python-client.sh NAME DRIVER.py LIBRARY==VERSION..." >&2; exit 2; }
 cd "$(dirname "$0")/.."
+. scripts/cache.sh
 name=$1 driver=$2
 shift 2
 sources=internal/test/e2e/clients/python
 
-mkdir -p ".cache/clients/$name"
-home=$(realpath ".cache/clients/$name")
-exec 9> "$home/lock"
-flock 9 # another run of this script, for the same client
+home=$cache/clients/$name
+lock "$home"
 python3 -c 'import ensurepip, venv' 2>/dev/null || scripts/apt.sh python3 python3-venv
 stamp="$* $(python3 --version) $(cat "$sources/conversation.py" "$sources/$driver" scripts/python-client.sh | sha256sum)"
 [ "$(cat "$home/stamp" 2>/dev/null)" != "$stamp" ] || exit 0

@@ -4,6 +4,7 @@
 #   rehearsal.sh -install     only installs what the test needs
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/cache.sh
 
 [ "$(id -u)" = 0 ] || { echo "rehearsal.sh: network namespaces need root: run this as root" >&2; exit 1; }
 scripts/apt.sh nftables iproute2 procps curl maven openjdk-17-jdk-headless
@@ -20,7 +21,7 @@ go build -o "$work/cloud" ./internal/test/cloud
 go test -tags e2e -vet=off -c -o "$work/rehearsal" ./internal/test/rehearsal
 printf 'provider_installation {\n  dev_overrides {\n    "hashicorp/aws" = "%s"\n  }\n}\n' "$terraform"/plugins/*/hashicorp/aws/*/* >"$work/terraformrc"
 export ISTHMUS_MOTO ISTHMUS_BIN=${ISTHMUS_BIN:-$PWD/isthmus} ISTHMUS_CLOUD=$work/cloud ISTHMUS_TERRAFORM=$terraform/bin/terraform
-export TF_CLI_CONFIG_FILE=$work/terraformrc CHECKPOINT_DISABLE=1 TMPDIR=$work GOPROXY=off PYTHONPYCACHEPREFIX=$PWD/.cache/tools/pycache
+export TF_CLI_CONFIG_FILE=$work/terraformrc CHECKPOINT_DISABLE=1 TMPDIR=$work GOPROXY=off PYTHONPYCACHEPREFIX=$cache/tools/pycache
 unset PYTHONDONTWRITEBYTECODE # with it, every start of moto would compile moto and Python's library again
 
 # With its own processes and mounts, the test leaves no process and no namespace behind, even if it is killed.

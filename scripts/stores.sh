@@ -2,7 +2,7 @@
 # Object stores that isthmus may be used with, for the table in docs/evidence/stores.md. They listen on loopback, and keep their data in a
 # temporary folder.
 #
-#   stores.sh install [NAME...]   installs them into .cache/stores
+#   stores.sh install [NAME...]   installs them into $cache/stores
 #   stores.sh up [NAME...]        starts them, installs them if necessary, and prints the name of a settings file
 #   stores.sh env                 prints the settings: eval "$(scripts/stores.sh env)"
 #   stores.sh down                stops them and deletes their data
@@ -13,6 +13,7 @@
 # Ports begin at STORES_PORT (17510). Downloads are tried three times.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/cache.sh
 
 VERSITYGW=1.8.0
 MINIO=v0.0.0-20260212201848-7aac2a2c5b7c # its releases can't be installed as a module
@@ -20,7 +21,7 @@ SEAWEEDFS=4.48
 S3PROXY=4.1.0
 
 all=(ceph versitygw minio seaweedfs s3proxy google azure folder)
-home=$PWD/.cache/stores
+home=$cache/stores
 dir=${ISTHMUS_E2E_DIR:-/tmp/isthmus-e2e}/stores
 port=${STORES_PORT:-17510}
 export AWS_ACCESS_KEY_ID=isthmuse2e AWS_SECRET_ACCESS_KEY=isthmus-e2e-secret AWS_REGION=us-east-1 # the same as those of scripts/ceph.sh
@@ -29,7 +30,7 @@ die() { echo "stores.sh: $*" >&2; exit 1; }
 
 retry() { for pause in 3 10 0; do "$@" && return 0; sleep "$pause"; done; return 1; }
 
-# go_program PATH VERSION installs a program as .cache/stores/NAME-VERSION.
+# go_program PATH VERSION installs a program as $cache/stores/NAME-VERSION.
 go_program() {
   local name=${1##*/}
   [ ! -x "$home/$name-$2" ] || return 0
@@ -63,9 +64,7 @@ install_store() {
 
 install() {
   local name
-  mkdir -p "$home"
-  exec 9> "$home/lock"
-  flock 9 # another run of this script
+  lock "$home"
   for name in "$@"; do install_store "$name" >&2; done
   exec 9>&-
 }

@@ -5,13 +5,16 @@
 #   terraform.sh check FOLDER...   validates and tests these modules or examples
 #   terraform.sh test              what is quick enough for every change
 #   terraform.sh printed           validates the Terraform that isthmus prints
+#   terraform.sh modules           that, and every module
+#   terraform.sh examples          every example
 #   terraform.sh scan              lets checkov read every module and example
-#   terraform.sh all               these two, and every module and example
+#   terraform.sh all               these three
 #   terraform.sh moto [PART...]    tests moto's limits, applies and destroys examples/cross-account, and upgrades the released one.
 #                                  The parts are limits, apply and upgrade
 #   terraform.sh live              plans a folder with a real account; see docs/start/terraform.md
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/cache.sh
 root=$PWD
 
 # The modules need terraform 1.7. Their tests need 1.11, because they use values of resources that are only planned.
@@ -20,7 +23,7 @@ AZUREAD=3.8.0 # only printed plans use it
 
 MOTO=('moto[server]==5.2.7' boto3==1.45.8 botocore==1.45.10 cfn-lint==1.64.0) # the last two carry AWS's limits
 CHECKOV=checkov==3.4.5
-RELEASED=04c68b18 # whose state today's modules must accept
+RELEASED=$(tail -n 1 internal/test/releases/releases.txt | cut -d ' ' -f 1) # whose state today's modules must accept
 
 work=$root/.cache/terraform
 offline=$root/scripts/offline.sh
@@ -33,8 +36,9 @@ install() { scripts/conda.sh terraform "${PACKAGES[@]}"; }
 
 # venv NAME PACKAGE... installs Python packages, unless they are there, and prints their folder.
 venv() {
-  local dir=$root/.cache/tools/$1
+  local dir=$cache/tools/$1
   shift
+  lock "$dir"
   if [ "$(cat "$dir/pinned" 2>/dev/null)" != "$*" ]; then
     python3 -c 'import ensurepip, venv' 2>/dev/null || scripts/apt.sh python3 python3-venv >&2
     python3 -m venv "$dir" >&2 || return
@@ -168,12 +172,17 @@ scan() {
   CKV_PARSE_ERROR_FAIL=true "$offline" "$venv/bin/python" "$venv/bin/checkov" --directory "$copy" --framework terraform --skip-download --quiet --compact
 }
 
-all() {
+modules() {
   # shellcheck disable=SC2046 # one word for each folder
-  check $(folders)
-  compare
+  check $(folders | grep -v ^examples/)
+  compare -skip '^TestExamplesAreAccepted$'
   printed
-  scan
+}
+
+examples() {
+  # shellcheck disable=SC2046
+  check $(folders | grep ^examples/)
+  compare -run '^TestExamplesAreAccepted$'
 }
 
 # moto needs a process of the provider for each account, so terraform starts them. With dev_overrides it doesn't first hash 1.3 GB.
@@ -182,7 +191,8 @@ moto() {
   dir=$(install)
   venv=$(install-moto)
   python() { TF_CLI_CONFIG_FILE=$copy/terraformrc "$offline" "$venv/bin/python" -B "$@"; }
-  for part in ${@:-limits apply upgrade}; do
+  [ $# -gt 0 ] || set -- limits apply upgrade
+  for part in "$@"; do
     rm -rf "$copy"
     mkdir -p "$copy/released"
     cp -r --parents terraform/modules "$example"/*.tf "$copy"
@@ -192,7 +202,6 @@ moto() {
       apply) python terraform/tests/moto/apply.py "$dir/bin/terraform" "$copy/$example" ;;
       upgrade)
         git archive "$RELEASED" terraform/modules "$example/*.tf" | tar -x -C "$copy/released"
-        sed -i "/description/s/group's agents/agents of the group/" "$copy/released/terraform/modules/agent-group/network.tf" # EC2 refuses it
         python terraform/tests/moto/upgrade.py "$dir/bin/terraform" "$copy/released/$example" "$copy/$example"
         ;;
       *) say "no such part: $part"; return 2 ;;
@@ -210,13 +219,13 @@ live() {
   "$terraform" plan -input=false
 }
 
-case ${1:?usage: terraform.sh install|install-moto|check|test|printed|scan|all|moto|live} in
+case ${1:?usage: terraform.sh install|install-moto|check|test|printed|modules|examples|scan|all|moto|live} in
   install | install-moto | scan | live) "$1" ;;
   moto) "$@" ;;
   check) serve; check "${@:2}" ;;
   test) serve; tests ;;
-  all) serve; all ;;
-  printed) serve; printed ;;
+  all) serve; modules; examples; scan ;;
+  modules | examples | printed) serve; "$1" ;;
   folder) folder "$2" ;; # for check
   *) say "no such command: $1"; exit 2 ;;
 esac

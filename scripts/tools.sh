@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
-# Installs the pinned tools of this repository into .cache/tools/bin:
+# Installs the pinned tools of this repository into $cache/tools/bin:
 #   tools.sh lint    golangci-lint and deadcode
 #   tools.sh gen     buf and the protoc plugins
 #   tools.sh buf     only buf
 #   tools.sh compat  buf and apidiff
-#   tools.sh package the program that writes packages, and the modules of isthmus
+#   tools.sh package the modules of isthmus, and the program that writes packages. It is this checkout's code, so it goes to .cache/package
 # It skips tools whose pinned version is installed already. Downloads are tried three times.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. scripts/cache.sh
 
 GOLANGCI_LINT=v2.15.0
 DEADCODE=v0.52.0
@@ -16,7 +17,7 @@ PROTOC_GEN_GO=v1.36.12
 PROTOC_GEN_GO_GRPC=v1.6.2
 APIDIFF=v0.0.0-20261211212107-2c960c75c82f
 
-bin=$PWD/.cache/tools/bin
+bin=$cache/tools/bin
 mkdir -p "$bin"
 
 retry() { for pause in 2 10 0; do "$@" && return 0; sleep "$pause"; done; return 1; }
@@ -25,6 +26,7 @@ retry() { for pause in 2 10 0; do "$@" && return 0; sleep "$pause"; done; return
 installed() { [ -x "$bin/$1" ] && [ "$(cat "$bin/$1.version" 2>/dev/null)" = "$2" ]; }
 
 from_go() { # NAME PACKAGE VERSION
+  lock "$cache/tools/$1"
   installed "$1" "$3" && return 0
   echo "installing $1 $3" >&2
   GOBIN=$bin GOFLAGS=-trimpath GOGC=400 retry go install -gcflags=all=-dwarf=false -gcflags=std= -ldflags='-s -w' "$2@$3"
@@ -32,13 +34,12 @@ from_go() { # NAME PACKAGE VERSION
 }
 
 buf_tool() {
-  exec 9>"$bin/buf.lock" # the installations for make e2e run beside make generated
-  flock 9
+  lock "$cache/tools/buf"
   installed buf "$BUF" && return 0
   if command -v npm >/dev/null; then
     echo "installing buf $BUF" >&2
-    retry npm install --silent --no-audit --no-fund --prefix "$PWD/.cache/tools/buf" "@bufbuild/buf@$BUF"
-    ln -sf "$PWD/.cache/tools/buf/node_modules/.bin/buf" "$bin/buf"
+    retry npm install --silent --no-audit --no-fund --prefix "$cache/tools/buf" "@bufbuild/buf@$BUF"
+    ln -sf "$cache/tools/buf/node_modules/.bin/buf" "$bin/buf"
     echo "$BUF" > "$bin/buf.version"
   else
     from_go buf github.com/bufbuild/buf/cmd/buf "v$BUF" && echo "$BUF" > "$bin/buf.version"
@@ -61,7 +62,7 @@ case ${1:?usage: tools.sh lint|gen|buf|compat|package} in
     from_go apidiff golang.org/x/exp/cmd/apidiff "$APIDIFF"
     ;;
   package) # scripts/package/go.mod has the versions
-    GOGC=400 retry go -C scripts/package build -o "$bin/package" .
+    GOGC=400 retry go -C scripts/package build -o "$PWD/.cache/package" .
     retry go list -deps ./cmd/isthmus >/dev/null
     ;;
   *) echo "tools.sh: no tool set $1" >&2; exit 2 ;;

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# Installs the AWS command line, which the runbooks use: .cache/clients/aws/driver. The script does nothing if that is up to date.
+# Installs the AWS command line, which the runbooks use: $cache/clients/aws/driver. The script does nothing if that is up to date.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+. scripts/cache.sh
 VERSION=1.46.3
-mkdir -p .cache/clients/aws
-home=$(realpath .cache/clients/aws)
-exec 9>"$home/lock"
-flock 9
+home=$cache/clients/aws
+lock "$home"
 stamp="$VERSION $(python3 --version)"
 [ "$(cat "$home/stamp" 2>/dev/null)" != "$stamp" ] || exit 0
 python3 -c 'import ensurepip, venv' 2>/dev/null || scripts/apt.sh python3 python3-venv

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# Installs Apache Flink and the jobs of internal/test/e2e/clients/flink: .cache/clients/flink/driver CLASS ARG...
-# It also installs Flink's SQL client, which needs no cluster here: .cache/clients/flink/sql-client.sh ARG...
+# Installs Apache Flink and the jobs of internal/test/e2e/clients/flink: $cache/clients/flink/driver CLASS ARG...
+# It also installs Flink's SQL client, which needs no cluster here: $cache/clients/flink/sql-client.sh ARG...
 # The JVM uses only its fast compiler, because the jobs run for seconds.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+. scripts/cache.sh
 scripts/java-jobs.sh flink -Xmx512m -XX:TieredStopAtLevel=1
 
-home=$(realpath .cache/clients/flink)
-exec 9>"$home/lock"
-flock 9
+home=$cache/clients/flink
+lock "$home"
 stamp=$(sha256sum < scripts/clients/flink.sh)
 [ "$(cat "$home/conf/stamp" 2>/dev/null)" != "$stamp" ] || exit 0
 

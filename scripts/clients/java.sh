@@ -1,20 +1,21 @@
 #!/usr/bin/env bash
 # Apache Kafka's Java client with its command-line tools, and its driver for the tests of clients:
 #   java.sh [NAME ARTIFACT...]    another version of the client, under another name
-# The driver is .cache/clients/NAME/driver, and .cache/clients/NAME/jars has the jars for java -cp.
+# The driver is $cache/clients/NAME/driver, and $cache/clients/NAME/jars has the jars for java -cp.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+. scripts/cache.sh
 if [ $# -eq 0 ]; then
   set -- java org.apache.kafka:kafka_2.13:4.3.1 org.apache.kafka:kafka-tools:4.3.1 org.apache.logging.log4j:log4j-slf4j-impl:2.25.4
 fi
 name=$1
 shift
 
-mkdir -p ".cache/clients/$name"
-home=$(realpath ".cache/clients/$name")
+home=$cache/clients/$name
+lock "$home"
 sources=(internal/test/e2e/clients/java/{Driver,Applications}.java)
 scripts/maven.sh "$home/jars" "$@"
-stamp="$* $(sha256sum "${sources[@]}" "$0")"
+stamp="$* $(cat "${sources[@]}" scripts/clients/java.sh | sha256sum)"
 [ "$(cat "$home/stamp" 2>/dev/null)" != "$stamp" ] || exit 0
 
 rm -rf "$home/classes"

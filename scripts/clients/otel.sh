@@ -1,17 +1,16 @@
 #!/usr/bin/env bash
 # Builds the OpenTelemetry collector from its own builder and the list in
-# internal/test/e2e/clients/otel/build.yaml: .cache/clients/otel/driver --config FILE (driver version says which). Takes minutes the
+# internal/test/e2e/clients/otel/build.yaml: $cache/clients/otel/driver --config FILE (driver version says which). Takes minutes the
 # first time; a build of the same list is left alone.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+. scripts/cache.sh
 
 VERSION=v0.155.0
 list=$PWD/internal/test/e2e/clients/otel/build.yaml
-mkdir -p .cache/clients/otel
-home=$(realpath .cache/clients/otel)
-exec 9>"$home/lock"
-flock 9
-stamp=$(cat "$list" "$0" | sha256sum)
+home=$cache/clients/otel
+lock "$home"
+stamp=$(cat "$list" scripts/clients/otel.sh | sha256sum)
 [ "$(cat "$home/stamp" 2>/dev/null)" != "$stamp" ] || exit 0
 
 retry() { for pause in 3 20 0; do "$@" && return 0; sleep "$pause"; done; return 1; }

@@ -1,14 +1,13 @@
 #!/usr/bin/env bash
-# Prometheus and promtool from Debian's package, in .cache/clients/prometheus. The package is only unpacked, because installing it would
+# Prometheus and promtool from Debian's package, in $cache/clients/prometheus. The package is only unpacked, because installing it would
 # start a server on this machine.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+. scripts/cache.sh
 
 VERSION=2.42.0 # Debian 12 keeps this one, and changes only its own revision
-mkdir -p .cache/clients/prometheus
-cd .cache/clients/prometheus
-exec 9>lock
-flock 9
+lock "$cache/clients/prometheus"
+cd "$cache/clients/prometheus"
 [ "$(cat stamp 2>/dev/null)" != "$VERSION" ] || exit 0
 
 # apt gets its own lists of packages here, so it needs neither root nor the lock of another apt.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs Apache Spark and the job of internal/test/e2e/clients/spark: .cache/clients/spark/driver CLASS ARG...
+# Installs Apache Spark and the job of internal/test/e2e/clients/spark: $cache/clients/spark/driver CLASS ARG...
 # The JAVA-OPTIONs give Spark access to Java's internal packages.
 set -euo pipefail
 opens=()

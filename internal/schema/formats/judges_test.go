@@ -13,9 +13,8 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/test/testcache"
 )
-
-const cache = "../../../.cache/"
 
 func TestJudgeAvro(t *testing.T) {
 	var texts, ours []string
@@ -39,7 +38,7 @@ func TestJudgeAvro(t *testing.T) {
 	}
 	var log bytes.Buffer
 	java := exec.Command("java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
-		"-cp", cache+"clients/flink/jars/*", "testdata/AvroJudge.java")
+		"-cp", testcache.Path("clients/flink/jars/*"), "testdata/AvroJudge.java")
 	java.Stdin, java.Stderr = strings.NewReader(strings.Join(texts, "\n")), &log
 	out, err := java.Output()
 	theirs := strings.Fields(string(out))
@@ -102,7 +101,7 @@ func TestJudgeProtobuf(t *testing.T) {
 			must(0, os.WriteFile(filepath.Join(dir, side, name), []byte(pair[i]), 0o600))
 		}
 	}
-	buf := exec.Command(must(filepath.Abs(cache+"tools/bin/buf")), "breaking", "after", "--against", "before", "--error-format", "json",
+	buf := exec.Command(testcache.Path("tools/bin/buf"), "breaking", "after", "--against", "before", "--error-format", "json",
 		"--config", `{"version":"v1","breaking":{"use":["WIRE"]}}`)
 	buf.Dir = dir
 	out, err := buf.CombinedOutput()

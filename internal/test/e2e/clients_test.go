@@ -15,7 +15,7 @@ import (
 )
 
 // clients are the tested client libraries. scripts/clients/NAME.sh installs one, with its driver in
-// .cache/clients/NAME.
+// clients/NAME of the cache (package testcache).
 var clients = []string{
 	"java", "java-2.8",
 	"confluent-kafka", "confluent-kafka-2.0", "kafka-python", "kafka-python-2.0", "aiokafka",

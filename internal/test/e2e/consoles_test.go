@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/e2e/security"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/testcache"
 )
 
 // TestOtherConsoles shows a topic and a consumer group in consoles for Apache Kafka, with the settings of docs/reference/kafka-tools.md#consoles-for-apache-kafka.
@@ -116,8 +117,7 @@ func kaskade(t *testing.T, c *cluster) {
 
 // adminCallsOfConsoles stands in for Kafbat UI and AKHQ, which no registry has. They are built on Java's admin client.
 func adminCallsOfConsoles(t *testing.T, c *cluster) {
-	awaitInstall(t, "kafka")
-	jars, err := filepath.Glob("../../../.cache/kafka/*/kafka-clients-*.jar")
+	jars, err := filepath.Glob(testcache.Path("kafka/*/kafka-clients-*.jar"))
 	if err != nil || len(jars) == 0 {
 		t.Fatalf("Apache Kafka is not installed (%v): run make e2e", err)
 	}

@@ -6,7 +6,7 @@
 //
 // TestClients runs the same tests with every client library. Each library has a driver, a small program in the
 // library's language that lives under clients/. The script scripts/clients/NAME.sh installs it with pinned versions as
-// .cache/clients/NAME/driver:
+// clients/NAME/driver of the cache (package testcache):
 //
 //	driver version
 //	driver produce --bootstrap B --topic T --count N --codec none|gzip|snappy|lz4|zstd --size BYTES --tag TAG

@@ -17,6 +17,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/test/testcache"
 )
 
 // driver is a client library, with the command line that all drivers in internal/test/e2e/clients have:
@@ -65,11 +67,8 @@ func (l line) String() string {
 // openDriver opens the driver of a library and gets the library's version.
 func openDriver(t *testing.T, name string) driver {
 	t.Helper()
-	awaitInstall(t, name)
-	path, err := filepath.Abs("../../../.cache/clients/" + name + "/driver")
-	if err != nil {
-		t.Fatal(err)
-	}
+	installOnDemand(t, name)
+	path := testcache.Path("clients", name, "driver")
 	out, err := exec.Command(path, "version").Output()
 	if err != nil {
 		t.Fatalf("%s version: %v: run scripts/clients/%s.sh", path, err, name)
@@ -81,22 +80,19 @@ func openDriver(t *testing.T, name string) driver {
 	return driver{path: path, library: library, version: version}
 }
 
-// awaitInstall waits until scripts/e2e.sh has installed a program. Installations may continue while tests run.
-func awaitInstall(t *testing.T, name string) {
+// environment is that of scripts/e2e.sh, before any test has changed it.
+var environment = os.Environ()
+
+// installOnDemand installs a program that scripts/e2e.sh has left out. Its script takes a lock, and does nothing the second time.
+func installOnDemand(t *testing.T, name string) {
 	t.Helper()
-	folder := os.Getenv("ISTHMUS_E2E_INSTALLS")
-	if folder == "" {
-		return // no installation is in progress
+	if !slices.Contains(strings.Fields(os.Getenv("ISTHMUS_E2E_ON_DEMAND")), name) {
+		return
 	}
-	for deadline := time.Now().Add(20 * time.Minute); ; time.Sleep(time.Second) {
-		status, err := os.ReadFile(filepath.Join(folder, name+".status"))
-		if err == nil && strings.TrimSpace(string(status)) == "0" {
-			return
-		}
-		if err == nil || time.Now().After(deadline) {
-			log, readErr := os.ReadFile(filepath.Join(folder, name+".log"))
-			t.Fatalf("scripts/clients/%s.sh ended with %q (%v, %v):\n%s", name, status, err, readErr, tail(string(log), 60))
-		}
+	script := exec.Command("nice", "-n", "19", "scripts/clients/"+name+".sh") // other tests are running
+	script.Dir, script.Env = root, environment
+	if out, err := script.CombinedOutput(); err != nil {
+		t.Fatalf("scripts/clients/%s.sh: %v:\n%s", name, err, tail(string(out), 60))
 	}
 }
 

@@ -213,7 +213,6 @@ func startKafka(t *testing.T, variables ...string) []*agent {
 
 func startKafkaIn(t *testing.T, folder string, variables ...string) []*agent {
 	t.Helper()
-	awaitInstall(t, "kafka")
 	t.Cleanup(func() {
 		if out, err := exec.Command("../../../scripts/kafka.sh", "down", folder).CombinedOutput(); err != nil {
 			t.Errorf("stop Apache Kafka: %v\n%s", err, out)

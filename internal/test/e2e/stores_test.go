@@ -74,7 +74,6 @@ func startedStores(t *testing.T) string {
 	if list := os.Getenv("ISTHMUS_E2E_STORES"); list != "" {
 		return list
 	}
-	awaitInstall(t, "stores")
 	run := func(args ...string) string {
 		cmd := exec.Command("../../../scripts/stores.sh", args...)
 		cmd.Stderr = os.Stderr

@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/groupconfig"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 	"github.com/isthmusdata/isthmus/internal/test/proc"
+	"github.com/isthmusdata/isthmus/internal/test/testcache"
 )
 
 var (
@@ -79,7 +80,7 @@ func startKafka(t *testing.T) string {
 	const script = "../../../scripts/kafka.sh"
 	command(t, nil, script, "install")
 	classes, folder := t.TempDir(), filepath.Join(t.TempDir(), "kafka")
-	command(t, nil, "javac", "-cp", "../../../.cache/kafka/"+release+"/*", "-d", classes, "testdata/Receiver.java")
+	command(t, nil, "javac", "-cp", testcache.Path("kafka", release, "*"), "-d", classes, "testdata/Receiver.java")
 	settings := []string{
 		"metric.reporters=Receiver", "offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1",
 		"share.coordinator.state.topic.num.partitions=1", "log.segment.delete.delay.ms=60000",

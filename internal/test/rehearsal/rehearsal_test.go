@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/internal/test/testca"
+	"github.com/isthmusdata/isthmus/internal/test/testcache"
 )
 
 func must[T any](value T, err error) T {
@@ -30,7 +31,7 @@ func rehearse(t *testing.T, checkout, program string, options ...string) (report
 	t.Helper()
 	root := must(filepath.Abs("../../.."))
 	w := New(t, logsOf(t))
-	w.Program, w.Clients = program, map[string]string{"python": root + "/.cache/clients/python-serializers/venv/bin", "flink": root + "/.cache/clients/flink"}
+	w.Program, w.Clients = program, map[string]string{"python": testcache.Path("clients/python-serializers/venv/bin"), "flink": testcache.Path("clients/flink")}
 	w.Workdir = root + "/examples/game-studio"
 	const domain = "example.com"
 	cert, key := testca.MustSign(t, w.authority, &x509.Certificate{DNSNames: []string{"kafka." + domain, "*.kafka." + domain}}).MustWrite(t, w.dir, "kafka")

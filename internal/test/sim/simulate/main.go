@@ -25,7 +25,6 @@ type options struct {
 	first     uint64
 	mutant    string // run only this one
 	mutants   bool
-	quick     int // run only the mutants that must be caught within this many seeds; 0 means all
 	saveHints bool
 	trace     int
 	all       bool
@@ -44,7 +43,6 @@ func main() {
 	flag.Uint64Var(&o.first, "first", 0, "the first seed")
 	flag.StringVar(&o.mutant, "mutant", "", "run only the seeds, with this mutant switched on")
 	flag.BoolVar(&o.mutants, "mutants", true, "run the mutants after the seeds")
-	flag.IntVar(&o.quick, "quick", 0, "run only the mutants that must be caught within this many seeds; 0 means all")
 	flag.BoolVar(&o.saveHints, "save-hints", false, "save which seed caught each mutant, so that later runs try it first")
 	flag.IntVar(&o.trace, "trace", 40, "number of trace lines to show before a violation")
 	flag.BoolVar(&o.all, "all", false, "show the full trace before a violation")

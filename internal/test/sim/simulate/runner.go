@@ -32,29 +32,33 @@ func (r runner) run() (ok bool, err error) {
 		result := sim.RunSeries(sim.Series{First: r.first, Seeds: r.seeds, Workers: r.workers, Early: r.seeds})
 		return true, os.WriteFile(r.digest, []byte(result.Early), 0o644)
 	}
-	r.printf("running seeds %d to %d", r.first, r.first+uint64(r.seeds)-1)
+	last := r.first + uint64(r.seeds) - 1
+	r.printf("running seeds %d to %d", r.first, last)
 	result := sim.RunSeries(r.series(r.first, r.seeds))
 	r.report(result)
-	unreached := sim.Unreached(result.Seen, r.seeds)
+	var unreached []string
+	if r.first == 0 { // other seeds may miss a rare event by chance
+		unreached = sim.Unreached(result.Seen, r.seeds)
+	}
 	for _, what := range unreached {
 		r.printf("no seed reached: %s", what)
 	}
 	if r.same != "" && result.Early != r.same {
 		return false, errMutantLeaks
 	}
-	caught, all, left := 0, 0, 0
+	caught, all := 0, 0
 	if r.mutants {
 		h, err := readHints()
 		if err != nil {
 			return false, err
 		}
-		if caught, all, left = r.table(h); r.saveHints {
+		if caught, all = r.table(h); r.saveHints {
 			if err := h.write(); err != nil {
 				return false, err
 			}
 		}
 	}
-	r.printf("sim: %d seeds, %d violations; mutants: %d of %d caught, %d skipped", r.seeds, result.Violations, caught, all, left)
+	r.printf("sim: seeds %d to %d, %d violations; mutants: %d of %d caught", r.first, last, result.Violations, caught, all)
 	return result.Violations == 0 && caught == all && len(unreached) == 0, nil
 }
 
@@ -112,15 +116,11 @@ func (r runner) failureReport(o sim.Outcome) string {
 }
 
 // table runs every mutant until it is caught, and prints the seed and the check that caught it. It returns how many mutants were
-// caught, run and skipped.
-func (r runner) table(h hints) (caught, all, left int) {
+// caught, and how many there are.
+func (r runner) table(h hints) (caught, all int) {
 	table := tabwriter.NewWriter(r.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "mutant\tcaught after\tby\n")
 	for _, m := range sim.Mutants() {
-		if r.quick > 0 && m.Seeds > r.quick {
-			left++
-			continue
-		}
 		all++
 		f, ok := r.catch(m, h)
 		if !ok {
@@ -131,7 +131,7 @@ func (r runner) table(h hints) (caught, all, left int) {
 		fmt.Fprintf(table, "%s\t%d of %d\t%s\n", m.Name, f.Seed+1, m.Seeds, short(f.Outcome.Violation))
 	}
 	_ = table.Flush() // the terminal may be gone
-	return caught, all, left
+	return caught, all
 }
 
 // short returns the start of a violation: the invariant and what broke it.

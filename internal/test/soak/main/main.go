@@ -19,6 +19,7 @@ import (
 	"syscall"
 
 	"github.com/isthmusdata/isthmus/internal/test/soak"
+	"github.com/isthmusdata/isthmus/internal/test/testcache"
 )
 
 func main() {
@@ -38,8 +39,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	f.DurationVar(&config.For, "for", config.For, "duration of the load; with ten minutes or more, every kind of fault occurs")
 	f.Uint64Var(&config.Seed, "seed", config.Seed, "decides faults, order and most victims; default: random")
 	f.Float64Var(&config.Rate, "rate", config.Rate, "records a second")
-	f.StringVar(&config.Prometheus, "prometheus", ".cache/clients/prometheus/prometheus", "the program that checks the alerts; empty: none")
-	f.StringVar(&config.Clients, "clients", ".cache/clients", "the folder with the drivers of librdkafka and Java; empty: none")
+	f.StringVar(&config.Prometheus, "prometheus", testcache.Path("clients/prometheus/prometheus"), "the program that checks the alerts; empty: none")
+	f.StringVar(&config.Clients, "clients", testcache.Path("clients"), "the folder with the drivers of librdkafka and Java; empty: none")
 	f.StringVar(&config.Rules, "rules", "charts/isthmus/monitoring/alerts.yaml", "the alerts")
 	only := f.String("only", "", "kinds of faults, separated by commas: "+strings.Join(soak.Choices(), ", "))
 	output := f.String("output", "table", "how to print the report: table or json")
