@@ -3,7 +3,7 @@
 #   terraform.sh install           installs them from conda-forge, and prints their folder
 #   terraform.sh install-moto      installs moto and AWS's limits, and prints their Python environment
 #   terraform.sh check FOLDER...   validates and tests these modules or examples
-#   terraform.sh test              what is quick enough for every change
+#   terraform.sh test              what is quick enough for make check
 #   terraform.sh printed           validates the Terraform that isthmus prints
 #   terraform.sh modules           that, and every module
 #   terraform.sh examples          every example

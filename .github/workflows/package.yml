@@ -9,12 +9,7 @@ jobs:
   package:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
-    container:
-      image: golang:1.26-bookworm
-      options: --privileged --init # the tests create namespaces, and wait for killed processes to vanish
-      volumes:
-        - /usr/local/lib/android:/unused/android
-        - /usr/share/dotnet:/unused/dotnet
+    container: golang:1.26-bookworm
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:

@@ -26,7 +26,7 @@ func machine(t *testing.T, programs ...string) {
 	t.Helper()
 	root, bin := t.TempDir(), t.TempDir()
 	err := os.Mkdir(filepath.Join(root, "scripts"), 0o755)
-	for _, script := range []string{"helm.sh", "conda.sh", "offline.sh"} {
+	for _, script := range []string{"helm.sh", "conda.sh", "cache.sh", "offline.sh"} {
 		text, read := os.ReadFile("../" + script)
 		err = errors.Join(err, read, os.WriteFile(filepath.Join(root, "scripts", script), text, 0o755))
 	}
@@ -36,6 +36,7 @@ func machine(t *testing.T, programs ...string) {
 	}
 	t.Chdir(root)
 	t.Setenv("PATH", bin)
+	t.Setenv("ISTHMUS_TEST_CACHE", t.TempDir())
 	const emptyGzip = "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\x03\x03\x00\x00\x00\x00\x00\x00\x00\x00\x00"
 	err = errors.Join(err, os.WriteFile("empty.tgz", []byte(emptyGzip), 0o644), os.WriteFile(filepath.Join(bin, "micromamba"), []byte(micromamba), 0o755))
 	if err != nil {

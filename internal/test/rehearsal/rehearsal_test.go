@@ -63,7 +63,7 @@ func mustPass(t *testing.T, options ...string) {
 	}
 }
 
-// TestShort is the part for every change: from two empty accounts to Flink's counts.
+// TestShort is the part for make check: from two empty accounts to Flink's counts.
 func TestShort(t *testing.T) { mustPass(t, "-steps", "count") }
 
 func TestNewVPCs(t *testing.T) { mustPass(t) }

@@ -53,7 +53,7 @@ func awaitFile(w *World, name string) {
 	}
 }
 
-// The tests whose names begin with TestShort run for every change.
+// The tests whose names begin with TestShort run in make check.
 func TestShortStoppedTasksGoSilent(t *testing.T) {
 	t.Parallel()
 	const open, closed = 9092, 9093

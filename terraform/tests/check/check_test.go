@@ -213,7 +213,7 @@ var rules = []rule{
 	{"CKV_AZURE_34 AZU-0007", "azurerm_storage_container", "container_access_type", `"private"`},
 }
 
-// TestScanners asserts what checkov's and trivy's rules of these names ask for, at every change. make terraform-all runs checkov itself.
+// TestScanners asserts what checkov's and trivy's rules of these names ask for, in make terraform. make terraform-all runs checkov itself.
 func TestScanners(t *testing.T) {
 	met := map[rule]int{}
 	for _, m := range modules(t) {
