@@ -118,6 +118,7 @@ e2e: build ## the next six, also if one fails. Needs root
 	$(MAKE) --assume-old=build --keep-going e2e-programs e2e-cluster e2e-security e2e-console e2e-packages e2e-pods
 
 e2e-cluster: build ## commands and franz-go against whole clusters
+	scripts/terraform.sh install >/dev/null
 	ISTHMUS_BIN=$(CURDIR)/isthmus go test -tags e2e -count=1 -timeout 30m ./internal/test/e2e/cluster ./internal/test/cloud
 
 CONSOLE_TEST = ISTHMUS_BIN=$(CURDIR)/isthmus ISTHMUS_SCREENSHOTS=$(CURDIR)/.cache/screenshots go test -count=1 -timeout 20m ./internal/test/e2e/console
@@ -168,6 +169,7 @@ nightly: ## many seeds, long fuzzing and the targets below, without what has pas
 	@WITHIN='$(WITHIN)' scripts/steps.sh nightly $(STEPS)
 
 race-long: build ## all packages with goroutines, and whole clusters, under the race detector
+	scripts/terraform.sh install >/dev/null
 	CGO_ENABLED=1 go test $(RACE) -skip '^TestNodesMove' $(DATA_PATH) ./internal/objstore/... ./control/... ./agent/... ./cmd/...
 	ISTHMUS_BIN=$(CURDIR)/isthmus CGO_ENABLED=1 go test $(RACE) -tags e2e -count=1 ./internal/test/e2e/cluster
 

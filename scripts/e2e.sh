@@ -39,7 +39,7 @@ done
 install kafka scripts/kafka.sh install
 install buf scripts/tools.sh buf
 install clouds scripts/clouds.sh install
-[ "${1:-}" != -install ] || install stores scripts/stores.sh install versitygw # otherwise TestStores installs it
+install stores scripts/stores.sh install versitygw # TestStores starts it
 status=0
 for name in "${!installing[@]}"; do
   wait "${installing[$name]}" && continue

@@ -25,7 +25,7 @@ MOTO=('moto[server]==5.2.7' boto3==1.45.8 botocore==1.45.10 cfn-lint==1.64.0) # 
 CHECKOV=checkov==3.4.5
 RELEASED=$(tail -n 1 internal/test/releases/releases.txt | cut -d ' ' -f 1) # whose state today's modules must accept
 
-work=$root/.cache/terraform
+work=${ISTHMUS_TERRAFORM_WORK:-$root/.cache/terraform} # a test that runs beside make terraform needs another
 offline=$root/scripts/offline.sh
 mkdir -p "$work"
 export CHECKPOINT_DISABLE=1 TF_IN_AUTOMATION=1 ISTHMUS_BIN=${ISTHMUS_BIN:-$root/isthmus}

@@ -186,11 +186,31 @@ func TestStepsAreWellFormed(t *testing.T) {
 	}
 }
 
+// Two lanes would overwrite each other's results.
+func TestOnlyOneLaneUsesTheResultsOfTerraform(t *testing.T) {
+	for _, s := range table(t) {
+		if regexp.MustCompile(`^make terraform(-all)?( |$)`).MatchString(s.command) && s.lane != "beside" {
+			t.Errorf("the step %s must run in the same lane as make terraform", s.name)
+		}
+	}
+	for _, file := range files(t) {
+		if strings.HasPrefix(file, "internal/test/e2e/") && strings.Contains(read(file), ".cache/terraform") {
+			t.Errorf("%s must set ISTHMUS_TERRAFORM_WORK instead of reading .cache/terraform", file)
+		}
+	}
+}
+
 func TestRecordsAndAccessAreAlwaysChecked(t *testing.T) {
 	steps := table(t)
 	for _, name := range []string{"test", "records", "cluster", "access", "race", "sim", "lint"} {
 		if !slices.ContainsFunc(steps, func(s step) bool { return s.name == name && s.when == "always" }) {
 			t.Errorf("every make check must run the step %s", name)
+		}
+	}
+	// These look like tests of engines, but also check what a partner can read.
+	for _, test := range []string{"TestTables", "TestThePartnerOfAFilterUsesSQL", "TestAPartnerWritesWithTheOwnersImport"} {
+		if !slices.ContainsFunc(steps, func(s step) bool { return slices.Contains(s.tests, test) && s.when == "always" }) {
+			t.Errorf("every make check must run %s", test)
 		}
 	}
 }

@@ -34,10 +34,12 @@ type terraformModule struct {
 
 // exampleBucket returns the module bucket as examples/cross-account creates it with the real provider, and its file for isthmus binding apply.
 func exampleBucket(t *testing.T) (bucket terraformModule, bindings string) {
-	if said, err := exec.Command(repository+"/scripts/terraform.sh", "check", "examples/cross-account").CombinedOutput(); err != nil {
+	work, check := t.TempDir(), exec.Command(repository+"/scripts/terraform.sh", "check", "examples/cross-account")
+	check.Env = append(os.Environ(), "ISTHMUS_TERRAFORM_WORK="+work)
+	if said, err := check.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, said)
 	}
-	events, err := os.ReadFile(repository + "/.cache/terraform/data/examples/cross-account/test.json")
+	events, err := os.ReadFile(work + "/data/examples/cross-account/test.json")
 	if err != nil {
 		t.Fatal(err)
 	}
