@@ -28,6 +28,7 @@ REPEAT ?= 1
 SEED ?=
 PLATFORMS ?= linux/amd64,linux/arm64,darwin/amd64,darwin/arm64
 VERSION ?=
+STEPS := # not from the environment, where nobody would see that it leaves steps out
 
 # No target is a file.
 .PHONY: $(shell sed -n 's/^\([a-z][a-z0-9 -]*\):.*/\1/p' Makefile)

@@ -18,7 +18,8 @@ declare -A when lane command tests inputs
 
 read_table() {
   local line first rest step=
-  while IFS= read -r line; do
+  while IFS= read -r line || [ -n "$line" ]; do
+    line=${line%$'\r'}
     read -r first rest <<<"$line"
     case $line in
       '' | '#'*) ;;
@@ -29,6 +30,7 @@ read_table() {
         step=$first
         all+=("$step")
         read -r "when[$step]" "lane[$step]" "command[$step]" <<<"$rest"
+        [[ $rest =~ ^(always|changed|nightly)\ +(alone|waits|beside)\ +[^\ ] ]] || refuse "can't read this line of scripts/steps.txt: $line"
         ;;
     esac
   done <scripts/steps.txt
@@ -47,20 +49,22 @@ choose() {
   done
 }
 
-# key STEP MODE: prints the hash under which a result is kept. An index of its own lets git hash uncommitted files too.
+# hash_files INDEX: notes today's files in an index of git, also those that aren't committed.
+hash_files() { git ls-files -z --cached --others --exclude-standard | GIT_INDEX_FILE=$1 git update-index --add --remove --replace --info-only -z --stdin; }
+
+# key STEP MODE [--debug]: prints the hash under which a result is kept. With --debug, it also covers when the files were written.
 key() (
   step=$1 tree=()
   read -ra listed <<<"$shared ${inputs[$step]:-}"
   [[ ${when[$step]} == changed && $2 == check ]] || tree=(. ':(exclude)**/*.md')
   [ "${when[$step]}" != always ] || tree=(.)
-  index=$work/index.$BASHPID
-  cp -p "$(git rev-parse --git-path index)" "$index" || exit
-  export GIT_INDEX_FILE=$index GIT_GLOB_PATHSPECS=1
-  git ls-files -z --cached --others --exclude-standard | git update-index --add --remove --replace --info-only -z --stdin || exit
+  export GIT_INDEX_FILE=$work/index.$BASHPID GIT_GLOB_PATHSPECS=1
+  cp -p "$work/index" "$GIT_INDEX_FILE" && hash_files "$GIT_INDEX_FILE" || exit
+  trap 'rm "$GIT_INDEX_FILE"' EXIT
   {
     echo "$step ${command[$step]} ${tests[$step]:-} $go_version"
-    [ "${#tree[@]}" = 0 ] || git ls-files --stage -- "${tree[@]}" || exit
-    git ls-files --stage -- "${listed[@]}"
+    [ "${#tree[@]}" = 0 ] || git ls-files --stage "${@:3}" -- "${tree[@]}" || exit
+    git ls-files --stage "${@:3}" -- "${listed[@]}"
   } | sha256sum | cut -c 1-32
 )
 
@@ -73,20 +77,26 @@ seed() { echo $(((16#${1:0:6} + 1) * 1000)); }
 # run STEP: runs a step unless an earlier pass counts. The file STEP.result tells report what happened.
 run() {
   local step=$1 log=$logs/$1.log result=ok own kind took user system TIMEFORMAT='%0R %0U %0S'
-  local -A keys
-  for kind in check nightly; do keys[$kind]=$(key "$step" $kind); done
-  own=${keys[$mode]}
+  local -A keys written
+  own=$(key "$step" "$mode")
   if [ "${when[$step]}" != always ] && has_passed "$own"; then
     touch "$results/$own"
     echo "earlier $own" >"$work/$step.result"
     return
   fi
-  echo "=== $step: ${command[$step]} ($(date +%T))"
-  { time FRESH=$(seed "$own") STEPS_RUN=$work bash -c "${command[$step]}" >"$log" 2>&1 </dev/null; } 2>"$work/$step.time" || result=FAILED
-  read -r took user system < <(tail -n 1 "$work/$step.time")
-  # A result counts for both kinds of run. But if files were edited meanwhile, nobody knows which version has passed.
+  # A step that keeps failing must not use up the time of those that have never run.
+  [[ $mode == check || $round == repeat || ! -f $results/$own ]] || return 0
   for kind in check nightly; do
-    [[ $result == FAILED || ${keys[$kind]} == "$(key "$step" $kind)" ]] || continue
+    written[$kind]=$(key "$step" $kind --debug)
+    keys[$kind]=$(key "$step" $kind)
+  done
+  own=${keys[$mode]}
+  echo "=== $step: ${command[$step]} ($(date +%T))"
+  { time FRESH=$(seed "$own") STEPS_RUN=$work bash -c "${command[$step]}" >"$log" 2>&1 </dev/null 8>&-; } 2>"$work/$step.time" || result=FAILED
+  read -r took user system < <(tail -n 1 "$work/$step.time")
+  # A result counts for both kinds of run. But if files were written meanwhile, nobody knows which version has been tested.
+  for kind in check nightly; do
+    [ "${written[$kind]}" = "$(key "$step" $kind --debug)" ] || continue
     echo "$result" >"$results/${keys[$kind]}"
     [ "$result" = ok ] || cp "$log" "$results/${keys[$kind]}.log"
   done
@@ -99,16 +109,21 @@ run_lane() {
   local step
   [ "$1" != beside ] || renice -n 19 "$BASHPID" >/dev/null
   for step in "${steps[@]}"; do
-    if [ "${lane[$step]}" = "$1" ]; then run "$step"; fi
+    kill -0 $$ # ends the lane if the script was killed
+    if [[ ${lane[$step]} == "$1" && ! -f $work/$step.result ]]; then run "$step"; fi
   done
 }
 
-ring_after() { sleep "$1" && kill -ALRM $$; }
+# ring_after TIME: sends an alarm, unless the script was killed and another process may have its id.
+ring_after() {
+  exec 8>&-
+  timeout --foreground "$1" tail --pid=$$ -f /dev/null || kill -ALRM $$
+}
 
-# start COMMAND...: runs in the background, in a process group of its own. Without the lock, so that no leftover process holds it.
+# start COMMAND...: runs in the background, in a process group of its own.
 start() {
   set -m
-  "$@" 8>&- &
+  "$@" &
   set +m
 }
 
@@ -134,26 +149,29 @@ show_failure() {
   grep -m 1 -A 24 'WARNING: DATA RACE' "$logs/$1.log" || true # every test that was running fails, and their logs bury the cause
 }
 
+# still_counts KEY KEY: whether a pass with the first key holds for today's. A nightly run needs its passes to be kept.
+still_counts() { [ "$1" = "$2" ] && { [ "$mode" = check ] || has_passed "$2"; }; }
+
 # report prints the summary lines of the steps that have passed, the failures and the table. It fails unless all steps have passed.
 report() {
-  local step result own took processor note passed=0 failed=() waiting=0 table format='%-20s %-12s %6s %10s  %s\n'
+  local step result own now took processor note passed=0 failed=() waiting=0 table format='%-20s %-12s %6s %10s  %s\n'
   # shellcheck disable=SC2059 # the header and the rows share the format
   row() { printf "$format" "$@" | sed 's/ *$//'; }
   table=$(row STEP RESULT TIME PROCESSOR)
   for step in "${steps[@]}"; do
     result=waiting own='' took='' processor='' note=''
     [ ! -f "$work/$step.result" ] || read -r result own took processor <"$work/$step.result"
-    if [[ $result == ok || $result == earlier ]] && [ "$own" != "$(key "$step" "$mode")" ]; then
-      note='files have changed since it began. '
-      [ "$mode" = check ] || result=waiting
+    now=$(key "$step" "$mode")
+    if [[ $result == ok || $result == earlier ]] && ! still_counts "$own" "$now"; then
+      result=waiting note='passed, but files have changed. '
     fi
     case $result in
       ok) grep -E '^ok\s' "$logs/$step.log" || tail -n 1 "$logs/$step.log"; passed=$((passed + 1)) ;;
       earlier) result='ok, earlier' passed=$((passed + 1)) ;;
       FAILED) failed+=("$step") ;;
-      waiting) waiting=$((waiting + 1)) own=$(key "$step" "$mode") ;;
+      waiting) waiting=$((waiting + 1)) own=$now ;;
     esac
-    [[ ${command[$step]} != *FRESH* ]] || note+="seeds from $(seed "$own"). "
+    [[ ${command[$step]} != *FRESH* ]] || note+="first seed $(seed "$own"). "
     [[ $result == FAILED || ! -f $results/$own.log ]] || note+="FAILED before with these files: $results/$own.log"
     table+=$'\n'$(row "$step" "$result" "${took:+$(minutes "$took")}" "${processor:+$(minutes "$processor")}" "$note")
   done
@@ -165,8 +183,10 @@ report() {
 
 # prepare sets up the same environment for everybody, because a variable such as RUN or ISTHMUS_BIN would change what a pass means.
 prepare() {
+  [ . -ef "$(git rev-parse --show-toplevel 2>/dev/null)" ] || refuse "this needs a clone of the repository, because git lists the files"
   # shellcheck disable=SC2046 # one word for each variable
-  unset $(grep -oP '\$\((or \$\()?\K[A-Z_]+' Makefile | sort -u) $(compgen -v ISTHMUS_) KGO_TESTS KGO_RECORDS
+  unset $(grep -oP '\$\((or \$\()?\K[A-Z_]+' Makefile | sort -u) $(compgen -v ISTHMUS_)
+  unset CHECK_WRITE KGO_TESTS KGO_RECORDS GORACE GODEBUG GOEXPERIMENT GOOS GOARCH
   export ISTHMUS_TEST_CACHE=$cache MAKEFLAGS=--keep-going AWS_EC2_METADATA_DISABLED=true GCE_METADATA_HOST=127.0.0.1:1 CHECKPOINT_DISABLE=1
   # The settings of released programs, so that tests and packages share what is compiled. Only make lint runs go vet.
   export GOFLAGS='-trimpath -vet=off' CGO_ENABLED=0
@@ -177,28 +197,37 @@ prepare() {
   find "$results" -type f -mtime +30 -delete
   work=$(mktemp -d)
   trap 'rm -rf "$work"' EXIT
+  hash_files "$work/index"
 }
 
 finish() {
-  trap '' INT TERM HUP ALRM
+  trap '' INT TERM HUP QUIT ALRM PIPE
+  [ $# = 0 ] || echo "=== $1: stopping the steps" >&2 || true
   stop
   if report; then exit 0; else exit 1; fi
 }
 
+# await PID: waits for a lane. It fails only if this script does, as with a full disk.
+await() { wait "$1" || finish "steps.sh has failed"; }
+
 main() {
-  local within=${WITHIN:-} beside
+  local within=${WITHIN:-} beside waits round
   [[ ${within,,} =~ ^([0-9]+(\.[0-9]+)?[smh])?$ ]] || refuse "WITHIN must be a time such as 45s, 60m or 2h, not $within"
   choose "$@"
   prepare
-  trap finish INT TERM HUP ALRM
+  trap 'finish interrupted' INT TERM HUP QUIT
+  trap 'finish "the time is up"' ALRM
   [ -z "$within" ] || start ring_after "${within,,}"
-  # A lane fails only if this script does. Its steps are then reported as waiting.
-  start run_lane alone
-  wait $! || true
-  start run_lane beside
-  beside=$!
-  start run_lane waits
-  wait $beside $! || true
+  for round in first repeat; do
+    start run_lane alone
+    await $!
+    start run_lane beside
+    beside=$!
+    start run_lane waits
+    waits=$!
+    await $waits
+    await $beside
+  done
   finish
 }
 

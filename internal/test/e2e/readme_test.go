@@ -11,12 +11,16 @@ import (
 )
 
 // TestReadmeInstalls runs the commands with which README.md starts the demo and installs the program, as they are written there, in a
-// clone of the last commit. The user has a home of their own. To save time, downloaded modules are shared, and also what TestPackages compiled,
+// copy of the repository's files. The user has a home of their own. To save time, downloaded modules are shared, and also what TestPackages compiled,
 // which needs the same settings.
 func TestReadmeInstalls(t *testing.T) {
 	home, checkout := t.TempDir(), filepath.Join(t.TempDir(), "isthmus")
-	if out, err := exec.Command("git", "clone", "--quiet", "../../..", checkout).CombinedOutput(); err != nil {
-		t.Fatalf("git clone: %v\n%s", err, out)
+	// With uncommitted files, because make check keeps the result for them.
+	const clone = `git clone --quiet --no-checkout "$1" "$2"
+		git -C "$2" reset --quiet
+		git -C "$1" ls-files -z --cached --others --exclude-standard | tar -c -C "$1" --null --ignore-failed-read -T - | tar -x -C "$2"`
+	if out, err := exec.Command("bash", "-eo", "pipefail", "-c", clone, "bash", root, checkout).CombinedOutput(); err != nil {
+		t.Fatalf("copy the repository: %v\n%s", err, out)
 	}
 	readme, err := os.ReadFile(filepath.Join(checkout, "README.md"))
 	if err != nil {

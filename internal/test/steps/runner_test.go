@@ -102,7 +102,7 @@ func TestAPassCountsUntilItsInputsChange(t *testing.T) {
 	c.want("echo 2 >main.go; echo 2 >README.md; make check", true, "test")
 	for _, change := range []string{
 		"echo 2 >charts/chart.yaml", "echo 1 >'charts/not added'", "chmod -x charts/chart.yaml", "rm charts/chart.yaml", "echo 2 >docs/charts.md",
-		"echo >>Makefile", "sed -i 's/work charts/work charts again/' scripts/steps.txt",
+		"git update-index --assume-unchanged docs/charts.md; echo 3 >docs/charts.md", "echo >>Makefile", "sed -i 's/work charts/work charts again/' scripts/steps.txt",
 		`printf '#!/bin/sh\necho go9\n' >"$OUTSIDE/go"; chmod +x "$OUTSIDE/go"; PATH=$OUTSIDE:$PATH`,
 	} {
 		c.want(change+"; make check", true, "test charts")
@@ -125,7 +125,7 @@ func TestNightlyNeedsPassesWithAllOfTheCode(t *testing.T) {
 	c.want("make check", true, "test charts")
 	c.want("make nightly", true, "seeds pages last")
 	first := strings.TrimSpace(c.shell(`cat "$OUTSIDE/seeds"`))
-	c.want("echo 2 >README.md; make nightly", true, "pages", `^seeds +ok, earlier +seeds from `+first)
+	c.want("echo 2 >README.md; make nightly", true, "pages", `^seeds +ok, earlier +first seed `+first)
 	c.want("echo 2 >docs/charts.md; make nightly", true, "charts pages")
 	c.want("echo 2 >main.go; make check", true, "test")
 	c.want("make nightly", true, "charts seeds pages last")
@@ -180,17 +180,38 @@ func TestWithinStopsAStep(t *testing.T) {
 }
 
 func TestAPassOfEditedFilesIsNotKept(t *testing.T) {
-	c := newCheckout(t, "inputs Makefile\nedits nightly waits ./work edits && echo 2 >main.go\n")
-	c.want("make nightly", false, "edits", `^edits +waiting .*files have changed`)
-	c.want("git checkout -q main.go; make nightly", false, "edits")
-	c.want("make nightly", true, "edits")
+	c := newCheckout(t, "inputs main.go\nedits changed waits ./work edits && eval \"$EDIT\"\n")
+	c.want("EDIT='echo 2 >main.go' make check", false, "edits", `^edits +waiting .*files have changed`)
+	c.want("EDIT='echo 3 >main.go; echo 2 >new; mv new main.go' make nightly", false, "edits", `^edits +waiting`)
+	c.want("EDIT='echo 3 >main.go; false' make nightly", false, "edits")
+	c.want("echo 2 >main.go; make nightly", true, "edits", `^edits +ok +\S+ +\S+$`)
+}
+
+func TestStepsThatHaveFailedRunLastAtNight(t *testing.T) {
+	c := newCheckout(t, smallTable)
+	c.want(`touch "$OUTSIDE/charts.fails"; make nightly STEPS=charts`, false, "charts")
+	c.want("make nightly", false, "seeds pages last charts", `^3 passed, 1 failed$`)
+}
+
+func TestAKilledRunStartsNoFurtherStep(t *testing.T) {
+	c := newCheckout(t, `inputs Makefile
+one always waits ./work one; kill -9 $(cat $OUTSIDE/pid); while kill -0 $(cat $OUTSIDE/pid); do sleep 0.1; done
+two always waits ./work two
+`)
+	c.want(`bash -c 'echo $$ >"$OUTSIDE/pid"; exec scripts/steps.sh check' || flock "$OUTSIDE/cache/results.lock" true`, true, "one")
+}
+
+func TestTheTableAsEditorsSaveIt(t *testing.T) {
+	c := newCheckout(t, strings.ReplaceAll(smallTable, "\n", "\r\n")+"\r\nend always waits ./work end")
+	c.want("STEPS=test make check", true, "test charts end")
+	c.want("echo 2 >docs/charts.md; make check", true, "test charts end")
 }
 
 func TestVariablesCannotWeakenAStep(t *testing.T) {
 	c := newCheckout(t, `inputs Makefile
 clean always waits ! env | grep weaker
 `)
-	c.want("ISTHMUS_BIN=weaker GOFLAGS=-run=weaker SEEDS=weaker make check RUN=weaker PART=weaker", true, "")
+	c.want("ISTHMUS_BIN=weaker GOFLAGS=-run=weaker SEEDS=weaker CHECK_WRITE=weaker GORACE=weaker make check RUN=weaker PART=weaker", true, "")
 }
 
 func TestWrongArgumentsAreRefused(t *testing.T) {
@@ -198,4 +219,6 @@ func TestWrongArgumentsAreRefused(t *testing.T) {
 	c.want("make nightly STEPS='pages chart'", false, "", "no step chart; there are: test charts")
 	c.want("make nightly WITHIN=60", false, "", "WITHIN must be a time")
 	c.want("ISTHMUS_TEST_CACHE=here make check", false, "", "must be an absolute path")
+	c.want("mkdir -p .cache/copy; cp -r Makefile scripts .cache/copy; make -C .cache/copy check", false, "", "needs a clone")
+	c.want("echo 'empty always waits' >>scripts/steps.txt; make check", false, "", "can't read this line")
 }
