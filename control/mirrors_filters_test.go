@@ -139,6 +139,12 @@ func TestI10TheFiltersOfEachOwnerHaveABudget(t *testing.T) {
 	b.ok(b.refilter("inside", long, false))
 }
 
+func TestUnderEarlierRulesTheFiltersOfAGroupShareOneBudget(t *testing.T) {
+	b := newMirrorBedWith(t, 10)
+	storyOfLongFilters(b)
+	b.refused(b.filtered("last", "carts", "more", keeping("json", strings.Repeat("x", 16_000))), "the filters of group export would have more than 2 MiB")
+}
+
 // copySchemas gives a topic with the registry corp the outside ids 1 (Avro) and 2 (JSON) for values, and 3 for keys.
 func (b *mirrorBed) copySchemas(name string) {
 	for i, kind := range []string{schema.Avro, schema.JSON, schema.Avro} {

@@ -26,6 +26,7 @@ type mirrorBed struct {
 	ids     int
 	session uint64
 	last    map[string]uint64
+	log     []*controlpb.Command
 }
 
 func newMirrorBed(t *testing.T) *mirrorBed { return newMirrorBedWith(t, Rules) }
@@ -59,7 +60,9 @@ func inOneof[M proto.Message](m M, value proto.Message) M {
 }
 
 func (b *mirrorBed) do(op proto.Message) Result {
-	return b.Apply(inOneof(&controlpb.Command{Time: b.now}, op))
+	c := inOneof(&controlpb.Command{Time: b.now}, op)
+	b.log = append(b.log, proto.CloneOf(c))
+	return b.Apply(c)
 }
 
 func (b *mirrorBed) ok(op proto.Message) Result {
