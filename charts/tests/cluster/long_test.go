@@ -5,18 +5,46 @@ package cluster
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 )
 
-const released = "f15a266e"
+// olderRelease stands for users who skip releases: an upgrade from its chart changes more of what runs.
+const olderRelease = "f15a266e"
 
-// unpackReleased writes the released chart to released/charts/isthmus.
-func (n *namespace) unpackReleased() {
+// newestRelease returns the commit in the last line of the list of releases. This module can't import the package that reads it.
+func newestRelease(t *testing.T) string {
+	t.Helper()
+	list, err := os.ReadFile(filepath.Join(root, "internal/test/releases/releases.txt"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	commit := ""
+	for line := range strings.Lines(string(list)) {
+		if words := strings.Fields(line); len(words) > 0 && !strings.HasPrefix(words[0], "#") {
+			commit = words[0]
+		}
+	}
+	return commit
+}
+
+// releasedValuesFiles is valuesFiles for the chart of a release.
+func releasedValuesFiles(t *testing.T, commit string) []string {
+	t.Helper()
+	names, err := exec.Command("git", "-C", root, "ls-tree", "--name-only", commit+":charts/isthmus/ci").CombinedOutput()
+	if err != nil {
+		t.Fatalf("list the values of release %q: %v\n%s", commit, err, names)
+	}
+	return strings.Fields(string(names))
+}
+
+// unpackReleased writes the chart of a release to released/charts/isthmus.
+func (n *namespace) unpackReleased(commit string) {
 	n.t.Helper()
-	n.run("mkdir released; git -C charts/.. archive " + released + " charts/isthmus | tar -x -C released")
+	n.run("mkdir released; git -C charts/.. archive " + commit + " charts/isthmus | tar -x -C released")
 }
 
 // appliesOnServer reports whether helm lets the API server merge changes, which then knows an owner of each field. Helm 3 doesn't.
@@ -27,14 +55,18 @@ func (n *namespace) appliesOnServer() bool {
 func TestAllValuesInstallAndUpgrade(t *testing.T) {
 	t.Parallel()
 	newNamespace(t).run("kubectl create priorityclass low --value 1", "kubectl create priorityclass high --value 2")
-	for _, file := range valuesFiles(t) {
-		for from, charts := range map[string]string{"today": "charts", "released": "released/charts"} {
-			if from == "released" && file == "one-address.yaml" { // the released chart lacks it
-				continue
-			}
+	origins := map[string][]string{"today": valuesFiles(t)}
+	for _, commit := range []string{newestRelease(t), olderRelease} {
+		origins[commit] = releasedValuesFiles(t, commit)
+	}
+	for from, files := range origins {
+		for _, file := range files {
 			t.Run(file+"/"+from, func(t *testing.T) {
-				n := newNamespace(t)
-				n.unpackReleased()
+				n, charts := newNamespace(t), "charts"
+				if from != "today" {
+					n.unpackReleased(from)
+					charts = "released/charts"
+				}
 				n.run("kubectl create serviceaccount jobs", fmt.Sprintf("helm install isthmus %[1]s/isthmus -f %[1]s/isthmus/ci/%s", charts, file))
 				sets, services, pods := n.kept("statefulsets"), n.kept("services"), n.kept("pods")
 				n.run(upgrade)
@@ -134,7 +166,7 @@ func TestAutoscalingKeepsTheAgents(t *testing.T) {
 		scale = "kubectl scale statefulset/isthmus-agent-analytics --replicas " // as the autoscaler does
 	)
 	n := newNamespace(t)
-	n.unpackReleased()
+	n.unpackReleased(newestRelease(t))
 	n.run("helm install isthmus released/charts/isthmus " + ci + "agents-only.yaml --set agents.analytics.replicas=8")
 	for _, step := range []struct{ command, want string }{
 		{upgrade + on, "8"},

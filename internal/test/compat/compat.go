@@ -104,9 +104,9 @@ func (c Config) Record(ctx context.Context, release string) (err error) {
 	}
 	defer func() { err = errors.Join(err, current.remove()) }()
 	for _, entry := range earlier {
-		c.say("release %s: removing what %s covers", entry.Name(), release)
+		c.say("record %s: removing what %s covers", entry.Name(), release)
 		if err := c.prune(ctx, filepath.Join(c.Releases, entry.Name()), s, current); err != nil {
-			return fmt.Errorf("prune release %s: %w", entry.Name(), err)
+			return fmt.Errorf("prune record %s: %w", entry.Name(), err)
 		}
 	}
 	return nil
@@ -205,7 +205,7 @@ func each(releases []release, part string, find func(r release, path string) ([]
 		}
 		running.Go(func() (err error) {
 			if found[i], err = find(r, path); err != nil {
-				return fmt.Errorf("release %s: %w", r.name, err)
+				return fmt.Errorf("record %s: %w", r.name, err)
 			}
 			for j := range found[i] {
 				found[i][j].Release = r.name
@@ -236,14 +236,14 @@ func (c Config) checkSurfaces(ctx context.Context, releases []release) (breaks [
 
 func (c Config) checkClusters(ctx context.Context, releases []release) ([]Break, error) {
 	return each(releases, clusterFile, func(r release, archive string) ([]Break, error) {
-		c.say("release %s: stored cluster", r.name)
+		c.say("record %s: stored cluster", r.name)
 		return c.program().open(ctx, archive)
 	})
 }
 
 func (c Config) checkCommandLines(ctx context.Context, releases []release) ([]Break, error) {
 	return each(releases, surfaceFile, func(r release, _ string) ([]Break, error) {
-		c.say("release %s: commands and options", r.name)
+		c.say("record %s: commands and options", r.name)
 		return c.program().checkCommands(ctx, r.surface)
 	})
 }
@@ -255,7 +255,7 @@ func (c Config) checkAPIs(ctx context.Context, releases []release) (breaks []Bre
 	}
 	defer func() { err = errors.Join(err, current.remove()) }()
 	return each(releases, apiFolder, func(r release, recorded string) ([]Break, error) {
-		c.say("release %s: Go names and the gRPC API", r.name)
+		c.say("record %s: Go names and the gRPC API", r.name)
 		return c.checkSource(ctx, recorded, current)
 	})
 }

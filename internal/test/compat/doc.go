@@ -10,6 +10,8 @@
 // Recording a release removes its promises from the earlier records. So the newest record is complete, and the others have only
 // their stored cluster and the promises that later releases changed.
 //
+// Each release in internal/test/releases has a record. One more record is of a commit that wasn't released; releases_test.go says why.
+//
 // A check asks the current program and source for the same things. It uses the program as its users do: it runs
 // commands, starts a cluster on loopback, and reads what they print. Additions always pass, as do moved types with an alias.
 // Something that is gone or changed fails, unless exceptions.txt names it with a reason. An exception that nothing

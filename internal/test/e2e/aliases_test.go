@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/test/releases"
 )
 
 const streamPartitions = 24
@@ -54,14 +55,15 @@ func TestAliases(t *testing.T) {
 	c.checkStreams(all)
 }
 
-// TestAliasesInAnUpgrade does the same beside an agent that ignores the word, and with all kinds of producers. Their leaders change whenever
-// they ask another agent for Metadata. In the end, that agent is upgraded.
+// TestAliasesInAnUpgrade does the same beside a released agent, and with all kinds of producers. An agent with rules 9 ignores the word,
+// so their leaders change whenever they ask another agent for Metadata. In the end, the released agent is upgraded.
 func TestAliasesInAnUpgrade(t *testing.T) {
 	t.Parallel()
-	old, err := buildRules9()
-	if err != nil {
-		t.Fatal(err)
-	}
+	fromReleases(t, upgradeWithAliases, withRules9)
+}
+
+func upgradeWithAliases(t *testing.T, release releases.Release) {
+	old := releasedProgram(t, release.Commit)
 	c := startClusterOf(t, 1, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	today := c.bin
 	c.bin = old

@@ -20,13 +20,9 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
-// buildWithoutDraining builds the last release whose agents don't drain.
-var buildWithoutDraining = sync.OnceValues(func() (string, error) {
-	if program := os.Getenv("ISTHMUS_RELEASED_BIN"); program != "" {
-		return program, nil
-	}
-	return buildCommit("a943a88f")
-})
+// withoutDraining is the last release whose agents don't drain. The variants with released agents are about that, so they don't follow
+// the newest release.
+const withoutDraining = "a943a88f"
 
 // deploymentStep changes both groups at once.
 type deploymentStep struct {
@@ -53,15 +49,10 @@ type deploymentVariant struct {
 //	ISTHMUS_LOGS=/folder           keeps the logs of agents and clients
 //	ISTHMUS_CLIENT_DEBUG=yes       turns on the clients' debug logs
 //	ISTHMUS_PATIENCE=60s           how long applications get to recover after a step
-//	ISTHMUS_RELEASED_BIN=/program  saves building the release
 func TestAgentsComeAndGo(t *testing.T) {
 	if os.Getenv(isolatedVariable) == "" {
 		if !testing.Short() {
-			program, err := buildWithoutDraining() // here, because it may need the network
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Setenv("ISTHMUS_RELEASED_BIN", program)
+			t.Setenv("ISTHMUS_RELEASED_BIN", releasedProgram(t, withoutDraining)) // here, because the build may need the network
 		}
 		runIsolated(t)
 		return

@@ -4,42 +4,21 @@ package e2e
 
 import (
 	"encoding/json"
-	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/internal/bench"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
+	"github.com/isthmusdata/isthmus/internal/test/releases"
 )
 
 const root = "../../.."
-
-// The programs of the first released version, and of the last one with rules 9. A build takes minutes, so all tests of a short run share
-// the second.
-var (
-	buildFirst  = sync.OnceValues(func() (string, error) { return buildCommit("668833f") })
-	buildRules9 = sync.OnceValues(func() (string, error) { return buildCommit("f15a266e") })
-)
-
-// buildCommit builds a version from git into .cache/released.
-func buildCommit(commit string) (string, error) {
-	program, err := filepath.Abs(filepath.Join(root, ".cache/released", commit, "isthmus"))
-	if err != nil {
-		return "", err
-	}
-	dir, err := os.MkdirTemp("", "released-")
-	if err != nil {
-		return "", err
-	}
-	build := exec.Command("bash", "-c", `set -euo pipefail; git -C "$1" archive "$2" | tar x -C "$3"; cd "$3"; GOGC=400 go build -ldflags=-w -o "$4" ./cmd/isthmus`, "build", root, commit, dir, program)
-	build.Stderr = os.Stderr
-	return program, errors.Join(build.Run(), os.RemoveAll(dir))
-}
 
 // buildNext builds today's program with one more rule for the control plane's log, as a later version may have it.
 func buildNext(t *testing.T) string {
@@ -79,14 +58,11 @@ func buildNext(t *testing.T) string {
 // process of each.
 func TestReleasedVersion(t *testing.T) {
 	t.Parallel()
-	build := buildFirst
-	if testing.Short() {
-		build = buildRules9
-	}
-	old, err := build()
-	if err != nil {
-		t.Fatal(err)
-	}
+	fromReleases(t, mixVersions, releases.All()[0].Commit, withRules9)
+}
+
+func mixVersions(t *testing.T, release releases.Release) {
+	old := releasedProgram(t, release.Commit)
 	today := need(t, "ISTHMUS_BIN")
 	for name, program := range map[string]struct{ control, agent string }{"its agents": {today, old}, "its control plane": {old, today}} {
 		t.Run(name, func(t *testing.T) {
@@ -106,18 +82,15 @@ func TestReleasedVersion(t *testing.T) {
 	}
 }
 
-// versionsWithOtherRules returns today's program and a later one. In a short run, it returns a released one and today's.
+// versionsWithOtherRules returns today's program and a later one. In a short run, it saves that build, and returns the newest release
+// and today's program, whose rules are the same until the first change after a release.
 func versionsWithOtherRules(t *testing.T) (old, next string) {
 	t.Helper()
 	today := need(t, "ISTHMUS_BIN")
 	if !testing.Short() {
 		return today, buildNext(t)
 	}
-	old, err := buildRules9()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return old, today
+	return releasedProgram(t, releases.Newest().Commit), today
 }
 
 // TestRollingUpgrade upgrades three control nodes one after the other, to a version whose log has rules that theirs doesn't know.
@@ -144,14 +117,15 @@ func TestRollingUpgrade(t *testing.T) {
 	})
 }
 
-// TestDisklessUpgrade upgrades two diskless nodes from the last version with rules 9, and rolls them back. Each version is the standby of
-// the other, and takes over from it. The agents are today's, so the log has whatever they send.
+// TestDisklessUpgrade upgrades two diskless nodes from a release, and rolls them back. Each version is the standby of the other, and takes
+// over from it. The agents are today's, so the log has whatever they send.
 func TestDisklessUpgrade(t *testing.T) {
 	t.Parallel()
-	old, err := buildRules9()
-	if err != nil {
-		t.Fatal(err)
-	}
+	fromReleases(t, upgradeDiskless, withRules9)
+}
+
+func upgradeDiskless(t *testing.T, release releases.Release) {
+	old := releasedProgram(t, release.Commit)
 	c, key := disklessCluster(t)
 	today, nodes := c.bin, newNodes(t, 2)
 	c.bin, c.address = old, nodes[0].address+","+nodes[1].address
@@ -180,7 +154,8 @@ func TestDisklessUpgrade(t *testing.T) {
 				load.continues(t, "after a transfer")
 				ready(t, "the other node", nodes[1-i].http)
 			}
-			if waits := strings.Contains(c.isthmus("control", "status", "--output", "json"), "the log has rules 9"); waits != (program == today) {
+			waits := strings.Contains(c.isthmus("control", "status", "--output", "json"), fmt.Sprintf("the log has rules %d,", release.Rules))
+			if waits != (program == today && release.Rules < control.Rules) {
 				t.Errorf("with %s, the status says that new rules wait: %t", program, waits)
 			}
 		}

@@ -19,7 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
-// TestOlderClusterKeepsItsRule starts on the data of a released version. It has grants for the group partner, and no binding.
+// TestOlderClusterKeepsItsRule starts on the data of an earlier version. It has grants for the group partner, and no binding.
 func TestOlderClusterKeepsItsRule(t *testing.T) {
 	if !isolated(t) {
 		return

@@ -1,0 +1,73 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/isthmusdata/isthmus/internal/test/releases"
+	"github.com/isthmusdata/isthmus/internal/test/testcache"
+)
+
+// withRules9 is the first release with diskless control nodes. Its agents know no aliases.
+const withRules9 = "f15a266e"
+
+// fromReleases runs a subtest for the newest release, and for each of some older ones. A short run leaves out the older ones, because a
+// build takes minutes.
+func fromReleases(t *testing.T, test func(*testing.T, releases.Release), older ...string) {
+	all := releases.All()
+	commits := []string{releases.Newest().Commit}
+	if !testing.Short() {
+		commits = append(commits, older...)
+	}
+	for _, commit := range commits {
+		i := slices.IndexFunc(all, func(r releases.Release) bool { return r.Commit == commit })
+		if i < 0 {
+			t.Fatalf("%s is not in releases.txt", commit)
+		}
+		t.Run(commit, func(t *testing.T) { test(t, all[i]) })
+	}
+}
+
+// releasedProgram returns the program of a release. It builds the program from git, unless the cache has it.
+func releasedProgram(t *testing.T, commit string) string {
+	t.Helper()
+	dir := testcache.Path("released", commit)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	// Tests in this process and in other checkouts wait for one build.
+	lock, err := os.Create(filepath.Join(dir, "lock"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lock.Close()
+	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX); err != nil {
+		t.Fatalf("lock %s: %v", lock.Name(), err)
+	}
+	program := filepath.Join(dir, "isthmus")
+	if _, err := os.Stat(program); err == nil {
+		return program
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		t.Fatal(err)
+	}
+
+	// With -trimpath and without cgo, as in make e2e, the libraries come from Go's build cache.
+	// The program gets its name last, so that an interrupted build leaves nothing that a later test would run.
+	const script = `set -euo pipefail
+		git -C "$1" archive "$2" | tar x -C "$3"
+		CGO_ENABLED=0 GOGC=400 go -C "$3" build -trimpath -ldflags=-w -o "$4.new" ./cmd/isthmus
+		mv "$4.new" "$4"`
+	if out, err := exec.Command("bash", "-c", script, "build", root, commit, t.TempDir(), program).CombinedOutput(); err != nil {
+		t.Fatalf("build release %s: %v\n%s", commit, err, out)
+	}
+	return program
+}
