@@ -11,16 +11,16 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
-// protoFiles matches the files that define the gRPC API, and importedProtoFiles those that they import.
-const (
-	protoFiles         = "control/controlpb/*.proto"
-	importedProtoFiles = "internal/queue/queuepb/*.proto"
-)
+// protoFiles matches the files that define the gRPC API.
+const protoFiles = "control/controlpb/*.proto"
 
-// recordRPC copies the gRPC API of a source to dir.
+var protoImport = regexp.MustCompile(`(?m)^import (?:public )?"([^"]+)";`)
+
+// recordRPC copies the gRPC API of a source to dir, with the files that it imports. Without them, buf can't read the copy.
 func recordRPC(source, dir string) error {
 	files, err := fs.Glob(os.DirFS(source), protoFiles)
 	if err != nil {
@@ -29,16 +29,21 @@ func recordRPC(source, dir string) error {
 	if len(files) == 0 {
 		return fmt.Errorf("%s has no gRPC API", source)
 	}
-	imported, err := fs.Glob(os.DirFS(source), importedProtoFiles)
-	if err != nil {
-		return err
-	}
-	for _, file := range append(files, imported...) {
-		if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(file)), 0o755); err != nil {
+	for i := 0; i < len(files); i++ { // the list grows
+		text, err := os.ReadFile(filepath.Join(source, files[i]))
+		if err != nil {
 			return err
 		}
-		if err := copyFile(filepath.Join(source, file), filepath.Join(dir, file)); err != nil {
+		if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(files[i])), 0o755); err != nil {
 			return err
+		}
+		if err := os.WriteFile(filepath.Join(dir, files[i]), text, 0o644); err != nil {
+			return err
+		}
+		for _, m := range protoImport.FindAllStringSubmatch(string(text), -1) {
+			if builtIn := strings.HasPrefix(m[1], "google/protobuf/"); !builtIn && !slices.Contains(files, m[1]) {
+				files = append(files, m[1])
+			}
 		}
 	}
 	return nil
