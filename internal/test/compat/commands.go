@@ -156,7 +156,7 @@ func (o option) sample() string {
 		return "produce"
 	case o.kind == "listener":
 		return "name=second,address=127.0.0.1:9093"
-	case o.kind == "count", strings.HasPrefix(o.kind, "int"), strings.HasPrefix(o.kind, "uint"), o.kind == "float":
+	case o.kind == "count", o.kind == "version", strings.HasPrefix(o.kind, "int"), strings.HasPrefix(o.kind, "uint"), o.kind == "float":
 		return "1"
 	}
 	return "x"

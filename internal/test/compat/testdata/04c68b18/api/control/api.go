@@ -1,0 +1,3 @@
+package control
+
+const Rules = 10

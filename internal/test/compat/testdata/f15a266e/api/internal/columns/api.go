@@ -1,5 +1,0 @@
-package columns
-
-type RegistryClient struct {
-	_ int // unexported fields
-}
