@@ -30,7 +30,11 @@ import (
 func TestGoldenLogs(t *testing.T) {
 	for _, release := range releases.All() {
 		t.Run(release.Commit, func(t *testing.T) {
-			if rules := replayGoldenLog(t, nil, readGoldenLog(t, goldenLogPath(release.Commit))); int(rules) != release.Rules {
+			log := readGoldenLog(t, goldenLogPath(release.Commit))
+			if release.Rules > 0 && strings.Contains(log, "\nstats ") {
+				t.Error("only the first release's states may be compared by their Stats")
+			}
+			if rules := replayGoldenLog(t, nil, log); int(rules) != release.Rules {
 				t.Errorf("the log reaches rules %d, but the release has rules %d", rules, release.Rules)
 			}
 		})
@@ -65,7 +69,7 @@ func readGoldenLog(t *testing.T, path string) string {
 // replayGoldenLog checks each line of a log, and returns the highest rules that were in effect. s is for a log without a start.
 func replayGoldenLog(t *testing.T, s *State, log string) (rules uint32) {
 	t.Helper()
-	run, n := "", 0
+	run, n, states := "", 0, 0
 	fail := func(format string, args ...any) {
 		t.Helper()
 		t.Fatalf("line %d, run %q: %s", n, run, fmt.Sprintf(format, args...))
@@ -79,7 +83,11 @@ func replayGoldenLog(t *testing.T, s *State, log string) (rules uint32) {
 	}
 	for line := range strings.Lines(log) {
 		n++
-		switch first, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " "); first {
+		first, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
+		if first == "hash" || first == "state" || first == "stats" {
+			states++
+		}
+		switch first {
 		case "start":
 			rest, run, _ = strings.Cut(rest, " ")
 			s = restored(t, decode(rest), Default())
@@ -113,6 +121,9 @@ func replayGoldenLog(t *testing.T, s *State, log string) (rules uint32) {
 	}
 	if n < 500 {
 		fail("the log is too short")
+	}
+	if run != "" && states < n/100 {
+		fail("the log has only %d states to compare", states)
 	}
 	return rules
 }

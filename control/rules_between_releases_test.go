@@ -7,7 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
-// These tests have decisions about rules that no golden log shows, because no release had those rules in effect.
+// These tests cover checks of the rules that no released log reaches.
 
 func TestSnapshotsKeepTheirVersionUntilRevocationsAreStored(t *testing.T) {
 	for rules, want := range map[uint32]uint64{base.AccessFileRules: 17, base.RevocationRules - 1: 17, base.RevocationRules: 18} {
