@@ -187,7 +187,8 @@ prepare() {
   # shellcheck disable=SC2046 # one word for each variable
   unset $(grep -oP '\$\((or \$\()?\K[A-Z_]+' Makefile | sort -u) $(compgen -v ISTHMUS_)
   unset CHECK_WRITE KGO_TESTS KGO_RECORDS GORACE GODEBUG GOEXPERIMENT GOOS GOARCH
-  export ISTHMUS_TEST_CACHE=$cache MAKEFLAGS=--keep-going AWS_EC2_METADATA_DISABLED=true GCE_METADATA_HOST=127.0.0.1:1 CHECKPOINT_DISABLE=1
+  export ISTHMUS_TEST_CACHE=$cache MAKEFLAGS='--keep-going --no-print-directory'
+  export AWS_EC2_METADATA_DISABLED=true GCE_METADATA_HOST=127.0.0.1:1 CHECKPOINT_DISABLE=1
   # The settings of released programs, so that tests and packages share what is compiled. Only make lint runs go vet.
   export GOFLAGS='-trimpath -vet=off' CGO_ENABLED=0
   go_version=$(go version) logs=.cache/$mode results=$cache/results

@@ -82,7 +82,7 @@ func mixVersions(t *testing.T, release releases.Release) {
 	}
 }
 
-// versionsWithOtherRules returns today's program and a later one. In a short run, it saves that build, and returns the newest release
+// versionsWithOtherRules returns today's program and a later one. In a short run, it skips that build, and returns the newest release
 // and today's program, whose rules are the same until the first change after a release.
 func versionsWithOtherRules(t *testing.T) (old, next string) {
 	t.Helper()

@@ -214,6 +214,12 @@ clean always waits ! env | grep weaker
 	c.want("ISTHMUS_BIN=weaker GOFLAGS=-run=weaker SEEDS=weaker CHECK_WRITE=weaker GORACE=weaker make check RUN=weaker PART=weaker", true, "")
 }
 
+func TestTheSummaryHasTheLastLineOfAStep(t *testing.T) {
+	c := newCheckout(t, "inputs Makefile\nsums always waits make -f sums.mk\n")
+	c.write("sums.mk", "all:\n\t@echo 3 sums are right\n")
+	c.want("make check", true, "", `^3 sums are right$`)
+}
+
 func TestWrongArgumentsAreRefused(t *testing.T) {
 	c := newCheckout(t, smallTable)
 	c.want("make nightly STEPS='pages chart'", false, "", "no step chart; there are: test charts")
