@@ -39,4 +39,4 @@ scripts/tools.sh package
 (cd scripts/package && go vet . && go test -count=1 .) # the test cache ignores the scripts that it runs
 
 export ISTHMUS_PACKAGE=$PWD/.cache/package ISTHMUS_DEBIAN=$debian/base.tar ISTHMUS_SBOM_PYTHON=$sbom/bin/python
-go test -tags e2e -count=1 -timeout 15m -v -run '^(TestPackages|TestReadmeInstalls)$' "$@" ./internal/test/e2e | grep -vE '^=== '
+go test -tags e2e -count=1 -timeout 15m -v -run '^(TestPackages|TestReadmeInstalls|TestACopyHasUncommittedChanges)$' "$@" ./internal/test/e2e | grep -vE '^=== '

@@ -14,14 +14,7 @@ import (
 // copy of the repository's files. The user has a home of their own. To save time, downloaded modules are shared, and also what TestPackages compiled,
 // which needs the same settings.
 func TestReadmeInstalls(t *testing.T) {
-	home, checkout := t.TempDir(), filepath.Join(t.TempDir(), "isthmus")
-	// With uncommitted files, because make check keeps the result for them.
-	const clone = `git clone --quiet --no-checkout "$1" "$2"
-		git -C "$2" reset --quiet
-		git -C "$1" ls-files -z --cached --others --exclude-standard | tar -c -C "$1" --null --ignore-failed-read -T - | tar -x -C "$2"`
-	if out, err := exec.Command("bash", "-eo", "pipefail", "-c", clone, "bash", root, checkout).CombinedOutput(); err != nil {
-		t.Fatalf("copy the repository: %v\n%s", err, out)
-	}
+	home, checkout := t.TempDir(), copyRepository(t, root)
 	readme, err := os.ReadFile(filepath.Join(checkout, "README.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -57,4 +50,27 @@ func commandIn(t *testing.T, page, begin string) string {
 	}
 	t.Fatalf("README.md has no line that begins with %s", begin)
 	return ""
+}
+
+// copyRepository returns a clone that also has the uncommitted files, because make check keeps its result for those.
+func copyRepository(t *testing.T, from string) string {
+	t.Helper()
+	checkout := filepath.Join(t.TempDir(), "isthmus")
+	const clone = `git clone --quiet --no-checkout "$1" "$2"
+		git -C "$2" reset --quiet
+		git -C "$1" ls-files -z --cached --others --exclude-standard | tar -c -C "$1" --null --ignore-failed-read -T - | tar -x -C "$2"`
+	if out, err := exec.Command("bash", "-eo", "pipefail", "-c", clone, "bash", from, checkout).CombinedOutput(); err != nil {
+		t.Fatalf("copy the repository: %v\n%s", err, out)
+	}
+	return checkout
+}
+
+func TestACopyHasUncommittedChanges(t *testing.T) {
+	from := t.TempDir()
+	command(t, "bash", "-ec", `cd "$0"; git init -q; echo 1 >edited; echo 1 >deleted; git add .
+		git -c user.name=a -c user.email=a@example.com commit -qm first; echo 2 >edited; echo 3 >new; rm deleted`, from)
+	got := command(t, "bash", "-ec", `cd "$0"; grep . *`, copyRepository(t, from))
+	if strings.TrimSpace(got) != "edited:2\nnew:3" {
+		t.Errorf("the copy has %q", got)
+	}
 }

@@ -201,6 +201,15 @@ two always waits ./work two
 	c.want(`bash -c 'echo $$ >"$OUTSIDE/pid"; exec scripts/steps.sh check' || flock "$OUTSIDE/cache/results.lock" true`, true, "one")
 }
 
+// A timer that outlived the script would later signal whichever process has the script's id.
+func TestAKilledRunLeavesNoTimer(t *testing.T) {
+	c := newCheckout(t, "inputs Makefile\none always waits kill -9 $(cat $OUTSIDE/pid)\n")
+	c.shell(`WITHIN=10m bash -c 'echo $$ >"$OUTSIDE/pid"; exec env KILLED=$OUTSIDE scripts/steps.sh check' >/dev/null 2>&1 || test $? = 137`)
+	eventually.True(t, "all processes of the run have ended", func() bool {
+		return c.shell(`grep -lsxzF "KILLED=$OUTSIDE" /proc/[0-9]*/environ || true`) == ""
+	})
+}
+
 func TestTheTableAsEditorsSaveIt(t *testing.T) {
 	c := newCheckout(t, strings.ReplaceAll(smallTable, "\n", "\r\n")+"\r\nend always waits ./work end")
 	c.want("STEPS=test make check", true, "test charts end")
