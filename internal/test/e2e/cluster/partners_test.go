@@ -233,6 +233,26 @@ func TestARemovalTakesOnlyWhatIsThePartners(t *testing.T) {
 	shop.runs("revoke acme --topic orders -o json", "close the role acme/fetch at the bucket of for-acme", "shop-produce-orders-for-acme")
 }
 
+// A plan puts the grant before it creates the mirror, so an interruption leaves the same state as deleting the mirror.
+func TestAGrantForAMissingMirrorGoesWithItsSource(t *testing.T) {
+	t.Parallel()
+	shop, acme := startShop(t)
+	acme.joins(shop.runs("invite create acme --account acme --yes --topic refunds --mirror"))
+	for _, c := range []struct{ options, mirror, change string }{
+		{"", "orders-for-acme", "revoke acme --topic orders"},
+		{" --mirror-share copies", "orders-copies", "revoke acme --topic orders"},
+		{"", "orders-for-acme", "invite create acme --yes --topic orders"},
+		{"", "orders-for-acme", "revoke acme --share default"},
+	} {
+		shop.runs("invite create acme --yes --topic orders --keep id" + c.options)
+		shop.runs("mirror delete " + c.mirror)
+		shop.runs(c.change)
+		if said := shop.runs("grant list"); strings.Contains(said, c.mirror) {
+			t.Errorf("isthmus %s has left a grant for %s:\n%s", c.change, c.mirror, said)
+		}
+	}
+}
+
 // An owner without admin changes terms in its own share, and cloud steps that it only prints are left to do.
 func TestAnOwnerChangesTerms(t *testing.T) {
 	t.Parallel()

@@ -274,6 +274,7 @@ func (p *Plan) isUnused(ctx context.Context, s *mirrorpb.Status) (bool, error) {
 // deleteMirrors deletes the partner's mirrors of a source, apart from one that it keeps, those that it still has a grant for, and those
 // that others use.
 func (p *Plan) deleteMirrors(ctx context.Context, source, keep string) error {
+	p.dropCopiersOfMissingMirrors(source, keep)
 	for _, m := range p.next.Reach.Mirrors {
 		if m.Source != source || m.SourceShare == "" || m.Topic == keep || !p.isPartners(m) {
 			continue
@@ -314,6 +315,22 @@ func (p *Plan) dropCopiersGrant(mirror, share string) {
 		p.add(tidying, p.checked(setup.Step{Text: "delete the grant " + describeGrant(g), Run: func() error {
 			return revocation.UnlessNotFound(p.within(func(ctx context.Context) error { return p.O.Client.RemoveGrant(ctx, g.Name) }))
 		}}))
+	}
+}
+
+// dropCopiersOfMissingMirrors does that for the mirrors of a source that an interrupted plan has deleted, or has yet to create.
+func (p *Plan) dropCopiersOfMissingMirrors(source, keep string) {
+	shares := []string{mirrortext.ShareFor(p.wish.Group)}
+	for _, x := range p.Before.Topics {
+		if p.lacksMirror(x.Grant, source) && !slices.Contains(shares, x.Grant.Share) {
+			shares = append(shares, x.Grant.Share)
+		}
+	}
+	for _, share := range shares {
+		name, _ := MirrorFor(client.AccessGrant{Topic: source}, share)
+		if _, exists := p.was.Topic(name); !exists && name != keep {
+			p.dropCopiersGrant(name, share)
+		}
 	}
 }
 

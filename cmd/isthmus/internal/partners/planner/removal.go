@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
@@ -52,19 +53,17 @@ func (p *Plan) remove(ctx context.Context, r Removal) error {
 		if err := p.deleteMirrors(ctx, source, ""); err != nil {
 			return err
 		}
-		name, _ := MirrorFor(client.AccessGrant{Group: p.wish.Group, Topic: source}, "")
-		if _, exists := p.was.Topic(name); !exists { // an interrupted plan may have deleted it
-			p.dropCopiersGrant(name, mirrortext.ShareFor(p.wish.Group))
-		}
 	}
 	return nil
 }
 
 // grantsOf returns the partner's grants that a removal names.
 func (p *Plan) grantsOf(r Removal) (all []client.AccessGrant) {
+	missing := p.sourcesOfMissingMirrors(r.Share)
 	for _, x := range p.Before.Topics {
-		named := r.Topic != "" && !x.Grant.Prefix && (x.Name == r.Topic || x.Grant.Topic == r.Topic)
-		if (named || (r.Topic == "" && (x.Share == r.Share || x.Grant.Share == r.Share))) && (r.Access == "" || r.Access == x.Grant.Access) {
+		named := r.Topic != "" && !x.Grant.Prefix && (x.Name == r.Topic || x.Grant.Topic == r.Topic || p.lacksMirror(x.Grant, r.Topic))
+		inShare := x.Share == r.Share || x.Grant.Share == r.Share || slices.ContainsFunc(missing, func(source string) bool { return p.lacksMirror(x.Grant, source) })
+		if (named || (r.Topic == "" && inShare)) && (r.Access == "" || r.Access == x.Grant.Access) {
 			all = append(all, x.Grant)
 		}
 	}
@@ -78,6 +77,7 @@ func (p *Plan) grantsOf(r Removal) (all []client.AccessGrant) {
 
 // sourcesAround returns the sources of the mirrors that are in a share, or come from it.
 func (p *Plan) sourcesAround(share string) (sources []string) {
+	sources = p.sourcesOfMissingMirrors(share)
 	for _, m := range p.was.Reach.Mirrors {
 		if m.SourceShare == share || (m.SourceShare != "" && m.Share == share && p.isPartners(m)) {
 			sources = append(sources, m.Source)
@@ -87,13 +87,23 @@ func (p *Plan) sourcesAround(share string) (sources []string) {
 	return slices.Compact(sources)
 }
 
+// sourcesOfMissingMirrors returns a share's topics for whose mirror the partner has a grant, although that mirror doesn't exist.
+func (p *Plan) sourcesOfMissingMirrors(share string) (sources []string) {
+	for _, x := range p.Before.Topics {
+		source := strings.TrimSuffix(x.Grant.Topic, "-"+x.Grant.Share)
+		if t, exists := p.was.Topic(source); exists && t.Share == share && p.lacksMirror(x.Grant, source) {
+			sources = append(sources, source)
+		}
+	}
+	return sources
+}
+
 // touchMirrorShares has the plan look at the partner's roles in shares that have only mirrors. Once a mirror is deleted, nothing else shows
 // where it was.
 func (p *Plan) touchMirrorShares() {
-	isPlain := func(name string) bool { _, mirrored := p.was.Reach.Mirror(name); return !mirrored }
 	for _, s := range p.was.Shares {
 		for _, r := range s.Roles {
-			if r.Group == p.wish.Group && r.Role != control.RoleProduce && r.Role != grants.Jobs && !slices.ContainsFunc(p.was.TopicsIn(s.Name), isPlain) {
+			if r.Group == p.wish.Group && r.Role != control.RoleProduce && r.Role != grants.Jobs && p.hasOnlyMirrors(s.Name) {
 				p.touched[roleUse{s.Name, r.Role}] = true
 			}
 		}

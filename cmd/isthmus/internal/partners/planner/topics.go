@@ -29,7 +29,21 @@ type wantedGrant struct {
 
 // termsFor returns the partner's topics that give it a topic, or a mirror of that topic.
 func (p *Plan) termsFor(name string) []partners.Topic {
-	return slices.DeleteFunc(slices.Clone(p.Before.Topics), func(x partners.Topic) bool { return name == "" || x.Name != name || x.Grant.Prefix })
+	return slices.DeleteFunc(slices.Clone(p.Before.Topics), func(x partners.Topic) bool {
+		return name == "" || x.Grant.Prefix || (x.Name != name && !p.lacksMirror(x.Grant, name))
+	})
+}
+
+// lacksMirror reports whether a grant is for a source's mirror that doesn't exist. An interrupted plan leaves such a grant, and so does
+// isthmus mirror delete. The grant would open a later topic with that name.
+func (p *Plan) lacksMirror(g client.AccessGrant, source string) bool {
+	name, _ := MirrorFor(client.AccessGrant{Topic: source}, g.Share)
+	_, exists := p.was.Topic(name)
+	return g.Topic == name && !exists && !g.Prefix && g.Access != control.RoleProduce && (g.Share == mirrortext.ShareFor(g.Group) || p.hasOnlyMirrors(g.Share))
+}
+
+func (p *Plan) hasOnlyMirrors(share string) bool {
+	return !slices.ContainsFunc(p.was.TopicsIn(share), func(name string) bool { _, mirrored := p.was.Reach.Mirror(name); return !mirrored })
 }
 
 // sourceOf returns the topic that the partner gets under a name.
