@@ -146,7 +146,7 @@ func (m intent) after(x wish) (_ intent, granted bool) {
 				m.terms[topic] = t
 			}
 		}
-		return m, !m.revoked
+		return m, !m.revoked && len(m.terms) > 0
 	case remove:
 		delete(m.terms, x.topic)
 	case revoke, undo:

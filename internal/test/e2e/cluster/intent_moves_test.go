@@ -158,7 +158,7 @@ func (m intent) kindOf(x wish) string {
 	case !m.joined || len(m.terms) == 0:
 	case x.verb == revoke:
 		return revokeAll
-	case x.verb == renew && x.topic == "":
+	case x.verb == renew && x.topic == "" && m.has(func(t topicTerm) bool { return t.end != x.end }):
 		return renewAll
 	case x.verb == renew && had && old.end != x.end:
 		return renewOne

@@ -203,12 +203,17 @@ func beside(kind string) channel {
 		case !secondGranted:
 			w.t.Fatal("both plans have failed")
 		}
-		w.models = slices.Concat(onlySecond, both)
+		// There is no rollback, so the second plan may have taken its default end from a grant that the first had put.
+		var halfMade []intent
+		if _, had := w.model().terms[first.topic]; had && first.verb == give && first.end != 0 {
+			halfMade = outcomes(w.models, wish{verb: renew, topic: first.topic, end: first.end}, true)
+		}
+		w.models = slices.Concat(onlySecond, both, outcomes(halfMade, second, true))
 		w.observeBounds()
 		for _, x := range []wish{first, second} {
 			if w.judge(x, w.command) {
 				w.hasNothingToDo(x)
-			} else { // the plans contradict each other, so the owner gives one up
+			} else if x.verb == give { // the plans contradict each other, so the owner gives one up
 				w.judge(wish{verb: remove, topic: x.topic}, w.command)
 			}
 		}

@@ -129,7 +129,12 @@ func (w *intentWorld) observe() {
 		w.models = matching
 		return nil
 	})
-	w.checkParts()
+	parts := w.parts()
+	matching := slices.DeleteFunc(slices.Clone(w.models), func(m intent) bool { return !slices.Equal(parts, w.partsOf(m)) })
+	if len(matching) == 0 {
+		w.t.Fatalf("the cluster has %q, want %q", parts, w.partsOf(w.model()))
+	}
+	w.models = matching
 }
 
 // observeBounds is for unfinished plans: of each topic, the partner may get no more than one of the models says.
@@ -188,7 +193,7 @@ func (w *intentWorld) settle(check func(reading) error) {
 			return check(got)
 		})
 		if group == w.partner {
-			w.checkConsumers(got, written)
+			w.checkConsumers(got)
 		}
 	}
 }
@@ -216,12 +221,13 @@ func (w *intentWorld) awaitMirrors() {
 	})
 }
 
-// checkConsumers continues where the last reading has ended. A consumer that was caught up must get the new records, once and without an error.
-func (w *intentWorld) checkConsumers(got reading, written []markedRecord) {
+// checkConsumers continues where the last reading has ended. A consumer must get the records that it hasn't read, once and without an error.
+// Those can be older records too: while a role is closed, an agent serves only what it has cached.
+func (w *intentWorld) checkConsumers(got reading) {
 	for x, position := range w.last.next {
 		if _, readable := got.next[x]; readable {
-			all := got.marks[readPath{x.source, x.isMirror(), byAgents}]
-			want := without(all, without(all, cut{}.pass(x.source, written)))
+			way := readPath{x.source, x.isMirror(), byAgents}
+			want := without(got.marks[way], w.last.marks[way])
 			marks, _, err := w.reader.consume(w.reader.accounts()[w.partner], x.name, position)
 			if slices.Sort(marks); err != nil || !slices.Equal(marks, want) {
 				w.t.Fatalf("a consumer of %s continues at offset %d: %v; it gets %s, want %s", x.name, position, err, marks, want)
@@ -231,9 +237,8 @@ func (w *intentWorld) checkConsumers(got reading, written []markedRecord) {
 	w.last = got
 }
 
-// checkParts compares what reading can't show: the ends of grants, and mirrors that copy for nobody.
-func (w *intentWorld) checkParts() {
-	var got, want []string
+// parts returns what reading can't show: the ends of grants, and mirrors that copy for nobody.
+func (w *intentWorld) parts() (got []string) {
 	for _, g := range decode[[]struct {
 		Topic, Access string
 		Until         time.Time
@@ -247,10 +252,14 @@ func (w *intentWorld) checkParts() {
 			got = append(got, "mirror "+x.name)
 		}
 	}
-	for topic, t := range w.model().terms {
+	return sortedSet(got)
+}
+
+func (w *intentWorld) partsOf(m intent) (want []string) {
+	for topic, t := range m.terms {
 		name := w.topicOf(topic, t.copied).name
 		for access, has := range map[string]bool{"fetch": true, "table": t.table} {
-			if has && t.end != ended && !w.model().revoked {
+			if has && t.end != ended && !m.revoked {
 				want = append(want, fmt.Sprint(access, " ", name, " until day ", t.end))
 			}
 		}
@@ -258,9 +267,7 @@ func (w *intentWorld) checkParts() {
 			want = append(want, "mirror "+name)
 		}
 	}
-	if got, want = sortedSet(got), sortedSet(want); !slices.Equal(got, want) {
-		w.t.Fatalf("the cluster has %q, want %q", got, want)
-	}
+	return sortedSet(want)
 }
 
 func (w *intentWorld) topicOf(source string, copied bool) reachTopic {
