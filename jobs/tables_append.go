@@ -238,7 +238,7 @@ func (j *tableJob) append(ctx context.Context) error {
 		return err
 	}
 	if err := j.converter.Unreachable(); err != nil {
-		j.faults = append(j.faults, fmt.Errorf("records become misfits: %w", err))
+		j.faults = append(j.faults, fmt.Errorf("rows get an error in kafka_error: %w", err))
 	}
 	j.result.Partitions = slices.Clone(j.partitions) // also if there were only markers or aborted records
 	for i, p := range j.partitions {

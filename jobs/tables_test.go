@@ -169,7 +169,7 @@ func TestATableWaitsForItsRegistryAndThenGoesOn(t *testing.T) {
 		t.Fatalf("%+v", r)
 	}
 	w.WithoutRegistry = true
-	if r := b.write(&w)[0]; !strings.Contains(r.Fault, "records become misfits") || !strings.Contains(b.rows(&w)[0], "schema 7 is unknown") {
+	if r := b.write(&w)[0]; !strings.Contains(r.Fault, "rows get an error in kafka_error") || !strings.Contains(b.rows(&w)[0], "schema 7 is unknown") {
 		t.Errorf("%+v, %q", r, b.rows(&w))
 	}
 }

@@ -73,7 +73,7 @@
 //	isthmus_control_mirror_lag_seconds{share,topic}            how long the oldest record has waited that a mirror has yet to copy
 //	isthmus_control_mirror_lag_records{share,topic}            offsets of its source that it has yet to copy
 //	isthmus_control_mirror_missed_records{share,topic}         offsets that were gone before it had copied them
-//	isthmus_control_mirror_misfit_records{share,topic}         records that its filter has withheld because it couldn't judge them
+//	isthmus_control_mirror_misfit_records{share,topic}         records that its filter has withheld because it couldn't evaluate them
 //	isthmus_control_grant_end_timestamp_seconds{grant,group,share}  when a grant ends or has ended, if within 14 days
 //	isthmus_control_grants_ending{days}                         grants that end within 1, 3 and 14 days
 //	isthmus_control_access_requests_waiting                     requests for access without a decision

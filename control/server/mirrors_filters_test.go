@@ -141,7 +141,7 @@ func (w *partners) withMisfits() *partners {
 func TestOwnersSeeMisfits(t *testing.T) {
 	t.Parallel()
 	w := newPartners(t).withMirror().withMisfits()
-	const want = "the filter of mirror part has withheld records that it can't judge: 3 so far, the last in partition 0 at offset 7: hidden is"
+	const want = "the filter of mirror part has withheld records that it can't evaluate: 3 so far, the last in partition 0 at offset 7: hidden is"
 	if got := warningsOf(t, w.op.Client); !strings.Contains(got, want) || strings.Contains(got, "is\nodd") {
 		t.Error(got)
 	}

@@ -120,7 +120,7 @@ func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited fu
 			notable.add("the filter of mirror %s may be out of date or wrong: %s (isthmus mirror describe %[1]s)", x.GetTopic(), printable.Line(text))
 		}
 		if at := lastMisfit(x); at.GetMisfits().GetLastAt() > recently && !slices.Contains(x.GetFilterProblems(), at.GetMisfits().GetLastReason()) {
-			notable.add("the filter of mirror %s has withheld records that it can't judge: %d so far, the last in partition %d at offset %d: %s",
+			notable.add("the filter of mirror %s has withheld records that it can't evaluate: %d so far, the last in partition %d at offset %d: %s",
 				x.GetTopic(), x.GetMisfits(), at.GetIndex(), at.GetMisfits().GetLastOffset(), printable.Line(at.GetMisfits().GetLastReason()))
 		}
 	}
@@ -193,7 +193,7 @@ var (
 	mirrorLag    = mirrorDesc("lag_seconds", "How long the oldest record has waited that each mirror has yet to copy.")
 	mirrorBehind = mirrorDesc("lag_records", "Offsets of its source that it has yet to copy.")
 	mirrorMissed = mirrorDesc("missed_records", "Offsets that were gone before it had copied them.")
-	mirrorMisfit = mirrorDesc("misfit_records", "Records that its filter has withheld because it couldn't judge them.")
+	mirrorMisfit = mirrorDesc("misfit_records", "Records that its filter has withheld because it couldn't evaluate them.")
 )
 
 // collectMirrors sends the metrics of all mirrors.

@@ -116,7 +116,7 @@ func (c Condition) Unambiguous() error {
 	for _, o := range c.operands {
 		if !o.quoted && ambiguous.MatchString(o.text) {
 			// The advice doesn't repeat the value. Pasted in double quotes, it would be the mistake that is refused here.
-			return fmt.Errorf("the value %q may not be meant letter by letter: write one plain value in each condition, as in '%s%sA', or a list as in '%[2]s in A,B'. "+
+			return fmt.Errorf("the value %q is ambiguous: write one plain value in each condition, as in '%s%sA', or a list as in '%[2]s in A,B'. "+
 				`A value that has spaces, commas or quotes needs double quotes, as in '%[2]s%[3]s"Acme, Inc."'`, o.text, c.Field, c.operator)
 		}
 	}

@@ -33,7 +33,7 @@ const (
 	// reauthPause is the shortest time between two re-authentications of a connection.
 	reauthPause = time.Second
 
-	uncheckedText = "the login can't be checked at the moment: try again. The agent's log says why"
+	uncheckedText = "the login can't be checked at the moment: try again. If this continues, access may have been revoked. The agent's log says why"
 )
 
 // saslState is the progress of a connection's logins. Only its reader uses it.

@@ -375,7 +375,7 @@ groups:
           severity: warning
         annotations:
           runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusgrantendssoon
-          summary: Grant {{ $labels.grant }} ends within 3 days. Group {{ $labels.group }} then loses its access to share {{ $labels.share }}.
+          summary: Grant {{ $labels.grant }} expires within 3 days. Group {{ $labels.group }} then loses its access to share {{ $labels.share }}.
       - alert: IsthmusOwnGrantEndsSoon
         expr: min by (isthmus_cluster, isthmus_group, share, grant) (isthmus_grant_end_timestamp_seconds) - time() > 0 < 3 * 86400 unless on (isthmus_cluster, grant) isthmus_control_grant_end_timestamp_seconds
         for: 5m
@@ -383,7 +383,7 @@ groups:
           severity: warning
         annotations:
           runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusowngrantendssoon
-          summary: Grant {{ $labels.grant }} ends within 3 days. Group {{ $labels.isthmus_group }} then loses its access to share {{ $labels.share }}.
+          summary: Grant {{ $labels.grant }} expires within 3 days. Group {{ $labels.isthmus_group }} then loses its access to share {{ $labels.share }}.
       - alert: IsthmusGrantHasEnded
         expr: min by (isthmus_cluster, share, grant) (isthmus_control_grant_end_timestamp_seconds or isthmus_grant_end_timestamp_seconds) <= time()
         for: 1m
@@ -391,7 +391,7 @@ groups:
           severity: warning
         annotations:
           runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusgranthasended
-          summary: Grant {{ $labels.grant }} has ended, so its group has lost that access to share {{ $labels.share }}.
+          summary: Grant {{ $labels.grant }} has expired, so its group has lost that access to share {{ $labels.share }}.
       - alert: IsthmusNoticesNotDelivered
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="notice_webhook"}) > 0
         for: 10m

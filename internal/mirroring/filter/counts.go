@@ -193,7 +193,7 @@ func (r *Rules) Unwatched() (warnings []string) {
 		warnings = append(warnings, full+"may not notice that a hashed field passes with the * under another name. Use --keep-rest in place of the *")
 	}
 	if lacks(noOldRow, unproven) {
-		warnings = append(warnings, full+"forgets a withheld update or delete at the next misfit. Hash fewer fields: with --keep-rest, --drop removes the others")
+		warnings = append(warnings, full+"forgets a withheld update or delete at the next unreadable record. Hash fewer fields: with --keep-rest, --drop removes the others")
 	}
 	return warnings
 }

@@ -280,20 +280,20 @@ func Alerts() []Alert {
 		},
 		{
 			"IsthmusGrantEndsSoon", warning, "5m", endsSoon("isthmus_cluster, group, share, grant", "isthmus_control_grant_end_timestamp_seconds"),
-			"Grant {{grant}} ends within 3 days. Group {{group}} then loses its access to share {{share}}.",
+			"Grant {{grant}} expires within 3 days. Group {{group}} then loses its access to share {{share}}.",
 		},
 		{
 			// For an account that sees only its agents. With the control plane's metrics, IsthmusGrantEndsSoon says the same.
 			"IsthmusOwnGrantEndsSoon", warning, "5m",
 			endsSoon("isthmus_cluster, isthmus_group, share, grant", "isthmus_grant_end_timestamp_seconds") +
 				" unless on (isthmus_cluster, grant) isthmus_control_grant_end_timestamp_seconds",
-			"Grant {{grant}} ends within 3 days. Group {{isthmus_group}} then loses its access to share {{share}}.",
+			"Grant {{grant}} expires within 3 days. Group {{isthmus_group}} then loses its access to share {{share}}.",
 		},
 		{
 			// The two alerts above stop at the end, which is when clients are refused. Agents have the metric too, with another name.
 			"IsthmusGrantHasEnded", warning, "1m",
 			"min by (isthmus_cluster, share, grant) (isthmus_control_grant_end_timestamp_seconds or isthmus_grant_end_timestamp_seconds) <= time()",
-			"Grant {{grant}} has ended, so its group has lost that access to share {{share}}.",
+			"Grant {{grant}} has expired, so its group has lost that access to share {{share}}.",
 		},
 		{
 			"IsthmusNoticesNotDelivered", warning, "10m", finding("notice_webhook"),

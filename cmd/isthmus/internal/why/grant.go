@@ -88,7 +88,7 @@ func (in *inquiry) missingGrant() Check {
 	}
 	if others := in.otherTopics(); asks && len(others) > 0 { // a partner isn't told the source of its mirror, but knows the name
 		c.Text += fmt.Sprintf(" It may %s %s in other shares. One of these may be a mirror of this topic.", words.ShortVerb(in.Access), strings.Join(others, ", "))
-		c.cause += fmt.Sprintf(" It may %s %s, perhaps a copy.", words.ShortVerb(in.Access), strings.Join(others, ", "))
+		c.cause += fmt.Sprintf(" It may %s %s: the owner may have shared a copy instead.", words.ShortVerb(in.Access), strings.Join(others, ", "))
 	}
 	return c
 }

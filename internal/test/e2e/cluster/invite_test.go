@@ -247,7 +247,7 @@ func TestInvitedAccountOfAWS(t *testing.T) {
 	w.stageIs("analytics", client.StageReady)
 
 	w.renewsAndEnds(analytics, reader, "analytics")
-	analytics.types("", "join --yes "+line, 1, "the grant of the invitation has ended")
+	analytics.types("", "join --yes "+line, 1, "the grant of the invitation has expired")
 }
 
 // TestInvitedAgentsWhoseRoleHasAPath: the account has made the role beforehand, and its binding can't know the path.

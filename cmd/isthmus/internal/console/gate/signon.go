@@ -135,7 +135,7 @@ func (s *SignOn) serve(pages http.Handler, w http.ResponseWriter, r *http.Reques
 		if from, err := url.Parse(r.Referer()); err == nil && from.Host == r.Host {
 			back = localPath(from.RequestURI())
 		}
-		notice{Title: "Your login has ended", Text: "Nothing was changed. Sign in, and try again.", Link: back, LinkText: "Sign in"}.write(w, http.StatusUnauthorized)
+		notice{Title: "Your login has expired", Text: "Nothing was changed. Sign in, and try again.", Link: back, LinkText: "Sign in"}.write(w, http.StatusUnauthorized)
 	}
 }
 
