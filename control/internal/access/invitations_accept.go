@@ -32,7 +32,7 @@ func (s *Reader) usableInvitation(hash []byte) (*invitation, base.Status) {
 		return nil, base.Refuse(kafka.PolicyViolation, "the invitation expired at %s: ask for a new one", base.FormatTime(i.pb.GetExpires()))
 	}
 	if g := s.grantOf(i); g == nil || !g.lives(s.clock.Now()) {
-		return nil, base.Refuse(kafka.PolicyViolation, "the grant of the invitation has expired: ask for a new one")
+		return nil, base.Refuse(kafka.PolicyViolation, "the grant of the invitation has expired or was deleted: ask for a new one")
 	}
 	return i, base.Status{}
 }

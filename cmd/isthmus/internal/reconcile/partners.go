@@ -49,11 +49,11 @@ type knownPartners struct {
 
 // readPartners adds to the cluster's objects the partners' topics that the files name or have named. Its calls don't depend on their number.
 func (p *Plan) readPartners(ctx context.Context, o *cli.Operator, wanted []object) (err error) {
-	needed, unfinished := map[id]*partnerTopic{}, world{}
+	needed, unwanted := map[id]*partnerTopic{}, map[id]*partnerTopic{}
 	for key, label := range p.labels.stored {
 		if x := partnerTopicIn(key); x != nil && p.labels.covers(label.GetFile()) {
-			if needed[x.id()] = x; p.labels.isChanging(x) && !p.labels.onlyNames(x) {
-				unfinished[x.id()] = x
+			if needed[x.id()] = x; !p.labels.onlyNames(x) {
+				unwanted[x.id()] = x
 			}
 		}
 	}
@@ -64,7 +64,7 @@ func (p *Plan) readPartners(ctx context.Context, o *cli.Operator, wanted []objec
 			if needed[x.id()] = x; x.guest != nil {
 				k.guests[x.group] = cmp.Or(k.guests[x.group], x.guest)
 			}
-			delete(unfinished, x.id())
+			delete(unwanted, x.id())
 		}
 	}
 	if k.regranted = map[string]bool{}; len(needed) == 0 {
@@ -88,8 +88,13 @@ func (p *Plan) readPartners(ctx context.Context, o *cli.Operator, wanted []objec
 			k.terms[x.group] = partners.Of(k.view.Facts(), x.group)
 		}
 	}
-	for i, x := range unfinished { // its grant may be gone, while its mirror or role is left
-		p.cluster.objects[i] = x
+	for i, x := range unwanted { // its grant may be gone while its mirror or role is left, or the reverse
+		lacksMirror := func(t partners.Topic) bool {
+			return t.Grant.Access == x.access && k.view.SourceOfMissingMirror(t.Grant) == x.name
+		}
+		if p.labels.isChanging(x) || slices.ContainsFunc(k.terms[x.group].Topics, lacksMirror) {
+			p.cluster.objects[i] = x
+		}
 	}
 	index := indexParts(k.view.AccessConfig)
 	for _, t := range k.terms {

@@ -76,13 +76,19 @@ func TestMistakesOfANewcomer(t *testing.T) {
 	acme.gets("consume orders-for-acme", `"total":99`)
 
 	shop.refuses(change+"--keep id,totl", "Did you mean total?", "--delete-records")
+	shop.refuses(change+"--keep id --where tenant=acmee", "passes the filter", "--delete-records")
+	shop.refuses(change+"--keep id --where tennant=acme --account 333333333333", "has the field tennant", "--delete-records")
 	acme.gets("consume orders-for-acme", `"total":99`)
-	shop.runs(change+"--keep id,totl --delete-records", "This deletes")
+	shop.runs(change+"--keep id,totl --delete-records", "This deletes", "To have the history copied")
 
 	shop.runs(change+"--keep id --where tenant!=Globex", "lets records pass")
-	if said := shop.saysAll(change+"--keep id --where tenant!=globex", 0); strings.Contains(said, "letter case") {
+	if said := shop.saysAll(change+"--keep id --where tenant!=globex --where tenant!=GLOBEX", 0); strings.Contains(said, "letter case") {
 		t.Errorf("a condition that excludes a record is doubted:\n%s", said)
 	}
+
+	shop.types("", "invite acme", 2, "did you mean invite create acme?")
+	shop.types("", "invite create ads --guest --topic orders", 2, "--guest needs a value")
+	shop.types("", "revoke acme ads", 2, "one GROUP at a time")
 }
 
 func TestASecondInvitationOfAScript(t *testing.T) {
@@ -241,7 +247,9 @@ func TestAGrantForAMissingMirrorGoesWithItsSource(t *testing.T) {
 	for _, c := range []struct{ options, mirror, change string }{
 		{"", "orders-for-acme", "revoke acme --topic orders"},
 		{" --mirror-share copies", "orders-copies", "revoke acme --topic orders"},
-		{"", "orders-for-acme", "invite create acme --yes --topic orders"},
+		{"", "orders-for-acme", "revoke acme --topic orders-for-acme"},
+		{" --mirror-share copies", "orders-copies", "revoke acme --share copies"},
+		{"", "orders-for-acme", "invite create acme --yes --topic orders --widen-filters"},
 		{"", "orders-for-acme", "revoke acme --share default"},
 	} {
 		shop.runs("invite create acme --yes --topic orders --keep id" + c.options)
@@ -250,6 +258,28 @@ func TestAGrantForAMissingMirrorGoesWithItsSource(t *testing.T) {
 		if said := shop.runs("grant list"); strings.Contains(said, c.mirror) {
 			t.Errorf("isthmus %s has left a grant for %s:\n%s", c.change, c.mirror, said)
 		}
+	}
+}
+
+func TestAMissingMirrorDoesNotOpenItsSource(t *testing.T) {
+	t.Parallel()
+	shop, acme := startShop(t)
+	with := func(topics string) string {
+		return fileOf(t, "partners: [{name: acme, account: acme, until: 30d, topics: [{name: refunds, mirror: true}"+topics+"]}]")
+	}
+	acme.joins(shop.runs("apply" + with(", {name: orders, keep: [id]}")))
+	shop.runs("topic create news --share eu")
+	shop.runs("grant create early --group acme --share eu --topic orders-eu --access read") // for a plain topic that comes later
+	shop.runs("mirror delete orders-for-acme")
+
+	shop.refuses("invite create acme --topic orders --yes", "--widen-filters")
+	shop.runs("invite create acme --topic orders --until 10d --yes")
+	if said := shop.runs("grant list --group acme -o json"); strings.Contains(said, `"topic":"orders"`) {
+		t.Errorf("a new expiry has opened the source:\n%s", said)
+	}
+	shop.runs("apply --prune --delete-records"+with(""), "delete partner topic acme/orders")
+	if said := shop.runs("grant list", "early"); strings.Contains(said, "orders-for-acme") {
+		t.Errorf("pruning has left a grant:\n%s", said)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -67,6 +68,8 @@ func refuseStrayArguments(cmd *cobra.Command) {
 				fault = fmt.Errorf("%w: did you mean %s?", fault, verb)
 			} else if near := units.Nearest(args[0], known); near != "" {
 				fault = fmt.Errorf("%w: did you mean %s?", fault, near)
+			} else if cmd.Name() == "invite" {
+				fault = fmt.Errorf("%w: did you mean invite create %s?", fault, args[0])
 			}
 			return usage.Error{Err: fmt.Errorf("%w (try: %s --help)", fault, cmd.CommandPath())}
 		}
@@ -79,6 +82,16 @@ func refuseStrayArguments(cmd *cobra.Command) {
 	}
 }
 
+// lacksValue returns an error for a flag that has taken the next flag as its value, which leaves that one's value as an extra argument.
+func lacksValue(cmd *cobra.Command) (err error) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if next, isFlag := strings.CutPrefix(strings.Trim(f.Value.String(), "[]"), "--"); isFlag && cmd.Flags().Lookup(next) != nil {
+			err = fmt.Errorf("--%s needs a value, and is followed by --%s", f.Name, next)
+		}
+	})
+	return err
+}
+
 // usageArgs turns errors about arguments into usage errors.
 func usageArgs(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
@@ -87,9 +100,11 @@ func usageArgs(check cobra.PositionalArgs) cobra.PositionalArgs {
 			switch {
 			case len(args) < len(names):
 				err = fmt.Errorf("%s needs %s", cmd.CommandPath(), strings.Join(names[len(args):], " and "))
+			case len(names) > 0 && len(args) > len(names) && lacksValue(cmd) != nil:
+				err = lacksValue(cmd)
 			case slices.Equal(names, []string{"GROUP"}) && len(args) > 1 && cmd.Flags().Lookup("topic") != nil:
 				// Without the topics, revoke would end all of the group's access.
-				err = fmt.Errorf("%s takes only GROUP: for a topic, write --topic %s", cmd.CommandPath(), strings.Join(args[1:], " --topic "))
+				err = fmt.Errorf("%s takes one GROUP at a time. If you mean a topic, write --topic %s", cmd.CommandPath(), strings.Join(args[1:], " --topic "))
 			case len(names) > 0 && len(args) > len(names):
 				err = fmt.Errorf("%s takes only %s: leave out %s", cmd.CommandPath(), strings.Join(names, " and "), strings.Join(args[len(names):], " "))
 			}

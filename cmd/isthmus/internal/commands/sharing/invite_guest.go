@@ -118,7 +118,7 @@ func (f *guestFlags) invite(ctx context.Context, d dialogue.Dialogue, w planner.
 		if f.out != "" {
 			again += " --out " + shell.Quote(f.out)
 		}
-		return fmt.Errorf("%w\n%s is invited, but can't read yet. This does the rest: %s", err, h.group, again)
+		return fmt.Errorf("%w\n%s is invited, but can't read yet. Once that is fixed, this does the rest: %s", err, h.group, again)
 	}
 	if d.O.JSON {
 		return d.O.Print(h.report, "", nil)

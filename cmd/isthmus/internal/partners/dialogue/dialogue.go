@@ -51,19 +51,23 @@ func (d Dialogue) Run(w planner.Wish) (*planner.Plan, error) {
 		d.Cloud.Yes = true // for repairs, which change no terms
 		return p, p.Apply()
 	}
+	var samples map[string]planner.Sample
+	if len(p.Mirrors) > 0 && d.Copy.reachable(d.O.Life) {
+		samples = p.Samples(*d.Copy.brokers)
+	}
 	if d.Allow != nil && !d.Asks() {
 		if err := d.Allow(p); err != nil {
-			return nil, fmt.Errorf("%s\n%w", strings.Join(append([]string{"nothing was changed for"}, p.Difference()...), "\n"), err)
+			lines := append([]string{"nothing was changed for"}, p.Difference()...)
+			for _, m := range p.Mirrors { // the error asks for flags, which would let a typo through
+				lines = append(lines, planner.Marked(samples[m.Name].Doubts...)...)
+			}
+			return nil, fmt.Errorf("%s\n%w", strings.Join(lines, "\n"), err)
 		}
 	}
 	// People take --print for a dry run, and paste it with the console's commands.
 	printsAndActs := p.IsFinal() && !w.OnlyAdds && d.Cloud.Print != "" && !d.Cloud.Yes && cli.ConsoleClient(d.O.Life) == nil
 	if printsAndActs && !cli.CanAsk(d.Cmd) {
 		return nil, errors.New("nothing was changed: --print only prints the roles, and the other steps can't be undone. Leave it out to see them, or add --yes")
-	}
-	var samples map[string]planner.Sample
-	if len(p.Mirrors) > 0 && d.Copy.reachable(d.O.Life) {
-		samples = p.Samples(*d.Copy.brokers)
 	}
 	if err := d.askConsole(p, w); err != nil {
 		return nil, err
@@ -73,7 +77,7 @@ func (d Dialogue) Run(w planner.Wish) (*planner.Plan, error) {
 	}
 	asks, tried := d.Asks(), slices.Collect(maps.Values(samples))
 	if d.RefusesTypos && !asks && p.DeletesRecords && slices.ContainsFunc(tried, func(s planner.Sample) bool { return s.Misspelt }) {
-		return nil, errors.New("nothing was changed, because a field looks misspelt and records would be deleted. If it is right, add --delete-records")
+		return nil, errors.New("nothing was changed, because the filter looks misspelt and records would be deleted. If it is right, add --delete-records")
 	}
 	if asks || d.MustAnswer || p.NeedsYes {
 		doubtful := len(p.Voids) > 0 || slices.ContainsFunc(tried, func(s planner.Sample) bool { return len(s.Doubts) > 0 })

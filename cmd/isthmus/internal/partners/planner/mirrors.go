@@ -214,6 +214,9 @@ func (p *Plan) planFilter(ctx context.Context, m mirrortext.Mirror, change *cont
 	if change.GetTrim() {
 		p.DeletesRecords, text = true, text+", and its records are deleted"
 		err = p.warnOfLoss(ctx, m, "This deletes the %s, which may show more than the new filter.", true)
+		if !p.wish.Declared {
+			p.warn("To have the history copied with the new filter, remove the topic with isthmus revoke, and add it again.")
+		}
 	} else {
 		p.warn("The new filter applies from now on: earlier records aren't copied again.")
 	}
@@ -315,22 +318,6 @@ func (p *Plan) dropCopiersGrant(mirror, share string) {
 		p.add(tidying, p.checked(setup.Step{Text: "delete the grant " + describeGrant(g), Run: func() error {
 			return revocation.UnlessNotFound(p.within(func(ctx context.Context) error { return p.O.Client.RemoveGrant(ctx, g.Name) }))
 		}}))
-	}
-}
-
-// dropCopiersOfMissingMirrors does that for the mirrors of a source that an interrupted plan has deleted, or has yet to create.
-func (p *Plan) dropCopiersOfMissingMirrors(source, keep string) {
-	shares := []string{mirrortext.ShareFor(p.wish.Group)}
-	for _, x := range p.Before.Topics {
-		if p.lacksMirror(x.Grant, source) && !slices.Contains(shares, x.Grant.Share) {
-			shares = append(shares, x.Grant.Share)
-		}
-	}
-	for _, share := range shares {
-		name, _ := MirrorFor(client.AccessGrant{Topic: source}, share)
-		if _, exists := p.was.Topic(name); !exists && name != keep {
-			p.dropCopiersGrant(name, share)
-		}
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
@@ -59,11 +58,10 @@ func (p *Plan) remove(ctx context.Context, r Removal) error {
 
 // grantsOf returns the partner's grants that a removal names.
 func (p *Plan) grantsOf(r Removal) (all []client.AccessGrant) {
-	missing := p.sourcesOfMissingMirrors(r.Share)
 	for _, x := range p.Before.Topics {
-		named := r.Topic != "" && !x.Grant.Prefix && (x.Name == r.Topic || x.Grant.Topic == r.Topic || p.lacksMirror(x.Grant, r.Topic))
-		inShare := x.Share == r.Share || x.Grant.Share == r.Share || slices.ContainsFunc(missing, func(source string) bool { return p.lacksMirror(x.Grant, source) })
-		if (named || (r.Topic == "" && inShare)) && (r.Access == "" || r.Access == x.Grant.Access) {
+		named := r.Topic != "" && !x.Grant.Prefix && (x.Name == r.Topic || x.Grant.Topic == r.Topic || p.was.SourceOfMissingMirror(x.Grant) == r.Topic)
+		inShare := r.Topic == "" && (x.Share == r.Share || x.Grant.Share == r.Share || p.isMissingAround(x.Grant, r.Share))
+		if (named || inShare) && (r.Access == "" || r.Access == x.Grant.Access) {
 			all = append(all, x.Grant)
 		}
 	}
@@ -77,33 +75,27 @@ func (p *Plan) grantsOf(r Removal) (all []client.AccessGrant) {
 
 // sourcesAround returns the sources of the mirrors that are in a share, or come from it.
 func (p *Plan) sourcesAround(share string) (sources []string) {
-	sources = p.sourcesOfMissingMirrors(share)
 	for _, m := range p.was.Reach.Mirrors {
 		if m.SourceShare == share || (m.SourceShare != "" && m.Share == share && p.isPartners(m)) {
 			sources = append(sources, m.Source)
+		}
+	}
+	for _, x := range p.Before.Topics {
+		if p.isMissingAround(x.Grant, share) {
+			sources = append(sources, p.was.SourceOfMissingMirror(x.Grant))
 		}
 	}
 	slices.Sort(sources)
 	return slices.Compact(sources)
 }
 
-// sourcesOfMissingMirrors returns a share's topics for whose mirror the partner has a grant, although that mirror doesn't exist.
-func (p *Plan) sourcesOfMissingMirrors(share string) (sources []string) {
-	for _, x := range p.Before.Topics {
-		source := strings.TrimSuffix(x.Grant.Topic, "-"+x.Grant.Share)
-		if t, exists := p.was.Topic(source); exists && t.Share == share && p.lacksMirror(x.Grant, source) {
-			sources = append(sources, source)
-		}
-	}
-	return sources
-}
-
 // touchMirrorShares has the plan look at the partner's roles in shares that have only mirrors. Once a mirror is deleted, nothing else shows
 // where it was.
 func (p *Plan) touchMirrorShares() {
+	isPlain := func(name string) bool { _, mirrored := p.was.Reach.Mirror(name); return !mirrored }
 	for _, s := range p.was.Shares {
 		for _, r := range s.Roles {
-			if r.Group == p.wish.Group && r.Role != control.RoleProduce && r.Role != grants.Jobs && p.hasOnlyMirrors(s.Name) {
+			if r.Group == p.wish.Group && r.Role != control.RoleProduce && r.Role != grants.Jobs && !slices.ContainsFunc(p.was.TopicsIn(s.Name), isPlain) {
 				p.touched[roleUse{s.Name, r.Role}] = true
 			}
 		}

@@ -32,7 +32,7 @@ type Sample struct {
 	Hidden          []string // the parts that don't pass
 	Example         string   // a value that has passed
 	Doubts          []string // signs of a typo
-	Misspelt        bool     // no record has one of its fields, but some have a similar one
+	Misspelt        bool     // no record passes, or none has one of its fields although some have a similar one
 }
 
 // Samples tries the plan's new filters at some brokers. It returns nothing for those that it can't try.
@@ -60,7 +60,7 @@ func (p *Plan) Samples(at brokers.Config) map[string]Sample {
 }
 
 func sampleOf(m Mirror, tried records.Tried, compacted bool) (Sample, error) {
-	s := Sample{Records: int64(len(tried.Records)), Passed: tried.Passed, Example: "no record passes"}
+	s := Sample{Records: int64(len(tried.Records)), Passed: tried.Passed, Example: "no record passes", Misspelt: tried.Passed == 0}
 	if s.Records == 0 {
 		return Sample{Example: m.Source + " has no records yet"}, nil
 	}
@@ -68,9 +68,10 @@ func sampleOf(m Mirror, tried records.Tried, compacted bool) (Sample, error) {
 	if err != nil {
 		return Sample{}, err
 	}
-	var values [][]byte
+	var values, passed [][]byte
 	for _, r := range tried.Records {
 		if values = append(values, r.Before.Value()); r.After != nil && r.After.Value() != nil {
+			passed = append(passed, r.Before.Value())
 			s.Example = shorten(string(r.After.Value()), width-len("  example   "))
 		}
 	}
@@ -101,7 +102,7 @@ func sampleOf(m Mirror, tried records.Tried, compacted bool) (Sample, error) {
 		s.Doubts = append(s.Doubts, printable.Line(text))
 	}
 	for _, condition := range m.Filter.GetWhere() {
-		if differsInCase(condition, values) {
+		if differsInCase(condition, passed) {
 			s.Doubts = append(s.Doubts, printable.Line(condition+" lets records pass that have this value in another letter case."))
 		}
 	}

@@ -30,24 +30,17 @@ type wantedGrant struct {
 // termsFor returns the partner's topics that give it a topic, or a mirror of that topic.
 func (p *Plan) termsFor(name string) []partners.Topic {
 	return slices.DeleteFunc(slices.Clone(p.Before.Topics), func(x partners.Topic) bool {
-		return name == "" || x.Grant.Prefix || (x.Name != name && !p.lacksMirror(x.Grant, name))
+		return name == "" || x.Grant.Prefix || (x.Name != name && p.was.SourceOfMissingMirror(x.Grant) != name)
 	})
-}
-
-// lacksMirror reports whether a grant is for a source's mirror that doesn't exist. An interrupted plan leaves such a grant, and so does
-// isthmus mirror delete. The grant would open a later topic with that name.
-func (p *Plan) lacksMirror(g client.AccessGrant, source string) bool {
-	name, _ := MirrorFor(client.AccessGrant{Topic: source}, g.Share)
-	_, exists := p.was.Topic(name)
-	return g.Topic == name && !exists && !g.Prefix && g.Access != control.RoleProduce && (g.Share == mirrortext.ShareFor(g.Group) || p.hasOnlyMirrors(g.Share))
-}
-
-func (p *Plan) hasOnlyMirrors(share string) bool {
-	return !slices.ContainsFunc(p.was.TopicsIn(share), func(name string) bool { _, mirrored := p.was.Reach.Mirror(name); return !mirrored })
 }
 
 // sourceOf returns the topic that the partner gets under a name.
 func (p *Plan) sourceOf(name string) (source, share string, isCopy bool) {
+	for _, x := range p.Before.Topics {
+		if t, exists := p.was.Topic(p.was.SourceOfMissingMirror(x.Grant)); exists && x.Grant.Topic == name {
+			return t.Name, t.Share, true
+		}
+	}
 	m, _ := p.was.Reach.Mirror(name)
 	return m.Source, m.SourceShare, m.SourceShare != "" && p.isPartners(m)
 }
@@ -75,7 +68,7 @@ func (p *Plan) put(ctx context.Context, t Topic) error {
 		}
 	}
 	want := wantedGrant{AccessGrant: g, keepsEnd: t.KeepsEnd, named: true}
-	copied := slices.IndexFunc(had, func(x partners.Topic) bool { return x.IsCopy() && x.Grant.Access == grants.Fetch })
+	copied := slices.IndexFunc(had, func(x partners.Topic) bool { return p.isCopy(x) && x.Grant.Access == grants.Fetch })
 	switch {
 	case t.Copy != nil:
 		name, share, err := p.planCopy(ctx, g, *t.Copy)
@@ -137,19 +130,22 @@ func (p *Plan) copies(name string) bool {
 }
 
 // gives reports whether a topic of the partner is the one that a grant names, or a mirror of that.
-func gives(x partners.Topic, g client.AccessGrant) bool {
+func (p *Plan) gives(x partners.Topic, g client.AccessGrant) bool {
+	if source := p.was.SourceOfMissingMirror(x.Grant); source != "" && source == g.Topic && !g.Prefix {
+		return true
+	}
 	return x.Grant.Prefix == g.Prefix && ((x.Name == g.Topic && x.Share == g.Share) || (x.Grant.Topic == g.Topic && x.Grant.Share == g.Share))
 }
 
 // renewTopic gives the partner's grants for a topic the end of another grant. It reports whether there are any. A grant that has ended
 // counts only if none is valid.
 func (p *Plan) renewTopic(g client.AccessGrant, anyAccess bool) bool {
-	all := slices.DeleteFunc(slices.Clone(p.Before.Topics), func(x partners.Topic) bool { return !gives(x, g) || (!anyAccess && x.Grant.Access != g.Access) })
+	all := slices.DeleteFunc(slices.Clone(p.Before.Topics), func(x partners.Topic) bool { return !p.gives(x, g) || (!anyAccess && x.Grant.Access != g.Access) })
 	valid := slices.ContainsFunc(all, func(x partners.Topic) bool { return !x.Ended })
-	filtered := slices.ContainsFunc(all, partners.Topic.IsCopy)
+	filtered := slices.ContainsFunc(all, p.isCopy)
 	for _, x := range all {
 		want := wantedGrant{AccessGrant: x.Grant, named: true}
-		if want.Name, want.Waits, want.Unasked, want.Until = "", false, false, g.Until; (!x.Ended || (!valid && x.IsCopy() == filtered)) && !p.wants(x.Grant) {
+		if want.Name, want.Waits, want.Unasked, want.Until = "", false, false, g.Until; (!x.Ended || (!valid && p.isCopy(x) == filtered)) && !p.wants(x.Grant) {
 			p.wanted = append(p.wanted, want)
 		}
 	}
@@ -161,7 +157,7 @@ func (p *Plan) usualEnd(g client.AccessGrant) (time.Time, error) {
 	var ends []time.Time
 	var ended time.Time
 	for _, x := range p.Before.Topics {
-		switch same := x.Grant.Access == g.Access && gives(x, g); {
+		switch same := x.Grant.Access == g.Access && p.gives(x, g); {
 		case same && !x.Ended:
 			return x.Grant.Until, nil
 		case same:
