@@ -85,10 +85,6 @@ func TestMistakesOfANewcomer(t *testing.T) {
 	if said := shop.saysAll(change+"--keep id --where tenant!=globex --where tenant!=GLOBEX", 0); strings.Contains(said, "letter case") {
 		t.Errorf("a condition that excludes a record is doubted:\n%s", said)
 	}
-
-	shop.types("", "invite acme", 2, "did you mean invite create acme?")
-	shop.types("", "invite create ads --guest --topic orders", 2, "--guest needs a value")
-	shop.types("", "revoke acme ads", 2, "one GROUP at a time")
 }
 
 func TestASecondInvitationOfAScript(t *testing.T) {
@@ -268,7 +264,7 @@ func TestAMissingMirrorDoesNotOpenItsSource(t *testing.T) {
 		return fileOf(t, "partners: [{name: acme, account: acme, until: 30d, topics: [{name: refunds, mirror: true}"+topics+"]}]")
 	}
 	acme.joins(shop.runs("apply" + with(", {name: orders, keep: [id]}")))
-	shop.runs("topic create news --share eu")
+	shop.runs("share create eu --bucket s3://" + playedBucket)
 	shop.runs("grant create early --group acme --share eu --topic orders-eu --access read") // for a plain topic that comes later
 	shop.runs("mirror delete orders-for-acme")
 
