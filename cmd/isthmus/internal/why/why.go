@@ -195,7 +195,7 @@ func (in *inquiry) overruling(grant Check) (Check, bool) {
 			Name: "group", Result: No, Title: "The group was revoked", Text: "That was on " + words.ShortDay(at) + ". An admin can undo it.",
 			cause: "its access was revoked on " + words.ShortDay(at) + ".",
 		}
-		return c.with(in.adviser().ByAdmin(overview.Step{Purpose: "To give back the access that it had", Command: command("revoke %s --undo", in.Group)})), true
+		return c.with(in.adviser().ByAdmin(overview.Step{Purpose: "To undo that", Command: command("revoke %s --undo", in.Group)})), true
 	case in.Rights.SeesAll() && !slices.Contains(groups, in.Group) && units.Nearest(in.Group, groups) != "":
 		return Check{Name: "group", Result: No, Title: "There is no such group", Text: "Did you mean " + units.Nearest(in.Group, groups) + "?"}, true
 	case in.Access == grants.Fetch && grant.Result == No:

@@ -83,7 +83,7 @@ func TestAPartnerLearnsWhatItMayDo(t *testing.T) {
 	shop, acme := d.playing("shop"), d.playing("acme")
 	shop.types(`{"id":1}`+"\n", "produce orders --create", 0)
 	acme.runs("join --yes " + invitationText.FindString(shop.runs("invite create partner --account acme --topic orders --keep id --yes")))
-	if said := acme.lacks("", "why orders"); !regexp.MustCompile(`It\s+may\s+read\s+orders-for-partner,\s+perhaps\s+a\s+copy`).MatchString(said) {
+	if said := acme.lacks("", "why orders"); !regexp.MustCompile(`It\s+may\s+read\s+orders-for-partner:\s+the\s+owner\s+may\s+have\s+shared\s+a\s+copy`).MatchString(said) {
 		t.Errorf("the partner isn't told of its mirror:\n%s", said)
 	}
 	acme.awaitsWords("consume orders-for-partner", `{"id":1}`)
