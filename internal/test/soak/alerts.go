@@ -139,7 +139,11 @@ func watchAlerts(ctx context.Context, c *cluster) (*alerts, error) {
 	for deadline := time.Now().Add(timeout); time.Now().Before(deadline) && pause(ctx, time.Second); {
 		var up []prometheus.Sample
 		if up, err = a.Query(ctx, "up == 1"); len(up) == len(targets) {
-			return a, nil
+			// Until the leader was scraped, the cluster has seemed to have none.
+			if _, err = a.finish(ctx); err == nil {
+				return a, nil
+			}
+			break
 		}
 	}
 	a.Stop()
