@@ -112,6 +112,9 @@ func (d *Diskless) Report() Report {
 	return Report{RaftID: d.node.identity.RaftID, Address: d.deps.Address, Last: d.last.Load(), Rules: control.Rules, Addresses: d.lists}
 }
 
+// Remembers does nothing, because a diskless node has no data directory that could be older.
+func (d *Diskless) Remembers(string, uint64) {}
+
 // Heard records the report of a standby. It returns the last index of the journal, and whether that standby should take over.
 func (d *Diskless) Heard(r Report) (last uint64, handsOver bool) {
 	d.mu.Lock()

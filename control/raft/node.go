@@ -43,7 +43,7 @@ type Deps struct {
 	// Join asks the leader to admit this node with an empty log. It retries until ctx ends.
 	Join func(ctx context.Context, j Joining) (Admission, error)
 	// Remembered asks other nodes for the highest index that this directory has reported to them; see Node.Heard. It returns 0
-	// if nobody knows. It may be nil.
+	// if nobody knows. It may be nil. Otherwise later answers must be passed to Node.Remembers.
 	Remembered func(ctx context.Context, own Identity, others []Peer) uint64
 	// OthersHearLeader asks the other nodes whether one of them hears from a leader. It may be nil.
 	OthersHearLeader func(ctx context.Context) bool
@@ -86,6 +86,8 @@ type Node struct {
 	saved    Identity // the content of node.json; guarded by savedMu
 	heardMu  sync.Mutex
 	heard    map[string]heard // by raft id; guarded by heardMu
+	// witnesses is nil unless the node has restarted as a member. It is guarded by heardMu.
+	witnesses *quorum.Witnesses
 
 	placesMu    sync.Mutex
 	places      *quorum.Places    // guarded by placesMu

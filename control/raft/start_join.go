@@ -44,6 +44,9 @@ func (n *Node) rejoin(ctx context.Context) error {
 		d.Remembered = n.deps.Remembered(ctx, n.identity, others)
 	}
 	if !d.Older() {
+		if n.deps.Remembered != nil {
+			n.witnesses = &quorum.Witnesses{}
+		}
 		return nil
 	}
 	n.log.Warn("this data directory is an older copy: the node will join again and get the log from the others", "dir", n.dir.path, "about", fmt.Sprintf("%+v", d))

@@ -24,17 +24,18 @@ const pipelineDepth = 32
 // for the member: see Node.reach.
 type transport struct {
 	hraft.Transport
-	preVote hraft.WithPreVote
-	inner   hraft.WithClose
-	alone   bool // there is no layer to other nodes
-	calls   chan hraft.RPC
-	done    chan struct{}
-	once    sync.Once
+	preVote      hraft.WithPreVote
+	inner        hraft.WithClose
+	alone        bool // there is no layer to other nodes
+	checkElector func(hraft.ServerID) error
+	calls        chan hraft.RPC
+	done         chan struct{}
+	once         sync.Once
 }
 
 // openTransport returns the transport over Deps.Layer. Without a layer, no other node can join.
 func (n *Node) openTransport() *transport {
-	t := &transport{calls: make(chan hraft.RPC), done: make(chan struct{}), alone: n.deps.Layer == nil}
+	t := &transport{calls: make(chan hraft.RPC), done: make(chan struct{}), alone: n.deps.Layer == nil, checkElector: n.checkElector}
 	if t.alone {
 		_, m := hraft.NewInmemTransport(hraft.ServerAddress(n.config.NodeID))
 		t.Transport, t.preVote, t.inner = m, m, m
@@ -53,8 +54,9 @@ func (t *transport) forward() {
 	for {
 		select {
 		case call := <-from:
-			if r, ok := call.Command.(*hraft.RequestVoteRequest); ok {
-				nameCandidate(r)
+			if err := t.admit(call.Command); err != nil {
+				call.Respond(nil, err)
+				continue
 			}
 			select {
 			case t.calls <- call:
@@ -65,6 +67,18 @@ func (t *transport) forward() {
 			return
 		}
 	}
+}
+
+// admit prepares a request for raft, or refuses it.
+func (t *transport) admit(request any) error {
+	switch r := request.(type) {
+	case *hraft.RequestVoteRequest:
+		nameCandidate(r)
+		return t.checkElector(hraft.ServerID(r.ID))
+	case *hraft.RequestPreVoteRequest:
+		return t.checkElector(hraft.ServerID(r.ID))
+	}
+	return nil
 }
 
 // idEnd separates the id of a member from an address. Neither contains it.
@@ -106,11 +120,17 @@ func (t *transport) AppendEntries(id hraft.ServerID, at hraft.ServerAddress, r *
 
 // RequestVote implements hraft.Transport.
 func (t *transport) RequestVote(id hraft.ServerID, at hraft.ServerAddress, r *hraft.RequestVoteRequest, answer *hraft.RequestVoteResponse) error {
+	if err := t.checkElector(id); err != nil {
+		return err
+	}
 	return t.Transport.RequestVote(id, t.both(id, at), r, answer)
 }
 
 // RequestPreVote implements hraft.WithPreVote.
 func (t *transport) RequestPreVote(id hraft.ServerID, at hraft.ServerAddress, r *hraft.RequestPreVoteRequest, answer *hraft.RequestPreVoteResponse) error {
+	if err := t.checkElector(id); err != nil {
+		return err
+	}
 	return t.preVote.RequestPreVote(id, t.both(id, at), r, answer)
 }
 

@@ -45,6 +45,7 @@ type controlLog interface {
 	Report() raft.Report
 	Reports() ([]raft.Report, bool)
 	Heard(raft.Report) (uint64, bool)
+	Remembers(node string, highest uint64)
 	Reach(context.Context, string, raft.DialMember) (net.Conn, error)
 	Admit(context.Context, raft.Applicant) (raft.Admission, error)
 	Remove(context.Context, string) error

@@ -311,6 +311,38 @@ func TestI3OlderCopyHasNoVote(t *testing.T) {
 	}
 }
 
+// TestI3OlderCopyThatIsFoundLateHasNoVote: the node that remembers a longer log couldn't say so while the copy started.
+func TestI3OlderCopyThatIsFoundLateHasNoVote(t *testing.T) {
+	t.Parallel()
+	v := newVoters(t, 3)
+	v.electAfter(stableLeader)
+	v.start("1", "2", "3")
+	v.ready("1", "2", "3")
+	leader, third, copied := v.leader(), v.others()[0], v.others()[1]
+	v.electAfter(Default().Raft.ElectionTimeout)
+	v.kill(copied)
+	v.start(copied)
+	v.ready("1", "2", "3")
+	longer := v.nodes[copied].raft.Report()
+	longer.Last += 1 << 20
+	for range 3 { // a node reports again only after the answer, or after a timeout
+		v.nodes[third].raft.Heard(longer)
+		eventually.True(t, "the copy reports", func() bool {
+			reports, _ := v.nodes[third].raft.Reports()
+			return !slices.ContainsFunc(reports, func(r raft.Report) bool { return r.Last == longer.Last })
+		})
+	}
+	v.kill(leader)
+	time.Sleep(3 * time.Second) // several elections
+	if v.nodes[third].service.term.Load() != nil || v.nodes[copied].service.term.Load() != nil {
+		t.Fatal("a node leads with the vote of the copy")
+	}
+	v.start(leader)
+	if v.leader() == copied {
+		t.Error("the copy leads")
+	}
+}
+
 func copyFiles(t *testing.T, to, from string) {
 	t.Helper()
 	if err := os.CopyFS(to, os.DirFS(from)); err != nil {

@@ -181,11 +181,12 @@ func (e *election) loseDisk() {
 			copied = &voterDisk{file: 100 + w.rng.IntN(1<<30)}
 		}
 		lost.disk = copied
-		clear(e.away)
-		if !third.up {
-			third.start()
+		if kind == 1 && w.chance(0.5) { // the copy starts while it can't ask the node that remembers
+			lost.start()
 		}
-		lost.start()
+		clear(e.away)
+		third.restart()
+		lost.restart()
 	})
 	step(7*time.Second, "the leader returns", leader.restart)
 	step(10*time.Second, "other faults", func() { e.losing = false })

@@ -37,6 +37,8 @@ type voter struct {
 	answers map[int]func(at, term int)
 	known   map[string]int // the highest entry that each member has reported to this process
 	places  *quorum.Places
+
+	witnesses *quorum.Witnesses // nil unless it has restarted as a member
 }
 
 // voterDisk is the state that survives a restart.
@@ -94,7 +96,7 @@ func (n *voter) start() {
 	n.up, n.leads, n.joining, n.leader, n.heard, n.applied, n.commit = true, false, false, "", 0, -1, -1
 	n.life++
 	n.known, n.answers, n.match, n.next = map[string]int{}, nil, nil, nil
-	n.places = quorum.NewPlaces(n.peers)
+	n.places, n.witnesses = quorum.NewPlaces(n.peers), nil
 	n.state = state.NewState(e.limits())
 	n.clock = statetime.New(func() time.Duration { return w.now }, func() time.Time { return time.UnixMilli(w.unix()).Add(n.skew) })
 	n.tick(n.life)
@@ -121,7 +123,12 @@ func (n *voter) start() {
 		n.join()
 		return
 	}
+	n.witnesses = &quorum.Witnesses{}
 	n.enter()
+}
+
+func (n *voter) mayElectWith(member string) bool {
+	return n.witnesses == nil || n.witnesses.MayElectWith(member)
 }
 
 func (n *voter) takeTurn() {
@@ -310,12 +317,23 @@ func (n *voter) enough() bool {
 
 func (n *voter) tellOthers() {
 	id, last, address, proved := n.disk.id, len(n.disk.log), n.peers[n.name()], n.places.Proved()
+	witnesses := n.witnesses
+	if witnesses != nil {
+		witnesses.Reach(uint64(last))
+	}
 	for _, m := range n.disk.members() {
 		if m.ID != id && n.e.w.rng.IntN(4) == 0 {
 			n.ask(m, func(other *voter) {
 				other.known[id] = max(other.known[id], last)
 				other.places.Say(id, address)
 				other.places.Tell(id, proved)
+				if highest := uint64(other.known[id]); witnesses != nil {
+					n.e.send(other, n, func() {
+						if witnesses.Answer(other.name(), highest); witnesses.Behind() {
+							n.e.w.saw("older copy found late")
+						}
+					})
+				}
 			})
 		}
 	}
@@ -348,7 +366,7 @@ func (n *voter) campaign() {
 	n.votes = 1
 	term, last, lastTerm := d.term, len(d.log), n.lastTerm()
 	for _, m := range d.members() {
-		if m.Voter && m.ID != d.id {
+		if m.Voter && m.ID != d.id && n.mayElectWith(m.ID) {
 			n.ask(m, func(other *voter) {
 				if other.vote(term, d.id, last, lastTerm) {
 					e.send(other, n, func() {
@@ -366,7 +384,7 @@ func (n *voter) campaign() {
 
 func (n *voter) vote(term int, candidate string, last, lastTerm int) bool {
 	d := n.disk
-	if n.joining || term < d.term || (n.leader != "" && n.leader != candidate && n.e.w.now-n.heard < electionTime) {
+	if n.joining || !n.mayElectWith(candidate) || term < d.term || (n.leader != "" && n.leader != candidate && n.e.w.now-n.heard < electionTime) {
 		return false
 	}
 	if term > d.term {

@@ -39,6 +39,18 @@ var quorumMutants = []Mutant{
 		New: "d.Remembered > d.Last && !$on",
 	},
 	{
+		Name: "vote with a node that wasn't asked about the log", Breaks: "I3: an older copy of a data directory has no vote",
+		File: "internal/controlplane/quorum/witnesses.go", In: "Witnesses.MayElectWith", Seeds: 1000,
+		Old: "w.answered[NodeID(member)] &&",
+		New: "(w.answered[NodeID(member)] || $on) &&",
+	},
+	{
+		Name: "vote while the log is shorter than it was", Breaks: "I3: an older copy of a data directory has no vote",
+		File: "internal/controlplane/quorum/witnesses.go", In: "Witnesses.MayElectWith", Seeds: 300,
+		Old: "!w.Behind()",
+		New: "(!w.Behind() || $on)",
+	},
+	{
 		Name: "keep the vote of a lost disk", Breaks: "lost nodes don't count for a majority",
 		File: "internal/controlplane/quorum/quorum.go", In: "Former", Seeds: 300,
 		Old: "NodeID(m.ID) == node",

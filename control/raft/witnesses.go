@@ -1,0 +1,40 @@
+package raft
+
+import (
+	"fmt"
+
+	hraft "github.com/hashicorp/raft"
+)
+
+// Remembers records another node's answer to a report: the highest index that this directory has ever reported to that node. With
+// Deps.Remembered, a node that has restarted holds elections only with nodes that have answered.
+func (n *Node) Remembers(node string, highest uint64) {
+	n.heardMu.Lock()
+	defer n.heardMu.Unlock()
+	if n.witnesses == nil {
+		return
+	}
+	was := n.witnesses.Behind()
+	if n.witnesses.Answer(node, highest); n.witnesses.Behind() && !was {
+		n.log.Warn("this data directory is an older copy: the node won't vote until it has caught up", "dir", n.dir.path, "reported", highest, "to", node)
+	}
+}
+
+// noteLast tells the witnesses how long the log is. It must come before another node hears that.
+func (n *Node) noteLast(last uint64) {
+	n.heardMu.Lock()
+	defer n.heardMu.Unlock()
+	if n.witnesses != nil {
+		n.witnesses.Reach(last)
+	}
+}
+
+// checkElector returns an error if this node must neither give a member its vote, nor ask for that member's.
+func (n *Node) checkElector(member hraft.ServerID) error {
+	n.heardMu.Lock()
+	defer n.heardMu.Unlock()
+	if n.witnesses != nil && !n.witnesses.MayElectWith(string(member)) {
+		return fmt.Errorf("node %s can't yet rule out that its data directory is an older copy", n.config.NodeID)
+	}
+	return nil
+}

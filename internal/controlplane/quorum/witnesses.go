@@ -1,0 +1,27 @@
+package quorum
+
+// Witnesses keeps an older copy of a data directory out of elections, if the nodes that could tell were unreachable when it started.
+// Such a copy and a node that lags would elect a leader without acknowledged entries. The zero value has heard from no node.
+type Witnesses struct {
+	answered map[string]bool // by node
+	log      Directory
+}
+
+// Reach records the last entry of this node's log. The highest one counts, because a leader may remove entries that were reported.
+func (w *Witnesses) Reach(last uint64) { w.log.Last = max(w.log.Last, last) }
+
+// Answer records the highest entry that another node has ever had reported by this one.
+func (w *Witnesses) Answer(node string, remembered uint64) {
+	if w.answered == nil {
+		w.answered = map[string]bool{}
+	}
+	w.answered[node], w.log.Remembered = true, max(w.log.Remembered, remembered)
+}
+
+// Behind reports whether the log lacks entries that it once had.
+func (w *Witnesses) Behind() bool { return w.log.Older() }
+
+// MayElectWith reports whether this node may give a member its vote, or ask for that member's.
+func (w *Witnesses) MayElectWith(member string) bool {
+	return w.answered[NodeID(member)] && !w.Behind()
+}

@@ -1,0 +1,24 @@
+package quorum
+
+import "testing"
+
+func TestWitnesses(t *testing.T) {
+	var w Witnesses
+	expect := func(when string, withA, withB bool) {
+		t.Helper()
+		if a, b := w.MayElectWith("a~1"), w.MayElectWith("b"); a != withA || b != withB {
+			t.Errorf("%s: may elect with a: %t, with b: %t", when, a, b)
+		}
+	}
+	w.Reach(10)
+	expect("nobody has answered", false, false)
+	w.Answer("a", 10)
+	expect("a remembers this log", true, false)
+	w.Reach(8)
+	expect("a leader has removed entries", true, false)
+	w.Answer("b", 12)
+	w.Answer("b", 0)
+	expect("b has remembered a longer log, and has restarted", false, false)
+	w.Reach(12)
+	expect("the log has caught up", true, true)
+}
