@@ -22,7 +22,8 @@ import (
 )
 
 const (
-	// meetInterval is how often a node reports to the others, and catchUpInterval how often it does so while it doesn't vote.
+	// meetInterval is how often a node reports to the others, and catchUpInterval how often it does so while it doesn't vote or has no
+	// leader. An election may wait for the answer; see raft.Node.Remembers.
 	meetInterval    = time.Second
 	catchUpInterval = 50 * time.Millisecond
 	// peerTimeout limits a small request to another node.
@@ -94,7 +95,7 @@ func (s *service) meetOthers(ctx context.Context) {
 		s.collectNodes()
 		members, err := s.node.Members()
 		interval := meetInterval
-		if err == nil && !s.node.Voter() {
+		if err == nil && (!s.node.Voter() || (len(members) > 1 && !s.config.Raft.Diskless && !s.node.HearsLeader())) {
 			interval = catchUpInterval
 		}
 		due := certreport.Write(s.certificates.Due()) // also without other nodes, because asking keeps the certificates of status current

@@ -57,6 +57,10 @@ func (e *election) move(one *voter) {
 		moving, forgotten = slices.Clone(e.nodes), w.rng.IntN(len(e.nodes))
 		w.rng.Shuffle(len(moving), func(i, j int) { moving[i], moving[j] = moving[j], moving[i] })
 	}
+	// A node that has just joined doesn't know the members yet, so it can't tell them of each other.
+	if !slices.ContainsFunc(moving[forgotten:], func(n *voter) bool { return n.disk.members() != nil }) {
+		forgotten = 0
+	}
 	w.saw(fmt.Sprintf("%d nodes move", len(moving)))
 	free := w.rng.Perm(numAddresses)
 	for _, n := range moving {

@@ -40,13 +40,13 @@ var quorumMutants = []Mutant{
 	},
 	{
 		Name: "vote with a node that wasn't asked about the log", Breaks: "I3: an older copy of a data directory has no vote",
-		File: "internal/controlplane/quorum/witnesses.go", In: "Witnesses.MayElectWith", Seeds: 1000,
+		File: "internal/controlplane/quorum/witnesses.go", In: "(*Witnesses).MayElectWith", Seeds: 1000,
 		Old: "w.answered[NodeID(member)] &&",
 		New: "(w.answered[NodeID(member)] || $on) &&",
 	},
 	{
 		Name: "vote while the log is shorter than it was", Breaks: "I3: an older copy of a data directory has no vote",
-		File: "internal/controlplane/quorum/witnesses.go", In: "Witnesses.MayElectWith", Seeds: 300,
+		File: "internal/controlplane/quorum/witnesses.go", In: "(*Witnesses).MayElectWith", Seeds: 300,
 		Old: "!w.Behind()",
 		New: "(!w.Behind() || $on)",
 	},

@@ -240,7 +240,10 @@ func TestAGrantForAMissingMirrorGoesWithItsSource(t *testing.T) {
 	t.Parallel()
 	shop, acme := startShop(t)
 	acme.joins(shop.runs("invite create acme --account acme --yes --topic refunds --mirror"))
+	shop.runs("share create wide --bucket s3://" + playedBucket)
+	shop.runs("grant create --group shop --access write --share wide") // so its mirrors need no grant of their own
 	for _, c := range []struct{ options, mirror, change string }{
+		{" --mirror-share wide", "orders-wide", "revoke acme --topic orders"},
 		{"", "orders-for-acme", "revoke acme --topic orders"},
 		{" --mirror-share copies", "orders-copies", "revoke acme --topic orders"},
 		{"", "orders-for-acme", "revoke acme --topic orders-for-acme"},

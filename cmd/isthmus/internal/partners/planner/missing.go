@@ -7,6 +7,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -21,13 +22,13 @@ func (v View) SourceOfMissingMirror(g client.AccessGrant) string {
 		return ""
 	}
 	// In another share than the partner's, the grant may be for a plain topic that somebody has yet to create.
-	source, _ := v.Topic(name)
+	source, hasSource := v.Topic(name)
 	isCopiers := func(w client.AccessGrant) bool {
-		if w.Access != control.RoleProduce || w.Share != g.Share || w.Topic != g.Topic || w.Prefix {
+		if w.Access != control.RoleProduce || w.Share != g.Share || !reach.Covers(w, g.Topic) {
 			return false
 		}
 		_, reads := v.Reach.Longest(client.AccessGrant{Group: w.Group, Access: grants.Fetch, Share: source.Share, Topic: name})
-		return reads
+		return reads || !hasSource
 	}
 	if g.Share != mirrortext.ShareFor(g.Group) && !slices.ContainsFunc(v.Grants, isCopiers) {
 		return ""
