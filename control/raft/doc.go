@@ -6,7 +6,7 @@
 //   - A proposal is answered after its entry is on the disks of a quorum and has been applied (I3).
 //   - Commands that are proposed together are applied together or not at all. One that can't be encoded fails alone.
 //   - An entry contains everything that its results depend on, so a restart can replay it (I4).
-//   - A confirmed read sees everything that any leader answered before the read started (I9).
+//   - A confirmed read sees everything that any leader answered, or any follower applied, before the read started (I9).
 //   - A node leads only if the claim in the bucket names its cluster and incarnation, and only from the newest copy of
 //     its data directory (I12).
 //

@@ -38,6 +38,7 @@ type machine struct {
 
 	index   atomic.Uint64 // last applied entry
 	term    uint64        // its term; guarded by mu
+	members atomic.Uint64 // last change of members that raft has passed on, after all entries before it
 	bytes   atomic.Int64  // of log applied since the last snapshot
 	pending atomic.Int64  // when the oldest entry without a snapshot was applied, by mono; 0: none
 	size    atomic.Int64  // of the last snapshot written or read
@@ -63,6 +64,7 @@ func (f *machine) ApplyBatch(logs []*hraft.Log) []any {
 	answers := make([]any, len(logs))
 	for i, l := range logs {
 		if l.Type != hraft.LogCommand {
+			f.passMembers(l.Index)
 			continue
 		}
 		if answers[i] = f.applyEntry(l); over != nil {
@@ -71,6 +73,18 @@ func (f *machine) ApplyBatch(logs []*hraft.Log) []any {
 	}
 	return answers
 }
+
+func (f *machine) passMembers(index uint64) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	if f.broken == nil {
+		f.members.Store(index)
+	}
+}
+
+// reached returns an index up to which the state has every entry. It includes changes of members, because raft takes no snapshot on a
+// follower that hasn't passed them.
+func (f *machine) reached() uint64 { return max(f.index.Load(), f.members.Load()) }
 
 // awaitJournal passes entries to the journal. It returns when they may be applied, so answers, watches and reads wait for
 // a journal that is behind. If the term ends first, the entries are applied, but their callers get an error, because a

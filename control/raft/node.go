@@ -222,7 +222,7 @@ func (n *Node) EnqueueFor(group string, commands ...*controlpb.Command) (*Pendin
 }
 
 // Confirm returns nil if this node was the leader at some moment after the call. A later Peek then sees everything
-// that was answered before Confirm was called.
+// that was answered, or that a follower had applied, before Confirm was called.
 func (n *Node) Confirm(ctx context.Context) error {
 	n.m.reads.Inc()
 	return n.confirm.confirm(ctx)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	hraft "github.com/hashicorp/raft"
+
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 // transportTimeout limits a message to another node and its answer.
@@ -18,7 +20,7 @@ const transportTimeout = 5 * time.Second
 // blocks forever: the follower gets no more entries, and this node can't shut down.
 const pipelineDepth = 32
 
-// transport is raft's transport. It can also make raft hold an election at once.
+// transport is raft's transport. It can also make raft hold an election at once, and it keeps followers from getting ahead of the leader.
 //
 // Raft names a member by its id and its address in the log. The address may be out of date, so the layer below gets both, and looks
 // for the member: see Node.reach.
@@ -29,6 +31,7 @@ type transport struct {
 	alone        bool // there is no layer to other nodes
 	checkElector func(hraft.ServerID) error
 	expect       func(snapshot uint64) error // before raft receives it
+	applied      func() uint64               // how far this node's state goes
 	calls        chan hraft.RPC
 	done         chan struct{}
 	once         sync.Once
@@ -36,7 +39,7 @@ type transport struct {
 
 // openTransport returns the transport over Deps.Layer. Without a layer, no other node can join.
 func (n *Node) openTransport() *transport {
-	t := &transport{calls: make(chan hraft.RPC), done: make(chan struct{}), alone: n.deps.Layer == nil, checkElector: n.checkElector}
+	t := &transport{calls: make(chan hraft.RPC), done: make(chan struct{}), alone: n.deps.Layer == nil, checkElector: n.checkElector, applied: n.machine.reached}
 	log := n.store // a request may arrive while the node closes
 	t.expect = func(snapshot uint64) error {
 		err := raiseNumber(log, receivedKey, snapshot)
@@ -119,13 +122,35 @@ func (t *transport) both(id hraft.ServerID, address hraft.ServerAddress) hraft.S
 	return hraft.ServerAddress(string(id) + idEnd + string(address))
 }
 
+// limitCommit lowers the commit index that a follower is told (I9). The follower still stores all entries, so commits don't wait.
+func (t *transport) limitCommit(r *hraft.AppendEntriesRequest) {
+	r.LeaderCommitIndex = quorum.Visible(r.LeaderCommitIndex, t.applied())
+}
+
 // AppendEntriesPipeline implements hraft.Transport.
 func (t *transport) AppendEntriesPipeline(id hraft.ServerID, at hraft.ServerAddress) (hraft.AppendPipeline, error) {
-	return t.Transport.AppendEntriesPipeline(id, t.both(id, at))
+	p, err := t.Transport.AppendEntriesPipeline(id, t.both(id, at))
+	if err != nil {
+		return nil, err
+	}
+	return pipeline{p, t}, nil
+}
+
+// pipeline sends entries as transport.AppendEntries does, without waiting for the answers.
+type pipeline struct {
+	hraft.AppendPipeline
+	transport *transport
+}
+
+// AppendEntries implements hraft.AppendPipeline.
+func (p pipeline) AppendEntries(r *hraft.AppendEntriesRequest, answer *hraft.AppendEntriesResponse) (hraft.AppendFuture, error) {
+	p.transport.limitCommit(r)
+	return p.AppendPipeline.AppendEntries(r, answer)
 }
 
 // AppendEntries implements hraft.Transport.
 func (t *transport) AppendEntries(id hraft.ServerID, at hraft.ServerAddress, r *hraft.AppendEntriesRequest, answer *hraft.AppendEntriesResponse) error {
+	t.limitCommit(r)
 	return t.Transport.AppendEntries(id, t.both(id, at), r, answer)
 }
 

@@ -36,7 +36,7 @@ func (s *service) keepContact(ctx context.Context) {
 			last = time.Now()
 		}
 		alive := quorum.Informed(time.Since(last))
-		if s.config.Raft.JournalSync { // followers have entries before the journal has them
+		if s.config.Raft.JournalSync { // after an election, followers can apply entries that the journal lacks
 			alive = s.term.Load() != nil
 		}
 		s.contact.mu.Lock()

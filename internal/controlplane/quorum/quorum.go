@@ -110,5 +110,9 @@ const Silence = 3 * time.Second
 // Informed reports whether a node may serve watches if it last heard from a leader the given time ago.
 func Informed(ago time.Duration) bool { return ago < Silence }
 
+// Visible returns the last entry that followers may apply. The leader applies a committed entry later, and much later while it waits for
+// the journal. A follower that went ahead would announce records that a confirmed read at the leader doesn't know yet.
+func Visible(committed, appliedByLeader uint64) uint64 { return min(committed, appliedByLeader) }
+
 // Reached reports whether a follower has everything up to an entry that the leader has confirmed.
 func Reached(applied, confirmed uint64) bool { return applied >= confirmed }

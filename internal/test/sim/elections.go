@@ -24,6 +24,8 @@ type election struct {
 	names   int             // of topics that were created
 	acked   map[string]time.Duration
 	last    time.Duration // when the last one was acknowledged
+	shown   int           // the last entry that any node has applied, and may have announced in a watch
+	stalled time.Duration // until then, a leader waits for the journal
 	losing  bool          // a disk is being replaced; other faults wait
 	mixed   mixedVersions // while the last disk was replaced
 }
@@ -68,6 +70,7 @@ func runElection(seed uint64) Outcome {
 	w.runUntil(electionFaults)
 	w.quiet = true
 	clear(e.away)
+	e.stalled = 0
 	for _, n := range e.nodes {
 		if !n.up {
 			n.start()
@@ -165,7 +168,21 @@ func (e *election) checkStored(leader *voter, at, term int) {
 // read reads at a leader that has confirmed its leadership (I9).
 func (e *election) read(n *voter) {
 	before := slices.Collect(maps.Keys(e.acked))
-	n.confirm(func() { e.compare(n, before, "a confirmed leader") })
+	e.confirm(n, func() { e.compare(n, before, "a confirmed leader") })
+}
+
+// confirm calls done at a confirmed leader. That leader must have every entry that a watch at any node could announce before (I9).
+func (e *election) confirm(leader *voter, done func()) {
+	shown := e.shown
+	leader.confirm(func() {
+		if leader.applied < shown {
+			e.w.violated("I9: a confirmed read at %s ends with entry %d, and another node had applied entry %d before", leader.disk.id, leader.applied, shown)
+		}
+		if leader.applied < leader.commit {
+			e.w.saw("read while the journal stalls")
+		}
+		done()
+	})
 }
 
 // follow opens a watch at a follower, which must include everything acknowledged before.
@@ -180,7 +197,7 @@ func (e *election) follow(n *voter) {
 	}
 	before, life := slices.Collect(maps.Keys(e.acked)), n.life
 	e.send(n, leader, func() {
-		leader.confirm(func() {
+		e.confirm(leader, func() {
 			confirmed := leader.applied
 			e.send(leader, n, func() { n.whenReached(confirmed, life, func() { e.compare(n, before, "a follower") }) })
 		})

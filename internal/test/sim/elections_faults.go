@@ -24,6 +24,10 @@ func (e *election) nextFault() {
 
 func (e *election) fault() {
 	w := e.w
+	if w.chance(0.2) { // in addition, so that leaders also fail while they wait
+		w.logf("fault: the journal stalls")
+		e.stalled = w.now + w.between(100*time.Millisecond, 4*time.Second)
+	}
 	n := e.nodes[w.rng.IntN(len(e.nodes))]
 	if w.chance(0.6) { // faults on the leader are more interesting
 		for _, one := range e.nodes {

@@ -327,6 +327,7 @@ func (n *voter) tick(life int) {
 		switch {
 		case n.joining:
 		case n.match != nil:
+			n.apply()
 			n.promote()
 			n.replicate()
 			n.tellOthers()
@@ -397,6 +398,7 @@ func (n *voter) stepDown(term int) {
 		n.e.w.saw("leader deposed")
 	}
 	n.match, n.next, n.leads, n.answers = nil, nil, false, nil
+	n.apply() // what has waited for the journal
 }
 
 func (n *voter) lastTerm() int {
@@ -500,6 +502,7 @@ func (n *voter) append(entry voterEntry, done func(at, term int)) {
 // replicate sends each member what it lacks.
 func (n *voter) replicate() {
 	d := n.disk
+	commit := int(quorum.Visible(uint64(n.commit+1), uint64(n.applied+1))) - 1
 	for _, m := range d.members() {
 		if m.ID == d.id {
 			continue
@@ -509,7 +512,7 @@ func (n *voter) replicate() {
 		if from > 0 {
 			before = d.log[from-1].term
 		}
-		entries, term, commit, id := slices.Clone(d.log[from:]), d.term, n.commit, m.ID
+		entries, term, id := slices.Clone(d.log[from:]), d.term, m.ID
 		n.ask(m, func(other *voter) {
 			ok, last := other.receive(term, d.id, from, before, entries, commit)
 			answered := other.disk.term
@@ -583,9 +586,11 @@ func (n *voter) advance() {
 	}
 }
 
+// apply applies committed entries, unless this node leads and waits for the journal.
 func (n *voter) apply() {
-	for n.applied < n.commit {
+	for n.applied < n.commit && (n.e.w.now >= n.e.stalled || !n.serving()) {
 		n.applied++
+		n.e.shown = max(n.e.shown, n.applied)
 		entry := n.disk.log[n.applied]
 		if entry.command != nil {
 			n.state.Apply(decode(entry.command))

@@ -99,6 +99,12 @@ var quorumMutants = []Mutant{
 		New: "ago < Silence || $on",
 	},
 	{
+		Name: "let followers get ahead of the leader", Breaks: "I9: a confirmed read knows everything that a watch has announced",
+		File: "internal/controlplane/quorum/quorum.go", In: "Visible", Seeds: 100,
+		Old: "min(committed, appliedByLeader)",
+		New: "map[bool]uint64{false: min(committed, appliedByLeader), true: committed}[$on]",
+	},
+	{
 		Name: "begin a watch at once", Breaks: "I9: a watch begins with everything that was answered before",
 		File: "internal/controlplane/quorum/quorum.go", In: "Reached", Seeds: 100,
 		Old: "applied >= confirmed",
