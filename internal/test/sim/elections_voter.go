@@ -205,17 +205,17 @@ func (n *voter) ask(m quorum.Member, arrive func(other *voter)) {
 
 func (n *voter) rest() { n.timeout = n.e.w.between(electionTime, 2*electionTime) }
 
-// join retries at the leader until it is admitted with an empty log.
+// join retries at the leader until it is admitted with an empty log. As with a call that has timed out, a late answer doesn't arrive.
 func (n *voter) join() {
 	e, w := n.e, n.e.w
 	n.joining = true
-	life := n.life
+	life, timedOut := n.life, false
 	for _, leader := range e.nodes {
 		if leader != n && leader.up {
 			e.send(n, leader, func() {
 				leader.admit(n.name(), n.at, func(id string) {
 					e.send(leader, n, func() {
-						if n.joining {
+						if n.joining && n.life == life && !timedOut {
 							n.joining = false
 							n.disk = &voterDisk{id: id, file: n.disk.file}
 							n.takeTurn()
@@ -227,6 +227,7 @@ func (n *voter) join() {
 		}
 	}
 	w.after(500*time.Millisecond, "ask again", func() {
+		timedOut = true
 		if n.life == life && n.joining {
 			n.join()
 		}
@@ -256,9 +257,9 @@ func (n *voter) admit(node, address string, done func(id string)) {
 	n.reconfigure(joined, func() { done(id) })
 }
 
-// changing reports whether a membership change is not final yet.
+// changing reports whether a membership change is not applied yet.
 func (n *voter) changing() bool {
-	for i := n.commit + 1; i < len(n.disk.log); i++ {
+	for i := n.applied + 1; i < len(n.disk.log); i++ {
 		if n.disk.log[i].members != nil {
 			return true
 		}

@@ -100,7 +100,7 @@ func TestRareSeeds(t *testing.T) {
 	for event, s := range map[string]Series{
 		"old upload refused":                        {Seeds: 1, First: 1695, Scenario: runTables},
 		"table task too old":                        {Seeds: 1, First: 2240, Scenario: runTables},
-		"all get --peers because of a joining node": {Seeds: 1, First: 12984605453, Scenario: runElection},
+		"all get --peers because of a joining node": {Seeds: 1, First: 1172, Scenario: runElection},
 	} {
 		if check(t, s).Seen[event] == 0 {
 			t.Errorf("seed %d no longer reaches %q: choose a seed that does", s.First, event)
