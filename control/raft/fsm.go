@@ -82,7 +82,7 @@ func (f *machine) passMembers(index uint64) {
 	}
 }
 
-// reached returns an index up to which the state has every entry. It includes changes of members, because raft takes no snapshot on a
+// reached returns an index up to which the state has every entry. It includes changes of members, because raft may refuse a snapshot on a
 // follower that hasn't passed them.
 func (f *machine) reached() uint64 { return max(f.index.Load(), f.members.Load()) }
 

@@ -42,8 +42,11 @@ func (n *Node) beginJournal(ctx context.Context) error {
 		n.journal.Store(w)
 		n.machine.journal.Store(w)
 		n.workers.Go(func() {
-			if _, err := n.openJournal(ctx, place, policy, w, applied); err != nil && ctx.Err() == nil {
-				n.Fail(err)
+			if _, err := n.openJournal(ctx, place, policy, w, applied); err != nil {
+				if ctx.Err() == nil {
+					n.Fail(err) // ends ctx
+				}
+				w.End(context.Cause(ctx)) // the state machine may be waiting
 			}
 		})
 		return nil

@@ -3,6 +3,7 @@ package raft
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -46,6 +47,9 @@ func (n *Node) Transfer(ctx context.Context, to string) error {
 			goesOn := "node " + n.identity.Node + " stays leader"
 			if n.ledTerm.Load() == 0 {
 				goesOn = "an election decides who is next"
+			}
+			if n.JournalBehind() > 0 { // the barrier of the attempt waits, and not the other node
+				err = errors.New("this node waits until it can write its journal to the bucket")
 			}
 			return fmt.Errorf("hand over leadership to node %s: %w, and %s. The last attempt: %w", nodeOf(next.ID), context.Cause(ctx), goesOn, err)
 		}
@@ -99,7 +103,8 @@ func (n *Node) transferTo(ctx context.Context, next hraft.Server) (err error) {
 	}()
 	done := make(chan error, 1)
 	go func() {
-		err := n.await(n.raft.Barrier(changeTimeout))
+		// The barrier may wait for the journal until long after the caller was told that this node stays leader.
+		err := cmp.Or(n.await(n.raft.Barrier(changeTimeout)), context.Cause(ctx))
 		if err == nil {
 			err = n.await(n.raft.LeadershipTransferToServer(next.ID, next.Address))
 		}

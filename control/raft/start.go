@@ -122,7 +122,8 @@ func (n *Node) newRaft(c *hraft.Config, logs *logStore, votes *voteStore, t hraf
 	return nil
 }
 
-// commitTimeout is the longest that a follower takes to learn that an entry is committed, if no other entry follows.
+// commitTimeout is how long a follower takes to learn that the leader has applied an entry, if no other entry follows. Raft adds a random
+// time of up to as much again.
 const commitTimeout = 20 * time.Millisecond
 
 // raftConfig returns the configuration of raft. The node takes snapshots by bytes and age, so raft must not take them

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -43,7 +44,7 @@ func NewWriter(place Place, policy Policy, next uint64, usable, protect bool, lo
 }
 
 // NewWriterBefore returns a writer for a leader that starts before it has read where the journal ends. Until Open, the writer
-// stores nothing, and the log continues for as long as the policy allows.
+// stores nothing, and the log continues for as long as the policy allows. The caller must call either Open and Run, or End.
 func NewWriterBefore(place Place, policy Policy, log *slog.Logger) *Writer {
 	w := NewWriter(place, policy, 0, false, true, log)
 	w.opening = true
@@ -129,16 +130,17 @@ func (w *Writer) until(ctx context.Context, holds func() bool) error {
 	}
 }
 
+// End makes all present and future waits return err, because nothing more will be stored.
+func (w *Writer) End(err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.ended = err
+	w.notify()
+}
+
 // Run writes parts until ctx ends, or until it finds that another process has continued or closed the journal.
 func (w *Writer) Run(ctx context.Context) (err error) {
-	defer func() {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		if w.ended = err; err == nil {
-			w.ended = context.Cause(ctx)
-		}
-		w.notify()
-	}()
+	defer func() { w.End(cmp.Or(err, context.Cause(ctx))) }()
 	pause := time.Duration(0)
 	for ctx.Err() == nil {
 		part, at := w.nextPart()
