@@ -3,7 +3,6 @@ package raft
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -48,8 +47,8 @@ func (n *Node) Transfer(ctx context.Context, to string) error {
 			if n.ledTerm.Load() == 0 {
 				goesOn = "an election decides who is next"
 			}
-			if n.JournalBehind() > 0 { // the barrier of the attempt waits, and not the other node
-				err = errors.New("this node waits until it can write its journal to the bucket")
+			if n.JournalBehind() > 0 { // the barrier of the attempt may have waited, and not the other node
+				err = fmt.Errorf("%w. This node can't write its journal to the bucket in time, which can hold up a transfer", err)
 			}
 			return fmt.Errorf("hand over leadership to node %s: %w, and %s. The last attempt: %w", nodeOf(next.ID), context.Cause(ctx), goesOn, err)
 		}

@@ -171,7 +171,7 @@ func TestFailedTransferDoesNotHappenLater(t *testing.T) {
 
 	brief, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	if err := n.Transfer(brief, ""); err == nil || !strings.Contains(err.Error(), "write its journal") {
+	if err := n.Transfer(brief, ""); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "deadline exceeded. This node can't write its journal") {
 		t.Errorf("a transfer during the stall ends with %v", err)
 	}
 	resume()
