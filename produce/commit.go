@@ -56,6 +56,9 @@ func (w *Writer) send(s *share, before []*sealedSegment, g *sealedSegment) {
 func (w *Writer) sendAgain(g *sealedSegment) {
 	c := *g.commit
 	c.Acked = g.share.ackable
+	if c.Acked < c.After {
+		g.early++
+	}
 	w.emitCommit(g.share, &c)
 }
 
@@ -211,7 +214,8 @@ func (w *Writer) finish(g *sealedSegment) {
 	w.flush(s)
 }
 
-// maxOutOfOrder is how often the first unanswered commit may be rejected as out of order before the agent ends its session.
+// maxOutOfOrder is how often the first unanswered commit may be rejected as out of order before the agent ends its session. Its early
+// copies come on top: a slow control plane may still be working through them, and rejects each one if it stores too many answers.
 const maxOutOfOrder = 5
 
 // repeatCommits handles a commit that the control plane has rejected because an earlier commit is missing. If it is the share's first
@@ -222,7 +226,7 @@ func (w *Writer) repeatCommits(g *sealedSegment, r *segment.Reply) {
 		return
 	}
 	s.outOfOrder++
-	if s.outOfOrder > maxOutOfOrder {
+	if s.outOfOrder > maxOutOfOrder+g.early {
 		w.report(Report{Kind: Protocol, Share: s.name, Segment: g.id,
 			Text: fmt.Sprintf("a commit after %d was rejected as out of order, with %d as the last one", g.commit.After, r.Last)})
 		w.ask("the control plane rejects its commits as out of order")

@@ -48,6 +48,7 @@ type sealedSegment struct {
 	commit    *segment.Commit  // nil until the commit is sent
 	placement []segment.RowRef // once sent: the position of each batch in commit.Manifest
 	firstSent time.Duration
+	early     int  // how often the commit was sent before all earlier commits were acknowledged
 	refused   bool // the control plane has answered Unauthorized
 	released  bool
 }
