@@ -49,6 +49,7 @@ func (r *readPath) tighten() {
 	some := func() bool { return w.rng.IntN(2) == 0 }
 	c := fetch.Default()
 	c.MaxWait = 24 * time.Hour
+	c.MaxConnSessions = c.MaxSessions // requests have no connection here, so the sessions of all consumers count as those of one
 	c.LocationLife = w.between(4*time.Second, 10*time.Second)
 	c.ReadTimeout, c.WatchIdle = 4*time.Second, 40*time.Second
 	r.queue, r.planned = 1000, 1<<20

@@ -95,6 +95,17 @@ func TestTableTrims(t *testing.T) {
 	check(t, Series{Seeds: *seeds, First: *first, Scenario: runTableTrims})
 }
 
+// TestSeedsThatFailed replays seeds that long runs have found.
+func TestSeedsThatFailed(t *testing.T) {
+	for what, s := range map[string]Series{
+		"a session outlives eight of other consumers": {Seeds: 1, First: 14957033197},
+		"old copies of a commit are rejected":         {Seeds: 1, First: 7025352129},
+		"a node joins while the journal stalls":       {Seeds: 1, First: 2890, Scenario: runElection},
+	} {
+		t.Run(what, func(t *testing.T) { check(t, s) })
+	}
+}
+
 // TestRareSeeds replays seeds that only long runs reach.
 func TestRareSeeds(t *testing.T) {
 	for event, s := range map[string]Series{
