@@ -214,12 +214,14 @@ func (w *Writer) finish(g *sealedSegment) {
 	w.flush(s)
 }
 
-// maxOutOfOrder is how often the first unanswered commit may be rejected as out of order before the agent ends its session. Its early
-// copies come on top: a slow control plane may still be working through them, and rejects each one if it stores too many answers.
+// maxOutOfOrder is how often the first unanswered commit may be rejected as out of order before the agent ends its session. The limit
+// rises by sealedSegment.early, because a slow control plane may still have those copies queued, and rejects each one while it stores too
+// many answers.
 const maxOutOfOrder = 5
 
-// repeatCommits handles a commit that the control plane has rejected because an earlier commit is missing. If it is the share's first
-// unanswered commit, all unanswered commits are sent again. Rejections of later commits only follow from the first, and are ignored.
+// repeatCommits handles a commit that the control plane has rejected because an earlier commit is missing, or because it stores too many
+// answers. If it is the share's first unanswered commit, all unanswered commits are sent again. Rejections of later commits only follow from
+// the first, and are ignored.
 func (w *Writer) repeatCommits(g *sealedSegment, r *segment.Reply) {
 	s := g.share
 	if g != s.firstSent() || s.resendAt != 0 {

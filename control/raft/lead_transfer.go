@@ -47,6 +47,7 @@ func (n *Node) Transfer(ctx context.Context, to string) error {
 			if n.ledTerm.Load() == 0 {
 				goesOn = "an election decides who is next"
 			}
+			err = cmp.Or(err, context.Cause(ctx))
 			if n.JournalBehind() > 0 { // the barrier of the attempt may have waited, and not the other node
 				err = fmt.Errorf("%w. This node can't write its journal to the bucket in time, which can hold up a transfer", err)
 			}
