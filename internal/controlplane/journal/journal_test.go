@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -66,16 +67,16 @@ func FuzzPart(f *testing.F) {
 // lossy is a store that can lose answers, hold back requests and be away.
 type lossy struct {
 	*memstore.Store
-	away     bool
+	away     atomic.Bool
 	loseNext bool
 	late     []func() error
 	holdNext bool
-	puts     int
+	puts     atomic.Int64
 }
 
 func (s *lossy) PutNew(ctx context.Context, key string, body [][]byte, crc uint32) error {
-	s.puts++
-	if s.away {
+	s.puts.Add(1)
+	if s.away.Load() {
 		return objstore.ErrUnavailable
 	}
 	whole := [][]byte{bytes.Join(body, nil)}
@@ -148,7 +149,7 @@ func TestAnswersWaitForAJournalThatIsBehind(t *testing.T) {
 			policy := DefaultPolicy()
 			policy.Sync = sync
 			p := play(t, policy)
-			p.store.away = true
+			p.store.away.Store(true)
 			p.Add(entry(1))
 			wait := func() error { return p.Wait(t.Context()) }
 			if got := blocked(time.Millisecond, wait); got != sync {
@@ -158,7 +159,7 @@ func TestAnswersWaitForAJournalThatIsBehind(t *testing.T) {
 			if !blocked(time.Minute, wait) {
 				t.Errorf("sync %t: an answer does not wait for a journal that is a second behind", sync)
 			}
-			p.store.away = false
+			p.store.away.Store(false)
 			if blocked(5*time.Second, wait) {
 				t.Errorf("sync %t: an answer waits for a journal that is complete", sync)
 			}
@@ -174,8 +175,8 @@ func TestIdleJournalWritesNothing(t *testing.T) {
 		p := play(t, DefaultPolicy())
 		p.Add(entry(1), entry(2))
 		time.Sleep(time.Hour)
-		if p.store.puts != 1 {
-			t.Errorf("%d requests for one part and an hour of nothing", p.store.puts)
+		if p.store.puts.Load() != 1 {
+			t.Errorf("%d requests for one part and an hour of nothing", p.store.puts.Load())
 		}
 	})
 }
