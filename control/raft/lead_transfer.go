@@ -43,18 +43,23 @@ func (n *Node) Transfer(ctx context.Context, to string) error {
 			return stopped
 		}
 		if ctx.Err() != nil {
-			goesOn := "node " + n.identity.Node + " stays leader"
-			if n.ledTerm.Load() == 0 {
-				goesOn = "an election decides who is next"
-			}
-			err = cmp.Or(err, context.Cause(ctx))
-			if n.JournalBehind() > 0 { // the barrier of the attempt may have waited, and not the other node
-				err = fmt.Errorf("%w. This node can't write its journal to the bucket in time, which can hold up a transfer", err)
-			}
-			return fmt.Errorf("hand over leadership to node %s: %w, and %s. The last attempt: %w", nodeOf(next.ID), context.Cause(ctx), goesOn, err)
+			return n.explainTransfer(ctx, next, err)
 		}
 		n.log.Info("another node did not take over in time, trying again", "node", nodeOf(next.ID), "error", err)
 	}
+}
+
+// explainTransfer returns the error of a transfer whose ctx has ended. err is the result of the last attempt, and may be nil.
+func (n *Node) explainTransfer(ctx context.Context, next hraft.Server, err error) error {
+	goesOn := "node " + n.identity.Node + " stays leader"
+	if n.ledTerm.Load() == 0 {
+		goesOn = "an election decides who is next"
+	}
+	err = cmp.Or(err, context.Cause(ctx))
+	if n.JournalBehind() > 0 { // the barrier of the attempt may have waited, and not the other node
+		err = fmt.Errorf("%w. This node can't write its journal to the bucket in time, which can hold up a transfer", err)
+	}
+	return fmt.Errorf("hand over leadership to node %s: %w, and %s. The last attempt: %w", nodeOf(next.ID), context.Cause(ctx), goesOn, err)
 }
 
 // successor chooses the next leader among the voters that answer. After a failed attempt it chooses another one if it may.
