@@ -177,6 +177,9 @@ func (d *Diskless) Voter() bool { return true }
 // Silent returns no nodes, because standbys may come and go.
 func (d *Diskless) Silent() []string { return nil }
 
+// Behind returns no nodes, because no answer waits for a standby.
+func (d *Diskless) Behind() []string { return nil }
+
 // Admit refuses.
 func (d *Diskless) Admit(context.Context, Applicant) (Admission, error) {
 	return Admission{}, errNoMembers

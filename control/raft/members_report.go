@@ -8,6 +8,7 @@ import (
 	hraft "github.com/hashicorp/raft"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 // Report is the status that a node periodically sends to the others. Reports can be compared with ==.
@@ -70,7 +71,9 @@ func (n *Node) Heard(r Report) (highest uint64, gone bool) {
 	r.Addresses = r.Addresses.orEqual(before.Addresses)
 	highest = max(before.longest.Last, r.Last)
 	if r.Address != "" { // otherwise the node is starting and only asks
-		n.heard[r.RaftID] = heard{Report: r, longest: before.longest.Then(Length{Last: r.Last, Written: r.Written}), at: time.Now()}
+		h := heard{Report: r, longest: before.longest.Then(Length{Last: r.Last, Written: r.Written}), at: time.Now(), lag: before.lag}
+		h.lag.Observe(h.at.Sub(n.started), n.machine.reached(), r.Last)
+		n.heard[r.RaftID] = h
 	}
 	n.heardMu.Unlock()
 	if r.Address != "" {
@@ -106,6 +109,7 @@ type heard struct {
 	Report
 	longest Length
 	at      time.Time
+	lag     quorum.Lag // behind what this node has applied
 }
 
 // Reports returns the last reports of the other nodes of the cluster. complete is false if some have not reported.
@@ -137,6 +141,25 @@ func (n *Node) Silent() (nodes []string) {
 	}
 	for _, s := range servers {
 		if _, ok := n.lastHeard(s.ID); !ok && s.ID != n.identity.raftID() {
+			nodes = append(nodes, nodeOf(s.ID))
+		}
+	}
+	return nodes
+}
+
+// Behind returns the voters that run, but don't keep up with the log. This node may be one of them.
+func (n *Node) Behind() (nodes []string) {
+	servers, err := n.servers()
+	if err != nil {
+		return nil
+	}
+	for _, s := range servers {
+		h, runs := n.lastHeard(s.ID)
+		behind := runs && h.lag.Behind(h.at.Sub(n.started))
+		if s.ID == n.identity.raftID() {
+			behind = n.Following() && n.transport.lag.get().Behind(n.mono())
+		}
+		if behind && s.Suffrage == hraft.Voter {
 			nodes = append(nodes, nodeOf(s.ID))
 		}
 	}

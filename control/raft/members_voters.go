@@ -73,16 +73,13 @@ func (n *Node) updateMembers(ctx context.Context, servers []hraft.Server) error 
 	return nil
 }
 
-// settled returns an error while this node is about to vote. A rolling restart must wait for that.
+// settled returns an error while this follower is about to vote, or is behind. A rolling restart must wait for that.
 func (n *Node) settled() error {
 	servers, err := n.servers()
 	if err != nil {
 		return err
 	}
-	if !quorum.Settled(n.seen(servers), string(n.identity.raftID())) {
-		return errors.New("this node doesn't vote yet: it is catching up with the leader. Don't stop other nodes before it votes")
-	}
-	return nil
+	return quorum.FollowerReady(n.seen(servers), string(n.identity.raftID()), n.transport.lag.get(), n.mono())
 }
 
 // announce stores which rules another node knows, because the log may only follow rules that all nodes know.

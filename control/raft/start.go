@@ -58,7 +58,10 @@ func (n *Node) bootstrap(ctx context.Context) error {
 
 // start starts raft, which replays the log after the snapshot.
 func (n *Node) start() (err error) {
-	logs := &logStore{LogStore: n.store, path: n.dir.logPath(), fail: n.Fail, m: n.m, replaceable: n.replaceable}
+	logs := &logStore{
+		LogStore: n.store, cut: n.store.Cut, snapshots: n.snapshotStore,
+		path: n.dir.logPath(), fail: n.Fail, m: n.m, replaceable: n.replaceable,
+	}
 	if n.config.wrapLog != nil {
 		logs.LogStore = n.config.wrapLog(n.store)
 	}
@@ -115,7 +118,7 @@ func (n *Node) newRaft(c *hraft.Config, logs *logStore, votes *voteStore, t hraf
 		}
 	}()
 	votes.tolerate(1) // NewRaft stores its term once before it starts goroutines
-	n.raft, err = hraft.NewRaft(c, n.machine, logs, votes, n.snapshotStore, t)
+	n.raft, err = hraft.NewRaft(c, installer{n.machine, n.store, n.snapshotStore}, logs, votes, n.snapshotStore, t)
 	if err != nil {
 		return fmt.Errorf("start from data directory %s: %w", n.dir.path, err)
 	}
@@ -146,41 +149,18 @@ func (n *Node) raftConfig() *hraft.Config {
 // restore reads the newest snapshot and checks that the log continues where it ends. Raft alone would start with an
 // older state.
 func (n *Node) restore() error {
-	list, err := n.snapshotStore.List()
+	snapshot, err := newestSnapshot(n.snapshotStore)
 	if err != nil {
 		return err
 	}
-	at := uint64(0)
-	if len(list) > 0 {
-		at = list[0].Index
-		_, r, err := n.snapshotStore.Open(list[0].ID)
+	if snapshot.Index > 0 {
+		_, r, err := n.snapshotStore.Open(snapshot.ID)
 		if err != nil {
 			return err
 		}
-		if err := n.machine.Restore(r); err != nil {
+		if err := n.machine.restoreAt(snapshot, r); err != nil {
 			return err
 		}
-		n.machine.index.Store(at)
-		n.machine.term = list[0].Term
 	}
-	return n.continueLogAt(at)
-}
-
-// continueLogAt checks that the log continues after the newest snapshot.
-//
-// Raft stores a snapshot from the leader and empties the log, which begins at that snapshot only with the next entry. A node that stopped before
-// that entry moves the log now. receivedKey distinguishes this case from a log and a snapshot that don't belong together.
-func (n *Node) continueLogAt(at uint64) error {
-	before, last := n.store.Span()
-	if before <= at && at <= last {
-		return nil
-	}
-	received, err := loadNumber(n.store, receivedKey)
-	if err != nil {
-		return err
-	}
-	if last < at && at == received { // a log that went further may have held acknowledged entries that the snapshot lacks
-		return n.store.SkipTo(at)
-	}
-	return incompleteDir(fmt.Sprintf("log.db begins after entry %d and ends with entry %d, and the newest snapshot ends with entry %d", before, last, at))
+	return n.continueLogAt(snapshot.Index, snapshot.Term)
 }

@@ -20,7 +20,7 @@ var errNoValue = disk.ErrNotFound
 // Keys of numbers in the log's file, which a node deletes when it joins again.
 const (
 	markedKey   = "isthmus-older-copy" // 1 or missing; see quorum.Directory.Marked
-	receivedKey = "isthmus-received"   // the last entry of the newest snapshot that a leader has begun to send
+	receivedKey = "isthmus-received"   // the last entry of the snapshot that a leader began to send last
 )
 
 // loadNumber returns 0 if the key has no value.
@@ -97,12 +97,17 @@ func (n *Node) upgrade() error {
 
 // logStore is raft's log. After a failed write it accepts no other: nobody knows how much reached the disk, and raft
 // would continue in a new term after entries that it believes are missing.
+//
+// It is no hraft.MonotonicLogStore, because raft empties such a log after a snapshot from the leader but remembers its last index, and
+// then refuses all entries. installer moves the log instead.
 type logStore struct {
 	hraft.LogStore
-	path   string
-	fail   func(error)
-	m      *metrics
-	broken atomic.Bool
+	cut       func(from uint64) error
+	snapshots *disk.Snapshots
+	path      string
+	fail      func(error)
+	m         *metrics
+	broken    atomic.Bool
 	// replaceable reports whether another node can take over from this one.
 	replaceable func() bool
 }
@@ -111,8 +116,18 @@ type logStore struct {
 // notice anything else, and the others believe that all is well.
 const slowWrite = 4 * time.Second
 
-// IsMonotonic implements hraft.MonotonicLogStore.
-func (s *logStore) IsMonotonic() bool { return true }
+// DeleteRange implements hraft.LogStore. Raft deletes entries that the snapshot has, and entries after the snapshot that a new leader
+// replaces. Either may be the whole log, so only the snapshot tells where the log continues.
+func (s *logStore) DeleteRange(from, to uint64) error {
+	snapshot, err := newestSnapshot(s.snapshots)
+	switch {
+	case err != nil:
+		return err
+	case from > snapshot.Index:
+		return s.cut(from)
+	}
+	return s.LogStore.DeleteRange(from, to)
+}
 
 func (s *logStore) StoreLog(l *hraft.Log) error { return s.StoreLogs([]*hraft.Log{l}) }
 

@@ -1,7 +1,7 @@
 package raft
 
 import (
-	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"sync"
@@ -32,6 +32,9 @@ type transport struct {
 	checkElector func(hraft.ServerID) error
 	expect       func(snapshot uint64) error // before raft receives it
 	applied      func() uint64               // how far this node's state goes
+	before       func() uint64               // the entry before the first one of this node's log
+	now          func() time.Duration
+	lag          ownLag
 	calls        chan hraft.RPC
 	done         chan struct{}
 	once         sync.Once
@@ -41,10 +44,15 @@ type transport struct {
 func (n *Node) openTransport() *transport {
 	t := &transport{calls: make(chan hraft.RPC), done: make(chan struct{}), alone: n.deps.Layer == nil, checkElector: n.checkElector, applied: n.machine.reached}
 	log := n.store // a request may arrive while the node closes
+	t.now = n.mono
+	t.before = func() uint64 {
+		before, _ := log.Span()
+		return before
+	}
 	t.expect = func(snapshot uint64) error {
-		err := raiseNumber(log, receivedKey, snapshot)
+		err := log.SetUint64([]byte(receivedKey), snapshot)
 		if err != nil {
-			n.Fail(err)
+			n.Fail(fmt.Errorf("write log.db: %w", err))
 		}
 		return err
 	}
@@ -66,6 +74,9 @@ func (t *transport) forward() {
 	for {
 		select {
 		case call := <-from:
+			if t.answerKnownSnapshot(call) {
+				continue
+			}
 			if err := t.admit(call.Command); err != nil {
 				call.Respond(nil, err)
 				continue
@@ -89,6 +100,9 @@ func (t *transport) admit(request any) error {
 		return t.checkElector(hraft.ServerID(r.ID))
 	case *hraft.RequestPreVoteRequest:
 		return t.checkElector(hraft.ServerID(r.ID))
+	case *hraft.AppendEntriesRequest:
+		t.lag.offered(t.now(), r, t.applied())
+		fitToLog(r, t.before())
 	case *hraft.InstallSnapshotRequest:
 		return t.expect(r.LastLogIndex)
 	}
@@ -188,11 +202,5 @@ func (t *transport) Close() error {
 
 // elect makes raft hold an election now instead of after a timeout.
 func (t *transport) elect() error {
-	answer := make(chan hraft.RPCResponse, 1)
-	select {
-	case t.calls <- hraft.RPC{Command: &hraft.TimeoutNowRequest{RPCHeader: hraft.RPCHeader{ProtocolVersion: hraft.ProtocolVersionMax}}, RespChan: answer}:
-		return (<-answer).Error
-	case <-t.done:
-		return errors.New("the transport is closed")
-	}
+	return t.call(&hraft.TimeoutNowRequest{RPCHeader: hraft.RPCHeader{ProtocolVersion: hraft.ProtocolVersionMax}}).Error
 }

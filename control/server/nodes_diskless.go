@@ -39,6 +39,7 @@ type controlLog interface {
 	Members() ([]raft.Member, error)
 	Voter() bool
 	Silent() []string
+	Behind() []string
 	Following() bool
 	Current() bool
 	HearsLeader() bool

@@ -23,6 +23,10 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 	for _, node := range s.node.Silent() {
 		silent = append(silent, fmt.Sprintf("control node %s does not answer: if its machine is lost, replace it (docs/operate/control-nodes.md#replace-a-node)", node))
 	}
+	for _, node := range s.node.Behind() {
+		silent = append(silent, fmt.Sprintf("control node %s is behind the leader's log, so it can't help a majority: stop no other node. "+
+			"If it doesn't catch up, look at its log, its disk and its network (docs/operate/control-nodes.md#when-a-node-is-ready)", node))
+	}
 	if st.Term() > 0 && st.Rules() < control.Rules {
 		rules = append(rules, fmt.Sprintf("the log has rules %d, and this control node knows %d: its new features and fixes take effect when all nodes are upgraded, "+
 			"and with --diskless %.0f minutes later (docs/operate/install.md#upgrade)", st.Rules(), control.Rules, raft.RulesWait.Minutes()))

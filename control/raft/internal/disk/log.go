@@ -416,6 +416,16 @@ func (l *Log) SkipTo(index uint64) error {
 	return l.deleteStart(index)
 }
 
+// Cut deletes the entries from an index on. The log then continues at that index, even if it is empty.
+func (l *Log) Cut(from uint64) error {
+	l.deleting.Lock()
+	defer l.deleting.Unlock()
+	if before, last := l.Span(); from <= before || from > last {
+		return fmt.Errorf("delete the entries from %d on: the log holds %d to %d", from, before+1, last)
+	}
+	return l.deleteEnd(from)
+}
+
 func (l *Log) deleteEnd(from uint64) error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
