@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -56,6 +57,7 @@ type node struct {
 	tlsFailure *tlsFailure       // nil: plain text
 	proxy      *proxydial.Dialer // nil: only direct connections
 	learned    bool              // learned from the control plane, not from Config.Addrs
+	through    string            // the address of a node that passes connections on to the leader; addr is then only for people
 }
 
 // Dial prepares connections. The first call opens them. Extra options are for tests.
@@ -68,7 +70,7 @@ func Dial(c Config, log *slog.Logger, r prometheus.Registerer, extra ...grpc.Dia
 		return nil, fmt.Errorf("register metrics: %w", err)
 	}
 	cl := &Client{config: c, log: log, m: m, login: newLogin(c.Auth), extra: extra, changes: newChanges(c.Patience)}
-	cl.nodes.redialBudget = newRedialBudget()
+	cl.nodes.redialBudget, cl.nodes.began = newRedialBudget(), time.Now()
 	for _, addr := range c.Addrs {
 		n, err := cl.openNode(addr, addr, false)
 		if err != nil {
@@ -88,12 +90,15 @@ func (c *Client) dial(n node, certificate func() *tls.Certificate) (*grpc.Client
 			config: func() *tls.Config { return withClientCertificate(c.tlsFor(n), certificate) },
 		}
 	}
+	if n.through != "" {
+		transport = relayTransport{transport}
+	}
 	route := grpc.WithNoProxy()
 	if n.proxy != nil {
 		route = grpc.WithContextDialer(n.proxy.Dial)
 	}
 	options := slices.Concat(c.config.dialOptions(transport), n.authority(), []grpc.DialOption{route}, c.extra)
-	conn, err := grpc.NewClient("passthrough:///"+n.addr, options...)
+	conn, err := grpc.NewClient("passthrough:///"+cmp.Or(n.through, n.addr), options...)
 	if err != nil {
 		return nil, fmt.Errorf("prepare connection to control plane %s: %w", n.addr, err)
 	}

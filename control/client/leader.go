@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 	"github.com/isthmusdata/isthmus/internal/proxydial"
 )
 
@@ -47,6 +48,11 @@ type nodes struct {
 	missing bool               // the last search found no leader
 	trouble []string           // why the last search found no leader
 	left    []*grpc.ClientConn // to nodes that are no longer named or were replaced; closed when calls have ended
+
+	began      time.Time // the start of the clock of searches
+	searches   quorum.Search
+	offers     []node // that would pass a connection on to the leader
+	triesRelay bool
 }
 
 // search is a search for the leader, which concurrent calls share.
@@ -154,6 +160,7 @@ func (c *Client) runSearch(s *search) {
 	}
 	ns.choose(found)
 	ns.search, ns.missing, ns.trouble = nil, found == nil, trouble
+	c.afterSearch(found != nil)
 	ns.mu.Unlock()
 	close(s.done)
 }
@@ -278,6 +285,9 @@ func (c *Client) ask(ctx context.Context, n node, timeout time.Duration) (leads,
 	}
 	if err != nil {
 		c.learn(trailer.Get(controlpb.NodesTrailer), false)
+		if len(trailer.Get(controlpb.RelayTrailer)) > 0 {
+			c.nodes.offer(n)
+		}
 		return false, true, fmt.Errorf("%s says: %s", n.addr, status.Convert(err).Message())
 	}
 	return true, true, nil

@@ -63,7 +63,7 @@ func (c *Client) learn(addresses []string, complete bool) (news bool) {
 func (ns *nodes) leave() {
 	current := ns.all[ns.current].addr
 	ns.all = slices.DeleteFunc(slices.Clone(ns.all), func(n node) bool {
-		if !n.learned || n.addr == current || slices.Contains(ns.named, n.addr) {
+		if !n.learned || n.through != "" || n.addr == current || slices.Contains(ns.named, n.addr) {
 			return false
 		}
 		ns.closeLater(n.conn)
@@ -164,7 +164,7 @@ func (c *Client) tlsFor(n node) *tls.Config {
 		return config
 	}
 	byName, more := !config.InsecureSkipVerify, config.VerifyConnection
-	hosts := hostsOf(append([]string{n.addr}, c.config.Addrs...))
+	hosts := hostsOf(append(c.nodes.addressesOf(n), c.config.Addrs...))
 	config.InsecureSkipVerify = true // VerifyConnection does it
 	config.VerifyConnection = func(s tls.ConnectionState) (err error) {
 		for _, s.ServerName = range hosts { // it is empty for IP addresses
@@ -175,6 +175,16 @@ func (c *Client) tlsFor(n node) *tls.Config {
 		return err
 	}
 	return config
+}
+
+// addressesOf returns the addresses that the node at the end of a connection may have. Behind a relay, it may be any node.
+func (ns *nodes) addressesOf(n node) []string {
+	if n.through == "" {
+		return []string{n.addr}
+	}
+	ns.mu.Lock()
+	defer ns.mu.Unlock()
+	return slices.Clone(ns.named)
 }
 
 func hostsOf(addresses []string) (hosts []string) {

@@ -7347,6 +7347,7 @@ type MeetRequest struct {
 	Places        map[string]string      `protobuf:"bytes,7,rep,name=places,proto3" json:"places,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // addresses at which members have proved their identity to it, by raft_id
 	Certificates  []*DueCertificate      `protobuf:"bytes,8,rep,name=certificates,proto3" json:"certificates,omitempty"`                                                               // its own
 	Written       uint64                 `protobuf:"varint,9,opt,name=written,proto3" json:"written,omitempty"`                                                                        // a length of its log that never falls, because it counts the entries that leaders have removed
+	LacksBucket   bool                   `protobuf:"varint,15,opt,name=lacks_bucket,json=lacksBucket,proto3" json:"lacks_bucket,omitempty"`                                            // its last test of the bucket has failed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7444,6 +7445,13 @@ func (x *MeetRequest) GetWritten() uint64 {
 	return 0
 }
 
+func (x *MeetRequest) GetLacksBucket() bool {
+	if x != nil {
+		return x.LacksBucket
+	}
+	return false
+}
+
 type MeetResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Highest       uint64                 `protobuf:"varint,1,opt,name=highest,proto3" json:"highest,omitempty"`                            // the highest last entry that the caller has ever reported
@@ -7512,6 +7520,102 @@ func (x *MeetResponse) GetWritten() uint64 {
 	return 0
 }
 
+type TestLinksRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TestLinksRequest) Reset() {
+	*x = TestLinksRequest{}
+	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TestLinksRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TestLinksRequest) ProtoMessage() {}
+
+func (x *TestLinksRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TestLinksRequest.ProtoReflect.Descriptor instead.
+func (*TestLinksRequest) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{92}
+}
+
+type TestLinksResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bucket        bool                   `protobuf:"varint,1,opt,name=bucket,proto3" json:"bucket,omitempty"`   // it can write, read and list there
+	Reaches       bool                   `protobuf:"varint,2,opt,name=reaches,proto3" json:"reaches,omitempty"` // it can connect to a majority of the voters
+	Reached       bool                   `protobuf:"varint,3,opt,name=reached,proto3" json:"reached,omitempty"` // a majority can connect to it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TestLinksResponse) Reset() {
+	*x = TestLinksResponse{}
+	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TestLinksResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TestLinksResponse) ProtoMessage() {}
+
+func (x *TestLinksResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TestLinksResponse.ProtoReflect.Descriptor instead.
+func (*TestLinksResponse) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{93}
+}
+
+func (x *TestLinksResponse) GetBucket() bool {
+	if x != nil {
+		return x.Bucket
+	}
+	return false
+}
+
+func (x *TestLinksResponse) GetReaches() bool {
+	if x != nil {
+		return x.Reaches
+	}
+	return false
+}
+
+func (x *TestLinksResponse) GetReached() bool {
+	if x != nil {
+		return x.Reached
+	}
+	return false
+}
+
 type ConfirmRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -7520,7 +7624,7 @@ type ConfirmRequest struct {
 
 func (x *ConfirmRequest) Reset() {
 	*x = ConfirmRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	mi := &file_control_controlpb_control_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7532,7 +7636,7 @@ func (x *ConfirmRequest) String() string {
 func (*ConfirmRequest) ProtoMessage() {}
 
 func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	mi := &file_control_controlpb_control_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7545,7 +7649,7 @@ func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{92}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{94}
 }
 
 type ConfirmResponse struct {
@@ -7557,7 +7661,7 @@ type ConfirmResponse struct {
 
 func (x *ConfirmResponse) Reset() {
 	*x = ConfirmResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	mi := &file_control_controlpb_control_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7569,7 +7673,7 @@ func (x *ConfirmResponse) String() string {
 func (*ConfirmResponse) ProtoMessage() {}
 
 func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	mi := &file_control_controlpb_control_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7582,7 +7686,7 @@ func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{93}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ConfirmResponse) GetIndex() uint64 {
@@ -7602,7 +7706,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[94]
+	mi := &file_control_controlpb_control_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7614,7 +7718,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[94]
+	mi := &file_control_controlpb_control_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7627,7 +7731,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{94}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *InviteRequest) GetNode() string {
@@ -7654,7 +7758,7 @@ type InviteResponse struct {
 
 func (x *InviteResponse) Reset() {
 	*x = InviteResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[95]
+	mi := &file_control_controlpb_control_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7666,7 +7770,7 @@ func (x *InviteResponse) String() string {
 func (*InviteResponse) ProtoMessage() {}
 
 func (x *InviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[95]
+	mi := &file_control_controlpb_control_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7679,7 +7783,7 @@ func (x *InviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteResponse.ProtoReflect.Descriptor instead.
 func (*InviteResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{95}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *InviteResponse) GetToken() string {
@@ -7705,7 +7809,7 @@ type RemoveNodeRequest struct {
 
 func (x *RemoveNodeRequest) Reset() {
 	*x = RemoveNodeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[96]
+	mi := &file_control_controlpb_control_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7717,7 +7821,7 @@ func (x *RemoveNodeRequest) String() string {
 func (*RemoveNodeRequest) ProtoMessage() {}
 
 func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[96]
+	mi := &file_control_controlpb_control_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7730,7 +7834,7 @@ func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{96}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RemoveNodeRequest) GetNode() string {
@@ -7748,7 +7852,7 @@ type RemoveNodeResponse struct {
 
 func (x *RemoveNodeResponse) Reset() {
 	*x = RemoveNodeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[97]
+	mi := &file_control_controlpb_control_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7760,7 +7864,7 @@ func (x *RemoveNodeResponse) String() string {
 func (*RemoveNodeResponse) ProtoMessage() {}
 
 func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[97]
+	mi := &file_control_controlpb_control_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7773,7 +7877,7 @@ func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{97}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{99}
 }
 
 type TransferRequest struct {
@@ -7785,7 +7889,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[98]
+	mi := &file_control_controlpb_control_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7797,7 +7901,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[98]
+	mi := &file_control_controlpb_control_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7810,7 +7914,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{98}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *TransferRequest) GetNode() string {
@@ -7829,7 +7933,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[99]
+	mi := &file_control_controlpb_control_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7841,7 +7945,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[99]
+	mi := &file_control_controlpb_control_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7854,7 +7958,7 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{99}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *TransferResponse) GetLeader() string {
@@ -7877,7 +7981,7 @@ type ShareGarbage struct {
 
 func (x *ShareGarbage) Reset() {
 	*x = ShareGarbage{}
-	mi := &file_control_controlpb_control_proto_msgTypes[100]
+	mi := &file_control_controlpb_control_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7889,7 +7993,7 @@ func (x *ShareGarbage) String() string {
 func (*ShareGarbage) ProtoMessage() {}
 
 func (x *ShareGarbage) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[100]
+	mi := &file_control_controlpb_control_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7902,7 +8006,7 @@ func (x *ShareGarbage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareGarbage.ProtoReflect.Descriptor instead.
 func (*ShareGarbage) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{100}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ShareGarbage) GetShare() string {
@@ -7942,7 +8046,7 @@ type ObjectsRequest struct {
 
 func (x *ObjectsRequest) Reset() {
 	*x = ObjectsRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[101]
+	mi := &file_control_controlpb_control_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7954,7 +8058,7 @@ func (x *ObjectsRequest) String() string {
 func (*ObjectsRequest) ProtoMessage() {}
 
 func (x *ObjectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[101]
+	mi := &file_control_controlpb_control_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7967,7 +8071,7 @@ func (x *ObjectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectsRequest.ProtoReflect.Descriptor instead.
 func (*ObjectsRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{101}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ObjectsRequest) GetShare() string {
@@ -7988,7 +8092,7 @@ type ObjectsResponse struct {
 
 func (x *ObjectsResponse) Reset() {
 	*x = ObjectsResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[102]
+	mi := &file_control_controlpb_control_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8000,7 +8104,7 @@ func (x *ObjectsResponse) String() string {
 func (*ObjectsResponse) ProtoMessage() {}
 
 func (x *ObjectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[102]
+	mi := &file_control_controlpb_control_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8013,7 +8117,7 @@ func (x *ObjectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectsResponse.ProtoReflect.Descriptor instead.
 func (*ObjectsResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{102}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ObjectsResponse) GetLive() []string {
@@ -8038,7 +8142,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[103]
+	mi := &file_control_controlpb_control_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8050,7 +8154,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[103]
+	mi := &file_control_controlpb_control_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8063,7 +8167,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{103}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{105}
 }
 
 // BackupResponse has the next part of a backup.
@@ -8076,7 +8180,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[104]
+	mi := &file_control_controlpb_control_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8088,7 +8192,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[104]
+	mi := &file_control_controlpb_control_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8101,7 +8205,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{104}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -8120,7 +8224,7 @@ type ConfirmClockRequest struct {
 
 func (x *ConfirmClockRequest) Reset() {
 	*x = ConfirmClockRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[105]
+	mi := &file_control_controlpb_control_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8132,7 +8236,7 @@ func (x *ConfirmClockRequest) String() string {
 func (*ConfirmClockRequest) ProtoMessage() {}
 
 func (x *ConfirmClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[105]
+	mi := &file_control_controlpb_control_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8145,7 +8249,7 @@ func (x *ConfirmClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmClockRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{105}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ConfirmClockRequest) GetSession() uint64 {
@@ -8164,7 +8268,7 @@ type ConfirmClockResponse struct {
 
 func (x *ConfirmClockResponse) Reset() {
 	*x = ConfirmClockResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[106]
+	mi := &file_control_controlpb_control_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8176,7 +8280,7 @@ func (x *ConfirmClockResponse) String() string {
 func (*ConfirmClockResponse) ProtoMessage() {}
 
 func (x *ConfirmClockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[106]
+	mi := &file_control_controlpb_control_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8189,7 +8293,7 @@ func (x *ConfirmClockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmClockResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{106}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ConfirmClockResponse) GetTime() int64 {
@@ -8218,7 +8322,7 @@ type AgentStatus struct {
 
 func (x *AgentStatus) Reset() {
 	*x = AgentStatus{}
-	mi := &file_control_controlpb_control_proto_msgTypes[107]
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8230,7 +8334,7 @@ func (x *AgentStatus) String() string {
 func (*AgentStatus) ProtoMessage() {}
 
 func (x *AgentStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[107]
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8243,7 +8347,7 @@ func (x *AgentStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentStatus.ProtoReflect.Descriptor instead.
 func (*AgentStatus) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{107}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *AgentStatus) GetAgent() string {
@@ -8336,7 +8440,7 @@ type LeaseRequest struct {
 
 func (x *LeaseRequest) Reset() {
 	*x = LeaseRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[108]
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8348,7 +8452,7 @@ func (x *LeaseRequest) String() string {
 func (*LeaseRequest) ProtoMessage() {}
 
 func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[108]
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8361,7 +8465,7 @@ func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequest.ProtoReflect.Descriptor instead.
 func (*LeaseRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{108}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *LeaseRequest) GetSession() uint64 {
@@ -8414,7 +8518,7 @@ type LeaseResponse struct {
 
 func (x *LeaseResponse) Reset() {
 	*x = LeaseResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8426,7 +8530,7 @@ func (x *LeaseResponse) String() string {
 func (*LeaseResponse) ProtoMessage() {}
 
 func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8439,7 +8543,7 @@ func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseResponse.ProtoReflect.Descriptor instead.
 func (*LeaseResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *LeaseResponse) GetTask() uint64 {
@@ -8508,7 +8612,7 @@ type CompactionRun struct {
 
 func (x *CompactionRun) Reset() {
 	*x = CompactionRun{}
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8520,7 +8624,7 @@ func (x *CompactionRun) String() string {
 func (*CompactionRun) ProtoMessage() {}
 
 func (x *CompactionRun) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8533,7 +8637,7 @@ func (x *CompactionRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactionRun.ProtoReflect.Descriptor instead.
 func (*CompactionRun) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *CompactionRun) GetPartition() *Partition {
@@ -8590,7 +8694,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8602,7 +8706,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8615,7 +8719,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -8656,7 +8760,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8668,7 +8772,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8681,7 +8785,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *ReportResponse) GetOver() bool {
@@ -8717,7 +8821,7 @@ type FinishRequest struct {
 
 func (x *FinishRequest) Reset() {
 	*x = FinishRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8729,7 +8833,7 @@ func (x *FinishRequest) String() string {
 func (*FinishRequest) ProtoMessage() {}
 
 func (x *FinishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8742,7 +8846,7 @@ func (x *FinishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishRequest.ProtoReflect.Descriptor instead.
 func (*FinishRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *FinishRequest) GetSession() uint64 {
@@ -8833,7 +8937,7 @@ type Uncompacted struct {
 
 func (x *Uncompacted) Reset() {
 	*x = Uncompacted{}
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8845,7 +8949,7 @@ func (x *Uncompacted) String() string {
 func (*Uncompacted) ProtoMessage() {}
 
 func (x *Uncompacted) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8858,7 +8962,7 @@ func (x *Uncompacted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uncompacted.ProtoReflect.Descriptor instead.
 func (*Uncompacted) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Uncompacted) GetPartition() *Partition {
@@ -8889,7 +8993,7 @@ type CompactedPartition struct {
 
 func (x *CompactedPartition) Reset() {
 	*x = CompactedPartition{}
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8901,7 +9005,7 @@ func (x *CompactedPartition) String() string {
 func (*CompactedPartition) ProtoMessage() {}
 
 func (x *CompactedPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8914,7 +9018,7 @@ func (x *CompactedPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedPartition.ProtoReflect.Descriptor instead.
 func (*CompactedPartition) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *CompactedPartition) GetPartition() *Partition {
@@ -8956,7 +9060,7 @@ type CompactedObject struct {
 
 func (x *CompactedObject) Reset() {
 	*x = CompactedObject{}
-	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8968,7 +9072,7 @@ func (x *CompactedObject) String() string {
 func (*CompactedObject) ProtoMessage() {}
 
 func (x *CompactedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8981,7 +9085,7 @@ func (x *CompactedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedObject.ProtoReflect.Descriptor instead.
 func (*CompactedObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{116}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *CompactedObject) GetNonce() []byte {
@@ -9017,7 +9121,7 @@ type CompactedRange struct {
 
 func (x *CompactedRange) Reset() {
 	*x = CompactedRange{}
-	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9029,7 +9133,7 @@ func (x *CompactedRange) String() string {
 func (*CompactedRange) ProtoMessage() {}
 
 func (x *CompactedRange) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9042,7 +9146,7 @@ func (x *CompactedRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedRange.ProtoReflect.Descriptor instead.
 func (*CompactedRange) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{117}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *CompactedRange) GetPartition() *Partition {
@@ -9127,7 +9231,7 @@ type DamagedExtent struct {
 
 func (x *DamagedExtent) Reset() {
 	*x = DamagedExtent{}
-	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9139,7 +9243,7 @@ func (x *DamagedExtent) String() string {
 func (*DamagedExtent) ProtoMessage() {}
 
 func (x *DamagedExtent) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9152,7 +9256,7 @@ func (x *DamagedExtent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedExtent.ProtoReflect.Descriptor instead.
 func (*DamagedExtent) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{118}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *DamagedExtent) GetPartition() *Partition {
@@ -9186,7 +9290,7 @@ type FinishResponse struct {
 
 func (x *FinishResponse) Reset() {
 	*x = FinishResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9198,7 +9302,7 @@ func (x *FinishResponse) String() string {
 func (*FinishResponse) ProtoMessage() {}
 
 func (x *FinishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9211,7 +9315,7 @@ func (x *FinishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishResponse.ProtoReflect.Descriptor instead.
 func (*FinishResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{119}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *FinishResponse) GetOver() bool {
@@ -9240,7 +9344,7 @@ type IndexEntry struct {
 
 func (x *IndexEntry) Reset() {
 	*x = IndexEntry{}
-	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9252,7 +9356,7 @@ func (x *IndexEntry) String() string {
 func (*IndexEntry) ProtoMessage() {}
 
 func (x *IndexEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9265,7 +9369,7 @@ func (x *IndexEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexEntry.ProtoReflect.Descriptor instead.
 func (*IndexEntry) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{120}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *IndexEntry) GetPartition() *Partition {
@@ -9300,7 +9404,7 @@ type UnreadableRequest struct {
 
 func (x *UnreadableRequest) Reset() {
 	*x = UnreadableRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9312,7 +9416,7 @@ func (x *UnreadableRequest) String() string {
 func (*UnreadableRequest) ProtoMessage() {}
 
 func (x *UnreadableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9325,7 +9429,7 @@ func (x *UnreadableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadableRequest.ProtoReflect.Descriptor instead.
 func (*UnreadableRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{121}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *UnreadableRequest) GetSession() uint64 {
@@ -9357,7 +9461,7 @@ type UnreadableResponse struct {
 
 func (x *UnreadableResponse) Reset() {
 	*x = UnreadableResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9369,7 +9473,7 @@ func (x *UnreadableResponse) String() string {
 func (*UnreadableResponse) ProtoMessage() {}
 
 func (x *UnreadableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9382,7 +9486,7 @@ func (x *UnreadableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadableResponse.ProtoReflect.Descriptor instead.
 func (*UnreadableResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{122}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{124}
 }
 
 type UncheckedRequest struct {
@@ -9395,7 +9499,7 @@ type UncheckedRequest struct {
 
 func (x *UncheckedRequest) Reset() {
 	*x = UncheckedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[123]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9407,7 +9511,7 @@ func (x *UncheckedRequest) String() string {
 func (*UncheckedRequest) ProtoMessage() {}
 
 func (x *UncheckedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[123]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9420,7 +9524,7 @@ func (x *UncheckedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncheckedRequest.ProtoReflect.Descriptor instead.
 func (*UncheckedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{123}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *UncheckedRequest) GetSession() uint64 {
@@ -9447,7 +9551,7 @@ type UncheckedResponse struct {
 
 func (x *UncheckedResponse) Reset() {
 	*x = UncheckedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[124]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9459,7 +9563,7 @@ func (x *UncheckedResponse) String() string {
 func (*UncheckedResponse) ProtoMessage() {}
 
 func (x *UncheckedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[124]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9472,7 +9576,7 @@ func (x *UncheckedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncheckedResponse.ProtoReflect.Descriptor instead.
 func (*UncheckedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{124}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *UncheckedResponse) GetObjects() []*Object {
@@ -9501,7 +9605,7 @@ type CheckedRequest struct {
 
 func (x *CheckedRequest) Reset() {
 	*x = CheckedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[125]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9513,7 +9617,7 @@ func (x *CheckedRequest) String() string {
 func (*CheckedRequest) ProtoMessage() {}
 
 func (x *CheckedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[125]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9526,7 +9630,7 @@ func (x *CheckedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedRequest.ProtoReflect.Descriptor instead.
 func (*CheckedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{125}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *CheckedRequest) GetSession() uint64 {
@@ -9569,7 +9673,7 @@ type CheckedObject struct {
 
 func (x *CheckedObject) Reset() {
 	*x = CheckedObject{}
-	mi := &file_control_controlpb_control_proto_msgTypes[126]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9581,7 +9685,7 @@ func (x *CheckedObject) String() string {
 func (*CheckedObject) ProtoMessage() {}
 
 func (x *CheckedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[126]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9594,7 +9698,7 @@ func (x *CheckedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedObject.ProtoReflect.Descriptor instead.
 func (*CheckedObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{126}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *CheckedObject) GetSlot() uint32 {
@@ -9626,7 +9730,7 @@ type CheckedResponse struct {
 
 func (x *CheckedResponse) Reset() {
 	*x = CheckedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[127]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9638,7 +9742,7 @@ func (x *CheckedResponse) String() string {
 func (*CheckedResponse) ProtoMessage() {}
 
 func (x *CheckedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[127]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9651,7 +9755,7 @@ func (x *CheckedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedResponse.ProtoReflect.Descriptor instead.
 func (*CheckedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{127}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{129}
 }
 
 type EntriesRequest struct {
@@ -9664,7 +9768,7 @@ type EntriesRequest struct {
 
 func (x *EntriesRequest) Reset() {
 	*x = EntriesRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[128]
+	mi := &file_control_controlpb_control_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9676,7 +9780,7 @@ func (x *EntriesRequest) String() string {
 func (*EntriesRequest) ProtoMessage() {}
 
 func (x *EntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[128]
+	mi := &file_control_controlpb_control_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9689,7 +9793,7 @@ func (x *EntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntriesRequest.ProtoReflect.Descriptor instead.
 func (*EntriesRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{128}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *EntriesRequest) GetShare() string {
@@ -9716,7 +9820,7 @@ type EntriesResponse struct {
 
 func (x *EntriesResponse) Reset() {
 	*x = EntriesResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[129]
+	mi := &file_control_controlpb_control_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9728,7 +9832,7 @@ func (x *EntriesResponse) String() string {
 func (*EntriesResponse) ProtoMessage() {}
 
 func (x *EntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[129]
+	mi := &file_control_controlpb_control_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9741,7 +9845,7 @@ func (x *EntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntriesResponse.ProtoReflect.Descriptor instead.
 func (*EntriesResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{129}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *EntriesResponse) GetObjects() []*Object {
@@ -9774,7 +9878,7 @@ type EntryRun struct {
 
 func (x *EntryRun) Reset() {
 	*x = EntryRun{}
-	mi := &file_control_controlpb_control_proto_msgTypes[130]
+	mi := &file_control_controlpb_control_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9786,7 +9890,7 @@ func (x *EntryRun) String() string {
 func (*EntryRun) ProtoMessage() {}
 
 func (x *EntryRun) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[130]
+	mi := &file_control_controlpb_control_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9799,7 +9903,7 @@ func (x *EntryRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRun.ProtoReflect.Descriptor instead.
 func (*EntryRun) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{130}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *EntryRun) GetTopic() string {
@@ -9863,7 +9967,7 @@ type SkipRequest struct {
 
 func (x *SkipRequest) Reset() {
 	*x = SkipRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[131]
+	mi := &file_control_controlpb_control_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9875,7 +9979,7 @@ func (x *SkipRequest) String() string {
 func (*SkipRequest) ProtoMessage() {}
 
 func (x *SkipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[131]
+	mi := &file_control_controlpb_control_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9888,7 +9992,7 @@ func (x *SkipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipRequest.ProtoReflect.Descriptor instead.
 func (*SkipRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{131}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *SkipRequest) GetShare() string {
@@ -9930,7 +10034,7 @@ type SkipResponse struct {
 
 func (x *SkipResponse) Reset() {
 	*x = SkipResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[132]
+	mi := &file_control_controlpb_control_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9942,7 +10046,7 @@ func (x *SkipResponse) String() string {
 func (*SkipResponse) ProtoMessage() {}
 
 func (x *SkipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[132]
+	mi := &file_control_controlpb_control_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9955,7 +10059,7 @@ func (x *SkipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipResponse.ProtoReflect.Descriptor instead.
 func (*SkipResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{132}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *SkipResponse) GetError() int32 {
@@ -9990,7 +10094,7 @@ type SkippedRecords struct {
 
 func (x *SkippedRecords) Reset() {
 	*x = SkippedRecords{}
-	mi := &file_control_controlpb_control_proto_msgTypes[133]
+	mi := &file_control_controlpb_control_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10002,7 +10106,7 @@ func (x *SkippedRecords) String() string {
 func (*SkippedRecords) ProtoMessage() {}
 
 func (x *SkippedRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[133]
+	mi := &file_control_controlpb_control_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10015,7 +10119,7 @@ func (x *SkippedRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedRecords.ProtoReflect.Descriptor instead.
 func (*SkippedRecords) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{133}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *SkippedRecords) GetTopicId() []byte {
@@ -10040,7 +10144,7 @@ type ListDeletedRequest struct {
 
 func (x *ListDeletedRequest) Reset() {
 	*x = ListDeletedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[134]
+	mi := &file_control_controlpb_control_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10052,7 +10156,7 @@ func (x *ListDeletedRequest) String() string {
 func (*ListDeletedRequest) ProtoMessage() {}
 
 func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[134]
+	mi := &file_control_controlpb_control_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10065,7 +10169,7 @@ func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ListDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{134}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{136}
 }
 
 type ListDeletedResponse struct {
@@ -10077,7 +10181,7 @@ type ListDeletedResponse struct {
 
 func (x *ListDeletedResponse) Reset() {
 	*x = ListDeletedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[135]
+	mi := &file_control_controlpb_control_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10089,7 +10193,7 @@ func (x *ListDeletedResponse) String() string {
 func (*ListDeletedResponse) ProtoMessage() {}
 
 func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[135]
+	mi := &file_control_controlpb_control_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10102,7 +10206,7 @@ func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ListDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{135}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *ListDeletedResponse) GetTopics() []*DeletedTopic {
@@ -10128,7 +10232,7 @@ type DeletedTopic struct {
 
 func (x *DeletedTopic) Reset() {
 	*x = DeletedTopic{}
-	mi := &file_control_controlpb_control_proto_msgTypes[136]
+	mi := &file_control_controlpb_control_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10140,7 +10244,7 @@ func (x *DeletedTopic) String() string {
 func (*DeletedTopic) ProtoMessage() {}
 
 func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[136]
+	mi := &file_control_controlpb_control_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10153,7 +10257,7 @@ func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedTopic.ProtoReflect.Descriptor instead.
 func (*DeletedTopic) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{136}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *DeletedTopic) GetName() string {
@@ -10222,7 +10326,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[137]
+	mi := &file_control_controlpb_control_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10234,7 +10338,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[137]
+	mi := &file_control_controlpb_control_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10247,7 +10351,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{137}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *RestoreRequest) GetId() []byte {
@@ -10274,7 +10378,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[138]
+	mi := &file_control_controlpb_control_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10286,7 +10390,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[138]
+	mi := &file_control_controlpb_control_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10299,7 +10403,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{138}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *RestoreResponse) GetError() int32 {
@@ -10325,7 +10429,7 @@ type PurgeRequest struct {
 
 func (x *PurgeRequest) Reset() {
 	*x = PurgeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[139]
+	mi := &file_control_controlpb_control_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10337,7 +10441,7 @@ func (x *PurgeRequest) String() string {
 func (*PurgeRequest) ProtoMessage() {}
 
 func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[139]
+	mi := &file_control_controlpb_control_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10350,7 +10454,7 @@ func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeRequest.ProtoReflect.Descriptor instead.
 func (*PurgeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{139}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *PurgeRequest) GetId() []byte {
@@ -10370,7 +10474,7 @@ type PurgeResponse struct {
 
 func (x *PurgeResponse) Reset() {
 	*x = PurgeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[140]
+	mi := &file_control_controlpb_control_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10382,7 +10486,7 @@ func (x *PurgeResponse) String() string {
 func (*PurgeResponse) ProtoMessage() {}
 
 func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[140]
+	mi := &file_control_controlpb_control_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10395,7 +10499,7 @@ func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeResponse.ProtoReflect.Descriptor instead.
 func (*PurgeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{140}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *PurgeResponse) GetError() int32 {
@@ -11057,7 +11161,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\rR\vincarnation\x12\x17\n" +
 	"\araft_id\x18\x03 \x01(\tR\x06raftId\x12\x17\n" +
-	"\x04keys\x18\x04 \x01(\fB\x03\x80\x01\x01R\x04keys\"\xfe\x02\n" +
+	"\x04keys\x18\x04 \x01(\fB\x03\x80\x01\x01R\x04keys\"\xa1\x03\n" +
 	"\vMeetRequest\x12\x17\n" +
 	"\araft_id\x18\x01 \x01(\tR\x06raftId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
@@ -11067,7 +11171,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06agents\x18\x06 \x03(\tR\x06agents\x12C\n" +
 	"\x06places\x18\a \x03(\v2+.isthmus.control.v1.MeetRequest.PlacesEntryR\x06places\x12F\n" +
 	"\fcertificates\x18\b \x03(\v2\".isthmus.control.v1.DueCertificateR\fcertificates\x12\x18\n" +
-	"\awritten\x18\t \x01(\x04R\awritten\x1a9\n" +
+	"\awritten\x18\t \x01(\x04R\awritten\x12!\n" +
+	"\flacks_bucket\x18\x0f \x01(\bR\vlacksBucket\x1a9\n" +
 	"\vPlacesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"y\n" +
@@ -11075,7 +11180,12 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\ahighest\x18\x01 \x01(\x04R\ahighest\x12\x12\n" +
 	"\x04gone\x18\x02 \x01(\bR\x04gone\x12!\n" +
 	"\fhears_leader\x18\x03 \x01(\bR\vhearsLeader\x12\x18\n" +
-	"\awritten\x18\x04 \x01(\x04R\awritten\"\x10\n" +
+	"\awritten\x18\x04 \x01(\x04R\awritten\"\x12\n" +
+	"\x10TestLinksRequest\"_\n" +
+	"\x11TestLinksResponse\x12\x16\n" +
+	"\x06bucket\x18\x01 \x01(\bR\x06bucket\x12\x18\n" +
+	"\areaches\x18\x02 \x01(\bR\areaches\x12\x18\n" +
+	"\areached\x18\x03 \x01(\bR\areached\"\x10\n" +
 	"\x0eConfirmRequest\"'\n" +
 	"\x0fConfirmResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"=\n" +
@@ -11329,11 +11439,12 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x14DeletedTopicsService\x12^\n" +
 	"\vListDeleted\x12&.isthmus.control.v1.ListDeletedRequest\x1a'.isthmus.control.v1.ListDeletedResponse\x12R\n" +
 	"\aRestore\x12\".isthmus.control.v1.RestoreRequest\x1a#.isthmus.control.v1.RestoreResponse\x12L\n" +
-	"\x05Purge\x12 .isthmus.control.v1.PurgeRequest\x1a!.isthmus.control.v1.PurgeResponse2\xfd\x03\n" +
+	"\x05Purge\x12 .isthmus.control.v1.PurgeRequest\x1a!.isthmus.control.v1.PurgeResponse2\xd7\x04\n" +
 	"\fNodesService\x12I\n" +
 	"\x04Join\x12\x1f.isthmus.control.v1.JoinRequest\x1a .isthmus.control.v1.JoinResponse\x12I\n" +
 	"\x04Meet\x12\x1f.isthmus.control.v1.MeetRequest\x1a .isthmus.control.v1.MeetResponse\x12R\n" +
-	"\aConfirm\x12\".isthmus.control.v1.ConfirmRequest\x1a#.isthmus.control.v1.ConfirmResponse\x12O\n" +
+	"\aConfirm\x12\".isthmus.control.v1.ConfirmRequest\x1a#.isthmus.control.v1.ConfirmResponse\x12X\n" +
+	"\tTestLinks\x12$.isthmus.control.v1.TestLinksRequest\x1a%.isthmus.control.v1.TestLinksResponse\x12O\n" +
 	"\x06Invite\x12!.isthmus.control.v1.InviteRequest\x1a\".isthmus.control.v1.InviteResponse\x12[\n" +
 	"\n" +
 	"RemoveNode\x12%.isthmus.control.v1.RemoveNodeRequest\x1a&.isthmus.control.v1.RemoveNodeResponse\x12U\n" +
@@ -11360,7 +11471,7 @@ func file_control_controlpb_control_proto_rawDescGZIP() []byte {
 }
 
 var file_control_controlpb_control_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 144)
+var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 146)
 var file_control_controlpb_control_proto_goTypes = []any{
 	(TaskKind)(0),                // 0: isthmus.control.v1.TaskKind
 	(Fault)(0),                   // 1: isthmus.control.v1.Fault
@@ -11456,79 +11567,81 @@ var file_control_controlpb_control_proto_goTypes = []any{
 	(*JoinResponse)(nil),         // 91: isthmus.control.v1.JoinResponse
 	(*MeetRequest)(nil),          // 92: isthmus.control.v1.MeetRequest
 	(*MeetResponse)(nil),         // 93: isthmus.control.v1.MeetResponse
-	(*ConfirmRequest)(nil),       // 94: isthmus.control.v1.ConfirmRequest
-	(*ConfirmResponse)(nil),      // 95: isthmus.control.v1.ConfirmResponse
-	(*InviteRequest)(nil),        // 96: isthmus.control.v1.InviteRequest
-	(*InviteResponse)(nil),       // 97: isthmus.control.v1.InviteResponse
-	(*RemoveNodeRequest)(nil),    // 98: isthmus.control.v1.RemoveNodeRequest
-	(*RemoveNodeResponse)(nil),   // 99: isthmus.control.v1.RemoveNodeResponse
-	(*TransferRequest)(nil),      // 100: isthmus.control.v1.TransferRequest
-	(*TransferResponse)(nil),     // 101: isthmus.control.v1.TransferResponse
-	(*ShareGarbage)(nil),         // 102: isthmus.control.v1.ShareGarbage
-	(*ObjectsRequest)(nil),       // 103: isthmus.control.v1.ObjectsRequest
-	(*ObjectsResponse)(nil),      // 104: isthmus.control.v1.ObjectsResponse
-	(*BackupRequest)(nil),        // 105: isthmus.control.v1.BackupRequest
-	(*BackupResponse)(nil),       // 106: isthmus.control.v1.BackupResponse
-	(*ConfirmClockRequest)(nil),  // 107: isthmus.control.v1.ConfirmClockRequest
-	(*ConfirmClockResponse)(nil), // 108: isthmus.control.v1.ConfirmClockResponse
-	(*AgentStatus)(nil),          // 109: isthmus.control.v1.AgentStatus
-	(*LeaseRequest)(nil),         // 110: isthmus.control.v1.LeaseRequest
-	(*LeaseResponse)(nil),        // 111: isthmus.control.v1.LeaseResponse
-	(*CompactionRun)(nil),        // 112: isthmus.control.v1.CompactionRun
-	(*ReportRequest)(nil),        // 113: isthmus.control.v1.ReportRequest
-	(*ReportResponse)(nil),       // 114: isthmus.control.v1.ReportResponse
-	(*FinishRequest)(nil),        // 115: isthmus.control.v1.FinishRequest
-	(*Uncompacted)(nil),          // 116: isthmus.control.v1.Uncompacted
-	(*CompactedPartition)(nil),   // 117: isthmus.control.v1.CompactedPartition
-	(*CompactedObject)(nil),      // 118: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),       // 119: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),        // 120: isthmus.control.v1.DamagedExtent
-	(*FinishResponse)(nil),       // 121: isthmus.control.v1.FinishResponse
-	(*IndexEntry)(nil),           // 122: isthmus.control.v1.IndexEntry
-	(*UnreadableRequest)(nil),    // 123: isthmus.control.v1.UnreadableRequest
-	(*UnreadableResponse)(nil),   // 124: isthmus.control.v1.UnreadableResponse
-	(*UncheckedRequest)(nil),     // 125: isthmus.control.v1.UncheckedRequest
-	(*UncheckedResponse)(nil),    // 126: isthmus.control.v1.UncheckedResponse
-	(*CheckedRequest)(nil),       // 127: isthmus.control.v1.CheckedRequest
-	(*CheckedObject)(nil),        // 128: isthmus.control.v1.CheckedObject
-	(*CheckedResponse)(nil),      // 129: isthmus.control.v1.CheckedResponse
-	(*EntriesRequest)(nil),       // 130: isthmus.control.v1.EntriesRequest
-	(*EntriesResponse)(nil),      // 131: isthmus.control.v1.EntriesResponse
-	(*EntryRun)(nil),             // 132: isthmus.control.v1.EntryRun
-	(*SkipRequest)(nil),          // 133: isthmus.control.v1.SkipRequest
-	(*SkipResponse)(nil),         // 134: isthmus.control.v1.SkipResponse
-	(*SkippedRecords)(nil),       // 135: isthmus.control.v1.SkippedRecords
-	(*ListDeletedRequest)(nil),   // 136: isthmus.control.v1.ListDeletedRequest
-	(*ListDeletedResponse)(nil),  // 137: isthmus.control.v1.ListDeletedResponse
-	(*DeletedTopic)(nil),         // 138: isthmus.control.v1.DeletedTopic
-	(*RestoreRequest)(nil),       // 139: isthmus.control.v1.RestoreRequest
-	(*RestoreResponse)(nil),      // 140: isthmus.control.v1.RestoreResponse
-	(*PurgeRequest)(nil),         // 141: isthmus.control.v1.PurgeRequest
-	(*PurgeResponse)(nil),        // 142: isthmus.control.v1.PurgeResponse
-	nil,                          // 143: isthmus.control.v1.Topic.ConfigEntry
-	nil,                          // 144: isthmus.control.v1.StatusResponse.StoppedMsEntry
-	nil,                          // 145: isthmus.control.v1.MeetRequest.PlacesEntry
-	(*schemapb.Noted)(nil),       // 146: isthmus.schema.v1.Noted
-	(*mirrorpb.Span)(nil),        // 147: isthmus.mirror.v1.Span
-	(*ListenerReport)(nil),       // 148: isthmus.control.v1.ListenerReport
-	(*Budgets)(nil),              // 149: isthmus.control.v1.Budgets
-	(*UsersReport)(nil),          // 150: isthmus.control.v1.UsersReport
-	(*AclsReport)(nil),           // 151: isthmus.control.v1.AclsReport
-	(*DueCertificate)(nil),       // 152: isthmus.control.v1.DueCertificate
-	(*UsersUpdate)(nil),          // 153: isthmus.control.v1.UsersUpdate
-	(*AclsUpdate)(nil),           // 154: isthmus.control.v1.AclsUpdate
-	(*MetricsSubscriptions)(nil), // 155: isthmus.control.v1.MetricsSubscriptions
-	(*ClientConnection)(nil),     // 156: isthmus.control.v1.ClientConnection
-	(*LoginRefusal)(nil),         // 157: isthmus.control.v1.LoginRefusal
-	(*mirrorpb.Mirror)(nil),      // 158: isthmus.mirror.v1.Mirror
-	(*BudgetsRequest)(nil),       // 159: isthmus.control.v1.BudgetsRequest
-	(*AccessRequest)(nil),        // 160: isthmus.control.v1.AccessRequest
-	(*BudgetsResponse)(nil),      // 161: isthmus.control.v1.BudgetsResponse
-	(*AccessResponse)(nil),       // 162: isthmus.control.v1.AccessResponse
+	(*TestLinksRequest)(nil),     // 94: isthmus.control.v1.TestLinksRequest
+	(*TestLinksResponse)(nil),    // 95: isthmus.control.v1.TestLinksResponse
+	(*ConfirmRequest)(nil),       // 96: isthmus.control.v1.ConfirmRequest
+	(*ConfirmResponse)(nil),      // 97: isthmus.control.v1.ConfirmResponse
+	(*InviteRequest)(nil),        // 98: isthmus.control.v1.InviteRequest
+	(*InviteResponse)(nil),       // 99: isthmus.control.v1.InviteResponse
+	(*RemoveNodeRequest)(nil),    // 100: isthmus.control.v1.RemoveNodeRequest
+	(*RemoveNodeResponse)(nil),   // 101: isthmus.control.v1.RemoveNodeResponse
+	(*TransferRequest)(nil),      // 102: isthmus.control.v1.TransferRequest
+	(*TransferResponse)(nil),     // 103: isthmus.control.v1.TransferResponse
+	(*ShareGarbage)(nil),         // 104: isthmus.control.v1.ShareGarbage
+	(*ObjectsRequest)(nil),       // 105: isthmus.control.v1.ObjectsRequest
+	(*ObjectsResponse)(nil),      // 106: isthmus.control.v1.ObjectsResponse
+	(*BackupRequest)(nil),        // 107: isthmus.control.v1.BackupRequest
+	(*BackupResponse)(nil),       // 108: isthmus.control.v1.BackupResponse
+	(*ConfirmClockRequest)(nil),  // 109: isthmus.control.v1.ConfirmClockRequest
+	(*ConfirmClockResponse)(nil), // 110: isthmus.control.v1.ConfirmClockResponse
+	(*AgentStatus)(nil),          // 111: isthmus.control.v1.AgentStatus
+	(*LeaseRequest)(nil),         // 112: isthmus.control.v1.LeaseRequest
+	(*LeaseResponse)(nil),        // 113: isthmus.control.v1.LeaseResponse
+	(*CompactionRun)(nil),        // 114: isthmus.control.v1.CompactionRun
+	(*ReportRequest)(nil),        // 115: isthmus.control.v1.ReportRequest
+	(*ReportResponse)(nil),       // 116: isthmus.control.v1.ReportResponse
+	(*FinishRequest)(nil),        // 117: isthmus.control.v1.FinishRequest
+	(*Uncompacted)(nil),          // 118: isthmus.control.v1.Uncompacted
+	(*CompactedPartition)(nil),   // 119: isthmus.control.v1.CompactedPartition
+	(*CompactedObject)(nil),      // 120: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),       // 121: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),        // 122: isthmus.control.v1.DamagedExtent
+	(*FinishResponse)(nil),       // 123: isthmus.control.v1.FinishResponse
+	(*IndexEntry)(nil),           // 124: isthmus.control.v1.IndexEntry
+	(*UnreadableRequest)(nil),    // 125: isthmus.control.v1.UnreadableRequest
+	(*UnreadableResponse)(nil),   // 126: isthmus.control.v1.UnreadableResponse
+	(*UncheckedRequest)(nil),     // 127: isthmus.control.v1.UncheckedRequest
+	(*UncheckedResponse)(nil),    // 128: isthmus.control.v1.UncheckedResponse
+	(*CheckedRequest)(nil),       // 129: isthmus.control.v1.CheckedRequest
+	(*CheckedObject)(nil),        // 130: isthmus.control.v1.CheckedObject
+	(*CheckedResponse)(nil),      // 131: isthmus.control.v1.CheckedResponse
+	(*EntriesRequest)(nil),       // 132: isthmus.control.v1.EntriesRequest
+	(*EntriesResponse)(nil),      // 133: isthmus.control.v1.EntriesResponse
+	(*EntryRun)(nil),             // 134: isthmus.control.v1.EntryRun
+	(*SkipRequest)(nil),          // 135: isthmus.control.v1.SkipRequest
+	(*SkipResponse)(nil),         // 136: isthmus.control.v1.SkipResponse
+	(*SkippedRecords)(nil),       // 137: isthmus.control.v1.SkippedRecords
+	(*ListDeletedRequest)(nil),   // 138: isthmus.control.v1.ListDeletedRequest
+	(*ListDeletedResponse)(nil),  // 139: isthmus.control.v1.ListDeletedResponse
+	(*DeletedTopic)(nil),         // 140: isthmus.control.v1.DeletedTopic
+	(*RestoreRequest)(nil),       // 141: isthmus.control.v1.RestoreRequest
+	(*RestoreResponse)(nil),      // 142: isthmus.control.v1.RestoreResponse
+	(*PurgeRequest)(nil),         // 143: isthmus.control.v1.PurgeRequest
+	(*PurgeResponse)(nil),        // 144: isthmus.control.v1.PurgeResponse
+	nil,                          // 145: isthmus.control.v1.Topic.ConfigEntry
+	nil,                          // 146: isthmus.control.v1.StatusResponse.StoppedMsEntry
+	nil,                          // 147: isthmus.control.v1.MeetRequest.PlacesEntry
+	(*schemapb.Noted)(nil),       // 148: isthmus.schema.v1.Noted
+	(*mirrorpb.Span)(nil),        // 149: isthmus.mirror.v1.Span
+	(*ListenerReport)(nil),       // 150: isthmus.control.v1.ListenerReport
+	(*Budgets)(nil),              // 151: isthmus.control.v1.Budgets
+	(*UsersReport)(nil),          // 152: isthmus.control.v1.UsersReport
+	(*AclsReport)(nil),           // 153: isthmus.control.v1.AclsReport
+	(*DueCertificate)(nil),       // 154: isthmus.control.v1.DueCertificate
+	(*UsersUpdate)(nil),          // 155: isthmus.control.v1.UsersUpdate
+	(*AclsUpdate)(nil),           // 156: isthmus.control.v1.AclsUpdate
+	(*MetricsSubscriptions)(nil), // 157: isthmus.control.v1.MetricsSubscriptions
+	(*ClientConnection)(nil),     // 158: isthmus.control.v1.ClientConnection
+	(*LoginRefusal)(nil),         // 159: isthmus.control.v1.LoginRefusal
+	(*mirrorpb.Mirror)(nil),      // 160: isthmus.mirror.v1.Mirror
+	(*BudgetsRequest)(nil),       // 161: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 162: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 163: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 164: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
-	146, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
-	147, // 1: isthmus.control.v1.CommitRequest.spans:type_name -> isthmus.mirror.v1.Span
+	148, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
+	149, // 1: isthmus.control.v1.CommitRequest.spans:type_name -> isthmus.mirror.v1.Span
 	5,   // 2: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
 	10,  // 3: isthmus.control.v1.Extent.marker:type_name -> isthmus.control.v1.Marker
 	13,  // 4: isthmus.control.v1.PlanRequest.partitions:type_name -> isthmus.control.v1.PlanPartition
@@ -11551,16 +11664,16 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	9,   // 21: isthmus.control.v1.OffsetFound.extent:type_name -> isthmus.control.v1.Extent
 	24,  // 22: isthmus.control.v1.TopicsRequest.expiring:type_name -> isthmus.control.v1.Retention
 	27,  // 23: isthmus.control.v1.TopicsResponse.topics:type_name -> isthmus.control.v1.Topic
-	143, // 24: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
+	145, // 24: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
 	25,  // 25: isthmus.control.v1.Topic.expiring:type_name -> isthmus.control.v1.Expiring
-	148, // 26: isthmus.control.v1.LoginRequest.listeners:type_name -> isthmus.control.v1.ListenerReport
+	150, // 26: isthmus.control.v1.LoginRequest.listeners:type_name -> isthmus.control.v1.ListenerReport
 	32,  // 27: isthmus.control.v1.LoginResponse.shares:type_name -> isthmus.control.v1.Share
 	31,  // 28: isthmus.control.v1.LoginResponse.keys:type_name -> isthmus.control.v1.GossipKeys
 	35,  // 29: isthmus.control.v1.LoginResponse.quota:type_name -> isthmus.control.v1.Quota
 	30,  // 30: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
 	33,  // 31: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
 	35,  // 32: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
-	149, // 33: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
+	151, // 33: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
 	38,  // 34: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
 	32,  // 35: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
 	34,  // 36: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
@@ -11590,12 +11703,12 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	58,  // 60: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
 	65,  // 61: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
 	63,  // 62: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	150, // 63: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
-	151, // 64: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
+	152, // 63: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
+	153, // 64: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
 	60,  // 65: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
 	62,  // 66: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
 	64,  // 67: isthmus.control.v1.HeartbeatRequest.held_producers:type_name -> isthmus.control.v1.HeldProducer
-	152, // 68: isthmus.control.v1.HeartbeatRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
+	154, // 68: isthmus.control.v1.HeartbeatRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
 	60,  // 69: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
 	27,  // 70: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
 	68,  // 71: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
@@ -11604,71 +11717,71 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	35,  // 74: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
 	32,  // 75: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
 	30,  // 76: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	153, // 77: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
-	154, // 78: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
+	155, // 77: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
+	156, // 78: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
 	36,  // 79: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
-	155, // 80: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
+	157, // 80: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
 	61,  // 81: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
 	79,  // 82: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
 	76,  // 83: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	156, // 84: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
+	158, // 84: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
 	79,  // 85: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	157, // 86: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
+	159, // 86: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
 	75,  // 87: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
 	78,  // 88: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	109, // 89: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	102, // 90: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	111, // 89: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	104, // 90: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
 	89,  // 91: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
 	84,  // 92: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	144, // 93: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
+	146, // 93: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
 	87,  // 94: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
 	88,  // 95: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
 	84,  // 96: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	145, // 97: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	152, // 98: isthmus.control.v1.MeetRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
+	147, // 97: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	154, // 98: isthmus.control.v1.MeetRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
 	84,  // 99: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
 	63,  // 100: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
 	64,  // 101: isthmus.control.v1.AgentStatus.held_producers:type_name -> isthmus.control.v1.HeldProducer
 	0,   // 102: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
 	8,   // 103: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	112, // 104: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	114, // 104: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
 	7,   // 105: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
 	9,   // 106: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
 	11,  // 107: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	118, // 108: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	119, // 109: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	120, // 110: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	118, // 111: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	117, // 112: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	116, // 113: isthmus.control.v1.FinishRequest.uncompacted:type_name -> isthmus.control.v1.Uncompacted
+	120, // 108: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	121, // 109: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	122, // 110: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	120, // 111: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	119, // 112: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	118, // 113: isthmus.control.v1.FinishRequest.uncompacted:type_name -> isthmus.control.v1.Uncompacted
 	7,   // 114: isthmus.control.v1.Uncompacted.partition:type_name -> isthmus.control.v1.Partition
 	7,   // 115: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
 	7,   // 116: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
 	7,   // 117: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
 	7,   // 118: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
-	122, // 119: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	124, // 119: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
 	1,   // 120: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
 	8,   // 121: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
-	128, // 122: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
-	122, // 123: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	130, // 122: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	124, // 123: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
 	1,   // 124: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
 	8,   // 125: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
-	132, // 126: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	134, // 126: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
 	7,   // 127: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
 	9,   // 128: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
 	1,   // 129: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
-	122, // 130: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
-	122, // 131: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
-	135, // 132: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
-	138, // 133: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	158, // 134: isthmus.control.v1.DeletedTopic.mirror:type_name -> isthmus.mirror.v1.Mirror
+	124, // 130: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	124, // 131: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	137, // 132: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	140, // 133: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	160, // 134: isthmus.control.v1.DeletedTopic.mirror:type_name -> isthmus.mirror.v1.Mirror
 	2,   // 135: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
 	4,   // 136: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
 	12,  // 137: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
 	16,  // 138: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
 	19,  // 139: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
 	23,  // 140: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	123, // 141: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	125, // 141: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
 	28,  // 142: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
 	59,  // 143: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
 	71,  // 144: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
@@ -11680,74 +11793,76 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	44,  // 150: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
 	47,  // 151: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
 	51,  // 152: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	159, // 153: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	160, // 154: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	133, // 155: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	110, // 156: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	113, // 157: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	115, // 158: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	125, // 159: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	127, // 160: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	136, // 161: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	139, // 162: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	141, // 163: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	161, // 153: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	162, // 154: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	135, // 155: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	112, // 156: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	115, // 157: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	117, // 158: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	127, // 159: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	129, // 160: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	138, // 161: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	141, // 162: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	143, // 163: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
 	90,  // 164: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
 	92,  // 165: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	94,  // 166: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	96,  // 167: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	98,  // 168: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	100, // 169: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	82,  // 170: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	107, // 171: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	66,  // 172: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	103, // 173: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	130, // 174: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	85,  // 175: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	105, // 176: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 177: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 178: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 179: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 180: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 181: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	26,  // 182: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	124, // 183: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	29,  // 184: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	70,  // 185: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	72,  // 186: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	74,  // 187: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	78,  // 188: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	81,  // 189: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	55,  // 190: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	57,  // 191: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	46,  // 192: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	48,  // 193: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	52,  // 194: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	161, // 195: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	162, // 196: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	134, // 197: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	111, // 198: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	114, // 199: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	121, // 200: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	126, // 201: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	129, // 202: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	137, // 203: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	140, // 204: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	142, // 205: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	91,  // 206: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	93,  // 207: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	95,  // 208: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	97,  // 209: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	99,  // 210: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	101, // 211: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	83,  // 212: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	108, // 213: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	67,  // 214: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	104, // 215: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	131, // 216: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	86,  // 217: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	106, // 218: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	177, // [177:219] is the sub-list for method output_type
-	135, // [135:177] is the sub-list for method input_type
+	96,  // 166: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	94,  // 167: isthmus.control.v1.NodesService.TestLinks:input_type -> isthmus.control.v1.TestLinksRequest
+	98,  // 168: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	100, // 169: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	102, // 170: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	82,  // 171: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	109, // 172: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	66,  // 173: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	105, // 174: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	132, // 175: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	85,  // 176: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	107, // 177: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 178: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 179: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 180: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 181: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 182: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	26,  // 183: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	126, // 184: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	29,  // 185: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	70,  // 186: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	72,  // 187: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	74,  // 188: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	78,  // 189: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	81,  // 190: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	55,  // 191: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	57,  // 192: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	46,  // 193: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	48,  // 194: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	52,  // 195: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	163, // 196: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	164, // 197: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	136, // 198: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	113, // 199: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	116, // 200: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	123, // 201: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	128, // 202: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	131, // 203: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	139, // 204: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	142, // 205: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	144, // 206: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	91,  // 207: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	93,  // 208: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	97,  // 209: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	95,  // 210: isthmus.control.v1.NodesService.TestLinks:output_type -> isthmus.control.v1.TestLinksResponse
+	99,  // 211: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	101, // 212: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	103, // 213: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	83,  // 214: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	110, // 215: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	67,  // 216: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	106, // 217: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	133, // 218: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	86,  // 219: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	108, // 220: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	178, // [178:221] is the sub-list for method output_type
+	135, // [135:178] is the sub-list for method input_type
 	135, // [135:135] is the sub-list for extension type_name
 	135, // [135:135] is the sub-list for extension extendee
 	0,   // [0:135] is the sub-list for field type_name
@@ -11792,7 +11907,7 @@ func file_control_controlpb_control_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_control_proto_rawDesc), len(file_control_controlpb_control_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   144,
+			NumMessages:   146,
 			NumExtensions: 0,
 			NumServices:   10,
 		},

@@ -1711,6 +1711,7 @@ const (
 	NodesService_Join_FullMethodName       = "/isthmus.control.v1.NodesService/Join"
 	NodesService_Meet_FullMethodName       = "/isthmus.control.v1.NodesService/Meet"
 	NodesService_Confirm_FullMethodName    = "/isthmus.control.v1.NodesService/Confirm"
+	NodesService_TestLinks_FullMethodName  = "/isthmus.control.v1.NodesService/TestLinks"
 	NodesService_Invite_FullMethodName     = "/isthmus.control.v1.NodesService/Invite"
 	NodesService_RemoveNode_FullMethodName = "/isthmus.control.v1.NodesService/RemoveNode"
 	NodesService_Transfer_FullMethodName   = "/isthmus.control.v1.NodesService/Transfer"
@@ -1728,6 +1729,8 @@ type NodesServiceClient interface {
 	Meet(ctx context.Context, in *MeetRequest, opts ...grpc.CallOption) (*MeetResponse, error)
 	// Confirm returns the entry that a follower must reach to see everything that was answered before the call. Ask the leader.
 	Confirm(ctx context.Context, in *ConfirmRequest, opts ...grpc.CallOption) (*ConfirmResponse, error)
+	// TestLinks makes a node test the links that it would need as the leader. A leader asks when its own are in doubt.
+	TestLinks(ctx context.Context, in *TestLinksRequest, opts ...grpc.CallOption) (*TestLinksResponse, error)
 	// Invite returns a token with which one node can join. It needs admin.
 	Invite(ctx context.Context, in *InviteRequest, opts ...grpc.CallOption) (*InviteResponse, error)
 	// RemoveNode removes a node. It needs admin.
@@ -1768,6 +1771,16 @@ func (c *nodesServiceClient) Confirm(ctx context.Context, in *ConfirmRequest, op
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ConfirmResponse)
 	err := c.cc.Invoke(ctx, NodesService_Confirm_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *nodesServiceClient) TestLinks(ctx context.Context, in *TestLinksRequest, opts ...grpc.CallOption) (*TestLinksResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(TestLinksResponse)
+	err := c.cc.Invoke(ctx, NodesService_TestLinks_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1816,6 +1829,8 @@ type NodesServiceServer interface {
 	Meet(context.Context, *MeetRequest) (*MeetResponse, error)
 	// Confirm returns the entry that a follower must reach to see everything that was answered before the call. Ask the leader.
 	Confirm(context.Context, *ConfirmRequest) (*ConfirmResponse, error)
+	// TestLinks makes a node test the links that it would need as the leader. A leader asks when its own are in doubt.
+	TestLinks(context.Context, *TestLinksRequest) (*TestLinksResponse, error)
 	// Invite returns a token with which one node can join. It needs admin.
 	Invite(context.Context, *InviteRequest) (*InviteResponse, error)
 	// RemoveNode removes a node. It needs admin.
@@ -1840,6 +1855,9 @@ func (UnimplementedNodesServiceServer) Meet(context.Context, *MeetRequest) (*Mee
 }
 func (UnimplementedNodesServiceServer) Confirm(context.Context, *ConfirmRequest) (*ConfirmResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Confirm not implemented")
+}
+func (UnimplementedNodesServiceServer) TestLinks(context.Context, *TestLinksRequest) (*TestLinksResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method TestLinks not implemented")
 }
 func (UnimplementedNodesServiceServer) Invite(context.Context, *InviteRequest) (*InviteResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Invite not implemented")
@@ -1925,6 +1943,24 @@ func _NodesService_Confirm_Handler(srv interface{}, ctx context.Context, dec fun
 	return interceptor(ctx, in, info, handler)
 }
 
+func _NodesService_TestLinks_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(TestLinksRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(NodesServiceServer).TestLinks(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: NodesService_TestLinks_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(NodesServiceServer).TestLinks(ctx, req.(*TestLinksRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _NodesService_Invite_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(InviteRequest)
 	if err := dec(in); err != nil {
@@ -1997,6 +2033,10 @@ var NodesService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Confirm",
 			Handler:    _NodesService_Confirm_Handler,
+		},
+		{
+			MethodName: "TestLinks",
+			Handler:    _NodesService_TestLinks_Handler,
 		},
 		{
 			MethodName: "Invite",

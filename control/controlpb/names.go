@@ -9,6 +9,8 @@ const (
 	// NodesTrailer carries the addresses at which agents reach the control nodes, if the answering one doesn't lead. ClusterTrailer carries
 	// the id of its cluster.
 	NodesTrailer, ClusterTrailer = "isthmus-control-node", "isthmus-cluster-id"
+	// RelayTrailer is sent with them if the answering node would pass a connection on to the leader; see RelayRequest.
+	RelayTrailer = "isthmus-relay"
 	// EndedTrailer is sent with an error if the caller's session has ended.
 	EndedTrailer = "isthmus-session-ended"
 	// LateTrailer is sent with an error if the call needs another CallId.
@@ -16,6 +18,10 @@ const (
 	// MomentTrailer carries a Moment. It comes with some answers, and with all errors of a leader.
 	MomentTrailer = "isthmus-moment-bin"
 )
+
+// RelayRequest begins a connection that a node shall pass on to the leader. All further bytes, also those of TLS, are for the leader.
+// Neither TLS nor HTTP/2 begins with its first byte.
+const RelayRequest = "\x01isthmus-relay\n"
 
 // CallHeader is gRPC metadata of calls that change something. It carries a CallId.
 const CallHeader = "isthmus-call-bin"

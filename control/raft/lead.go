@@ -23,6 +23,7 @@ func (n *Node) run() {
 	if n.deps.Layer != nil {
 		n.workers.Go(func() { n.replaceDeadLeader(n.ctx) })
 		n.workers.Go(func() { n.reportNoLeader(n.ctx) })
+		n.workers.Go(func() { n.watchBucket(n.ctx) })
 	}
 }
 
@@ -79,14 +80,14 @@ func (n *Node) followLeadership(ctx context.Context) {
 // lead starts a term in the background. The returned function ends the term and waits for that.
 func (n *Node) lead(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		n.leadTerm(ctx)
-	}()
+	var term sync.WaitGroup
+	term.Go(func() { n.leadTerm(ctx) })
+	if n.deps.LinksOf != nil {
+		term.Go(func() { n.makeWay(ctx) })
+	}
 	return func() {
 		cancel()
-		<-ended
+		term.Wait()
 	}
 }
 
@@ -123,7 +124,7 @@ func (n *Node) leadTerm(ctx context.Context) {
 
 func (n *Node) takeOver(ctx context.Context, term uint64) error {
 	n.setWaiting("waiting for the log to be applied")
-	if err := n.await(n.raft.Barrier(0)); err != nil {
+	if err := n.afterTransfer(func() hraft.Future { return n.raft.Barrier(0) }); err != nil {
 		return ErrNotLeader
 	}
 	if !n.entered {
@@ -189,11 +190,14 @@ func (n *Node) replaceable() bool { return n.ledTerm.Load() != 0 && n.several.Lo
 func (n *Node) checkTurn(ctx context.Context) (answered bool) {
 	ctx, cancel := context.WithTimeout(ctx, bucketTimeout)
 	defer cancel()
+	n.turnAsked.CompareAndSwap(0, int64(n.mono()))
 	err := n.turns.check(ctx)
 	if err == nil && n.identity.RaftID != "" { // a restore takes only the founder's turn
 		err = n.claim.checkNewer(ctx)
 	}
-	n.mayStillLead(err)
+	if n.mayStillLead(err); err == nil {
+		n.turnAsked.Store(0)
+	}
 	return err == nil
 }
 
@@ -268,7 +272,9 @@ func (n *Node) elect(term uint64, frozen bool) error {
 	if err != nil {
 		return err
 	}
-	if _, err := outcome(n.raft.Apply(entry, 0), n.await); errors.Is(err, ErrUnknownOutcome) {
+	var applied hraft.ApplyFuture
+	failed := n.afterTransfer(func() hraft.Future { applied = n.raft.Apply(entry, 0); return applied })
+	if _, err := outcome(applied, func(hraft.Future) error { return failed }); errors.Is(err, ErrUnknownOutcome) {
 		return ErrNotLeader // a new term has begun, or the log has failed and ended the node
 	} else if err != nil {
 		return err

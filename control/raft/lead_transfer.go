@@ -3,6 +3,7 @@ package raft
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -56,9 +57,6 @@ func (n *Node) explainTransfer(ctx context.Context, next hraft.Server, err error
 		goesOn = "an election decides who is next"
 	}
 	err = cmp.Or(err, context.Cause(ctx))
-	if n.JournalBehind() > 0 { // the barrier of the attempt may have waited, and not the other node
-		err = fmt.Errorf("%w. This node can't write its journal to the bucket in time, which can hold up a transfer", err)
-	}
 	return fmt.Errorf("hand over leadership to node %s: %w, and %s. The last attempt: %w", nodeOf(next.ID), context.Cause(ctx), goesOn, err)
 }
 
@@ -95,31 +93,59 @@ func (n *Node) successor(to string, attempt int) (hraft.Server, error) {
 
 // transferTo asks raft once to make another node the leader. It returns nil if this one no longer leads.
 func (n *Node) transferTo(ctx context.Context, next hraft.Server) (err error) {
-	// Proposals already in the log are answered here. All others are refused, and its callers ask the next leader.
-	term := n.ledTerm.Load()
-	if term == 0 {
-		return ErrNotLeader
+	// Proposals already in the log are answered here. All others are refused, and their callers ask the next leader.
+	if term := n.ledTerm.Load(); term != 0 {
+		n.proposer.stop()
+		defer func() {
+			if err != nil && n.ledTerm.Load() == term {
+				n.proposer.start(term)
+			}
+		}()
+		if err := n.awaitAnswers(ctx); err != nil {
+			return err
+		}
 	}
-	n.proposer.stop()
-	defer func() {
-		if err != nil && n.ledTerm.Load() == term {
-			n.proposer.start(term)
-		}
-	}()
+	if ctx.Err() != nil { // the caller is told that this node stays leader
+		return context.Cause(ctx)
+	}
 	done := make(chan error, 1)
-	go func() {
-		// The barrier may wait for the journal until long after the caller was told that this node stays leader.
-		err := cmp.Or(n.await(n.raft.Barrier(changeTimeout)), context.Cause(ctx))
-		if err == nil {
-			err = n.await(n.raft.LeadershipTransferToServer(next.ID, next.Address))
-		}
-		done <- err
-	}()
+	go func() { done <- n.await(n.raft.LeadershipTransferToServer(next.ID, next.Address)) }()
 	select {
 	case err = <-done:
 		return err
 	case <-ctx.Done():
 		return context.Cause(ctx)
+	}
+}
+
+// awaitAnswers waits until the entries in the log are applied, unless they wait for a stalled journal. Then the next leader stores them, and
+// their callers learn only that the outcome is unknown.
+func (n *Node) awaitAnswers(ctx context.Context) error {
+	if n.JournalBehind() > 0 {
+		return nil // each barrier would stay in raft's queue for the state machine, and raft hangs when that is full
+	}
+	applied := make(chan error, 1)
+	go func() { applied <- n.await(n.raft.Barrier(changeTimeout)) }()
+	for n.JournalBehind() == 0 {
+		select {
+		case err := <-applied:
+			return err
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-time.After(linksInterval):
+		}
+	}
+	return nil
+}
+
+// afterTransfer waits for a step with which a term begins, and repeats it while raft refuses it because of a transfer. If that transfer
+// fails, this node must still begin to serve.
+func (n *Node) afterTransfer(step func() hraft.Future) error {
+	for {
+		if err := n.await(step()); !errors.Is(err, hraft.ErrLeadershipTransferInProgress) {
+			return err
+		}
+		n.pause(n.ctx, commitTimeout)
 	}
 }
 

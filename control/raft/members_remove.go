@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -27,7 +28,7 @@ func (n *Node) Remove(ctx context.Context, node string) error {
 	}
 	n.changing.Lock()
 	defer n.changing.Unlock()
-	found := false
+	found := n.knows(node) // the last leader may have handed over between the two steps
 	for _, s := range servers {
 		if nodeOf(s.ID) == node {
 			found = true
@@ -39,9 +40,16 @@ func (n *Node) Remove(ctx context.Context, node string) error {
 	if !found {
 		return fmt.Errorf("%w: the cluster has no node %s", ErrRefused, node)
 	}
-	if _, err := n.Propose(ctx, announcement(&controlpb.AnnounceNodeCommand{Node: node, Gone: true})); err != nil {
+	// If the term ends while the entry waits for the journal, it is committed and applied all the same.
+	if _, err := n.Propose(ctx, announcement(&controlpb.AnnounceNodeCommand{Node: node, Gone: true})); err != nil && n.knows(node) {
 		return fmt.Errorf("forget node %s: %w", node, err)
 	}
 	n.log.Info("a node was removed", "node", node)
 	return nil
+}
+
+// knows reports whether the state has the rules of a node.
+func (n *Node) knows(node string) (known bool) {
+	n.machine.read(func(s *control.State) { _, known = s.NodeRules(node) })
+	return known
 }

@@ -51,6 +51,8 @@ type Deps struct {
 	Remembered func(ctx context.Context, own Identity, others []Peer) uint64
 	// OthersHearLeader asks the other nodes whether one of them hears from a leader. It may be nil.
 	OthersHearLeader func(ctx context.Context) bool
+	// LinksOf returns what Links returns at another node, or the zero value. If it is nil, a leader never hands over by itself.
+	LinksOf func(ctx context.Context, node string) quorum.Links
 	// Waiting is called when the node starts waiting for something, so that callers can show what Open is waiting for. It may be nil.
 	Waiting func(what string)
 	// SecondClock confirms the wall clock at an election. If it is nil, the node asks the Store for its time.
@@ -103,6 +105,9 @@ type Node struct {
 	journal       atomic.Pointer[journal.Writer] // nil: this node doesn't lead
 	keptSecrets   atomic.Bool                    // the journal has a snapshot with this process's secrets; used only by writeStates
 	catchUp       *journal.Writer                // must store everything before the term starts; nil: no need to wait
+
+	turnAsked   atomic.Int64 // since when checks of the turns have had no answer, by mono; 0: the last one had
+	lacksBucket atomic.Bool  // the last test of the bucket has failed
 
 	ledTerm atomic.Uint64 // the term in which this node leads, after the barrier; 0: it does not lead
 	waiting atomic.Pointer[string]

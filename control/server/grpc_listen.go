@@ -159,14 +159,17 @@ func (c *countedConn) belongsTo(binding string) {
 	if c == nil {
 		return
 	}
-	c.known.Do(func() {
-		c.listener.mu.Lock()
-		defer c.listener.mu.Unlock()
-		if c.place != nil {
-			c.listener.remove(c)
-			c.listener.add(c, holder{known: true, name: binding})
-		}
-	})
+	c.known.Do(func() { c.countFor(holder{known: true, name: binding}) })
+}
+
+// countFor changes the holder of an open connection.
+func (c *countedConn) countFor(h holder) {
+	c.listener.mu.Lock()
+	defer c.listener.mu.Unlock()
+	if c.place != nil {
+		c.listener.remove(c)
+		c.listener.add(c, h)
+	}
 }
 
 // countedAddr links a call to its connection, because gRPC passes on only the addresses.

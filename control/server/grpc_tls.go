@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -12,6 +13,8 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/peer"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // tlsRecord is the first byte of a TLS handshake. HTTP/2 in plain text begins with P.
@@ -22,18 +25,24 @@ type transport struct {
 	credentials.TransportCredentials      // TLS
 	plain                            bool // also from other machines
 	layer                            *nodeLayer
+	relay                            func(net.Conn) error // takes over a connection that is meant for the leader
 }
 
 // newTransport accepts any client certificate if the client has its key. The login checks who signed it. Connections with
-// raft's messages go to the layer, which has rules of its own.
-func newTransport(certificate func() (*tls.Certificate, error), layer *nodeLayer, plain bool) credentials.TransportCredentials {
-	return &transport{plain: plain, layer: layer, TransportCredentials: credentials.NewTLS(&tls.Config{
+// raft's messages go to the layer, which has rules of its own. Those rules also say who may pass a caller's connection on.
+func newTransport(certificate func() (*tls.Certificate, error), layer *nodeLayer, relay func(net.Conn) error, plain bool) *transport {
+	relayed := layer.config.Clone()
+	relayed.NextProtos = []string{relayProtocol}
+	return &transport{plain: plain, layer: layer, relay: relay, TransportCredentials: credentials.NewTLS(&tls.Config{
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			if err := layer.wants(hello.SupportedProtos); err != nil {
 				return nil, err
 			}
 			if slices.Contains(hello.SupportedProtos, raftProtocol) {
 				return layer.config, nil
+			}
+			if slices.Contains(hello.SupportedProtos, relayProtocol) {
+				return relayed, nil
 			}
 			return nil, nil // all other callers get the default configuration
 		},
@@ -58,24 +67,42 @@ func (t *transport) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthIn
 		return nil, nil, err
 	}
 	_, outside := conn.RemoteAddr().(externalAddr)
+	_, relayed := conn.(relayedConn)
 	conn = &peekedConn{Conn: conn, first: first[:]}
 	switch {
 	case first[0] == tlsRecord:
-		secure, info, err := t.TransportCredentials.ServerHandshake(conn)
-		if about, ok := info.(credentials.TLSInfo); err == nil && ok && about.State.NegotiatedProtocol == raftProtocol {
-			go t.layer.take(secure)
-			return nil, nil, credentials.ErrConnDispatched
-		}
-		return secure, info, err
+		return t.secureHandshake(conn)
+	case first[0] == controlpb.RelayRequest[0] && !relayed: // a connection is passed on once, so it can't go round in circles
+		return nil, nil, cmp.Or(t.relay(conn), credentials.ErrConnDispatched)
 	case t.plain || !outside:
 		return insecure.NewCredentials().ServerHandshake(conn)
 	}
 	return nil, nil, errPlain
 }
 
+func (t *transport) secureHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	secure, info, err := t.TransportCredentials.ServerHandshake(conn)
+	about, ok := info.(credentials.TLSInfo)
+	if err != nil || !ok {
+		return secure, info, err
+	}
+	switch about.State.NegotiatedProtocol {
+	case raftProtocol:
+		go t.layer.take(secure)
+		return nil, nil, credentials.ErrConnDispatched
+	case relayProtocol: // the certificate is the node's, and says nothing about the caller
+		caller, err := acceptRelayed(secure, about.State)
+		if err != nil {
+			return nil, nil, err
+		}
+		return t.ServerHandshake(caller)
+	}
+	return secure, info, nil
+}
+
 // Clone implements credentials.TransportCredentials.
 func (t *transport) Clone() credentials.TransportCredentials {
-	return &transport{t.TransportCredentials.Clone(), t.plain, t.layer}
+	return &transport{t.TransportCredentials.Clone(), t.plain, t.layer, t.relay}
 }
 
 // peekedConn is a connection whose first byte was read ahead. Only one goroutine may read it.

@@ -84,6 +84,9 @@ func (s *service) collectNodes() {
 func (s *service) nameNodes(ctx context.Context) {
 	trailer := metadata.Pairs(controlpb.ClusterTrailer, s.node.Identity().ClusterID)
 	trailer.Append(controlpb.NodesTrailer, s.controlNodes.Load().GetAddresses()...)
+	if s.offersRelay() {
+		trailer.Set(controlpb.RelayTrailer, "1")
+	}
 	if err := grpc.SetTrailer(ctx, trailer); err != nil {
 		s.log.Debug("cannot send trailer", "method", "Begin", "error", err)
 	}

@@ -35,20 +35,20 @@ func (s *service) keepContact(ctx context.Context) {
 		if s.term.Load() != nil || s.node.Following() {
 			last = time.Now()
 		}
-		alive := quorum.Informed(time.Since(last))
+		alive, leading := quorum.Informed(time.Since(last)), s.term.Load()
 		if s.config.Raft.JournalSync { // after an election, followers can apply entries that the journal lacks
-			alive = s.term.Load() != nil
+			alive = leading != nil && leading.ctx.Err() == nil
 		}
-		s.contact.mu.Lock()
-		known := s.contact.current != nil
-		s.contact.mu.Unlock()
-		if alive != known {
-			if alive {
-				within, cancel := context.WithCancel(ctx)
-				s.contact.set(&term{ctx: within}, cancel)
-			} else {
-				s.contact.set(nil, nil)
-			}
+		switch known, _ := s.informed(); {
+		case !alive:
+			s.contact.set(nil, nil)
+		case known != nil && known.ctx.Err() == nil:
+		case s.config.Raft.JournalSync: // a leader that hands over during a stall applies such entries at once, so the next tick is too late
+			within, cancel := context.WithCancel(leading.ctx)
+			s.contact.set(&term{ctx: within}, cancel)
+		default:
+			within, cancel := context.WithCancel(ctx)
+			s.contact.set(&term{ctx: within}, cancel)
 		}
 		select {
 		case <-ctx.Done():

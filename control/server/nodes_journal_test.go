@@ -8,7 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -155,24 +154,15 @@ func TestFailedTransferDoesNotHappenLater(t *testing.T) {
 	v.ready("1", "2", "3")
 	leader := v.leader()
 	n := v.nodes[leader].raft
-	enqueue := func(share string) {
-		last := n.Report().Last
-		if _, err := n.EnqueueFor("", createShare(share)); err != nil {
-			t.Fatal(err)
-		}
-		eventually.True(t, "the leader stores an entry", func() bool { return n.Report().Last > last })
-	}
 	bucket.Lock()
 	resume := sync.OnceFunc(bucket.Unlock)
 	defer resume()
-	enqueue("first")
-	eventually.True(t, "the journal is behind", func() bool { return n.JournalBehind() > 0 })
-	enqueue("waits")
+	v.stall(leader)
 
-	brief, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	over, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
-	if err := n.Transfer(brief, ""); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "deadline exceeded. This node can't write its journal") {
-		t.Errorf("a transfer during the stall ends with %v", err)
+	if err := n.Transfer(over, ""); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "stays leader") {
+		t.Errorf("a transfer without any time ends with %v", err)
 	}
 	resume()
 	for i := range 5 {

@@ -126,6 +126,9 @@ func (s *service) meet(ctx context.Context, m raft.Member, due []*controlpb.DueC
 		s.log.Debug("another control node does not answer", "node", m.ID, "address", m.Address, "error", err)
 		return
 	}
+	if m.Leader {
+		s.relays.leaderAnswered()
+	}
 	s.node.Remembers(m.ID, lengthIn(answer))
 	if answer.GetGone() {
 		s.node.Fail(fmt.Errorf("node %s was removed from the cluster, or another machine has taken its place: delete data directory %s, or give this node another id", s.node.Identity().Node, s.config.Raft.Dir))

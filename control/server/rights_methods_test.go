@@ -59,7 +59,7 @@ func decisions(w *partners) map[string]decision {
 		"Membership/Login": {}, "Membership/EndSession": {}, "Membership/BucketToken": {},
 		"Membership/Heartbeat": {nobody, &controlpb.HeartbeatRequest{Session: w.agents["lab"].grant.Session}},
 		"Jobs/Lease":           {}, "Jobs/Report": {}, "Jobs/Finish": {}, "Jobs/Unchecked": {}, "Jobs/Checked": {nobody, &controlpb.CheckedRequest{Share: "orders"}},
-		"Nodes/Meet": {}, "Nodes/Confirm": {}, "Nodes/Invite": {}, "Nodes/RemoveNode": {}, "Nodes/Transfer": {},
+		"Nodes/Meet": {}, "Nodes/Confirm": {}, "Nodes/TestLinks": {}, "Nodes/Invite": {}, "Nodes/RemoveNode": {}, "Nodes/Transfer": {},
 		"Status/ConfirmClock": {}, "Status/Backup": {}, "Walls/Skip": {},
 		"Rights/SignOn": {}, "Rights/SignOut": {}, // only with a token from a sign-on
 

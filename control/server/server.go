@@ -81,6 +81,7 @@ type service struct {
 	peers   *peers
 	members *certs.Holder // checks the certificates of other control nodes
 	contact contact
+	relays  relays
 	once    once
 	unseal  func(ctx context.Context, clusterID string, sealed []byte) ([]byte, error)
 

@@ -178,6 +178,7 @@ func (n *Node) start(ctx context.Context, c Config, d Deps) (err error) {
 		Cluster: c.Cluster, Store: d.Store, Bucket: c.BucketURL, SecondClock: d.SecondClock, Wall: d.Wall, Logger: d.Logger, Registerer: d.Registerer,
 		Applied: s.applied, Restored: s.hub.Lose, Secrets: s.secrets,
 		Layer: s.layer, Join: s.joinCluster, Lengths: s.remembered, OthersHearLeader: s.othersHearLeader, Waiting: s.waiting,
+		LinksOf: s.linksOf,
 		Elected: func(term context.Context) {
 			n.terms.Go(func() {
 				<-s.opened
@@ -201,7 +202,7 @@ func (n *Node) start(ctx context.Context, c Config, d Deps) (err error) {
 		d.Registerer.Register(sharingMetrics{s}), d.Registerer.Register(schemaMetrics{s}), d.Registerer.Register(s.certificates)); err != nil {
 		return errors.Join(fmt.Errorf("register metrics: %w", err), s.node.Close())
 	}
-	n.grpc = newGRPC(c, s, newTransport(certificate, s.layer, c.Insecure))
+	n.grpc = newGRPC(c, s, newTransport(certificate, s.layer, s.relay, c.Insecure))
 	for _, l := range n.listeners() {
 		n.serving.Go(func() {
 			err := n.grpc.Serve(limitConnections(markExternal(l), c.Connections))

@@ -1,0 +1,43 @@
+package server
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
+)
+
+// TestLinks tells the leader whether this node has the links to take over.
+func (s *service) TestLinks(ctx context.Context, _ *controlpb.TestLinksRequest) (*controlpb.TestLinksResponse, error) {
+	if _, err := s.memberOf(ctx); err != nil {
+		return nil, err
+	}
+	node, ok := s.node.controlLog.(*raft.Node)
+	if !ok {
+		return nil, fmt.Errorf("%w: a diskless node decides by itself when it takes over", errInvalid)
+	}
+	l := node.Links(ctx)
+	return &controlpb.TestLinksResponse{Bucket: l.Bucket, Reaches: l.Reaches, Reached: l.Reached}, nil
+}
+
+// linksOf implements raft.Deps.LinksOf.
+func (s *service) linksOf(ctx context.Context, node string) quorum.Links {
+	select {
+	case <-s.opened: // raft may ask as soon as it runs
+	case <-ctx.Done():
+		return quorum.Links{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, quorum.CompareInterval+peerTimeout/2)
+	defer cancel()
+	var answer *controlpb.TestLinksResponse
+	there, err := s.peers.node(node)
+	if err == nil {
+		answer, err = there.TestLinks(ctx, &controlpb.TestLinksRequest{})
+	}
+	if err != nil {
+		s.log.Debug("another control node does not say which of its links work", "node", node, "error", err)
+	}
+	return quorum.Links{Bucket: answer.GetBucket(), Reaches: answer.GetReaches(), Reached: answer.GetReached()}
+}
