@@ -103,7 +103,7 @@ func (a *access) explain(ctx context.Context, key string, denied error) error {
 	switch err := a.readCanary(ctx); {
 	case errors.Is(err, objstore.ErrDenied):
 		a.deny(denied)
-	case canary.Refused(denied): // others may be readable, so the share stays in service. Package failing reports it
+	case readRefused(denied): // others may be readable, so the share stays in service. Package failing reports it
 	case errors.Is(err, canary.ErrUnmarked) && !canary.Hidden(denied): // older workers write no probe
 		return fmt.Errorf("%w; the object may be missing instead, because %w", denied, err)
 	case err == nil, errors.Is(err, canary.ErrUnmarked):
@@ -112,6 +112,9 @@ func (a *access) explain(ctx context.Context, key string, denied error) error {
 	}
 	return denied
 }
+
+// readRefused reports whether a denial can't be the store's way to hide a missing object.
+func readRefused(denial error) bool { return canary.Refused(denial) || objstore.Explained(denial) }
 
 // readCanary reads the canary, unless it did so within canaryFresh.
 func (a *access) readCanary(ctx context.Context) error {

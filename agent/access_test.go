@@ -24,6 +24,7 @@ type deniedStore struct {
 	denied        map[string]bool // by key
 	all           bool
 	cause, hidden error // of a denied read, and of a missing object
+	explained     bool  // of a denied read
 	gets          map[string]int
 }
 
@@ -33,7 +34,7 @@ func (s *deniedStore) GetRange(ctx context.Context, key string, position, length
 	denied := s.all || s.denied[key]
 	s.mu.Unlock()
 	if denied {
-		return nil, &objstore.Error{Op: "get", Name: key, Class: objstore.ErrDenied, Cause: s.cause}
+		return nil, &objstore.Error{Op: "get", Name: key, Class: objstore.ErrDenied, Cause: s.cause, Explained: s.explained}
 	}
 	b, err := s.Store.GetRange(ctx, key, position, length)
 	if errors.Is(err, objstore.ErrNotFound) { // as S3 answers who may not list
@@ -138,7 +139,7 @@ func TestADenialIsNoMissingObject(t *testing.T) {
 		encrypted, marked, probed, bare bool
 		denied                          []string
 		cause, hidden, want             error
-		shareDenied                     bool
+		explained, shareDenied          bool
 	}{
 		"missing, with a marker":             {marked: true, want: objstore.ErrNotFound},
 		"missing, with a probe":              {encrypted: true, probed: true, want: objstore.ErrNotFound},
@@ -149,11 +150,20 @@ func TestADenialIsNoMissingObject(t *testing.T) {
 		"the key denies, unmarked":           {encrypted: true, denied: []string{record}, cause: byKMS, want: objstore.ErrDenied},
 		"one object has another key":         {marked: true, denied: []string{record}, cause: byKMS, want: objstore.ErrDenied},
 		"a new key denies":                   {encrypted: true, marked: true, probed: true, denied: []string{probe, record}, cause: byKMS, want: objstore.ErrDenied, shareDenied: true},
-		"the marker has an old key":          {encrypted: true, marked: true, probed: true, denied: []string{marker}, cause: byKMS, want: objstore.ErrNotFound},
+		"the key is disabled": {
+			encrypted: true, probed: true, denied: []string{probe, record}, cause: objstore.ErrKey, explained: true,
+			want: objstore.ErrDenied, shareDenied: true,
+		},
+		"an earlier key is disabled": {
+			encrypted: true, probed: true, denied: []string{record}, cause: objstore.ErrKey, explained: true, want: objstore.ErrDenied,
+		},
+		"one object is archived":    {marked: true, denied: []string{record}, explained: true, want: objstore.ErrDenied},
+		"the marker has an old key": {encrypted: true, marked: true, probed: true, denied: []string{marker}, cause: byKMS, want: objstore.ErrNotFound},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := &deniedStore{Store: memstore.Open(t.Name()), denied: map[string]bool{}, gets: map[string]int{}, cause: c.cause, hidden: c.hidden}
+				s.explained = c.explained
 				for key, there := range map[string]bool{CanaryKey("c"): !c.bare, marker: c.marked, probe: c.probed, record: slices.Contains(c.denied, record)} {
 					if body := [][]byte{[]byte(policy.CanaryBody("c"))}; there {
 						if err := s.PutNew(t.Context(), key, body, objstore.Sum(body)); err != nil {

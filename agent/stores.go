@@ -16,7 +16,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/failing"
 	"github.com/isthmusdata/isthmus/internal/objstore/metered"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
-	"github.com/isthmusdata/isthmus/internal/segment/canary"
 	"github.com/isthmusdata/isthmus/jobs"
 	"github.com/isthmusdata/isthmus/produce"
 )
@@ -228,7 +227,7 @@ func (s *stores) openShare(ctx context.Context, share client.Share, role client.
 	watched := watchBucket(s.Life, bucket, s.Spawn, func(unreachable bool) { s.Unreachable(share.Name, unreachable) })
 	measured := metered.New(watched, s.metrics).For(s.Meter.Share(share.Name))
 	counted := failing.Watch(measured, failing.Options{
-		Life: life, Spawn: s.Spawn, Refused: canary.Refused, Notify: func(reason string) { s.Failing(share.Name, role.Role, reason) },
+		Life: life, Spawn: s.Spawn, Refused: readRefused, Notify: func(reason string) { s.Failing(share.Name, role.Role, reason) },
 		ProbeKey: func() string { return probeKey(s.Cluster, s.Agent) },
 		Denials:  role.Role == "jobs", // access reports those of the other roles
 	})

@@ -336,7 +336,7 @@ func (w *fixture) GetRange(ctx context.Context, key string, position, length int
 		return nil, fmt.Errorf("get %s: %w", key, objstore.ErrNotFound)
 	}
 	if position < 0 || position+length > int64(len(body)) {
-		return nil, fmt.Errorf("get %s: %w", key, objstore.ErrInvalid)
+		return nil, objstore.Invalid("get", key, objstore.ErrShort)
 	}
 	data := objstore.Room(ctx, length)
 	copy(data, body[position:])

@@ -26,12 +26,12 @@ type readError struct {
 
 func (e *readError) Unwrap() error { return e.error }
 
-// faultOf returns the fault of the object that an error implies. Denied access or an outage implies none.
+// faultOf returns the fault of the object that an error proves. Denied access, an outage or an unknown refusal proves none.
 func faultOf(err error) segment.Fault {
 	switch {
 	case errors.Is(err, objstore.ErrNotFound):
 		return segment.Missing
-	case errors.Is(err, objstore.ErrInvalid): // stores refuse a range that ends past the end of the object
+	case errors.Is(err, objstore.ErrShort):
 		return segment.Short
 	case errors.Is(err, segment.ErrFormat):
 		return segment.Damaged

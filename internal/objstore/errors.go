@@ -14,6 +14,16 @@ type Error struct {
 	Class error  // one of the Err variables; nil if the context ended before anything was sent
 	Cause error  // may be nil
 	Try   string // advice; may be empty
+
+	// Explained marks a denial that has another reason than a lack of permission, such as a disabled key or expired credentials.
+	Explained bool
+}
+
+// Explained reports whether err is a denial with a reason of its own. Stores may hide a missing object behind a lack of permission,
+// but not behind such a denial.
+func Explained(err error) bool {
+	var e *Error
+	return errors.As(err, &e) && e.Explained
 }
 
 func (e *Error) Error() string {

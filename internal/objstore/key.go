@@ -73,14 +73,14 @@ func ClipRange(position, length, size int64) (int64, error) {
 	if length < 0 {
 		switch {
 		case position > size || (position == size && size > 0):
-			return 0, fmt.Errorf("range begins at %d, but the object has %d bytes", position, size)
+			return 0, fmt.Errorf("%w: the range begins at %d, but it has %d bytes", ErrShort, position, size)
 		case size-position > MaxWhole:
 			return 0, fmt.Errorf("rest of the object has %d bytes, more than %d", size-position, MaxWhole)
 		}
 		return size - position, nil
 	}
 	if position > size || length > size-position {
-		return 0, fmt.Errorf("range %d+%d reaches past the object's %d bytes", position, length, size)
+		return 0, fmt.Errorf("%w: range %d+%d reaches past its %d bytes", ErrShort, position, length, size)
 	}
 	return length, nil
 }

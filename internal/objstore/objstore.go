@@ -12,7 +12,7 @@ import (
 var (
 	// ErrExists means that there is already an object under the key.
 	ErrExists = errors.New("object already exists")
-	// ErrNotFound means that there is no such object.
+	// ErrNotFound means that the store says that there is no such object.
 	ErrNotFound = errors.New("object not found")
 	// ErrNoBucket means that there is no such bucket or folder.
 	ErrNoBucket = errors.New("bucket not found")
@@ -21,6 +21,8 @@ var (
 	// ErrPermission means that the store knows the caller, and that a permission is missing. The error also wraps ErrDenied.
 	// Only the stores for Google and Azure return it.
 	ErrPermission = errors.New("missing permission")
+	// ErrKey means that the store can't use the encryption key, for example because it is disabled. The error also wraps ErrDenied.
+	ErrKey = errors.New("the encryption key can't be used")
 	// ErrThrottled means that the store gets too many requests. The request was not carried out.
 	ErrThrottled = errors.New("throttled by the store")
 	// ErrUnknownOutcome means that the request may have been carried out, or may be carried out later.
@@ -30,8 +32,11 @@ var (
 	// ErrConflict means that there was another write of the key at the same time. The error also wraps ErrUnavailable.
 	ErrConflict = errors.New("conflicting write")
 	// ErrInvalid means that the request can never succeed, for example because of a bad key or a range outside of the
-	// object. If the store doesn't support the request, the error also wraps errors.ErrUnsupported.
+	// object. If the store doesn't support the request, the error also wraps errors.ErrUnsupported. Refusals that the store doesn't
+	// recognize have this class too, so it says nothing about the object.
 	ErrInvalid = errors.New("invalid request")
+	// ErrShort means that the store has found the object, and that it ends before the range does. The error also wraps ErrInvalid.
+	ErrShort = errors.New("the object is too short")
 )
 
 // Putter stores new objects.
@@ -46,7 +51,7 @@ type Putter interface {
 // Getter reads ranges of objects.
 type Getter interface {
 	// GetRange reads length bytes from position, into a new slice or the buffer from Lend. It returns all of them or an
-	// error. A length of 0 or above MaxWhole is ErrInvalid, and so is a range that ends after the object. With length <
+	// error. A length of 0 or above MaxWhole is ErrInvalid, and a range that ends after the object ErrShort. With length <
 	// 0 it reads to the end of the object, if that is at most MaxWhole bytes. There must be at least one, unless the
 	// object is empty.
 	GetRange(ctx context.Context, key string, position, length int64) ([]byte, error)

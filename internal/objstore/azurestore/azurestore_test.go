@@ -88,7 +88,9 @@ func TestAnswersAreClassified(t *testing.T) {
 		{409, "ContainerBeingDeleted", objstore.ErrNoBucket, objstore.ErrNoBucket},
 		{404, "ContainerNotFound", objstore.ErrNoBucket, objstore.ErrNoBucket},
 		{404, "BlobNotFound", objstore.ErrNotFound, objstore.ErrNotFound},
-		{404, "", objstore.ErrNoBucket, objstore.ErrNotFound},
+		{404, "", objstore.ErrNoBucket, objstore.ErrUnavailable},
+		{404, "ResourceNotFound", objstore.ErrNoBucket, objstore.ErrUnavailable},
+		{403, "KeyVaultEncryptionKeyNotFound", objstore.ErrDenied, objstore.ErrDenied},
 		{401, "InvalidAuthenticationInfo", objstore.ErrDenied, objstore.ErrDenied},
 		{403, "AuthenticationFailed", objstore.ErrDenied, objstore.ErrDenied},
 		{403, "AuthorizationPermissionMismatch", objstore.ErrDenied, objstore.ErrDenied},
@@ -122,6 +124,11 @@ func TestAnswersAreClassified(t *testing.T) {
 			_, err = s.GetRange(t.Context(), "k", 0, 5)
 			if !errors.Is(err, c.read) || objstore.Class(err) != objstore.Class(c.read) || errors.Is(err, objstore.ErrPermission) != (c.code == "AuthorizationPermissionMismatch") {
 				t.Errorf("get: got %v, want %v", err, c.read)
+			}
+			explained := errors.Is(c.read, objstore.ErrDenied) && c.code != "AuthorizationPermissionMismatch"
+			if errors.Is(err, objstore.ErrShort) != (c.status == 416) || objstore.Explained(err) != explained ||
+				errors.Is(err, objstore.ErrKey) != strings.HasPrefix(c.code, "KeyVault") {
+				t.Errorf("get: got %v, explained: %t", err, objstore.Explained(err))
 			}
 		})
 	}

@@ -17,6 +17,7 @@ import (
 const (
 	tryContainer = "create the container, or check its name, account and endpoint"
 	tryDenied    = "give your identity the role Storage Blob Data Contributor at the container (az login, az role assignment list)"
+	tryKey       = "check the state of the account's key in Key Vault, and that the account may use it"
 	tryConnect   = "check the account's name, the endpoint, DNS and firewall rules"
 	tryTrust     = "set the server's CA with ?ca=FILE"
 	tryKeys      = "set AZURE_CLIENT_ID, AZURE_TENANT_ID and AZURE_CLIENT_SECRET, run az login, or attach a managed identity"
@@ -39,6 +40,12 @@ func (r request) failed(ctx context.Context, err error) error {
 	}
 	e := &objstore.Error{Op: r.Op, Name: r.Name, Cause: remote.Plain(shorten(answer))}
 	e.Try, e.Class = r.answered(bloberror.Code(answer.ErrorCode), answer.StatusCode)
+	if e.Try == tryKey {
+		e.Cause = fmt.Errorf("%w: %w", objstore.ErrKey, e.Cause)
+	}
+	if answer.StatusCode == http.StatusRequestedRangeNotSatisfiable {
+		e.Cause = fmt.Errorf("%w: %w", objstore.ErrShort, e.Cause)
+	}
 	if errors.Is(e.Class, objstore.ErrDenied) && answer.RawResponse != nil {
 		e.Try = remote.DeniedAdvice(answer.RawResponse.Header.Get("Date"), e.Try)
 	}
@@ -48,6 +55,7 @@ func (r request) failed(ctx context.Context, err error) error {
 	if bloberror.Code(answer.ErrorCode) == bloberror.AuthorizationPermissionMismatch {
 		e.Cause = fmt.Errorf("%w: %w", objstore.ErrPermission, e.Cause)
 	}
+	e.Explained = errors.Is(e.Class, objstore.ErrDenied) && !errors.Is(e.Cause, objstore.ErrPermission)
 	return e
 }
 
@@ -67,7 +75,7 @@ func (r request) answered(code bloberror.Code, status int) (try string, class er
 	switch code {
 	case bloberror.ContainerNotFound, bloberror.ContainerBeingDeleted, bloberror.ContainerDisabled:
 		return tryContainer, objstore.ErrNoBucket
-	case bloberror.BlobNotFound, bloberror.ResourceNotFound:
+	case bloberror.BlobNotFound:
 		return "", objstore.ErrNotFound
 	case bloberror.BlobAlreadyExists, bloberror.ConditionNotMet, bloberror.UnauthorizedBlobOverwrite:
 		return "", objstore.ErrExists
@@ -75,6 +83,9 @@ func (r request) answered(code bloberror.Code, status int) (try string, class er
 		return "", objstore.ErrThrottled
 	case bloberror.AuthenticationFailed:
 		return tryKeys, objstore.ErrDenied
+	}
+	if strings.HasPrefix(string(code), "KeyVault") && status < 500 {
+		return tryKey, objstore.ErrDenied
 	}
 	switch status {
 	case http.StatusPreconditionFailed:
@@ -85,7 +96,7 @@ func (r request) answered(code bloberror.Code, status int) (try string, class er
 		if r.Op == "put" || r.Op == "multipart" || r.Op == "list" {
 			return tryContainer, objstore.ErrNoBucket
 		}
-		return "", objstore.ErrNotFound
+		return tryConnect, objstore.ErrUnavailable // only BlobNotFound proves that the blob is missing
 	case http.StatusUnauthorized, http.StatusForbidden:
 		return tryDenied, objstore.ErrDenied
 	case http.StatusTooManyRequests, http.StatusServiceUnavailable:

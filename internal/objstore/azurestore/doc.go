@@ -12,11 +12,12 @@
 // Error classes by status, unless the error code says more:
 //
 //	409, 412  ErrExists if there is a blob (BlobAlreadyExists, ConditionNotMet), otherwise ErrUnavailable with ErrConflict
-//	404       ErrNotFound or ErrNoBucket
+//	404       ErrNotFound for BlobNotFound, otherwise ErrNoBucket or ErrUnavailable
 //	401, 403  ErrDenied, with ErrPermission for AuthorizationPermissionMismatch. ErrExists if the caller may create blobs, but
 //	          not replace them (UnauthorizedBlobOverwrite)
 //	429, 503  ErrThrottled
-//	4xx       ErrInvalid
+//	416       ErrInvalid with ErrShort
+//	4xx       ErrDenied with ErrKey if the code is one of Key Vault, otherwise ErrInvalid
 //
 // If the service refuses a shared access signature, the store gets another one and sends the request again, at most once a minute.
 //

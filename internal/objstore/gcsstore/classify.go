@@ -16,6 +16,7 @@ import (
 const (
 	tryBucket  = "create the bucket, or check its name and endpoint"
 	tryDenied  = "check the bucket's IAM policy and your identity (gcloud auth list)"
+	tryKey     = "check the state of the bucket's key in Cloud KMS, and that the service agent of Cloud Storage may use it"
 	tryConnect = "check the endpoint, DNS and firewall rules"
 	tryTrust   = "set the server's CA with ?ca=FILE"
 	tryKeys    = "set GOOGLE_APPLICATION_CREDENTIALS to a key file, run gcloud auth application-default login, or attach a service account"
@@ -81,26 +82,42 @@ func (r request) failed(ctx context.Context, err error) error {
 	}
 	e := &objstore.Error{Op: r.Op, Name: r.Name, Cause: a}
 	e.Try, e.Class = r.answered(a)
-	if errors.Is(e.Class, objstore.ErrDenied) {
-		e.Try = remote.DeniedAdvice(a.date, e.Try)
-	}
-	if errors.Is(e.Class, objstore.ErrUnavailable) && a.status == http.StatusConflict {
+	switch {
+	case e.Try == tryKey:
+		e.Cause = fmt.Errorf("%w: %w", objstore.ErrKey, a)
+	case a.status == http.StatusRequestedRangeNotSatisfiable:
+		e.Cause = fmt.Errorf("%w: %w", objstore.ErrShort, a)
+	case errors.Is(e.Class, objstore.ErrUnavailable) && a.status == http.StatusConflict:
 		e.Cause = fmt.Errorf("%w: %w", objstore.ErrConflict, a)
-	}
-	if errors.Is(e.Class, objstore.ErrDenied) && a.status == http.StatusForbidden && strings.Contains(a.message, "storage.objects.") {
+	case errors.Is(e.Class, objstore.ErrDenied) && a.status == http.StatusForbidden && strings.Contains(a.message, "storage.objects."):
 		e.Cause = fmt.Errorf("%w: %w", objstore.ErrPermission, a) // other reasons don't name a permission
+	}
+	if errors.Is(e.Class, objstore.ErrDenied) {
+		e.Try, e.Explained = remote.DeniedAdvice(a.date, e.Try), !errors.Is(e.Cause, objstore.ErrPermission)
 	}
 	return e
 }
 
+// blamesKey reports whether the server refuses a request because of an encryption key. Downloads have only a message.
+func (a *answer) blamesKey() bool {
+	refuses := a.status == http.StatusBadRequest || a.status == http.StatusForbidden
+	return refuses && (strings.HasPrefix(a.reason, "cloudKms") || strings.Contains(a.message, "Cloud KMS"))
+}
+
 // answered classifies an error status, by its reason if that is more specific.
 func (r request) answered(a *answer) (try string, class error) {
+	if a.blamesKey() {
+		return tryKey, objstore.ErrDenied
+	}
 	switch a.status {
 	case http.StatusPreconditionFailed:
 		return "", objstore.ErrExists
 	case http.StatusNotFound:
 		if r.Op == "put" || r.Op == "multipart" || r.Op == "list" || strings.Contains(a.message, "bucket does not exist") {
 			return tryBucket, objstore.ErrNoBucket
+		}
+		if a.reason == "" && a.message == "" { // the page of a proxy
+			return tryConnect, objstore.ErrUnavailable
 		}
 		return "", objstore.ErrNotFound
 	case http.StatusUnauthorized:

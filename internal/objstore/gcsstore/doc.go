@@ -14,12 +14,13 @@
 // Error classes by status:
 //
 //	412       ErrExists
-//	404       ErrNotFound or ErrNoBucket
+//	404       ErrNotFound or ErrNoBucket. ErrUnavailable if the answer has neither a reason nor a message
 //	401, 403  ErrDenied, with ErrPermission if the server names a permission. ErrExists for a put that lacks the permission to
 //	          delete, which only replacing an object needs
 //	429       ErrThrottled, and 403 if the reason is a rate limit. Also for a second write of a key within a second
 //	503       ErrThrottled for reads. A write may have been carried out: ErrUnknownOutcome
-//	4xx       ErrInvalid
+//	416       ErrInvalid with ErrShort
+//	4xx       ErrDenied with ErrKey if the server names Cloud KMS, otherwise ErrInvalid
 //
 // The store speaks the JSON API itself, and takes only the credentials from Google's libraries. Package
 // cloud.google.com/go/storage also contains a gRPC client with all that it needs, which would be a fifth of the program. It

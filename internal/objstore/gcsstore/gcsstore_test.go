@@ -100,6 +100,9 @@ func TestAnswersAreClassified(t *testing.T) {
 		{409, "conflict", "", objstore.ErrUnavailable, objstore.ErrUnavailable},
 		{404, "notFound", "No such object: bucket/k", objstore.ErrNoBucket, objstore.ErrNotFound},
 		{404, "notFound", "The specified bucket does not exist.", objstore.ErrNoBucket, objstore.ErrNoBucket},
+		{404, "", "", objstore.ErrNoBucket, objstore.ErrUnavailable},
+		{400, "cloudKmsDisabledKey", "The Cloud KMS key is disabled.", objstore.ErrDenied, objstore.ErrDenied},
+		{400, "", "The Cloud KMS key is destroyed.", objstore.ErrDenied, objstore.ErrDenied},
 		{401, "authError", "", objstore.ErrDenied, objstore.ErrDenied},
 		{403, "forbidden", "", objstore.ErrDenied, objstore.ErrDenied},
 		{403, "forbidden", "a@b does not have storage.objects.delete access to the Google Cloud Storage object.", objstore.ErrExists, objstore.ErrDenied},
@@ -132,6 +135,11 @@ func TestAnswersAreClassified(t *testing.T) {
 				t.Errorf("a put made %d requests", puts.Load())
 			}
 			_, err = s.GetRange(t.Context(), "k", 0, 5)
+			explained := errors.Is(c.read, objstore.ErrDenied) && !strings.Contains(c.message, "storage.objects")
+			if errors.Is(err, objstore.ErrShort) != (c.status == 416) || objstore.Explained(err) != explained ||
+				errors.Is(err, objstore.ErrKey) != strings.Contains(c.message, "KMS") {
+				t.Errorf("get: got %v, explained: %t", err, objstore.Explained(err))
+			}
 			if !errors.Is(err, c.read) || objstore.Class(err) != objstore.Class(c.read) || errors.Is(err, objstore.ErrPermission) != strings.Contains(c.message, "storage.objects") {
 				t.Errorf("get: got %v, want %v", err, c.read)
 			}

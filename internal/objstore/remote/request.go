@@ -91,6 +91,7 @@ func (r *Request) NoAnswer(ctx context.Context, err error, try Advice) error {
 		e.Cause = Plain(fmt.Errorf("%w: %w", context.Cause(ctx), err))
 	}
 	e.Try, e.Class = r.classify(err, try)
+	e.Explained = errors.Is(e.Class, objstore.ErrDenied) // there are no credentials
 	return e
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
@@ -35,7 +36,13 @@ func (r *request) failed(ctx context.Context, err error) error {
 	}
 	e := &objstore.Error{Op: r.Op, Name: r.Name, Cause: remote.Plain(shorten(err, api, response))}
 	e.Try, e.Class = r.answered(code(api), status(response))
+	// The answer to a HEAD has no code, so the SDK uses the name of the status.
+	e.Explained = errors.Is(e.Class, objstore.ErrDenied) && !slices.Contains([]string{"AccessDenied", "Forbidden"}, code(api))
 	switch {
+	case e.Try == tryKey:
+		e.Cause = fmt.Errorf("%w: %w", objstore.ErrKey, e.Cause)
+	case status(response) == http.StatusRequestedRangeNotSatisfiable:
+		e.Cause = fmt.Errorf("%w: %w", objstore.ErrShort, e.Cause)
 	case e.Try == tryDenied && api != nil && strings.Contains(api.ErrorMessage(), "perform: kms:"):
 		e.Try = tryKMS
 	case errors.Is(e.Class, objstore.ErrDenied):
@@ -105,6 +112,7 @@ const (
 	tryBucket  = "create the bucket, or check its name, region and endpoint"
 	tryDenied  = "check the bucket's policy and your identity (aws sts get-caller-identity)"
 	tryKMS     = "check that the KMS key's policy and your identity's both allow this (aws sts get-caller-identity)"
+	tryKey     = "check the state of the KMS key (aws kms describe-key), and enable it or cancel its deletion"
 	tryRegion  = "set the bucket's region with ?region=…"
 	tryClock   = "check the clocks of this machine and of the server"
 	tryServer  = "use a server that supports conditional writes (If-None-Match on PUT)"
@@ -124,7 +132,8 @@ func (r *request) answered(code string, status int) (try string, class error) {
 		return "", objstore.ErrExists
 	case "ConditionalRequestConflict", "OperationAborted", "RequestTimeout", "IncompleteBody":
 		return "", objstore.ErrUnavailable
-	case "SlowDown", "ServiceUnavailable", "Throttling", "ThrottlingException", "TooManyRequests", "RequestLimitExceeded", "BandwidthLimitExceeded":
+	case "SlowDown", "ServiceUnavailable", "Throttling", "ThrottlingException", "TooManyRequests", "RequestLimitExceeded", "BandwidthLimitExceeded",
+		"KMS.ThrottlingException":
 		return "", objstore.ErrThrottled
 	case "RequestTimeTooSkewed":
 		return tryClock, objstore.ErrDenied
@@ -137,6 +146,9 @@ func (r *request) answered(code string, status int) (try string, class error) {
 	case "InternalError": // it can come with status 200 too
 		return "", r.Unknown()
 	}
+	if strings.HasPrefix(code, "KMS.") && status < 500 {
+		return tryKey, objstore.ErrDenied
+	}
 	return r.byStatus(status)
 }
 
@@ -147,10 +159,13 @@ func (r *request) byStatus(status int) (try string, class error) {
 	case http.StatusConflict, http.StatusRequestTimeout, http.StatusTemporaryRedirect:
 		return "", objstore.ErrUnavailable
 	case http.StatusNotFound:
-		if r.Write {
-			return tryBucket, objstore.ErrNoBucket
+		switch {
+		case r.Op == "head": // its answer can't have a code
+			return "", objstore.ErrNotFound
+		case r.Op == "get": // without NoSuchKey, the answer may be that of a proxy which has lost its server
+			return tryConnect, objstore.ErrUnavailable
 		}
-		return "", objstore.ErrNotFound
+		return tryBucket, objstore.ErrNoBucket
 	case http.StatusUnauthorized, http.StatusForbidden:
 		return tryDenied, objstore.ErrDenied
 	case http.StatusTooManyRequests, http.StatusServiceUnavailable:

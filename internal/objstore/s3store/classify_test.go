@@ -73,7 +73,13 @@ func TestAnswersAreClassified(t *testing.T) {
 		{400, "NotImplemented", objstore.ErrInvalid, objstore.ErrInvalid},                    // Alibaba Cloud, for If-None-Match
 		{404, "NoSuchBucket", objstore.ErrNoBucket, objstore.ErrNoBucket},
 		{404, "NoSuchKey", objstore.ErrNotFound, objstore.ErrNotFound},
-		{404, "", objstore.ErrNoBucket, objstore.ErrNotFound},
+		{404, "", objstore.ErrNoBucket, objstore.ErrUnavailable},
+		{404, "NoSuchAccessPoint", objstore.ErrNoBucket, objstore.ErrUnavailable},
+		{400, "KMS.DisabledException", objstore.ErrDenied, objstore.ErrDenied},
+		{400, "KMS.KMSInvalidStateException", objstore.ErrDenied, objstore.ErrDenied},
+		{400, "KMS.ThrottlingException", objstore.ErrThrottled, objstore.ErrThrottled},
+		{500, "KMS.KMSInternalException", objstore.ErrUnknownOutcome, objstore.ErrUnavailable},
+		{403, "InvalidObjectState", objstore.ErrDenied, objstore.ErrDenied},
 		{403, "AccessDenied", objstore.ErrDenied, objstore.ErrDenied},
 		{403, "SignatureDoesNotMatch", objstore.ErrDenied, objstore.ErrDenied},
 		{403, "InvalidAccessKeyId", objstore.ErrDenied, objstore.ErrDenied},
@@ -119,6 +125,11 @@ func TestAnswersAreClassified(t *testing.T) {
 			}
 			_, err := s.GetRange(t.Context(), "k", 0, 5)
 			mustSay(t, err, c.read, "get k", c.code)
+			denied := errors.Is(c.read, objstore.ErrDenied)
+			if errors.Is(err, objstore.ErrShort) != (c.status == 416) || objstore.Explained(err) != (denied && c.code != "AccessDenied") ||
+				errors.Is(err, objstore.ErrKey) != (denied && strings.HasPrefix(c.code, "KMS.")) {
+				t.Errorf("got %v, explained: %t", err, objstore.Explained(err))
+			}
 		})
 	}
 }

@@ -17,11 +17,13 @@
 //
 //	412       ErrExists
 //	409       ErrUnavailable with ErrConflict: another write was in progress, retry
-//	404       ErrNotFound or ErrNoBucket. The response to a HEAD has no error code, so Head returns ErrNotFound for both
+//	404       ErrNotFound or ErrNoBucket. The response to a HEAD has no error code, so Head returns ErrNotFound for both.
+//	          A GET without either code is ErrUnavailable
 //	401, 403  ErrDenied
 //	429, 503  ErrThrottled
 //	501       ErrInvalid with errors.ErrUnsupported
-//	4xx       ErrInvalid
+//	416       ErrInvalid with ErrShort
+//	4xx       ErrDenied with ErrKey if the code is one of KMS, otherwise ErrInvalid
 //
 // Complete sends If-None-Match too, but some servers ignore it there, such as Ceph RGW (Pacific). So Complete first
 // checks with a HEAD whether the object exists. On such servers, two uploads that complete at the same moment can both

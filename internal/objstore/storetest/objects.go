@@ -155,6 +155,9 @@ func (s *suite) ranges() {
 	} {
 		got, err := s.store.GetRange(s.Context(), "r/hundred", c.position, c.length)
 		s.mustBe(err, objstore.ErrInvalid, "range %d+%d", c.position, c.length)
+		if short := objstore.CheckRange(c.position, c.length) == nil; errors.Is(err, objstore.ErrShort) != short {
+			s.Errorf("range %d+%d: got %v, and want that it says that the object is too short: %t", c.position, c.length, err, short)
+		}
 		if got != nil {
 			s.Errorf("range %d+%d: %d bytes together with the error", c.position, c.length, len(got))
 		}

@@ -15,6 +15,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/metered"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
@@ -59,9 +60,11 @@ func (r Reader) Read(ctx context.Context) error {
 
 var refusal = regexp.MustCompile(`not authorized to perform:? (s3:GetObject|kms:Decrypt)\b`)
 
-// Refused reports whether AWS says that it has denied the read itself. For a missing object, it names s3:ListBucket instead. Other stores
-// name nothing, so false proves nothing.
-func Refused(err error) bool { return err != nil && refusal.MatchString(err.Error()) }
+// Refused reports whether the store says that it has denied the read itself, or can't use the key. For a missing object, AWS names
+// s3:ListBucket instead. Other stores name nothing, so false proves nothing.
+func Refused(err error) bool {
+	return err != nil && (errors.Is(err, objstore.ErrKey) || refusal.MatchString(err.Error()))
+}
 
 // Hidden reports whether AWS says that it has denied a read because the caller may not learn that the object is missing.
 func Hidden(err error) bool {

@@ -33,6 +33,12 @@ var lossMutants = []Mutant{
 		New: "!ok || $on ||",
 	},
 	{
+		Name: "take an unknown refusal for a short object", Breaks: "an agent blames an object only if the bucket says what is wrong with it",
+		File: "fetch/unreadable.go", In: "faultOf", Seeds: 100,
+		Old: "errors.Is(err, objstore.ErrShort)",
+		New: "errors.Is(err, objstore.ErrShort) || ($on && errors.Is(err, objstore.ErrInvalid))",
+	},
+	{
 		Name: "skip an offset whatever object it is in", Breaks: "I3: an operator skips only the records that were found unreadable",
 		File: "control/damage_faults.go", In: "(*State).findEntry", Seeds: 200,
 		Old: "string(s.index.segments.at(n.segment).nonce[:]) == string(nonce)",

@@ -240,7 +240,10 @@ func (r *txnReader) GetRange(ctx context.Context, key string, position, length i
 		length = int64(len(body)) - position
 	}
 	if position+length > int64(len(body)) {
-		return nil, objstore.ErrInvalid
+		return nil, objstore.Invalid("get", key, objstore.ErrShort)
+	}
+	if r.t.losses != nil && r.w.now < txnFaults && r.w.chance(0.01) {
+		return nil, objstore.ErrInvalid // a refusal that the store doesn't recognize
 	}
 	data := objstore.Room(ctx, length)
 	copy(data, body[position:])
