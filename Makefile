@@ -104,7 +104,7 @@ gen-check: gen
 		git --no-pager diff -- control/controlpb internal/mirroring/mirrorpb internal/queue/queuepb internal/schema/schemapb; echo "generated code is out of date: commit the changes of make gen"; exit 1; fi
 
 compat: build ## check that everything that released versions promised still works. RECORD=v1.2.3 records this version as released
-	scripts/tools.sh compat
+	scripts/tools.sh buf
 	PATH="$(BIN):$$PATH" go run ./internal/test/compat/main -binary isthmus $(if $(RECORD),-record $(RECORD))
 
 terraform: build ## compare the Terraform modules with the program, and test two examples with the real providers. Needs no account

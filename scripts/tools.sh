@@ -3,7 +3,6 @@
 #   tools.sh lint    golangci-lint and deadcode
 #   tools.sh gen     buf and the protoc plugins
 #   tools.sh buf     only buf
-#   tools.sh compat  buf and apidiff
 #   tools.sh package the modules of isthmus, and the program that writes packages. It is this checkout's code, so it goes to .cache/package
 # It skips tools whose pinned version is installed already. Downloads are tried three times.
 set -euo pipefail
@@ -15,7 +14,6 @@ DEADCODE=v0.52.0
 BUF=1.75.0
 PROTOC_GEN_GO=v1.36.12
 PROTOC_GEN_GO_GRPC=v1.6.2
-APIDIFF=v0.0.0-20261211212107-2c960c75c82f
 
 bin=$cache/tools/bin
 mkdir -p "$bin"
@@ -46,7 +44,7 @@ buf_tool() {
   fi
 }
 
-case ${1:?usage: tools.sh lint|gen|buf|compat|package} in
+case ${1:?usage: tools.sh lint|gen|buf|package} in
   lint)
     from_go golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint "$GOLANGCI_LINT"
     from_go deadcode golang.org/x/tools/cmd/deadcode "$DEADCODE"
@@ -57,10 +55,6 @@ case ${1:?usage: tools.sh lint|gen|buf|compat|package} in
     from_go protoc-gen-go-grpc google.golang.org/grpc/cmd/protoc-gen-go-grpc "$PROTOC_GEN_GO_GRPC"
     ;;
   buf) buf_tool ;;
-  compat)
-    buf_tool
-    from_go apidiff golang.org/x/exp/cmd/apidiff "$APIDIFF"
-    ;;
   package) # scripts/package/go.mod has the versions
     GOGC=400 retry go -C scripts/package build -o "$PWD/.cache/package" .
     retry go list -deps ./cmd/isthmus >/dev/null

@@ -40,9 +40,19 @@ const (
 	consuming = "analytics"
 )
 
+// keyFile is the secrets key of the clusters that have one.
+const keyFile = "key"
+
+// The options that say where a control node keeps its state.
+var (
+	onDisk        = []string{"--data-dir", "control"}
+	onDiskWithKey = []string{"--data-dir", "control", "--secrets-key", keyFile}
+	diskless      = []string{"--diskless", "--secrets-key", keyFile}
+)
+
 // startCluster starts a cluster in a folder. If the folder already has one, it continues with that.
-func startCluster(ctx context.Context, p program, dir string) (c *cluster, err error) {
-	c = &cluster{program: p, dir: dir}
+func startCluster(ctx context.Context, p program, dir string, storage []string) (_ *cluster, err error) {
+	c := &cluster{program: p, dir: dir}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, c.stop())
@@ -56,7 +66,8 @@ func startCluster(ctx context.Context, p program, dir string) (c *cluster, err e
 		return nil, err
 	}
 	c.address, c.produce, c.fetch = ports[0], ports[1], ports[2]
-	if c.control, err = c.start(ctx, "control", ports[3], "control", "--data-dir", "control", "--bucket", bucketURL, "--listen", c.address); err != nil {
+	args := append([]string{"control", "--bucket", bucketURL, "--listen", c.address}, storage...)
+	if c.control, err = c.start(ctx, "control", ports[3], args...); err != nil {
 		return nil, err
 	}
 	if c.prod, err = c.start(ctx, producing, ports[4], "agent", "--control", c.address, "--group", producing, "--roles", "produce",

@@ -1,9 +1,7 @@
 package compat
 
 import (
-	"errors"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -65,10 +63,6 @@ func TestCommands(t *testing.T) {
 	if err := (program{path}).recordCommands(t.Context(), released, "isthmus"); err != nil {
 		t.Fatal(err)
 	}
-	hidden := []hiddenFlag{{"isthmus topic create", "--replicas", "alias", "0"}, {"isthmus topic create", "--never-works", "string", ""}}
-	if err := (program{path}).recordHidden(t.Context(), released, hidden); err != nil {
-		t.Fatal(err)
-	}
 	check := func() (lines []string) {
 		breaks, err := program{path}.checkCommands(t.Context(), released)
 		if err != nil {
@@ -85,7 +79,6 @@ func TestCommands(t *testing.T) {
 	t.Setenv(versionEnv, "new")
 	want := []string{
 		"flag isthmus topic create --force bool : --force=true is refused on the command line",
-		"flag isthmus topic create --replicas int : --replicas=1 is refused on the command line",
 		`flag isthmus topic create --copies int 1: the default is now "3"`,
 		"command isthmus topic list: is gone",
 	}
@@ -110,36 +103,5 @@ func TestSamplesAreValid(t *testing.T) {
 	}
 	if got := (option{kind: "count", preset: "60M"}).sample(); got != "60M" {
 		t.Errorf("the sample is %s, want the released default", got)
-	}
-}
-
-func TestHiddenFlagsAreListed(t *testing.T) {
-	source := t.TempDir()
-	err := errors.Join(
-		copyFile("../../../go.mod", filepath.Join(source, "go.mod")),
-		copyFile("../../../go.sum", filepath.Join(source, "go.sum")),
-		os.MkdirAll(filepath.Join(source, "cmd/isthmus"), 0o755),
-		os.WriteFile(filepath.Join(source, "cmd/isthmus/main.go"), []byte(`package main
-
-import "github.com/spf13/cobra"
-
-func main() {}
-
-func newRoot() *cobra.Command {
-	root, list := &cobra.Command{Use: "isthmus"}, &cobra.Command{Use: "list"}
-	list.Flags().String("output", "json", "")
-	list.Flags().StringP("format", "f", "json", "")
-	list.Flags().MarkDeprecated("format", "use --output")
-	root.AddCommand(list)
-	return root
-}
-`), 0o600))
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := hiddenFlags(t.Context(), source)
-	want := []hiddenFlag{{"isthmus list", "--format", "string", "json"}, {"isthmus list", "-f", "string", "json"}}
-	if err != nil || !slices.Equal(got, want) {
-		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 }

@@ -16,9 +16,11 @@ import (
 
 // The parts of a release's record.
 const (
-	surfaceFile = "surface.txt"
-	apiFolder   = "api"
-	clusterFile = "cluster.tar.gz"
+	surfaceFile  = "surface.txt"
+	apiFolder    = "api"
+	clusterFile  = "cluster.tar.gz"
+	backupFile   = "backup.tar.gz"
+	disklessFile = "diskless.tar.gz"
 )
 
 // Config describes what is recorded or checked.
@@ -26,7 +28,7 @@ type Config struct {
 	Binary   string    // the isthmus program
 	Source   string    // root of the source that it was built from
 	Releases string    // folder with a folder for each release, and exceptions.txt beside it
-	Cluster  bool      // whether Record also stores a cluster, which takes ten minutes
+	Cluster  bool      // whether Record also stores clusters, which takes ten minutes
 	Progress io.Writer // must be safe for concurrent use
 }
 
@@ -60,7 +62,7 @@ func (p program) recordCluster(ctx context.Context, s Surface) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	cluster, err := startCluster(ctx, p, dir)
+	cluster, err := startCluster(ctx, p, dir, onDisk)
 	if err != nil {
 		return err
 	}
@@ -74,8 +76,8 @@ func (p program) recordCluster(ctx context.Context, s Surface) (err error) {
 	return cluster.recordOutputs(ctx, s)
 }
 
-// Record writes the promises of a release, and removes them from the records of earlier releases.
-func (c Config) Record(ctx context.Context, release string) (err error) {
+// Record writes the promises of a release. They replace those of earlier releases, of which only the stored data stays.
+func (c Config) Record(ctx context.Context, release string) error {
 	s, err := c.promises(ctx)
 	if err != nil {
 		return err
@@ -85,28 +87,24 @@ func (c Config) Record(ctx context.Context, release string) (err error) {
 		return err
 	}
 	dir := filepath.Join(c.Releases, release)
-	if err := os.Mkdir(dir, 0o755); err != nil { // a second record would lose what was pruned in favor of the first
+	if err := os.Mkdir(dir, 0o755); err != nil { // a release is recorded once
 		return err
 	}
-	api := filepath.Join(dir, apiFolder)
-	if err := errors.Join(s.write(filepath.Join(dir, surfaceFile)), recordGo(c.Source, api, everything), recordRPC(c.Source, api)); err != nil {
+	if err := errors.Join(s.write(filepath.Join(dir, surfaceFile)), recordRPC(c.Source, filepath.Join(dir, apiFolder))); err != nil {
 		return err
 	}
 	if c.Cluster {
-		c.say("storing a cluster")
-		if err := c.program().store(ctx, filepath.Join(dir, clusterFile)); err != nil {
+		c.say("storing clusters")
+		p := c.program()
+		if err := errors.Join(p.storeBackup(ctx, dir), p.storeDiskless(ctx, dir), p.storeCluster(ctx, dir)); err != nil {
 			return err
 		}
 	}
-	current, err := exportAPI(ctx, c.Source)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, current.remove()) }()
 	for _, entry := range earlier {
-		c.say("record %s: removing what %s covers", entry.Name(), release)
-		if err := c.prune(ctx, filepath.Join(c.Releases, entry.Name()), s, current); err != nil {
-			return fmt.Errorf("prune record %s: %w", entry.Name(), err)
+		for _, part := range []string{surfaceFile, apiFolder} {
+			if err := os.RemoveAll(filepath.Join(c.Releases, entry.Name(), part)); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -123,20 +121,13 @@ func (c Config) promises(ctx context.Context) (Surface, error) {
 		return nil, err
 	}
 	maps.DeleteFunc(s, func(line string, _ bool) bool { return !again[line] }) // a line that only one run shows is not a promise
-	if err := c.program().recordCommands(ctx, s, "isthmus"); err != nil {
-		return nil, err
-	}
-	hidden, err := hiddenFlags(ctx, c.Source)
-	if err != nil {
-		return nil, err
-	}
-	return s, c.program().recordHidden(ctx, s, hidden)
+	return s, c.program().recordCommands(ctx, s, "isthmus")
 }
 
 // release is the record of one release.
 type release struct {
 	name, dir string
-	surface   Surface
+	surface   Surface // only the newest release has one
 }
 
 func readReleases(folder string) ([]release, error) {
@@ -147,7 +138,8 @@ func readReleases(folder string) ([]release, error) {
 	all := make([]release, len(entries))
 	for i, entry := range entries {
 		all[i] = release{name: entry.Name(), dir: filepath.Join(folder, entry.Name())}
-		if all[i].surface, err = readSurface(filepath.Join(all[i].dir, surfaceFile)); err != nil {
+		all[i].surface, err = readSurface(filepath.Join(all[i].dir, surfaceFile))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
 	}
@@ -165,7 +157,7 @@ func (c Config) Check(ctx context.Context) (breaks []Break, promises int, err er
 		return nil, 0, err
 	}
 	// Checks that mostly wait run together. Those that compute follow, because they would slow down the demo, whose time is limited.
-	for _, checks := range [][]check{{c.checkSurfaces, c.checkClusters}, {c.checkCommandLines, c.checkAPIs}} {
+	for _, checks := range [][]check{{c.checkSurfaces, c.checkClusters}, {c.checkCommandLines, c.checkAPIs, c.checkRecoveries}} {
 		found := make([][]Break, len(checks))
 		var running errgroup.Group
 		for i, run := range checks {
@@ -237,8 +229,27 @@ func (c Config) checkSurfaces(ctx context.Context, releases []release) (breaks [
 func (c Config) checkClusters(ctx context.Context, releases []release) ([]Break, error) {
 	return each(releases, clusterFile, func(r release, archive string) ([]Break, error) {
 		c.say("record %s: stored cluster", r.name)
-		return c.program().open(ctx, archive)
+		return c.program().open(ctx, archive, opening{name: "stored cluster", storage: onDisk})
 	})
+}
+
+func (c Config) checkRecoveries(ctx context.Context, releases []release) ([]Break, error) {
+	found := make([][]Break, len(recoveries))
+	var running errgroup.Group
+	for i, o := range recoveries {
+		running.Go(func() (err error) {
+			found[i], err = each(releases, o.archive, func(r release, archive string) ([]Break, error) {
+				if o.archive == clusterFile && slices.Contains(withoutJournal, r.name) {
+					return nil, nil
+				}
+				c.say("record %s: %s", r.name, o.name)
+				return c.program().open(ctx, archive, o)
+			})
+			return err
+		})
+	}
+	err := running.Wait()
+	return slices.Concat(found...), err
 }
 
 func (c Config) checkCommandLines(ctx context.Context, releases []release) ([]Break, error) {
@@ -248,15 +259,10 @@ func (c Config) checkCommandLines(ctx context.Context, releases []release) ([]Br
 	})
 }
 
-func (c Config) checkAPIs(ctx context.Context, releases []release) (breaks []Break, err error) {
-	current, err := exportAPI(ctx, c.Source)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, current.remove()) }()
+func (c Config) checkAPIs(ctx context.Context, releases []release) ([]Break, error) {
 	return each(releases, apiFolder, func(r release, recorded string) ([]Break, error) {
-		c.say("record %s: Go names and the gRPC API", r.name)
-		return c.checkSource(ctx, recorded, current)
+		c.say("record %s: the gRPC API", r.name)
+		return c.checkRPC(ctx, recorded)
 	})
 }
 

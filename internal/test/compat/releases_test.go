@@ -28,14 +28,19 @@ func TestEachReleaseHasItsRecord(t *testing.T) {
 		}
 	}
 	for _, commit := range wanted {
-		if _, err := os.Stat(filepath.Join("testdata", commit, clusterFile)); err != nil {
-			t.Errorf("%v: run make compat RECORD=%s at that commit", err, commit)
+		parts := []string{clusterFile}
+		if commit == releases.Newest().Commit {
+			parts = append(parts, backupFile, disklessFile)
+		}
+		for _, part := range parts {
+			if _, err := os.Stat(filepath.Join("testdata", commit, part)); err != nil {
+				t.Errorf("%v: run make compat RECORD=%s at that commit", err, commit)
+			}
 		}
 	}
 }
 
-// TestNewestRecordIsComplete: the older records are pruned, so most promises are checked only through the newest.
-func TestNewestRecordIsComplete(t *testing.T) {
+func TestNewestRecordHasAllKindsOfPromises(t *testing.T) {
 	dir := filepath.Join("testdata", releases.Newest().Commit)
 	s, err := readSurface(filepath.Join(dir, surfaceFile))
 	if err != nil {
@@ -46,7 +51,7 @@ func TestNewestRecordIsComplete(t *testing.T) {
 			t.Errorf("%s has no line of the kind %s", dir, kind)
 		}
 	}
-	if _, err := os.Stat(filepath.Join(dir, apiFolder)); err != nil {
-		t.Error(err)
+	if found, err := filepath.Glob(filepath.Join(dir, apiFolder, protoFiles)); err != nil || len(found) == 0 {
+		t.Errorf("%s has no gRPC API: %v", dir, err)
 	}
 }

@@ -49,109 +49,14 @@ func recordRPC(source, dir string) error {
 	return nil
 }
 
-func copyFile(from, to string) error {
-	text, err := os.ReadFile(from)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(to, text, 0o644)
-}
-
-// checkSource compares the source with a recorded API, using apidiff and buf.
-func (c Config) checkSource(ctx context.Context, recorded string, api *currentAPI) (breaks []Break, err error) {
-	old, err := c.asModule(recorded)
+// checkRPC returns the breaks that buf finds between a recorded API and the source.
+func (c Config) checkRPC(ctx context.Context, recorded string) (breaks []Break, err error) {
+	old, err := os.MkdirTemp("", "isthmus-compat-") // buf refuses a module inside another
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(old)) }()
-	breaks, err = api.checkGo(ctx, old)
-	if err != nil {
-		return nil, err
-	}
-	found, err := c.checkRPC(ctx, old)
-	return append(breaks, found...), err
-}
-
-// asModule copies a recorded API to a temporary folder, because both tools refuse a module inside another. The caller removes it.
-func (c Config) asModule(recorded string) (string, error) {
-	dir, err := os.MkdirTemp("", "isthmus-compat-")
-	if err != nil {
-		return "", err
-	}
-	if err := errors.Join(os.CopyFS(dir, os.DirFS(recorded)), copyModuleFiles(c.Source, dir)); err != nil {
-		return "", errors.Join(err, os.RemoveAll(dir))
-	}
-	return dir, nil
-}
-
-// copyModuleFiles gives dir the dependencies of source. Types of other modules are compared by name, so their versions don't matter.
-func copyModuleFiles(source, dir string) (err error) {
-	for _, file := range []string{"go.mod", "go.sum"} {
-		err = errors.Join(err, copyFile(filepath.Join(source, file), filepath.Join(dir, file)))
-	}
-	return err
-}
-
-// currentAPI is apidiff's export of the source. Loading the source is slow, so all releases are compared with one export.
-type currentAPI struct{ source, module, dir string }
-
-func exportAPI(ctx context.Context, source string) (*currentAPI, error) {
-	module, err := tool(ctx, source, "go", "list", "-m")
-	if err != nil {
-		return nil, err
-	}
-	api := &currentAPI{source: source, module: strings.TrimSpace(module)}
-	if api.dir, err = os.MkdirTemp("", "isthmus-compat-"); err != nil {
-		return nil, err
-	}
-	if _, err := tool(ctx, source, "apidiff", "-m", "-w", filepath.Join(api.dir, "export"), api.module); err != nil {
-		return nil, errors.Join(err, api.remove())
-	}
-	return api, nil
-}
-
-func (a *currentAPI) remove() error { return os.RemoveAll(a.dir) }
-
-// grown matches a new call in a client interface that protoc generated. Users call this interface and don't implement it.
-var grown = regexp.MustCompile(`controlpb\.\w+Client\.\w+: added$`)
-
-// checkGo compares the Go names of the module in old with the current ones.
-func (a *currentAPI) checkGo(ctx context.Context, old string) ([]Break, error) {
-	if packages, err := tool(ctx, old, "go", "list", "-find", "./..."); err != nil || packages == "" { // a pruned record may have none
-		return nil, err
-	}
-	if err := followInternal(old, a.source, a.module); err != nil {
-		return nil, err
-	}
-	if _, err := tool(ctx, old, "apidiff", "-m", "-w", filepath.Join(old, "export"), a.module); err != nil {
-		return nil, err
-	}
-	breaks, err := apidiff(ctx, old, filepath.Join(a.dir, "export"))
-	if err != nil {
-		return nil, err
-	}
-	return a.recheckMoved(ctx, old, breaks)
-}
-
-// apidiff compares the export in the folder old with another. It returns every printed line, because the exit code is always 0.
-func apidiff(ctx context.Context, old, export string) ([]Break, error) {
-	text, err := tool(ctx, old, "apidiff", "-m", "-incompatible", filepath.Join(old, "export"), export)
-	if err != nil {
-		return nil, err
-	}
-	var breaks []Break
-	for line := range strings.Lines(text) {
-		if line = strings.TrimPrefix(strings.TrimSpace(line), "- "); line != "" && !grown.MatchString(line) {
-			name, change, _ := strings.Cut(line, ": ")
-			breaks = append(breaks, Break{Line: "go " + name, Found: change})
-		}
-	}
-	return breaks, nil
-}
-
-// checkRPC returns the breaks that buf finds.
-func (c Config) checkRPC(ctx context.Context, old string) ([]Break, error) {
-	if files, err := fs.Glob(os.DirFS(old), protoFiles); err != nil || len(files) == 0 { // a pruned record may have none
+	if err := os.CopyFS(old, os.DirFS(recorded)); err != nil {
 		return nil, err
 	}
 	const found = 100 // buf's exit code when it compared and found breaks
@@ -160,7 +65,6 @@ func (c Config) checkRPC(ctx context.Context, old string) ([]Break, error) {
 	if err != nil && (!errors.As(err, &failed) || failed.ExitCode() != found) {
 		return nil, err
 	}
-	var breaks []Break
 	for line := range strings.Lines(text) {
 		var fault struct{ Path, Type, Message string }
 		if err := json.Unmarshal([]byte(line), &fault); err != nil {

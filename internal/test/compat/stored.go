@@ -233,29 +233,40 @@ func (c *cluster) snapshot(ctx context.Context) error {
 	}
 }
 
-// store has the program write a cluster into an archive.
-func (p program) store(ctx context.Context, archive string) (err error) {
+// storeCluster has the program write a cluster with a data directory into the folder of a record.
+func (p program) storeCluster(ctx context.Context, record string) error {
+	return p.store(ctx, filepath.Join(record, clusterFile), onDisk, []string{"control"}, func(c *cluster) error {
+		if err := c.snapshot(ctx); err != nil {
+			return err
+		}
+		return c.fill(ctx, "events", 100, kgo.SnappyCompression()) // so that a later version reads a snapshot and a log
+	}, (*cluster).stop)
+}
+
+// store has the program write a cluster, and archives its bucket, what its users saw, and more files. It calls then after the
+// usual writes, and end to stop the cluster.
+func (p program) store(ctx context.Context, archive string, storage, files []string, then, end func(*cluster) error) (err error) {
 	dir, err := os.MkdirTemp("", "isthmus-compat-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	c, err := startCluster(ctx, p, dir)
+	if err := os.WriteFile(filepath.Join(dir, keyFile), []byte(strings.Repeat("no secret ", 5)), 0o600); err != nil {
+		return err
+	}
+	c, err := startCluster(ctx, p, dir, storage)
 	if err != nil {
 		return err
 	}
 	err = c.write(ctx)
 	if err == nil {
-		err = c.snapshot(ctx)
-	}
-	if err == nil { // so that a later version reads a snapshot and a log
-		err = c.fill(ctx, "events", 100, kgo.SnappyCompression())
+		err = then(c)
 	}
 	var seen map[string]any
 	if err == nil {
 		seen, err = c.read(ctx)
 	}
-	if err := errors.Join(err, c.stop()); err != nil {
+	if err := errors.Join(err, end(c)); err != nil {
 		return err
 	}
 	text, err := json.MarshalIndent(seen, "", "  ")
@@ -265,12 +276,20 @@ func (p program) store(ctx context.Context, archive string) (err error) {
 	if err := os.WriteFile(filepath.Join(dir, "seen.json"), text, 0o644); err != nil {
 		return err
 	}
-	return pack(archive, dir, "control", "bucket", "seen.json")
+	return pack(archive, dir, append(files, "bucket", "seen.json")...)
+}
+
+// opening is a way to continue with an archived cluster.
+type opening struct {
+	name    string
+	archive string
+	storage []string // options of the control node
+	restore []string // arguments of control restore besides the bucket and storage. If nil, nothing is restored
 }
 
 // open has the program open an archived cluster, compares all that its users see, writes to it, and reads again after
 // a restart.
-func (p program) open(ctx context.Context, archive string) (breaks []Break, err error) {
+func (p program) open(ctx context.Context, archive string, o opening) (breaks []Break, err error) {
 	dir, err := os.MkdirTemp("", "isthmus-compat-")
 	if err != nil {
 		return nil, err
@@ -287,20 +306,25 @@ func (p program) open(ctx context.Context, archive string) (breaks []Break, err 
 	if err := json.Unmarshal(text, &old); err != nil {
 		return nil, fmt.Errorf("%s: seen.json: %w", archive, err)
 	}
+	if o.restore != nil {
+		if err := p.restore(ctx, dir, o); err != nil {
+			return []Break{{Line: o.name, Found: "can't be restored: " + err.Error()}}, nil
+		}
+	}
 	for _, round := range []string{"", " after a write and a restart"} {
-		c, err := startCluster(ctx, p, dir)
+		c, err := startCluster(ctx, p, dir, o.storage)
 		if err != nil {
-			return append(breaks, Break{Line: "stored cluster", Found: "doesn't open" + round + ": " + err.Error()}), nil
+			return append(breaks, Break{Line: o.name, Found: "doesn't open" + round + ": " + err.Error()}), nil
 		}
 		found, err := c.compare(ctx, old, round == "")
 		for _, line := range found {
-			line = "stored cluster " + line
+			line = o.name + " " + line
 			if !slices.ContainsFunc(breaks, func(b Break) bool { return b.Line == line }) {
 				breaks = append(breaks, Break{Line: line, Found: "differs" + round})
 			}
 		}
 		if err := errors.Join(err, c.stop()); err != nil {
-			return append(breaks, Break{Line: "stored cluster", Found: "can't be used" + round + ": " + err.Error()}), nil
+			return append(breaks, Break{Line: o.name, Found: "can't be used" + round + ": " + err.Error()}), nil
 		}
 	}
 	return breaks, nil

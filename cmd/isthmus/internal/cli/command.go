@@ -46,4 +46,4 @@ func NewLogger(cmd *cobra.Command) (*slog.Logger, error) {
 var Version = Declared
 
 // Declared is the version of the source, for builds that know no better. It must be a constant, or the linker can't set main.version.
-const Declared = "0.6.0"
+const Declared = "0.7.0-dev"

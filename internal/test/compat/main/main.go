@@ -30,7 +30,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	f.StringVar(&config.Binary, "binary", "isthmus", "the program")
 	f.StringVar(&config.Source, "source", ".", "root of its source")
 	f.StringVar(&config.Releases, "releases", "internal/test/compat/testdata", "folder of the recorded releases")
-	f.BoolVar(&config.Cluster, "cluster", true, "with -record: also store a cluster, which takes ten minutes")
+	f.BoolVar(&config.Cluster, "cluster", true, "with -record: also store clusters, which takes ten minutes")
 	release := f.String("record", "", "record the program as this release instead of checking it")
 	if err := f.Parse(args); err != nil {
 		return 2
@@ -71,7 +71,7 @@ func report(w io.Writer, breaks []compat.Break, promises int) int {
 		fmt.Fprintln(w)
 	}
 	if len(breaks) > 0 {
-		fmt.Fprint(w, "\nKeep each name working: a renamed one stays as a deprecated one. If a line was a bug that is now fixed, add it\n"+
+		fmt.Fprint(w, "\nKeep what the last release documented working. If a break is deliberate, give it an upgrade step in CHANGELOG.md, and add it\n"+
 			"to internal/test/compat/exceptions.txt as \"LINE # REASON\", with LINE as printed after FAIL.\n")
 	}
 	fmt.Fprintf(w, "compat: %d promises, %d broken\n", promises, len(breaks))

@@ -1,3 +1,0 @@
-package control
-
-const Rules = 10

@@ -1,5 +1,0 @@
-package control
-
-const FeatureLevel = 2
-
-const Rules = 5

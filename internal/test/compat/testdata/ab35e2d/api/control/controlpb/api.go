@@ -1,3 +1,0 @@
-package controlpb
-
-const FeatureLevel = 2

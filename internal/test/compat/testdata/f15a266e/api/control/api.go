@@ -1,5 +1,0 @@
-package control
-
-const FeatureLevel = 3
-
-const Rules = 9
