@@ -16,6 +16,7 @@ type Clock struct {
 	mu   sync.Mutex
 	seen time.Duration // mono at the last reading
 	now  time.Duration
+	lost time.Duration
 }
 
 // New returns a clock that starts at 0.
@@ -33,6 +34,14 @@ func (c *Clock) Now() time.Duration {
 	defer c.mu.Unlock()
 	mono := c.mono()
 	c.now += min(max(0, mono-c.seen), Most)
+	c.lost += max(0, mono-c.seen-Most)
 	c.seen = max(c.seen, mono)
 	return c.now
+}
+
+// Lost returns how much time the clock had left out at its last reading.
+func (c *Clock) Lost() time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.lost
 }

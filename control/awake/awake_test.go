@@ -22,4 +22,7 @@ func TestTimeAsleepDoesNotCount(t *testing.T) {
 			t.Errorf("at %v the clock shows %v, want %v", s.mono, got, s.want)
 		}
 	}
+	if got := c.Lost(); got != 18*time.Second {
+		t.Errorf("the clock has left out %v, want 18s", got)
+	}
 }

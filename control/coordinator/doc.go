@@ -10,7 +10,8 @@
 //   - Generations only increase, and each has one leader. The first generation after an election skips the numbers that
 //     the previous leader of the control plane may have used without storing them.
 //   - Members get an assignment only after it is stored (Persisted), so it survives an election.
-//   - A restored group starts new session timers, so an election removes no member and causes no rebalance.
+//   - A restored group starts new session timers, so an election removes no member and causes no rebalance. Only a member whose
+//     client seems to have joined again under a new id gets less than its session (outage.go).
 //   - With the consumer protocol, a partition has at most one owner. A member gets it only after the log says that the last
 //     owner has given it up or was removed (I14).
 //   - No two members have the same instance id.

@@ -80,6 +80,7 @@ type member struct {
 	replaceTok  uint64 // the store that must be applied before replacing is answered
 	replaced    *JoinReply
 	session     timer
+	unproven    uint8 // heartbeats that are missing to show that its client has kept its id through an outage
 }
 
 // memberProtocol is a protocol that a member supports, with its metadata.

@@ -220,7 +220,7 @@ func (m *Machine) joinAgain(now int64, g *group, j Join) {
 		m.refuse(j, j.Member, code)
 		return
 	}
-	mem.knowsID = true
+	mem.knowsID, mem.unproven = true, 0
 	same := mem.matches(j.Protocols)
 	leads := g.leader == mem.id
 	switch {
@@ -273,6 +273,7 @@ func (m *Machine) addMember(now int64, g *group, id string, j Join) {
 	}
 	m.park(mem, j)
 	m.timers.arm(&mem.session, now+m.cfg.NewMemberJoinTimeout.Milliseconds())
+	m.shortenFormerSessions(now, g, mem)
 	m.rebalance(now, g)
 }
 

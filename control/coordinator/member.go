@@ -24,6 +24,7 @@ func (m *Machine) Heartbeat(now int64, h Identity) int16 {
 		return kafka.UnknownMemberID
 	}
 	m.resetSessionUnlessNew(now, mem)
+	mem.unproven = max(mem.unproven, 1) - 1
 	if g.state == PreparingRebalance {
 		return kafka.RebalanceInProgress
 	}

@@ -16,14 +16,14 @@ import (
 // TestScripts runs the scripts in testdata/scripts. Only tick advances the time. Random
 // ids are u1, u2 and so on. Stores are applied with "persisted".
 //
-//	join r1 group=g client=c [member=ID] [instance=ID] [protocols=(range:meta,…)] [type=consumer]
+//	join r1 group=g client=c [host=H] [member=ID] [instance=ID] [protocols=(range:meta,…)] [type=consumer]
 //	        [session=MS] [rebalance=MS] [old]  (old: before v4, no round for the id) [skip] (v9)
 //	sync r2 group=g member=ID generation=N [instance=ID] [protocol=P] [assign=(ID:text,…)]
 //	heartbeat group=g member=ID generation=N [instance=ID]
 //	commit group=g [member=ID] [generation=N] [instance=ID]
 //	leave group=g [members=(ID,…)] [instances=(ID,…)]
 //	subscribed group=g topics=(a,b)   which of the topics keep their offsets from being deleted
-//	tick MS | forget r1 | persisted [code=N] | failover | describe group=g | drop group=g
+//	tick MS | pause MS | forget r1 | persisted [code=N] | failover | describe group=g | drop group=g
 //
 // The metadata @a+b is that of a consumer that subscribes to a and b.
 //
@@ -74,7 +74,7 @@ func (w *script) run(t *testing.T, d *datadriven.TestData) {
 		w.random++
 		w.m.Join(w.now, Join{
 			Request: w.request(t, d), Group: arg(d, "group"), Member: arg(d, "member"), Instance: arg(d, "instance"),
-			ClientID: arg(d, "client"), ClientHost: "/10.0.0.1", Random: fmt.Sprintf("u%d", w.random),
+			ClientID: arg(d, "client"), ClientHost: or(arg(d, "host"), "/10.0.0.1"), Random: fmt.Sprintf("u%d", w.random),
 			RequireMember: !d.HasArg("old"), SkipAssignment: d.HasArg("skip"),
 			SessionTimeoutMs: int32(number(t, d, "session", 10000)), RebalanceTimeoutMs: int32(number(t, d, "rebalance", 60000)),
 			ProtocolType: or(arg(d, "type"), "consumer"), Protocols: protocols(d),
@@ -103,12 +103,16 @@ func (w *script) run(t *testing.T, d *datadriven.TestData) {
 		}
 		code, codes := w.m.Leave(w.now, arg(d, "group"), ls)
 		fmt.Fprintf(&w.out, "code %d %v\n", code, codes)
-	case "tick":
+	case "tick", "pause":
 		ms, err := strconv.Atoi(d.CmdArgs[0].Key)
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.tick(int64(ms))
+		if d.Cmd == "pause" {
+			w.m.Paused(int64(ms))
+		} else {
+			w.tick(int64(ms))
+		}
 	case "forget":
 		w.m.Forget(w.now, w.ids[d.CmdArgs[0].Key])
 	case "persisted":

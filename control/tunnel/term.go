@@ -30,6 +30,7 @@ type term struct {
 	mu     sync.Mutex
 	closed bool
 	groups *grouplog.Log
+	lost   time.Duration  // what the coordinator knows of the time that its clock has left out
 	parked map[string]int // requests that wait, by agent group
 	wake   chan struct{}  // holds a token when the queue is not empty
 	rearm  chan struct{}  // holds a token when the next deadline may have changed
@@ -44,6 +45,7 @@ func (t *Tunnel) Elected(ctx context.Context) error {
 		t.log.Warn("consumer group not stored", "group", group, "code", code, "error", err)
 	})
 	now := t.now()
+	tm.lost = t.awake.Lost()
 	err := t.backend.View(ctx, func(s *control.State) {
 		tm.groups.Restore(now, s)
 		tm.shareMembers.restore(now, s)
@@ -105,7 +107,12 @@ func (tm *term) withLog(f func(l *grouplog.Log, now int64)) error {
 	if tm.closed {
 		return ErrAway
 	}
-	f(tm.groups, tm.t.now())
+	now := tm.t.now()
+	if lost := tm.t.awake.Lost(); lost > tm.lost {
+		tm.groups.With(now, func(m *coordinator.Machine) { m.Paused((lost - tm.lost).Milliseconds()) })
+		tm.lost = lost
+	}
+	f(tm.groups, now)
 	if tm.groups.Queued() {
 		sched.Signal(tm.wake)
 	}
