@@ -64,6 +64,8 @@ type Agent struct {
 	draining          bool
 	drained, deadline time.Duration // when draining began, and when it must end
 	awaited           time.Duration // until then, a client may come back
+
+	wakes
 }
 
 // Observe notes the current state of the group.

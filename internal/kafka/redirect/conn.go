@@ -39,6 +39,7 @@ type Conn struct {
 	partitions
 	batches
 	polls
+	job
 }
 
 // Open returns the state of a connection that was opened at some time.
@@ -49,6 +50,7 @@ func (a *Agent) Open(opened time.Duration, listener string) *Conn {
 // Request notes a request that follows the handshakes.
 func (c *Conn) Request(now time.Duration, key kmsg.Key, library slowproducer.Library) {
 	c.asked, c.last, c.library = true, now, library
+	c.noteJob(now, key)
 	switch {
 	case key == kmsg.Metadata:
 		c.refreshed = now

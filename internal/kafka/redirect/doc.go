@@ -10,6 +10,7 @@
 //   - An agent that doesn't drain redirects a partition once for each connection and round, and serves a client that comes back. So agents
 //     that disagree can't send a client back and forth. Only a slow Java consumer gets two more errors.
 //   - An agent that drains redirects only the clients for which it has a successor.
+//   - A job of librdkafka that waits for a coordinator which has left is woken, whether that agent has drained, is cut off or was killed.
 //
 // # Terms
 //

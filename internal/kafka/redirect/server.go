@@ -83,6 +83,7 @@ func (s *Server) Drain(timeout time.Duration) {
 
 // Sweep retires the connections whose time has come. It reports whether the agent awaits clients, and whether it has drained.
 func (s *Server) Sweep(server *wire.Server) (awaits, drained bool) {
+	s.wakeJobs(server)
 	s.mu.Lock()
 	calm := s.agent.Calm(s.now())
 	s.mu.Unlock()
@@ -98,6 +99,26 @@ func (s *Server) Sweep(server *wire.Server) (awaits, drained bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.agent.Awaits(s.now(), open), s.agent.draining && s.agent.Drained(s.now(), open)
+}
+
+// wakeJobs retires the connections whose clients may be waiting for a coordinator that has left.
+func (s *Server) wakeJobs(server *wire.Server) {
+	s.mu.Lock()
+	due := s.agent.BeginWaking(s.now())
+	s.mu.Unlock()
+	if !due {
+		return
+	}
+	for _, conn := range server.Open() {
+		software, _ := conn.Software()
+		c, busy := s.stateOf(conn), conn.Busy()
+		s.mu.Lock()
+		wake := c.Wake(s.now(), conn.RemoteHost(), slowproducer.LibraryOf(software), busy)
+		s.mu.Unlock()
+		if wake {
+			conn.Retire()
+		}
+	}
 }
 
 func (s *Server) retireIfDue(conn *wire.Conn, c *Conn) {
