@@ -13,6 +13,9 @@ import (
 // snapshot of version 4. TestOlderClusterKeepsItsRule starts on that cluster too.
 const unreleased = "690e28d"
 
+// withoutDiskless is the only release that has a journal, but no diskless control nodes.
+const withoutDiskless = "ab35e2d"
+
 func TestEachReleaseHasItsRecord(t *testing.T) {
 	records, err := readReleases("testdata")
 	if err != nil {
@@ -29,8 +32,11 @@ func TestEachReleaseHasItsRecord(t *testing.T) {
 	}
 	for _, commit := range wanted {
 		parts := []string{clusterFile}
-		if commit == releases.Newest().Commit {
-			parts = append(parts, backupFile, disklessFile)
+		if !slices.Contains(withoutJournal, commit) {
+			parts = append(parts, backupFile)
+			if commit != withoutDiskless {
+				parts = append(parts, disklessFile)
+			}
 		}
 		for _, part := range parts {
 			if _, err := os.Stat(filepath.Join("testdata", commit, part)); err != nil {
