@@ -156,7 +156,7 @@ func (a *stsRequest) createRole(arn string, answer *iamAnswer) *fault {
 	case a.principals[arn] != nil:
 		return faultf(http.StatusConflict, "EntityAlreadyExists", "%s already exists.", arn)
 	case len(a.principals) >= maxPrincipals:
-		return faultf(http.StatusConflict, "LimitExceeded", "Cannot exceed the quota for roles.")
+		return faultf(http.StatusConflict, "LimitExceeded", "Cannot exceed quota for RolesPerAccount: %d", maxPrincipals)
 	}
 	boundary, f := a.boundary()
 	if f != nil {

@@ -93,6 +93,9 @@ func (r awsRole) create(ctx context.Context, o Options) (arn, lacks string, err 
 		if isDenied(err) && strings.Contains(err.Error(), "CreateRole") {
 			advice += "; if your account requires a permissions boundary, a path or tags, give --permissions-boundary, --role-path or --role-tag"
 		}
+		if errors.As(err, new(*types.LimitExceededException)) && strings.Contains(err.Error(), "RolesPerAccount") {
+			advice = "each group, share and access needs a role: delete unused roles, or raise IAM's quota of roles in Service Quotas"
+		}
 		err = fmt.Errorf("create role %s: %w (%s)", r.name, err, advice)
 	}
 	return arn, strings.TrimSpace(PathsLeftOut(r.trust) + " " + lacks + " " + r.notInherited), err
