@@ -96,6 +96,7 @@ module "bucket" {
   }
 
   deletion_protection = var.deletion_protection
+  delete_records      = var.delete_records
 }
 
 # Optional. Production reaches it at its load balancer, and analytics through PrivateLink.
@@ -129,6 +130,7 @@ module "control_plane" {
   publish_pin        = local.self_contained
 
   deletion_protection = var.deletion_protection
+  delete_records      = var.delete_records
 }
 
 resource "aws_vpc_security_group_ingress_rule" "control_plane" {

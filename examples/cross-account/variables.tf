@@ -181,8 +181,8 @@ variable "control_plane" {
     egress_cidrs             = optional(list(string), [])
     instance_type            = optional(string, "m7g.large")
     more_nodes               = optional(list(object({ subnet_id = string, availability_zone = string })), [])
-    journal                  = optional(string, "async")
-    create_secrets_key       = optional(bool, false)
+    journal                  = optional(string, "sync")
+    create_secrets_key       = optional(bool, true)
     systems_manager          = optional(bool, false)
     operator_cidrs           = optional(list(string), [])
     operator_subnet_ids      = optional(list(string), [])
@@ -212,4 +212,10 @@ variable "deletion_protection" {
   description = "Whether terraform destroy stops before it touches what holds the records. Apply false first to remove everything."
   type        = bool
   default     = true
+}
+
+variable "delete_records" {
+  description = "Whether terraform destroy empties the S3 bucket and deletes the keys, for good. Apply it with deletion_protection = false first."
+  type        = bool
+  default     = false
 }

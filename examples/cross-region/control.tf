@@ -32,6 +32,7 @@ module "control_plane" {
   }
 
   deletion_protection = var.deletion_protection
+  delete_records      = var.delete_records
 }
 
 module "control_plane_endpoint" {

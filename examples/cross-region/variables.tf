@@ -206,3 +206,9 @@ variable "deletion_protection" {
   type        = bool
   default     = true
 }
+
+variable "delete_records" {
+  description = "Whether terraform destroy empties the S3 bucket and deletes the keys, for good. Apply it with deletion_protection = false first."
+  type        = bool
+  default     = false
+}

@@ -43,6 +43,7 @@ module "bucket" {
   }
 
   deletion_protection = var.deletion_protection
+  delete_records      = var.delete_records
 }
 
 module "producers" {

@@ -44,7 +44,6 @@ module "control_plane" {
   availability_zone = local.on_ec2 ? local.machines[0].availability_zone : null
   more_nodes        = [for i, m in local.machines : m if i > 0]
   diskless          = !local.volumes
-  journal           = length(local.machines) == 1 ? "sync" : "async" # a single volume has no other copy
   systems_manager   = local.on_ec2
 
   vpc_id                   = module.production_network.vpc_id
@@ -65,6 +64,7 @@ module "control_plane" {
   multi_region_secrets_key   = var.secrets_key.multi_region
   secrets_key_replica_region = var.secrets_key.replica_region
   deletion_protection        = var.deletion_protection
+  delete_records             = var.delete_records
 
   permissions_boundary = lookup(var.permissions_boundary, "production", null)
   role_path            = var.role_path

@@ -453,7 +453,7 @@ variable "deletion_protection" {
 }
 
 variable "delete_records" {
-  description = "Whether terraform destroy empties the bucket, for good. Apply it with deletion_protection = false first."
+  description = "Whether terraform destroy empties the bucket and deletes the keys, for good. Apply it with deletion_protection = false first."
   type        = bool
   default     = false
 }

@@ -20,6 +20,8 @@ module "control_plane" {
   sts_regions      = [var.region]
   trusted_issuers  = ["https://accounts.google.com"]
 
+  create_secrets_key = true
+
   platform     = local.on_fargate ? "ecs-fargate" : "ec2"
   image        = local.on_fargate ? var.image : null
   architecture = var.agents.architecture
@@ -43,6 +45,7 @@ module "control_plane" {
   operator_cidrs           = local.on_fargate ? var.control_plane.allowed_cidrs : []
 
   deletion_protection = var.deletion_protection
+  delete_records      = var.delete_records
 }
 
 locals {

@@ -69,6 +69,7 @@ module "orders" {
   }
 
   deletion_protection = var.deletion_protection
+  delete_records      = var.delete_records
 }
 
 # Analytics writes results here, and production reads them.

@@ -14,7 +14,7 @@ module "production_network" {
   services = setsubtract(concat(
     ["sts"],
     local.agents_create_endpoints ? [] : ["s3", "ecr.api", "ecr.dkr", "logs"],
-    local.on_fargate ? ["kms"] : [],
+    var.control_plane == null ? [] : ["kms"],
     local.systems_manager ? ["ssm", "ssmmessages"] : [],
   ), var.production_vpc.without_endpoints)
 }

@@ -139,6 +139,8 @@ type KeySpec struct {
 
 	// ListedRolesOnly keeps out the roles that isthmus creates for grants. Otherwise each may use the key as its access needs.
 	ListedRolesOnly bool
+	// Deletable allows the key's deletion, which destroys all records that it has encrypted.
+	Deletable bool
 }
 
 // keyAdmin has the actions of the key's own account. They manage the key, but can't use it.
@@ -149,7 +151,7 @@ var keyAdmin = Strings{
 }
 
 // Key returns a key policy. It allows a bucket's roles to use the key through S3 and only for this bucket, and the
-// key's account to manage it. Each role also needs its own permission.
+// key's account to manage it. Each role also needs its own permission. To delete the key, somebody must change the policy first.
 func Key(s KeySpec) (Document, error) {
 	s.KMSKey = ""
 	s.Layout = s.whole()
@@ -160,7 +162,7 @@ func Key(s KeySpec) (Document, error) {
 	if s.Share != "" {
 		c.name(layoutName, "share", s.Share, "orders")
 	}
-	c.that(len(s.Encrypt)+len(s.Decrypt) > 0, "encrypt-role", "and --decrypt-role are missing: name the roles that use the key")
+	c.that(len(s.Encrypt)+len(s.Decrypt)+len(s.Recovery) > 0, "encrypt-role", "and --decrypt-role are missing: name the roles that use the key")
 	for _, arn := range s.Encrypt {
 		c.name(roleARN, "encrypt-role", arn, "arn:aws:iam::111111111111:role/isthmus-main-orders-prod-produce")
 	}
@@ -173,6 +175,11 @@ func Key(s KeySpec) (Document, error) {
 	}
 	root := &Principal{AWS: Strings{"arn:" + s.Partition + ":iam::" + s.Account + ":root"}}
 	d := document(Statement{Sid: "KeepKey", Effect: "Allow", Principal: root, Action: keyAdmin, Resource: Strings{"*"}}) // this key
+	if !s.Deletable {
+		d.Statement = append(d.Statement, Statement{
+			Sid: "DenyDeletion", Effect: "Deny", Principal: &Principal{Everybody: true}, Action: Strings{"kms:ScheduleKeyDeletion"}, Resource: Strings{"*"},
+		})
+	}
 	// Layout.useKey says why writers decrypt.
 	writes, reads := Strings{"kms:Decrypt", "kms:GenerateDataKey"}, Strings{"kms:Decrypt"}
 	use := func(sid string, actions Strings, who Conditions) {

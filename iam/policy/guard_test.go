@@ -113,6 +113,22 @@ func TestGroupRolesOpenOnlyTheGroupsOwn(t *testing.T) {
 	}
 }
 
+func TestKeyCanBeDeletedOnlyIfItsPolicySaysSo(t *testing.T) {
+	const admin = "arn:aws:iam::111111111111:role/admin"
+	for _, deletable := range []bool{false, true} {
+		key, err := policy.Key(policy.KeySpec{Layout: layouts()["kms"], Recovery: []string{arn + "recovery"}, Deletable: deletable})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for action, want := range map[string]bool{"kms:ScheduleKeyDeletion": deletable, "kms:PutKeyPolicy": true, "kms:Decrypt": false} {
+			got := eval.Evaluate(eval.Set{Resource: []policy.Document{key}, Principal: admin}, eval.Request{Action: action, Resource: "key"})
+			if got.Allowed() != want {
+				t.Errorf("deletable: %t: an administrator may call %s: %t", deletable, action, got.Allowed())
+			}
+		}
+	}
+}
+
 func TestRecoveryRolesAndPaths(t *testing.T) {
 	const role = "arn:aws:iam::111111111111:role/"
 	l := layouts()["kms"]

@@ -224,11 +224,9 @@ func Documents() ([]byte, error) {
 		d, err := policy.Bucket(s)
 		m.add("bucket", named(bits, "kms", "network", "break", "roles", "listed", "recovery"), d, err)
 	}
-	for bits := range 8 {
-		if bits&3 == 0 {
-			continue // a key without roles is an error
-		}
-		s := policy.KeySpec{Layout: layout(false, false), ListedRolesOnly: bits&4 != 0}
+	for bits := range 16 {
+		// A key without any role is an error, so each has a recovery role, whose statement addRecovery stores apart.
+		s := policy.KeySpec{Layout: layout(false, false), Recovery: []string{recovery}, ListedRolesOnly: bits&4 != 0, Deletable: bits&8 != 0}
 		s.Share = keyShare
 		if bits&1 != 0 {
 			s.Encrypt = []string{encrypt}
@@ -237,7 +235,10 @@ func Documents() ([]byte, error) {
 			s.Decrypt = []string{decrypt}
 		}
 		d, err := policy.Key(s)
-		m.add("key", named(bits, "encrypt", "decrypt", "listed"), d, err)
+		if err == nil {
+			d.Statement = d.Statement[:len(d.Statement)-1]
+		}
+		m.add("key", named(bits, "encrypt", "decrypt", "listed", "deletable"), d, err)
 	}
 	for bits := range 2 {
 		s := policy.SourceSpec{Roles: []string{assumed}}

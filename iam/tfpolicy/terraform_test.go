@@ -74,6 +74,7 @@ type inputs struct {
 	Encrypt             []string `json:"encrypt_role_arns"`
 	Decrypt             []string `json:"decrypt_role_arns"`
 	KeyShare            string   `json:"key_share,omitempty"`
+	Deletable           bool     `json:"key_deletable"`
 	Listed              bool     `json:"listed_roles_only"`
 	Assumed             []string `json:"assume_role_arns"`
 	Login               bool     `json:"login_tokens"`
@@ -153,6 +154,9 @@ func cases() map[string]inputs {
 				if i%2 == 1 {
 					in.Recovery, in.RolePath = arns(partition, "recovery"), "/platform/streams/"
 				}
+				if in.Deletable = on(0); i%2 == 1 && on(2) && on(1) {
+					in.Decrypt = []string{} // the key of a replica has only recovery roles
+				}
 				if (bits+i)%2 == 1 {
 					in.Mode = "arn"
 				}
@@ -197,7 +201,9 @@ func (in inputs) documents(t *testing.T) map[string]string {
 	})
 	add("bucket_policy_json", d, err)
 	l.Share = in.KeyShare
-	d, err = policy.Key(policy.KeySpec{Layout: l, Encrypt: in.Encrypt, Decrypt: in.Decrypt, Recovery: in.Recovery, ListedRolesOnly: in.Listed})
+	d, err = policy.Key(policy.KeySpec{
+		Layout: l, Encrypt: in.Encrypt, Decrypt: in.Decrypt, Recovery: in.Recovery, ListedRolesOnly: in.Listed, Deletable: in.Deletable,
+	})
 	add("kms_policy_json", d, err)
 	source := policy.SourceSpec{Roles: in.Assumed}
 	if in.Login {

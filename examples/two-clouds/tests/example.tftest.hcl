@@ -110,6 +110,11 @@ run "with_a_control_plane" {
   command = plan
 
   override_resource {
+    target          = module.control_plane[0].aws_kms_key.secrets[0]
+    override_during = plan
+    values          = { arn = "arn:aws:kms:eu-west-1:222222222222:key/5ec2e750-12ab-34cd-56ef-1234567890ab" }
+  }
+  override_resource {
     target          = module.control_plane[0].aws_lb.this
     override_during = plan
     values          = { dns_name = "main.elb.example", arn = "arn:aws:elasticloadbalancing:eu-west-1:222222222222:loadbalancer/net/main/0a" }

@@ -83,7 +83,7 @@ func (p *proof) layout() policy.Layout {
 // createBucket creates what the Terraform module bucket would: a key, a bucket, their policies, and the roles of the control plane and the worker.
 func (p *proof) createBucket(ctx context.Context) error {
 	a, control := &p.production, []string{p.production.arn("role/" + p.controlRole())}
-	keyPolicy, err := policy.Key(policy.KeySpec{Layout: p.layout(), Encrypt: control, Decrypt: control})
+	keyPolicy, err := policy.Key(policy.KeySpec{Layout: p.layout(), Encrypt: control, Decrypt: control, Deletable: true})
 	if err != nil {
 		return err
 	}

@@ -23,6 +23,10 @@ output "bindings_yaml" {
   value       = module.bindings.bindings_yaml
 
   precondition {
+    condition     = length(local.shares) == 0 || anytrue([for g in var.groups : contains(g.roles, "jobs")])
+    error_message = "No group has the role jobs, so no record would ever be deleted here: give a group that role, and run its agents."
+  }
+  precondition {
     condition     = length(var.token_issuer_identities) > 0 || !anytrue([for g in local.groups : g.issued_tokens])
     error_message = "Groups with issued_tokens need token_issuer_identities."
   }

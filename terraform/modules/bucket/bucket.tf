@@ -13,13 +13,16 @@ resource "aws_s3_bucket" "this" {
   region = var.region
   tags   = local.tags
 
-  force_destroy = var.delete_records && !var.deletion_protection
+  force_destroy = local.deletable
 
   # The keys are destroyed after the bucket, so they stay for as long as it has objects.
   depends_on = [aws_kms_key.this, aws_kms_key.share]
 }
 
 locals {
+  # Until this is applied, the keys' policies deny their deletion. Unlike a provisioner, that also holds if the module is deleted.
+  deletable = var.delete_records && !var.deletion_protection
+
   # Resources in the bucket depend on it, and is in its region.
   bucket        = var.create_bucket ? aws_s3_bucket.this[0].bucket : var.name
   canary_key    = "${var.cluster_id}/_isthmus/canary"
@@ -219,6 +222,7 @@ module "key" {
   recovery_role_arns = var.recovery_role_arns
   role_path          = var.role_path
 
+  key_deletable     = local.deletable
   listed_roles_only = var.listed_roles_only
   encrypt_role_arns = concat([for k, r in local.roles : local.role_arns[k] if r.role != "fetch" && !contains(keys(var.share_kms), r.share)], local.control_arns)
   decrypt_role_arns = concat(
@@ -242,6 +246,11 @@ resource "aws_kms_key" "this" {
     precondition {
       condition     = length(var.share_kms) == 0 || var.control_plane != null || length(setsubtract(local.shares, keys(var.share_kms))) > 0
       error_message = "Every share has a key of its own, so nobody would use that of the bucket: leave out kms."
+    }
+    # Without a policy, KMS would let every administrator of the account use the key.
+    precondition {
+      condition     = module.key.kms_policy_json != null
+      error_message = "No role would use the bucket's key: name groups with shares, control_plane or recovery_role_arns, or leave out kms."
     }
   }
 }

@@ -46,6 +46,10 @@ output "role_arns" {
     error_message = "jobs_group is also one of groups: choose another name, or leave it out and give that group the role jobs."
   }
   precondition {
+    condition     = length(local.shares) == 0 || anytrue([for g in local.groups : contains(g.roles, "jobs")])
+    error_message = "No group has the role jobs, so no record would ever be deleted from the bucket: set jobs_group, and run its agents."
+  }
+  precondition {
     condition     = var.later_shares || alltrue([for g in var.groups : length(g.shares) > 0])
     error_message = "Every group names shares, unless later_shares is set."
   }

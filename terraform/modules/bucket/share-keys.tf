@@ -20,6 +20,7 @@ module "share_key" {
   role_path          = var.role_path
 
   key_share         = each.key
+  key_deletable     = local.deletable
   listed_roles_only = var.listed_roles_only
   encrypt_role_arns = [for k, r in local.roles : local.role_arns[k] if r.share == each.key && r.role != "fetch"]
   decrypt_role_arns = concat(

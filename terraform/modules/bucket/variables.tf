@@ -167,7 +167,7 @@ variable "azure_tenants" {
 }
 
 variable "jobs_group" {
-  description = "Name of a group of this account whose agents delete objects that are no longer needed, in all shares. They run as the role isthmus-agent-NAME, which module agent-group creates. null: none, or one of groups has the role jobs. Without such agents the bucket grows."
+  description = "Name of a group of this account whose agents delete objects that are no longer needed, in all shares. They run as the role isthmus-agent-NAME, which module agent-group creates. null: one of groups has the role jobs."
   type        = string
   default     = null
 
@@ -429,7 +429,7 @@ variable "deletion_protection" {
 }
 
 variable "delete_records" {
-  description = "Whether terraform destroy deletes all objects of the bucket with their versions, for good. It counts only with deletion_protection = false. Apply it before you destroy."
+  description = "Whether terraform destroy deletes all objects of the bucket with their versions, for good, and whether the created keys can be deleted. It counts only with deletion_protection = false. Apply it before you destroy."
   type        = bool
   default     = false
 }

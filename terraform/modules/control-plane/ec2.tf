@@ -116,6 +116,11 @@ resource "aws_instance" "this" {
       condition     = var.systems_manager || var.access == null && !var.publish_pin
       error_message = "On ec2, access and publish_pin need systems_manager, through which Terraform updates the nodes and waits for them."
     }
+    # There is no default, because a node that runs today may not reach KMS, and would not start with a key.
+    precondition {
+      condition     = var.create_secrets_key != null || var.secrets_key_arn != null
+      error_message = "A control node needs a secrets key: set create_secrets_key = true or secrets_key_arn, and let the node reach KMS. A cluster that already runs without a key can set create_secrets_key = false."
+    }
     precondition {
       condition     = !var.diskless || local.has_secrets_key
       error_message = "diskless needs secrets_key_arn or create_secrets_key, which encrypts the cluster's authority in the bucket."

@@ -35,6 +35,14 @@ locals {
           Resource  = ["*"]
         },
       ],
+      # Unlike key_protection, this also holds if the module is deleted.
+      [for deletable in [var.delete_records && !var.deletion_protection] : {
+        Sid       = "DenyDeletion"
+        Effect    = "Deny"
+        Principal = { AWS = "*" }
+        Action    = ["kms:ScheduleKeyDeletion"]
+        Resource  = ["*"]
+      } if !deletable],
       [for roles in [local.recovery_roles] : {
         Sid       = "Recover"
         Effect    = "Allow"

@@ -209,9 +209,9 @@ variable "diskless" {
 }
 
 variable "journal" {
-  description = "Whether answers wait for the copy of the log in the bucket: sync, or async, which may lose the last second if the volume is lost."
+  description = "Whether answers wait for the copy of the log in the bucket: sync, or async, which is faster and may lose the last second if the volumes are lost."
   type        = string
-  default     = "async"
+  default     = "sync"
 
   validation {
     condition     = contains(["async", "sync"], var.journal)
@@ -231,7 +231,7 @@ variable "secrets_key_arn" {
 }
 
 variable "create_secrets_key" {
-  description = "Whether to create that key. By default, true on ecs-fargate without secrets_key_arn. On ec2, control_role_arn must be in this account."
+  description = "Whether to create that key. By default, true on ecs-fargate without secrets_key_arn. On ec2, set this or secrets_key_arn, and control_role_arn must be in this account. Only a cluster that already runs without a key can have false."
   type        = bool
   default     = null
 }
@@ -562,6 +562,12 @@ variable "deletion_protection" {
   description = "Whether the load balancers and the created secrets key refuse to be destroyed."
   type        = bool
   default     = true
+}
+
+variable "delete_records" {
+  description = "Whether the created secrets key and its replica can be deleted. It counts only with deletion_protection = false. Apply it before you destroy."
+  type        = bool
+  default     = false
 }
 
 variable "access_log_bucket" {

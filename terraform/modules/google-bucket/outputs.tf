@@ -28,6 +28,10 @@ output "bindings_yaml" {
   value       = module.bindings.bindings_yaml
 
   precondition {
+    condition     = length(local.shares) == 0 || anytrue([for g in var.groups : contains(g.roles, "jobs")])
+    error_message = "No group has the role jobs, so no record would ever be deleted here: give a group that role, and run its agents."
+  }
+  precondition {
     condition     = length(setsubtract(flatten([for g in local.groups : tolist(g.shares) if g.issued_tokens]), local.issued)) == 0
     error_message = "Groups with issued_tokens need token_issuer_accounts, and their shares in token_issuer_shares if that names any."
   }

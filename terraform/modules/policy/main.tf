@@ -72,7 +72,10 @@ locals {
       local.has.keys ? "kms" : "", local.has.network ? "network" : "", local.has.breaks ? "break" : "", local.has.roles && local.has.breaks ? "roles" : "",
       local.has.roles && local.has.breaks && var.listed_roles_only ? "listed" : "", length(var.recovery_role_arns) > 0 ? "recovery" : "",
     ])
-    key      = compact([length(var.encrypt_role_arns) > 0 ? "encrypt" : "", length(var.decrypt_role_arns) > 0 ? "decrypt" : "", var.listed_roles_only ? "listed" : ""])
+    key = compact([
+      length(var.encrypt_role_arns) > 0 ? "encrypt" : "", length(var.decrypt_role_arns) > 0 ? "decrypt" : "", var.listed_roles_only ? "listed" : "",
+      var.key_deletable ? "deletable" : "",
+    ])
     source   = compact([var.login_tokens ? "login" : ""])
     endpoint = compact([var.endpoint_ecr ? "ecr" : ""])
     pin      = []
@@ -105,7 +108,7 @@ locals {
     session    = true
     trust      = length(var.trusted_role_arns) > 0
     bucket     = true
-    key        = length(var.encrypt_role_arns) + length(var.decrypt_role_arns) > 0
+    key        = length(var.encrypt_role_arns) + length(var.decrypt_role_arns) + length(var.recovery_role_arns) > 0
     source     = length(var.assume_role_arns) > 0
     endpoint   = true
     pin        = length(var.pin_writer_arns) > 0
@@ -128,7 +131,7 @@ locals {
   ]
 
   bucket = local.texts.pin == null ? local.texts.bucket : "${trimsuffix(local.texts.bucket, "]}")},${local.texts.pin}]}"
-  key    = local.texts.recovery == null || local.texts.key == null ? local.texts.key : "${trimsuffix(local.texts.key, "]}")},${local.texts.recovery}]}"
+  key    = local.texts.recovery == null ? local.texts.key : "${trimsuffix(local.texts.key, "]}")},${local.texts.recovery}]}"
 
   # The statements follow those for roles of AWS, if there are any.
   trust = local.whole_trust == null ? null : length(local.whole_trust) > 2048 ? replace(local.whole_trust, local.path_patterns, "") : local.whole_trust

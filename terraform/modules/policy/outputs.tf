@@ -29,7 +29,7 @@ output "bucket_policy_json" {
 }
 
 output "kms_policy_json" {
-  description = "Who may use the key: encrypt_role_arns and decrypt_role_arns; null without them."
+  description = "Who may use the key: encrypt_role_arns, decrypt_role_arns and recovery_role_arns; null without them."
   value       = local.key
 }
 

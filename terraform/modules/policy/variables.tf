@@ -325,6 +325,12 @@ variable "key_share" {
   }
 }
 
+variable "key_deletable" {
+  description = "Whether the key's policy allows its deletion, after which nobody can read its records."
+  type        = bool
+  default     = false
+}
+
 variable "listed_roles_only" {
   description = "Whether the key's policy and data_role_arns keep out the roles that isthmus creates for invitations and approved requests."
   type        = bool

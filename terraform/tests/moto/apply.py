@@ -16,6 +16,10 @@ def key_state() -> str:
     return client("production", "kms").describe_key(KeyId=key)["KeyMetadata"]["KeyState"]
 
 
+def key_denies_deletion() -> bool:
+    return "DenyDeletion" in client("production", "kms").get_key_policy(KeyId=key, PolicyName="default")["Policy"]
+
+
 def around_the_records() -> tuple[str, str, bytes, list[str]]:
     """Returns what the records need to stay readable and protected."""
     resources = [r for r in terraform("state", "list").split() if r.startswith("module.bucket.") and ".data." not in r]
@@ -45,12 +49,12 @@ expect("after a destroy was refused", around_the_records(), before)
 
 off = "-var=deletion_protection=false"
 terraform("apply", "-target=module.bucket", off)
-terraform("destroy", off, fails_with="BucketNotEmpty")  # from here on, steps 4 and 5 of "Destroy" in docs/start/terraform.md
-expect("the key of a bucket with records, without protection", key_state(), "Enabled")
+terraform("destroy", off, fails_with="BucketNotEmpty")
+expect("the key of a bucket with records, without protection", (key_state(), key_denies_deletion()), ("Enabled", True))
 
-versions = s3.list_object_versions(Bucket=BUCKET)
-for v in versions.get("Versions", []) + versions.get("DeleteMarkers", []):
-    s3.delete_object(Bucket=BUCKET, Key=v["Key"], VersionId=v["VersionId"])
-terraform("destroy", off)
+delete = "-var=delete_records=true"
+terraform("apply", "-target=module.bucket", off, delete)
+expect("whether the key denies its deletion after delete_records", key_denies_deletion(), False)
+terraform("destroy", off, delete)
 expect("what is left", (terraform("state", "list"), s3.list_buckets()["Buckets"], key_state()), ("", [], "PendingDeletion"))
 print("examples/cross-account: applied and destroyed")

@@ -29,6 +29,8 @@ LASTING = {
 
 example = pathlib.Path(sys.argv[3]).name
 values = empty_accounts() if example == "two-accounts" else variables()
+if example == "cross-account":  # the upgrade step that keeps the machine
+    values["control_plane"] |= {"journal": "async", "create_secrets_key": False}
 released, today = (Terraform(sys.argv[1], folder, values) for folder in sys.argv[2:4])
 if example == "two-accounts":
     released("apply", "-target=module.bucket")

@@ -44,6 +44,7 @@ module "policy" {
   encrypt_role_arns      = each.value.encrypt_role_arns
   decrypt_role_arns      = each.value.decrypt_role_arns
   key_share              = try(each.value.key_share, null)
+  key_deletable          = each.value.key_deletable
   listed_roles_only      = each.value.listed_roles_only
   assume_role_arns       = each.value.assume_role_arns
   login_tokens           = each.value.login_tokens

@@ -99,7 +99,7 @@ run "tokens_of_the_control_plane" {
       lab = {
         certificate_uris = ["spiffe://lab/agent"]
         issued_tokens    = true
-        roles            = ["fetch"]
+        roles            = ["jobs"]
         shares           = ["orders"]
       }
     }
@@ -118,7 +118,7 @@ run "tokens_of_the_control_plane" {
     error_message = "Shares name no identity for groups with issued tokens."
   }
   assert {
-    condition     = [for g in yamldecode(output.bindings_yaml).grants : g.name] == ["lab-fetch-orders", "prod-produce-orders", "reports-fetch-orders"] && length([for b in yamldecode(output.bindings_yaml).bindings : b if b.name != "ops"]) == 3
+    condition     = [for g in yamldecode(output.bindings_yaml).grants : g.name] == ["lab-jobs-orders", "prod-produce-orders", "reports-fetch-orders"] && length([for b in yamldecode(output.bindings_yaml).bindings : b if b.name != "ops"]) == 3
     error_message = "Groups with issued tokens have their grants and bindings."
   }
 }
@@ -136,10 +136,18 @@ run "another_container_of_the_account" {
   }
 }
 
+run "no_workers" {
+  command = plan
+  variables {
+    groups = { prod = { azure_identities = [{ tenant_id = "aaaaaaaa-2222-3333-4444-555555555555", principal_id = "66666666-7777-8888-9999-000000000000" }], roles = ["fetch"], shares = ["orders"] } }
+  }
+  expect_failures = [output.bindings_yaml]
+}
+
 run "tokens_without_an_issuer" {
   command = plan
   variables {
-    groups = { prod = { aws_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-prod"], issued_tokens = true, roles = ["fetch"], shares = ["orders"] } }
+    groups = { prod = { aws_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-prod"], issued_tokens = true, roles = ["jobs"], shares = ["orders"] } }
   }
   expect_failures = [output.bindings_yaml]
 }
@@ -148,7 +156,7 @@ run "tokens_for_a_container_with_two_shares" {
   command = plan
   variables {
     token_issuer_identities = ["eeeeeeee-2222-3333-4444-555555555555"]
-    groups                  = { prod = { aws_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-prod"], issued_tokens = true, roles = ["fetch"], shares = ["orders", "bills"] } }
+    groups                  = { prod = { aws_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-prod"], issued_tokens = true, roles = ["jobs"], shares = ["orders", "bills"] } }
   }
   expect_failures = [output.bindings_yaml]
 }
@@ -186,7 +194,7 @@ run "long_names" {
   variables {
     cluster_id = "a-cluster-with-a-name-of-many-letters-as-people-sometimes-write"
     groups = {
-      "a-group-with-a-name-of-many-letters.as-people-sometimes-write" = { azure_identities = [{ tenant_id = "aaaaaaaa-2222-3333-4444-555555555555", principal_id = "66666666-7777-8888-9999-000000000000" }], roles = ["fetch"], shares = ["orders.eu", "orders-eu"] }
+      "a-group-with-a-name-of-many-letters.as-people-sometimes-write" = { azure_identities = [{ tenant_id = "aaaaaaaa-2222-3333-4444-555555555555", principal_id = "66666666-7777-8888-9999-000000000000" }], roles = ["jobs"], shares = ["orders.eu", "orders-eu"] }
     }
   }
   assert {

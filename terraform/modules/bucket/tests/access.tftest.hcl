@@ -23,7 +23,7 @@ variables {
   control_plane   = { account_id = "222222222222", source_role_arns = ["arn:aws:iam::222222222222:role/isthmus-main-node"] }
   admin_role_arns = { ada = "arn:aws:iam::222222222222:user/ada" }
   groups = {
-    prod = { account_id = "222222222222", source_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-prod"], roles = ["produce"], shares = ["orders"] }
+    prod = { account_id = "222222222222", source_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-prod"], roles = ["produce", "jobs"], shares = ["orders"] }
   }
 }
 

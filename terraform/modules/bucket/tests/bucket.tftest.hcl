@@ -76,7 +76,7 @@ run "consumer_offsets" {
       analytics = {
         account_id       = "222222222222"
         source_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-analytics"]
-        roles            = ["fetch"]
+        roles            = ["jobs"]
         shares           = ["orders"]
       }
     }
@@ -91,7 +91,7 @@ run "consumer_offsets" {
     error_message = "The binding allows the share of the offsets."
   }
   assert {
-    condition     = keys(aws_iam_role.this) == ["analytics/fetch/orders", "prod/produce/results"]
+    condition     = keys(aws_iam_role.this) == ["analytics/jobs/orders", "prod/produce/results"]
     error_message = "Offsets need no role on the bucket."
   }
 }
@@ -122,7 +122,7 @@ run "agents_in_other_clouds" {
     groups = {
       prod = {
         google_accounts = [{ email = "agent@acme.iam.gserviceaccount.com", unique_id = "112233445566778899001" }]
-        roles           = ["produce"]
+        roles           = ["produce", "jobs"]
         shares          = ["orders"]
       }
       analytics = {
@@ -334,6 +334,7 @@ run "keys_of_shares" {
         roles            = ["produce", "fetch"]
         shares           = ["orders", "bills", "health"]
       }
+      workers = { account_id = "222222222222", source_role_arns = ["arn:aws:iam::222222222222:role/workers"], roles = ["jobs"], shares = ["health"] }
     }
   }
 
@@ -361,6 +362,62 @@ run "keys_of_shares" {
     condition     = join(" ", flatten(regexall(":key/([a-z]+)", aws_s3_bucket_policy.this.policy))) == "bills bucket health"
     error_message = "The bucket takes these keys."
   }
+  assert {
+    condition     = alltrue([for k in [aws_kms_key.this[0], aws_kms_key.share["bills"]] : contains(jsondecode(k.policy).Statement[*].Sid, "DenyDeletion")])
+    error_message = "Without delete_records, no key can be deleted."
+  }
+}
+
+run "keys_that_can_be_deleted" {
+  command = plan
+  variables {
+    kms            = { create = true }
+    share_kms      = { orders = { create = true } }
+    control_plane  = { account_id = "222222222222", source_role_arns = ["arn:aws:iam::222222222222:role/isthmus-main-node"] }
+    delete_records = true
+  }
+
+  assert {
+    condition     = !anytrue([for k in [aws_kms_key.this[0], aws_kms_key.share["orders"]] : strcontains(k.policy, "\"Deny\"")])
+    error_message = "With delete_records and without protection, the keys can be deleted."
+  }
+}
+
+run "replica" {
+  command = plan
+  variables {
+    groups             = {}
+    kms                = { create = true }
+    recovery_role_arns = ["arn:aws:iam::222222222222:role/replication"]
+  }
+
+  assert {
+    condition     = length(aws_iam_role.this) + length(aws_iam_role.control) == 0
+    error_message = "A replica has no role whose name the first bucket has taken."
+  }
+  assert {
+    condition     = jsondecode(aws_kms_key.this[0].policy).Statement[*].Sid == ["KeepKey", "DenyDeletion", "EncryptForGrants", "DecryptForGrants", "RecoverThroughS3"]
+    error_message = "The key has a policy, which lets no administrator use it."
+  }
+}
+
+run "key_without_any_role" {
+  command = plan
+  variables {
+    groups = {}
+    kms    = { create = true }
+  }
+
+  expect_failures = [aws_kms_key.this]
+}
+
+run "no_workers" {
+  command = plan
+  variables {
+    groups = { prod = { account_id = "222222222222", source_role_arns = ["arn:aws:iam::222222222222:role/prod"], roles = ["produce"], shares = ["orders"] } }
+  }
+
+  expect_failures = [output.role_arns]
 }
 
 run "key_of_no_share" {
@@ -386,6 +443,7 @@ run "mirror" {
   command = plan
 
   variables {
+    jobs_group = "maintenance"
     groups = {
       export = { roles = ["mirror"], shares = ["orders", "copies"], mirror_from = ["orders"], account_id = "222222222222", source_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-export"] }
     }

@@ -18,6 +18,10 @@ mock_provider "aws" {
   }
 }
 
+variables {
+  create_secrets_key = false
+}
+
 run "values_out_of_bounds" {
   command = plan
   variables {
@@ -50,6 +54,24 @@ run "values_out_of_bounds" {
     var.token_audiences, var.issuer_keys, var.sts_endpoint, var.google_credentials,
     var.sts_regions, var.egress_cidrs, var.access_log_bucket,
   ]
+}
+
+run "no_word_about_a_key" {
+  command = plan
+  variables {
+    cluster_id               = "main"
+    bucket_url               = "s3://acme-main?region=eu-west-1"
+    control_role_arn         = "arn:aws:iam::222222222222:role/isthmus-main-control"
+    vpc_id                   = "vpc-0a"
+    subnet_id                = "subnet-0a"
+    availability_zone        = "eu-west-1a"
+    load_balancer_subnet_ids = ["subnet-0a"]
+    ami_id                   = "ami-0a"
+    sts_regions              = ["eu-west-1"]
+    egress_cidrs             = ["10.0.0.0/16"]
+    create_secrets_key       = null
+  }
+  expect_failures = [aws_instance.this]
 }
 
 run "three_nodes" {

@@ -57,6 +57,29 @@ run "in_another_region" {
     ])
     error_message = "KMS may copy rotated key material to the replica."
   }
+  assert {
+    condition     = alltrue([for key in [aws_kms_key.secrets[0], aws_kms_replica_key.secrets[0]] : contains(jsondecode(key.policy).Statement[*].Sid, "DenyDeletion")])
+    error_message = "By default, neither key can be deleted."
+  }
+}
+
+run "before_a_destroy" {
+  command = plan
+  variables {
+    secrets_key_replica_region = "eu-central-1"
+    deletion_protection        = false
+    delete_records             = true
+  }
+  override_resource {
+    target          = aws_iam_role.this
+    override_during = plan
+    values          = { arn = "arn:aws:iam::222222222222:role/isthmus-main-node" }
+  }
+
+  assert {
+    condition     = !anytrue([for key in [aws_kms_key.secrets[0], aws_kms_replica_key.secrets[0]] : strcontains(key.policy, "\"Deny\"")])
+    error_message = "Both keys can be deleted."
+  }
 }
 
 run "in_the_clusters_region" {

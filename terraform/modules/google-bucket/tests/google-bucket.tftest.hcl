@@ -34,7 +34,7 @@ run "twenty_shares_keep_their_conditions" {
   variables {
     token_issuer_accounts = ["control@acme-analytics.iam.gserviceaccount.com"]
     groups = {
-      billing = { certificate_uris = ["spiffe://acme/billing"], issued_tokens = true, roles = ["fetch"], shares = [for i in range(20) : "share-${i}"] }
+      billing = { certificate_uris = ["spiffe://acme/billing"], issued_tokens = true, roles = ["jobs"], shares = [for i in range(20) : "share-${i}"] }
     }
   }
 
@@ -102,7 +102,7 @@ run "other_clouds_and_platforms" {
       lab = {
         certificate_uris = ["spiffe://lab/agent"]
         token            = { issuer = "https://kubernetes.lab.example", subjects = ["system:serviceaccount:isthmus:agent"], audiences = ["isthmus"] }
-        roles            = ["fetch"]
+        roles            = ["jobs"]
         shares           = ["results"]
       }
     }
@@ -136,7 +136,7 @@ run "long_names" {
   variables {
     groups = {
       "analytics-of-the-whole-company.north" = { google_accounts = [{ email = "a@acme.iam.gserviceaccount.com" }], roles = ["fetch"], shares = ["orders", "orders_eu"] }
-      "analytics-of-the-whole-company.south" = { google_accounts = [{ email = "b@acme.iam.gserviceaccount.com" }], roles = ["fetch"], shares = ["orders", "orders_eu"] }
+      "analytics-of-the-whole-company.south" = { google_accounts = [{ email = "b@acme.iam.gserviceaccount.com" }], roles = ["jobs"], shares = ["orders", "orders_eu"] }
     }
   }
 
@@ -223,10 +223,18 @@ run "tokens_of_the_control_plane" {
   }
 }
 
+run "no_workers" {
+  command = plan
+  variables {
+    groups = { prod = { aws_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-prod"], roles = ["fetch"], shares = ["results"] } }
+  }
+  expect_failures = [output.bindings_yaml]
+}
+
 run "tokens_without_an_issuer" {
   command = plan
   variables {
-    groups = { prod = { aws_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-prod"], issued_tokens = true, roles = ["fetch"], shares = ["results"] } }
+    groups = { prod = { aws_role_arns = ["arn:aws:iam::222222222222:role/isthmus-agent-prod"], issued_tokens = true, roles = ["jobs"], shares = ["results"] } }
   }
   expect_failures = [output.bindings_yaml]
 }

@@ -232,6 +232,7 @@ func newIAMKeyPolicy() *cobra.Command {
 	f.StringVar(&s.RolePath, "role-path", "", pathOfGrants)
 	f.StringVar(&s.Share, "share", "", "the only share that uses the key (default: any of the cluster)")
 	f.BoolVar(&s.ListedRolesOnly, "listed-roles-only", false, listedRolesOnly)
+	f.BoolVar(&s.Deletable, "allow-deletion", false, "allow the key's deletion, after which nobody can read its records")
 	return printsDocument(cmd, func() (policy.Document, error) { return policy.Key(s) })
 }
 
