@@ -179,6 +179,27 @@ func (s *State) mustErase(share uint16, r remnant) bool {
 	return s.goneForGood(r.topic)
 }
 
+// askedToErase reports whether a share has ever had a DeleteRecords or a purge.
+func (s *State) askedToErase(name string) bool {
+	share, known := s.names.IDs[name]
+	_, asked := s.erasure.shares.Get(share)
+	return known && asked
+}
+
+// awaitsErasure reports whether an object of a share has bytes that must be erased, and that were noted up to a time.
+func (s *State) awaitsErasure(name string, upTo int64) bool {
+	share := s.names.IDs[name]
+	for key, all := range base.Each(&s.erasure.remnants, remnantKey(share, 0)) {
+		if key > remnantKey(share, math.MaxUint32) {
+			break
+		}
+		if slices.ContainsFunc(all, func(r remnant) bool { return r.noted <= upTo && s.mustErase(share, r) }) {
+			return true
+		}
+	}
+	return false
+}
+
 func (s *State) goneForGood(id topic.ID) bool {
 	if s.topics.byID[id] != nil {
 		return false

@@ -3,6 +3,7 @@ package control
 import (
 	"bytes"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -219,5 +220,26 @@ func TestErasureLeavesOutRunningPartitions(t *testing.T) {
 	}})
 	if got := m.work(true); got != "2@0 |" {
 		t.Errorf("tasks %q", got)
+	}
+}
+
+// TestDeletedRecordsWithoutAWorkerAreReported: the object keeps other records, so it never becomes garbage by itself.
+func TestDeletedRecordsWithoutAWorkerAreReported(t *testing.T) {
+	m := newMixed(t, 2)
+	m.apply(&controlpb.Command{Op: &controlpb.Command_EndSession{EndSession: &controlpb.EndSessionRequest{Session: m.worker}}})
+	m.pass(time.Hour)
+	m.trim(5)
+	if got := m.s.GarbageWarnings(m.now); len(got) > 0 || m.s.HasWorker("default") {
+		t.Errorf("right after the trim: %q, has a worker: %t", got, m.s.HasWorker("default"))
+	}
+	m.pass(11 * time.Minute)
+	if got := m.s.GarbageWarnings(m.now); len(got) != 1 || !strings.Contains(got[0], "no agent that erases them") {
+		t.Errorf("without a worker: %q", got)
+	}
+	m.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
+		Request: &controlpb.LoginRequest{Agent: "later", Group: "jobs", Roles: []string{RoleJobs}, FeatureLevel: FeatureLevel}, GossipKey: []byte("k"),
+	}}})
+	if got := m.s.GarbageWarnings(m.now); len(got) > 0 {
+		t.Errorf("with a worker: %q", got)
 	}
 }

@@ -3,6 +3,7 @@ package control
 import (
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/internal/access"
@@ -131,24 +132,27 @@ const (
 	garbageLate     = 60 * base.Minute // warn of garbage that is overdue by this much, even if an active agent may delete it
 )
 
-// GarbageWarnings describes the shares whose garbage is overdue for deletion. now is the leader's current state time.
+// GarbageWarnings describes the shares whose garbage is overdue for deletion, or whose deleted records no worker erases.
+// now is the leader's current state time.
 func (s *State) GarbageWarnings(now int64) (warnings []string) {
 	if s.rules < base.JobRules || s.clock.Frozen {
 		return nil
 	}
-	var hasWorker map[string]bool // the shares that have a worker; computed on first use
+	hasWorker := sync.OnceValue(s.sharesWithWorkers)
 	s.EachShare(func(name, _ string) bool {
+		const startWorker = "start one with --roles jobs in the bucket's account"
 		g := s.Garbage(name)
 		if g.Objects == 0 || now-g.Oldest < garbageNoWorker {
+			// An object that also has other records becomes garbage only when a worker has rewritten it.
+			if s.askedToErase(name) && !hasWorker()[name] && s.awaitsErasure(name, now-garbageNoWorker) {
+				warnings = append(warnings, fmt.Sprintf("share %q has deleted records in its bucket, and no agent that erases them: %s", name, startWorker))
+			}
 			return true
-		}
-		if hasWorker == nil {
-			hasWorker = s.sharesWithWorkers()
 		}
 		what := fmt.Sprintf("share %q has %d objects (%s) that nothing refers to", name, g.Objects, units.Bytes(g.Bytes))
 		switch {
-		case !hasWorker[name]:
-			warnings = append(warnings, what+", and no agent that deletes them: start one with --roles jobs in the bucket's account")
+		case !hasWorker()[name]:
+			warnings = append(warnings, what+", and no agent that deletes them: "+startWorker)
 		case now-g.Oldest >= garbageLate:
 			warnings = append(warnings, fmt.Sprintf("%s, and the oldest has been due for deletion since %s: see the log of the agents with the role jobs", what, base.FormatTime(g.Oldest)))
 		}
@@ -156,6 +160,9 @@ func (s *State) GarbageWarnings(now int64) (warnings []string) {
 	})
 	return warnings
 }
+
+// HasWorker reports whether an active agent may delete the objects of a share.
+func (s *State) HasWorker(share string) bool { return s.sharesWithWorkers()[share] }
 
 // sharesWithWorkers returns the shares whose objects an active agent may delete.
 func (s *State) sharesWithWorkers() map[string]bool {

@@ -149,14 +149,20 @@ func (c *Client) Topics(ctx context.Context, q topic.Query) ([]topic.Found, erro
 	return found, nil
 }
 
-// Erasing returns how many objects may still have records that were deleted from a topic. trimmed is false if none were deleted, or if
-// the control plane is too old to tell.
-func (c *Client) Erasing(ctx context.Context, name string) (objects int64, trimmed bool, err error) {
+// Erasure describes how far the deleted records of a topic have left the bucket.
+type Erasure struct {
+	Trimmed  bool  // false if no records were deleted, or if the control plane is too old to tell
+	Objects  int64 // that may still have such records
+	NoWorker bool  // there are such objects, and no running agent may delete them
+}
+
+// Erasing returns the progress of erasing a topic's deleted records.
+func (c *Client) Erasing(ctx context.Context, name string) (Erasure, error) {
 	t, err := c.oneTopic(ctx, &controlpb.TopicsRequest{Names: []string{name}, Erasing: true})
 	if err != nil {
-		return 0, false, fmt.Errorf("ask for the deleted records of topic %s: %w", name, err)
+		return Erasure{}, fmt.Errorf("ask for the deleted records of topic %s: %w", name, err)
 	}
-	return t.GetErasing(), t.GetTrimmed(), nil
+	return Erasure{Trimmed: t.GetTrimmed(), Objects: t.GetErasing(), NoWorker: t.GetNoWorker()}, nil
 }
 
 // Expiring returns how many records a retention would remove from a topic now, whatever the topic's configs are. A negative limit is no

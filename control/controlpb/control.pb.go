@@ -1634,7 +1634,7 @@ type TopicsRequest struct {
 	Ids           [][]byte               `protobuf:"bytes,4,rep,name=ids,proto3" json:"ids,omitempty"`
 	Create        bool                   `protobuf:"varint,5,opt,name=create,proto3" json:"create,omitempty"`                                 // create missing names with the defaults, where allowed
 	FeatureLevel  uint32                 `protobuf:"varint,6,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // of an operator's tool, which has no session; see control.FeatureLevel
-	Erasing       bool                   `protobuf:"varint,7,opt,name=erasing,proto3" json:"erasing,omitempty"`                               // set Topic.trimmed and Topic.erasing. Needs exactly one name
+	Erasing       bool                   `protobuf:"varint,7,opt,name=erasing,proto3" json:"erasing,omitempty"`                               // set Topic.trimmed, Topic.erasing and Topic.no_worker. Needs exactly one name
 	Expiring      *Retention             `protobuf:"bytes,8,opt,name=expiring,proto3" json:"expiring,omitempty"`                              // set Topic.expiring, for a person who sees the topic's share. Needs exactly one name
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1892,7 +1892,8 @@ type Topic struct {
 	Contract          bool                   `protobuf:"varint,12,opt,name=contract,proto3" json:"contract,omitempty"`                                                                     // values must fit one of its schemas
 	Registry          string                 `protobuf:"bytes,13,opt,name=registry,proto3" json:"registry,omitempty"`                                                                      // the outside registry whose ids its records have; empty: none
 	Expiring          *Expiring              `protobuf:"bytes,14,opt,name=expiring,proto3" json:"expiring,omitempty"`
-	Mirror            bool                   `protobuf:"varint,15,opt,name=mirror,proto3" json:"mirror,omitempty"` // it takes no records from clients until it is promoted
+	Mirror            bool                   `protobuf:"varint,15,opt,name=mirror,proto3" json:"mirror,omitempty"`                     // it takes no records from clients until it is promoted
+	NoWorker          bool                   `protobuf:"varint,16,opt,name=no_worker,json=noWorker,proto3" json:"no_worker,omitempty"` // erasing is above 0, and no running agent may delete objects of the share
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -2028,6 +2029,13 @@ func (x *Topic) GetExpiring() *Expiring {
 func (x *Topic) GetMirror() bool {
 	if x != nil {
 		return x.Mirror
+	}
+	return false
+}
+
+func (x *Topic) GetNoWorker() bool {
+	if x != nil {
+		return x.NoWorker
 	}
 	return false
 }
@@ -10661,7 +10669,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\arecords\x18\x01 \x01(\x03R\arecords\x12\x1a\n" +
 	"\bcomplete\x18\x02 \x01(\bR\bcomplete\"C\n" +
 	"\x0eTopicsResponse\x121\n" +
-	"\x06topics\x18\x01 \x03(\v2\x19.isthmus.control.v1.TopicR\x06topics\"\x9a\x04\n" +
+	"\x06topics\x18\x01 \x03(\v2\x19.isthmus.control.v1.TopicR\x06topics\"\xb7\x04\n" +
 	"\x05Topic\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -10682,7 +10690,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\bcontract\x18\f \x01(\bR\bcontract\x12\x1a\n" +
 	"\bregistry\x18\r \x01(\tR\bregistry\x128\n" +
 	"\bexpiring\x18\x0e \x01(\v2\x1c.isthmus.control.v1.ExpiringR\bexpiring\x12\x16\n" +
-	"\x06mirror\x18\x0f \x01(\bR\x06mirror\x1a9\n" +
+	"\x06mirror\x18\x0f \x01(\bR\x06mirror\x12\x1b\n" +
+	"\tno_worker\x18\x10 \x01(\bR\bnoWorker\x1a9\n" +
 	"\vConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd4\x02\n" +

@@ -54,7 +54,9 @@ func (s *service) Topics(ctx context.Context, r *controlpb.TopicsRequest) (*cont
 	}
 	if r.GetErasing() && len(found) == 1 && found[0].Code == 0 {
 		err = s.readFor(ctx, func(st *control.State, visited func(int)) {
-			answer.Topics[0].Erasing, answer.Topics[0].Trimmed = st.Erasing(found[0].Topic.ID, visited)
+			t := answer.Topics[0]
+			t.Erasing, t.Trimmed = st.Erasing(found[0].Topic.ID, visited)
+			t.NoWorker = t.Erasing > 0 && !st.HasWorker(found[0].Topic.Share)
 		})
 	}
 	if err == nil && r.GetExpiring() != nil && len(found) == 1 && found[0].Code == 0 {

@@ -454,7 +454,11 @@ func (l *testCluster) trimAndDelete() {
 	for _, q := range []struct{ arguments, want string }{
 		{"--to 1 --partition 1", "0 1"}, {"--to 2024-11-24T12:02:00Z", "1 1"}, {"--to latest", "3 3"},
 	} {
-		l.operate(append([]string{"topic", "trim", "shortened"}, strings.Fields(q.arguments)...)...)
+		// The cluster has no worker, so a trim takes effect and fails.
+		code, _, stderr := command(l.t, slices.Concat([]string{"topic", "trim", "shortened"}, strings.Fields(q.arguments), control)...)
+		if code != 1 || !strings.Contains(stderr, "--roles jobs") {
+			l.t.Errorf("trim %s: exit code %d\n%s", q.arguments, code, stderr)
+		}
 		var described struct {
 			Partitions []struct {
 				LogStart int64 `json:"log_start"`

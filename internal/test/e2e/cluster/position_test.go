@@ -16,6 +16,7 @@ import (
 func TestPlacesInTheLog(t *testing.T) {
 	t.Parallel()
 	l := startSmallCluster(t)
+	l.addAgent("jobs-1", "maintenance", rolesOf("jobs")) // or trims fail
 	l.create("events", 1, "retention.ms=-1")
 	for i, value := range []string{"a", "b", "c"} { // one by one, because the control plane knows only the time of each batch
 		line := fmt.Sprintf(`{"value":%q,"timestamp":%d}`, value, 1767607100_000+i*100_000)
@@ -44,6 +45,7 @@ func TestPlacesInTheLog(t *testing.T) {
 func TestATimeInsideABatchIsExactOrSaidNotToBe(t *testing.T) {
 	t.Parallel()
 	l := startSmallCluster(t)
+	l.addAgent("jobs-1", "maintenance", rolesOf("jobs")) // or trims fail
 	l.create("events", 1, "retention.ms=-1")
 	var batch []*kgo.Record
 	for i := range int64(3) {

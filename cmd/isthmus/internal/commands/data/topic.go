@@ -163,12 +163,12 @@ its mirrors, their tables and the tables' snapshots. See docs/use/topics.md#eras
 		if len(schemaLines(registered)) > 0 {
 			data["schema"] = topicSchemasOf(registered)
 		}
-		erasing, trimmed, err := o.Client.Erasing(ctx, t.Name)
+		erasure, err := o.Client.Erasing(ctx, t.Name)
 		if err != nil {
 			return err
 		}
-		if trimmed {
-			data["erasing_objects"] = erasing
+		if erasure.Trimmed {
+			data["erasing_objects"] = erasure.Objects
 		}
 		mirrored, err := describeMirrors(ctx, o, t.Name, data)
 		if err != nil {
@@ -186,8 +186,8 @@ its mirrors, their tables and the tables' snapshots. See docs/use/topics.md#eras
 			for _, key := range slices.Sorted(maps.Keys(t.Overrides)) {
 				fmt.Fprintf(o.Out, "config %s=%s\n", key, t.Overrides[key])
 			}
-			if trimmed {
-				fmt.Fprintf(play.Advising(o.Out), "trim   %s. For all copies: isthmus topic describe %s --copies\n", describeErasing(erasing), t.Name)
+			if erasure.Trimmed {
+				fmt.Fprintf(play.Advising(o.Out), "trim   %s. For all copies: isthmus topic describe %s --copies\n", describeErasing(erasure.Objects), t.Name)
 			}
 		}
 		heading := "PARTITION\tLOG START\tLOG END\tRECORDS"

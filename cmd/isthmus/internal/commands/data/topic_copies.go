@@ -106,19 +106,21 @@ func (s *survey) live(ctx context.Context, name string, cutOff bool) error {
 	if err != nil {
 		return err
 	}
-	erasing, trimmed, err := s.o.Client.Erasing(ctx, name)
+	erasure, err := s.o.Client.Erasing(ctx, name)
 	if err != nil {
 		return err
 	}
-	if erasing > 0 {
-		s.add(holdsMaybe, describeErasing(erasing), "usually 15 to 70 minutes after the trim", "wait. The share needs an agent with the role jobs")
+	if erasure.NoWorker {
+		s.add(holdsMaybe, describeErasing(erasure.Objects), "the share has a worker", startWorker)
+	} else if erasure.Objects > 0 {
+		s.add(holdsMaybe, describeErasing(erasure.Objects), "usually 15 to 70 minutes after the trim", "wait")
 	}
 	switch keyed := s.root.Config.Cleanup.Keyed(); {
 	case keyed && !cutOff:
 		s.add(holdsMaybe, "the records of deleted keys: consumers get them until compaction, and their bytes stay after it. isthmus can't tell which keys were deleted",
 			"a trim follows compaction", s.afterCompaction(name, s.eraseStep()))
-	case keyed, erasing > 0: // already said
-	case trimmed:
+	case keyed, erasure.Objects > 0: // already said
+	case erasure.Trimmed:
 		s.add(holdsNone, "no object is known to have records that were removed before the last trim. What retention has removed since then needs another trim", "", "")
 	case slices.ContainsFunc(offsets, func(p partitionState) bool { return p.LogStart > 0 }):
 		s.add(holdsMaybe, "the bytes of expired records", "all other records in their objects have expired", s.eraseStep())

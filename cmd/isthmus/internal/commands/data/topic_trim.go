@@ -28,7 +28,7 @@ last 10 of each partition.
 
 Consumers no longer get these records, but their bytes stay in the bucket until agents with the role jobs have rewritten the objects. That
 usually takes 15 minutes. isthmus topic describe --copies shows when it is done, and which other copies remain.
-See docs/use/topics.md#erase-records.
+If the share has no such agent, the trim takes effect, but the exit code is 1. See docs/use/topics.md#erase-records.
 
 --to takes ` + positionHelp + `
 
@@ -129,17 +129,24 @@ func trimTopic(o *cli.Operator, name string, partition int32, to *target) error 
 			rows = append(rows, []any{p.Partition, p.LowWatermark})
 		}
 	}
-	noteErasing(ctx, o, name)
-	return o.Print(map[string]any{"name": name, "partitions": starts, "exact": exact}, "PARTITION\tLOG START", rows)
+	if err := o.Print(map[string]any{"name": name, "partitions": starts, "exact": exact}, "PARTITION\tLOG START", rows); err != nil {
+		return err
+	}
+	return checkErasing(ctx, o, name)
 }
 
-// noteErasing follows a trim. Only a control plane that erases remembers one.
-func noteErasing(ctx context.Context, o *cli.Operator, name string) {
-	switch _, trimmed, err := o.Client.Erasing(ctx, name); {
+const startWorker = "start an agent with --roles jobs in the bucket's account"
+
+// checkErasing follows a trim, and fails if nothing will erase the records. Only a control plane that erases remembers a trim.
+func checkErasing(ctx context.Context, o *cli.Operator, name string) error {
+	switch erasure, err := o.Client.Erasing(ctx, name); {
 	case err != nil:
-		o.Note("the records are deleted, but it is unknown whether their bytes will be erased: %v", err)
-	case !trimmed:
+		return fmt.Errorf("the records are deleted, but it is unknown whether their bytes will be erased: %w", err)
+	case erasure.NoWorker:
+		return fmt.Errorf("topic %s is trimmed, but the bytes of the records stay in the bucket, because its share has no worker: %s", name, startWorker)
+	case !erasure.Trimmed:
 		o.Note("the bytes of these records may stay in the bucket, because the rules in effect don't erase them yet: " +
 			"trim again once rules 10 are in effect (docs/use/topics.md#erase-records)")
 	}
+	return nil
 }

@@ -166,8 +166,11 @@ func TestCopiesOfTrimmedRecords(t *testing.T) {
 		t.Error(said)
 	}
 	m.copies("orders", []string{"topic orders: none known", "A tombstone removes nothing"}, []string{"table whole: none known"})
-	m.run("topic trim orders --to end")
-	m.copies("orders", []string{"topic orders: maybe", "left to delete"}, []string{"mirror stopped2: ", "trim"}, []string{"deleted deleted2: maybe"},
+	code, stdout, stderr := command(t, m.args("topic trim orders --to end")...)
+	if code != 1 || !strings.Contains(stdout, "LOG START") || !strings.Contains(stderr, "--roles jobs") {
+		t.Errorf("a trim without a worker: exit code %d\n%s%s", code, stdout, stderr)
+	}
+	m.copies("orders", []string{"topic orders: maybe", "left to delete", "--roles jobs"}, []string{"mirror stopped2: ", "trim"}, []string{"deleted deleted2: maybe"},
 		[]string{"table whole: maybe", "trimmed records", "no worker"}, []string{"snapshots whole: maybe", "38 hours"})
 	m.run("topic delete other")
 	m.run("topic create other")
