@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"syscall"
@@ -33,9 +31,6 @@ func (c *Cluster) startDiskless(ctx context.Context) (err error) {
 		return err
 	}
 	c.address = strings.Join(c.spare, ",")
-	if err := os.WriteFile(filepath.Join(c.dir, "key"), []byte(strings.Repeat("0123456789", 5)), 0o600); err != nil {
-		return err
-	}
 	for range c.options.Diskless {
 		if err := c.addDiskless(ctx); err != nil {
 			return err
@@ -50,7 +45,7 @@ func (c *Cluster) addDiskless(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	args := append([]string{"control", "--diskless", "--bucket", c.bucket, "--secrets-key", filepath.Join(c.dir, "key"), "--listen", c.spare[0], "--http", http[0]}, c.options.Control...)
+	args := append([]string{"control", "--diskless", "--bucket", c.bucket, "--secrets-key", c.secretsKey(), "--listen", c.spare[0], "--http", http[0]}, c.options.Control...)
 	p, err := start(c.dir, fmt.Sprint("control-", disklessAddresses-len(c.spare)), http[0], c.options.Environ, c.env.Binary, args...)
 	if err != nil {
 		return err

@@ -82,13 +82,16 @@ func (e *Env) StartIsthmus(ctx context.Context, o Options) (*Cluster, error) {
 	return c, nil
 }
 
+func (c *Cluster) secretsKey() string { return filepath.Join(c.dir, "key") }
+
 func (c *Cluster) startControl(ctx context.Context) error {
 	addresses, err := freeport.Addresses(2)
 	if err != nil {
 		return err
 	}
 	c.address = addresses[0]
-	args := append([]string{"control", "--data-dir", filepath.Join(c.dir, "control"), "--bucket", c.bucket, "--listen", c.address, "--http", addresses[1]}, c.options.Control...)
+	args := append([]string{"control", "--data-dir", filepath.Join(c.dir, "control"), "--bucket", c.bucket, "--listen", c.address,
+		"--http", addresses[1], "--secrets-key", c.secretsKey()}, c.options.Control...)
 	c.control, err = start(c.dir, "control", addresses[1], c.options.Environ, c.env.Binary, args...)
 	if err != nil {
 		return err
@@ -139,6 +142,9 @@ func (c *Cluster) start(ctx context.Context) error {
 		if err := c.startS3(ctx); err != nil {
 			return err
 		}
+	}
+	if err := os.WriteFile(c.secretsKey(), []byte(strings.Repeat("0123456789", 5)), 0o600); err != nil {
+		return err
 	}
 	startControl := c.startControl
 	switch {

@@ -41,10 +41,10 @@ playground:
 
 control:
   enabled: false
-  # 1 or 3. With 3, one may fail. 3 need secretsKey. A cluster of 1 can grow to 3: change this number.
+  # 1 or 3. With 3, one may fail. A cluster of 1 can grow to 3: change this number.
   # With diskless 1 to 3, and all but one may fail.
   replicas: 1
-  # Keep the log only in the bucket, without volumes. Needs secretsKey. To move an existing cluster: docs/operate/control-nodes.md#without-a-disk.
+  # Keep the log only in the bucket, without volumes. To move an existing cluster: docs/operate/control-nodes.md#without-a-disk.
   diskless: false
   # Name of the isthmus cluster. It can't change.
   cluster: main
@@ -52,7 +52,7 @@ control:
   bucket: ""
 
   # Encrypts the cluster's authority, so that nodes can join and the control plane can be restored with the same pin.
-  # Set one of the two. The secret has the key "key": openssl rand -base64 32
+  # Required: set one of the two, and keep a copy outside Kubernetes. The secret has the key "key": openssl rand -base64 32
   secretsKey:
     existingSecret: ""
     kmsKeyArn: ""

@@ -355,6 +355,7 @@ func TestWrongValuesGetAReason(t *testing.T) {
 		"control: {enabled: true, bucket: my-bucket}":                                      "/control/bucket",
 		"control: {enabled: true, bucket: s3://b, replicas: 2}":                            "Choose 1 or 3",
 		"control: {enabled: true, bucket: s3://b, replicas: 3}":                            "openssl rand -base64 32",
+		"control: {enabled: true, bucket: s3://b}":                                         "a restore loses the pin",
 		"control: {resources: {limits: {memory: 4GB}}}":                                    "/control/resources/limits/memory",
 		"agents: {prod: {roles: [produce], kafka: {insecure: true}}}":                      "controlPlane.addresses",
 		agents + "{prod: {}}":                                                              "agents.prod.roles",

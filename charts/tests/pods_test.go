@@ -48,6 +48,7 @@ func TestPodsServeClients(t *testing.T) {
 	r := renderFile(t, "isthmus", "produce-and-fetch.yaml")
 	lab := newAuthority(t)
 	c := pods.New(t, map[string]map[string][]byte{
+		"isthmus-secrets":   {"key": []byte(strings.Repeat("0123456789", 5))},
 		"lab-ca":            {"ca.crt": lab.pem},
 		"control-tls":       lab.secret("isthmus-control-0.isthmus-control.default.svc.cluster.local", ""),
 		"prod-login":        lab.secret("", "spiffe://lab/prod"),

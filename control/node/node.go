@@ -20,7 +20,6 @@ import (
 	"github.com/isthmusdata/isthmus/control/server"
 	"github.com/isthmusdata/isthmus/internal/certs/expiry"
 	"github.com/isthmusdata/isthmus/internal/clouds/issue"
-	"github.com/isthmusdata/isthmus/internal/controlplane/seal"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/failing"
 	"github.com/isthmusdata/isthmus/internal/objstore/metered"
@@ -86,6 +85,14 @@ func (n *Node) start(ctx context.Context, config Config, deps Deps) error {
 	if err != nil {
 		return err
 	}
+	config.KeyInDataDir = keyInDataDir(config)
+	key, err := openSecretsKey(ctx, config, parts.Store, deps.Log)
+	if err != nil {
+		return err
+	}
+	if key != nil {
+		parts.Seal, parts.Unseal = key.Seal, key.Unseal
+	}
 	parts.Waiting = func(what string) { n.waiting.Store(&what) }
 	config.Raft.Join = config.JoinToken != ""
 	started, err := server.Start(ctx, config.Config, parts)
@@ -127,13 +134,6 @@ func serverDeps(life context.Context, config Config, deps Deps, bucket objstore.
 	d.Certificates.Add(func() []expiry.Set { return expiry.Bucket(spec.CAFile()) })
 	if err := config.Admission.apply(&d, config.Insecure, deps.Log); err != nil {
 		return server.Deps{}, err
-	}
-	if config.SecretsKey != "" {
-		key, err := seal.Open(config.SecretsKey)
-		if err != nil {
-			return server.Deps{}, err
-		}
-		d.Seal, d.Unseal = key.Seal, key.Unseal
 	}
 	return d, nil
 }

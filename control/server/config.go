@@ -32,6 +32,8 @@ type Config struct {
 	AgentAddresses []string
 	// JoinToken lets an empty data directory join a cluster. It may be empty; see Raft.Peers.
 	JoinToken string
+	// KeyInDataDir means that the key behind Deps.Seal is a file below Raft.Dir, so it would be lost together with the authority.
+	KeyInDataDir bool
 	// NoticeWebhook is the URL that gets a POST 14, 3 and 1 days before a grant ends. It is a secret, and may be empty.
 	NoticeWebhook string
 	// Access is sha256:HEX of the access file, which is the object CLUSTER/meta/access.yaml. Empty: there is none.

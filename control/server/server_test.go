@@ -57,7 +57,7 @@ func newBed(t testing.TB) *testbed {
 	b := &testbed{t: t, config: testConfig()}
 	b.config.Raft.Dir = t.TempDir()
 	b.config.Raft.ElectionTimeout = time.Minute // a single node elects itself at once, and a timeout would add a second election
-	b.deps = Deps{Store: memstore.New(nil), Logger: quiet()}
+	b.deps = Deps{Store: memstore.New(nil), Logger: quiet(), Seal: unencrypted}
 	t.Cleanup(func() { b.stop() })
 	return b
 }

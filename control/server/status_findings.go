@@ -39,6 +39,7 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 	return []findings{
 		{"journal", true, s.journalWarnings()},
 		{"silent_node", true, silent},
+		{"secrets_key", true, s.keyProblems(st)},
 		{"audit_archive", true, s.archiveWarnings(st)},
 		{"damaged_objects", true, st.DamageWarnings()},
 		{"copied_certificate", true, st.CertificateWarnings()},

@@ -154,7 +154,7 @@ func (s *service) prepareUsersChange(r *controlpb.ChangeUsersRequest) (change *c
 	case *controlpb.UsersChange_User:
 		c.User.Set = nil
 		for _, p := range r.GetPasswords() {
-			sealed, err := s.logins.Seal(c.User.GetName(), p)
+			sealed, err := s.sealPassword(c.User.GetName(), p)
 			if err != nil {
 				return nil, err
 			}

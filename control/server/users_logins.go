@@ -38,7 +38,7 @@ func (s *service) openClientLogins(r prometheus.Registerer) (err error) {
 		count.WithLabelValues(o.Mechanism, o.Result).Inc()
 	}})
 	if err == nil {
-		s.tunnel.SealWith(s.logins.Seal)
+		s.tunnel.SealWith(s.sealPassword)
 		s.tunnel.CompareWith(s.logins.Has)
 	}
 	return err

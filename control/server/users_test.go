@@ -90,6 +90,7 @@ func setPassword(t *testing.T, c *client.Client, call client.TunnelCall, user, p
 func TestALoginSurvivesAChangeOfTheLeader(t *testing.T) {
 	t.Parallel()
 	v := newVoters(t, 3)
+	v.change = func(d *Deps) { d.Seal, d.Unseal = unencrypted, unencrypted }
 	v.start("1", "2", "3")
 	v.ready("1", "2", "3")
 	a := &agent{Client: v.dial()}

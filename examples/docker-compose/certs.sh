@@ -21,7 +21,7 @@ issue() { # FOLDER NAME USAGE SUBJECT-ALTERNATIVE-NAMES
 }
 
 issue control control serverAuth DNS:control,DNS:localhost,IP:127.0.0.1
-openssl rand -base64 32 >../control/secrets.key # for several control nodes, which join each other by it
+openssl rand -base64 32 >../control/secrets.key # a restore needs it, and several control nodes join each other by it
 issue operator operator clientAuth URI:spiffe://lab/operator
 issue producers agent clientAuth URI:spiffe://lab/prod/producers
 issue consumers agent clientAuth URI:spiffe://lab/analytics/consumers

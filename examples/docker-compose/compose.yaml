@@ -25,6 +25,7 @@ services:
       - --cluster=main
       - --bucket=file:///bucket
       - --data-dir=/var/lib/isthmus
+      - --secrets-key=/certs/secrets.key
       - --listen=0.0.0.0:7400
       - --http=127.0.0.1:7480
       - --tls-cert=/certs/control.crt

@@ -9,18 +9,18 @@ x-peers: &peers 1=control-1:7400,2=control-2:7400,3=control-3:7400
 
 services:
   control:
-    environment: {ISTHMUS_ID: "1", ISTHMUS_PEERS: *peers, ISTHMUS_SECRETS_KEY: /certs/secrets.key}
+    environment: {ISTHMUS_ID: "1", ISTHMUS_PEERS: *peers}
     networks: {production: {aliases: [control-1]}, analytics: {aliases: [control-1]}}
 
   control-2:
     <<: *node
-    environment: {ISTHMUS_ID: "2", ISTHMUS_PEERS: *peers, ISTHMUS_SECRETS_KEY: /certs/secrets.key}
+    environment: {ISTHMUS_ID: "2", ISTHMUS_PEERS: *peers}
     networks: {production: {aliases: [control]}, analytics: {aliases: [control]}}
     volumes: ["journal-2:/var/lib/isthmus"]
 
   control-3:
     <<: *node
-    environment: {ISTHMUS_ID: "3", ISTHMUS_PEERS: *peers, ISTHMUS_SECRETS_KEY: /certs/secrets.key}
+    environment: {ISTHMUS_ID: "3", ISTHMUS_PEERS: *peers}
     networks: {production: {aliases: [control]}, analytics: {aliases: [control]}}
     volumes: ["journal-3:/var/lib/isthmus"]
 

@@ -8,6 +8,10 @@ data-dir: /var/lib/isthmus
 #bucket: s3://BUCKET/PREFIX?region=eu-central-1
 #cluster: isthmus
 
-# Agents connect here.
+# A restore needs this key, so keep a copy on another machine. The ARN of a KMS key works too. The service can't write there, so run:
+#   openssl rand -base64 32 | sudo install -m 640 -g isthmus /dev/stdin /etc/isthmus/secrets.key
+#secrets-key: /etc/isthmus/secrets.key
+
+# Agents connect here. A new cluster then needs secrets-key.
 #listen: 0.0.0.0:7400
 #advertise: [control.example.com]

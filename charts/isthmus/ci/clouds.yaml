@@ -2,6 +2,7 @@
 control:
   enabled: true
   bucket: gs://acme-events
+  secretsKey: {existingSecret: isthmus-secrets}
   login:
     oidcIssuers: ["https://accounts.google.com", "https://sts.windows.net/11111111-2222-3333-4444-555555555555/"]
   options: {oidc-audience: "api://isthmus"}

@@ -2,6 +2,7 @@
 control:
   enabled: true
   bucket: file:///bucket
+  secretsKey: {existingSecret: isthmus-secrets}
   tls: {existingSecret: control-tls}
   login:
     clientCAs: [{domain: lab, existingSecret: lab-ca}]

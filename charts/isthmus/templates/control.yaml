@@ -23,6 +23,10 @@
 {{- $webhook := dig "noticeWebhook" "existingSecret" "" $c }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $running := $live | dig "spec" "replicas" 0 | int }}
+{{- /* A cluster that already runs without a key must still be upgraded. Its status has a problem. */ -}}
+{{- if not (or $key $live $c.restore (hasKey $c.options "secrets-key")) }}
+{{- fail (printf "control.secretsKey: without a key, a restore loses the pin and all passwords. Set control.secretsKey.existingSecret, after\n  kubectl create secret generic isthmus-secrets --namespace %s --from-literal=key=\"$(openssl rand -base64 32)\"" .Release.Namespace) }}
+{{- end }}
 {{- if and $live (ne (empty (dig "spec" "volumeClaimTemplates" list $live)) (not (not $c.diskless))) }}
 {{- fail (printf "control.diskless has changed, and a StatefulSet can't change its volumes. Follow docs/operate/control-nodes.md#without-a-disk, which begins with\n  kubectl delete --namespace %s statefulset/%s" .Release.Namespace $name) }}
 {{- end }}

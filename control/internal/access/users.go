@@ -91,6 +91,9 @@ func (s *Reader) UserCounts(group, name string) bool {
 	})
 }
 
+// HasUsers reports whether any user has a password.
+func (s *Reader) HasUsers() bool { return s.users.users.Len() > 0 }
+
 // DescribeUsers lists a group's users, certificate rules and issuers, or every group's if group is empty. The caller must not change them.
 func (s *Reader) DescribeUsers(group string) *controlpb.UsersResponse {
 	out := &controlpb.UsersResponse{Cluster: s.limits.Meta.Cluster}

@@ -46,7 +46,7 @@ const (
 
 // Open returns the key that an option names: a file, or the ARN of a KMS key.
 func Open(name string) (*Key, error) {
-	if strings.HasPrefix(name, "arn:") {
+	if name != "" && !IsFile(name) {
 		return openKMS(name)
 	}
 	raw, err := userfile.Read(name, maxFile)

@@ -156,7 +156,7 @@ func (g *hostedGuest) startOwner(t *testing.T) {
 	login := []string{"ISTHMUS_CONTROL=" + c.address, "ISTHMUS_CONTROL_CA=" + filepath.Join(data, "ca", "ca.crt"), "ISTHMUS_LOGIN=aws-sigv4", "ISTHMUS_LOGIN_REGION=us-east-1"}
 	g.owner = append(as(key, secret, ""), login...)
 	c.control = start(t, as(key, secret, ""), c.bin, "control", "--data-dir", data, "--bucket", "file://"+filepath.Join(c.dir, "bucket"), "--listen", c.address,
-		"--http", c.controlHTTP, "--sts-regions", "us-east-1", "--sts-endpoint", server.URL)
+		"--http", c.controlHTTP, "--sts-regions", "us-east-1", "--sts-endpoint", server.URL, "--secrets-key", filepath.Join(c.dir, "secrets.key"))
 	ready(t, "control plane", c.controlHTTP)
 	c.isthmus("binding", "create", "admin", "--admin", "--arn", world.UserARN(shopAccount, "admin"))
 	key, secret = user("shop")

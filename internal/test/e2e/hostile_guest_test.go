@@ -119,6 +119,7 @@ func (s *siege) startCluster() {
 	}
 	serving := []string{"--tls-cert", cert, "--tls-key", key, "--log-level", "debug"}
 	c.control = start(s.T, nil, c.bin, append([]string{"control", "--data-dir", filepath.Join(c.dir, "control"),
+		"--secrets-key", filepath.Join(c.dir, "secrets.key"),
 		"--bucket", "file://" + filepath.Join(c.dir, "bucket"), "--listen", c.address, "--http", c.controlHTTP, "--client-ca", "lab=" + ca.File()}, serving...)...)
 	ready(s.T, "control plane", c.controlHTTP)
 	c.isthmus("topic", "create", besiegedTopic, "--partitions", "1")

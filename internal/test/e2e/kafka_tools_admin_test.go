@@ -29,7 +29,8 @@ type adminTools struct {
 func TestKafkaAdminTools(t *testing.T) {
 	t.Parallel()
 	java := openDriver(t, "java")
-	k := &adminTools{tools: &tools{cluster: startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket")), home: filepath.Dir(java.path)}}
+	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"), "ISTHMUS_SECRETS_KEY="+filepath.Join(t.TempDir(), "secrets.key"))
+	k := &adminTools{tools: &tools{cluster: c, home: filepath.Dir(java.path)}}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*timeout)
 	defer cancel()
 	jvm := exec.CommandContext(ctx, "java", k.java("clients/tools/Tools.java")...)

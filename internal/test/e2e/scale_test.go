@@ -308,7 +308,7 @@ func startAgents(t *testing.T, bucket string, each int, args ...string) *cluster
 	t.Helper()
 	c := &cluster{t: t, bin: need(t, "ISTHMUS_BIN"), dir: t.TempDir(), bucket: bucket, address: freeport.Of(t), controlHTTP: freeport.Of(t)}
 	c.control = start(t, nil, c.bin, "control", "--data-dir", filepath.Join(c.dir, "control"), "--bucket", bucket,
-		"--listen", c.address, "--http", c.controlHTTP)
+		"--listen", c.address, "--http", c.controlHTTP, "--secrets-key", filepath.Join(c.dir, "secrets.key"))
 	ready(t, "control plane", c.controlHTTP)
 	member := func(group, roles string) *agent {
 		a := &agent{kafka: freeport.Of(t), http: freeport.Of(t)}

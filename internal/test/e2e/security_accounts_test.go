@@ -315,7 +315,7 @@ func (w *twoAccounts) adminFolder() string { return filepath.Join(w.dir, "admin"
 func (w *twoAccounts) startServices() {
 	w.t.Helper()
 	args := []string{"control", "--cluster", meshCluster, "--data-dir", w.dataDir(), "--bucket", w.bucketURL(),
-		"--listen", w.net.Services.At(controlPort), "--http", controlHTTP}
+		"--listen", w.net.Services.At(controlPort), "--http", controlHTTP, "--secrets-key", filepath.Join(w.dir, "secrets.key")}
 	args = append(args, "--sts-endpoint", w.evalURL(), "--sts-regions", "us-east-1")
 	args = append(args, smallLimits...)
 	for user, ca := range w.pki {

@@ -161,6 +161,7 @@ func (w *twoAccounts) ticketOfAnotherCluster(passwordFile string) []byte {
 	config.BucketURL, config.Raft.Dir = "mem://", w.t.TempDir()
 	node, err := server.Start(w.t.Context(), config, server.Deps{
 		Store: memstore.New(nil), Logger: slog.New(slog.DiscardHandler), Registerer: prometheus.NewRegistry(), Listener: listener,
+		Seal: func(_ context.Context, _ string, keys []byte) ([]byte, error) { return keys, nil }, // a user needs a secrets key
 	})
 	w.check(err)
 	defer func() { w.check(node.Stop(context.Background())) }()

@@ -118,7 +118,8 @@ func startIsthmus(t *testing.T) string {
 		proc.AwaitReady(t, args[0], health)
 	}
 	control, kafka := freeport.Of(t), freeport.Of(t)
-	serve("control", "--data-dir", filepath.Join(dir, "control"), "--bucket", "file://"+filepath.Join(dir, "bucket"), "--listen", control)
+	serve("control", "--data-dir", filepath.Join(dir, "control"), "--bucket", "file://"+filepath.Join(dir, "bucket"), "--listen", control,
+		"--secrets-key", filepath.Join(dir, "secrets.key"))
 	command(t, nil, bin, "acl", "mode", "shadow", "--group", "compared", "--control", control)
 	serve("agent", "--control", control, "--group", "compared", "--roles", "produce,fetch", "--kafka", kafka, "--gossip", freeport.Of(t))
 	return kafka

@@ -107,6 +107,7 @@ func startBusyCluster(t *testing.T) *busyCluster {
 	config := node.Default()
 	config.Raft.Dir, config.Listen, config.HTTP = filepath.Join(dir, "control"), "127.0.0.1:0", ""
 	config.BucketURL = "file://" + filepath.Join(dir, "bucket") + "?latency=s3-express&faults=503@get:0.1"
+	config.SecretsKey = filepath.Join(dir, "secrets.key")
 	config.Compaction.Wait, config.Raft.SnapshotAge = time.Second, time.Second
 	config.Raft.Limits.SweepInterval, config.Raft.Limits.DeletionDelay = time.Second, time.Second
 	control, err := node.Start(ctx, config, node.Deps{Log: log, Registry: c.registry()})

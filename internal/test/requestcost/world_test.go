@@ -57,6 +57,7 @@ func newWorld(t *testing.T) *world {
 	config := node.Default()
 	config.Raft.Dir, config.Listen, config.HTTP = filepath.Join(dir, "control"), "127.0.0.1:0", ""
 	config.BucketURL, config.Tunnel.Coordinator.InitialRebalanceDelay = "file://"+filepath.Join(dir, "bucket"), 0
+	config.SecretsKey = filepath.Join(dir, "secrets.key") // without one, no request would create a user
 	n, err := node.Start(ctx, config, node.Deps{Log: log, Registry: prometheus.NewRegistry()})
 	must(t, err)
 	t.Cleanup(func() { must(t, n.Stop(ctx)) })

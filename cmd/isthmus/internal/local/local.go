@@ -54,7 +54,7 @@ type AgentState struct {
 
 // Options configure a cluster.
 type Options struct {
-	Dir     string // the control plane keeps its data in DataDir(Dir)
+	Dir     string // the control plane keeps its data in DataDir(Dir), and its secrets key beside that
 	Bucket  string // URL
 	Version string // of the program
 	Log     *slog.Logger
@@ -70,6 +70,7 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 	config, deps := node.Default(), node.Deps{Log: o.Log.With("part", "control"), Registry: obs.NewRegistry()}
 	config.Raft.Dir, config.BucketURL, config.Version = DataDir(o.Dir), o.Bucket, o.Version
 	config.Listen, config.HTTP = "127.0.0.1:0", ""
+	config.SecretsKey = filepath.Join(o.Dir, "secrets.key") // the node creates it
 	o.Control(&config, &deps)
 	control, err := node.StartReady(ctx, config, deps)
 	if err != nil {

@@ -113,6 +113,7 @@ func startAccount(t *testing.T, region string, controlEnv []string, controlFlags
 	data := filepath.Join(w.admin.dir, "control")
 	w.control = startProcessWith(t, controlEnv, append([]string{
 		"control", "--data-dir", data, "--cluster", "main", "--bucket", "file://" + filepath.Join(w.admin.dir, "bucket"), "--listen", address, "--http", web,
+		"--secrets-key", filepath.Join(w.admin.dir, "secrets.key"),
 		"--sts-regions", "us-east-1", "--sts-endpoint", w.url, "--oidc-jwks", identity.GoogleIssuer + keys, "--oidc-jwks", azureIssuer + keys,
 	}, controlFlags...)...)
 	proc.AwaitReady(t, "the control node", web)

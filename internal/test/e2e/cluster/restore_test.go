@@ -41,7 +41,9 @@ func restoreAuthority(t *testing.T, withKey, fromBackup bool) {
 	l.addAgent("prod-1", "prod", rolesOf("produce"))
 	l.create("events", 1)
 	l.produce(l.client("prod"), texts("events", "a", "b")...)
-	l.must(l.dialControl().CreateUser(l.ctx, "alice", []string{"prod"}, "secret"))
+	if err := l.dialControl().CreateUser(l.ctx, "alice", []string{"prod"}, "secret"); (err == nil) != withKey {
+		t.Fatalf("the first user gets %v", err)
+	}
 	restore := []string{"control", "restore", "--bucket", l.bucket, "--data-dir", filepath.Join(l.dir, "restored"), "--secrets-key", key, "-o", "json"}
 	if fromBackup {
 		backup := filepath.Join(l.dir, "backup")
@@ -59,7 +61,9 @@ func restoreAuthority(t *testing.T, withKey, fromBackup bool) {
 	if kept := report.Pin == pin; kept != withKey || kept != (report.Authority == "restored") || report.Topics != 1 || len(report.Missing) > 0 {
 		t.Errorf("%+v, the pin was %s", report, pin)
 	}
-	passwordsAfterRestore(t, l, key)
+	if withKey {
+		passwordsAfterRestore(t, l, key)
+	}
 }
 
 // awaitJournalSnapshot waits until a restore would find the state and the authority in the bucket. A new control plane is ready about a

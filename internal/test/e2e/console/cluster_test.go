@@ -19,6 +19,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/client/login"
+	"github.com/isthmusdata/isthmus/internal/controlplane/seal"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 	"github.com/isthmusdata/isthmus/internal/test/proc"
@@ -44,7 +45,11 @@ func startCluster(t *testing.T, nodes int, flags ...string) *cluster {
 	c := &cluster{t: t, dir: t.TempDir(), nodes: map[string]*proc.Process{}}
 	c.people = sign(t, nil, testca.Authority("people"))
 	people, _ := c.people.MustWrite(t, c.dir, "people")
-	flags = append(flags, "--client-ca", "people="+people)
+	key := filepath.Join(c.dir, "secrets.key")
+	if err := seal.Create(key); err != nil {
+		t.Fatal(err)
+	}
+	flags = append(flags, "--client-ca", "people="+people, "--secrets-key", key)
 	var peers []string
 	for i := range nodes {
 		peers = append(peers, fmt.Sprintf("%d=%s", i+1, freeport.Of(t)))
@@ -63,7 +68,8 @@ func startCluster(t *testing.T, nodes int, flags ...string) *cluster {
 	for _, page := range c.pages {
 		proc.AwaitReady(t, "a control node", page)
 	}
-	sh(t, nil, fmt.Sprintf("isthmus control admin-cert --data-dir %s --out %s --name operator", c.file("node-1", ""), c.file("operator", "")))
+	sh(t, nil, fmt.Sprintf("isthmus control admin-cert --data-dir %s --out %s --name operator --secrets-key %s",
+		c.file("node-1", ""), c.file("operator", ""), key))
 	l := login.Default()
 	l.Addresses, l.CA, l.Cert, l.Key = c.addresses, c.file("operator", "ca.crt"), c.file("operator", "admin.crt"), c.file("operator", "admin.key")
 	config, err := l.Client("", "", nil)
