@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 const (
@@ -23,58 +24,55 @@ type contact struct {
 	mu      sync.Mutex
 	current *term // nil: there is no contact
 	cancel  context.CancelFunc
+	last    time.Time // when the node last led or followed
 }
 
-// keepContact starts and ends the contact until ctx ends.
+// keepContact ends the contact when the leader falls silent, until ctx ends.
 func (s *service) keepContact(ctx context.Context) {
-	tick := time.NewTicker(contactInterval)
-	defer tick.Stop()
-	defer s.contact.set(nil, nil)
-	var last time.Time
-	for {
-		if s.term.Load() != nil || s.node.Following() {
-			last = time.Now()
-		}
-		alive, leading := quorum.Informed(time.Since(last)), s.term.Load()
-		if s.config.Raft.JournalSync { // after an election, followers can apply entries that the journal lacks
-			alive = leading != nil && leading.ctx.Err() == nil
-		}
-		switch known, _ := s.informed(); {
-		case !alive:
-			s.contact.set(nil, nil)
-		case known != nil && known.ctx.Err() == nil:
-		case s.config.Raft.JournalSync: // a leader that hands over during a stall applies such entries at once, so the next tick is too late
-			within, cancel := context.WithCancel(leading.ctx)
-			s.contact.set(&term{ctx: within}, cancel)
-		default:
-			within, cancel := context.WithCancel(ctx)
-			s.contact.set(&term{ctx: within}, cancel)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for ctx.Err() == nil {
+		s.updateContact()
+		sched.Pause(ctx, contactInterval)
 	}
+	s.updateContact() // ends it, because the node stops
 }
 
-func (c *contact) set(t *term, cancel context.CancelFunc) {
+// updateContact starts or ends the contact, and returns it. It is nil if there is none.
+func (s *service) updateContact() *term {
+	c := &s.contact
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.cancel != nil {
-		c.cancel()
+	leading := s.term.Load()
+	if leading != nil || s.node.Following() {
+		c.last = time.Now()
 	}
-	c.current, c.cancel = t, cancel
+	alive := quorum.Informed(time.Since(c.last))
+	if s.config.Raft.JournalSync { // after an election, followers can apply entries that the journal lacks
+		alive = leading != nil && leading.ctx.Err() == nil
+	}
+	alive = alive && s.stopping.Err() == nil
+	if c.current != nil && (!alive || c.current.ctx.Err() != nil) {
+		c.cancel()
+		c.current = nil
+	}
+	if alive && c.current == nil {
+		parent := s.stopping
+		if s.config.Raft.JournalSync { // a leader that hands over during a stall applies such entries at once, so the next tick is too late
+			parent = leading.ctx
+		}
+		c.current = &term{}
+		c.current.ctx, c.cancel = context.WithCancel(parent)
+	}
+	return c.current
 }
 
-// informed returns the current contact, or an error if this node may lack new entries.
+// informed returns the current contact, or an error if this node may lack new entries. It doesn't wait for keepContact, because a node must
+// serve as soon as it is ready.
 func (s *service) informed() (*term, error) {
-	s.contact.mu.Lock()
-	defer s.contact.mu.Unlock()
-	if s.contact.current == nil {
+	t := s.updateContact()
+	if t == nil {
 		return nil, fmt.Errorf("node %s hears from no leader: %w", s.node.Identity().Node, raft.ErrNotLeader)
 	}
-	return s.contact.current, nil
+	return t, nil
 }
 
 // confirm returns when this node has everything that was answered before the call. A follower asks the leader.
