@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
@@ -26,6 +27,7 @@ const (
 func (s *service) runArchive(t *term) {
 	look := time.NewTicker(min(s.archiveInterval(), 2*time.Second))
 	defer look.Stop()
+	urgent := newUrgentEvents()
 	var warned time.Time
 	for {
 		select {
@@ -33,7 +35,7 @@ func (s *service) runArchive(t *term) {
 			return
 		case <-look.C:
 		}
-		err := s.archiveAudit(t)
+		err := s.archiveAudit(t, urgent)
 		if err != nil && t.ctx.Err() == nil && !errors.Is(err, raft.ErrNotLeader) && time.Since(warned) > warnInterval {
 			warned = time.Now()
 			s.log.Warn("cannot archive the audit, trying again", "error", err)
@@ -44,11 +46,16 @@ func (s *service) runArchive(t *term) {
 func (s *service) archiveInterval() time.Duration { return cmp.Or(s.config.ArchiveInterval, time.Hour) }
 
 // archiveAudit writes objects while events are due. The state learns of an object only after it is stored, so no event is lost.
-func (s *service) archiveAudit(t *term) error {
+func (s *service) archiveAudit(t *term, urgent *urgentEvents) error {
 	for {
 		var events []*controlpb.AuditEvent
 		s.node.Peek(func(st *control.State) {
-			if count, waited := unarchived(st, s.node.Now()); count >= archiveBatch || (count > 0 && waited >= s.archiveInterval()) {
+			count, oldest := st.Unarchived(1)
+			if count == 0 {
+				return
+			}
+			urgent.note(st.AuditEvents(max(urgent.seen, oldest[0].GetNumber()-1), math.MaxUint64, false, auditStep))
+			if _, waited := unarchived(st, s.node.Now()); count >= archiveBatch || waited >= s.archiveInterval() || urgent.due(s.node.Now()) {
 				_, events = st.Unarchived(archiveBatch)
 			}
 		})
@@ -64,6 +71,7 @@ func (s *service) archiveAudit(t *term) error {
 		if err != nil {
 			return err
 		}
+		urgent.archived(last, s.node.Now())
 	}
 }
 

@@ -158,14 +158,13 @@ func TestThousandsOfLoginsWriteNothing(t *testing.T) {
 	if err := b.node.service.writeAudit(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	b.node.Peek(func(st *control.State) {
-		events, _ := st.Audit(&controlpb.AuditRequest{Group: "g-a"})
-		if !slices.ContainsFunc(events, func(e *controlpb.AuditEvent) bool {
-			return e.GetIdentity() == "User:alice" && strings.HasPrefix(e.GetDetail(), "client login by SCRAM-SHA-256 (")
-		}) {
-			t.Errorf("no sum of the logins among %v", events)
-		}
-	})
+	events, _, err := b.dial().Audit(t.Context(), client.AuditQuery{Group: "g-a"}) // logins may be in the archive by now
+	must(t, err)
+	if !slices.ContainsFunc(events, func(e client.AuditEvent) bool {
+		return e.Identity == "User:alice" && strings.HasPrefix(e.Detail, "client login by SCRAM-SHA-256 (")
+	}) {
+		t.Errorf("no sum of the logins among %v", events)
+	}
 }
 
 func TestOnlyATicketNamesThePrincipal(t *testing.T) {
