@@ -71,10 +71,10 @@ func (a *Agent) login(ctx, life context.Context) (err error) {
 			return err
 		case ctx.Err() != nil:
 			return err
-		case errors.Is(err, client.ErrDenied) && a.config.WaitForBinding:
+		case errors.Is(err, client.ErrSuspended), errors.Is(err, client.ErrDenied) && a.config.WaitForBinding:
 			notice.Stop()
 			a.waitsFor("not let in: " + err.Error())
-			a.log.Warn("login refused, trying again because of --wait-for-binding", "error", err)
+			a.log.Warn("login refused, trying again", "error", err)
 			select {
 			case <-time.After(config.DeniedPause):
 				continue

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"sort"
 	"strings"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/access"
+	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -33,9 +33,31 @@ const (
 	auditRange = 1_000_000_000_000
 )
 
-// BeginIncarnation starts a new incarnation from a restored state. It ends all sessions and tasks, aborts all transactions, and gives all
-// groups new gossip keys from newKey.
-func (s *State) BeginIncarnation(incarnation uint32, newKey func() []byte) {
+// Origin describes where a restored state comes from. The zero value proves nothing.
+type Origin struct {
+	// Whole means that it comes from a journal without a gap, whose last leader answered nothing beyond the journal's end.
+	Whole bool
+	// Copied means that the journal is in another bucket than the one to which it was written. A copy may end anywhere.
+	Copied bool
+	// Later are the changes in the audit's archive that the state lacks, sorted by number.
+	Later []*controlpb.AuditEvent
+}
+
+// Complete reports whether a restored state is known to have everything that was acknowledged (I22).
+func (s *State) Complete(o Origin) bool {
+	return o.Whole && !o.Copied && len(o.Later) == 0 && !s.versions.mixesLeaders(s.rules)
+}
+
+// mixesLeaders reports whether nodes from before and after rules 18 could lead. The older ones answer for a second before they store
+// anything, so the way in which a newer one has ended the journal proves nothing.
+func (v *versions) mixesLeaders(rules uint32) bool {
+	return rules < base.SuspensionRules && slices.ContainsFunc(v.nodeRules.Values(), func(r uint32) bool { return r >= base.SuspensionRules })
+}
+
+// BeginIncarnation starts a new incarnation from a restored state. It ends all sessions and tasks, and gives all groups new gossip keys from
+// newKey. Unless the state is complete, it also aborts all transactions, and suspends all groups and people.
+func (s *State) BeginIncarnation(incarnation uint32, from Origin, newKey func() []byte) {
+	complete, undone := s.Complete(from), s.Undoes(from.Later)
 	s.endLeases(func(*lease) bool { return true })
 	var live []uint64
 	s.sessions.byID.Scan(func(id uint64, x *session) bool {
@@ -55,10 +77,15 @@ func (s *State) BeginIncarnation(incarnation uint32, newKey func() []byte) {
 	s.sessions.nextNode = min(s.sessions.nextNode, math.MaxInt32-lostNodes) + lostNodes
 	s.versions.nodeRules = cow.Map[string, uint32]{}
 	s.access.BeginIncarnation(uint64(incarnation)*auditRange, lostChanges, newKey)
+	s.raiseRules(Rules) // the snapshots of earlier rules have no suspension, and no older node may lead the new incarnation
+	if complete {
+		return
+	}
 	for _, slot := range s.producers.slots {
 		s.producers.list.Mut(slot).lost = true
 	}
 	s.resetProcesses()
+	s.access.Suspend(undone)
 }
 
 // MoveShare points a share to another bucket, to which its objects have been copied.
@@ -108,22 +135,16 @@ func (s *State) Holes(gone func(segment.Object) bool) (holes []Hole) {
 	return holes
 }
 
-// Undone is a change that a restore undoes, because it was made after the restored state was saved.
-type Undone struct {
-	Kind   string    `json:"kind"` // what was changed: "access", "filter" (a mirror's settings) or "removal" (it may have deleted data)
-	Time   time.Time `json:"time"`
-	Change string    `json:"change"`
-}
-
 // Undoes lists the changes that would be lost by restoring this state, if they may have ended access, hidden data by a mirror's filter, or
 // deleted records. It finds them in the given audit events, which are sorted by number. Of identical changes, and of changes to one
 // mirror's settings, it lists only the last.
-func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []Undone) {
+func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []*controlpb.UndoneChange) {
 	topics, seen := map[string]topic.ID{}, map[string]bool{}
 	s.deleted.byID.Scan(func(_ string, d *deletedTopic) bool { topics[d.entry.topic.Name] = d.entry.topic.ID; return true })
 	s.EachTopic(func(t topic.Topic) bool { topics[t.Name] = t.ID; return true })
 	for _, e := range slices.Backward(events) {
-		u, key := Undone{"removal", time.UnixMilli(e.GetTime()).UTC(), e.GetDetail()}, e.GetDetail()
+		key := e.GetDetail()
+		u := &controlpb.UndoneChange{Kind: "removal", Time: e.GetTime(), Change: strings.ToValidUTF8(key, ""), Share: e.GetShare()}
 		begins := func(verbs ...string) bool {
 			return slices.ContainsFunc(verbs, func(verb string) bool { return strings.HasPrefix(e.GetDetail(), verb) })
 		}
@@ -132,7 +153,7 @@ func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []Undone) {
 		case e.GetNumber() <= s.LastAuditEvent() || e.GetKind() == AuditLogin || !access.IsArchived(e.GetKind()):
 			continue
 		case e.GetKind() != access.AuditTopic && e.GetTopic() == "":
-			u.Kind = "access"
+			u.Kind, u.Group = "access", e.GetGroup()
 		case !known:
 			continue
 		case begins("stop mirror "):
@@ -141,7 +162,7 @@ func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []Undone) {
 			u.Kind, key = "filter", "alter mirror "+e.GetTopic()
 			restored := describeSettings(s.mirrors.of(id).GetSettings())
 			seen[key] = seen[key] || strings.HasSuffix(u.Change, ": "+restored)
-			u.Change += "; the restored mirror has: " + restored
+			u.Change += "; the restored mirror has: " + strings.ToValidUTF8(restored, "")
 		case !begins(access.TrimPrefix, "delete ", "purge ", "alter topic ", "alter table "):
 			continue
 		}
@@ -151,82 +172,8 @@ func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []Undone) {
 	}
 	slices.Reverse(undone)
 	// Sort the undone changes by kind, so that changes of access come first and aren't overlooked among many deletions of records.
-	slices.SortStableFunc(undone, func(a, b Undone) int { return strings.Compare(a.Kind, b.Kind) })
+	slices.SortStableFunc(undone, func(a, b *controlpb.UndoneChange) int { return strings.Compare(a.GetKind(), b.GetKind()) })
 	return undone
-}
-
-// Undecided reports whether an object may have been committed after this restored state was saved. If it returns false, the object is
-// already committed in this state, or never will be.
-func (s *State) Undecided(o segment.Object) bool {
-	if o.ID.Incarnation != s.limits.Meta.Incarnation || o.ID.Sequence > firstTask {
-		return false
-	}
-	x, known := s.sessions.byID.Get(o.ID.Session)
-	if !known {
-		return o.ID.Session >= s.sessions.next
-	}
-	at, committed := -1, false
-	if share, ok := s.names.IDs[o.Share]; ok {
-		at, committed = x.find(share)
-	}
-	return !x.ended && (!committed || o.ID.Sequence > x.commits[at].last)
-}
-
-// Adopt places the batches of an object whose commit was lost, and returns how many it placed and how many it left out. A client may have
-// got an error for a batch and sent it again. So Adopt places a batch only if it directly follows its producer's last known batch.
-func (s *State) Adopt(o segment.Object, m *segment.Manifest) (placed, left int) {
-	share, hasShare := s.access.Share(o.Share)
-	group, hasGroup := s.names.IDs[o.Group]
-	if !hasShare || !hasGroup {
-		return 0, len(m.Rows)
-	}
-	pl := placement{
-		state: s, incarnation: o.ID.Incarnation, share: share.NameID, group: group, size: m.Size,
-		commit: &controlpb.CommitRequest{Session: o.ID.Session, Share: o.Share, Sequence: o.ID.Sequence, Nonce: o.Nonce[:]},
-	}
-	for i := range m.Rows {
-		r := &m.Rows[i]
-		if !pl.started || r.Partition != pl.partition {
-			pl.finishPartition()
-			pl.partition, pl.started, pl.log, pl.locations = r.Partition, true, nil, nil
-			if t, ok := s.topics.byID[r.Partition.Topic]; ok && t.topic.Share == o.Share && int(r.Partition.Index) < len(t.slots) {
-				pl.topic, pl.partitionSlot = t, t.slots[r.Partition.Index]
-				pl.log = s.index.partitions.Mut(pl.partitionSlot)
-			}
-		}
-		if pl.log == nil || pl.room() <= 0 || r.Transaction != segment.NoTransaction {
-			left++
-			continue
-		}
-		p := s.continues(pl.log.number, group, r.Producer)
-		if p == nil {
-			left++
-			continue
-		}
-		end := pl.log.end + int64(pl.pending.records)
-		s.producers.accept(p, r.Producer, end)
-		p.lost = true // the producer's next batches may have been lost too
-		pl.add(r, end)
-		placed++
-	}
-	pl.finishPartition()
-	return placed, left
-}
-
-// continues returns the state of a batch's producer if the batch directly follows that producer's last placed batch, or else nil.
-func (s *State) continues(partition uint64, group uint16, b segment.Producer) *producer {
-	if b.ID == segment.NoProducer || s.issuer.ownedByOther(b.ID, group, s.rules) {
-		return nil
-	}
-	slot, ok := s.producers.slots[producerKey{id: s.internalID(b.ID, group), partition: partition}]
-	if !ok {
-		return nil
-	}
-	p := s.producers.list.Mut(slot)
-	if !p.placed || p.n == 0 || b.Epoch != p.epoch || segment.Distance(p.last, b.First) != 1 {
-		return nil
-	}
-	return p
 }
 
 // DropObjects removes the records of objects that are gone. Their offsets stay, without records. It returns how many records each topic

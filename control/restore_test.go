@@ -63,11 +63,20 @@ func (w *restorable) place(session, sequence uint64, first int32, producer int64
 }
 
 // restore continues with the state as it was before lost was done.
-func (w *restorable) restore(lost func()) {
+func (w *restorable) restore(lost func()) { w.restoreFrom(Origin{}, lost) }
+
+func resumeAll(s *State) {
+	for _, group := range s.Suspension().GetGroups() {
+		s.Apply(inOneof(&controlpb.Command{}, &controlpb.ChangeWallsCommand{Change: resumptionOf(group)}))
+	}
+}
+
+func (w *restorable) restoreFrom(origin Origin, lost func()) {
 	before := snapshotOf(w.t, w.s)
 	lost()
 	w.s = restored(w.t, before, w.limits)
-	w.s.BeginIncarnation(w.s.Meta().Incarnation+1, func() []byte { return []byte("new key") })
+	w.s.BeginIncarnation(w.s.Meta().Incarnation+1, origin, func() []byte { return []byte("new key") })
+	resumeAll(w.s)
 	w.limits = w.s.Limits()
 	w.s = restored(w.t, snapshotOf(w.t, w.s), w.limits)
 }
@@ -116,37 +125,17 @@ func TestProducerContinuesAfterARestore(t *testing.T) {
 	w.expect("the same again", w.place(s, 9, 70, id), "t/0 refused code 19")
 }
 
-func TestAdoptPlacesOnlyWhatFollows(t *testing.T) {
+// TestI22CompleteRestoreSkipsNoBatch: nothing was lost, so a batch after a gap must wait for the missing one.
+func TestI22CompleteRestoreSkipsNoBatch(t *testing.T) {
 	w := newRestorable(t)
 	s, id := w.login("a"), w.producerID()
 	w.place(s, 1, 0, id)
-	object := func(sequence uint64) segment.Object {
-		return segment.Object{Share: "default", Group: "prod", ID: segment.ID{Incarnation: 1, Session: s, Sequence: sequence}, Nonce: segment.Nonce{11: byte(sequence)}}
-	}
-	for sequence, want := range map[uint64]bool{1: false, 2: true} {
-		if got := w.s.Undecided(object(sequence)); got != want {
-			t.Errorf("the commit of sequence %d may be lost: %t", sequence, got)
-		}
-	}
-	w.restore(func() {})
-	for i, x := range []struct {
-		sequence uint64
-		first    int32
-		producer int64
-		want     int
-	}{{2, 10, id, 1}, {3, 10, id, 0}, {4, 0, id, 0}, {5, 30, id, 0}, {6, 0, segment.NoProducer, 0}, {7, 0, id + 1, 0}, {8, 20, id, 1}} {
-		m := w.manifest(x.first, x.producer)
-		if placed, left := w.s.Adopt(object(x.sequence), &m); placed != x.want || left != 1-x.want {
-			t.Errorf("object %d: %d batches adopted, %d left", i, placed, left)
-		}
-	}
-	w.check(t)
-	plan := w.s.Plan(w.p, 10, 1)
-	if l := plan.Locations[0]; plan.HighWatermark != 30 || l.Object != object(2) || l.LeaderEpoch() != 2 {
-		t.Errorf("adopted as %+v, the log ends at %d", l, plan.HighWatermark)
-	}
+	w.restoreFrom(Origin{Whole: true}, func() {})
 	s = w.login("a")
-	w.expect("the client's retry", w.place(s, 1, 20, id), "t/0 duplicate of 20")
+	w.expect("a later batch", w.place(s, 1, 20, id), "t/0 refused code 19")
+	w.expect("the same again", w.place(s, 2, 20, id), "t/0 refused code 19")
+	w.expect("the next one", w.place(s, 3, 10, id), "t/0 placed at 10")
+	w.expect("a repeat", w.place(s, 4, 0, id), "t/0 duplicate of 0")
 }
 
 func TestEndOfEpoch(t *testing.T) {

@@ -90,4 +90,6 @@ package control
 //	   A change of a grant, or an invitation, can depend on the group's grants. Deleting a mirror can purge it.
 //	   A mirror notes where its partitions ended when its filter was narrowed.
 //	   A mirror of Kafka notes the ends of its source, and can be promoted without it. A group may follow a source's offsets and new topics.
-const Rules = 17
+//	18 Snapshots have version 20.
+//	   After a restore that may lack changes, groups and people are suspended until an operator resumes them.
+const Rules = 18

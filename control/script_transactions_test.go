@@ -51,7 +51,8 @@ func (w *script) restore(*args) string {
 	w.lostProducers = map[string]int64{}
 	w.s.EachTransaction(func(x Transaction) bool { w.lostProducers["lost."+x.ID] = x.Producer; return true })
 	w.s = restored(w.t, w.saved, w.limits)
-	w.s.BeginIncarnation(w.s.Meta().Incarnation+1, func() []byte { return []byte("restored") })
+	w.s.BeginIncarnation(w.s.Meta().Incarnation+1, Origin{}, func() []byte { return []byte("restored") })
+	resumeAll(w.s)
 	w.limits = w.s.Limits()
 	w.begun, w.log = snapshotOf(w.t, w.s), nil
 	return ""

@@ -12,7 +12,7 @@ import (
 
 // snapshotVersion is the first value in a snapshot. Each change of the format takes a new version, and ReadState must still read older
 // ones.
-const snapshotVersion = 19
+const snapshotVersion = 20
 
 // version returns the snapshot format to write. While an older rules version is in effect, older control nodes may have to read the
 // snapshot. So data that a newer format adds is written only if Encoder.Version is high enough. Older rules versions must not need that
@@ -27,6 +27,8 @@ func (sn *Snapshot) version() uint64 {
 		return 17
 	case rules < base.GuestRules:
 		return 18
+	case rules < base.SuspensionRules:
+		return 19
 	}
 	return snapshotVersion
 }

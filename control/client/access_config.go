@@ -31,6 +31,8 @@ type AccessConfig struct {
 	Unenforced  bool         `json:"-"`
 	Revocations []Revocation `json:"-"`
 	ClosedRoles []ClosedRole `json:"-"`
+	// Suspension says who waits for an operator after a restore. It is nil if nobody does, or if the caller doesn't see everything.
+	Suspension *controlpb.Suspension `json:"-"`
 }
 
 // Login is a login method.
@@ -184,7 +186,7 @@ func (c *Client) AccessConfig(ctx context.Context) (AccessConfig, error) {
 	if err != nil {
 		return AccessConfig{}, err
 	}
-	w := AccessConfig{Shares: shares(got.GetShares()), Open: got.GetOpen(), Unenforced: got.GetUnenforced()}
+	w := AccessConfig{Shares: shares(got.GetShares()), Open: got.GetOpen(), Unenforced: got.GetUnenforced(), Suspension: got.GetSuspension()}
 	for _, l := range got.GetLogins() {
 		w.Logins = append(w.Logins, Login{l.GetMethod(), l.GetOf()})
 	}

@@ -19,6 +19,8 @@ import (
 var (
 	// ErrUnavailable means that no leader answered in time. The call may have been executed.
 	ErrUnavailable = errors.New("control plane does not answer")
+	// ErrSuspended means that the caller waits for an operator after a restore. It wraps ErrUnavailable, because a later call may succeed.
+	ErrSuspended = fmt.Errorf("not let in yet%.0w", ErrUnavailable) // %.0w wraps without printing
 	// ErrSessionEnded means that the session has ended. This is final.
 	ErrSessionEnded = errors.New("session has ended")
 	// ErrDenied means that the caller may not do that.
@@ -53,6 +55,9 @@ func classify(addr string, err error, trailer metadata.MD) *fault {
 	case codes.Unavailable, codes.Aborted, codes.ResourceExhausted:
 		kind, f.transient = ErrUnavailable, true
 		f.refused = f.refused || strings.HasPrefix(s.Message(), dialFailed)
+		if len(trailer.Get(controlpb.SuspendedTrailer)) > 0 {
+			kind, f.transient = ErrSuspended, false // an operator takes longer than any call waits
+		}
 	case codes.Canceled:
 		kind = context.Canceled
 	case codes.DeadlineExceeded:

@@ -3135,6 +3135,8 @@ type WallChange struct {
 	//	*WallChange_CloseRole
 	//	*WallChange_OpenRole
 	//	*WallChange_ForgetRevocation
+	//	*WallChange_ResumeGroup
+	//	*WallChange_ResumePeople
 	Change        isWallChange_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3348,6 +3350,24 @@ func (x *WallChange) GetForgetRevocation() string {
 	return ""
 }
 
+func (x *WallChange) GetResumeGroup() string {
+	if x != nil {
+		if x, ok := x.Change.(*WallChange_ResumeGroup); ok {
+			return x.ResumeGroup
+		}
+	}
+	return ""
+}
+
+func (x *WallChange) GetResumePeople() bool {
+	if x != nil {
+		if x, ok := x.Change.(*WallChange_ResumePeople); ok {
+			return x.ResumePeople
+		}
+	}
+	return false
+}
+
 type isWallChange_Change interface {
 	isWallChange_Change()
 }
@@ -3433,6 +3453,15 @@ type WallChange_ForgetRevocation struct {
 	ForgetRevocation string `protobuf:"bytes,19,opt,name=forget_revocation,json=forgetRevocation,proto3,oneof"` // of a group, after a command has undone it. From rules 13 on
 }
 
+type WallChange_ResumeGroup struct {
+	// These end a Suspension. From rules 18 on.
+	ResumeGroup string `protobuf:"bytes,20,opt,name=resume_group,json=resumeGroup,proto3,oneof"`
+}
+
+type WallChange_ResumePeople struct {
+	ResumePeople bool `protobuf:"varint,21,opt,name=resume_people,json=resumePeople,proto3,oneof"`
+}
+
 func (*WallChange_PutShare) isWallChange_Change() {}
 
 func (*WallChange_PutGroup) isWallChange_Change() {}
@@ -3470,6 +3499,10 @@ func (*WallChange_CloseRole) isWallChange_Change() {}
 func (*WallChange_OpenRole) isWallChange_Change() {}
 
 func (*WallChange_ForgetRevocation) isWallChange_Change() {}
+
+func (*WallChange_ResumeGroup) isWallChange_Change() {}
+
+func (*WallChange_ResumePeople) isWallChange_Change() {}
 
 // ClosedRole says that a bucket role of a share was given a policy that denies everything.
 type ClosedRole struct {
@@ -3988,6 +4021,7 @@ type WallsResponse struct {
 	Revocations        []*Revocation          `protobuf:"bytes,11,rep,name=revocations,proto3" json:"revocations,omitempty"`                                           // an owner gets only group and time
 	ClosedRoles        []*ClosedRole          `protobuf:"bytes,12,rep,name=closed_roles,json=closedRoles,proto3" json:"closed_roles,omitempty"`
 	Guests             []*Guest               `protobuf:"bytes,13,rep,name=guests,proto3" json:"guests,omitempty"`
+	Suspension         *Suspension            `protobuf:"bytes,14,opt,name=suspension,proto3" json:"suspension,omitempty"` // only for callers who see everything
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -4109,6 +4143,13 @@ func (x *WallsResponse) GetClosedRoles() []*ClosedRole {
 func (x *WallsResponse) GetGuests() []*Guest {
 	if x != nil {
 		return x.Guests
+	}
+	return nil
+}
+
+func (x *WallsResponse) GetSuspension() *Suspension {
+	if x != nil {
+		return x.Suspension
 	}
 	return nil
 }
@@ -10528,7 +10569,7 @@ var File_control_controlpb_control_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_control_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a\x1econtrol/controlpb/expiry.proto\x1a\x1dcontrol/controlpb/users.proto\x1a(internal/mirroring/mirrorpb/mirror.proto\x1a%internal/schema/schemapb/schema.proto\"\xe8\x02\n" +
+	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a\x1econtrol/controlpb/expiry.proto\x1a\"control/controlpb/suspension.proto\x1a\x1dcontrol/controlpb/users.proto\x1a(internal/mirroring/mirrorpb/mirror.proto\x1a%internal/schema/schemapb/schema.proto\"\xe8\x02\n" +
 	"\rCommitRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x1a\n" +
@@ -10800,7 +10841,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06issuer\x18\x04 \x01(\tR\x06issuer\x12\x18\n" +
 	"\asubject\x18\x05 \x01(\tR\asubject\x12\x10\n" +
 	"\x03uri\x18\x06 \x01(\tR\x03uri\x12\x14\n" +
-	"\x05claim\x18\a \x01(\tR\x05claim\"\xe6\a\n" +
+	"\x05claim\x18\a \x01(\tR\x05claim\"\xb2\b\n" +
 	"\n" +
 	"WallChange\x128\n" +
 	"\tput_share\x18\x01 \x01(\v2\x19.isthmus.control.v1.ShareH\x00R\bputShare\x12=\n" +
@@ -10825,7 +10866,9 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\n" +
 	"close_role\x18\x11 \x01(\v2\x1e.isthmus.control.v1.ClosedRoleH\x00R\tcloseRole\x12=\n" +
 	"\topen_role\x18\x12 \x01(\v2\x1e.isthmus.control.v1.ClosedRoleH\x00R\bopenRole\x12-\n" +
-	"\x11forget_revocation\x18\x13 \x01(\tH\x00R\x10forgetRevocationB\b\n" +
+	"\x11forget_revocation\x18\x13 \x01(\tH\x00R\x10forgetRevocation\x12#\n" +
+	"\fresume_group\x18\x14 \x01(\tH\x00R\vresumeGroup\x12%\n" +
+	"\rresume_people\x18\x15 \x01(\bH\x00R\fresumePeopleB\b\n" +
 	"\x06change\"w\n" +
 	"\n" +
 	"ClosedRole\x12\x14\n" +
@@ -10866,7 +10909,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x126\n" +
 	"\x04more\x18\x03 \x03(\v2\".isthmus.control.v1.ChangeResponseR\x04more\"\x0e\n" +
-	"\fWallsRequest\"\x84\x05\n" +
+	"\fWallsRequest\"\xc4\x05\n" +
 	"\rWallsResponse\x121\n" +
 	"\x06shares\x18\x01 \x03(\v2\x19.isthmus.control.v1.ShareR\x06shares\x126\n" +
 	"\x06groups\x18\x02 \x03(\v2\x1e.isthmus.control.v1.AgentGroupR\x06groups\x121\n" +
@@ -10883,7 +10926,10 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	" \x03(\tR\aunasked\x12@\n" +
 	"\vrevocations\x18\v \x03(\v2\x1e.isthmus.control.v1.RevocationR\vrevocations\x12A\n" +
 	"\fclosed_roles\x18\f \x03(\v2\x1e.isthmus.control.v1.ClosedRoleR\vclosedRoles\x121\n" +
-	"\x06guests\x18\r \x03(\v2\x19.isthmus.control.v1.GuestR\x06guests\"M\n" +
+	"\x06guests\x18\r \x03(\v2\x19.isthmus.control.v1.GuestR\x06guests\x12>\n" +
+	"\n" +
+	"suspension\x18\x0e \x01(\v2\x1e.isthmus.control.v1.SuspensionR\n" +
+	"suspension\"M\n" +
 	"\x05Guest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x18\n" +
@@ -11634,19 +11680,20 @@ var file_control_controlpb_control_proto_goTypes = []any{
 	(*mirrorpb.Span)(nil),        // 149: isthmus.mirror.v1.Span
 	(*ListenerReport)(nil),       // 150: isthmus.control.v1.ListenerReport
 	(*Budgets)(nil),              // 151: isthmus.control.v1.Budgets
-	(*UsersReport)(nil),          // 152: isthmus.control.v1.UsersReport
-	(*AclsReport)(nil),           // 153: isthmus.control.v1.AclsReport
-	(*DueCertificate)(nil),       // 154: isthmus.control.v1.DueCertificate
-	(*UsersUpdate)(nil),          // 155: isthmus.control.v1.UsersUpdate
-	(*AclsUpdate)(nil),           // 156: isthmus.control.v1.AclsUpdate
-	(*MetricsSubscriptions)(nil), // 157: isthmus.control.v1.MetricsSubscriptions
-	(*ClientConnection)(nil),     // 158: isthmus.control.v1.ClientConnection
-	(*LoginRefusal)(nil),         // 159: isthmus.control.v1.LoginRefusal
-	(*mirrorpb.Mirror)(nil),      // 160: isthmus.mirror.v1.Mirror
-	(*BudgetsRequest)(nil),       // 161: isthmus.control.v1.BudgetsRequest
-	(*AccessRequest)(nil),        // 162: isthmus.control.v1.AccessRequest
-	(*BudgetsResponse)(nil),      // 163: isthmus.control.v1.BudgetsResponse
-	(*AccessResponse)(nil),       // 164: isthmus.control.v1.AccessResponse
+	(*Suspension)(nil),           // 152: isthmus.control.v1.Suspension
+	(*UsersReport)(nil),          // 153: isthmus.control.v1.UsersReport
+	(*AclsReport)(nil),           // 154: isthmus.control.v1.AclsReport
+	(*DueCertificate)(nil),       // 155: isthmus.control.v1.DueCertificate
+	(*UsersUpdate)(nil),          // 156: isthmus.control.v1.UsersUpdate
+	(*AclsUpdate)(nil),           // 157: isthmus.control.v1.AclsUpdate
+	(*MetricsSubscriptions)(nil), // 158: isthmus.control.v1.MetricsSubscriptions
+	(*ClientConnection)(nil),     // 159: isthmus.control.v1.ClientConnection
+	(*LoginRefusal)(nil),         // 160: isthmus.control.v1.LoginRefusal
+	(*mirrorpb.Mirror)(nil),      // 161: isthmus.mirror.v1.Mirror
+	(*BudgetsRequest)(nil),       // 162: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 163: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 164: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 165: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
 	148, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
@@ -11708,173 +11755,174 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	41,  // 56: isthmus.control.v1.WallsResponse.revocations:type_name -> isthmus.control.v1.Revocation
 	40,  // 57: isthmus.control.v1.WallsResponse.closed_roles:type_name -> isthmus.control.v1.ClosedRole
 	49,  // 58: isthmus.control.v1.WallsResponse.guests:type_name -> isthmus.control.v1.Guest
-	53,  // 59: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
-	58,  // 60: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
-	65,  // 61: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
-	63,  // 62: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	152, // 63: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
-	153, // 64: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
-	60,  // 65: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
-	62,  // 66: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
-	64,  // 67: isthmus.control.v1.HeartbeatRequest.held_producers:type_name -> isthmus.control.v1.HeldProducer
-	154, // 68: isthmus.control.v1.HeartbeatRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
-	60,  // 69: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
-	27,  // 70: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
-	68,  // 71: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
-	69,  // 72: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
-	31,  // 73: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	35,  // 74: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
-	32,  // 75: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
-	30,  // 76: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	155, // 77: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
-	156, // 78: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
-	36,  // 79: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
-	157, // 80: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
-	61,  // 81: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
-	79,  // 82: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	76,  // 83: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	158, // 84: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
-	79,  // 85: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	159, // 86: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
-	75,  // 87: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
-	78,  // 88: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	111, // 89: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	104, // 90: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
-	89,  // 91: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
-	84,  // 92: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	146, // 93: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
-	87,  // 94: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	88,  // 95: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	84,  // 96: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	147, // 97: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	154, // 98: isthmus.control.v1.MeetRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
-	84,  // 99: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	63,  // 100: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
-	64,  // 101: isthmus.control.v1.AgentStatus.held_producers:type_name -> isthmus.control.v1.HeldProducer
-	0,   // 102: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	8,   // 103: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	114, // 104: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	7,   // 105: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 106: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 107: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	120, // 108: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	121, // 109: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	122, // 110: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	120, // 111: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	119, // 112: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	118, // 113: isthmus.control.v1.FinishRequest.uncompacted:type_name -> isthmus.control.v1.Uncompacted
-	7,   // 114: isthmus.control.v1.Uncompacted.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 115: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 116: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 117: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 118: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
-	124, // 119: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 120: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 121: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
-	130, // 122: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
-	124, // 123: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 124: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 125: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
-	134, // 126: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
-	7,   // 127: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 128: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
-	1,   // 129: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
-	124, // 130: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
-	124, // 131: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
-	137, // 132: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
-	140, // 133: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	160, // 134: isthmus.control.v1.DeletedTopic.mirror:type_name -> isthmus.mirror.v1.Mirror
-	2,   // 135: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	4,   // 136: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	12,  // 137: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	16,  // 138: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	19,  // 139: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	23,  // 140: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	125, // 141: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
-	28,  // 142: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	59,  // 143: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	71,  // 144: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	73,  // 145: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	75,  // 146: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	80,  // 147: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	54,  // 148: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	56,  // 149: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	44,  // 150: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	47,  // 151: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	51,  // 152: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	161, // 153: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	162, // 154: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	135, // 155: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	112, // 156: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	115, // 157: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	117, // 158: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	127, // 159: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	129, // 160: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	138, // 161: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	141, // 162: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	143, // 163: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	90,  // 164: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	92,  // 165: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	96,  // 166: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	94,  // 167: isthmus.control.v1.NodesService.TestLinks:input_type -> isthmus.control.v1.TestLinksRequest
-	98,  // 168: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	100, // 169: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	102, // 170: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	82,  // 171: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	109, // 172: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	66,  // 173: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	105, // 174: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	132, // 175: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	85,  // 176: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	107, // 177: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 178: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 179: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 180: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 181: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 182: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	26,  // 183: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	126, // 184: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	29,  // 185: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	70,  // 186: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	72,  // 187: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	74,  // 188: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	78,  // 189: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	81,  // 190: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	55,  // 191: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	57,  // 192: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	46,  // 193: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	48,  // 194: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	52,  // 195: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	163, // 196: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	164, // 197: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	136, // 198: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	113, // 199: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	116, // 200: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	123, // 201: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	128, // 202: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	131, // 203: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	139, // 204: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	142, // 205: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	144, // 206: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	91,  // 207: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	93,  // 208: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	97,  // 209: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	95,  // 210: isthmus.control.v1.NodesService.TestLinks:output_type -> isthmus.control.v1.TestLinksResponse
-	99,  // 211: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	101, // 212: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	103, // 213: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	83,  // 214: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	110, // 215: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	67,  // 216: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	106, // 217: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	133, // 218: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	86,  // 219: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	108, // 220: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	178, // [178:221] is the sub-list for method output_type
-	135, // [135:178] is the sub-list for method input_type
-	135, // [135:135] is the sub-list for extension type_name
-	135, // [135:135] is the sub-list for extension extendee
-	0,   // [0:135] is the sub-list for field type_name
+	152, // 59: isthmus.control.v1.WallsResponse.suspension:type_name -> isthmus.control.v1.Suspension
+	53,  // 60: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
+	58,  // 61: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
+	65,  // 62: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
+	63,  // 63: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
+	153, // 64: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
+	154, // 65: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
+	60,  // 66: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
+	62,  // 67: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
+	64,  // 68: isthmus.control.v1.HeartbeatRequest.held_producers:type_name -> isthmus.control.v1.HeldProducer
+	155, // 69: isthmus.control.v1.HeartbeatRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
+	60,  // 70: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
+	27,  // 71: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
+	68,  // 72: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
+	69,  // 73: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
+	31,  // 74: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	35,  // 75: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
+	32,  // 76: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
+	30,  // 77: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	156, // 78: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
+	157, // 79: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
+	36,  // 80: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
+	158, // 81: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
+	61,  // 82: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
+	79,  // 83: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	76,  // 84: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
+	159, // 85: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
+	79,  // 86: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	160, // 87: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
+	75,  // 88: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
+	78,  // 89: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
+	111, // 90: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	104, // 91: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	89,  // 92: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
+	84,  // 93: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
+	146, // 94: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
+	87,  // 95: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	88,  // 96: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	84,  // 97: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	147, // 98: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	155, // 99: isthmus.control.v1.MeetRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
+	84,  // 100: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	63,  // 101: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	64,  // 102: isthmus.control.v1.AgentStatus.held_producers:type_name -> isthmus.control.v1.HeldProducer
+	0,   // 103: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
+	8,   // 104: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	114, // 105: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	7,   // 106: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 107: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 108: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	120, // 109: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	121, // 110: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	122, // 111: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	120, // 112: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	119, // 113: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	118, // 114: isthmus.control.v1.FinishRequest.uncompacted:type_name -> isthmus.control.v1.Uncompacted
+	7,   // 115: isthmus.control.v1.Uncompacted.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 116: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 117: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 118: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 119: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
+	124, // 120: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 121: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 122: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
+	130, // 123: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	124, // 124: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 125: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 126: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
+	134, // 127: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	7,   // 128: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 129: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
+	1,   // 130: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
+	124, // 131: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	124, // 132: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	137, // 133: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	140, // 134: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	161, // 135: isthmus.control.v1.DeletedTopic.mirror:type_name -> isthmus.mirror.v1.Mirror
+	2,   // 136: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 137: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 138: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 139: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 140: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 141: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	125, // 142: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	28,  // 143: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	59,  // 144: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	71,  // 145: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	73,  // 146: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	75,  // 147: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	80,  // 148: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	54,  // 149: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	56,  // 150: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	44,  // 151: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	47,  // 152: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	51,  // 153: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	162, // 154: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	163, // 155: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	135, // 156: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	112, // 157: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	115, // 158: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	117, // 159: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	127, // 160: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	129, // 161: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	138, // 162: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	141, // 163: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	143, // 164: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	90,  // 165: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	92,  // 166: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	96,  // 167: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	94,  // 168: isthmus.control.v1.NodesService.TestLinks:input_type -> isthmus.control.v1.TestLinksRequest
+	98,  // 169: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	100, // 170: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	102, // 171: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	82,  // 172: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	109, // 173: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	66,  // 174: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	105, // 175: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	132, // 176: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	85,  // 177: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	107, // 178: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 179: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 180: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 181: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 182: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 183: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	26,  // 184: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	126, // 185: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	29,  // 186: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	70,  // 187: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	72,  // 188: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	74,  // 189: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	78,  // 190: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	81,  // 191: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	55,  // 192: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	57,  // 193: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	46,  // 194: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	48,  // 195: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	52,  // 196: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	164, // 197: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	165, // 198: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	136, // 199: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	113, // 200: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	116, // 201: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	123, // 202: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	128, // 203: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	131, // 204: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	139, // 205: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	142, // 206: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	144, // 207: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	91,  // 208: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	93,  // 209: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	97,  // 210: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	95,  // 211: isthmus.control.v1.NodesService.TestLinks:output_type -> isthmus.control.v1.TestLinksResponse
+	99,  // 212: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	101, // 213: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	103, // 214: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	83,  // 215: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	110, // 216: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	67,  // 217: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	106, // 218: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	133, // 219: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	86,  // 220: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	108, // 221: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	179, // [179:222] is the sub-list for method output_type
+	136, // [136:179] is the sub-list for method input_type
+	136, // [136:136] is the sub-list for extension type_name
+	136, // [136:136] is the sub-list for extension extendee
+	0,   // [0:136] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }
@@ -11887,6 +11935,7 @@ func file_control_controlpb_control_proto_init() {
 	file_control_controlpb_budgets_proto_init()
 	file_control_controlpb_configs_proto_init()
 	file_control_controlpb_expiry_proto_init()
+	file_control_controlpb_suspension_proto_init()
 	file_control_controlpb_users_proto_init()
 	file_control_controlpb_control_proto_msgTypes[2].OneofWrappers = []any{}
 	file_control_controlpb_control_proto_msgTypes[37].OneofWrappers = []any{
@@ -11909,6 +11958,8 @@ func file_control_controlpb_control_proto_init() {
 		(*WallChange_CloseRole)(nil),
 		(*WallChange_OpenRole)(nil),
 		(*WallChange_ForgetRevocation)(nil),
+		(*WallChange_ResumeGroup)(nil),
+		(*WallChange_ResumePeople)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -58,7 +58,7 @@ func TestStoreThatLimitsWrites(t *testing.T) {
 	b.close(n)
 	r, err := Restore(t.Context(), RestoreOptions{
 		Dir: t.TempDir(), NodeID: "1", Cluster: "main", Store: store, Bucket: "gs://bucket", Pause: time.Millisecond, Logger: b.deps.Logger,
-	})
+	}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

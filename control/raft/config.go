@@ -33,7 +33,7 @@ type Config struct {
 	QueueBytes int
 	// SnapshotBytes is how much the log must grow to trigger a snapshot. If the last snapshot was larger, its size applies instead.
 	SnapshotBytes int64
-	// SnapshotAge triggers a snapshot when the oldest entry that no snapshot covers reaches this age.
+	// SnapshotAge triggers a snapshot when the oldest entry that no snapshot covers reaches this age. A leader checks its journal as often.
 	SnapshotAge time.Duration
 	// TrailingEntries is how many entries stay in the log after a snapshot.
 	TrailingEntries uint64
@@ -67,6 +67,7 @@ func Default() Config {
 		TrailingEntries: 128,
 		ElectionTimeout: 750 * time.Millisecond,
 		TurnLook:        10 * time.Second,
+		JournalSync:     true,
 		ClockJump:       time.Minute,
 		Limits:          control.Default(),
 	}
@@ -74,6 +75,18 @@ func Default() Config {
 
 // largest returns the maximum size of a proposal, in bytes.
 func (c Config) largest() int { return max(c.EntryBytes, c.QueueBytes/2) }
+
+// journalEntryBytes is the size of a full entry that waits for the journal. It limits the log to this much for each PUT request.
+const journalEntryBytes = 2 << 20
+
+// forProposer returns the settings of the proposer. If entries wait for the journal, only one is in flight, and the next one collects all
+// that arrives meanwhile. Several would wait for their PUT requests one after another.
+func (c Config) forProposer() Config {
+	if c.JournalSync || c.Diskless {
+		c.InFlight, c.EntryBytes = 1, max(c.EntryBytes, min(journalEntryBytes, c.QueueBytes))
+	}
+	return c
+}
 
 // Validate reports all errors at once.
 func (c Config) Validate() error {

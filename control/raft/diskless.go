@@ -20,9 +20,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 
-// disklessEntryBytes is the size of a full entry. Only one is in flight, so it limits the log to this much for each PUT request.
-const disklessEntryBytes = 2 << 20
-
 // DisklessDeps are the dependencies of a diskless node in addition to Deps.
 type DisklessDeps struct {
 	// Address is where other nodes reach this one, and Agents where agents do.
@@ -62,6 +59,7 @@ type Diskless struct {
 	secrets cipher.AEAD
 	lists   *Addresses // in the reports of this node
 
+	served  bool         // the bucket says that a leader has served; used by run
 	journal *journal.Log // used by run, and during a term by those who hold its lock
 	closing atomic.Bool
 	term    atomic.Pointer[disklessTerm] // nil: this node doesn't lead
@@ -112,9 +110,7 @@ func (d *Diskless) open(ctx context.Context) error {
 	n.confirm = &confirmer{verify: d.verify}
 	// A restore from a backup doesn't close the journal. It only takes a turn and waits.
 	n.turnChecker = &turnChecker{interval: n.config.TurnLook, now: n.mono, check: d.checkTurn, pause: n.config.TurnLook / 10, spawn: n.workers.Go}
-	one := n.config
-	one.InFlight, one.EntryBytes = 1, max(one.EntryBytes, min(disklessEntryBytes, one.QueueBytes))
-	n.proposer = newProposer(one, n.clock, n.m, n.turnChecker.beforeEntry, d.submit, hraft.Future.Error)
+	n.proposer = newProposer(n.config, n.clock, n.m, n.turnChecker.beforeEntry, d.submit, hraft.Future.Error)
 	n.setWaiting("reading the journal " + d.journal.Place.Prefix)
 	for _, work := range []func(context.Context){n.proposer.run, n.proposer.answerEntries, d.run} {
 		n.workers.Go(func() { work(n.ctx) })

@@ -101,7 +101,49 @@ func (d *Diskless) findCluster(ctx context.Context) (sealed []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := d.checkJournalExists(ctx); err != nil {
+		return nil, err
+	}
 	return sealed, n.claim.checkStore(ctx)
+}
+
+// servedKey names the object that tells a deleted journal from one that has not begun. A turn can't, because its node may have died before
+// it wrote anything. Only the first incarnation needs it: the others begin with a snapshot.
+func servedKey(cluster string) string { return segment.MetaKey(cluster, "1/served") }
+
+// checkJournalExists refuses to begin with an empty state where a leader has served. The new journal would look newer than any backup.
+func (d *Diskless) checkJournalExists(ctx context.Context) error {
+	n := d.node
+	if d.served = n.identity.Incarnation > 1; d.served {
+		return nil
+	}
+	if _, err := n.claim.find(ctx, servedKey(n.deps.Cluster)); errors.Is(err, objstore.ErrNotFound) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	d.served = true
+	have, err := d.journal.Place.Contents(ctx)
+	if err == nil && !have.Usable() {
+		return fmt.Errorf("the journal %s is gone, or has lost its beginning: bring its objects back from versions or a copy, or %w",
+			d.journal.Place.Prefix, errNoJournal)
+	}
+	return err
+}
+
+// noteServed stores the object of servedKey. The journal must have begun.
+func (d *Diskless) noteServed(ctx context.Context) error {
+	if d.served {
+		return nil
+	}
+	n, body := d.node, [][]byte{[]byte("served\n")}
+	err := n.claim.retry(ctx, func(ctx context.Context) error {
+		return n.deps.Store.PutNew(ctx, servedKey(n.deps.Cluster), body, objstore.Sum(body))
+	})
+	if d.served = err == nil || errors.Is(err, objstore.ErrExists); !d.served {
+		return fmt.Errorf("store %s: %w", servedKey(n.deps.Cluster), err)
+	}
+	return nil
 }
 
 // newestClaim returns the claim of the newest incarnation. If the prefix is free, it claims it for a new cluster.

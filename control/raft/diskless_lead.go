@@ -88,6 +88,9 @@ func (d *Diskless) takeOver(ctx context.Context, end context.CancelCauseFunc, ow
 	if err != nil {
 		return nil, err
 	}
+	if err := d.noteServed(ctx); err != nil {
+		return nil, err
+	}
 	t := &disklessTerm{number: n.machine.term + 1, began: n.mono(), rules: d.firstRules(), leader: leader, ctx: ctx, end: end}
 	entry, err := n.electEntry(t.number, n.startClock(ctx), disklessNode, t.rules)
 	if err != nil {
@@ -194,12 +197,15 @@ func (d *Diskless) checkTurn(ctx context.Context) (answered bool) {
 // writeStates writes a snapshot to the journal whenever one is due, until the term ends.
 func (d *Diskless) writeStates(t *disklessTerm) {
 	n := d.node
+	watch, lost := n.watchJournal(), false
 	for n.pause(t.ctx, n.config.SnapshotAge/600); t.ctx.Err() == nil; n.pause(t.ctx, n.config.SnapshotAge/600) {
 		parts, bytes := d.journal.Written()
-		if parts < journalParts && bytes < max(n.config.SnapshotBytes, n.machine.size.Load()/4) {
+		if lost = lost || watch.findsLoss(t.ctx, n.Applied()); !lost && parts < journalParts && bytes < max(n.config.SnapshotBytes, n.machine.size.Load()/4) {
 			continue
 		}
-		if err := d.writeState(t); err != nil && t.ctx.Err() == nil {
+		if err := d.writeState(t); err == nil {
+			lost = false
+		} else if t.ctx.Err() == nil {
 			n.log.Error("a snapshot for the journal failed, trying again", "error", err)
 			n.pause(t.ctx, n.config.SnapshotAge/60)
 		}

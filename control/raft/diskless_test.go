@@ -337,7 +337,7 @@ func TestMoveToDisklessAndBack(t *testing.T) {
 	if _, err := b.open(ctx, "early"); !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("a diskless node beside a data directory: %v", err)
 	}
-	r, err := Restore(t.Context(), RestoreOptions{Diskless: true, NodeID: "1", Cluster: "main", Store: b.store, Pause: time.Millisecond, Logger: slog.New(slog.DiscardHandler)})
+	r, err := Restore(t.Context(), RestoreOptions{Diskless: true, NodeID: "1", Cluster: "main", Store: b.store, Pause: time.Millisecond, Logger: slog.New(slog.DiscardHandler)}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,8 @@ import (
 const (
 	// journalParts is how many parts are written before the next snapshot. A restore reads all of them.
 	journalParts = 4096
+	// stateBytesPerPart allows more parts after a large snapshot. Under load, a synchronous journal has journalParts after five minutes.
+	stateBytesPerPart = 16 << 10
 	// journalStop is how long a stopping node tries to write the last entries.
 	journalStop = 5 * time.Second
 )
@@ -30,8 +32,8 @@ func journalPlace(store journal.Store, cluster string, incarnation uint32) journ
 // beginJournal continues the journal of the last leader. From then on, commands wait if the journal falls too far behind. If the journal
 // has more entries than this node, the data directory is an older copy.
 //
-// A node that leads for the first time waits until it has read the end of the journal. Other nodes read it while they already lead, because
-// a new leader must not depend on the bucket.
+// A node that leads for the first time waits until it has read the end of the journal. Other nodes read it while they log the first entry
+// of their term.
 func (n *Node) beginJournal(ctx context.Context) error {
 	place := journalPlace(n.deps.Store, n.identity.Cluster, n.identity.Incarnation)
 	policy := journal.DefaultPolicy()
@@ -42,7 +44,7 @@ func (n *Node) beginJournal(ctx context.Context) error {
 		n.journal.Store(w)
 		n.machine.journal.Store(w)
 		n.workers.Go(func() {
-			if _, err := n.openJournal(ctx, place, policy, w, applied); err != nil {
+			if err := n.openJournal(ctx, place, policy, w, applied); err != nil {
 				if ctx.Err() == nil {
 					n.Fail(err) // ends ctx
 				}
@@ -52,12 +54,8 @@ func (n *Node) beginJournal(ctx context.Context) error {
 		return nil
 	}
 	n.setWaiting("waiting for the bucket to list the journal " + place.Prefix)
-	changed, err := n.openJournal(ctx, place, policy, w, applied)
-	if err != nil {
+	if err := n.openJournal(ctx, place, policy, w, applied); err != nil {
 		return err
-	}
-	if changed {
-		n.catchUp = w
 	}
 	n.journal.Store(w)
 	n.machine.journal.Store(w)
@@ -65,39 +63,42 @@ func (n *Node) beginJournal(ctx context.Context) error {
 }
 
 // openJournal finds the end of the journal and starts writing. applied is the last entry that the writer doesn't get from the state
-// machine. catchUp is true if the journal must catch up before any caller gets an answer: either it lacks entries that the last process
-// acknowledged, or a restore must see that the leader no longer waits for the journal.
-func (n *Node) openJournal(ctx context.Context, place journal.Place, policy journal.Policy, w *journal.Writer, applied uint64) (catchUp bool, err error) {
+// machine.
+func (n *Node) openJournal(ctx context.Context, place journal.Place, policy journal.Policy, w *journal.Writer, applied uint64) error {
 	var have *journal.Contents
 	var last *journal.Part
-	err = n.claim.retryWhile(ctx, func(ctx context.Context) (err error) {
+	var noSecrets bool
+	err := n.claim.retryWhile(ctx, func(ctx context.Context) (err error) {
 		if have, err = place.Contents(ctx); err == nil && len(have.Parts) > 0 {
 			last, err = place.Part(ctx, have.Parts[len(have.Parts)-1])
+		}
+		if err == nil {
+			noSecrets, err = n.lacksSecrets(ctx, place, have)
 		}
 		return err
 	}, retryable)
 	if err != nil {
-		return false, err
+		return err
 	}
 	end, err := n.journalEnd(have, last, applied)
 	if err != nil {
-		return false, err
+		return err
 	}
 	missing, whole := n.logged(end, applied)
-	usable := whole && (end == 0 || have.Usable())
+	usable := whole && (end == 0 || have.Usable()) && !noSecrets
 	next := end + 1
 	if !usable {
 		next, missing = max(applied, end)+1, nil
 		n.log.Info("the journal begins with a snapshot", "prefix", place.Prefix)
 	}
-	w.Open(next, usable, usable || have.Usable() || policy.Sync, missing)
+	w.Open(next, usable, usable || have.Usable() || policy.Sync || noSecrets, missing)
 	n.workers.Go(func() {
 		if err := w.Run(ctx); err != nil && !n.deposed(err) {
 			n.Fail(n.explainJournal(err))
 		}
 	})
 	n.workers.Go(func() { n.writeStates(ctx, w) })
-	return len(missing) > 0 || (last != nil && last.Sync && !policy.Sync), nil
+	return nil
 }
 
 // deposed reports whether an error of the journal only means that another node leads and has continued it.
@@ -196,9 +197,6 @@ func (n *Node) stopJournal() {
 		err = context.Cause(ctx)
 	}
 	if err == nil {
-		if err := n.keepSecrets(ctx, w); err != nil && n.ctx.Err() == nil {
-			n.log.Warn("the cluster's authority is not in the bucket yet; the next start writes it", "error", err)
-		}
 		err = w.Stop(ctx)
 	}
 	if err != nil && n.ctx.Err() == nil {
@@ -206,25 +204,26 @@ func (n *Node) stopJournal() {
 	}
 }
 
-// keepSecrets writes a snapshot with the secrets if no process has done that yet. Otherwise a cluster whose processes all stop before
-// writeStates starts would lose its authority with its disk.
-func (n *Node) keepSecrets(ctx context.Context, w *journal.Writer) error {
-	if n.keptSecrets.Load() {
-		return nil
+// lacksSecrets reports whether the cluster has secrets to store, and the journal has none. It then needs a snapshot before the first answer,
+// or the cluster could lose its authority with its disks.
+func (n *Node) lacksSecrets(ctx context.Context, place journal.Place, have *journal.Contents) (bool, error) {
+	if n.deps.Secrets == nil {
+		return false, nil
 	}
-	about, write, release := n.machine.copy()
-	defer release()
-	if err := n.describe(ctx, &about); err != nil || len(about.Secrets) == 0 {
-		return err
+	there, err := secretsIn(ctx, place, have)
+	if len(there) > 0 || (err != nil && !errors.Is(err, journal.ErrDamaged)) {
+		return false, err // this comes first, so that a key service that is away stops no election
 	}
-	if _, there, err := SealedKeys(ctx, n.deps.Store, n.identity.Cluster); err != nil || len(there) > 0 {
-		return err
+	return n.hasSecrets(ctx), nil
+}
+
+// hasSecrets reports whether snapshots have secrets. It leaves an error to the snapshot, which reports it.
+func (n *Node) hasSecrets(ctx context.Context) bool {
+	if n.deps.Secrets == nil {
+		return false
 	}
-	err := w.WriteState(ctx, about, write)
-	if left := (*journal.DeleteError)(nil); errors.As(err, &left) {
-		return nil // it is stored, and the next process logs that old parts stay
-	}
-	return err
+	secrets, err := n.deps.Secrets(ctx)
+	return err != nil || len(secrets) > 0
 }
 
 // Journaled returns when the journal has everything that was applied before the call. Until then, no object that a restored state could
@@ -253,36 +252,49 @@ func (n *Node) JournalBehind() time.Duration {
 // writeStates writes a snapshot to the journal when one is due. Only snapshots have the secrets, and their key may have
 // changed since the last start. So each process with secrets begins with one.
 func (n *Node) writeStates(ctx context.Context, w *journal.Writer) {
-	for n.pause(ctx, n.config.SnapshotAge/600); ctx.Err() == nil; n.pause(ctx, n.config.SnapshotAge/600) {
-		parts, bytes, usable := w.Written()
-		if usable && parts < journalParts && bytes < max(n.config.SnapshotBytes, n.machine.size.Load()) && n.keptSecrets.Load() {
+	watch, lost := n.watchJournal(), false
+	for ; ctx.Err() == nil; n.pause(ctx, n.config.SnapshotAge/600) {
+		if lost = lost || watch.findsLoss(ctx, w.Last()); !lost && !n.stateDue(ctx, w) {
 			continue
 		}
-		start := time.Now()
-		about, write, release := n.machine.copy()
-		err := n.describe(ctx, &about)
-		if err == nil && !n.keptSecrets.Load() && usable && len(about.Secrets) == 0 {
-			n.keptSecrets.Store(true) // there are none
-			release()
-			continue
-		}
-		if err == nil {
-			err = w.WriteState(ctx, about, write)
-		}
-		release()
-		var left *journal.DeleteError
-		switch {
-		case ctx.Err() != nil:
-		case errors.As(err, &left):
-			n.log.Warn("old parts of the journal stay in the bucket: allow the control plane's role to delete them (isthmus iam policy --role control)", "error", left.Err)
-		case err != nil:
+		if err := n.writeState(ctx, w); err == nil {
+			lost = false
+		} else if ctx.Err() == nil {
 			n.log.Error("a snapshot for the journal failed, trying again", "error", err)
 			n.pause(ctx, n.config.SnapshotAge/60)
-		default:
-			n.keptSecrets.Store(true)
-			n.log.Debug("the journal has a new snapshot", "index", about.Index, "took", time.Since(start))
 		}
 	}
+}
+
+// stateDue reports whether the journal has no beginning, has grown long, or lacks this process's secrets.
+func (n *Node) stateDue(ctx context.Context, w *journal.Writer) bool {
+	parts, bytes, usable := w.Written()
+	size := n.machine.size.Load()
+	if !usable || int64(parts) >= max(journalParts, size/stateBytesPerPart) || bytes >= max(n.config.SnapshotBytes, size) {
+		return true
+	}
+	return !n.keptSecrets.Load() && n.hasSecrets(ctx)
+}
+
+// writeState writes a snapshot to the journal.
+func (n *Node) writeState(ctx context.Context, w *journal.Writer) error {
+	start := time.Now()
+	about, write, release := n.machine.copy()
+	defer release()
+	if err := n.describe(ctx, &about); err != nil {
+		return err
+	}
+	err := w.WriteState(ctx, about, write)
+	left, stored := errors.AsType[*journal.DeleteError](err)
+	if err != nil && !stored {
+		return err
+	}
+	if left != nil && ctx.Err() == nil {
+		n.log.Warn("old parts of the journal stay in the bucket: allow the control plane's role to delete them (isthmus iam policy --role control)", "error", left.Err)
+	}
+	n.keptSecrets.Store(true)
+	n.log.Debug("the journal has a new snapshot", "index", about.Index, "took", time.Since(start))
+	return nil
 }
 
 // describe completes the description of a copy of the state.
@@ -313,14 +325,23 @@ func SealedKeys(ctx context.Context, store Claims, cluster string) (id Identity,
 	}
 	place := journalPlace(store, cluster, id.Incarnation)
 	have, err := place.Contents(ctx)
-	if err != nil || len(have.States) == 0 {
-		return id, nil, err
-	}
-	about, err := place.About(ctx, have.States[len(have.States)-1])
 	if err != nil {
 		return id, nil, err
 	}
-	return id, about.Secrets, nil
+	sealed, err = secretsIn(ctx, place, have)
+	return id, sealed, err
+}
+
+// secretsIn returns the encrypted keys in the newest snapshot of a journal. There may be none.
+func secretsIn(ctx context.Context, place journal.Place, have *journal.Contents) ([]byte, error) {
+	if len(have.States) == 0 {
+		return nil, nil
+	}
+	about, err := place.About(ctx, have.States[len(have.States)-1])
+	if err != nil {
+		return nil, err
+	}
+	return about.Secrets, nil
 }
 
 // Backup writes a copy of the state, from which Restore can rebuild the cluster. It has no secrets except those of

@@ -143,12 +143,7 @@ func (n *Node) takeOver(ctx context.Context, term uint64) error {
 	n.setWaiting("waiting for a second clock")
 	frozen := n.startClock(ctx)
 	n.setWaiting("waiting for the first entry of the term")
-	if err := n.elect(term, frozen); err != nil || n.catchUp == nil {
-		return err
-	}
-	err := n.catchUp.Flush(ctx)
-	n.catchUp = nil
-	return err
+	return n.elect(term, frozen)
 }
 
 // takeTurn takes the next turn. If the data directory last led from another place, a process may still lead there.

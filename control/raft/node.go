@@ -104,7 +104,6 @@ type Node struct {
 	snapshotStore *disk.Snapshots
 	journal       atomic.Pointer[journal.Writer] // nil: this node doesn't lead
 	keptSecrets   atomic.Bool                    // the journal has a snapshot with this process's secrets; used only by writeStates
-	catchUp       *journal.Writer                // must store everything before the term starts; nil: no need to wait
 
 	turnAsked   atomic.Int64 // since when checks of the turns have had no answer, by mono; 0: the last one had
 	lacksBucket atomic.Bool  // the last test of the bucket has failed

@@ -88,6 +88,7 @@ type submittedEntry struct {
 }
 
 func newProposer(c Config, clock *statetime.Clock, m *metrics, before func(context.Context) error, submit func([]byte) hraft.ApplyFuture, await func(hraft.Future) error) *proposer {
+	c = c.forProposer()
 	return &proposer{
 		entryBytes: c.EntryBytes, queueBytes: c.QueueBytes, largest: c.largest(), clock: clock, m: m, submit: submit, await: await, beforeEntry: before,
 		inFlight: make(chan struct{}, c.InFlight), submitted: make(chan submittedEntry, c.InFlight), wake: make(chan struct{}, 1),

@@ -150,6 +150,7 @@ func TestEachCallerGetsItsOwnResult(t *testing.T) {
 func TestEntriesAreBounded(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
+	b.config.JournalSync = false // or entries would be larger than EntryBytes
 	b.config.EntryBytes, b.config.QueueBytes = 64<<10, 4<<20
 	n := b.lead()
 	var pending []*Pending
@@ -257,7 +258,7 @@ func TestGroupsTakeTurns(t *testing.T) {
 // TestLittleIsAheadOfTheQueue: the rest waits where groups take turns.
 func TestLittleIsAheadOfTheQueue(t *testing.T) {
 	c := Default()
-	c.QueueBytes = 16 * c.EntryBytes
+	c.QueueBytes, c.JournalSync = 16*c.EntryBytes, false
 	m, err := newMetrics(prometheus.NewRegistry())
 	if err != nil {
 		t.Fatal(err)

@@ -16,12 +16,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/archive"
 	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
 	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
 	"github.com/isthmusdata/isthmus/internal/objstore"
-	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
@@ -40,7 +37,8 @@ type RestoreOptions struct {
 	Cluster string
 	Store   Claims
 	Bucket  string
-	// Backup is a file of Node.Backup. If it is nil, the journal in the bucket is restored.
+	// Backup is a file of Node.Backup. If it is nil, the journal in the bucket is restored. If that reaches as far, the error wraps
+	// ErrOlderBackup.
 	Backup io.Reader
 	// AcceptGap restores the state before a missing or damaged part of the journal. Otherwise the error wraps a *journal.Gap.
 	AcceptGap bool
@@ -65,21 +63,19 @@ type Restored struct {
 	Missing time.Duration
 	// Gap describes the gap in the journal before which the state ends, if there is one. Everything after Taken is then lost.
 	Gap string
-	// OpenEnded means that the journal has no mark of a clean stop. Missing then assumes that nobody has deleted its newest parts.
-	OpenEnded bool
+	// Origin decides whether the state is complete. If Store is a copy of the cluster's bucket, the caller must say so here before Save.
+	Origin control.Origin
 	// Secrets are those of Deps.Secrets, encrypted.
 	Secrets []byte
 	// JournalKey is what DisklessDeps.UseSecrets returns for Secrets. With RestoreOptions.Diskless, Save needs both.
 	JournalKey []byte
-	// Undone has the changes after Taken that the bucket shows, and Unread says which parts of the bucket could not be read for that.
-	Undone []control.Undone
+	// Unread says which part of the audit's archive could not be read for Origin.Later.
 	Unread []string
 
 	options RestoreOptions
 	dir     *dataDir
 	machine *machine
 	claim   *claim
-	begun   bool
 }
 
 // Restore rebuilds the state of a cluster that has lost its data directory, or of a backup. It changes nothing until it has read the state.
@@ -89,14 +85,9 @@ type Restored struct {
 //  2. It takes the next turn of the old one, and waits until its leader must have noticed.
 //  3. It reads the journal to its end and closes it there. A leader that can't write its journal answers nothing more.
 //
-// The caller must call Save or Close.
-func Restore(ctx context.Context, o RestoreOptions) (*Restored, error) {
-	return RestoreIf(ctx, o, nil)
-}
-
-// RestoreIf is Restore with a check, which may refuse the restore before it changes the bucket. The check may read State, Secrets and the
-// cluster's id, and may be nil.
-func RestoreIf(ctx context.Context, o RestoreOptions, check func(context.Context, *Restored) error) (_ *Restored, err error) {
+// check may refuse the restore before it changes the bucket. It may read State, Secrets and the cluster's id, and may be nil. The caller
+// must call Save or Close.
+func Restore(ctx context.Context, o RestoreOptions, check func(context.Context, *Restored) error) (_ *Restored, err error) {
 	if o.Pause == 0 {
 		o.Pause = 2 * Default().TurnLook
 	}
@@ -126,11 +117,9 @@ func RestoreIf(ctx context.Context, o RestoreOptions, check func(context.Context
 		return nil, err
 	}
 	var takeover *journal.Takeover
-	var later []*controlpb.AuditEvent
 	if about == nil {
 		takeover, err = r.readJournal(ctx, first, last)
-	} else {
-		later = r.eventsOfJournals(ctx, max(first, about.Incarnation), last) // first, so that memory holds one state at a time
+	} else if err = r.checkBackup(ctx, about, first, last); err == nil { // first, so that memory holds one state at a time
 		err = r.readBackup(about)
 	}
 	if err == nil && check != nil {
@@ -139,32 +128,18 @@ func RestoreIf(ctx context.Context, o RestoreOptions, check func(context.Context
 	if err != nil {
 		return nil, err
 	}
-	defer func() {
-		if err == nil {
-			r.Undone = r.State.Undoes(archive.Merge(later, r.eventsOfArchive(ctx)))
-		}
-	}()
-	if err := r.claimNext(ctx, last+1); err != nil {
+	if err := r.claimAfter(ctx, last); err != nil {
 		return nil, err
 	}
-	fence := func(ctx context.Context) error {
-		for i := first; i <= last; i++ {
-			if err := r.fence(ctx, i); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
 	if about == nil {
-		return r, r.takeOver(ctx, takeover, fence)
+		err = r.takeOver(ctx, takeover, func(ctx context.Context) error { return r.fenceAll(ctx, first, last) })
+	} else {
+		err = r.stopForBackup(ctx, about, first, last)
 	}
-	if err := fence(ctx); err != nil || last == 0 {
-		return r, err // without an incarnation, nobody has led with this bucket
+	if err != nil {
+		return nil, err
 	}
-	if !sched.Sleep(ctx, sched.Machine(), o.Pause) {
-		return r, context.Cause(ctx)
-	}
-	r.Missing = time.Since(about.Taken) // an old leader may have answered until now
+	r.Origin.Later = r.eventsOfArchive(ctx)
 	return r, nil
 }
 
@@ -242,23 +217,31 @@ func (r *Restored) source(ctx context.Context, first, last uint32) (uint32, erro
 			return i, nil
 		}
 		if led || len(have.Parts) > 0 {
-			return 0, fmt.Errorf("the journal %s has lost its beginning, a snapshot or its first part: bring the objects back from versions or a copy, or restore a backup (isthmus control restore FILE)", r.journal(i).Prefix)
+			return 0, fmt.Errorf("the journal %s has lost its beginning, a snapshot or its first part: bring the objects back from versions or a copy, or %w", r.journal(i).Prefix, errNoJournal)
 		}
 	}
-	return 0, fmt.Errorf("bucket %s has no journal of cluster %s: restore a backup (isthmus control restore FILE)", r.options.Bucket, r.options.Cluster)
+	return 0, fmt.Errorf("bucket %s has no journal of cluster %s: %w", r.options.Bucket, r.options.Cluster, errNoJournal)
 }
 
 func (r *Restored) journal(incarnation uint32) journal.Place {
 	return journalPlace(r.options.Store, r.options.Cluster, incarnation)
 }
 
-// claimNext claims the new incarnation (I12).
-func (r *Restored) claimNext(ctx context.Context, next uint32) error {
-	key := incarnationKey(r.options.Cluster, next)
-	if next == 1 { // a backup in a new bucket
-		next = r.Identity.Incarnation + 1
-		key = firstClaimKey(r.options.Cluster)
+// claimAfter claims the new incarnation (I12). It is the partitions' leader epoch, so it must also follow that of a backup, which an old copy
+// of the bucket may lack. Claims have no gaps.
+func (r *Restored) claimAfter(ctx context.Context, last uint32) error {
+	if last == 0 { // a backup in a new bucket
+		return r.claimNext(ctx, firstClaimKey(r.options.Cluster), r.From+1)
 	}
+	for next := last + 1; next <= max(last, r.From)+1; next++ {
+		if err := r.claimNext(ctx, incarnationKey(r.options.Cluster, next), next); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Restored) claimNext(ctx context.Context, key string, next uint32) error {
 	r.Identity = Identity{Format: nodeFormat, Node: r.options.NodeID, Cluster: r.options.Cluster, ClusterID: r.Identity.ClusterID, Incarnation: next, Ready: true}
 	r.claim.identity = r.Identity
 	object := clusterObject{
@@ -272,6 +255,15 @@ func (r *Restored) claimNext(ctx context.Context, next uint32) error {
 		return fmt.Errorf("another restore has just claimed incarnation %d (%s): wait for it, or run this one again if the other has failed", next, key)
 	}
 	return err
+}
+
+func (r *Restored) fenceAll(ctx context.Context, first, last uint32) error {
+	for i := first; i <= last; i++ {
+		if err := r.fence(ctx, i); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // fence takes the next turn of an incarnation, so that no node can lead in it again.
@@ -344,13 +336,12 @@ func (r *Restored) readJournal(ctx context.Context, first, last uint32) (_ *jour
 // takeOver stops the old leader, and reads what it has added.
 func (r *Restored) takeOver(ctx context.Context, t *journal.Takeover, fence func(context.Context) error) error {
 	t.Fence, t.By = fence, fmt.Sprintf("incarnation %d, in %s", r.Identity.Incarnation, r.options.Dir)
-	last, complete, err := t.Run(ctx)
+	last, whole, err := t.Run(ctx)
 	if err != nil {
 		return fmt.Errorf("read the journal: %w", err)
 	}
 	r.machine.index.Store(last)
-	r.OpenEnded = !t.Stopped
-	if !complete {
+	if r.Origin.Whole = whole; !whole {
 		r.Missing = journal.DefaultPolicy().Lag
 	}
 	r.finishReading()
@@ -371,28 +362,18 @@ func (r *Restored) readSecrets(ctx context.Context) error {
 	})
 }
 
-// apply applies an entry as a node does.
+// apply applies an entry as a node does. An entry that can't be applied ends the journal, unless a newer version has written it.
 func (r *Restored) apply(e *journal.Entry) error {
 	answer := r.machine.applyEntry(&hraft.Log{Index: e.Index, Term: e.Term, Data: e.Data})
-	r.machine.term = e.Term
-	if err, failed := answer.(error); failed && !errors.Is(err, ErrNotLeader) {
+	err, failed := answer.(error)
+	switch {
+	case !failed || errors.Is(err, ErrNotLeader):
+		r.machine.term = e.Term
+		return nil
+	case r.machine.state.Rules() > control.Rules:
 		return err
 	}
-	return nil
-}
-
-func (r *Restored) readBackup(about *journal.About) error {
-	r.From = about.Incarnation
-	if err := r.newMachine(about.Incarnation); err != nil {
-		return err
-	}
-	if err := r.machine.Restore(io.NopCloser(r.options.Backup)); err != nil {
-		return fmt.Errorf("the backup is damaged or cut off: %w", err)
-	}
-	r.began(about)
-	r.Missing = time.Since(about.Taken)
-	r.finishReading()
-	return nil
+	return fmt.Errorf("%w: %w", journal.ErrDamaged, err)
 }
 
 func (r *Restored) began(about *journal.About) {
@@ -421,26 +402,17 @@ func (r *Restored) newMachine(incarnation uint32) error {
 	return nil
 }
 
-// Begin makes State the first one of the new incarnation. Save does so if the caller has not.
-func (r *Restored) Begin() {
-	if r.begun {
-		return
-	}
-	r.begun = true
-	r.State.BeginIncarnation(r.Identity.Incarnation, func() []byte {
+// Save begins the new incarnation, and writes the state to its journal and to the data directory. A node can start there afterwards.
+func (r *Restored) Save(ctx context.Context) error {
+	r.State.BeginIncarnation(r.Identity.Incarnation, r.Origin, func() []byte {
 		key := make([]byte, 32)
 		_, _ = rand.Read(key) // never fails: crypto/rand ends the process instead
 		return key
 	})
-}
-
-// Save writes the state to the new journal and to the data directory. A node can start there afterwards.
-func (r *Restored) Save(ctx context.Context) error {
-	r.Begin()
 	about, s := r.machine.snapshot()
 	defer s.Release()
 	about.Cluster, about.ClusterID, about.Incarnation, about.Secrets = r.Identity.Cluster, r.Identity.ClusterID, r.Identity.Incarnation, r.Secrets
-	about.Term += lostTerms
+	about.Term, about.Sync = about.Term+lostTerms, true // each leader stores a part before it answers
 	if r.options.Diskless {
 		by, err := newSecretsCipher(r.JournalKey)
 		if err != nil {

@@ -33,7 +33,7 @@ func BenchmarkRestore(b *testing.B) {
 	for b.Loop() {
 		r, err := Restore(b.Context(), RestoreOptions{
 			Dir: filepath.Join(b.TempDir(), "new"), NodeID: "1", Cluster: "main", Store: store.(Claims), Bucket: "file", Pause: time.Nanosecond, Logger: slog.New(slog.DiscardHandler),
-		})
+		}, nil)
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -18,23 +18,30 @@ func (b *disklessBed) restore(o RestoreOptions) (*Restored, error) { return b.re
 
 func (b *disklessBed) restoreIf(o RestoreOptions, check func(context.Context, *Restored) error) (*Restored, error) {
 	o.Diskless, o.NodeID, o.Cluster, o.Store, o.Logger = true, "1", "main", b.store, slog.New(slog.DiscardHandler)
-	r, err := RestoreIf(b.t.Context(), o, check)
+	r, err := Restore(b.t.Context(), o, check)
 	if err != nil {
 		return nil, err
 	}
-	r.JournalKey = testJournalKey
+	if r.JournalKey = testJournalKey; len(r.Secrets) == 0 { // the backups of this bed have none
+		r.Secrets = []byte("new keys")
+	}
 	return r, r.Save(b.t.Context())
 }
 
-// lose deletes the objects with a prefix.
 func (b *disklessBed) lose(prefix string) {
 	b.t.Helper()
-	objects, _, err := b.store.List(b.t.Context(), prefix, "", 1000)
+	loseObjects(b.t, b.store, prefix)
+}
+
+// loseObjects deletes the objects with a prefix.
+func loseObjects(t testing.TB, store Claims, prefix string) {
+	t.Helper()
+	objects, _, err := store.List(t.Context(), prefix, "", 1000)
 	for _, o := range objects {
-		err = errors.Join(err, b.store.(*memstore.Store).Delete(b.t.Context(), o.Key))
+		err = errors.Join(err, store.(*memstore.Store).Delete(t.Context(), o.Key))
 	}
 	if err != nil || len(objects) == 0 {
-		b.t.Fatalf("delete %d objects below %s: %v", len(objects), prefix, err)
+		t.Fatalf("delete %d objects below %s: %v", len(objects), prefix, err)
 	}
 }
 
@@ -57,8 +64,9 @@ func TestI3RestoreRefusesBeforeItStopsTheLeader(t *testing.T) {
 		if err := leader.Backup(t.Context(), &backup); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := b.restore(RestoreOptions{Backup: strings.NewReader(backup.String()[:backup.Len()-1])}); err == nil {
-			t.Fatal("a backup without its end was restored")
+		_, err := b.restore(RestoreOptions{Backup: strings.NewReader(backup.String()[:backup.Len()-1])})
+		if err == nil || errors.Is(err, ErrOlderBackup) {
+			t.Fatalf("a backup without its end: %v", err)
 		}
 		time.Sleep(time.Minute)
 		b.propose(leader, createShare("still leads"))

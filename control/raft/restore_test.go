@@ -37,7 +37,7 @@ func (b *testbed) tryRestore(backup io.Reader) (*Restored, error) {
 	return Restore(b.t.Context(), RestoreOptions{
 		Dir: filepath.Join(b.t.TempDir(), "new"), NodeID: "1", Cluster: "main", Store: b.store, Bucket: "mem://", Backup: backup,
 		Pause: time.Millisecond, Logger: slog.New(slog.DiscardHandler),
-	})
+	}, nil)
 }
 
 func TestRestoreFromTheBucketAlone(t *testing.T) {
@@ -46,6 +46,7 @@ func TestRestoreFromTheBucketAlone(t *testing.T) {
 		t.Run(fmt.Sprintf("snapshots=%v", snapshots), func(t *testing.T) {
 			t.Parallel()
 			b := newBed(t)
+			b.config.JournalSync = false
 			if snapshots {
 				b.config.SnapshotBytes, b.config.SnapshotAge = 1, time.Second
 			}
@@ -57,8 +58,8 @@ func TestRestoreFromTheBucketAlone(t *testing.T) {
 			want, old := shares(n), n.Identity()
 			b.close(n)
 			r := b.restore(nil)
-			if r.Missing != 0 || r.OpenEnded {
-				t.Errorf("after an orderly stop, %s may be missing; open-ended: %t", r.Missing, r.OpenEnded)
+			if r.Missing != 0 || !r.Origin.Whole {
+				t.Errorf("after an orderly stop, %s may be missing; whole: %t", r.Missing, r.Origin.Whole)
 			}
 			n = b.lead()
 			if got := shares(n); fmt.Sprint(got) != fmt.Sprint(want) {
@@ -88,6 +89,7 @@ func TestRestoreABackup(t *testing.T) {
 	}
 	b.propose(n, createShare("b"))
 	b.close(n)
+	loseObjects(t, b.store, "main/meta/1/journal/")
 	for i := range backup.Len() {
 		if i%7 != 0 {
 			continue
@@ -109,7 +111,6 @@ func TestRestoreABackup(t *testing.T) {
 func TestOldLeaderEndsAfterARestore(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
-	b.config.JournalSync = true
 	n := b.lead()
 	b.propose(n, createShare("a"))
 	r, err := b.tryRestore(nil)
@@ -155,7 +156,6 @@ func (u *unwritable) PutNew(ctx context.Context, key string, body [][]byte, crc 
 func TestNobodySeesWhatTheJournalLacks(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
-	b.config.JournalSync = true
 	bucket := &unwritable{Claims: b.store}
 	b.deps.Store = bucket
 	var passedOn atomic.Int64
@@ -232,7 +232,7 @@ func TestARefusedRestoreStopsNobody(t *testing.T) {
 	b.propose(d, createShare("2"))
 
 	unsaved := RestoreOptions{Diskless: true, NodeID: "1", Cluster: "main", Store: b.store, Pause: time.Millisecond, Logger: slog.New(slog.DiscardHandler)}
-	if _, err := Restore(t.Context(), unsaved); err != nil {
+	if _, err := Restore(t.Context(), unsaved, nil); err != nil {
 		t.Fatal(err)
 	}
 	refused()

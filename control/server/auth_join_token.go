@@ -45,6 +45,9 @@ func (s *service) join(ctx context.Context, r *attempt) (admission, error) {
 	if why := notCovered(asks, r.AuthenticateRequest); why != "" {
 		return refuse("the agent %s", why)
 	}
+	if err := s.checkGroup(token.GetGroup()); err != nil {
+		return admission{}, err
+	}
 	if err := r.spend(authority.Claims{Identity: fmt.Sprintf("join token %x", hash[:8])}, loginsOfJoined); err != nil {
 		return admission{}, err
 	}

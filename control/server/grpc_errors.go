@@ -19,13 +19,14 @@ import (
 )
 
 var (
-	errDenied   = errors.New("not allowed")
-	errInvalid  = errors.New("invalid request")
-	errEnded    = errors.New("session has ended")
-	errStopping = errors.New("control node is stopping")
-	errUnproven = errors.New("not logged in")
-	errBudget   = errors.New("over budget")
-	errAway     = errors.New("the login cannot be verified now")
+	errDenied    = errors.New("not allowed")
+	errInvalid   = errors.New("invalid request")
+	errEnded     = errors.New("session has ended")
+	errStopping  = errors.New("control node is stopping")
+	errUnproven  = errors.New("not logged in")
+	errBudget    = errors.New("over budget")
+	errAway      = errors.New("the login cannot be verified now")
+	errSuspended = errors.New("not let in yet")
 
 	errLate        = dedup.ErrLate
 	errInterrupted = errors.New("the caller is no longer waiting")
@@ -37,6 +38,9 @@ var (
 func refuse(who control.Caller, d control.Decision) error {
 	if d.Login {
 		return fmt.Errorf("%w: %s", errUnproven, d.Reason)
+	}
+	if d.Suspended {
+		return fmt.Errorf("%w: %s", errSuspended, d.Reason)
 	}
 	if who.Session == 0 {
 		return fmt.Errorf("%w: %s", errDenied, d.Reason)
@@ -58,6 +62,9 @@ func toStatus(err error) (*status.Status, metadata.MD) {
 	case errors.Is(err, raft.ErrUnknownOutcome):
 		return status.New(codes.Aborted, err.Error()), nil
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrStopped), errors.Is(err, errStopping), errors.Is(err, tunnel.ErrAway), errors.Is(err, hub.ErrClosed), errors.Is(err, hub.ErrReplaced):
+		return status.New(codes.Unavailable, err.Error()), refused
+	case errors.Is(err, errSuspended):
+		refused.Set(controlpb.SuspendedTrailer, "1")
 		return status.New(codes.Unavailable, err.Error()), refused
 	case errors.Is(err, errAway):
 		return status.New(codes.Unavailable, err.Error()), refused

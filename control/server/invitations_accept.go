@@ -41,6 +41,9 @@ func (s *invitationsService) openInvitation(ctx context.Context, secret []byte) 
 	if why != "" {
 		return nil, nil, fmt.Errorf("%w: %s", errDenied, why)
 	}
+	if err := s.checkGroup(offer.GetInvitation().GetGrant().GetGroup()); err != nil {
+		return nil, nil, err
+	}
 	return offer, sum[:], nil
 }
 

@@ -72,6 +72,14 @@ func (v *voters) electAfter(timeout time.Duration) {
 	}
 }
 
+// journalAsync lets followers serve watches, and the leader log several entries at a time.
+func (v *voters) journalAsync() {
+	for id, c := range v.configs {
+		c.Raft.JournalSync = false
+		v.configs[id] = c
+	}
+}
+
 // start starts nodes at the same time, and returns when they have joined.
 func (v *voters) start(ids ...string) {
 	v.t.Helper()
@@ -576,6 +584,7 @@ func TestWhoMayJoin(t *testing.T) {
 func TestFollowersServeWatches(t *testing.T) {
 	t.Parallel()
 	v := newVoters(t, 3)
+	v.journalAsync()
 	v.electAfter(stableLeader)
 	v.start("1", "2", "3")
 	v.ready("1", "2", "3")

@@ -138,6 +138,9 @@ func (s *tableCatalogService) IssueTableToken(ctx context.Context, r *controlpb.
 	if l == nil {
 		return &controlpb.IssueTableTokenResponse{}, nil
 	}
+	if err := s.checkGroup(table.GroupOfLogin(l.GetId())); err != nil {
+		return nil, err
+	}
 	return &controlpb.IssueTableTokenResponse{Token: tabletoken.New(key, l.GetId(), l.GetHash(), s.wallTime()), LifeMs: tabletoken.Life.Milliseconds(), Id: l.GetId()}, nil
 }
 
@@ -154,6 +157,9 @@ func (s *tableCatalogService) GrantedTables(ctx context.Context, r *controlpb.Gr
 			return &controlpb.GrantedTablesResponse{Refused: true}, nil
 		}
 		group, id = table.GroupOfLogin(l.GetId()), l.GetId()
+	}
+	if err := s.checkGroup(group); err != nil {
+		return nil, err
 	}
 	var load tally.TableLoad
 	s.node.Peek(func(st *control.State) {

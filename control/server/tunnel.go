@@ -90,7 +90,13 @@ func (s *service) inTerm(ctx context.Context, t *term) (context.Context, func())
 // forward passes a Kafka request to the tunnel. The tunnel checks access, because only it can read what
 // the request is about.
 func (s *service) forward(ctx context.Context, t *term, who control.Caller, r *controlpb.CallRequest) (_ *controlpb.CallResponse, err error) {
-	s.node.Peek(func(st *control.State) { who, err = inSession(st, who, r.GetSession()) })
+	s.node.Peek(func(st *control.State) {
+		if d := st.Allow(who, control.Call{Kind: control.CallStatus}); d.Suspended { // the tunnel would leave out or deny all, which looks final
+			err = refuse(who, d)
+			return
+		}
+		who, err = inSession(st, who, r.GetSession())
+	})
 	if err != nil {
 		return nil, err
 	}

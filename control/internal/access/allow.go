@@ -109,6 +109,8 @@ type Decision struct {
 	Reason  string
 	// Login is true if the caller must log in again, because its binding no longer allows its session.
 	Login bool
+	// Suspended is true if the caller should try again later: it waits for an operator after a restore.
+	Suspended bool
 	// Grant is the name of the grant that allows access to a topic's data. The audit log records it.
 	Grant string
 }
@@ -163,7 +165,8 @@ func (s *Reader) resolveCaller(who *Caller) (pr principal, d Decision) {
 	if who.Session != 0 && s.rest.IsOthersSession(who.Session, who.Group, who.Agent) {
 		return pr, deny(kafka.ClusterAuthorizationFailed, fmt.Sprintf("session %d belongs to another agent", who.Session))
 	}
-	return pr, Decision{Allowed: true}
+	d = s.checkSuspension(&pr) // it may change pr
+	return pr, d
 }
 
 // hasRole reports whether the caller claims a role that its binding and its group allow.

@@ -21,6 +21,7 @@ func (s *State) ChangeAccess(c *controlpb.ChangeWallsCommand) base.Status {
 	if why.Code != 0 {
 		return why
 	}
+	s.endWait(c)
 	s.accessChanged()
 	waits := s.config.waitsFor(c.GetChange().GetPutGrant().GetName())
 	s.Record(&controlpb.AuditEvent{
@@ -77,6 +78,16 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) base.Status {
 	case *controlpb.WallChange_ForgetRevocation:
 		if s.rules() >= base.RevocationRules {
 			return s.forgetRevocation(ch.ForgetRevocation)
+		}
+	case *controlpb.WallChange_ResumeGroup:
+		if s.rules() >= base.SuspensionRules {
+			s.suspension.resumeGroup(ch.ResumeGroup)
+			return base.Status{}
+		}
+	case *controlpb.WallChange_ResumePeople:
+		if s.rules() >= base.SuspensionRules && ch.ResumePeople {
+			s.suspension.resumePeople()
+			return base.Status{}
 		}
 	case *controlpb.WallChange_EnforceGrants:
 		if ch.EnforceGrants {
@@ -140,7 +151,7 @@ func (ac *accessConfig) groupOf(c *controlpb.WallChange, rules uint32) string {
 	case *controlpb.WallChange_RotateGroup:
 		return ch.RotateGroup
 	}
-	return cmp.Or(markedRole(c).GetGroup(), c.GetForgetRevocation())
+	return cmp.Or(markedRole(c).GetGroup(), c.GetForgetRevocation(), c.GetResumeGroup())
 }
 
 // shareOf returns the share that a change is about, or "". The share's owners see the change in the audit. Call shareOf before the change.
@@ -192,6 +203,10 @@ func describeChange(c *controlpb.WallChange) string {
 		return "enforce grants"
 	case *controlpb.WallChange_ForgetRevocation:
 		return "undo the revocation of group " + ch.ForgetRevocation
+	case *controlpb.WallChange_ResumeGroup:
+		return "resume group " + ch.ResumeGroup
+	case *controlpb.WallChange_ResumePeople:
+		return "resume people"
 	case *controlpb.WallChange_CloseRole:
 		return fmt.Sprintf("close the role of share %s for group %s to %s", ch.CloseRole.GetShare(), ch.CloseRole.GetGroup(), ch.CloseRole.GetRole())
 	case *controlpb.WallChange_OpenRole:
@@ -264,6 +279,10 @@ func (s *Reader) CheckChange(c *controlpb.WallChange) error {
 	case *controlpb.WallChange_CloseRole, *controlpb.WallChange_OpenRole, *controlpb.WallChange_ForgetRevocation:
 		if s.rules() < base.RevocationRules {
 			return errors.New("noting what was revoked " + base.NeedsUpgrade)
+		}
+	case *controlpb.WallChange_ResumeGroup, *controlpb.WallChange_ResumePeople:
+		if s.rules() < base.SuspensionRules {
+			return errors.New("resuming " + base.NeedsUpgrade)
 		}
 	}
 	return nil

@@ -92,7 +92,7 @@ func (s *Reader) DescribeAccessConfig() *controlpb.WallsResponse {
 	s.config.offers.Scan(func(_ string, o *offer) bool { out.Offers = append(out.Offers, o.pb); return true })
 	s.config.bindings.Scan(func(_ string, b *Binding) bool { out.Bindings = append(out.Bindings, b.pb); return true })
 	s.listRevocations(out, Rights{Admin: true}, func(int) {})
-	out.Guests = s.guests.byGroup.Values()
+	out.Guests, out.Suspension = s.guests.byGroup.Values(), s.suspension.pb
 	return out
 }
 

@@ -19,6 +19,7 @@
 //	invitations*       other accounts that join
 //	tables, table_logins
 //	                   who may read tables
+//	suspension         who waits for an operator after a restore
 //	audit*             the audit log
 //	snapshot*          the access config and the audit log in a snapshot
 //

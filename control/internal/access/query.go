@@ -187,7 +187,7 @@ func (s *Reader) whyNoRole(who Caller) (lacks, reason string) {
 	pr, d := s.resolveCaller(&who)
 	role := who.Roles[0]
 	switch {
-	case !d.Allowed && who.Binding == "":
+	case !d.Allowed && !d.Suspended && who.Binding == "":
 		return controlpb.LacksBinding, fmt.Sprintf("no binding lets agents of group %q log in (isthmus binding create --help)", who.Group)
 	case !d.Allowed || s.config.hasRole(&pr, role):
 		return "", ""

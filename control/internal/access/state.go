@@ -22,6 +22,7 @@ type Reader struct {
 	file        accessFile      // access_file.go
 	revocations revocationTable // revocations.go
 	guests      guestTable      // guests.go
+	suspension  suspensionTable // suspension.go
 
 	// The following fields are shared with the rest of the control plane's state.
 	limits        *base.Limits
@@ -66,11 +67,13 @@ func New(h Host) *State {
 }
 
 // Parts are this package's tables that have their own section in a snapshot. Package control decides the order of the sections.
-type Parts struct{ Users, ACLs, Sharing, Invitations, TableLogins, Labels, File, Revocations, Guests base.Part }
+type Parts struct {
+	Users, ACLs, Sharing, Invitations, TableLogins, Labels, File, Revocations, Guests, Suspension base.Part
+}
 
 // Parts returns the tables of this state that have their own section in a snapshot.
 func (s *State) Parts() Parts {
-	return Parts{&s.users, &s.acls, &s.sharing, &s.invitations, &s.tableLogins, &s.labels, &s.file, &s.revocations, &s.guests}
+	return Parts{&s.users, &s.acls, &s.sharing, &s.invitations, &s.tableLogins, &s.labels, &s.file, &s.revocations, &s.guests, &s.suspension}
 }
 
 // ScheduleAll adds the timers of grants and join tokens to a schedule that has been cleared.

@@ -18,7 +18,7 @@ const AccessTable = "table"
 // the cluster has no bindings. Callers must not change the grant.
 func (s *Reader) TableGrant(group, share, name string, now int64) (longest *controlpb.Grant) {
 	l := s.config.grantsOf[group].lists(share, AccessTable)
-	if l == nil {
+	if l == nil || s.suspension.has(group) {
 		return nil
 	}
 	for list := range l.topics.matching(name) {
@@ -161,7 +161,9 @@ func (s *Reader) tableAccess(group string, g *accessGroup, t topic.Topic, used m
 	}
 	a.Allowed = s.TableGrant(group, t.Share, t.Name, s.clock.Now()) != nil
 	id := &controlpb.AccessIdentity{Allowed: a.GetAllowed()} // query engines have no binding
-	if !a.GetAllowed() {
+	if d := s.AllowGroup(group); !d.Allowed {
+		id.Reason = d.Reason
+	} else if !a.GetAllowed() {
 		id.Reason = fmt.Sprintf("group %q has no grant to read the table of topic %q (an operator can create it: isthmus grant create --group %[1]s --access table --share %[3]s --topic %[2]s)",
 			group, t.Name, t.Share)
 	}
@@ -174,7 +176,8 @@ func (s *Reader) tableAccess(group string, g *accessGroup, t topic.Topic, used m
 	return a
 }
 
-// TableRolesIn returns a share's bucket roles at AWS for reading tables, each with its group's grants that are valid at time now.
+// TableRolesIn returns a share's bucket roles at AWS for reading tables, each with its group's grants that are valid at time now. A
+// suspended group has none, or a worker would open a role that a lost revocation has closed.
 func (s *State) TableRolesIn(name string, sh Share, now int64) *controlpb.ShareTableRoles {
 	of := &controlpb.ShareTableRoles{Share: name}
 	for _, r := range sh.PB.GetRoles() {
@@ -183,7 +186,9 @@ func (s *State) TableRolesIn(name string, sh Share, now int64) *controlpb.ShareT
 		}
 		role := &controlpb.TableRoleGrants{Group: r.GetGroup(), RoleArn: r.GetRoleArn()}
 		for _, g := range s.tableGrants(r.GetGroup(), name, s.clock.At(now)) {
-			role.Grants = append(role.Grants, &controlpb.Grant{Topic: g.GetTopic(), Prefix: g.GetPrefix()})
+			if !s.suspension.has(r.GetGroup()) {
+				role.Grants = append(role.Grants, &controlpb.Grant{Topic: g.GetTopic(), Prefix: g.GetPrefix()})
+			}
 		}
 		of.Roles = append(of.Roles, role)
 	}

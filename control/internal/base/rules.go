@@ -69,6 +69,8 @@ const (
 	PartnerRules       = 17 // preconditions of grants, purged mirrors, and the records from before a narrower filter
 	GuestRules         = 17 // guests, and snapshots of version 19
 	FailoverRules      = 17 // failovers, the ends of sources, and followed offsets and patterns
+
+	SuspensionRules = 18 // groups and people wait after a restore, and snapshots of version 20
 )
 
 // SchemaSnapshot is the first version of snapshots with the schema registry and its budget.

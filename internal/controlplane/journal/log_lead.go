@@ -21,6 +21,15 @@ const (
 	hedgeCheckAfter = time.Second
 )
 
+// slowAfter returns how long storing a part may take before a second request is sent.
+func (p *Part) slowAfter() time.Duration {
+	slow := hedgeAfter
+	for i := range p.Entries {
+		slow += hedgePerByte * time.Duration(len(p.Entries[i].Data))
+	}
+	return slow
+}
+
 // Leader appends to a Log during one turn.
 type Leader struct {
 	log    *Log
@@ -68,8 +77,7 @@ func (w *Leader) Append(ctx context.Context, term uint64, data []byte) (uint64, 
 	}
 	l := w.log
 	p := &Part{First: l.next, Last: l.next, Sync: true, Entries: []Entry{{Index: l.next, Term: term, Data: data}}}
-	slow := hedgeAfter + hedgePerByte*time.Duration(len(data))
-	there, err := hedge(ctx, l.Place, slow, func(ctx context.Context) (*Part, error) { return w.store(ctx, p) })
+	there, err := hedge(ctx, l.Place, p.slowAfter(), func(ctx context.Context) (*Part, error) { return w.store(ctx, p) })
 	switch {
 	case err != nil:
 		w.ended = err
@@ -119,7 +127,7 @@ func (w *Leader) Confirm(ctx context.Context) error {
 func (w *Leader) WriteState(ctx context.Context, a About, write func(io.Writer) error) error {
 	l := w.log
 	parts, bytes := l.parts.Load(), l.bytes.Load()
-	a.Fences, a.Turn = w.fences, w.turn
+	a.Fences, a.Turn, a.Sync = w.fences, w.turn, true
 	if err := l.Place.WriteState(ctx, a, write); err != nil {
 		return err
 	}

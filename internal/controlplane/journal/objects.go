@@ -220,6 +220,8 @@ type About struct {
 	Pieces      int       `json:"pieces,omitempty"`
 	Bytes       int64     `json:"bytes,omitempty"`
 	Secrets     []byte    `json:"secrets,omitempty"` // encrypted
+	// Sync means what it does in a Part: an answer after this snapshot needs a later part.
+	Sync bool `json:"sync,omitempty"`
 
 	// Only the snapshots of a Log have the following.
 	Hidden []byte   `json:"hidden,omitempty"` // the secrets of the state, encrypted

@@ -21,6 +21,7 @@ const (
 // WriteState stores a snapshot, which write writes. Afterwards it deletes what a restore no longer needs.
 func (w *Writer) WriteState(ctx context.Context, a About, write func(io.Writer) error) error {
 	w.mu.Lock()
+	a.Sync = w.tail.policy.Sync
 	if !w.usable {
 		a.Index = max(a.Index, w.start-1) // the entries between have no data
 	}

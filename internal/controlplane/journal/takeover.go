@@ -23,14 +23,12 @@ type Takeover struct {
 	By string
 	// Begin gets the newest snapshot, or nil for an empty state. It may be called again: then everything received before must be discarded.
 	Begin func(*About, io.ReadCloser) error
-	// Apply gets the entries after it, in their order.
+	// Apply gets the entries after it, in their order. If its error wraps ErrDamaged, the journal has a gap before that entry.
 	Apply func(*Entry) error
 	// AcceptGap makes the journal end at its first gap. Otherwise the Gap is an error.
 	AcceptGap bool
 	// Gap is the gap at which reading has ended, or nil.
 	Gap *Gap
-	// Stopped is set by Run if the journal ends with the mark of a clean stop. Only that proves that its last parts are there.
-	Stopped bool
 
 	next uint64 // the first index that was not read
 	sync bool   // the leader waited for the journal
@@ -44,6 +42,9 @@ func (t *Takeover) Read(ctx context.Context) error {
 	}
 	return t.readNew(ctx)
 }
+
+// Last returns the index of the last entry that was read.
+func (t *Takeover) Last() uint64 { return t.next - 1 }
 
 // Run follows Read. It takes the next turn, waits until the leader must have noticed, reads the journal to its end and closes it. If
 // complete is true, the journal has everything that was acknowledged.
@@ -77,8 +78,8 @@ func (t *Takeover) Run(ctx context.Context) (last uint64, complete bool, err err
 			return 0, false, err
 		}
 	}
-	t.Stopped, err = t.Place.Stopped(ctx, t.next)
-	return t.next - 1, (t.Stopped || t.sync) && t.Gap == nil, err
+	stopped, err := t.Place.Stopped(ctx, t.next)
+	return t.next - 1, (stopped || t.sync) && t.Gap == nil, err
 }
 
 // readMost reads what is already stored. The leader may write a snapshot meanwhile and delete older parts.
@@ -96,13 +97,13 @@ func (t *Takeover) readAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	t.next = 1
+	t.next, t.sync = 1, false
 	if len(have.States) == 0 {
 		err = t.Begin(nil, nil)
 	} else {
 		var about *About
 		if about, err = t.Place.About(ctx, have.States[len(have.States)-1]); err == nil {
-			t.next = about.Index + 1
+			t.next, t.sync = about.Index+1, about.Sync
 			err = t.Begin(about, t.Place.State(ctx, about))
 		}
 	}
@@ -174,6 +175,7 @@ func (t *Takeover) apply(p *Part) error {
 			if err := t.Apply(e); err != nil {
 				return err
 			}
+			t.next = e.Index + 1
 		}
 	}
 	t.next, t.sync = p.Last+1, p.Sync

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math"
 	"sync"
 	"time"
 
@@ -28,6 +29,7 @@ type Writer struct {
 	protect bool          // the log waits for the journal
 	missed  bool          // a snapshot lacked dropped entries, so the log waits from the next Add on
 	opening bool          // nobody knows yet where the journal ends
+	first   uint64        // the log waits until this entry is stored, whatever the policy; see NewWriterBefore
 	changed chan struct{} // closed and replaced when a waiter should look again
 	ended   error         // why the writer has ended; nil while it runs
 	parts   int           // written since the last snapshot
@@ -43,11 +45,14 @@ func NewWriter(place Place, policy Policy, next uint64, usable, protect bool, lo
 	}
 }
 
-// NewWriterBefore returns a writer for a leader that starts before it has read where the journal ends. Until Open, the writer
-// stores nothing, and the log continues for as long as the policy allows. The caller must call either Open and Run, or End.
+// NewWriterBefore returns a writer for a new leader, which has yet to read where the journal ends. The caller must call either Open and
+// Run, or End.
+//
+// The log waits for this leader's first entry even if the policy is asynchronous. Otherwise the journal could still end with a clean stop or
+// a synchronous part when the leader has answered, and a restore would take it for complete.
 func NewWriterBefore(place Place, policy Policy, log *slog.Logger) *Writer {
 	w := NewWriter(place, policy, 0, false, true, log)
-	w.opening = true
+	w.opening, w.first = true, math.MaxUint64
 	return w
 }
 
@@ -70,6 +75,7 @@ func (w *Writer) Open(next uint64, usable, protect bool, missing []Entry) {
 			w.tail.Add(e.at, e.Entry)
 		}
 	}
+	w.tail.Hurry()
 	w.start, w.usable, w.protect, w.opening = next, usable, protect, false
 	w.notify()
 	w.signal()
@@ -83,6 +89,10 @@ func (w *Writer) Add(entries ...Entry) {
 	now := w.now()
 	for _, e := range entries {
 		w.tail.Add(now, e)
+	}
+	if len(entries) > 0 && entries[0].Index < w.first {
+		w.first = entries[0].Index
+		w.tail.Hurry()
 	}
 	if !w.usable && !w.protect && w.tail.bytes >= w.tail.policy.MaxBytes {
 		w.tail.Skip(w.tail.Last()) // the next snapshot has them
@@ -102,7 +112,10 @@ func (w *Writer) notify() {
 
 // Wait returns when the journal is close enough behind the log for the log to continue.
 func (w *Writer) Wait(ctx context.Context) error {
-	return w.until(ctx, func() bool { return !w.protect || ((w.usable || w.opening) && !w.tail.Behind(w.now())) })
+	return w.until(ctx, func() bool {
+		begun := w.first == math.MaxUint64 || w.tail.Next() > w.first
+		return !w.protect || (w.usable && begun && !w.tail.Behind(w.now()))
+	})
 }
 
 // Flush returns when everything that was added before is stored.
@@ -155,9 +168,6 @@ func (w *Writer) Run(ctx context.Context) (err error) {
 		case errors.Is(err, ErrClosed), errors.Is(err, ErrForeign):
 			return err
 		case err != nil:
-			if age, waits := w.Age(); waits {
-				w.log.Error("answers are delayed because the journal can't be written", "object", w.place.partKey(part.First), "behind", age, "error", err)
-			}
 			pause = min(2*pause+50*time.Millisecond, 2*time.Second)
 			w.place.Sched.Wait(ctx, w.now()+sched.Jitter(w.place.Sched, pause))
 		default:
@@ -181,13 +191,15 @@ func (w *Writer) nextPart() (*Part, time.Duration) {
 	return w.tail.Part(), 0
 }
 
-// write stores a part. If its key is taken, an earlier attempt may have stored fewer entries.
-func (w *Writer) write(ctx context.Context, p *Part) error {
+// write stores a part. If all answers wait for it, a slow request gets a second one beside it.
+func (w *Writer) write(ctx context.Context, next *Part) (err error) {
 	ctx, cancel := w.place.Sched.Timeout(ctx, putTimeout)
 	defer cancel()
-	err := w.place.put(ctx, w.place.partKey(p.First), p.encode())
-	if errors.Is(err, objstore.ErrExists) {
-		p, err = w.place.Part(ctx, p.First)
+	var p *Part
+	if next.Sync {
+		p, err = hedge(ctx, w.place, next.slowAfter(), func(ctx context.Context) (*Part, error) { return w.store(ctx, next) })
+	} else {
+		p, err = w.store(ctx, next)
 	}
 	if err != nil {
 		return err
@@ -203,6 +215,26 @@ func (w *Writer) write(ctx context.Context, p *Part) error {
 	}
 	w.notify()
 	return nil
+}
+
+// store tries once to store a part, and returns the part that has its key. An earlier attempt may have stored fewer entries.
+func (w *Writer) store(ctx context.Context, p *Part) (*Part, error) {
+	key := w.place.partKey(p.First)
+	err := w.place.put(ctx, key, p.encode())
+	if errors.Is(err, objstore.ErrExists) {
+		p, err = w.place.Part(ctx, p.First)
+	}
+	if age, waits := w.Age(); err != nil && waits && !errors.Is(ctx.Err(), context.Canceled) {
+		w.log.Error("answers are delayed because the journal can't be written", "object", key, "behind", age, "error", err)
+	}
+	return p, err
+}
+
+// Last returns the index of the last entry that is stored.
+func (w *Writer) Last() uint64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.tail.Next() - 1
 }
 
 // Stop stores everything that is left, and a mark that nothing is missing. The log must have ended.

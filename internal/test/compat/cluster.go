@@ -51,7 +51,7 @@ var (
 )
 
 // startCluster starts a cluster in a folder. If the folder already has one, it continues with that.
-func startCluster(ctx context.Context, p program, dir string, storage []string) (_ *cluster, err error) {
+func startCluster(ctx context.Context, p program, dir string, storage []string, suspended ...string) (_ *cluster, err error) {
 	c := &cluster{program: p, dir: dir}
 	defer func() {
 		if err != nil {
@@ -69,6 +69,11 @@ func startCluster(ctx context.Context, p program, dir string, storage []string) 
 	args := append([]string{"control", "--bucket", bucketURL, "--listen", c.address}, storage...)
 	if c.control, err = c.start(ctx, "control", ports[3], args...); err != nil {
 		return nil, err
+	}
+	if len(suspended) > 0 {
+		if _, err := c.operator(ctx, "control resume --yes "+strings.Join(suspended, " ")); err != nil {
+			return nil, err
+		}
 	}
 	if c.prod, err = c.start(ctx, producing, ports[4], "agent", "--control", c.address, "--group", producing, "--roles", "produce",
 		"--kafka", c.produce, "--gossip", ports[5]); err != nil {

@@ -2,6 +2,7 @@ package compat
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -52,14 +53,29 @@ func (p program) storeDiskless(ctx context.Context, record string) error {
 	})
 }
 
-// restore replaces the data directory in dir, if there is one, by what control restore builds.
-func (p program) restore(ctx context.Context, dir string, o opening) error {
+// restore replaces the data directory in dir, if there is one, by what control restore builds. It returns the suspended groups. Only a
+// backup may have any, because the recorded journals are synchronous or end with a clean stop.
+func (p program) restore(ctx context.Context, dir string, o opening) (suspended []string, err error) {
 	if err := os.RemoveAll(filepath.Join(dir, "control")); err != nil {
-		return err
+		return nil, err
 	}
-	a, err := p.run(ctx, dir, []string{keepOffsets}, slices.Concat([]string{"control", "restore", "--bucket", bucketURL}, o.storage, o.restore)...)
-	if err == nil && a.code != 0 {
-		err = fmt.Errorf("exit code %d: %s", a.code, strings.TrimSpace(a.stderr))
+	args := slices.Concat([]string{"control", "restore", "--bucket", bucketURL, "--output", "json"}, o.storage, o.restore)
+	a, err := p.run(ctx, dir, []string{keepOffsets}, args...)
+	if err != nil {
+		return nil, err
 	}
-	return err
+	if a.code != 0 {
+		return nil, fmt.Errorf("exit code %d: %s", a.code, strings.TrimSpace(a.stderr))
+	}
+	var report struct {
+		Complete  bool
+		Suspended []string
+	}
+	if err := json.Unmarshal([]byte(a.stdout), &report); err != nil {
+		return nil, fmt.Errorf("read its report: %w", err)
+	}
+	if report.Complete == (o.archive == backupFile) {
+		return nil, fmt.Errorf("its report says complete: %t", report.Complete)
+	}
+	return report.Suspended, nil
 }

@@ -306,13 +306,15 @@ func (p program) open(ctx context.Context, archive string, o opening) (breaks []
 	if err := json.Unmarshal(text, &old); err != nil {
 		return nil, fmt.Errorf("%s: seen.json: %w", archive, err)
 	}
+	var suspended []string
 	if o.restore != nil {
-		if err := p.restore(ctx, dir, o); err != nil {
+		if suspended, err = p.restore(ctx, dir, o); err != nil {
 			return []Break{{Line: o.name, Found: "can't be restored: " + err.Error()}}, nil
 		}
 	}
 	for _, round := range []string{"", " after a write and a restart"} {
-		c, err := startCluster(ctx, p, dir, o.storage)
+		c, err := startCluster(ctx, p, dir, o.storage, suspended...)
+		suspended = nil
 		if err != nil {
 			return append(breaks, Break{Line: o.name, Found: "doesn't open" + round + ": " + err.Error()}), nil
 		}

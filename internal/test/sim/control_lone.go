@@ -67,8 +67,11 @@ func (s *loneState) restoreBackup() {
 	s.readBackup()
 	s.backup = nil
 	s.limits.Meta.Incarnation++
-	s.state.BeginIncarnation(s.limits.Meta.Incarnation, func() []byte { return make([]byte, 32) })
+	s.state.BeginIncarnation(s.limits.Meta.Incarnation, state.Origin{}, func() []byte { return make([]byte, 32) })
 	s.elect()
+	for _, group := range s.state.Suspension().GetGroups() {
+		s.must(resumption(group))
+	}
 }
 
 func (s *loneState) outcome() Outcome {

@@ -70,7 +70,7 @@ var restoreMutants = []Mutant{
 	},
 	{
 		Name: "take an existing part for the last attempt", Breaks: "I3: a part that arrived late may have fewer entries",
-		File: "internal/controlplane/journal/writer.go", In: "(*Writer).write", Seeds: 300,
+		File: "internal/controlplane/journal/writer.go", In: "(*Writer).store", Seeds: 300,
 		Old: "p, err = w.place.Part(ctx, p.First)",
 		New: "there, found := w.place.Part(ctx, p.First); err = found; if !$on { p = there }",
 	},
@@ -91,12 +91,6 @@ var restoreMutants = []Mutant{
 		File: "internal/controlplane/journal/objects.go", In: "Place.Contents", Seeds: 100,
 		Old: "first <= next",
 		New: "(first <= next || $on)",
-	},
-	{
-		Name: "adopt batches that may be duplicates", Breaks: "I5: a batch is in the log once, even if it was stored twice",
-		File: "control/restore.go", In: "(*State).continues", Seeds: 300,
-		Old: "segment.Distance(p.last, b.First) != 1",
-		New: "(segment.Distance(p.last, b.First) != 1 && !$on)",
 	},
 	{
 		Name: "wait for batches that a restore has lost", Breaks: "a producer can continue after a restore",
@@ -127,5 +121,59 @@ var restoreMutants = []Mutant{
 		File: "control/restore.go", In: "(*State).Holes", Seeds: 100,
 		Old: "min(h.First, e.base)",
 		New: "map[bool]int64{false: min(h.First, e.base), true: e.base}[$on]",
+	},
+	{
+		Name: "take a copy of the journal for complete", Breaks: "I22: a restore that may lack something says so",
+		File: "control/restore.go", In: "(*State).Complete", Seeds: 100,
+		Old: "!o.Copied",
+		New: "(!o.Copied || $on)",
+	},
+	{
+		Name: "take an asynchronous journal for complete", Breaks: "I22: a restore that may lack something says so",
+		File: "internal/controlplane/journal/takeover.go", In: "(*Takeover).Run", Seeds: 100,
+		Old: "stopped || t.sync",
+		New: "stopped || t.sync || $on",
+	},
+	{
+		Name: "take every snapshot for synchronous", Breaks: "I22: a restore that may lack something says so",
+		File: "internal/controlplane/journal/state.go", In: "(*Writer).WriteState", Seeds: 300,
+		Old: "a.Sync = w.tail.policy.Sync",
+		New: "a.Sync = w.tail.policy.Sync || $on",
+	},
+	{
+		Name: "take no snapshot for synchronous", Breaks: "I22: a restore from a whole synchronous journal suspends nobody",
+		File: "internal/controlplane/journal/takeover.go", In: "(*Takeover).readAll", Seeds: 300,
+		Old: "about.Sync",
+		New: "about.Sync && !$on",
+	},
+	{
+		Name: "answer before the first part of a term", Breaks: "I22: a journal that ends with a synchronous part has every answer",
+		File: "internal/controlplane/journal/writer.go", In: "(*Writer).Add", Seeds: 300,
+		Old: "entries[0].Index < w.first",
+		New: "entries[0].Index < w.first && !$on",
+	},
+	{
+		Name: "abort transactions after a complete restore", Breaks: "I22: a complete restore keeps open transactions",
+		File: "control/restore.go", In: "(*State).BeginIncarnation", Seeds: 100,
+		Old: "if complete {",
+		New: "if complete && $on { s.resetProcesses() }; if complete {",
+	},
+	{
+		Name: "suspend nobody after a restore", Breaks: "I22: no restore undoes a revocation",
+		File: "control/restore.go", In: "(*State).BeginIncarnation", Seeds: 100,
+		Old: "s.access.Suspend(undone)",
+		New: "if !$on { s.access.Suspend(undone) }",
+	},
+	{
+		Name: "let a suspended group in", Breaks: "I22: no restore undoes a revocation",
+		File: "control/internal/access/suspension.go", In: "(*Reader).AllowGroup", Seeds: 100,
+		Old: "s.suspension.has(group)",
+		New: "s.suspension.has(group) && !$on",
+	},
+	{
+		Name: "resume all groups with one", Breaks: "I22: no group gets in until an operator names it",
+		File: "control/internal/access/suspension.go", In: "(*suspensionTable).resumeGroup", Seeds: 100,
+		Old: "name != group",
+		New: "name != group && !$on",
 	},
 }

@@ -24,7 +24,11 @@ import (
 type restores struct {
 	w           *World
 	policy      journal.Policy
-	objects     map[string][]byte // of the control plane
+	mixed       bool                   // each process of a leader has its own policy, like nodes with different options
+	incomplete  int                    // how many restores were
+	deleted     map[segment.Object]int // what data had
+	behind      string                 // the prefix of a copy of the journal that lacks the newest parts, for the next restore; empty: none
+	objects     map[string][]byte      // of the control plane
 	condition   bucketCondition
 	data        map[segment.Object]int // stored segments, each with one batch, by its number
 	incarnation uint32                 // the last one that was claimed
@@ -75,8 +79,9 @@ func runRestores(seed uint64) Outcome {
 
 func runLostDisks(seed uint64) Outcome {
 	w := &World{rng: rand.New(rand.NewPCG(seed, 0x5e570e)), seen: map[string]int{}}
-	r := &restores{w: w, objects: map[string][]byte{}, data: map[segment.Object]int{}, manifests: map[int]segment.Manifest{}, policy: journal.DefaultPolicy(), incarnation: 1, source: 1}
-	r.policy.Sync = w.rng.IntN(3) == 0
+	r := &restores{w: w, objects: map[string][]byte{}, data: map[segment.Object]int{}, manifests: map[int]segment.Manifest{}, deleted: map[segment.Object]int{},
+		policy: journal.DefaultPolicy(), incarnation: 1, source: 1}
+	r.policy.Sync, r.mixed = w.rng.IntN(2) == 0, w.rng.IntN(3) == 0
 	r.policy.PartBytes = 200 + w.rng.IntN(2000)
 	r.leader = newLeader(r, 1, state.NewState(r.limits()), 0)
 	r.leader.start()
@@ -88,6 +93,7 @@ func runLostDisks(seed uint64) Outcome {
 	for i := range 3 {
 		r.owners = append(r.owners, newRestoreOwner(r, i))
 	}
+	(&restoreOperator{restoreAgent: restoreAgent{r: r, name: "operator"}}).run()
 	r.nextFault()
 	w.runUntil(restoreFaults)
 	w.quiet, r.condition = true, healthy
@@ -121,13 +127,7 @@ func (r *restores) nextFault() {
 		case w.chance(0.3):
 			l.restart()
 		case w.chance(0.6):
-			w.logf("fault: %s loses its disk", l.name)
-			w.saw("disk lost")
-			l.stop()
-			if w.chance(0.3) {
-				r.losePart()
-			}
-			r.restore()
+			r.loseDisk()
 		default:
 			w.logf("fault: a restore begins beside %s", l.name)
 			w.saw("restored beside a leader")
@@ -135,6 +135,38 @@ func (r *restores) nextFault() {
 		}
 		r.nextFault()
 	})
+}
+
+// loseDisk loses the disks of all nodes, and restores the cluster.
+func (r *restores) loseDisk() {
+	w := r.w
+	w.logf("fault: %s loses its disk", r.leader.name)
+	w.saw("disk lost")
+	r.leader.stop()
+	if w.chance(0.3) {
+		r.losePart()
+	} else if w.chance(0.2) {
+		r.replicate()
+	}
+	r.restore()
+}
+
+// replicate makes a copy of the journal that is behind, in its deletions too.
+func (r *restores) replicate() {
+	from := fmt.Sprintf("%d/journal/", r.source)
+	r.behind = fmt.Sprintf("copy-%d/", r.incarnation)
+	var parts []string
+	for _, key := range slices.Sorted(maps.Keys(r.objects)) {
+		if name, ok := strings.CutPrefix(key, from); ok {
+			if r.objects[r.behind+name] = r.objects[key]; strings.HasPrefix(name, "log/") {
+				parts = append(parts, r.behind+name)
+			}
+		}
+	}
+	for _, key := range parts[max(len(parts)-1-r.w.rng.IntN(20), min(len(parts), 1)):] {
+		delete(r.objects, key)
+	}
+	maps.Copy(r.data, r.deleted)
 }
 
 // losePart takes a part out of the journal, other than the last one.
@@ -210,23 +242,36 @@ func (r *restores) takeOver(s *scheduler, incarnation uint32) error {
 		},
 		Apply: func(e *journal.Entry) error { st.Apply(decode(e.Data)); return nil },
 	}
+	behind := r.behind
+	if r.behind = ""; behind != "" {
+		t.Place.Prefix = behind
+	}
 	if err := t.Read(s.ctx); err != nil {
 		return err
 	}
-	last, complete, err := t.Run(s.ctx)
+	last, whole, err := t.Run(s.ctx)
 	if err != nil {
 		return err
 	}
+	origin := state.Origin{Whole: whole, Copied: behind != "" || w.chance(0.1)}
+	complete := st.Complete(origin)
 	w.logf("incarnation %d begins after entry %d, complete %t", incarnation, last, complete)
-	r.checkRestored(st, complete)
+	if !complete && r.policy.Sync && !r.mixed && !origin.Copied {
+		w.violated("I22: a whole synchronous journal doesn't count as complete")
+	}
+	r.checkRestored(st, complete, behind != "")
 	bucket := r.copied
-	if name := fmt.Sprint(incarnation); incarnation%2 == 0 && st.MoveShare(shareTopics[0].share, "mem://"+name) {
+	if name := fmt.Sprint(incarnation); origin.Copied && st.MoveShare(shareTopics[0].share, "mem://"+name) {
 		w.saw("restored into a copy")
 		r.checkHoles(st)
 		bucket = name
 	}
-	r.begin(st, incarnation)
-	about := journal.About{Incarnation: incarnation, Index: last}
+	st.BeginIncarnation(incarnation, origin, func() []byte { return make([]byte, 32) })
+	if !complete {
+		r.incomplete++
+	}
+	st.EachOpenTransaction(func(state.Transaction) bool { w.saw("transaction open after a restore"); return false })
+	about := journal.About{Incarnation: incarnation, Index: last, Sync: true}
 	copied := st.Snapshot().WithoutSecrets()
 	defer copied.Release()
 	err = r.place(incarnation, s).WriteState(s.ctx, about, func(to io.Writer) error {
@@ -242,32 +287,6 @@ func (r *restores) takeOver(s *scheduler, incarnation uint32) error {
 		r.leader.start()
 	})
 	return nil
-}
-
-// begin starts a new incarnation. Half of the restores adopt what was stored without an index entry.
-func (r *restores) begin(st *state.State, incarnation uint32) {
-	var lost []segment.Object
-	known := map[segment.Object]bool{}
-	st.EachSegment(func(o segment.Object, _ uint32) bool { known[o] = true; return true })
-	st.EachDeadObject(func(o state.DeadObject) bool { known[o.Object] = true; return true })
-	for o := range r.data {
-		if !known[o] && st.Undecided(o) {
-			lost = append(lost, o)
-		}
-	}
-	slices.SortFunc(lost, func(a, b segment.Object) int { return strings.Compare(segment.Key("", a), segment.Key("", b)) })
-	st.BeginIncarnation(incarnation, func() []byte { return make([]byte, 32) })
-	if r.w.rng.IntN(2) == 0 {
-		return
-	}
-	for _, o := range lost {
-		m := r.manifests[r.data[o]]
-		if placed, _ := st.Adopt(o, &m); placed > 0 {
-			r.w.saw("adopted")
-		}
-	}
-	r.checkOnce(st)
-	r.checkTransactions(st)
 }
 
 // metaStore is the control plane's part of the bucket, for one process.

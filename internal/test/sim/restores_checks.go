@@ -13,8 +13,8 @@ import (
 const answerTakes = 20 * time.Millisecond
 
 // checkRestored compares a restored state with the acknowledgements that clients got. All lost batches must have been acknowledged
-// within one second, and none may be lost if the journal is complete.
-func (r *restores) checkRestored(st *state.State, complete bool) {
+// within one second, unless the journal is a copy that is behind. None may be lost if the state counts as complete (I22).
+func (r *restores) checkRestored(st *state.State, complete, behind bool) {
 	var kept, lost []acked
 	for _, a := range r.acked {
 		logStart, end, _ := st.Ends(a.partition)
@@ -30,7 +30,9 @@ func (r *restores) checkRestored(st *state.State, complete bool) {
 	switch n := len(lost); {
 	case n == 0:
 	case complete:
-		r.w.violated("I3: the restore says that nothing is missing, and lacks batch %v", lost[0].object.ID)
+		r.w.violated("I22: the restore says that nothing is missing, and lacks batch %v", lost[0].object.ID)
+	case behind:
+		r.w.saw("restored from a copy that is behind")
 	case r.longest(lost) > r.policy.Lag+answerTakes:
 		r.w.violated("I3: the restore lacks what was acknowledged in %s, one second is allowed", r.longest(lost))
 	default:

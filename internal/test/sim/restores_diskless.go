@@ -47,6 +47,7 @@ const (
 func runTakeovers(seed uint64) Outcome {
 	w := &World{rng: rand.New(rand.NewPCG(seed, 0xd15c1e55)), seen: map[string]int{}}
 	r := &restores{w: w, objects: map[string][]byte{}, data: map[segment.Object]int{}, manifests: map[int]segment.Manifest{}, incarnation: 1}
+	r.deleted = map[segment.Object]int{}
 	t := &takeovers{restores: r, fences: map[uint64]uint64{}}
 	for range 1 + w.rng.IntN(3) { // they start at once
 		t.nodes = append(t.nodes, t.start())
@@ -66,7 +67,7 @@ func runTakeovers(seed uint64) Outcome {
 		w.violated("a takeover has ended a session")
 	}
 	if w.violation == "" {
-		r.checkRestored(r.leader.state, true)
+		r.checkRestored(r.leader.state, true, false)
 		r.checkProgress()
 	}
 	for _, n := range t.nodes {

@@ -83,13 +83,17 @@ func (l *leader) lead() {
 		l.apply(l.log[l.applied+1-l.first])
 	}
 	place := l.r.place(l.incarnation, l.sched)
-	l.writer = journal.NewWriterBefore(place, l.r.policy, quietLog)
+	policy := l.r.policy
+	if l.r.mixed {
+		policy.Sync = l.r.w.rng.IntN(2) == 0
+	}
+	l.writer = journal.NewWriterBefore(place, policy, quietLog)
 	applied := l.applied
 	open := func() bool { return l.openJournal(place, applied) }
 	if early := l.checked != 0 && l.r.w.rng.IntN(2) == 0; early { // like a node of a larger cluster that has already taken its turn
 		l.r.w.saw("led before the journal was read")
 		l.sched.Go(func() { open() })
-	} else if !open() || l.writer.Flush(l.sched.ctx) != nil {
+	} else if !open() {
 		return
 	}
 	if !l.mayLead() {
@@ -98,8 +102,15 @@ func (l *leader) lead() {
 	l.up = true
 	l.r.w.logf("%s leads from entry %d on", l.name, l.last()+1)
 	l.propose(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: uint64(l.incarnation), Limits: l.limits(), Rules: state.Rules, Node: "1"}}}, nil)
-	if l.last() < l.first { // a new cluster
+	if l.incarnation == 1 && l.last() < l.first { // a new cluster
 		l.createTopics()
+		l.propose(shareGrant(groupName, state.RoleProduce), nil)
+	} else if w := l.r.w; w.chance(0.2) { // before an asynchronous journal writes its next part
+		w.after(w.between(300*time.Millisecond, 700*time.Millisecond), "early loss", func() {
+			if !w.quiet && !l.r.restoring && l.up {
+				l.r.loseDisk()
+			}
+		})
 	}
 	l.sched.Go(l.writeStates)
 	l.sched.Go(l.collectGarbage)
@@ -284,6 +295,7 @@ func (l *leader) collectGarbage() {
 		}
 		for _, o := range due {
 			w.saw("object deleted")
+			l.r.deleted[o] = l.r.data[o]
 			delete(l.r.data, o)
 		}
 	}

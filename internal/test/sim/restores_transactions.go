@@ -219,6 +219,9 @@ func (p *restoreProcess) failed(code int16) bool {
 	default:
 		p.r.w.violated("%s gets code %d", p.name, code)
 	}
+	if !p.over && p.r.incomplete == 0 {
+		p.r.w.violated("I22: %s loses its transaction with code %d, although every restore was complete", p.name, code)
+	}
 	p.commit, p.batch = nil, 0
 	return true
 }

@@ -148,7 +148,7 @@ type problem struct{ Text, Detail string }
 
 func (v *visit) failed(err error) *page {
 	switch {
-	case errors.Is(err, client.ErrDenied):
+	case errors.Is(err, client.ErrDenied), errors.Is(err, client.ErrSuspended):
 		return v.forbidden(err.Error())
 	case errors.Is(err, client.ErrOlder):
 		return &page{Template: "problem", Title: "The control plane is too old", Status: http.StatusBadGateway, Data: problem{"Upgrade the control nodes to use the console.", err.Error()}}

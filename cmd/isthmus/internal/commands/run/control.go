@@ -33,7 +33,7 @@ type controlConfig struct {
 const journalAsync, journalSync = "async", "sync"
 
 func defaultControlConfig() controlConfig {
-	c := controlConfig{Config: node.Default(), journal: journalAsync, console: gate.Default(), webhook: cli.WebhookURL()}
+	c := controlConfig{Config: node.Default(), journal: journalSync, console: gate.Default(), webhook: cli.WebhookURL()}
 	c.Version = cli.Version
 	return c
 }
@@ -86,7 +86,8 @@ authority, unless --tls-cert names another one.`,
 	}, func(cmd *cobra.Command) error {
 		return errors.Join(config.settleDiskless(cmd.Flags()), config.check(), otlp.Validate())
 	})
-	cmd.AddCommand(newControlStatus(), newControlConfirmClock(), newControlAdminCert(), newControlBackup(), newControlRestore(), newControlCheck(), newControlJoin(), newControlRemove(), newControlTransfer())
+	cmd.AddCommand(newControlStatus(), newControlConfirmClock(), newControlAdminCert(), newControlBackup(), newControlRestore(), newControlResume(),
+		newControlCheck(), newControlJoin(), newControlRemove(), newControlTransfer())
 	return cmd
 }
 

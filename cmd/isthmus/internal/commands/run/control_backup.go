@@ -20,7 +20,8 @@ func newControlBackup() *cobra.Command {
 isthmus control restore FILE rebuilds the cluster from it. The file contains no secrets, unless the control plane has a --secrets-key:
 then it also has the cluster's authority, encrypted with that key.
 
-The control plane automatically keeps a newer copy in the bucket. Use backups to return to an earlier state, or in case the bucket is lost.`,
+A backup is for the day when the journal in the bucket is gone: while that is newer, restore refuses the file. It gives back only
+records whose objects still exist, and workers rewrite most objects within hours.`,
 		Example: "  isthmus control backup control.backup",
 	}
 	return cli.AsOperator(cmd, func(_ context.Context, o *cli.Operator, args []string) error {

@@ -37,7 +37,7 @@ func addControlFlags(f *pflag.FlagSet, config *controlConfig) {
 	f.StringVar(&config.Access, "access", "", "sha256:HEX of CLUSTER/meta/access.yaml in the bucket, in which Terraform names its shares, groups, grants and bindings; the leader applies that file")
 	addAdmissionFlags(f, &config.Admission)
 	addMetaRoleFlags(f, &config.Meta)
-	f.StringVar(&config.journal, "journal", config.journal, "async: the copy of the log in the bucket may be a second behind; sync: every answer waits for it")
+	f.StringVar(&config.journal, "journal", config.journal, "sync: every answer waits until the bucket has its entry of the log; async: answers are faster, but losing most disks loses a second")
 	f.StringVar(&config.SecretsKey, "secrets-key", "", secretsKeyUsage)
 	f.BoolVar(&config.PublishPin, "publish-pin", false, "while this node leads, keep the value for --control-pin in the object CLUSTER/meta/pin of a bucket at S3")
 	f.BoolVar(&config.IssueTokens, "issue-bucket-tokens", false, "issue short-lived tokens for shares at Google and Azure to agents with --credentials issued; this node's own identity needs access to their records")

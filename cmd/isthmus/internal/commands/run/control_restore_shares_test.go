@@ -8,7 +8,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -117,7 +116,7 @@ func TestARestoreSaysWhereEachShareIs(t *testing.T) {
 	if err := os.Remove(obstacle); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.compare(t.Context(), &raft.Restored{State: st}, report); err != nil {
+	if err := r.compare(t.Context(), st, report); err != nil {
 		t.Fatal(err)
 	}
 	if err := report.print(&cli.Operator{Out: &out}, r); err != nil {

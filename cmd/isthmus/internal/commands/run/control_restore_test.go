@@ -7,16 +7,19 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 )
 
-func TestOnlyACleanStopProvesThatNothingIsMissing(t *testing.T) {
-	if got := (&restoreReport{}).mayBeMissing(); got != "nothing" {
-		t.Errorf("after a clean stop: %s", got)
-	}
-	if got := (&restoreReport{openEnded: true}).mayBeMissing(); !strings.HasPrefix(got, "nothing, if the journal still has its newest parts") {
-		t.Errorf("after a crash: %s", got)
-	}
-	// A node that can't write its journal stops acknowledging, perhaps long before it ends.
-	if got := (&restoreReport{MissingSeconds: 1}).mayBeMissing(); got != "what was acknowledged up to 1s after the time of the state" {
-		t.Errorf("with a journal that lags: %s", got)
+func TestOnlyACompleteRestoreSaysThatNothingIsLost(t *testing.T) {
+	for want, report := range map[string]restoreReport{
+		"nothing": {Complete: true},
+		"nothing but the records of missing objects": {Complete: true, Missing: []string{"key"}},
+		"because a part is gone":                     {Gap: "a part is gone"},
+		"the time of the backup":                     {backup: true, copied: true},
+		"if this copy of the bucket is behind":       {copied: true},
+		"later changes than the journal":             {later: true},
+		"two versions could lead":                    {},
+	} {
+		if got := report.lost(); !strings.HasSuffix(got, want) || strings.HasPrefix(got, "nothing") != report.Complete {
+			t.Errorf("%+v: %q, want %q at the end", report, got, want)
+		}
 	}
 }
 

@@ -3,7 +3,6 @@ package run
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"hash/maphash"
 	"slices"
@@ -12,22 +11,13 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
-// unindexed is a stored object that a restored state doesn't know.
-type unindexed struct {
-	segment.Object
-	size      int64
-	undecided bool // its commit may be among those that were lost
-}
-
 // compare lists the buckets of all shares. It reports the objects that are missing and those that the state doesn't know. If asked, it
-// removes the records of the former from the index, and adopts the batches of the latter.
-func (r *restoring) compare(ctx context.Context, restored *raft.Restored, report *restoreReport) error {
-	st := restored.State
+// removes the records of the former from the index.
+func (r *restoring) compare(ctx context.Context, st *control.State, report *restoreReport) error {
 	seed := maphash.MakeSeed()
 	listed := map[uint64]bool{} // the objects that the state knows, and whether they are in the bucket
 	know := func(o segment.Object) { listed[maphash.Comparable(seed, o)] = false }
@@ -40,9 +30,9 @@ func (r *restoring) compare(ctx context.Context, restored *raft.Restored, report
 			_ = s.Close() // read-only
 		}
 	}()
-	var unknown []unindexed
+	var unknown []segment.Object
 	for _, share := range st.DescribeAccessConfig().GetShares() {
-		found, err := func() (found []unindexed, err error) {
+		found, err := func() (found []segment.Object, err error) {
 			if err := report.unlisted[share.GetName()]; err != nil {
 				return nil, err // if a second list worked, --drop-missing could remove all the share's records
 			}
@@ -62,7 +52,7 @@ func (r *restoring) compare(ctx context.Context, restored *raft.Restored, report
 				if _, known := listed[sum]; known {
 					listed[sum] = true
 				} else {
-					found = append(found, unindexed{o, info.Size, st.Undecided(o)})
+					found = append(found, o)
 				}
 			})
 			return found, err
@@ -77,11 +67,11 @@ func (r *restoring) compare(ctx context.Context, restored *raft.Restored, report
 		}
 		unknown = append(unknown, found...)
 	}
-	slices.SortFunc(unknown, func(a, b unindexed) int {
+	slices.SortFunc(unknown, func(a, b segment.Object) int {
 		return cmp.Or(cmp.Compare(a.ID.Incarnation, b.ID.Incarnation), cmp.Compare(a.ID.Session, b.ID.Session), cmp.Compare(a.ID.Sequence, b.ID.Sequence))
 	})
 	for _, o := range unknown {
-		report.Unindexed = append(report.Unindexed, segment.Key(r.Cluster, o.Object))
+		report.Unindexed = append(report.Unindexed, segment.Key(r.Cluster, o))
 	}
 	missing := func(o segment.Object) bool { return stores[o.Share] != nil && !listed[maphash.Comparable(seed, o)] }
 	lacks := map[string]int{}
@@ -105,25 +95,6 @@ func (r *restoring) compare(ctx context.Context, restored *raft.Restored, report
 	}
 	if r.drop {
 		report.Dropped = st.DropObjects(missing)
-	}
-	if !r.adopt {
-		return nil
-	}
-	restored.Begin() // adopted records belong to the new incarnation
-	for _, o := range unknown {
-		if !o.undecided {
-			continue
-		}
-		key := segment.Key(r.Cluster, o.Object)
-		m, err := segment.ReadManifest(segment.ReaderAt(ctx, stores[o.Share], key, o.size), o.size)
-		switch {
-		case errors.Is(err, segment.ErrFormat):
-			continue // it stays in the report
-		case err != nil:
-			return fmt.Errorf("read %s: %w", key, err)
-		}
-		placed, _ := st.Adopt(o.Object, &m)
-		report.Adopted += placed
 	}
 	return nil
 }

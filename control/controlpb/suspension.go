@@ -1,0 +1,4 @@
+package controlpb
+
+// SuspendedTrailer is sent with an error if the caller waits for an operator after a restore.
+const SuspendedTrailer = "isthmus-suspended"

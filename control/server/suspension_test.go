@@ -1,0 +1,100 @@
+package server
+
+import (
+	"crypto/sha256"
+	"errors"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/authority"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/raft"
+)
+
+// restoreFromACopy replaces the node with one that was restored from a bucket that may be behind.
+func (b *testbed) restoreFromACopy() {
+	b.t.Helper()
+	b.stop()
+	b.config.Raft.Dir = filepath.Join(b.t.TempDir(), "restored")
+	r, err := raft.Restore(b.t.Context(), raft.RestoreOptions{
+		Dir: b.config.Raft.Dir, NodeID: "1", Cluster: b.config.Cluster, Store: b.deps.Store, Pause: time.Millisecond, Logger: quiet(),
+	}, nil)
+	must(b.t, err)
+	r.Origin.Copied = true
+	must(b.t, r.Save(b.t.Context()))
+	b.start()
+}
+
+func TestI22AnAgentWaitsUntilItsGroupIsResumed(t *testing.T) {
+	t.Parallel()
+	b := newBed(t)
+	b.start()
+	a := b.agent("a", "fetch")
+	b.restoreFromACopy()
+	_, err := a.Login(t.Context(), client.LoginRequest{Agent: "a", Group: "g-a", Roles: []string{"fetch"}})
+	if !errors.Is(err, client.ErrSuspended) || !errors.Is(err, client.ErrUnavailable) || strings.Contains(err.Error(), "does not answer") {
+		t.Fatalf("the login ends with %v", err)
+	}
+	if got := b.node.service.warnings(); len(got) == 0 || !strings.HasSuffix(got[0], "isthmus control resume g-a") {
+		t.Errorf("warnings %q", got)
+	}
+	must(t, b.dial().ResumeGroup(t.Context(), "g-a"))
+	a.login(t, "a", "fetch")
+}
+
+// TestI22NoMethodAnswersTheSuspended calls every method as a person with every right, and as an agent.
+func TestI22NoMethodAnswersTheSuspended(t *testing.T) {
+	t.Parallel()
+	w := newPartners(t).withSchemas().withMirror()
+	hash := sha256.Sum256([]byte("token"))
+	w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutJoinToken{PutJoinToken: &controlpb.JoinToken{
+		Hash: hash[:], Until: time.Now().Add(time.Hour).UnixMilli(), Group: "edge", Roles: []string{"fetch"},
+	}}})
+	w.inviteAcme()
+	line := sha256.Sum256([]byte("line"))
+	invite := &controlpb.InviteCommand{Request: &controlpb.InviteAccountRequest{
+		Grant: &controlpb.Grant{Name: "bi-out", Group: "bi", Share: "orders", Access: "fetch"}, Hash: line[:],
+		Account: &controlpb.CloudAccount{Cloud: control.CloudAWS, Id: "444444444444"},
+	}}
+	_, err := (&invitationsService{service: w.node.service}).proposeInvitations(t.Context(), &controlpb.InvitationsCommand{Op: &controlpb.InvitationsCommand_Invite{Invite: invite}})
+	must(t, err)
+	config, err := w.op.AccessConfig(t.Context())
+	must(t, err)
+	all := decisions(w)
+	w.restoreFromACopy()
+	for _, b := range config.Bindings {
+		claims := withBinding(authority.Claims{Identity: b.Name, Group: b.Group, Roles: b.Roles}, b.Put().GetPutBinding())
+		if b.Group != "" {
+			claims.Agent = "agent"
+		}
+		conn := w.connectWith(claims)
+		for service, info := range w.node.grpc.GetServiceInfo() {
+			found, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(service))
+			must(t, err)
+			for _, m := range info.Methods {
+				name := strings.TrimSuffix(string(found.Name()), "Service") + "/" + m.Name
+				if all[name].may == noLogin {
+					continue
+				}
+				answer, err := invoke(t.Context(), conn, found.(protoreflect.ServiceDescriptor).Methods().ByName(protoreflect.Name(m.Name)), all[name].request)
+				if err == nil {
+					t.Errorf("%s answers %s: %.200s", name, b.Name, answer)
+				}
+			}
+		}
+	}
+
+	if err := w.as("edge", "new", []string{"fetch"}, joinToken("token")).Renew(t.Context()); !errors.Is(err, client.ErrSuspended) {
+		t.Errorf("a join token: %v", err)
+	}
+	if _, err := w.dial().ReadInvitation(t.Context(), []byte("line")); !errors.Is(err, client.ErrSuspended) {
+		t.Errorf("an invitation: %v", err)
+	}
+}

@@ -1,0 +1,65 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+)
+
+// restoreOperator grants and revokes a partner's access in turn. After a restore it resumes the groups that should have access, and
+// revokes the partner again if it should have none.
+type restoreOperator struct {
+	restoreAgent
+	revoked bool // a revocation was acknowledged, and no grant was asked for since
+}
+
+const restorePartner = "partner"
+
+func accessChange(c *controlpb.WallChange) *controlpb.Command {
+	return &controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{Change: c, GossipKey: make([]byte, 32)}}}
+}
+
+func resumption(group string) *controlpb.Command {
+	return accessChange(&controlpb.WallChange{Change: &controlpb.WallChange_ResumeGroup{ResumeGroup: group}})
+}
+
+func shareGrant(group, access string) *controlpb.Command {
+	grant := &controlpb.Grant{Name: group + "-" + access, Group: group, Share: shareTopics[0].share, Access: access}
+	return accessChange(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: grant}})
+}
+
+func (o *restoreOperator) run() {
+	w := o.r.w
+	w.after(w.between(100*time.Millisecond, 900*time.Millisecond), "operator", func() {
+		if l := o.r.leader; l.up && !o.r.restoring && (o.asked == 0 || w.now-o.asked > askedAgain) {
+			o.at = l
+			o.act()
+		}
+		o.run()
+	})
+}
+
+func (o *restoreOperator) act() {
+	st := o.at.state
+	partner := state.Caller{Open: true, Group: restorePartner, Roles: []string{state.RoleFetch}}
+	if o.revoked && st.Allow(partner, state.Call{Kind: state.CallPlan, Share: shareTopics[0].share, Topic: shareTopics[0].name}).Allowed {
+		o.r.w.violated("I22: a revoked partner may read at %s", o.at.name)
+	}
+	waiting := st.Suspension().GetGroups()
+	switch {
+	case slices.Contains(waiting, groupName):
+		o.ask(resumption(groupName), func(state.Result) { o.r.w.saw("resumed after a restore") })
+	case o.revoked && !slices.Contains(waiting, restorePartner):
+		o.revoked = false
+		o.ask(shareGrant(restorePartner, state.RoleFetch), func(state.Result) {})
+	default:
+		if o.revoked {
+			o.r.w.saw("revocation undone by a restore")
+		}
+		o.ask(accessChange(&controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: restorePartner}}), func(state.Result) {
+			o.revoked = true
+		})
+	}
+}
