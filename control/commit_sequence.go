@@ -201,6 +201,14 @@ func (pt *producerTable) allowGap(key producerKey, b segment.Producer, rules uin
 	}
 }
 
+// endWait forgets which batches of a producer were refused over a gap, because their transaction has ended. They can never be placed, so
+// the next transaction must not wait for them. Its own batches pass a gap as any others do: repeated, and vouched for.
+func (pt *producerTable) endWait(key producerKey) {
+	if slot, ok := pt.slots[key]; ok && pt.list.At(slot).gap {
+		pt.list.Mut(slot).gap = false
+	}
+}
+
 // answerRepeat answers a batch while the index is full. A duplicate of a placed batch gets its usual answer, and any other batch gets
 // NotEnoughReplicas. No wait for missing batches starts. If the producer has no placed batch in the partition, the state still notes that
 // this batch has arrived, because isFirst later needs that to choose the batch that the producer starts with.

@@ -92,4 +92,5 @@ package control
 //	   A mirror of Kafka notes the ends of its source, and can be promoted without it. A group may follow a source's offsets and new topics.
 //	18 Snapshots have version 20.
 //	   After a restore that may lack changes, groups and people are suspended until an operator resumes them.
+//	   The end of a transaction ends the wait for its refused batches.
 const Rules = 18

@@ -455,6 +455,9 @@ func (s *State) closeTransaction(t *transactional, commit bool, r *Result) {
 		if in.first >= 0 && s.index.partitionOf(in) != nil {
 			s.mark(in, t, commit, r)
 		}
+		if s.rules >= base.AbortedGapRules {
+			s.producers.endWait(producerKey{id: t.producer, partition: in.number})
+		}
 	}
 	t.offsets.Scan(func(_ string, o pendingOffset) bool {
 		s.releaseOffset(t, o, commit)

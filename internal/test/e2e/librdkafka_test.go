@@ -55,6 +55,17 @@ func TestLibrdkafkaJobsOutliveTheirAgents(t *testing.T) {
 	allCommit("while an agent is cut off")
 }
 
+// TestLibrdkafkaCommitsAfterTwoAborts: a transaction doesn't wait for the batches that its producer has dropped with earlier ones.
+func TestLibrdkafkaCommitsAfterTwoAborts(t *testing.T) {
+	t.Parallel()
+	const rounds = 16
+	c := startClusterOf(t, 1, "file://"+filepath.Join(t.TempDir(), "bucket"))
+	c.isthmus("topic", "create", "events", "--partitions", "1")
+	if said := startRecovering(t, "aborts", brokers(c.prod), "events", strconv.Itoa(rounds)).wait(); len(said) != rounds {
+		t.Errorf("%d of %d transactions are committed", len(said), rounds)
+	}
+}
+
 // TestLibrdkafkaRejoinsAfterAnOutage: a consumer that has given up its id in an outage doesn't wait for that id's session. The member of
 // another group, which has died meanwhile, shows that the session isn't over.
 func TestLibrdkafkaRejoinsAfterAnOutage(t *testing.T) {

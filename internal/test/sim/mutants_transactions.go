@@ -67,6 +67,18 @@ var transactionMutants = []Mutant{
 		New: "p.placed && !p.lost && !$on",
 	},
 	{
+		Name: "wait for a batch of an aborted transaction", Breaks: "a transaction waits only for its own batches",
+		File: "control/commit_sequence.go", In: "(*producerTable).endWait", Seeds: 100,
+		Old: "pt.list.At(slot).gap",
+		New: "pt.list.At(slot).gap && !$on",
+	},
+	{
+		Name: "wait for an aborted batch before the first", Breaks: "a transaction waits only for its own batches",
+		File: "control/commit_sequence.go", In: "(*producerTable).endWait", Seeds: 300,
+		Old: "ok &&",
+		New: "ok && (!$on || pt.list.At(slot).placed) &&",
+	},
+	{
 		Name: "take a sequence that is used again for a duplicate", Breaks: "a client can use the sequence of a batch again that it has given up with its transaction",
 		File: "control/commit_sequence.go", In: "ofEarlierTransaction", Seeds: 100,
 		Old: "p.placed && p.epoch == b.Epoch",

@@ -22,6 +22,7 @@ var requiredEvents = []struct {
 		"transaction committed", "transaction aborted", "transaction timed out", "transaction timeout refused", "aborted records skipped",
 		"transactional batch given up", "transactional commit answered twice", "transactions wait for an older agent", "older agent refused",
 		"offset moved while a transaction is open", "offset of an open transaction deleted", "offset committed in a deleted topic",
+		"refused batch aborted",
 		"epoch renewed", "sequence skipped", "transaction number reused", "zombie", "nothing committed", "compacted with transactions", "damaged in a compaction with transactions", "index full of transactions",
 		"object found missing", "object found again", "consumers reported", "unreadable records skipped", "fault forgotten",
 		"late table result refused", "aborted record left out of a table", "column promoted", "row deleted",

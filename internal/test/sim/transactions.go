@@ -28,6 +28,7 @@ type transactions struct {
 	closed  bool    // there are bindings
 	tight   bool    // the index has little room from the start
 	marked  bool    // requests have IDs. Those of older agents have none
+	purges  bool    // librdkafka often aborts without waiting for its batches
 
 	moreRecords int // that a batch may have, beyond three
 }
@@ -46,7 +47,7 @@ func runTransactions(seed uint64) Outcome { return newTransactions(seed, false).
 
 func newTransactions(seed uint64, lossy bool) *transactions {
 	w := &World{rng: rand.New(rand.NewPCG(seed, 0x7a95ac)), seen: map[string]int{}}
-	t := &transactions{w: w, objects: map[string][]byte{}, limits: state.Default(), marked: seed%2 == 1}
+	t := &transactions{w: w, objects: map[string][]byte{}, limits: state.Default(), marked: seed%2 == 1, purges: seed%8 == 7}
 	t.limits.Meta = state.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: incarnation}
 	t.limits.GapPatience = 15 * time.Second
 	if t.tight = w.rng.IntN(3) == 0; t.tight {

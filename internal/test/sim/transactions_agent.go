@@ -52,6 +52,7 @@ type txnCommit struct {
 	segment.Commit
 	batches []*txnSent
 	rows    []segment.RowRef
+	judged  bool // see txnChecks.waited
 }
 
 // callTimeout is how long an agent waits for the answer to a client's request.

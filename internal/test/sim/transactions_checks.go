@@ -25,12 +25,13 @@ type txnChecks struct {
 	logs    [txnPartitions][]*txnBatch
 	latest  map[string]topic.Offset // committed records of the compacted topic, by key
 	commits map[segment.Nonce]*txnCommit
+	waits   txnWaits
 }
 
 func newTxnChecks(t *transactions) *txnChecks {
 	return &txnChecks{
 		t: t, w: t.w, opened: map[uint64]time.Duration{}, latest: map[string]topic.Offset{},
-		commits: map[segment.Nonce]*txnCommit{},
+		commits: map[segment.Nonce]*txnCommit{}, waits: txnWaits{},
 		offsets: &txnOffsets{t: t, w: t.w, logs: map[string][]*sentOffset{}, ends: map[int64]offsetEnd{}},
 	}
 }
@@ -43,6 +44,9 @@ func (c *txnChecks) applied(s *state.State, command *controlpb.Command, r *state
 	c.admitted(s, command, r)
 	if commit := command.GetCommit(); commit != nil && len(r.Events) > 0 {
 		c.placed(c.commits[segment.Nonce(commit.GetNonce())], r.Reply.Answers)
+	}
+	if commit := command.GetCommit(); commit != nil {
+		c.waited(s, c.commits[segment.Nonce(commit.GetNonce())], &r.Reply)
 	}
 	for i := range r.Events {
 		if l := r.Events[i].Locations; len(l) > 0 && l[0].Marker.Kind != segment.NoMarker {

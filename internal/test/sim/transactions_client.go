@@ -381,11 +381,16 @@ func (p *txnProcess) sendAll(lanes [txnPartitions][]*txnBatch) (failed, fenced b
 					if p.behavior.skips && n+1 < len(lanes[i]) && p.w.chance(0.3) {
 						p.overtake(b, lanes[i][n+1], p.next[i]+int32(b.records))
 					}
-					if p.behavior.skips && p.w.chance(0.1) { // its agent refuses the batch: a record has no key
+					purges := p.behavior.skips && p.t.purges
+					if (p.behavior.skips && p.w.chance(0.1)) || (purges && p.w.chance(0.3)) { // its agent refuses the batch: a record has no key
 						p.w.saw("sequence skipped")
 						p.next[i] += int32(b.records)
 						failed = true
 						continue
+					}
+					if purges && p.w.chance(0.6) && p.purge(b, &p.next[i]) {
+						failed = true
+						break
 					}
 					code := p.send(b, p.next[i])
 					if code != 0 {
@@ -418,6 +423,21 @@ func (p *txnProcess) overtake(large, small *txnBatch, sequence int32) {
 			p.w.violated("I3: %s believes that batch %d of transaction %d is stored, and it is not placed", p.id, large.number, large.in.number)
 		}
 	}
+}
+
+// purge sends a batch once. If it is refused, the application aborts before the retry, and librdkafka drops the batch with its sequence
+// numbers. purge reports that.
+func (p *txnProcess) purge(b *txnBatch, next *int32) bool {
+	a, code := p.t.agents[p.w.rng.IntN(len(p.t.agents))], kafka.RequestTimedOut
+	if a.up {
+		p.try(a, &txnSent{batch: b, bytes: p.body(b, *next), order: segment.Lowest}, time.Second, &code)
+	}
+	if code != kafka.NotEnoughReplicas {
+		return false
+	}
+	p.w.saw("refused batch aborted")
+	*next += int32(b.records)
+	return true
 }
 
 // body returns the bytes of a batch.
