@@ -71,7 +71,7 @@ authority, unless --tls-cert names another one.`,
 		Example: "  isthmus control --data-dir ./control --bucket file:///var/lib/isthmus/bucket\n" +
 			"  isthmus control --diskless --bucket s3://my-bucket/streams --secrets-key ./key\n" +
 			"  isthmus control --id 1 --data-dir ./control --bucket s3://my-bucket/streams --listen 10.0.0.1:7400 --secrets-key ./key --peers 1=10.0.0.1:7400,2=10.0.0.2:7400,3=10.0.0.3:7400\n" +
-			"  isthmus control --data-dir ./control --bucket s3://my-bucket/streams --listen 0.0.0.0:7400 --advertise control.example\n" +
+			"  isthmus control --data-dir ./control --bucket s3://my-bucket/streams --listen 0.0.0.0:7400 --secrets-key ./key --advertise control.example\n" +
 			"  isthmus control --data-dir ./control --bucket 's3://my-bucket/streams?region=eu-west-1'",
 	}
 	addControlFlags(cmd.Flags(), &config)

@@ -18,7 +18,7 @@ const (
 	metricsUsage = "address of /metrics alone, in plain text, for Prometheus on another machine; default: none"
 )
 
-const secretsKeyUsage = "key that encrypts the cluster's authority in the bucket and in backups: a file, or the ARN of a KMS key; without it they have no copy"
+const secretsKeyUsage = "key that encrypts the cluster's authority in the bucket and in backups: a file outside --data-dir, or the ARN of a KMS key; needed beyond loopback, and for users"
 
 func addControlFlags(f *pflag.FlagSet, config *controlConfig) {
 	f.StringVar(&config.Raft.Dir, "data-dir", "", "folder for the log; without it the cluster is lost")
