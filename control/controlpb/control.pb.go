@@ -7255,6 +7255,7 @@ type JoinRequest struct {
 	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"` // at which the other nodes reach it
 	Token         string                 `protobuf:"bytes,3,opt,name=token,proto3" json:"token,omitempty"`     // empty: a certificate of the cluster's authority, or a new cluster on loopback
 	Rules         uint32                 `protobuf:"varint,4,opt,name=rules,proto3" json:"rules,omitempty"`    // control.Rules
+	Secret        string                 `protobuf:"bytes,5,opt,name=secret,proto3" json:"secret,omitempty"`   // random, and the same in all attempts of one data directory, which may then use its token again
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7315,6 +7316,13 @@ func (x *JoinRequest) GetRules() uint32 {
 		return x.Rules
 	}
 	return 0
+}
+
+func (x *JoinRequest) GetSecret() string {
+	if x != nil {
+		return x.Secret
+	}
+	return ""
 }
 
 type JoinResponse struct {
@@ -11205,12 +11213,13 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
 	"\x05voter\x18\x03 \x01(\bR\x05voter\x12\x16\n" +
 	"\x06leader\x18\x04 \x01(\bR\x06leader\x12\x16\n" +
-	"\x06silent\x18\x05 \x01(\bR\x06silent\"g\n" +
+	"\x06silent\x18\x05 \x01(\bR\x06silent\"\x84\x01\n" +
 	"\vJoinRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
 	"\x05token\x18\x03 \x01(\tR\x05token\x12\x14\n" +
-	"\x05rules\x18\x04 \x01(\rR\x05rules\"\x81\x01\n" +
+	"\x05rules\x18\x04 \x01(\rR\x05rules\x12\x1b\n" +
+	"\x06secret\x18\x05 \x01(\tB\x03\x80\x01\x01R\x06secret\"\x81\x01\n" +
 	"\fJoinResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12 \n" +

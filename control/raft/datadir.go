@@ -44,6 +44,8 @@ type Identity struct {
 	Several bool `json:"several,omitempty"`
 	// Voters is how many voters a new cluster needs before it answers; 0: it has reached that number.
 	Voters int `json:"voters,omitempty"`
+	// JoinSecret is random. It distinguishes this directory from others with the same token, until the node has joined.
+	JoinSecret string `json:"join_secret,omitempty"`
 }
 
 // dataDir is a locked data directory.

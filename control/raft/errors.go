@@ -10,6 +10,8 @@ var (
 	ErrUnknownOutcome = errors.New("outcome unknown: leadership was lost before the answer")
 	// ErrOverloaded means that nothing was done, because too many proposals are waiting.
 	ErrOverloaded = errors.New("too much is waiting for the log")
+	// ErrBucketAway means that the bucket has failed a request that a join needs. The node may try again.
+	ErrBucketAway = errors.New("the leader can't use its bucket")
 	// ErrTooLarge means that the commands can never be proposed together.
 	ErrTooLarge = errors.New("too large for one log entry")
 	// ErrInvalid means that the commands cannot be encoded.

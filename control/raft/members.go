@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -90,8 +91,9 @@ func countVoters(servers []hraft.Server, ids ...hraft.ServerID) (count int) {
 // Applicant is a node that wants to join.
 type Applicant struct {
 	Peer
-	Nonce string // can be used only once; see NewNonce
-	Rules uint32 // see control.Rules
+	Nonce  string // admits only one node; see NewNonce
+	Secret string // by which that node is recognised when it tries again; empty: it can't try again
+	Rules  uint32 // see control.Rules
 }
 
 // Admit lets a node join with an empty log. It replaces the node that had the same id: that one's log is lost, or an older
@@ -99,6 +101,9 @@ type Applicant struct {
 func (n *Node) Admit(ctx context.Context, p Applicant) (Admission, error) {
 	n.changing.Lock()
 	defer n.changing.Unlock()
+	if err := ctx.Err(); err != nil { // a later attempt of the same node may have succeeded, and this one would replace it
+		return Admission{}, err
+	}
 	if n.ledTerm.Load() == 0 {
 		return Admission{}, n.notLeading()
 	}
@@ -112,13 +117,11 @@ func (n *Node) Admit(ctx context.Context, p Applicant) (Admission, error) {
 	if err := n.becomeSeveral(servers); err != nil {
 		return Admission{}, err
 	}
-	a := Admission{ClusterID: n.identity.ClusterID, Incarnation: n.identity.Incarnation, RaftID: quorum.MemberID(p.ID, p.Nonce)}
-	key := segment.MetaKey(n.identity.Cluster, fmt.Sprintf("%d/nodes/%s/joined", n.identity.Incarnation, a.RaftID))
-	if err := n.claim.createObject(ctx, key, 1, func(int) any { return p.Peer }); errors.Is(err, objstore.ErrExists) {
-		return Admission{}, fmt.Errorf("%w: the token was used already", ErrRefused)
-	} else if err != nil {
+	if err := n.useNonce(ctx, p); err != nil {
 		return Admission{}, err
 	}
+	// Each attempt gets another id, because an earlier one may have made the node a member.
+	a := Admission{ClusterID: n.identity.ClusterID, Incarnation: n.identity.Incarnation, RaftID: quorum.MemberID(p.ID, NewNonce())}
 	if err := n.announce(ctx, p.ID, p.Rules); err != nil {
 		return Admission{}, err
 	}
@@ -135,6 +138,32 @@ func (n *Node) Admit(ctx context.Context, p Applicant) (Admission, error) {
 	}
 	n.log.Info("node joined and is catching up", "node", p.ID, "address", p.Address)
 	return a, nil
+}
+
+// usedNonce is the object in the bucket that says which node has used a nonce.
+type usedNonce struct {
+	Peer
+	SecretHash string `json:"secret_sha256,omitempty"`
+}
+
+// useNonce reserves a nonce for an applicant. The steps after it may fail, or their answer may get lost, so the same node may try again.
+func (n *Node) useNonce(ctx context.Context, p Applicant) error {
+	key := segment.MetaKey(n.identity.Cluster, fmt.Sprintf("%d/nodes/%s/joined", n.identity.Incarnation, quorum.MemberID(p.ID, p.Nonce)))
+	own := usedNonce{Peer: p.Peer}
+	if p.Secret != "" {
+		own.SecretHash = fmt.Sprintf("%x", sha256.Sum256([]byte(p.Secret)))
+	}
+	err := n.claim.createObject(ctx, key, 1, func(int) any { return own })
+	if errors.Is(err, objstore.ErrExists) {
+		var first usedNonce
+		if err = n.claim.read(ctx, key, &first); err == nil && (p.Secret == "" || first != own) {
+			return fmt.Errorf("%w: the token was used already, by another data directory: isthmus control join prints a new one", ErrRefused)
+		}
+	}
+	if err != nil && retryable(err) {
+		return fmt.Errorf("%w: %w", ErrBucketAway, err)
+	}
+	return err
 }
 
 func (n *Node) mayAdmit(p Applicant, servers []hraft.Server) error {

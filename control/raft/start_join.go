@@ -2,6 +2,7 @@ package raft
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -141,6 +142,12 @@ func (n *Node) join(ctx context.Context, waiting string) error {
 	if n.deps.Join == nil || n.deps.Layer == nil {
 		return fmt.Errorf("%w: data directory %s can't join the cluster without a connection to it", ErrSuperseded, n.dir.path)
 	}
+	if !n.identity.Ready && n.identity.JoinSecret == "" {
+		n.identity.JoinSecret = rand.Text()
+		if err := n.dir.store(n.identity); err != nil {
+			return err
+		}
+	}
 	self := Peer{n.config.NodeID, n.deps.Layer.Addr().String()}
 	j := Joining{Self: self, Known: n.identity, Waiting: waiting}
 	if n.identity.Ready {
@@ -172,7 +179,7 @@ func (n *Node) join(ctx context.Context, waiting string) error {
 	if err := n.load(); err != nil {
 		return err
 	}
-	id.Ready = true
+	id.Ready, id.JoinSecret = true, ""
 	if err := n.dir.store(id); err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func (s *service) joinCluster(ctx context.Context, j raft.Joining) (raft.Admissi
 	if len(conns) == 0 {
 		return raft.Admission{}, errors.New("no other node is known: name them with --peers")
 	}
-	request := &controlpb.JoinRequest{Node: j.Self.ID, Address: j.Self.Address, Token: token, Rules: control.Rules}
+	request := &controlpb.JoinRequest{Node: j.Self.ID, Address: j.Self.Address, Token: token, Rules: control.Rules, Secret: j.Known.JoinSecret}
 	var noticed time.Time
 	for {
 		var answers []string
