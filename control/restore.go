@@ -145,26 +145,21 @@ func (s *State) Undoes(events []*controlpb.AuditEvent) (undone []*controlpb.Undo
 	for _, e := range slices.Backward(events) {
 		key := e.GetDetail()
 		u := &controlpb.UndoneChange{Kind: "removal", Time: e.GetTime(), Change: strings.ToValidUTF8(key, ""), Share: e.GetShare()}
-		begins := func(verbs ...string) bool {
-			return slices.ContainsFunc(verbs, func(verb string) bool { return strings.HasPrefix(e.GetDetail(), verb) })
-		}
 		id, known := topics[e.GetTopic()]
 		switch {
-		case e.GetNumber() <= s.LastAuditEvent() || e.GetKind() == AuditLogin || !access.IsArchived(e.GetKind()):
+		case e.GetNumber() <= s.LastAuditEvent() || !MayTakeAway(e):
 			continue
 		case e.GetKind() != access.AuditTopic && e.GetTopic() == "":
 			u.Kind, u.Group = "access", e.GetGroup()
 		case !known:
 			continue
-		case begins("stop mirror "):
+		case strings.HasPrefix(key, "stop mirror "):
 			u.Kind = "access"
-		case begins("alter mirror "):
+		case strings.HasPrefix(key, "alter mirror "):
 			u.Kind, key = "filter", "alter mirror "+e.GetTopic()
 			restored := describeSettings(s.mirrors.of(id).GetSettings())
 			seen[key] = seen[key] || strings.HasSuffix(u.Change, ": "+restored)
 			u.Change += "; the restored mirror has: " + strings.ToValidUTF8(restored, "")
-		case !begins(access.TrimPrefix, "delete ", "purge ", "alter topic ", "alter table "):
-			continue
 		}
 		if !seen[key] {
 			undone, seen[key] = append(undone, u), true
