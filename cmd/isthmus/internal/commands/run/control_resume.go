@@ -29,7 +29,7 @@ type resumeReport struct {
 func newControlResume() *cobra.Command {
 	var r resuming
 	cmd := &cobra.Command{
-		Use: "resume [GROUP...]", Short: "Let groups and people in again after a restore",
+		Use: "resume [GROUP...]", Short: "Let groups and people in again after a restore", Args: cobra.ArbitraryArgs,
 		Long: `A restore that may lack acknowledged changes may also lack a revocation, so it suspends all groups and people. resume shows what a
 group would get, and the later changes that the restore is known to have undone. Then it asks, and lets the group in.
 
