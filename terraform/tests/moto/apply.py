@@ -48,7 +48,7 @@ terraform("destroy", fails_with="Records may be lost")
 expect("after a destroy was refused", around_the_records(), before)
 
 off = "-var=deletion_protection=false"
-terraform("apply", "-target=module.bucket", off)
+terraform("apply", "-target=module.bucket", "-target=module.control_plane[0].terraform_data.key_protection", off)
 terraform("destroy", off, fails_with="BucketNotEmpty")
 expect("the key of a bucket with records, without protection", (key_state(), key_denies_deletion()), ("Enabled", True))
 
