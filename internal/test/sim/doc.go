@@ -30,6 +30,8 @@
 //   - A restore loses at most one second, refers to no deleted object, duplicates no batch, and never leaves two
 //     leaders.
 //   - A majority of nodes has every acknowledged entry, and a cluster with a majority makes progress.
+//   - Whichever links are cut in one direction, an agent writes if it, a majority and the bucket reach each other. Leadership comes to
+//     rest, and a follower is ready exactly if it gets the log.
 //   - read_committed consumers get exactly the committed records, and offsets end up where Kafka would put them.
 //   - Workers find every object that was never stored and report no intact one. A skip removes exactly the named
 //     entries.

@@ -31,7 +31,7 @@ func Mutants() []Mutant {
 		playedIn(runIsolation, isolationMutants), trimMutants, playedIn(runSchemas, schemaMutants), playedIn(runMirrors, mirrorMutants),
 		playedIn(runMirrors, filterMutants), playedIn(runFailover, failoverMutants),
 		playedIn(runAliases, aliasMutants), playedIn(runAliasesOfOneAgent, aliasOrderMutants),
-		playedIn(runDeployments, drainingMutants), playedIn(runBacklog, backlogMutants))
+		playedIn(runDeployments, drainingMutants), playedIn(runBacklog, backlogMutants), playedIn(runLinks, linkMutants))
 }
 
 func playedIn(world func(seed uint64) Outcome, mutants []Mutant) []Mutant {

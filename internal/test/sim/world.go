@@ -128,6 +128,9 @@ func Run(seed uint64, o Options) Outcome {
 	if seed%deploymentsEvery == 0 {
 		others = append(others, runDeployments(seed))
 	}
+	if seed%linksEvery == 1 {
+		others = append(others, runLinks(seed))
+	}
 	if seed%backlogEvery == 1 {
 		others = append(others, runBacklog(seed))
 	}
