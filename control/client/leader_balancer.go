@@ -10,8 +10,8 @@ import (
 )
 
 // An address in Config.Addrs may be a load balancer, and the only way to the control plane, as through PrivateLink. A balancer chooses a
-// node for each connection, and followers forward nothing. So a client whose connection doesn't end at the leader opens new ones, and
-// keeps the first that does.
+// node for each connection, and a relay would add a hop to every call. So a client whose connection doesn't end at the leader opens new
+// ones, and keeps the first that does.
 
 // redials is how many new connections one search opens. They are opened at the same time, because a balancer passes some on to a dead
 // node. Four reach every node of a rolling update if the balancer takes them in turn.

@@ -56,7 +56,7 @@ func (c *Client) tryRelay(through node) {
 		leads, _, err = c.ask(ctx, n, c.config.ConnectTimeout)
 	}
 	if c.nodes.useRelay(n, leads) {
-		c.log.Warn("cannot connect to the leader of the control plane, so another control node passes the calls on", "through", through.addr)
+		c.log.Warn("cannot connect to the control plane's leader, so another control node passes the calls on", "through", through.addr)
 		time.AfterFunc(directInterval, func() { c.leaveRelay(n) })
 		return
 	}

@@ -75,10 +75,12 @@ func (n *Node) successor(to string, attempt int) (hraft.Server, error) {
 	case len(others) == 0:
 		return hraft.Server{}, fmt.Errorf("%w: there is no other voter %s", ErrRefused, to)
 	}
-	last := map[hraft.ServerID]uint64{}
+	last := map[hraft.ServerID]uint64{} // 0 for a node without the bucket, which is the last choice
 	for _, s := range others {
 		if h, answers := n.lastHeard(s.ID); answers {
-			last[s.ID] = h.Last
+			if last[s.ID] = h.Last; h.LacksBucket {
+				last[s.ID] = 0
+			}
 		}
 	}
 	if len(last) == 0 && attempt > 0 { // a node that has just started has not heard from the others yet

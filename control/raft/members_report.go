@@ -18,6 +18,7 @@ type Report struct {
 	Written         uint64 // see Length
 	Rules           uint32 // see control.Rules
 	Listens         string // another address at which nodes may reach it; empty: none
+	LacksBucket     bool   // its last test of the bucket has failed
 	*Addresses             // never nil in a report that a node returns
 }
 
@@ -42,6 +43,7 @@ func (a *Addresses) orEqual(before *Addresses) *Addresses {
 // Report returns the status that this node sends to the others.
 func (n *Node) Report() Report {
 	r := Report{RaftID: string(n.identity.raftID()), Last: n.raft.LastIndex(), Rules: control.Rules, Address: string(n.transport.LocalAddr())}
+	r.LacksBucket = n.lacksBucket.Load()
 	r.Written = n.noteLength(r.Last, n.raft.AppliedIndex()).Written
 	n.placesMu.Lock()
 	r.Addresses = (&Addresses{Places: n.places.Proved()}).orEqual(n.reported)

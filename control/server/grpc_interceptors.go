@@ -32,7 +32,8 @@ func (s *service) unary(ctx context.Context, request any, info *grpc.UnaryServer
 	s.m.callSeconds.WithLabelValues(method).Observe(time.Since(start).Seconds())
 	if err == nil {
 		s.m.calls.WithLabelValues(method, codes.OK.String()).Inc()
-		if method == "Begin" || method == "Heartbeat" { // each client calls one of these before most others, or calls it often
+		// Each client calls one of the first two before most others, or calls it often. Other nodes learn from the third who leads.
+		if method == "Begin" || method == "Heartbeat" || method == "Meet" {
 			s.sendTrailer(ctx, method, nil)
 		}
 		return answer, nil

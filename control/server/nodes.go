@@ -98,7 +98,7 @@ func (s *service) Meet(ctx context.Context, r *controlpb.MeetRequest) (*controlp
 	s.certificateReports.add("control node "+node, r.GetCertificates(), s.now())
 	highest, gone := s.node.Heard(raft.Report{
 		RaftID: r.GetRaftId(), Address: r.GetAddress(), Last: r.GetLast(), Written: r.GetWritten(), Rules: r.GetRules(), Listens: r.GetListens(),
-		Addresses: &raft.Addresses{Agents: r.GetAgents(), Places: r.GetPlaces()},
+		Addresses: &raft.Addresses{Agents: r.GetAgents(), Places: r.GetPlaces()}, LacksBucket: r.GetLacksBucket(),
 	})
 	return &controlpb.MeetResponse{Highest: highest, Written: s.node.Remembered(r.GetRaftId()).Written, Gone: gone, HearsLeader: s.node.HearsLeader()}, nil
 }
@@ -190,7 +190,7 @@ func (s *service) flushJournal(ctx context.Context) {
 	if members, err := s.node.Members(); err != nil || len(members) == 1 {
 		return // a single node leads until its journal is complete
 	}
-	ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
+	ctx, cancel := context.WithTimeout(ctx, handOverTimeout-s.node.JournalBehind()) // a stalled journal has had its time
 	defer cancel()
 	if err := s.node.Journaled(ctx); err != nil && !errors.Is(err, raft.ErrNotLeader) {
 		s.log.Warn("the last entries are not in the journal; the next leader writes them", "error", err)

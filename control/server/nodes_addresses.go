@@ -84,7 +84,7 @@ func (s *service) collectNodes() {
 func (s *service) nameNodes(ctx context.Context) {
 	trailer := metadata.Pairs(controlpb.ClusterTrailer, s.node.Identity().ClusterID)
 	trailer.Append(controlpb.NodesTrailer, s.controlNodes.Load().GetAddresses()...)
-	if s.offersRelay() {
+	if _, offers := s.relaysTo(); offers {
 		trailer.Set(controlpb.RelayTrailer, "1")
 	}
 	if err := grpc.SetTrailer(ctx, trailer); err != nil {

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
@@ -40,4 +41,17 @@ func (s *service) linksOf(ctx context.Context, node string) quorum.Links {
 		s.log.Debug("another control node does not say which of its links work", "node", node, "error", err)
 	}
 	return quorum.Links{Bucket: answer.GetBucket(), Reaches: answer.GetReaches(), Reached: answer.GetReached()}
+}
+
+// nodeBucketWarnings names the other nodes that can't use the bucket. After a handover, nothing else would show that.
+func (s *service) nodeBucketWarnings() (warnings []string) {
+	reports, _ := s.node.Reports() // a node without a report is named as silent
+	silent := s.node.Silent()
+	for _, r := range reports {
+		if node := quorum.NodeID(r.RaftID); r.LacksBucket && !slices.Contains(silent, node) {
+			warnings = append(warnings, fmt.Sprintf("control node %s can't use the bucket, so it can't take over: its log has the error "+
+				"(docs/operate/buckets.md#errors)", node))
+		}
+	}
+	return warnings
 }

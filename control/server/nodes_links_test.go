@@ -78,19 +78,16 @@ func routeBy(routes map[string]string) func(string) string {
 	}
 }
 
-// stall makes the leader wait for its journal, whose writes must hang. The share "waits" is in the log then, and not applied.
+// stall makes the leader wait for its journal, whose writes must hang. An entry is in the log then, and not applied.
 func (v *voters) stall(leader string) {
 	v.t.Helper()
 	n := v.nodes[leader].raft
-	enqueue := func(share string) {
-		last := n.Report().Last
-		_, err := n.EnqueueFor("", createShare(share))
-		must(v.t, err)
-		eventually.True(v.t, "the leader stores an entry", func() bool { return n.Report().Last > last })
-	}
-	enqueue("first")
+	_, err := n.EnqueueFor("", createShare("first"))
+	must(v.t, err)
 	eventually.True(v.t, "the journal is behind", func() bool { return n.JournalBehind() > 0 })
-	enqueue("waits")
+	_, err = n.EnqueueFor("", createShare("second")) // an asynchronous journal hasn't held up the first one
+	must(v.t, err)
+	eventually.True(v.t, "an entry waits", func() bool { return n.Report().Last > n.Applied() })
 }
 
 // awaitWrites waits until a certain node leads and its journal has a new entry.
@@ -108,6 +105,14 @@ func (v *voters) awaitWrites(leader string) {
 func (v *voters) term(id string) (term uint64) {
 	v.nodes[id].Peek(func(st *control.State) { term = st.Term() })
 	return term
+}
+
+// lacksBucket returns an error unless the status of the leader says so of a node.
+func (v *voters) lacksBucket(leader, node string, lacks bool) error {
+	if all := v.nodes[leader].Warnings(); strings.Contains(fmt.Sprint(all), "control node "+node+" can't use the bucket") != lacks {
+		return fmt.Errorf("the warnings are %q", all)
+	}
+	return nil
 }
 
 func inBothJournalModes(t *testing.T, test func(*testing.T, *linked)) {
@@ -131,12 +136,14 @@ func TestLeaderWithoutTheBucketMakesWay(t *testing.T) {
 		if now := l.term(others[1]); now != term+1 {
 			t.Errorf("the only node with the bucket leads in term %d, after term %d", now, term)
 		}
-		var shares []string
-		l.nodes[others[1]].Peek(func(st *control.State) {
-			st.EachShare(func(name, _ string) bool { shares = append(shares, name); return true })
-		})
-		if !strings.Contains(fmt.Sprint(shares), "first") {
-			t.Errorf("the new leader has the shares %v", shares)
+
+		eventually.Succeeds(t, "status names the old leader", func() error { return l.lacksBucket(others[1], leader, true) })
+		l.buckets[leader].hangs.Store(nil)
+		eventually.Succeeds(t, "status no longer names it", func() error { return l.lacksBucket(others[1], leader, false) })
+		eventually.Succeeds(t, "it names the third node", func() error { return l.lacksBucket(others[1], others[0], true) })
+		must(t, l.nodes[others[1]].raft.Transfer(t.Context(), ""))
+		if next := l.nodes[others[1]].raft.Leader().ID; next != leader {
+			t.Errorf("a transfer chooses node %s, which has no bucket", next)
 		}
 	})
 }
@@ -167,7 +174,7 @@ func TestLeaderStaysIfNoNodeCanWrite(t *testing.T) {
 			l.stall(leader)
 			const enough = 7 // a node that has failed a test adds one of its own to each comparison
 			before := l.buckets[follower].probes.Load()
-			eventually.True(t, "the nodes have compared their links", func() bool { return l.buckets[follower].probes.Load() >= before+enough })
+			eventually.True(t, "links were compared", func() bool { return l.buckets[follower].probes.Load() >= before+enough })
 			if !l.nodes[leader].Leads() || l.term(leader) != term {
 				t.Errorf("node %s no longer leads in term %d", leader, term)
 			}

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/certreport"
@@ -118,16 +119,17 @@ func (s *service) meet(ctx context.Context, m raft.Member, due []*controlpb.DueC
 		return
 	}
 	r := s.node.Report()
+	var trailer metadata.MD
 	answer, err := there.Meet(ctx, &controlpb.MeetRequest{
 		RaftId: r.RaftID, Address: r.Address, Last: r.Last, Written: r.Written, Rules: r.Rules, Listens: r.Listens, Agents: s.agentsAt, Places: r.Places,
-		Certificates: due,
-	})
+		Certificates: due, LacksBucket: r.LacksBucket,
+	}, grpc.Trailer(&trailer))
 	if err != nil {
 		s.log.Debug("another control node does not answer", "node", m.ID, "address", m.Address, "error", err)
 		return
 	}
-	if m.Leader {
-		s.relays.leaderAnswered()
+	if len(trailer.Get(controlpb.MomentTrailer)) > 0 { // only a leader sends it. Raft knows the leader only if the way back works too
+		s.relays.leaderAnswered(m.ID)
 	}
 	s.node.Remembers(m.ID, lengthIn(answer))
 	if answer.GetGone() {

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/certs"
 	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
@@ -43,7 +44,8 @@ var errNoRelay = errors.New("this node doesn't reach a leader to which it could 
 // relays is what a node knows about relays, at either end.
 type relays struct {
 	mu       sync.Mutex
-	answered time.Time                // when the leader last answered a report of this node
+	leader   string                   // the last node that has answered a report of this one as the leader
+	answered time.Time                // when it did
 	groups   map[string]relayedCaller // whose agents have called this node through another one
 }
 
@@ -52,22 +54,24 @@ type relayedCaller struct {
 	at      time.Time
 }
 
-func (r *relays) leaderAnswered() {
+func (r *relays) leaderAnswered(node string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.answered = time.Now()
+	r.leader, r.answered = node, time.Now()
 }
 
-// offersRelay reports whether this node passes connections on to the leader.
-func (s *service) offersRelay() bool {
-	s.relays.mu.Lock()
-	answered := s.relays.answered
-	s.relays.mu.Unlock()
-	reaches := quorum.Relays(time.Since(answered))
-	if s.config.Raft.Diskless { // a standby follows by asking the leader
-		reaches = s.node.Following()
+// relaysTo returns the leader, if this node passes connections on to it.
+func (s *service) relaysTo() (leader raft.Peer, offers bool) {
+	if s.term.Load() != nil {
+		return leader, false
 	}
-	return reaches && s.term.Load() == nil && s.node.Leader().ID != ""
+	if s.config.Raft.Diskless { // a standby follows by asking the leader
+		leader = s.node.Leader()
+		return leader, leader.ID != "" && s.node.Following()
+	}
+	s.relays.mu.Lock()
+	defer s.relays.mu.Unlock()
+	return raft.Peer{ID: s.relays.leader}, quorum.Relays(time.Since(s.relays.answered))
 }
 
 // relay passes a caller's connection on to the leader, until one of them closes it or this node stops. After an error, it is still open.
@@ -79,10 +83,11 @@ func (s *service) relay(caller net.Conn) error {
 	if string(request) != controlpb.RelayRequest {
 		return errors.New("a caller speaks an unknown protocol")
 	}
-	if !s.offersRelay() {
+	to, offers := s.relaysTo()
+	if !offers {
 		return errNoRelay
 	}
-	leader, err := s.dialLeader()
+	leader, err := s.dialLeader(to)
 	if err != nil {
 		return fmt.Errorf("pass a connection on to the leader: %w", err)
 	}
@@ -100,13 +105,12 @@ func (s *service) relay(caller net.Conn) error {
 	return nil
 }
 
-func (s *service) dialLeader() (net.Conn, error) {
+func (s *service) dialLeader(leader raft.Peer) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(s.stopping, quorum.Silence)
 	defer cancel()
 	dial := func(ctx context.Context, member, address string) (net.Conn, error) {
 		return s.layer.dialMember(ctx, relayProtocol, member, address)
 	}
-	leader := s.node.Leader()
 	if s.config.Raft.Diskless { // such nodes share their ids, and have one address
 		return dial(ctx, "", leader.Address)
 	}
@@ -192,7 +196,7 @@ func (r *relays) warnings() []string {
 	var w fewWarnings
 	for _, group := range slices.Sorted(maps.Keys(r.groups)) {
 		w.add("agents of group %s reach the leader only through control node %s: check the network between them and the leader "+
-			"(docs/operate/control-nodes.md#how-agents-find-the-leader)", group, r.groups[group].through)
+			"(docs/reference/control-addresses.md#if-the-leader-cant-be-reached)", group, r.groups[group].through)
 	}
 	return w.all("groups reach the leader only through other control nodes")
 }

@@ -94,7 +94,8 @@ func TestAgentsReachTheLeaderThroughAnotherNode(t *testing.T) {
 				t.Error("an agent has caused an election")
 			}
 			relays := &v.nodes[leader].service.relays
-			if got := relays.warnings(); v.leader() == leader && (len(got) != 1 || !strings.Contains(got[0], "group g-a")) {
+			got := fmt.Sprint(v.nodes[leader].Warnings())
+			if v.leader() == leader && !strings.Contains(got, "group g-a reach the leader only through") {
 				t.Errorf("the leader warns %q", got)
 			}
 
@@ -118,11 +119,10 @@ func TestRelayKeepsACallerExternal(t *testing.T) {
 	t.Parallel()
 	v, _ := behindLinks(t, false)
 	follower := v.nodes[v.others()[0]]
-	eventually.True(t, "the follower offers a relay", follower.service.offersRelay)
 	secure, err := client.TLS(nil, follower.Pin())
 	must(t, err)
 	methods := func(external bool) (all []string, err error) {
-		conn := dialThrough(t, secure, func() net.Conn {
+		conn := dialThrough(t, secure, func() (net.Conn, error) {
 			caller, node := net.Pipe()
 			if external {
 				node = externalConn{node}
@@ -132,7 +132,7 @@ func TestRelayKeepsACallerExternal(t *testing.T) {
 					node.Close()
 				}
 			}()
-			return caller
+			return caller, nil
 		})
 		begun, err := controlpb.NewAuthServiceClient(conn).Begin(t.Context(), &controlpb.BeginRequest{})
 		return begun.GetMethods(), err
@@ -143,6 +143,29 @@ func TestRelayKeepsACallerExternal(t *testing.T) {
 		if slices.Contains(got, methodOpen) == external {
 			t.Errorf("external: %t, and the caller may log in by %v", external, got)
 		}
+	}
+}
+
+// TestRelayOfANodeThatTheLeaderCannotCall: raft knows no leader there, but that node's own connections work.
+func TestRelayOfANodeThatTheLeaderCannotCall(t *testing.T) {
+	t.Parallel()
+	l := newLinked(t, true)
+	follower := l.others()[0]
+	l.kill(follower)
+	l.inbound[follower].Refuse()
+	l.start(follower)
+	n := l.nodes[follower]
+	secure, err := client.TLS(nil, n.Pin())
+	must(t, err)
+	eventually.Succeeds(t, "the leader answers through the follower", func() error {
+		conn := dialThrough(t, secure, func() (net.Conn, error) {
+			return new(net.Dialer).DialContext(t.Context(), "tcp", n.Addr().String())
+		})
+		_, err := controlpb.NewAuthServiceClient(conn).Begin(t.Context(), &controlpb.BeginRequest{})
+		return err
+	})
+	if leader := n.raft.Leader().ID; leader != "" {
+		t.Errorf("the follower hears from node %s", leader)
 	}
 }
 
@@ -165,11 +188,13 @@ func TestOnlyControlNodesPassConnectionsOn(t *testing.T) {
 }
 
 // dialThrough returns a connection that asks for a relay on what open returns.
-func dialThrough(t *testing.T, secure *tls.Config, open func() net.Conn) *grpc.ClientConn {
+func dialThrough(t *testing.T, secure *tls.Config, open func() (net.Conn, error)) *grpc.ClientConn {
 	conn, err := grpc.NewClient("passthrough:///localhost:1", grpc.WithTransportCredentials(credentials.NewTLS(secure)),
 		grpc.WithContextDialer(func(context.Context, string) (net.Conn, error) {
-			c := open()
-			_, err := c.Write([]byte(controlpb.RelayRequest))
+			c, err := open()
+			if err == nil {
+				_, err = c.Write([]byte(controlpb.RelayRequest))
+			}
 			return c, err
 		}))
 	must(t, err)

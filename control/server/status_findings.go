@@ -38,7 +38,8 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 	expiredCertificates, dueCertificates := s.certificateWarnings(st, control.Rights{Admin: true}, visited)
 	return []findings{
 		{"journal", true, s.journalWarnings()},
-		{"silent_node", true, silent},
+		{"silent_node", true, append(silent, s.nodeBucketWarnings()...)},
+		{"relayed_agents", false, s.relays.warnings()},
 		{"secrets_key", true, s.keyProblems(st)},
 		{"audit_archive", true, s.archiveWarnings(st)},
 		{"damaged_objects", true, st.DamageWarnings()},

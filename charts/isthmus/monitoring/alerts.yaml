@@ -33,7 +33,7 @@ groups:
           severity: warning
         annotations:
           runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmuscontrolnodesilent
-          summary: A control node of cluster {{ $labels.isthmus_cluster }} doesn't answer the leader, or is behind its log. Another failure may stop the cluster.
+          summary: A control node of cluster {{ $labels.isthmus_cluster }} doesn't answer the leader, is behind its log, or can't use the bucket. Another failure may stop the cluster.
       - alert: IsthmusJournalStalled
         expr: max by (isthmus_cluster) (isthmus_control_findings{kind="journal"}) > 0
         for: 2m

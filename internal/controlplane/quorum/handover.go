@@ -38,8 +38,8 @@ func (l Links) rank() int {
 
 // Handover decides when a leader makes way for a voter with better links. Raft notices only that a leader can't reach a majority.
 //
-// All nodes take the same test, and leadership moves only to a better result. So it can't go round in circles, even if the bucket passes the
-// test and refuses the journal. Agents have no say, because one account could then cause elections. The zero value begins a term.
+// All nodes take the same test, and leadership moves only to a better result. So it can't go round in circles, even if the bucket passes
+// the test and refuses the journal. Agents have no say, because one account could then cause elections. The zero value begins a term.
 type Handover struct {
 	better map[string]int // by voter: in how many comparisons in a row
 }

@@ -9,8 +9,8 @@ const (
 	searchGap = 10 * time.Second
 )
 
-// Relays reports whether a node that doesn't lead offers to pass connections on to the leader, which answered it the given time ago. To hear
-// from the leader is not enough, because the link may work in one direction only.
+// Relays reports whether a node that doesn't lead offers to pass connections on to the leader, which answered it the given time ago.
+// To hear from the leader is not enough, because the link may work in one direction only.
 func Relays(answered time.Duration) bool { return answered < Silence }
 
 // Search decides when a client that finds no leader tries a relay. Each attempt costs the leader two handshakes, and it may only be busy.

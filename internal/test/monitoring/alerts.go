@@ -81,7 +81,7 @@ func Alerts() []Alert {
 		},
 		{
 			"IsthmusControlNodeSilent", warning, "3m", finding("silent_node"),
-			"A control node of cluster {{isthmus_cluster}} doesn't answer the leader, or is behind its log. Another failure may stop the cluster.",
+			"A control node of cluster {{isthmus_cluster}} doesn't answer the leader, is behind its log, or can't use the bucket. Another failure may stop the cluster.",
 		},
 		{
 			"IsthmusJournalStalled", critical, "2m", finding("journal"),

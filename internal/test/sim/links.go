@@ -73,7 +73,8 @@ func runLinks(seed uint64) Outcome {
 		l.observe(diskless)
 	}
 	l.heal()
-	return Outcome{Violation: w.violation, trace: w.trace, Steps: w.steps, Seen: w.seen, Digest: fmt.Sprintf("%d-%d", w.steps, len(l.leaders))}
+	digest := fmt.Sprintf("%d-%d", w.steps, len(l.leaders))
+	return Outcome{Violation: w.violation, trace: w.trace, Steps: w.steps, Seen: w.seen, Digest: digest}
 }
 
 func (l *links) bucket() int { return len(l.nodes) + len(l.agents) }
@@ -266,8 +267,8 @@ func (l *links) onlyBucketsAreCut() bool {
 	return true
 }
 
-// checkProgress requires writes of each agent that has the bucket, and enough nodes that have it and each other. A diskless leader stays for
-// as long as any agent writes.
+// checkProgress requires writes of each agent that has the bucket, and enough nodes that have it and each other. A diskless leader stays
+// for as long as any agent writes.
 func (l *links) checkProgress(needed int, diskless bool) {
 	for _, a := range l.agents {
 		switch {
@@ -286,7 +287,8 @@ func (l *links) reachesEnough(agent, needed int) bool {
 	for set := range uint(1) << len(l.nodes) {
 		nodes := slices.DeleteFunc(l.processes(), func(n int) bool { return set&(1<<n) == 0 })
 		lacks := func(n int) bool {
-			return !l.hasBucket(n) || !l.connects(agent, n) || slices.ContainsFunc(nodes, func(other int) bool { return !l.connects(n, other) })
+			cutOff := slices.ContainsFunc(nodes, func(other int) bool { return !l.connects(n, other) })
+			return cutOff || !l.hasBucket(n) || !l.connects(agent, n)
 		}
 		if bits.OnesCount(set) == needed && !slices.ContainsFunc(nodes, lacks) {
 			return true

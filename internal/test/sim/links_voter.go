@@ -17,8 +17,9 @@ const (
 	turnInterval = 10 * time.Second
 )
 
-// linkedVoter is a control node with a disk. It elects as hashicorp/raft does, with pre-votes, a leader's lease and transfers. A call takes no
-// time, and a log is only the term of each entry. Package quorum decides about handovers, relays and readiness, and journal.Tail about waits.
+// linkedVoter is a control node with a disk. It elects as hashicorp/raft does, with pre-votes, a leader's lease and transfers. A call
+// takes no time, and a log is only the term of each entry. Package quorum decides about handovers, relays and readiness, and journal.Tail
+// about waits.
 type linkedVoter struct {
 	l      *links
 	number int
@@ -116,7 +117,8 @@ func (n *linkedVoter) ready() bool {
 	if n.term != nil {
 		return n.serves()
 	}
-	return n.leader >= 0 && quorum.Informed(n.now()-n.heard) && quorum.FollowerReady(n.all.members, strconv.Itoa(n.number), &n.lag, n.now()) == nil
+	following := n.leader >= 0 && quorum.Informed(n.now()-n.heard)
+	return following && quorum.FollowerReady(n.all.members, strconv.Itoa(n.number), &n.lag, n.now()) == nil
 }
 
 func (n *linkedVoter) report() {
@@ -228,7 +230,8 @@ func (n *linkedVoter) replicate() {
 		t.committed = len(n.log)
 	}
 	t.contact[n.number] = n.now()
-	if lately := slices.DeleteFunc(slices.Clone(t.contact), func(at time.Duration) bool { return n.now()-at > electionTime }); !n.isMajority(len(lately)) {
+	lately := slices.DeleteFunc(slices.Clone(t.contact), func(at time.Duration) bool { return n.now()-at > electionTime })
+	if !n.isMajority(len(lately)) {
 		n.follow(n.current, -1)
 	}
 }
@@ -242,6 +245,9 @@ func (n *linkedVoter) apply() {
 	for n.applied = max(n.applied, t.first-1); t.added < t.committed; t.added++ {
 		t.tail.Add(n.now(), journal.Entry{Index: uint64(t.added + 1), Term: uint64(n.log[t.added])})
 	}
+	if t.tail.Next() <= uint64(t.first) { // the term's first entry waits under any policy
+		t.tail.Hurry()
+	}
 	if at, some := t.tail.Due(); some && at <= n.now() && n.l.hasBucket(n.number) && !n.l.refuses {
 		part := t.tail.Part()
 		if err := t.tail.Stored(part); err != nil {
@@ -249,7 +255,7 @@ func (n *linkedVoter) apply() {
 		}
 		n.all.stored = max(n.all.stored, part.Last)
 	}
-	for ; n.applied < t.added && !t.tail.Behind(n.now()); n.applied++ {
+	for ; n.applied < t.added && t.tail.Next() > uint64(t.first) && !t.tail.Behind(n.now()); n.applied++ {
 		if acknowledged := t.waiting[n.applied+1]; acknowledged != nil {
 			acknowledged()
 		}
@@ -295,5 +301,7 @@ func (n *linkedVoter) links() quorum.Links {
 		}
 	}
 	voters := len(n.all.nodes)
-	return quorum.Links{Bucket: n.l.hasBucket(n.number), Reaches: quorum.WithMajority(len(n.others()), voters), Reached: quorum.WithMajority(heard, voters)}
+	return quorum.Links{
+		Bucket: n.l.hasBucket(n.number), Reaches: quorum.WithMajority(len(n.others()), voters), Reached: quorum.WithMajority(heard, voters),
+	}
 }

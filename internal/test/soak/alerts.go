@@ -41,7 +41,7 @@ func expectations() map[string]expectedAlerts {
 	list := func(names ...string) []string { return names }
 	oneNode := list(processDown, nodeSilent, noLeader) // an election can take longer than the shortened minute
 	allNodes := list(processDown, nodeSilent, noLeader, cutOff)
-	badBucket := list(journal, jobsFail, slow, refused)
+	badBucket := list(journal, nodeSilent, jobsFail, slow, refused)
 	return map[string]expectedAlerts{
 		"kill control":      {may: oneNode},
 		"freeze control":    {list(processDown, nodeSilent), list(noLeader, cutOff)},

@@ -207,7 +207,7 @@ func (v *visit) userRow(p *topicPage, a client.GroupAccess) userRow {
 	case faulty:
 		row.Level, row.Note = mesh.Problem, "the bucket refuses its agents"
 	case a.Agents == 0:
-		row.Level, row.Note = mesh.Warning, "no agent is running"
+		row.Level, row.Note = mesh.Warning, "no agent is connected"
 	case obstacle == reach.NoRole && used.IsZero():
 		row.Level, row.Note = mesh.Warning, "the bucket has no role for it"
 	case endsSoon(row.Until, v.now):

@@ -195,7 +195,7 @@ func TestJudge(t *testing.T) {
 		{"a new node", func(c *cluster) { c.status.Nodes[2].Voter = false }, Warning, KindCatchingUp, "control node 3", "docs/operate/control-nodes.md"},
 		{"the clock", func(c *cluster) { c.status.ClockFrozen = true }, Warning, KindClock, "clock", "isthmus control confirm-clock"},
 		{"an older control plane", func(c *cluster) { c.older = true }, Warning, KindVersions, "v1.4.0, which doesn't report", "docs/operate/install.md#upgrade"},
-		{"no agents", func(c *cluster) { c.status.Agents = nil }, Problem, KindNoAgents, "no agent is running", "isthmus agent --help"},
+		{"no agents", func(c *cluster) { c.status.Agents = nil }, Problem, KindNoAgents, "no agent is connected", "isthmus agent --help"},
 		{"a group without agents", func(c *cluster) { c.status.EmptyGroups = []string{"audit"} }, Problem, KindNoAgents, "group audit has no agents", "isthmus agent --group audit"},
 		{"groups without agents", func(c *cluster) { c.status.EmptyGroups = []string{"a", "b", "c", "d", "e"} }, Problem, KindNoAgents, "5 groups have no agents, so clients can't connect there: a, b, c and 2 more", "isthmus agent --group a"},
 		{name: "a group that has never started", change: func(c *cluster) {

@@ -94,7 +94,7 @@ func (s *reachState) checkTopicPage(page string, x reachTopic, attempts []attemp
 			faults = append(faults, s.mustName(a, lists("others", "in the mirror "+a.topic.name+", "+map[string]string{byAgents: "through", byTable: "by the table"}[a.by])))
 		case a.topic != x:
 		case a.by == byAgents:
-			faults = append(faults, s.mustSay(a, lists("readers", "", "no agent is running", "has no role")))
+			faults = append(faults, s.mustSay(a, lists("readers", "", "no agent is connected", "has no role")))
 		case a.by == byTable:
 			faults = append(faults, s.mustName(a, lists("queriers", "", "is closed")))
 		case s.got.has(a):

@@ -98,7 +98,7 @@ func TestStatusFindsProblems(t *testing.T) {
 		t.Errorf("without agents: exit code %d, %+v", code, r.Findings)
 	}
 	code, stdout, stderr := command(t, "status", "--control", l.controlAddr())
-	if code != 1 || !strings.Contains(stdout, "✗ no agent is running") || !strings.Contains(stdout, "1 problem") {
+	if code != 1 || !strings.Contains(stdout, "✗ no agent is connected") || !strings.Contains(stdout, "1 problem") {
 		t.Errorf("without agents: exit code %d\n%s%s", code, stdout, stderr)
 	}
 }
