@@ -270,7 +270,7 @@ func (n *disklessNode) began(turn uint64) {
 		w.saw("takeover")
 	}
 	t.turn, t.leader = turn, n.leader
-	t.checkRestored(n.state, true)
+	t.checkRestored(n.state, true, false)
 }
 
 // confirm makes confirmed reads, and ends the term if one fails.

@@ -40,6 +40,7 @@ type restoreProcess struct {
 	began    time.Duration // when it last asked for its first epoch; 0 if never
 	producer int64         // segment.NoProducer: none yet
 	epoch    int16
+	restores int      // how many incomplete ones there were when it got its epoch
 	next     [2]int32 // sequences
 	renews   bool     // asks for another epoch before the next transaction
 
@@ -125,6 +126,7 @@ func (p *restoreProcess) init() {
 
 func (p *restoreProcess) renewed(r state.Result) {
 	p.r.w.logf("%s, producer %d with epoch %d, has epoch %d of producer %d", p.name, p.producer, p.epoch, r.ProducerEpoch, r.ProducerID)
+	p.restores = p.r.incomplete
 	if r.ProducerID != p.producer || r.ProducerEpoch != p.epoch {
 		p.producer, p.epoch, p.next = r.ProducerID, r.ProducerEpoch, [2]int32{}
 	}
@@ -210,7 +212,8 @@ func (p *restoreProcess) failed(code int16) bool {
 		p.txn, p.renews = nil, true
 	case kafka.ProducerFenced, kafka.InvalidProducerEpoch:
 		p.over = true
-		if !slices.ContainsFunc(p.owner.all, func(q *restoreProcess) bool { return q != p && q.began >= p.began }) {
+		// An earlier process that has continued between two incomplete restores then looks like the later one.
+		if p.r.incomplete-p.restores < 2 && !slices.ContainsFunc(p.owner.all, func(q *restoreProcess) bool { return q != p && q.began >= p.began }) {
 			p.r.w.violated("%s is fenced, and no other process has begun since", p.name)
 		}
 		if p.owner.latest == p {
