@@ -173,7 +173,7 @@ func TestDisklessMove(t *testing.T) {
 	}
 	complete := func(said string) {
 		t.Helper()
-		if !strings.Contains(strings.Join(strings.Fields(said), " "), "may be missing nothing") || strings.Contains(said, "authority") {
+		if !strings.Contains(strings.Join(strings.Fields(said), " "), "lost nothing") || strings.Contains(said, "authority") {
 			t.Errorf("the move has lost something:\n%s", said)
 		}
 	}

@@ -5,6 +5,7 @@ package e2e
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -290,6 +291,45 @@ func TestFlinkExactlyOnce(t *testing.T) {
 			c.isthmus("topic", "delete", "clicks")
 			c.isthmus("topic", "delete", "totals")
 		})
+	}
+}
+
+// TestFlinkAfterARestore stops a job between a checkpoint and its commit, and destroys the control plane's disk. The job must commit what
+// it had prepared (I22).
+func TestFlinkAfterARestore(t *testing.T) {
+	t.Parallel()
+	flink := openDriver(t, "flink")
+	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
+	c.isthmus("topic", "create", "clicks", "--partitions", "2")
+	c.isthmus("topic", "create", "totals", "--partitions", "1")
+	state := t.TempDir()
+	args := []string{"RunningCount", brokers(c.analytics), brokers(c.prod), "INCREMENTING", "file://" + state}
+	feeder := feed(t, c.prod, "clicks")
+	job := flink.job(t, args...)
+	eventually.True(t, "Flink commits", func() bool { return stableEnd(t, c.analytics, "totals") >= 100 })
+	die, data := filepath.Join(state, "die"), filepath.Join(c.dir, "control")
+	appendTo(t, die, nil)
+	if err := job.wait(); err == nil {
+		t.Fatal("the job ended before it died")
+	}
+	sent := feeder.stop()
+	c.control.Kill()
+	checkpoint, err := newestCheckpoint(state)
+	if err := errors.Join(err, os.Remove(die), os.RemoveAll(data)); err != nil {
+		t.Fatal(err)
+	}
+	if said := command(t, c.bin, "control", "restore", "--bucket", c.bucket, "--data-dir", data); !strings.Contains(said, "still open") {
+		t.Fatalf("the restore has no open transaction:\n%s", said)
+	}
+	c.control.start()
+	ready(t, "control plane", c.controlHTTP)
+	job = flink.job(t, append(args, "file://"+checkpoint)...)
+	eventually.True(t, "Flink has committed the end of what it read", func() bool { return c.committed(t, "flink-counts", "clicks") == int64(sum(sent)) })
+	stopWithSavepoint(job)
+	totals := readCommitted(t, c, "totals")
+	rewinds(t, totals, 0)
+	if got := lastCounts(t, totals); !maps.Equal(got, sent) || len(totals) != sum(sent) {
+		t.Errorf("%d records count %v, want %v", len(totals), got, sent)
 	}
 }
 

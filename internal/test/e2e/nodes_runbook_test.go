@@ -71,7 +71,7 @@ func TestLostQuorum(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	settings := fmt.Sprintf("export BUCKET=%s PEERS=%s ID=1 ADDRESS=%s DATA=%s\n", c.bucket, peersOf(nodes), nodes[0].address, filepath.Join(t.TempDir(), "restored"))
+	settings := fmt.Sprintf("export KEY= BUCKET=%s PEERS=%s ID=1 ADDRESS=%s DATA=%s\n", c.bucket, peersOf(nodes), nodes[0].address, filepath.Join(t.TempDir(), "restored"))
 	t.Log(newRunbook(t, "recovery.md", "Lost quorum", settings).run(1, 3))
 	for _, n := range nodes[1:] {
 		n.start()

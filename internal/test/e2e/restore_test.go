@@ -5,6 +5,7 @@ package e2e
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -130,8 +131,8 @@ func produceUntil(t *testing.T, c *cluster, topic string, stop chan struct{}) fu
 	return func() []ack { running.Wait(); return acks }
 }
 
-// TestRestoreUnderLoad deletes the data directory of the control plane under load, and follows the runbook. Every record that was
-// acknowledged more than a second earlier must be at its old offset, and consumer groups and grants must be there.
+// TestRestoreUnderLoad deletes the data directory of the control plane under load, and follows the runbook. Every acknowledged record must
+// be at its offset, an open transaction must commit, and consumer groups and grants must be there (I22).
 func TestRestoreUnderLoad(t *testing.T) {
 	c := startCluster(t, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	c.isthmus("topic", "create", "events", "--partitions", "6")
@@ -159,16 +160,24 @@ func TestRestoreUnderLoad(t *testing.T) {
 	}
 	eventually.True(t, "the group has committed offsets", func() bool { return committed() > 1000 })
 	before := committed()
-	time.Sleep(3 * time.Second) // the journal must be only a second behind
+	c.isthmus("topic", "create", "ledger", "--partitions", "1")
+	prepared := newClient(t, c.prod, kgo.TransactionalID("prepared"), kgo.TransactionTimeout(15*time.Second)) // shorter than a restore
+	if err := errors.Join(prepared.BeginTransaction(), prepared.ProduceSync(t.Context(), &kgo.Record{Topic: "ledger"}).FirstErr()); err != nil {
+		t.Fatal(err)
+	}
 
-	lost := time.Now()
 	c.control.Kill()
 	if err := os.RemoveAll(filepath.Join(c.dir, "control")); err != nil {
 		t.Fatal(err)
 	}
-	said := newRunbook(t, "recovery.md", "Lost control plane", fmt.Sprintf("export BUCKET='%s' DATA='%s' CONTROL=%s\n", c.bucket, filepath.Join(c.dir, "restored", "control"), c.address)).run(1, 3)
+	said := newRunbook(t, "recovery.md", "Lost control plane", fmt.Sprintf("export KEY= BUCKET='%s' DATA='%s' CONTROL=%s\n", c.bucket, filepath.Join(c.dir, "restored", "control"), c.address)).run(1, 3)
 	t.Log(said)
 	restored := time.Now()
+	if err := prepared.EndTransaction(t.Context(), kgo.TryCommit); err != nil {
+		t.Errorf("commit the open transaction: %v", err)
+	} else if got := readCommitted(t, c, "ledger"); len(got) != 1 {
+		t.Errorf("the transaction has %d records", len(got))
+	}
 	time.Sleep(3 * time.Second) // more load
 	close(stop)
 	acks := produced()
@@ -176,29 +185,25 @@ func TestRestoreUnderLoad(t *testing.T) {
 	readers.Wait()
 	reader.Close() // while there is a control plane to leave the group at
 
-	stored := map[string]string{}
+	stored, values := map[string]string{}, map[string]bool{}
 	for _, r := range readAll(t, c.analytics, "events") {
-		stored[fmt.Sprintf("%d/%d", r.Partition, r.Offset)] = string(r.Value)
+		if values[string(r.Value)] {
+			t.Fatalf("%q is there twice", r.Value)
+		}
+		stored[fmt.Sprintf("%d/%d", r.Partition, r.Offset)], values[string(r.Value)] = string(r.Value), true
 	}
-	early, late, gone := 0, 0, 0
+	early, late := 0, 0
 	for _, a := range acks {
-		ok := stored[fmt.Sprintf("%d/%d", a.partition, a.offset)] == a.value
-		switch {
-		case a.at.Before(lost.Add(-time.Second)):
-			early++
-			if !ok {
-				t.Fatalf("%q was acknowledged at %d/%d, %s before the loss, and is not there", a.value, a.partition, a.offset, lost.Sub(a.at))
-			}
-		case a.at.After(restored):
+		if stored[fmt.Sprintf("%d/%d", a.partition, a.offset)] != a.value {
+			t.Fatalf("%q was acknowledged at %d/%d, and is not there", a.value, a.partition, a.offset)
+		}
+		if a.at.After(restored) {
 			late++
-			if !ok {
-				t.Fatalf("%q was acknowledged at %d/%d after the restore, and is not there", a.value, a.partition, a.offset)
-			}
-		case !ok:
-			gone++
+		} else {
+			early++
 		}
 	}
-	t.Logf("%d records were acknowledged more than a second before the loss, %d after the restore; %d of the last second are lost", early, late, gone)
+	t.Logf("%d records were acknowledged before the restore, and %d after it", early, late)
 	if early < 1000 || late < 100 {
 		t.Error("there was too little load to say anything")
 	}
@@ -230,14 +235,15 @@ func TestMoveToAnotherRegion(t *testing.T) {
 		_ = p.Wait() // its exit code doesn't matter
 	}
 	c.address = freeport.Of(t)
-	page := newRunbook(t, "recovery.md", "Another region", fmt.Sprintf("export OLD='%[1]s-eu' NEW='%[1]s-us' BUCKET='%[1]s-us?%[2]s' DATA='%[3]s' CONTROL=%[4]s\n",
+	page := newRunbook(t, "recovery.md", "Another region", fmt.Sprintf("export KEY= OLD='%[1]s-eu' NEW='%[1]s-us' BUCKET='%[1]s-us?%[2]s' DATA='%[3]s' CONTROL=%[4]s\n",
 		url, query, filepath.Join(c.dir, "us", "control"), c.address), append(cephEnv(t), "AWS_ENDPOINT_URL="+need(t, "ISTHMUS_E2E_S3"))...)
 	page.program("aws", openDriver(t, "aws").path)
 	said := page.run(1, 3)
 	t.Log(said)
-	if !strings.Contains(said, "may be missing     nothing") {
-		t.Error("after an orderly stop something may be missing")
+	if !strings.Contains(said, "analytics, prod") {
+		t.Error("a copy of the bucket has suspended nobody")
 	}
+	c.isthmus("control", "resume", "analytics", "--yes")
 	c.analytics = []*agent{c.startAgent("analytics", "fetch")}
 	ready(t, "agent", c.analytics[0].http)
 	if got := readAll(t, c.analytics, "events"); len(got) != len(records) {
@@ -245,8 +251,8 @@ func TestMoveToAnotherRegion(t *testing.T) {
 	}
 }
 
-// TestGoBackToABackup follows the runbook. Objects that were deleted since the backup must not stop consumers.
-func TestGoBackToABackup(t *testing.T) {
+// TestRestoreABackup follows the runbook. Objects that were deleted since the backup must not stop consumers.
+func TestRestoreABackup(t *testing.T) {
 	t.Parallel()
 	bucket := filepath.Join(t.TempDir(), "bucket")
 	c := startCluster(t, "file://"+bucket)
@@ -254,7 +260,7 @@ func TestGoBackToABackup(t *testing.T) {
 	for i := range 3 {
 		write(t, c.prod, &kgo.Record{Topic: "events", Value: fmt.Appendf(nil, "old %d", i)})
 	}
-	page := newRunbook(t, "recovery.md", "Back up and roll back", fmt.Sprintf("export BUCKET='%s' DATA='%s' CONTROL=%s FILE='%s'\n",
+	page := newRunbook(t, "recovery.md", "Backups", fmt.Sprintf("export KEY= BUCKET='%s' DATA='%s' CONTROL=%s FILE='%s'\n",
 		c.bucket, filepath.Join(c.dir, "back", "control"), c.address, filepath.Join(c.dir, "control.backup")))
 	page.run(1, 1)
 	write(t, c.prod, &kgo.Record{Topic: "events", Value: []byte("new")})
@@ -276,7 +282,11 @@ func TestGoBackToABackup(t *testing.T) {
 			}
 		}
 	}
+	if err := os.RemoveAll(filepath.Join(bucket, "isthmus", "meta", "1", "journal")); err != nil {
+		t.Fatal(err)
+	}
 	t.Log(page.run(2, 3))
+	c.isthmus("control", "resume", "analytics", "--yes")
 	var topics []struct{ Name string }
 	if err := json.Unmarshal([]byte(c.isthmus("topic", "list", "-o", "json")), &topics); err != nil || len(topics) != 1 {
 		t.Errorf("topics after going back: %v, %v", topics, err)

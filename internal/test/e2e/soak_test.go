@@ -14,12 +14,22 @@ import (
 // order, under load, in a complete cluster on Ceph. make soak runs ten minutes with all faults.
 func TestSoak(t *testing.T) {
 	config := soak.Default()
-	config.Binary, config.Dir = need(t, "ISTHMUS_BIN"), t.TempDir()
 	config.For, config.Seed = 2*time.Minute, 158
 	if testing.Short() {
 		config.For = 40 * time.Second
 	}
-	config.Progress = t.Output()
+	runSoak(t, config)
+}
+
+// TestSoakLosesAllDisks restores a cluster of three nodes under load. Every acknowledged record must be there once (I22).
+func TestSoakLosesAllDisks(t *testing.T) {
+	config := soak.Default()
+	config.For, config.Only = 30*time.Second, []string{"disks lost"}
+	runSoak(t, config)
+}
+
+func runSoak(t *testing.T, config soak.Config) {
+	config.Binary, config.Dir, config.Progress = need(t, "ISTHMUS_BIN"), t.TempDir(), t.Output()
 	if err := config.FromEnv(); err != nil {
 		t.Fatal(err)
 	}

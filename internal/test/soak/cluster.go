@@ -67,7 +67,7 @@ func (l links) addresses() string {
 // controlNode is one of the control nodes.
 type controlNode struct {
 	*node
-	id, listen string
+	id, listen, dir string
 }
 
 // cluster is everything that runs. Each soak has its own loopback addresses, so its ports never collide with those that the system
@@ -80,6 +80,7 @@ type cluster struct {
 	controls []*controlNode
 	url      string // of the bucket
 	agents   []*agent
+	restores uint32 // how many there were
 
 	agentFlags []string // replace the usual ones
 
@@ -168,6 +169,9 @@ func (c *cluster) bucketURL(name string) string {
 
 func (c *cluster) startControl(ctx context.Context) error {
 	c.url = c.bucketURL("soak")
+	if err := os.WriteFile(c.secretsKey(), []byte(strings.Repeat("soak ", 8)), 0o600); err != nil {
+		return fmt.Errorf("write the secrets key: %w", err)
+	}
 	var peers []string
 	for i := range controlNodes {
 		n, err := c.node(fmt.Sprintf("control-%d", i+1), c.host(2+i)+":7480")
@@ -183,8 +187,9 @@ func (c *cluster) startControl(ctx context.Context) error {
 		if i > 0 {
 			dir = c.config.Dir
 		}
+		n.dir = filepath.Join(dir, "data-"+n.id)
 		n.args = []string{
-			"control", "--id", n.id, "--data-dir", filepath.Join(dir, "data-"+n.id), "--bucket", c.url, "--peers", strings.Join(peers, ","),
+			"control", "--id", n.id, "--data-dir", n.dir, "--secrets-key", c.secretsKey(), "--bucket", c.url, "--peers", strings.Join(peers, ","),
 			"--listen", n.listen, "--http", n.HTTP, "--sweep-interval", "15s", "--compact-after", "4s", "--compact-again-after", "15s",
 			// Agents would learn the real address, and bypass the proxies that cut them off. Nothing listens at this one.
 			"--advertise-address", "127.0.0.1:1",
@@ -192,6 +197,8 @@ func (c *cluster) startControl(ctx context.Context) error {
 	}
 	return c.startAll(ctx)
 }
+
+func (c *cluster) secretsKey() string { return filepath.Join(c.config.Dir, "secrets.key") }
 
 // startAll starts all control nodes and waits until they are ready.
 func (c *cluster) startAll(ctx context.Context) error {

@@ -116,6 +116,7 @@ func faults() []fault {
 		{"disk full", "the disk of the leader is full; it ends, and is started again with room", shortOutage, shortOutage, fillDisk},
 		{"hand over", "the leader hands over to another one", shortOutage, shortOutage, handOver},
 		{"all control nodes", "all control nodes are killed with -9 and started again", wholeFault, shortOutage, killAllControl},
+		{"disks lost", "all control nodes lose their disks, and the cluster is restored from the bucket", wholeFault, wholeFault, loseDisks},
 		{"clocks ahead", "all clocks jump an hour ahead, the control nodes restart, and the clocks jump back; then the leader's clock is confirmed", wholeFault, shortOutage, jumpClocks(time.Hour)},
 		{"clocks behind", "all clocks jump an hour back, the control nodes restart, and the clocks jump forward again", wholeFault, shortOutage, jumpClocks(-time.Hour)},
 		{"bucket busy", "nine in ten requests to the bucket are answered 503 SlowDown", wholeFault, wholeFault, storm(bucketFaults{busy: 0.9})},

@@ -85,7 +85,7 @@ func (c *cluster) compareBucket(ctx context.Context) (t ObjectCounts, err error)
 		if err := c.ask(ctx, &t, "share", "check", "default"); err != nil {
 			return t, err
 		}
-		if len(t.Unknown) == 0 || time.Now().After(deadline) {
+		if t.Unknown = slices.DeleteFunc(t.Unknown, c.beforeARestore); len(t.Unknown) == 0 || time.Now().After(deadline) {
 			break
 		}
 		if !pause(ctx, time.Second) {

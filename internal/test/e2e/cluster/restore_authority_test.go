@@ -31,9 +31,9 @@ func TestRestoreWithoutTheSecretsKey(t *testing.T) {
 	restore := func(more ...string) []string {
 		return append([]string{"control", "restore", "--bucket", l.bucket, "--data-dir", filepath.Join(l.dir, "restored"), "-o", "json"}, more...)
 	}
-	refusal(t, 1, restore(backup), "--new-authority")
-	refusal(t, 1, restore(backup, "--secrets-key", next), "--new-authority")
-	l.awaitJournalSnapshot()
+	refusal(t, 1, restore(backup, "--secrets-key", lost), "restore without the file")
+	refusal(t, 1, restore(), "--new-authority")
+	refusal(t, 1, restore("--secrets-key", next), "--new-authority")
 	refusal(t, 1, restore("--secrets-key", lost, "--share-bucket", "misspelt=file://"+t.TempDir()), "no share misspelt")
 	if _, err := os.Stat(filepath.Join(l.dir, "restored")); !os.IsNotExist(err) {
 		t.Errorf("the refusals have left a data directory: %v", err)

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // TestRestoredClusterKeepsItsAuthority if the control plane had a key for secrets, and gets a new one otherwise.
@@ -50,12 +49,12 @@ func restoreAuthority(t *testing.T, withKey, fromBackup bool) {
 		l.operate("control", "backup", backup)
 		restore = append(restore, backup)
 	}
-	if withKey {
-		l.awaitJournalSnapshot()
-	}
 	pin := l.pin()
 	l.kill("prod-1")
 	l.must(l.node.Stop(l.ctx))
+	if fromBackup {
+		l.must(os.RemoveAll(l.journal()))
+	}
 
 	report := decode[restoreReport](t, succeeds(t, restore...))
 	if kept := report.Pin == pin; kept != withKey || kept != (report.Authority == "restored") || report.Topics != 1 || len(report.Missing) > 0 {
@@ -66,15 +65,7 @@ func restoreAuthority(t *testing.T, withKey, fromBackup bool) {
 	}
 }
 
-// awaitJournalSnapshot waits until a restore would find the state and the authority in the bucket. A new control plane is ready about a
-// second before that.
-func (l *testCluster) awaitJournalSnapshot() {
-	l.t.Helper()
-	eventually.True(l.t, "the journal has a snapshot", func() bool {
-		found, err := filepath.Glob(filepath.Join(l.dir, "bucket/isthmus/meta/1/journal/state/*-about"))
-		return err == nil && len(found) > 0
-	})
-}
+func (l *testCluster) journal() string { return filepath.Join(l.dir, "bucket/isthmus/meta/1/journal") }
 
 // TestCheckComparesBuckets in full and sampled.
 func TestCheckComparesBuckets(t *testing.T) {

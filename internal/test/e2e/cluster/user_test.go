@@ -101,6 +101,7 @@ func TestUsersOfAPlayground(t *testing.T) {
 // authority came back.
 func passwordsAfterRestore(t *testing.T, old *testCluster, key string) *testCluster {
 	l := startControlOn(t, t.TempDir(), old.bucket, func(c *controlConfig) { c.SecretsKey, c.Raft.Dir = key, filepath.Join(old.dir, "restored") })
+	l.operate("control", "resume", "prod", "--yes") // after a backup
 	if listed := l.operate("user", "list"); !strings.Contains(listed, "alice") || strings.Contains(listed, "(lost)") != (key == "") {
 		t.Errorf("isthmus user list prints:\n%s", listed)
 	}
