@@ -17,9 +17,10 @@ func example() Options {
 }
 
 // exampleWithDisks is that cluster with three control nodes that have disks.
-func exampleWithDisks(agent ...string) Options {
+func exampleWithDisks(journal string, agent ...string) Options {
 	o := example()
 	o.Diskless, o.Disks, o.Agent = 0, 3, agent
+	o.Control = append(o.Control, "--journal", journal)
 	return o
 }
 
@@ -29,7 +30,9 @@ func latencyCases() []Case {
 		{"latency-example", "1,000 records a second through a bucket as slow as S3 Standard, as in the AWS example: " +
 			"diskless control nodes, and two agents of each role in two zones",
 			only, latency(example())},
-		{"latency-low", "the same with three control nodes with disks, and a flush interval of 100 ms", only, latency(exampleWithDisks("--flush-interval", "100ms"))},
+		{"latency-disks", "the same with three control nodes with disks", only, latency(exampleWithDisks("sync"))},
+		{"latency-low", "the same with three control nodes with disks, --journal async, and a flush interval of 100 ms",
+			only, latency(exampleWithDisks("async", "--flush-interval", "100ms"))},
 		{"latency-default", "the same with one control node with a disk, one agent of each role, and defaults", only, latency(Options{Query: standard})},
 	}
 }

@@ -205,13 +205,13 @@ func TestWorkersFollowTheManual(t *testing.T) {
 }
 
 // TestRequestCents compares the cost of requests with the goals of the segment sizes, in us-east-1. The copy of the control plane's log
-// adds 0.006 cents.
+// adds 0.073 cents.
 func TestRequestCents(t *testing.T) {
 	for name, c := range map[string]struct {
 		flush   time.Duration
 		segment float64
 		most    float64
-	}{"defaults": {200 * time.Millisecond, 4, 0.2 + 0.007}, "economy": {250 * time.Millisecond, 8, 0.11 + 0.007}} {
+	}{"defaults": {200 * time.Millisecond, 4, 0.2 + 0.074}, "economy": {250 * time.Millisecond, 8, 0.11 + 0.074}} {
 		w := DefaultWorkload()
 		w.Flush, w.SegmentMiB = c.flush, c.segment
 		e := reckon(t, w)

@@ -20,11 +20,8 @@ const (
 // small, and are merged a third time.
 const twoMergePartitions = 1024
 
-// The seconds between two PUT requests of the control plane, under constant load.
-const (
-	journalPart  = 0.8  // for the copy of a log on disks
-	disklessPart = 0.07 // a diskless leader has one request in flight
-)
+// journalPart is the seconds between two PUT requests of the control plane under constant load. The leader has one in flight.
+const journalPart = 0.07
 
 // leaderLists is how many LIST requests a second an idle diskless leader sends. Each standby sends one while the log grows.
 const leaderLists = 0.25
@@ -98,6 +95,7 @@ func (l *load) isthmus() Bill {
 		}
 	}
 	l.addBucket(&b, &s, objects)
+	l.addJournal(&b, &s)
 	l.addTables(&b, &s)
 	if l.Cloud != "r2" { // zones are those of the agents' cloud
 		l.addZones(&b, &s)
@@ -142,7 +140,6 @@ func (l *load) addBucket(b *Bill, s *shape, objects string) {
 	b.add(Requests, "GET", s.gets*l.seconds/1000, "thousand", r.S3.Get, "segments · zones · read_groups · (1 + hedged_gets) · month")
 	b.add(Requests, "PUT of compaction", s.mergePuts*l.seconds/1000, "thousand", r.S3.Put, "5 · w / 1024 · month")
 	b.add(Requests, "GET of compaction", s.mergeGets*l.seconds/1000, "thousand", r.S3.Get, "(segments + 100 · w / 1024) · month")
-	l.addJournal(b, s)
 	b.add(Requests, "DELETE", s.puts*l.seconds/1000, "thousand", r.S3.Delete, "as many as PUT")
 	b.add(Requests, "LIST", l.lists(s.segments)/1000, "thousand", r.S3.List, "(w / 512 · retention + segments · 1200) / 1000 · month / 86400")
 }
@@ -150,12 +147,11 @@ func (l *load) addBucket(b *Bill, s *shape, objects string) {
 // addJournal adds the requests for the control plane's log in the bucket.
 func (l *load) addJournal(b *Bill, s *shape) {
 	r, thousands := l.r, l.seconds/1000
+	puts, standbys := min(s.commits, 1/journalPart), max(l.p.Isthmus.ControlNodes-1, 0)
+	b.add(Requests, "PUT of the control plane", puts*thousands, "thousand", r.S3.Put, "min(commits, 1 / 0.07) · month")
 	if !l.Diskless {
-		b.add(Requests, "PUT of the control plane", min(s.commits, 1/journalPart)*thousands, "thousand", r.S3.Put, "min(commits, 1 / 0.8) · month")
 		return
 	}
-	puts, standbys := min(s.commits, 1/disklessPart), max(l.p.Isthmus.ControlNodes-1, 0)
-	b.add(Requests, "PUT of the control plane", puts*thousands, "thousand", r.S3.Put, "min(commits, 1 / 0.07) · month")
 	b.add(Requests, "GET of the control plane", standbys*puts*thousands, "thousand", r.S3.Get, "(control_nodes − 1) · min(commits, 1 / 0.07) · month")
 	b.add(Requests, "LIST of the control plane", (leaderLists+standbys*min(s.commits, 1))*thousands, "thousand", r.S3.List,
 		"(0.25 + (control_nodes − 1) · min(commits, 1)) · month")

@@ -1,6 +1,8 @@
 package cost
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/internal/meter"
@@ -165,6 +167,7 @@ func Measure(from, until time.Time, uses []Use, kept []Kept, where Where, like W
 		return nil, err
 	}
 	bill := l.isthmus()
+	bill.Lines = slices.DeleteFunc(bill.Lines, func(x Line) bool { return strings.HasSuffix(x.Name, " of the control plane") }) // not measured
 	a := func(figure string, measured, model float64) {
 		m.Beside = append(m.Beside, Beside{figure, measured, model})
 	}

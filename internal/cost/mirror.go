@@ -11,7 +11,6 @@ func (l *load) mirror(where string, price float64) Bill {
 	// The mirror's agents read each object once. The readers' requests are in the cluster's bill, whichever bucket gets them.
 	// They never relay, like agents that each have a zone to themselves.
 	w.Flush, w.Agents, w.Zones, w.ReadZones = mirroring.DefaultFreshness, int(agents), int(agents), 1
-	w.Diskless = false // the cluster's bill has the standbys, and the log that both share
 	copied.Workload, copied.rd = &w, l.w
 	s := copied.shape()
 	var bucket Bill
