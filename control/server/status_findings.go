@@ -38,6 +38,7 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 	expiredCertificates, dueCertificates := s.certificateWarnings(st, control.Rights{Admin: true}, visited)
 	return []findings{
 		{"journal", true, s.journalWarnings()},
+		{"suspended", true, st.SuspensionWarnings()},
 		{"silent_node", true, append(silent, s.nodeBucketWarnings()...)},
 		{"relayed_agents", false, s.relays.warnings()},
 		{"secrets_key", true, s.keyProblems(st)},

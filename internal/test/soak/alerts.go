@@ -47,6 +47,7 @@ func expectations() map[string]expectedAlerts {
 		"freeze control":    {list(processDown, nodeSilent), list(noLeader, cutOff)},
 		"disk full":         {may: oneNode},
 		"all control nodes": {list(noLeader), allNodes},
+		"disks lost":        {may: allNodes},
 		"clocks ahead":      {list(clock), allNodes},
 		"clocks behind":     {may: allNodes},
 		"bucket busy":       {list(throttles), badBucket},
