@@ -24,7 +24,7 @@ func waitsCases() []Case {
 	only := []System{Isthmus}
 	return []Case{
 		{"waits-light", "four records a second at random times, in the cluster of latency-example", only, waits(example(), atRandom)},
-		{"waits-burst", "40 records after a pause, each sent when the last is acknowledged, with three control nodes with disks", only, waits(exampleWithDisks(), oneByOne)},
+		{"waits-burst", "40 records after a pause, each sent when the last is acknowledged, with three control nodes with disks", only, waits(exampleWithDisks("sync"), oneByOne)},
 		{"waits-transaction", "transactions of librdkafka with a record for each of 24 partitions, in the cluster of latency-example",
 			only, waitsInTransactions},
 	}
