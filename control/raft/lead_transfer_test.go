@@ -17,3 +17,17 @@ func TestTransferEndsAfterAnAttemptWithoutError(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+type failedChange struct {
+	hraft.IndexFuture
+	err error
+}
+
+func (f failedChange) Error() error { return f.err }
+
+// TestChangeOfMembersDuringATransferIsRetried: a leader hands over by itself, and any other error would end a node that joins just then.
+func TestChangeOfMembersDuringATransferIsRetried(t *testing.T) {
+	if err := (&Node{}).change(failedChange{err: hraft.ErrLeadershipTransferInProgress}); !errors.Is(err, ErrNotLeader) {
+		t.Errorf("got %v, want %v", err, ErrNotLeader)
+	}
+}

@@ -239,7 +239,8 @@ func (n *Node) saveIdentity(change func(*Identity)) error {
 // change waits until a membership change is committed.
 func (n *Node) change(f hraft.IndexFuture) error {
 	err := n.await(f)
-	if errors.Is(err, hraft.ErrNotLeader) || errors.Is(err, hraft.ErrLeadershipLost) || errors.Is(err, hraft.ErrEnqueueTimeout) {
+	if errors.Is(err, hraft.ErrNotLeader) || errors.Is(err, hraft.ErrLeadershipLost) || errors.Is(err, hraft.ErrEnqueueTimeout) ||
+		errors.Is(err, hraft.ErrLeadershipTransferInProgress) {
 		return ErrNotLeader // the caller asks the next leader, which knows the outcome
 	}
 	return err

@@ -66,7 +66,7 @@ func toStatus(err error) (*status.Status, metadata.MD) {
 	case errors.Is(err, errSuspended):
 		refused.Set(controlpb.SuspendedTrailer, "1")
 		return status.New(codes.Unavailable, err.Error()), refused
-	case errors.Is(err, errAway):
+	case errors.Is(err, errAway), errors.Is(err, raft.ErrBucketAway):
 		return status.New(codes.Unavailable, err.Error()), refused
 	case errors.Is(err, errUnproven), errors.Is(err, authority.ErrNonce):
 		return status.New(codes.Unauthenticated, err.Error()), refused

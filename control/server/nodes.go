@@ -27,7 +27,7 @@ func (s *service) Join(ctx context.Context, r *controlpb.JoinRequest) (*controlp
 		}
 		return nil, err
 	}
-	p := raft.Applicant{Peer: raft.Peer{ID: r.GetNode(), Address: r.GetAddress()}, Rules: r.GetRules()}
+	p := raft.Applicant{Peer: raft.Peer{ID: r.GetNode(), Address: r.GetAddress()}, Secret: r.GetSecret(), Rules: r.GetRules()}
 	if _, err := raft.ParsePeers([]string{p.String()}); err != nil {
 		return nil, fmt.Errorf("%w: %w", errInvalid, err)
 	}
