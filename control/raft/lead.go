@@ -142,7 +142,7 @@ func (n *Node) takeOver(ctx context.Context, term uint64) error {
 	n.entered = true
 	n.setWaiting("waiting for a second clock")
 	frozen := n.startClock(ctx)
-	n.setWaiting("waiting for the first entry of the term")
+	n.setWaiting("waiting for the first entry of the term to reach a majority, and the journal in the bucket")
 	return n.elect(term, frozen)
 }
 

@@ -60,7 +60,7 @@ func (n *Node) explainTransfer(ctx context.Context, next hraft.Server, err error
 	return fmt.Errorf("hand over leadership to node %s: %w, and %s. The last attempt: %w", nodeOf(next.ID), context.Cause(ctx), goesOn, err)
 }
 
-// successor chooses the next leader among the voters that answer. After a failed attempt it chooses another one if it may.
+// successor chooses the next leader among the voters that answer and have the bucket. After a failed attempt it chooses another one if it may.
 func (n *Node) successor(to string, attempt int) (hraft.Server, error) {
 	servers, err := n.servers()
 	if err != nil {
@@ -75,12 +75,16 @@ func (n *Node) successor(to string, attempt int) (hraft.Server, error) {
 	case len(others) == 0:
 		return hraft.Server{}, fmt.Errorf("%w: there is no other voter %s", ErrRefused, to)
 	}
-	last := map[hraft.ServerID]uint64{} // 0 for a node without the bucket, which is the last choice
+	// A node without the bucket would win the election and then answer nothing, not even the reads that this one still serves.
+	first := others[0]
+	others = slices.DeleteFunc(others, func(s hraft.Server) bool { h, answers := n.lastHeard(s.ID); return answers && h.LacksBucket })
+	if len(others) == 0 {
+		return hraft.Server{}, fmt.Errorf("%w: node %s can't use the bucket, so node %s stays leader", ErrRefused, nodeOf(first.ID), n.identity.Node)
+	}
+	last := map[hraft.ServerID]uint64{}
 	for _, s := range others {
 		if h, answers := n.lastHeard(s.ID); answers {
-			if last[s.ID] = h.Last; h.LacksBucket {
-				last[s.ID] = 0
-			}
+			last[s.ID] = h.Last
 		}
 	}
 	if len(last) == 0 && attempt > 0 { // a node that has just started has not heard from the others yet

@@ -182,6 +182,28 @@ func TestLeaderStaysIfNoNodeCanWrite(t *testing.T) {
 	}
 }
 
+// TestNoTransferToANodeWithoutTheBucket: that node could not begin its term, so reads and status would stop too.
+func TestNoTransferToANodeWithoutTheBucket(t *testing.T) {
+	t.Parallel()
+	l := newLinked(t, true)
+	leader, others := l.leader(), l.others()
+	for _, b := range l.buckets {
+		b.cut()
+	}
+	l.stall(leader)
+	for _, id := range others {
+		eventually.Succeeds(t, "status names node "+id, func() error { return l.lacksBucket(leader, id, true) })
+	}
+	for _, to := range []string{"", others[1]} {
+		if _, err := l.dial(leader).TransferLeadership(t.Context(), to); err == nil || !strings.Contains(err.Error(), "can't use the bucket") {
+			t.Fatalf("a transfer to %q gets %v", to, err)
+		}
+	}
+	if _, err := l.dial(leader).Status(t.Context()); err != nil || !l.nodes[leader].Leads() {
+		t.Errorf("node %s no longer serves: %v", leader, err)
+	}
+}
+
 // TestLeaderThatNobodyCanCallMakesWay: raft is content, because the leader's own connections work. But agents have no way to it.
 func TestLeaderThatNobodyCanCallMakesWay(t *testing.T) {
 	t.Parallel()
