@@ -25,6 +25,8 @@ var rules = map[string][]rule{
 		{"revoke role {name} of group {name}", "revoked the role {1} of {2}", ""},
 		{"restore role {name} of group {name}", "ended the revocation of the role {1} of {2}", ""},
 		{"restore group {name}", "ended the revocation of {1}", ""},
+		{"resume group {name}", "let {1} in again after a restore", ""},
+		{"resume people", "let people in again after a restore", ""},
 		{"undo the revocation of group {name}", "undid the revocation of {1}", ""},
 		{"restore {noun} {name}", "restored the {1} {2} as Terraform names it", ""},
 		{"apply access file {word} issued at {time}", "applied the access file {1}, issued at {2}", ""},

@@ -30,6 +30,8 @@ func TestSentences(t *testing.T) {
 		{"change", "restore grant g", "restored the grant g as Terraform names it"},
 		{"change", "restore binding b", "restored the binding b as Terraform names it"},
 		{"change", "restore group lab", "ended the revocation of lab"},
+		{"change", "resume group lab", "let lab in again after a restore"},
+		{"change", "resume people", "let people in again after a restore"},
 		{"change", "restore role fetch of group lab", "ended the revocation of the role fetch of lab"},
 		{"change", "request 7 is approved with grant g: group lab may fetch topic orders of share s until 2027-01-01T00:00:00Z: fine",
 			"approved lab to read orders in the share s until 1 January 2027 00:00 UTC (request 7, grant g): “fine”"},
@@ -186,7 +188,7 @@ func TestRealEventsHaveSentences(t *testing.T) {
 
 // TestNewEventsGetRules notices an event that TestRealEventsHaveSentences doesn't cause.
 func TestNewEventsGetRules(t *testing.T) {
-	const known = 95
+	const known = 97
 	records := regexp.MustCompile(`&controlpb\.AuditEvent\{|\.(recordChange|recordTopic|recordMirror|TopicEvent|auditSignOn)\(|\bc\.record\("`)
 	places := (&controlpb.WallChange{}).ProtoReflect().Descriptor().Fields().Len()
 	err := filepath.WalkDir(controlFolder, func(path string, _ fs.DirEntry, err error) error {

@@ -17,6 +17,7 @@ var Completions = cli.Completions{
 	Arguments: map[string]cobra.CompletionFunc{
 		"FILE":         cli.AnyFile,
 		"FILE|URL":     cli.AnyFile,
+		"GROUP":        cli.Asked(suspendedGroups),
 		"ID=HOST:PORT": cli.Freely,
 		"SESSION":      cli.Asked(sessions),
 		"SHARE":        cli.Asked(cli.ShareNames),
@@ -68,6 +69,11 @@ var controlNodes = inStatus(func(s client.Status) (ids []string) {
 	}
 	return ids
 })
+
+var suspendedGroups = cli.NamesOf{Control: func(ctx context.Context, o *cli.Operator) ([]string, error) {
+	w, err := o.Client.AccessConfig(ctx)
+	return w.Suspension.GetGroups(), err
+}}
 
 var sessions = inStatus(func(s client.Status) (ids []string) {
 	for _, a := range s.Agents {
