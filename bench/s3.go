@@ -73,6 +73,7 @@ func (s *s3Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		fmt.Fprintln(os.Stderr, r.Method, r.URL, err)
 	}
+	w.Header().Set("X-Amz-Request-Id", "bench") // without it, the store confirms a 404 with a second request
 	http.Error(w, "<Error><Code>"+code+"</Code></Error>", status)
 }
 

@@ -27,6 +27,7 @@ type answer struct {
 	status          int
 	reason, message string // may be empty
 	date            string // the header
+	foreign         bool   // nothing shows that the store has sent it, and not a proxy
 }
 
 func (a *answer) Error() string {
@@ -42,7 +43,7 @@ func (a *answer) Error() string {
 
 // readAnswer reads the reason of an error. It is JSON, or plain text if an object was asked for.
 func readAnswer(response *http.Response) *answer {
-	a := &answer{status: response.StatusCode, date: response.Header.Get("Date")}
+	a := &answer{status: response.StatusCode, date: response.Header.Get("Date"), foreign: true}
 	body, err := io.ReadAll(io.LimitReader(response.Body, 64<<10))
 	if err != nil {
 		return a // the status is enough
@@ -59,8 +60,10 @@ func readAnswer(response *http.Response) *answer {
 		if len(detail.Error.Errors) > 0 {
 			a.reason = detail.Error.Errors[0].Reason
 		}
+		a.foreign = a.reason == "" && a.message == ""
 	case len(body) <= 300 && !strings.HasPrefix(strings.TrimSpace(string(body)), "<"):
 		a.message = strings.TrimSpace(string(body))
+		a.foreign = !strings.HasPrefix(a.message, "No such object")
 	}
 	return a
 }
@@ -116,7 +119,7 @@ func (r request) answered(a *answer) (try string, class error) {
 		if r.Op == "put" || r.Op == "multipart" || r.Op == "list" || strings.Contains(a.message, "bucket does not exist") {
 			return tryBucket, objstore.ErrNoBucket
 		}
-		if a.reason == "" && a.message == "" { // the page of a proxy
+		if a.foreign {
 			return tryConnect, objstore.ErrUnavailable
 		}
 		return "", objstore.ErrNotFound

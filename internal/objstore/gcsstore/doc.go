@@ -14,7 +14,7 @@
 // Error classes by status:
 //
 //	412       ErrExists
-//	404       ErrNotFound or ErrNoBucket. ErrUnavailable if the answer has neither a reason nor a message
+//	404       ErrNotFound or ErrNoBucket. ErrUnavailable unless it is an error of the JSON API, or says "No such object"
 //	401, 403  ErrDenied, with ErrPermission if the server names a permission. ErrExists for a put that lacks the permission to
 //	          delete, which only replacing an object needs
 //	429       ErrThrottled, and 403 if the reason is a rate limit. Also for a second write of a key within a second

@@ -147,6 +147,24 @@ func TestAnswersAreClassified(t *testing.T) {
 	}
 }
 
+// TestMissingObjects: the service names the object in plain text. An emulator doesn't, so its metadata decide.
+func TestMissingObjects(t *testing.T) {
+	for text, want := range map[string]int32{"No such object: bucket/k": 1, "Not Found": 2} {
+		var requests atomic.Int32
+		s := serve(t, func(w http.ResponseWriter, r *http.Request) {
+			requests.Add(1)
+			if r.URL.Query().Get("alt") == "media" {
+				http.Error(w, text, http.StatusNotFound)
+			} else {
+				http.Error(w, `{"error":{"code":404,"message":"Not Found"}}`, http.StatusNotFound)
+			}
+		})
+		if _, err := s.GetRange(t.Context(), "k", 0, 5); !errors.Is(err, objstore.ErrNotFound) || requests.Load() != want {
+			t.Errorf("%s: got %v after %d requests, want %d", text, err, requests.Load(), want)
+		}
+	}
+}
+
 // TestWholeObjectsAreChecked against the checksum that the service sends.
 func TestWholeObjectsAreChecked(t *testing.T) {
 	sum := "crc32c=AAAAAA==,md5=x"

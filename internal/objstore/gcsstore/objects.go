@@ -104,7 +104,7 @@ func (s *Store) get(ctx context.Context, r request, key string, position, length
 	}
 	response, err := s.send(ctx, r.Request, c)
 	if err != nil {
-		return nil, r.failed(ctx, err)
+		return nil, r.failed(ctx, s.confirm(ctx, r, key, err))
 	}
 	defer response.Body.Close() // an error would add no information
 	n, err := remote.Answered(response.Header.Get("Content-Range"), response.ContentLength, position, length)
@@ -121,6 +121,21 @@ func (s *Store) get(ctx context.Context, r request, key string, position, length
 		}
 	}
 	return b, nil
+}
+
+// confirm replaces the doubtful 404 of a download by the 404 for the object's metadata, which is JSON. Emulators answer a download with the
+// same few words as proxies do.
+func (s *Store) confirm(ctx context.Context, r request, key string, err error) error {
+	var a *answer
+	if !errors.As(err, &a) || a.status != http.StatusNotFound || !a.foreign {
+		return err
+	}
+	response, again := s.send(ctx, r.Request, call{method: http.MethodGet, url: s.objectURL(key) + "?fields=" + objectFields})
+	if again != nil {
+		return again
+	}
+	_ = response.Body.Close() // the object is there, and nothing else is needed
+	return err
 }
 
 // checkSum compares a whole object with its checksum, if the response has one.

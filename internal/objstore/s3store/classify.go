@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
-	"slices"
 	"strings"
 
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
@@ -36,8 +35,8 @@ func (r *request) failed(ctx context.Context, err error) error {
 	}
 	e := &objstore.Error{Op: r.Op, Name: r.Name, Cause: remote.Plain(shorten(err, api, response))}
 	e.Try, e.Class = r.answered(code(api), status(response))
-	// The answer to a HEAD has no code, so the SDK uses the name of the status.
-	e.Explained = errors.Is(e.Class, objstore.ErrDenied) && !slices.Contains([]string{"AccessDenied", "Forbidden"}, code(api))
+	// The answer to a HEAD has no code. Any other without AccessDenied may be that of a proxy.
+	e.Explained = errors.Is(e.Class, objstore.ErrDenied) && code(api) != "AccessDenied" && r.Op != "head"
 	switch {
 	case e.Try == tryKey:
 		e.Cause = fmt.Errorf("%w: %w", objstore.ErrKey, e.Cause)
@@ -160,7 +159,7 @@ func (r *request) byStatus(status int) (try string, class error) {
 		return "", objstore.ErrUnavailable
 	case http.StatusNotFound:
 		switch {
-		case r.Op == "head": // its answer can't have a code
+		case r.Op == "head": // its answer can't have a code, so Head checks who has sent it
 			return "", objstore.ErrNotFound
 		case r.Op == "get": // without NoSuchKey, the answer may be that of a proxy which has lost its server
 			return tryConnect, objstore.ErrUnavailable

@@ -405,6 +405,7 @@ func TestCompleteWithAnErrorInside(t *testing.T) {
 	s := serve(t, false, func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Method == http.MethodHead:
+			w.Header().Set("X-Amz-Request-Id", "1")
 			w.WriteHeader(http.StatusNotFound)
 		case r.URL.Query().Has("uploads"):
 			_, _ = io.WriteString(w, `<InitiateMultipartUploadResult><UploadId>u1</UploadId></InitiateMultipartUploadResult>`)
@@ -424,6 +425,31 @@ func TestCompleteWithAnErrorInside(t *testing.T) {
 	mustSay(t, u.Complete(t.Context()), objstore.ErrUnknownOutcome, "InternalError")
 }
 
+// TestHeadWithoutARequestID: such a 404 counts only if a GET confirms it.
+func TestHeadWithoutARequestID(t *testing.T) {
+	for name, c := range map[string]struct {
+		id       string
+		statuses []int
+		want     error
+	}{
+		"with an id":        {"1", []int{404}, objstore.ErrNotFound},
+		"missing":           {"", []int{404, 404}, objstore.ErrNotFound},
+		"stored in between": {"", []int{404, 416, 200}, nil},
+		"no route for HEAD": {"", []int{404, 416, 404}, objstore.ErrUnavailable},
+	} {
+		var requests atomic.Int32
+		s := serve(t, false, func(w http.ResponseWriter, _ *http.Request) {
+			status := c.statuses[min(int(requests.Add(1)), len(c.statuses))-1]
+			w.Header().Set("X-Amz-Request-Id", c.id)
+			w.WriteHeader(status)
+			_, _ = io.WriteString(w, errorBody(map[int]string{404: "NoSuchKey", 416: "InvalidRange"}[status]))
+		})
+		if _, err := s.Head(t.Context(), "k"); !errors.Is(err, c.want) || int(requests.Load()) != len(c.statuses) {
+			t.Errorf("%s: got %v after %d requests", name, err, requests.Load())
+		}
+	}
+}
+
 // TestHeadLearnsTheServersClock: its answer has no error code that names the clock, as those of other requests have.
 func TestHeadLearnsTheServersClock(t *testing.T) {
 	s := serve(t, false, func(w http.ResponseWriter, r *http.Request) {
@@ -433,6 +459,7 @@ func TestHeadLearnsTheServersClock(t *testing.T) {
 			w.WriteHeader(http.StatusForbidden)
 			return
 		}
+		w.Header().Set("X-Amz-Request-Id", "1")
 		w.WriteHeader(http.StatusNotFound)
 	})
 	_, err := s.Head(t.Context(), "k")

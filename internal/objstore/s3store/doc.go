@@ -17,8 +17,8 @@
 //
 //	412       ErrExists
 //	409       ErrUnavailable with ErrConflict: another write was in progress, retry
-//	404       ErrNotFound or ErrNoBucket. The response to a HEAD has no error code, so Head returns ErrNotFound for both.
-//	          A GET without either code is ErrUnavailable
+//	404       ErrNotFound or ErrNoBucket. The response to a HEAD has no error code, so Head returns ErrNotFound for both
+//	          if it has a request id, and otherwise asks with a GET. A GET without either code is ErrUnavailable
 //	401, 403  ErrDenied
 //	429, 503  ErrThrottled
 //	501       ErrInvalid with errors.ErrUnsupported

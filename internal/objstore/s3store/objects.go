@@ -70,22 +70,40 @@ func encodeSum(crc uint32) string {
 	return base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32(nil, crc))
 }
 
-// Head implements objstore.Store.
+// Head implements objstore.Store. A 404 has no code here, so only a request id shows that it is the store's, and not that of a proxy.
+// Some stores send none. Then a GET decides.
 func (s *Store) Head(ctx context.Context, key string) (objstore.Info, error) {
 	if err := objstore.Check(ctx, "head", key); err != nil {
 		return objstore.Info{}, err
 	}
+	info, doubtful, err := s.info(ctx, key)
+	if !doubtful {
+		return info, err
+	}
+	if _, err := s.get(ctx, key, 0, 1); err != nil && !errors.Is(err, objstore.ErrShort) {
+		return objstore.Info{}, err
+	}
+	if info, doubtful, err = s.info(ctx, key); doubtful { // the object may have been stored after the first HEAD
+		cause := errors.New("status 404, although a GET has found the object")
+		return objstore.Info{}, &objstore.Error{Op: "head", Name: key, Class: objstore.ErrUnavailable, Cause: cause, Try: tryConnect}
+	}
+	return info, err
+}
+
+// info sends a HEAD. doubtful means that the answer is a 404 without a request id.
+func (s *Store) info(ctx context.Context, key string) (info objstore.Info, doubtful bool, err error) {
 	r, ctx, cancel := s.begin(ctx, "head", key, false)
 	defer cancel()
 	var out *s3.HeadObjectOutput
-	err := r.do(ctx, func(ctx context.Context) (err error) {
+	err = r.do(ctx, func(ctx context.Context) (err error) {
 		out, err = s.head(ctx, key)
 		return err
 	})
 	if err != nil {
-		return objstore.Info{}, r.failed(ctx, err)
+		response, _ := parts(err)
+		return objstore.Info{}, status(response) == http.StatusNotFound && response.ServiceRequestID() == "", r.failed(ctx, err)
 	}
-	return objstore.Info{Key: key, Size: aws.ToInt64(out.ContentLength), Modified: aws.ToTime(out.LastModified)}, nil
+	return objstore.Info{Key: key, Size: aws.ToInt64(out.ContentLength), Modified: aws.ToTime(out.LastModified)}, false, nil
 }
 
 func (s *Store) head(ctx context.Context, key string) (*s3.HeadObjectOutput, error) {

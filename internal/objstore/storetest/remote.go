@@ -28,7 +28,7 @@ type Opener func(t *testing.T, endpoint string, timeout time.Duration) objstore.
 func RunRemote(t *testing.T, open Opener) {
 	for name, run := range map[string]func(*testing.T, Opener){
 		"throttled": throttled, "broken reads": brokenReads, "lost answer": lostAnswer, "cancelled": cancelledWhileSent,
-		"slow": slow, "no server": noServer, "early answer": earlyAnswer, "wrong clock": wrongClock,
+		"slow": slow, "no server": noServer, "early answer": earlyAnswer, "wrong clock": wrongClock, "proxy": proxy,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, open) })
 	}
@@ -69,6 +69,29 @@ func wrongClock(t *testing.T, open Opener) {
 			if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, "clock") != (want != "") {
 				t.Errorf("the server's clock is %s ahead: %v", ahead, err)
 			}
+		}
+	}
+}
+
+// proxy: a proxy that has lost its server, or refuses a request, says nothing about the object.
+func proxy(t *testing.T, open Opener) {
+	for _, page := range []string{"", "404 page not found", "Not Found", "<html><body>Sorry</body></html>", `{"message":"no route"}`} {
+		var status atomic.Int64
+		s := open(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(int(status.Load()))
+			_, _ = io.WriteString(w, page)
+		}), time.Minute)
+		status.Store(http.StatusNotFound)
+		_, get := s.GetRange(t.Context(), "k", 0, 5)
+		_, head := s.Head(t.Context(), "k")
+		for call, err := range map[string]error{"get": get, "head": head, "delete": s.Delete(t.Context(), "k")} {
+			if err == nil || errors.Is(err, objstore.ErrNotFound) {
+				t.Errorf("%s with status 404 and %q: got error %v", call, page, err)
+			}
+		}
+		status.Store(http.StatusForbidden)
+		if _, err := s.GetRange(t.Context(), "k", 0, 5); !objstore.Explained(err) {
+			t.Errorf("status 403 with %q may count as a missing object: %v", page, err)
 		}
 	}
 }
