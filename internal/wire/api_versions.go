@@ -43,7 +43,7 @@ func (s *Server) serveApiVersions(_ context.Context, r *Request, reply func(Repl
 			reply(Reply{Body: resp})
 			return
 		}
-		r.Conn.setSoftware(req.ClientSoftwareName, req.ClientSoftwareVersion)
+		r.Conn.setSoftware(req.ClientSoftwareName, req.ClientSoftwareVersion, r.ClientID)
 	}
 	o := s.offer()
 	resp.ApiKeys, resp.FinalizedFeaturesEpoch = o.versions, featuresEpoch(o.features)

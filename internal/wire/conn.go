@@ -43,6 +43,7 @@ type Conn struct {
 	askedInVersion0 atomic.Bool
 
 	mu       sync.Mutex // guards the fields below
+	clientID string
 	software [2]string
 	values   map[any]any
 	muted    time.Time // the reader reads nothing until then, because a quota is exceeded
@@ -87,13 +88,20 @@ func (c *Conn) Software() (name, version string) {
 	return c.software[0], c.software[1]
 }
 
+// ClientID is the id that the client sent with its Software.
+func (c *Conn) ClientID() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.clientID
+}
+
 // AskedInVersion0 reports whether the client has sent version 0 of ApiVersions. That tells apart some libraries that send no name.
 func (c *Conn) AskedInVersion0() bool { return c.askedInVersion0.Load() }
 
-func (c *Conn) setSoftware(name, version string) {
+func (c *Conn) setSoftware(name, version, clientID string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.software = [2]string{name, version}
+	c.software, c.clientID = [2]string{name, version}, clientID
 }
 
 // Value is the value stored under key, or nil. As with context.WithValue, a key has a type of the package that uses

@@ -110,10 +110,11 @@ func (s *Server) wakeJobs(server *wire.Server) {
 		return
 	}
 	for _, conn := range server.Open() {
-		software, _ := conn.Software()
+		from := Sender{Host: conn.RemoteHost(), Principal: conn.Principal(), ClientID: conn.ClientID()}
+		from.Software, from.Version = conn.Software()
 		c, busy := s.stateOf(conn), conn.Busy()
 		s.mu.Lock()
-		wake := c.Wake(s.now(), conn.RemoteHost(), slowproducer.LibraryOf(software), busy)
+		wake := c.Wake(s.now(), from, busy)
 		s.mu.Unlock()
 		if wake {
 			conn.Retire()

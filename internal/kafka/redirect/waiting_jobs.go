@@ -32,7 +32,10 @@ type job struct {
 	used     bool          // it has had a request that a waiting client doesn't send, or it was closed
 }
 
-// wake is the time in which a host replaces connections that the agent has closed.
+// Sender is what the handshakes of a connection show of its client. A host alone can be many clients, or a NAT or a load balancer.
+type Sender struct{ Host, Principal, ClientID, Software, Version string }
+
+// wake is the time in which a sender replaces connections that the agent has closed.
 type wake struct {
 	from, to time.Duration
 	patience time.Duration // of the last of those
@@ -40,8 +43,8 @@ type wake struct {
 
 // wakes is what an agent knows of the connections that it has closed, or will close.
 type wakes struct {
-	woken  map[string]wake // by host
-	wakeAt time.Duration   // when Wake must be called for all connections; 0: never
+	woken  map[Sender]wake
+	wakeAt time.Duration // when Wake must be called for all connections; 0: never
 }
 
 func (c *Conn) noteJob(now time.Duration, key kmsg.Key) {
@@ -71,9 +74,9 @@ func (a *Agent) BeginWaking(now time.Duration) bool {
 		return false
 	}
 	a.wakeAt = 0
-	for host, w := range a.woken {
+	for sender, w := range a.woken {
 		if now > w.to+reconnectWithin {
-			delete(a.woken, host)
+			delete(a.woken, sender)
 		} else {
 			a.wakeBy(now + reconnectWithin/2)
 		}
@@ -81,16 +84,16 @@ func (a *Agent) BeginWaking(now time.Duration) bool {
 	return true
 }
 
-// Wake reports whether the connection must be retired now, because its client may be waiting for a coordinator. It does so once. host and
-// library are the client's, and busy means that a request has no answer yet.
+// Wake reports whether the connection must be retired now, because its client may be waiting for a coordinator. It does so once.
+// busy means that a request has no answer yet.
 //
 // One closing may not be enough: another agent can leave while the client looks for the coordinator. The new connection of a client that
-// still waits has no request that identifies it. So the unused ones that its host opens meanwhile are closed too, each time twice as late.
-func (c *Conn) Wake(now time.Duration, host string, library slowproducer.Library, busy bool) bool {
+// still waits has no request that identifies it. So the unused ones that its sender opens meanwhile are closed too, each time twice as late.
+func (c *Conn) Wake(now time.Duration, sender Sender, busy bool) bool {
 	a := c.agent
-	last, woken := a.woken[host]
+	last, woken := a.woken[sender]
 	replaces := woken && last.from <= c.opened && c.opened <= last.to
-	if replaces && !c.used && c.patience == 0 && library == slowproducer.Librdkafka {
+	if replaces && !c.used && c.patience == 0 {
 		c.patience, c.silent = 2*last.patience, c.opened
 	}
 	if c.patience == 0 {
@@ -104,20 +107,20 @@ func (c *Conn) Wake(now time.Duration, host string, library slowproducer.Library
 		return false
 	}
 	if c.patience < lastWakeAfter {
-		a.expectReplacement(now, host, c.patience)
+		a.expectReplacement(now, sender, c.patience)
 	}
 	c.job = job{used: true}
 	return true
 }
 
-func (w *wakes) expectReplacement(now time.Duration, host string, patience time.Duration) {
+func (w *wakes) expectReplacement(now time.Duration, sender Sender, patience time.Duration) {
 	if w.woken == nil {
-		w.woken = map[string]wake{}
+		w.woken = map[Sender]wake{}
 	}
 	from := now
-	if last, ok := w.woken[host]; ok { // a host can have many jobs
+	if last, ok := w.woken[sender]; ok { // many jobs can look alike
 		from = last.from
 	}
-	w.woken[host] = wake{from, now + reconnectWithin, patience}
+	w.woken[sender] = wake{from, now + reconnectWithin, patience}
 	w.wakeBy(now + reconnectWithin/2)
 }

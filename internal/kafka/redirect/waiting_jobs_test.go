@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,32 +19,31 @@ import (
 	"github.com/isthmusdata/isthmus/internal/wire/wiretest"
 )
 
-func (r *rig) wokenAfter(want time.Duration, c *Conn, host string, library slowproducer.Library) {
+func (r *rig) wokenAfter(want time.Duration, c *Conn, host string) {
 	r.Helper()
-	r.takes(want, "woken", func() bool { return c.Wake(r.now, host, library, false) })
+	r.takes(want, "woken", func() bool { return c.Wake(r.now, Sender{Host: host}, false) })
 }
 
 func TestOnlyAJobThatMayWaitIsWoken(t *testing.T) {
 	const rdkafka, offsets = slowproducer.Librdkafka, kmsg.AddOffsetsToTxn
 	r := newRig(t, direct)
-	r.wokenAfter(calmWakeAfter-second, r.connect(rdkafka, offsets), "a", rdkafka)
+	r.wokenAfter(calmWakeAfter-second, r.connect(rdkafka, offsets), "a")
 	r.change(2, time.Minute)
-	r.wokenAfter(never, r.connect(rdkafka, offsets, kmsg.EndTxn), "a", rdkafka)
-	r.wokenAfter(never, r.connect(slowproducer.Java, offsets), "a", slowproducer.Java)
+	r.wokenAfter(never, r.connect(rdkafka, offsets, kmsg.EndTxn), "a")
+	r.wokenAfter(never, r.connect(slowproducer.Java, offsets), "a")
 	c := r.connect(rdkafka, offsets, kmsg.AddPartitionsToTxn, kmsg.Metadata)
-	if r.now += time.Minute; c.Wake(r.now, "a", rdkafka, true) {
+	if r.now += time.Minute; c.Wake(r.now, Sender{Host: "a"}, true) {
 		t.Error("a client is woken that waits for an answer")
 	}
-	r.wokenAfter(wakeAfter, c, "a", rdkafka)
+	r.wokenAfter(wakeAfter, c, "a")
 
-	own, other, java := r.agent.Open(r.now, ""), r.agent.Open(r.now, ""), r.agent.Open(r.now, "")
+	own, other := r.agent.Open(r.now, ""), r.agent.Open(r.now, "")
 	moved := r.connect(rdkafka, kmsg.EndTxn)
-	r.wokenAfter(never, c, "a", rdkafka)
-	r.wokenAfter(never, moved, "a", rdkafka)
-	r.wokenAfter(never, other, "b", rdkafka)
-	r.wokenAfter(never, java, "a", slowproducer.Java)
-	r.wokenAfter(never, r.agent.Open(r.now, ""), "a", rdkafka)
-	r.wokenAfter(0, own, "a", rdkafka)
+	r.wokenAfter(never, c, "a")
+	r.wokenAfter(never, moved, "a")
+	r.wokenAfter(never, other, "b")
+	r.wokenAfter(never, r.agent.Open(r.now, ""), "a")
+	r.wokenAfter(0, own, "a")
 }
 
 // A job that sends nothing after AddOffsetsToTxn loses its connection, and then the next ones, though the group is calm.
@@ -69,7 +69,7 @@ func TestAWaitingJobIsWokenAgainAndAgain(t *testing.T) {
 			}
 			for ; ; requests = requests[:1] {
 				conn, opened := pipes.Dial(), time.Now()
-				if exchange(conn, requests) != nil {
+				if exchange(conn, "job", requests) != nil {
 					close(closed)
 					return
 				}
@@ -78,9 +78,29 @@ func TestAWaitingJobIsWokenAgainAndAgain(t *testing.T) {
 				closed <- time.Since(opened).Round(second)
 			}
 		}()
+		// Other clients of the same host connect while the job replaces its connection, and are idle.
+		var others atomic.Int32
+		for _, o := range []struct{ id, software, version string }{
+			{"other", "librdkafka", "2.16.0"}, {"job", "confluent-kafka-go", "2.16.0"}, {"job", "librdkafka", "2.0.2"},
+		} {
+			time.AfterFunc(3*second, func() {
+				conn := pipes.Dial()
+				hello := &kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: o.software, ClientSoftwareVersion: o.version}
+				if err := exchange(conn, o.id, []kmsg.Request{hello}); err != nil {
+					t.Error(err)
+				}
+				others.Add(1)
+				_, _ = io.Copy(io.Discard, conn)
+				others.Add(-1)
+				_ = conn.Close()
+			})
+		}
 		for range 1200 {
 			time.Sleep(100 * time.Millisecond)
 			s.Sweep(server)
+		}
+		if n := others.Load(); n != 3 {
+			t.Errorf("%d of 3 other clients have kept their connections", n)
 		}
 		server.Close()
 		if err := <-served; !errors.Is(err, wire.ErrStopped) {
@@ -99,9 +119,9 @@ func TestAWaitingJobIsWokenAgainAndAgain(t *testing.T) {
 	})
 }
 
-func exchange(conn io.ReadWriter, requests []kmsg.Request) error {
+func exchange(conn io.ReadWriter, clientID string, requests []kmsg.Request) error {
 	for _, req := range requests {
-		if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, req, 1)); err != nil {
+		if _, err := conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID(clientID)).AppendRequest(nil, req, 1)); err != nil {
 			return err
 		}
 		var size uint32
