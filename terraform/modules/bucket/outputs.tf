@@ -46,7 +46,7 @@ output "role_arns" {
     error_message = "jobs_group is also one of groups: choose another name, or leave it out and give that group the role jobs."
   }
   precondition {
-    condition     = length(local.shares) == 0 || anytrue([for g in local.groups : contains(g.roles, "jobs")])
+    condition     = length(var.groups) == 0 || anytrue([for g in local.groups : contains(g.roles, "jobs")])
     error_message = "No group has the role jobs, so no record would ever be deleted from the bucket: set jobs_group, and run its agents."
   }
   precondition {

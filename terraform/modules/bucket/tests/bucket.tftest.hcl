@@ -420,6 +420,16 @@ run "no_workers" {
   expect_failures = [output.role_arns]
 }
 
+run "no_workers_for_later_shares" {
+  command = plan
+  variables {
+    later_shares = true
+    groups       = { prod = { account_id = "222222222222", source_role_arns = ["arn:aws:iam::222222222222:role/prod"], roles = ["produce"], shares = [] } }
+  }
+
+  expect_failures = [output.role_arns]
+}
+
 run "key_of_no_share" {
   command = plan
   variables {
