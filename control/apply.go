@@ -120,6 +120,9 @@ func (s *State) Apply(c *controlpb.Command) Result {
 // operator has confirmed the new time, expiry is frozen at that earlier time. Only ConfirmClock ends a freeze; a new term does not.
 func (s *State) elect(c *controlpb.ElectCommand, before int64) {
 	s.clock.Term = max(s.clock.Term, c.GetTerm())
+	if before > s.clock.ElectedAt { // otherwise the last leader may never have served
+		s.servedUntil = before
+	}
 	s.clock.ElectedAt = s.clock.StateTime
 	s.transactions.skipOutage(s.clock.StateTime-before, s.gen)
 	if c.GetFrozen() && !s.clock.Frozen {

@@ -17,6 +17,7 @@ var derived = map[string][]string{
 	"State": {
 		"gen",                // counts snapshots
 		"rows", "prefetched", // no data
+		"servedUntil", // only for the node that has applied an election
 		"versions", "schedule", "names", "access", "readerOfAccess", "budgets", "sessions", "meter", "topics", "deleted", "index", "tasks", "garbage", "erasure",
 		"producers", "issuer", "transactions", "groups", "shareGroups", "mirrors",
 	},

@@ -39,6 +39,9 @@ type State struct {
 	rows       []segment.Row // commit.go
 	prefetched uint64        // commit_prefetch.go
 
+	// The state time before the last elections in a row. It is no replicated data: only a leader needs it, which has applied its election.
+	servedUntil int64 // apply.go
+
 	// Access control and the audit. access_lookups.go and access_effects.go connect them with the rest of the state.
 	access          *access.State
 	*readerOfAccess // embeds the read-only methods of the field access
@@ -139,3 +142,7 @@ func (s *State) Term() uint64 { return s.clock.Term }
 
 // ElectedAt returns the state time at which the leader's term began.
 func (s *State) ElectedAt() int64 { return s.clock.ElectedAt }
+
+// Outage returns for how many milliseconds the log had nothing but elections before the leader's term. That includes time in which the
+// cluster was idle. No command's result may depend on it.
+func (s *State) Outage() int64 { return s.clock.ElectedAt - s.servedUntil }

@@ -77,7 +77,7 @@ func (m *Machine) Restore(now int64, term uint64, stored *controlpb.SyncGroupCom
 			id: s.GetId(), instance: s.GetInstanceId(),
 			clientID: s.GetClientId(), clientHost: s.GetClientHost(),
 			sessionMs: s.GetSessionTimeoutMs(), rebalanceMs: s.GetRebalanceTimeoutMs(),
-			assignment: s.GetAssignment(), knowsID: true, unproven: proofOfLife,
+			assignment: s.GetAssignment(), knowsID: true,
 		}
 		protocols := make([]Protocol, len(s.GetProtocols()))
 		for i, p := range s.GetProtocols() {

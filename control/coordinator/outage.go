@@ -13,7 +13,8 @@ const (
 	graceDivisor, leastGraceMs = 10, 4000
 )
 
-// Paused tells the machine that its process has not run for ms milliseconds, which its clock has left out.
+// Paused tells the machine that members may have had no answer for ms milliseconds, which its clock has left out: its process has not run,
+// or there was no leader. After a short outage no client has given up, so no member is in doubt.
 func (m *Machine) Paused(ms int64) {
 	for _, g := range m.groups {
 		for _, mem := range g.members {

@@ -13,6 +13,7 @@ import (
 // A package that mentions control.State itself compiles all of its B-trees again.
 type State interface {
 	Term() uint64
+	Outage() int64
 	EachGroup(func(control.Group) bool)
 	ConsumerGroup(name string) *controlpb.ConsumerGroupCommand
 }
@@ -56,6 +57,7 @@ func (l *Log) Restore(now int64, s State) {
 		l.machine.Restore(now, s.Term(), stored)
 		return true
 	})
+	l.machine.Paused(s.Outage())
 }
 
 // storedGroup converts a group of the state for the machine.
