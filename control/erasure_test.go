@@ -229,17 +229,17 @@ func TestDeletedRecordsWithoutAWorkerAreReported(t *testing.T) {
 	m.apply(&controlpb.Command{Op: &controlpb.Command_EndSession{EndSession: &controlpb.EndSessionRequest{Session: m.worker}}})
 	m.pass(time.Hour)
 	m.trim(5)
-	if got := m.s.GarbageWarnings(m.now); len(got) > 0 || m.s.HasWorker("default") {
+	if got, _ := m.s.GarbageWarnings(m.now); len(got) > 0 || m.s.HasWorker("default") {
 		t.Errorf("right after the trim: %q, has a worker: %t", got, m.s.HasWorker("default"))
 	}
 	m.pass(11 * time.Minute)
-	if got := m.s.GarbageWarnings(m.now); len(got) != 1 || !strings.Contains(got[0], "no agent that erases them") {
+	if got, _ := m.s.GarbageWarnings(m.now); len(got) != 1 || !strings.Contains(got[0], "no agent that erases them") {
 		t.Errorf("without a worker: %q", got)
 	}
 	m.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
 		Request: &controlpb.LoginRequest{Agent: "later", Group: "jobs", Roles: []string{RoleJobs}, FeatureLevel: FeatureLevel}, GossipKey: []byte("k"),
 	}}})
-	if got := m.s.GarbageWarnings(m.now); len(got) > 0 {
+	if got, _ := m.s.GarbageWarnings(m.now); len(got) > 0 {
 		t.Errorf("with a worker: %q", got)
 	}
 }

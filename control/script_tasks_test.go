@@ -268,7 +268,7 @@ func (w *script) damage(a *args) string {
 }
 
 func (w *script) warnings(*args) string {
-	all := append(w.s.DamageWarnings(), w.s.GarbageWarnings(w.now)...)
+	all := append(w.s.DamageWarnings(), slices.Concat(w.s.GarbageWarnings(w.now))...)
 	if len(all) == 0 {
 		return "none\n"
 	}

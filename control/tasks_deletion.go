@@ -132,11 +132,11 @@ const (
 	garbageLate     = 60 * base.Minute // warn of garbage that is overdue by this much, even if an active agent may delete it
 )
 
-// GarbageWarnings describes the shares whose garbage is overdue for deletion, or whose deleted records no worker erases.
+// GarbageWarnings describes the shares whose deletions are overdue: those without a worker, and those whose workers are late.
 // now is the leader's current state time.
-func (s *State) GarbageWarnings(now int64) (warnings []string) {
+func (s *State) GarbageWarnings(now int64) (noWorker, late []string) {
 	if s.rules < base.JobRules || s.clock.Frozen {
-		return nil
+		return nil, nil
 	}
 	hasWorker := sync.OnceValue(s.sharesWithWorkers)
 	s.EachShare(func(name, _ string) bool {
@@ -145,20 +145,20 @@ func (s *State) GarbageWarnings(now int64) (warnings []string) {
 		if g.Objects == 0 || now-g.Oldest < garbageNoWorker {
 			// An object that also has other records becomes garbage only when a worker has rewritten it.
 			if s.askedToErase(name) && !hasWorker()[name] && s.awaitsErasure(name, now-garbageNoWorker) {
-				warnings = append(warnings, fmt.Sprintf("share %q has deleted records in its bucket, and no agent that erases them: %s", name, startWorker))
+				noWorker = append(noWorker, fmt.Sprintf("share %q has deleted records in its bucket, and no agent that erases them: %s", name, startWorker))
 			}
 			return true
 		}
 		what := fmt.Sprintf("share %q has %d objects (%s) that nothing refers to", name, g.Objects, units.Bytes(g.Bytes))
 		switch {
 		case !hasWorker()[name]:
-			warnings = append(warnings, what+", and no agent that deletes them: "+startWorker)
+			noWorker = append(noWorker, what+", and no agent that deletes them: "+startWorker)
 		case now-g.Oldest >= garbageLate:
-			warnings = append(warnings, fmt.Sprintf("%s, and the oldest has been due for deletion since %s: see the log of the agents with the role jobs", what, base.FormatTime(g.Oldest)))
+			late = append(late, fmt.Sprintf("%s, and the oldest has been due for deletion since %s: see the log of the agents with the role jobs", what, base.FormatTime(g.Oldest)))
 		}
 		return true
 	})
-	return warnings
+	return noWorker, late
 }
 
 // HasWorker reports whether an active agent may delete the objects of a share.

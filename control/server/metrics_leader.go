@@ -61,8 +61,12 @@ func (m leaderMetrics) Collect(to chan<- prometheus.Metric) {
 			agents[x.Group]++
 		}
 	})
+	lines := map[string]int{} // a kind can have both problems and warnings
 	for _, f := range found {
-		to <- prometheus.MustNewConstMetric(findingsDesc, prometheus.GaugeValue, float64(len(f.texts)), f.kind)
+		lines[f.kind] += len(f.texts)
+	}
+	for kind, n := range lines {
+		to <- prometheus.MustNewConstMetric(findingsDesc, prometheus.GaugeValue, float64(n), kind)
 	}
 	for group, n := range agents {
 		to <- prometheus.MustNewConstMetric(agentsDesc, prometheus.GaugeValue, float64(n), group)

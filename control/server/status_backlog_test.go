@@ -11,6 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -60,6 +61,28 @@ func TestStatusWarnsWhenMergingFallsBehind(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOverdueErasureWithoutAWorkerIsAProblem(t *testing.T) {
+	t.Parallel()
+	b := newBed(t)
+	b.start()
+	p := b.agent("writer", control.RoleProduce)
+	id := p.topic(t, "events").ID
+	send(t, p.commits(t), p.commit(1, topic.Partition{Topic: id}, 2))
+	s := b.node.service
+	trim := &controlpb.DeleteRecordsCommand{Partition: &controlpb.Partition{TopicId: id[:]}, Offset: 2}
+	if _, err := s.node.Propose(t.Context(), &controlpb.Command{Op: &controlpb.Command_DeleteRecords{DeleteRecords: trim}}); err != nil {
+		t.Fatal(err)
+	}
+	eventually.True(t, "the status would have a problem in two hours", func() (problem bool) {
+		s.read(func(st *control.State, _ func(int)) {
+			for _, f := range garbageFindings(st, s.node.Now()+2*time.Hour.Milliseconds()) {
+				problem = problem || (f.problem && strings.Contains(strings.Join(f.texts, "\n"), "--roles jobs"))
+			}
+		})
+		return problem
+	})
 }
 
 // slowLog is a log whose proposals take as long as the function during. Its clock is ahead, so that merges are due.

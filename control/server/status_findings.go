@@ -36,7 +36,7 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 	brokenMirrors, otherMirrors, delayedMirrors := s.mirrorWarnings(st, control.Rights{Admin: true}, visited)
 	brokenStandby, otherStandby := s.standbyWarnings(st, control.Rights{Admin: true}, visited)
 	expiredCertificates, dueCertificates := s.certificateWarnings(st, control.Rights{Admin: true}, visited)
-	return []findings{
+	return append([]findings{
 		{"journal", true, s.journalWarnings()},
 		{"suspended", true, st.SuspensionWarnings()},
 		{"silent_node", true, append(silent, s.nodeBucketWarnings()...)},
@@ -64,14 +64,19 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 		{"limit_near", false, limits},
 		{"budget_near", false, near},
 		{"merge_backlog", false, s.backlogWarnings()},
-		{"garbage", false, st.GarbageWarnings(s.node.Now())},
 		{"long_transaction", false, st.TransactionWarnings(s.node.Now())},
 		{"notice_webhook", false, s.notices.warnings()},
 		{"anonymous_clients", false, s.anonymousWarnings()},
 		{"client_rules", false, st.ClientRuleWarnings()},
 		{"old_agents", false, append(st.AgentWarnings(), notingWarnings(st)...)},
 		{"old_rules", false, rules},
-	}
+	}, garbageFindings(st, s.node.Now())...)
+}
+
+// garbageFindings reports overdue deletions. Late workers may catch up, but without one nothing is ever erased.
+func garbageFindings(st *control.State, now int64) []findings {
+	noWorker, late := st.GarbageWarnings(now)
+	return []findings{{"garbage", true, noWorker}, {"garbage", false, late}}
 }
 
 // journalWarnings reports a journal that delays answers, or a bucket that this node can't use, in the store's own words if there are any.

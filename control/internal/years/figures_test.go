@@ -89,7 +89,7 @@ func (w *world) kindOf(key string) string {
 }
 
 func (w *world) warnings() []string {
-	all := slices.Concat(w.state.GarbageWarnings(w.time()), w.state.TableWarnings(w.time()))
+	all := append(slices.Concat(w.state.GarbageWarnings(w.time())), w.state.TableWarnings(w.time())...)
 	for _, u := range w.state.LimitUses(func(int) {}) {
 		if u.Near() {
 			all = append(all, u.Warning())

@@ -367,7 +367,7 @@ func (h *historyRun) status() {
 		}
 	})
 	if h.w.now-h.began > time.Minute { // the garbage of fill is overdue at first
-		all = append(all, h.l.state.GarbageWarnings(h.time())...)
+		all = append(all, slices.Concat(h.l.state.GarbageWarnings(h.time()))...)
 	}
 	if len(all) > 0 && h.report.Warnings == nil {
 		h.report.Warnings, h.report.WarnedAfter = all, h.w.now-h.began
