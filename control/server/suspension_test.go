@@ -84,7 +84,8 @@ func TestI22NoMethodAnswersTheSuspended(t *testing.T) {
 					continue
 				}
 				answer, err := invoke(t.Context(), conn, found.(protoreflect.ServiceDescriptor).Methods().ByName(protoreflect.Name(m.Name)), all[name].request)
-				if err == nil {
+				refusedEach := name == "Tunnel/CallAll" && answer == "answers:{}" // it has no error for a single call
+				if err == nil && !refusedEach {
 					t.Errorf("%s answers %s: %.200s", name, b.Name, answer)
 				}
 			}
