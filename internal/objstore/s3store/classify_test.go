@@ -79,6 +79,7 @@ func TestAnswersAreClassified(t *testing.T) {
 		{400, "KMS.KMSInvalidStateException", objstore.ErrDenied, objstore.ErrDenied},
 		{400, "KMS.ThrottlingException", objstore.ErrThrottled, objstore.ErrThrottled},
 		{500, "KMS.KMSInternalException", objstore.ErrUnknownOutcome, objstore.ErrUnavailable},
+		{403, "", objstore.ErrDenied, objstore.ErrDenied}, // a proxy, whose refusal hides no missing object
 		{403, "InvalidObjectState", objstore.ErrDenied, objstore.ErrDenied},
 		{403, "AccessDenied", objstore.ErrDenied, objstore.ErrDenied},
 		{403, "SignatureDoesNotMatch", objstore.ErrDenied, objstore.ErrDenied},
@@ -423,6 +424,13 @@ func TestCompleteWithAnErrorInside(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustSay(t, u.Complete(t.Context()), objstore.ErrUnknownOutcome, "InternalError")
+}
+
+func TestThe404OfAProxyProvesNothing(t *testing.T) {
+	s := serve(t, false, http.NotFound, fastReads)
+	_, err := s.Head(t.Context(), "k")
+	mustSay(t, err, objstore.ErrUnavailable, "404")
+	mustSay(t, s.Delete(t.Context(), "k"), objstore.ErrNoBucket, "404")
 }
 
 // TestHeadWithoutARequestID: such a 404 counts only if a GET confirms it.
