@@ -33,7 +33,7 @@ func checkOutside(addr string) error {
 }
 
 // limitedListener is a listener with a maximum number of open connections. Each login needs a new one. So at the maximum, the holder of the
-// most connections loses its oldest. A holder is a binding, or an address of callers that have not logged in.
+// most connections loses its oldest. A holder is a binding, a control node, or an address of callers that have not logged in.
 type limitedListener struct {
 	net.Listener
 	tokens chan struct{}
@@ -48,7 +48,7 @@ type limitedListener struct {
 // holder is the party that a connection counts against.
 type holder struct {
 	known bool   // a call on it was authenticated
-	name  string // the binding then, otherwise the address
+	name  string // the binding or node then, otherwise the address
 }
 
 func limitConnections(l net.Listener, n int) *limitedListener {
@@ -161,6 +161,10 @@ func (c *countedConn) belongsTo(binding string) {
 	}
 	c.known.Do(func() { c.countFor(holder{known: true, name: binding}) })
 }
+
+// belongsToNode counts the connection for the control node that has proved itself on it. Strangers could otherwise displace it, and so cause
+// an election. c may be nil.
+func (c *countedConn) belongsToNode(id string) { c.belongsTo("control node " + id) }
 
 // countFor changes the holder of an open connection.
 func (c *countedConn) countFor(h holder) {

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/certs"
 )
 
 // tlsRecord is the first byte of a TLS handshake. HTTP/2 in plain text begins with P.
@@ -88,6 +89,13 @@ func (t *transport) secureHandshake(conn net.Conn) (net.Conn, credentials.AuthIn
 	}
 	switch about.State.NegotiatedProtocol {
 	case raftProtocol:
+		name, err := certs.Of(about.State.PeerCertificates[0])
+		if err != nil {
+			return nil, nil, err
+		}
+		if a, ok := secure.LocalAddr().(countedAddr); ok {
+			a.conn.belongsToNode(name.ID)
+		}
 		go t.layer.take(secure)
 		return nil, nil, credentials.ErrConnDispatched
 	case relayProtocol: // the certificate is the node's, and says nothing about the caller

@@ -86,7 +86,11 @@ func (s *service) memberOf(ctx context.Context) (node string, err error) {
 		return "", fmt.Errorf("%w: this call is for control nodes: %w", errUnproven, err)
 	}
 	name, err := certs.Of(info.State.PeerCertificates[0])
-	return name.ID, err
+	if err != nil {
+		return "", err
+	}
+	connectionOf(ctx).belongsToNode(name.ID)
+	return name.ID, nil
 }
 
 // Meet records the report of another control node.

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/faultnet"
@@ -200,4 +202,33 @@ func dialThrough(t *testing.T, secure *tls.Config, open func() (net.Conn, error)
 	must(t, err)
 	t.Cleanup(func() { conn.Close() })
 	return conn
+}
+
+// TestConnectionsOfNodesAreNotThoseOfStrangers: at the limit, the address with the most strangers loses its oldest connection. A flood of
+// relays makes that a follower's address. If the leader lost the followers' reports that way, it would hand over.
+func TestConnectionsOfNodesAreNotThoseOfStrangers(t *testing.T) {
+	t.Parallel()
+	v := newVoters(t, 3)
+	same := func(_ context.Context, _ string, b []byte) ([]byte, error) { return b, nil }
+	v.change = func(d *Deps) {
+		d.Seal, d.Unseal, d.Authenticators = same, same, []identity.Authenticator{RequireLogin()}
+	}
+	v.start("1", "2", "3")
+	v.ready("1", "2", "3")
+	layer := v.nodes[v.others()[0]].service.layer
+	var listener *limitedListener
+	layer.mu.Lock()
+	for c := range layer.open {
+		listener = c.LocalAddr().(countedAddr).conn.listener
+	}
+	layer.mu.Unlock()
+	eventually.Succeeds(t, "both other nodes are known, and nobody else is there", func() error {
+		listener.mu.Lock()
+		defer listener.mu.Unlock()
+		holders := slices.Collect(maps.Keys(listener.held))
+		if len(holders) != 2 || !holders[0].known || !holders[1].known {
+			return fmt.Errorf("the holders are %+v", holders)
+		}
+		return nil
+	})
 }
