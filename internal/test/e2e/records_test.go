@@ -43,6 +43,18 @@ func transact(t *testing.T, agents []*agent, end kgo.TransactionEndTry, records 
 	}
 }
 
+// endsOf asks where a topic's partitions end. It tries again, because an agent may have been killed, or may not have logged in yet.
+func endsOf(ctx context.Context, t *testing.T, client *kgo.Client, topic string) (ends kadm.ListedOffsets) {
+	t.Helper()
+	eventually.Succeeds(t, "the end of "+topic+" is known", func() (err error) {
+		if ends, err = kadm.NewClient(client).ListEndOffsets(ctx, topic); err == nil {
+			err = ends.Error()
+		}
+		return err
+	})
+	return ends
+}
+
 // readAll reads a topic from its beginning to its current end, through a group with the role fetch. It also returns records
 // of open and aborted transactions.
 func readAll(t *testing.T, agents []*agent, topic string) []*kgo.Record {
@@ -51,13 +63,7 @@ func readAll(t *testing.T, agents []*agent, topic string) []*kgo.Record {
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	var ends kadm.ListedOffsets
-	eventually.Succeeds(t, "the end of "+topic+" is known", func() (err error) { // an agent may have been killed before
-		if ends, err = kadm.NewClient(client).ListEndOffsets(ctx, topic); err == nil {
-			err = ends.Error()
-		}
-		return err
-	})
+	ends := endsOf(ctx, t, client, topic)
 	left := int64(0)
 	ends.Each(func(end kadm.ListedOffset) { left += end.Offset })
 	var all []*kgo.Record
@@ -89,13 +95,7 @@ func readCommitted(t *testing.T, c *cluster, topic string) []*kgo.Record {
 	defer cancel()
 	client := newClient(t, c.analytics, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	defer client.Close()
-	ends, err := kadm.NewClient(client).ListEndOffsets(ctx, topic)
-	if err == nil {
-		err = ends.Error()
-	}
-	if err != nil {
-		t.Fatalf("ask where %s ends: %v", topic, err)
-	}
+	ends := endsOf(ctx, t, client, topic)
 	open := len(ends[topic])
 	var marks []*kgo.Record
 	for partition := range ends[topic] {

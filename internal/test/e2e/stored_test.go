@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
@@ -48,13 +48,7 @@ func (c *cluster) stored(t *testing.T, topic string) []storedBatch {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	client := c.admin(t)
-	ends, err := kadm.NewClient(client).ListEndOffsets(ctx, topic)
-	if err == nil {
-		err = ends.Error()
-	}
-	if err != nil {
-		t.Fatalf("ask where %s ends: %v", topic, err)
-	}
+	ends := endsOf(ctx, t, client, topic)
 	var all []storedBatch
 	for partition, end := range ends[topic] {
 		for next := int64(0); next < end.Offset; {
