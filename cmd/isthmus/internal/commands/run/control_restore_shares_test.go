@@ -124,7 +124,7 @@ func TestARestoreSaysWhereEachShareIs(t *testing.T) {
 	}
 	said := strings.Join(strings.Fields(strings.ReplaceAll(out.String(), dir, "")), " ")
 	for _, want := range []string{
-		"If this copy of the bucket is behind",
+		"if this copy of the bucket is behind",
 		"hole 3 records of topic partial, partition 0, within offsets 3 to 5",
 		"share moved partial from /old/ to /new that bucket LACKS 1 object",
 		"share stays uncopied in /old, and gets new records there that is the OLD bucket",
