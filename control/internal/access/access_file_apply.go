@@ -38,6 +38,9 @@ func (s *State) ApplyAccessFile(c *controlpb.AccessFileCommand) base.Status {
 		s.recordChange(fileAuthor, "", "", "apply access file %s issued at %s", in.GetHash(), base.FormatTime(in.GetIssued()))
 	}
 	f.hash, f.issued = in.GetHash(), in.GetIssued()
+	if s.suspension.pb != nil { // the file may be newer than the restored state, and name a group that was revoked afterwards
+		defer s.suspendNewcomers(s.waysIn())
+	}
 	run := &fileRun{State: s, seed: c.GetGossipSeed()}
 	f.carryLimits(in.GetGrants())
 	grants, bindings := dropped(&f.grants, in.GetGrants()), dropped(&f.bindings, in.GetBindings())

@@ -34,13 +34,23 @@ func (s *State) Suspend(undone []*controlpb.UndoneChange) {
 	if earlier := s.suspension.pb; earlier != nil {
 		next = proto.CloneOf(earlier)
 	}
-	groups := map[string]bool{}
+	groups, people := s.waysIn()
 	for _, group := range next.GetGroups() {
 		groups[group] = true
 	}
+	next.Groups, next.People = slices.Sorted(maps.Keys(groups)), next.GetPeople() || people
+	kept := min(len(undone), max(maxUndone-len(next.GetUndone()), 0))
+	next.Undone = append(next.Undone, undone[:kept]...)
+	next.Omitted += int64(len(undone) - kept)
+	s.suspension.set(next)
+}
+
+// waysIn returns the groups that have a way into the cluster, and whether people have one.
+func (s *State) waysIn() (groups map[string]bool, people bool) {
+	groups = map[string]bool{}
 	for _, b := range base.Each(&s.config.bindings, "") {
 		groups[b.pb.GetGroup()] = true
-		next.People = next.GetPeople() || b.pb.GetAdmin() || ForPeople(b.pb)
+		people = people || b.pb.GetAdmin() || ForPeople(b.pb)
 	}
 	for _, g := range base.Each(&s.config.grants, "") {
 		groups[g.pb.GetGroup()] = true
@@ -59,11 +69,17 @@ func (s *State) Suspend(undone []*controlpb.UndoneChange) {
 		}
 	}
 	delete(groups, "")
-	next.Groups = slices.Sorted(maps.Keys(groups))
-	kept := min(len(undone), max(maxUndone-len(next.GetUndone()), 0))
-	next.Undone = append(next.Undone, undone[:kept]...)
-	next.Omitted += int64(len(undone) - kept)
-	s.suspension.set(next)
+	return groups, people
+}
+
+// suspendNewcomers makes those wait who had no way in before.
+func (s *State) suspendNewcomers(known map[string]bool, knownPeople bool) {
+	groups, people := s.waysIn()
+	maps.DeleteFunc(groups, func(group string, _ bool) bool { return known[group] })
+	for _, group := range s.suspension.pb.GetGroups() {
+		groups[group] = true
+	}
+	s.suspension.keep(slices.Sorted(maps.Keys(groups)), s.suspension.pb.GetPeople() || (people && !knownPeople))
 }
 
 func (t *suspensionTable) set(next *controlpb.Suspension) {
@@ -81,7 +97,7 @@ func (t *suspensionTable) resumeGroup(group string) {
 
 func (t *suspensionTable) resumePeople() { t.keep(t.pb.GetGroups(), false) }
 
-// keep leaves only some waiting. It shares the list of changes, which a clone would copy for each group.
+// keep replaces who waits. It shares the list of changes, which a clone would copy for each group.
 func (t *suspensionTable) keep(groups []string, people bool) {
 	t.set(&controlpb.Suspension{Groups: groups, People: people, Since: t.pb.GetSince(), Undone: t.pb.GetUndone(), Omitted: t.pb.GetOmitted()})
 }

@@ -171,6 +171,12 @@ var restoreMutants = []Mutant{
 		New: "s.suspension.has(group) && !$on",
 	},
 	{
+		Name: "let in the groups of a newer access file", Breaks: "I22: no group gets in until an operator names it",
+		File: "control/internal/access/access_file_apply.go", In: "(*State).ApplyAccessFile", Seeds: 100,
+		Old: "s.suspension.pb != nil",
+		New: "s.suspension.pb != nil && !$on",
+	},
+	{
 		Name: "resume all groups with one", Breaks: "I22: no group gets in until an operator names it",
 		File: "control/internal/access/suspension.go", In: "(*suspensionTable).resumeGroup", Seeds: 100,
 		Old: "name != group",

@@ -269,6 +269,7 @@ func (r *restores) takeOver(s *scheduler, incarnation uint32) error {
 	st.BeginIncarnation(incarnation, origin, func() []byte { return make([]byte, 32) })
 	if !complete {
 		r.incomplete++
+		r.checkNewerAccessFile(st)
 	}
 	st.EachOpenTransaction(func(state.Transaction) bool { w.saw("transaction open after a restore"); return false })
 	about := journal.About{Incarnation: incarnation, Index: last, Sync: true}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bytes"
 	"slices"
 	"time"
 
@@ -28,6 +29,33 @@ func resumption(group string) *controlpb.Command {
 func shareGrant(group, access string) *controlpb.Command {
 	grant := &controlpb.Grant{Name: group + "-" + access, Group: group, Share: shareTopics[0].share, Access: access}
 	return accessChange(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: grant}})
+}
+
+// checkNewerAccessFile applies a file to a copy of a state that may lack changes. The file's group may have been created and revoked in them.
+func (r *restores) checkNewerAccessFile(restored *state.State) {
+	if restored.Suspension() == nil { // a cluster without groups has had no file
+		return
+	}
+	var stored bytes.Buffer
+	snapshot := restored.Snapshot()
+	defer snapshot.Release()
+	if _, err := snapshot.WriteTo(&stored); err != nil {
+		r.w.violated("a restored state can't be written: %v", err)
+		return
+	}
+	st, err := state.ReadState(&stored, restored.Limits())
+	if err != nil {
+		r.w.violated("a restored state can't be read: %v", err)
+		return
+	}
+	const group = "terraformed"
+	grant := &controlpb.Grant{Name: group, Group: group, Share: shareTopics[0].share, Access: state.RoleFetch}
+	file := &controlpb.AccessFile{Hash: "newer", Grants: []*controlpb.Grant{grant}}
+	st.Apply(&controlpb.Command{Op: &controlpb.Command_AccessFile{AccessFile: &controlpb.AccessFileCommand{File: file}}})
+	partner := state.Caller{Open: true, Group: group, Roles: []string{state.RoleFetch}}
+	if st.Allow(partner, state.Call{Kind: state.CallPlan, Share: grant.GetShare(), Topic: shareTopics[0].name}).Allowed {
+		r.w.violated("I22: the access file lets a group in that no operator has named")
+	}
 }
 
 func (o *restoreOperator) run() {
