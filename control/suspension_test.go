@@ -119,3 +119,28 @@ func TestI22RevokingEndsTheWaitAndTheAccessFileDoesNot(t *testing.T) {
 	w.revoke("bi")
 	w.waits("[prod] true")
 }
+
+// The group may have been revoked after the file was issued. The restored state knows neither.
+func TestI22AGroupThatTheAccessFileBringsAfterARestoreWaits(t *testing.T) {
+	w := newInviting(t)
+	w.s.BeginIncarnation(w.s.Meta().Incarnation, Origin{}, func() []byte { return []byte("new key") })
+	w.change("", resumptionOf("prod"))
+	w.issue(terraformsFile("bi"))
+	w.waits("[bi] true")
+	w.change("", resumptionOf("bi"))
+	w.issue(terraformsFile("bi"))
+	w.waits("[] true")
+	w.change("", resumptionOf(""))
+	w.issue(terraformsFile("lab"))
+	w.waits("[] false")
+}
+
+func TestTheReportOnAccessNamesASuspension(t *testing.T) {
+	w := newInviting(t)
+	w.restoreFrom(Origin{})
+	for _, a := range w.s.Access(&controlpb.AccessRequest{Group: "prod"}, func(int) {}).GetAccess() {
+		if id := a.GetIdentities()[0]; id.GetAllowed() || id.GetLacks() != controlpb.LacksResumption {
+			t.Errorf("%s: %v", a.GetRole(), id)
+		}
+	}
+}

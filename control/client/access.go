@@ -42,7 +42,7 @@ type AccessIdentity struct {
 	Allowed  bool
 	Reason   string    // why not
 	LastUsed time.Time // at most one audit interval after the actual use; zero: the audit has no record
-	Lacks    string    // controlpb.LacksBinding or controlpb.LacksRole, if that is the reason
+	Lacks    string    // controlpb.LacksBinding, LacksRole or LacksResumption, if that is the reason
 }
 
 // lackOf returns the code of an identity's reason. An older control plane sends no code, but its sentences don't change any more.

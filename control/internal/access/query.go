@@ -187,7 +187,9 @@ func (s *Reader) whyNoRole(who Caller) (lacks, reason string) {
 	pr, d := s.resolveCaller(&who)
 	role := who.Roles[0]
 	switch {
-	case !d.Allowed && !d.Suspended && who.Binding == "":
+	case d.Suspended:
+		return controlpb.LacksResumption, d.Reason
+	case !d.Allowed && who.Binding == "":
 		return controlpb.LacksBinding, fmt.Sprintf("no binding lets agents of group %q log in (isthmus binding create --help)", who.Group)
 	case !d.Allowed || s.config.hasRole(&pr, role):
 		return "", ""

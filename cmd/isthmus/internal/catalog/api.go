@@ -61,6 +61,8 @@ var (
 	errNoRoute = &refusal{http.StatusNotFound, "NotFoundException",
 		"this Iceberg REST catalog has no such route: /v1/config lists them, and the URL in an engine's settings ends before /v1"}
 	errNoControl = &refusal{http.StatusServiceUnavailable, "ServiceUnavailableException", "the catalog can't ask its control plane: try again later"}
+	errSuspended = &refusal{http.StatusServiceUnavailable, "ServiceUnavailableException",
+		"access is suspended after a restore of the cluster, until an operator resumes it: try again later"}
 )
 
 // handler returns the routes.
@@ -113,7 +115,9 @@ func (a *api) route(name string, serve func(http.ResponseWriter, *http.Request) 
 
 func (a *api) refuse(w http.ResponseWriter, route string, err error) (status int) {
 	why := errNoControl
-	if !errors.As(err, &why) {
+	if errors.Is(err, client.ErrSuspended) {
+		why = errSuspended
+	} else if !errors.As(err, &why) {
 		a.log.Debug("cannot answer an engine", "route", route, "error", err) // Catalog.announce warns, once
 	}
 	var body any = map[string]any{"error": map[string]any{"message": why.message, "type": why.kind, "code": why.status}}

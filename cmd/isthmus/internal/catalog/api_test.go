@@ -35,7 +35,7 @@ type rig struct {
 	granted   map[string][]string // tables of the namespace shop, by group
 	pointer   string
 	until     time.Time
-	away      bool
+	away      error
 	vendFault error
 
 	calls, sessions int
@@ -65,10 +65,7 @@ func (r *rig) called(texts ...string) error {
 	if slices.ContainsFunc(texts, func(s string) bool { return !utf8.ValidString(s) || len(s) > 3*maxField }) {
 		r.t.Errorf("the control plane can't take %q", texts)
 	}
-	if r.away {
-		return client.ErrUnavailable
-	}
-	return nil
+	return r.away
 }
 
 func (r *rig) IssueTableToken(_ context.Context, p client.TableProof) (client.TableToken, error) {
@@ -204,9 +201,11 @@ func TestCachesOutliveNoGrant(t *testing.T) {
 	r.now, r.vendFault = r.now.Add(failureReuse), nil
 	r.expect(r.ask(renewA, "token-lab"), 200, "lab-a-4")
 
-	r.away = true
+	r.away = client.ErrSuspended
+	r.expect(r.ask(renewA, "token-lab"), 503, "suspended after a restore")
+	r.away = client.ErrUnavailable
 	r.expect(r.ask(renewA, "token-lab"), 503, "ServiceUnavailableException")
-	r.away, r.granted["lab"] = false, nil
+	r.away, r.granted["lab"] = nil, nil
 	r.expect(r.ask(renewA, "token-lab"), 404, "no grant")
 	delete(r.granted, "lab")
 	r.expect(r.ask(renewA, "token-lab"), 401, "NotAuthorizedException")

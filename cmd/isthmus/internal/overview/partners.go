@@ -101,6 +101,8 @@ func (r *Report) stateOf(t partners.Terms, x partners.Topic) (now string, urgent
 		return "invitation expired", true
 	case x.Ended, t.Invited, x.Grant.Waits, x.Obstacle == reach.Closed:
 		return t.Now(x), true
+	case slices.Contains(r.Reach().Suspension.GetGroups(), t.Group):
+		return "suspended", true
 	case r.lacksTopic(x):
 		return "no such topic", true
 	case m != nil && m.NothingPassed() != "":

@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // Another partner's copy has the records that the group's own filter withholds.
@@ -28,6 +29,15 @@ func TestAFilteredPartnerIsPointedToItsOwnCopy(t *testing.T) {
 		if !found || len(short) != 1 || !strings.HasSuffix(short[0].Text, want) || short[0].Command != "" {
 			t.Errorf("%s: %+v", name, short)
 		}
+	}
+}
+
+func TestASuspendedGroupIsNotSaidToLackABinding(t *testing.T) {
+	in := inquiry{Cluster: Cluster{Rights: client.Rights{Admin: true}, Report: &overview.Report{}}, known: &reach.Map{}}
+	in.Question = Question{Group: "acme", Access: "fetch", Topic: "orders"}
+	in.access.Identities = []client.AccessIdentity{{Binding: "acme", Lacks: controlpb.LacksResumption}}
+	if c, found := in.overruling(Check{Result: Yes}); !found || c.Command != "isthmus control resume acme" {
+		t.Errorf("%+v", c)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
@@ -196,6 +197,12 @@ func (in *inquiry) overruling(grant Check) (Check, bool) {
 			cause: "its access was revoked on " + words.ShortDay(at) + ".",
 		}
 		return c.with(in.adviser().ByAdmin(overview.Step{Purpose: "To undo that", Command: command("revoke %s --undo", in.Group)})), true
+	case slices.ContainsFunc(in.access.Identities, func(id client.AccessIdentity) bool { return id.Lacks == controlpb.LacksResumption }):
+		c := Check{
+			Name: "group", Result: No, Title: "The group is suspended", Text: "A restore may have undone revocations. An admin can resume it.",
+			cause: "it is suspended after a restore.",
+		}
+		return c.with(in.adviser().ByAdmin(overview.Step{Purpose: "To check its access and let it in", Command: command("control resume %s", in.Group)})), true
 	case in.Rights.SeesAll() && !slices.Contains(groups, in.Group) && units.Nearest(in.Group, groups) != "":
 		return Check{Name: "group", Result: No, Title: "There is no such group", Text: "Did you mean " + units.Nearest(in.Group, groups) + "?"}, true
 	case in.Access == grants.Fetch && grant.Result == No:
