@@ -189,7 +189,7 @@ func (c *Client) logIn(ctx context.Context, old *token) error {
 	l.denied = nil
 	if err != nil {
 		err = fmt.Errorf("log in: %w", err)
-		if errors.Is(err, ErrDenied) {
+		if errors.Is(err, ErrDenied) || errors.Is(err, ErrSuspended) {
 			l.denied, l.deniedUntil = err, time.Now().Add(c.config.DeniedPause/2)
 		}
 		return err
@@ -237,8 +237,11 @@ func (c *Client) loginAt(ctx context.Context, n node, trailer *metadata.MD) (*to
 			return t, err
 		}
 		c.m.logins.WithLabelValues(source.Method(), "failed").Inc()
-		transient := classify(n.addr, err, *trailer).transient
+		f := classify(n.addr, err, *trailer)
+		transient := f.transient
 		switch {
+		case errors.Is(f.err, ErrSuspended): // the identity is valid, and the refusal of a used token would look final
+			return nil, err
 		case source.Method() == methodToken && transient:
 			return nil, err
 		case source.Method() == methodToken && first != nil: // agents keep a used token in their options, so the first cause matters more

@@ -62,8 +62,8 @@ type Hooks struct {
 	Parts func(quota.Parts)
 	// Denials returns what the ACLs have not allowed since its last call. It may be nil.
 	Denials func() []acl.Denial
-	// Denied is called when the control plane refuses the agent. The agent keeps trying, because the access config may change. If it is nil,
-	// Run returns the error instead.
+	// Denied is called when the control plane refuses the agent, also while its group is suspended. The agent keeps trying, because the access
+	// config may change. If it is nil, Run returns an ErrDenied instead.
 	Denied func(error)
 	// Reached is called with false when the control plane has not answered for half a lease, and with true
 	// when it answers again. It may be nil.
@@ -153,7 +153,7 @@ func (m *Membership) Run(ctx context.Context) error {
 		case err == nil:
 			m.keep(ctx, g)
 		case ctx.Err() != nil:
-		case errors.Is(err, ErrDenied) && m.hooks.Denied != nil:
+		case (errors.Is(err, ErrDenied) || errors.Is(err, ErrSuspended)) && m.hooks.Denied != nil:
 			m.answered() // the refusal came from the control plane
 			m.log.Warn("login refused, trying again", "error", err)
 			m.hooks.Denied(err)

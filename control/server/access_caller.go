@@ -80,7 +80,7 @@ func (s *service) checkAllowed(who control.Caller, what control.Call) (err error
 	return err
 }
 
-// checkGroup returns an error if a group is suspended. It is for callers that have proven their group by a secret, and have no token.
+// checkGroup returns an error if a group is suspended. It is for callers that have proven their group, and have no token.
 func (s *service) checkGroup(group string) (err error) {
 	s.node.Peek(func(st *control.State) {
 		if d := st.AllowGroup(group); !d.Allowed {

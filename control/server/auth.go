@@ -79,6 +79,9 @@ func (s *service) Authenticate(ctx context.Context, r *controlpb.AuthenticateReq
 	if err != nil {
 		return nil, err
 	}
+	if err := s.checkGroup(admitted.Group); err != nil { // a certificate opens the caches of the group's agents, without any call
+		return nil, err
+	}
 	return s.issueToken(admitted, r.GetCsr())
 }
 

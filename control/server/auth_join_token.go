@@ -68,6 +68,9 @@ func (s *service) join(ctx context.Context, r *attempt) (admission, error) {
 
 // renewJoined admits an agent that joined with a token, unless a newer certificate has replaced the one that it presents.
 func (s *service) renewJoined(ctx context.Context, claims authority.Claims, shown *x509.Certificate, r *attempt) (admission, error) {
+	if err := s.checkGroup(claims.Group); err != nil { // before the log records a renewal that doesn't happen
+		return admission{}, err
+	}
 	use := &controlpb.CertificateCommand{
 		Binding: claims.Binding, Generation: certs.Generation(shown), Serial: shown.SerialNumber.Bytes(),
 		LoginAgeMs: time.Since(r.began).Milliseconds(), Address: hostOf(ctx),

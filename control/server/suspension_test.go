@@ -1,8 +1,10 @@
 package server
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -16,12 +18,14 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/iam/identity"
 )
 
 // restoreFromACopy replaces the node with one that was restored from a bucket that may be behind.
 func (b *testbed) restoreFromACopy() {
 	b.t.Helper()
 	b.stop()
+	keys := AuthorityDir(b.config.Raft.Dir)
 	b.config.Raft.Dir = filepath.Join(b.t.TempDir(), "restored")
 	r, err := raft.Restore(b.t.Context(), raft.RestoreOptions{
 		Dir: b.config.Raft.Dir, NodeID: "1", Cluster: b.config.Cluster, Store: b.deps.Store, Pause: time.Millisecond, Logger: quiet(),
@@ -29,6 +33,7 @@ func (b *testbed) restoreFromACopy() {
 	must(b.t, err)
 	r.Origin.Copied = true
 	must(b.t, r.Save(b.t.Context()))
+	must(b.t, os.Rename(keys, AuthorityDir(b.config.Raft.Dir)))
 	b.start()
 }
 
@@ -47,6 +52,47 @@ func TestI22AnAgentWaitsUntilItsGroupIsResumed(t *testing.T) {
 	}
 	must(t, b.dial().ResumeGroup(t.Context(), "g-a"))
 	a.login(t, "a", "fetch")
+}
+
+// An agent empties its caches when it is refused. If it took the suspension for an outage, it would go on serving from them.
+func TestI22ARunningAgentLearnsThatItIsRefused(t *testing.T) {
+	t.Parallel()
+	b := newBed(t)
+	b.start()
+	a := b.agent("a", "fetch")
+	b.restoreFromACopy()
+	ctx, refused := context.WithCancelCause(t.Context())
+	defer refused(nil)
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	request := client.LoginRequest{Agent: "a", Group: "g-a", Roles: []string{"fetch"}}
+	must(t, client.NewMembership(a.Client, request, client.Hooks{Denied: refused}, quiet()).Run(ctx))
+	if err := context.Cause(ctx); !errors.Is(err, client.ErrSuspended) {
+		t.Errorf("the agent has heard: %v", err)
+	}
+}
+
+func TestI22ASuspendedGroupGetsNoCertificate(t *testing.T) {
+	t.Parallel()
+	b, _ := boundBed(t)
+	hash := sha256.Sum256([]byte("token"))
+	b.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutJoinToken{PutJoinToken: &controlpb.JoinToken{
+		Hash: hash[:], Until: time.Now().Add(time.Hour).UnixMilli(), Group: "analytics", Roles: []string{"fetch"},
+	}}})
+	joined := b.as("analytics", "joined", []string{"fetch"}, identity.NewCertificate(), joinToken("token"))
+	must(t, joined.Renew(t.Context()))
+	b.restoreFromACopy()
+	agents := []*caller{joined, b.as("analytics", "new", []string{"fetch"}, role("analytics"))}
+	for i, a := range agents {
+		had := a.certs.Current()
+		if err := a.Renew(t.Context()); !errors.Is(err, client.ErrSuspended) || a.certs.Current() != had {
+			t.Errorf("agent %d: the login ends with %v", i, err)
+		}
+	}
+	b.change(&controlpb.WallChange{Change: &controlpb.WallChange_ResumeGroup{ResumeGroup: "analytics"}})
+	for _, a := range agents {
+		must(t, a.Renew(t.Context()))
+	}
 }
 
 // TestI22NoMethodAnswersTheSuspended calls every method as a person with every right, and as an agent.
