@@ -76,6 +76,7 @@ type Restored struct {
 	dir     *dataDir
 	machine *machine
 	claim   *claim
+	gone    uint32 // a later incarnation whose objects were all deleted, or 0
 }
 
 // Restore rebuilds the state of a cluster that has lost its data directory, or of a backup. It changes nothing until it has read the state.
@@ -233,7 +234,7 @@ func (r *Restored) claimAfter(ctx context.Context, last uint32) error {
 	if last == 0 { // a backup in a new bucket
 		return r.claimNext(ctx, firstClaimKey(r.options.Cluster), r.From+1)
 	}
-	for next := last + 1; next <= max(last, r.From)+1; next++ {
+	for next := last + 1; next <= max(last, r.From, r.gone)+1; next++ {
 		if err := r.claimNext(ctx, incarnationKey(r.options.Cluster, next), next); err != nil {
 			return err
 		}
@@ -329,8 +330,41 @@ func (r *Restored) readJournal(ctx context.Context, first, last uint32) (_ *jour
 	if err := t.Read(ctx); err != nil {
 		return nil, fmt.Errorf("read the journal: %w", err)
 	}
+	if r.gone, err = r.successor(ctx, last); err != nil {
+		return nil, err
+	}
+	if gap := r.gapAfter(t); gap != nil && !r.options.AcceptGap {
+		return nil, gap
+	}
 	r.finishReading()
 	return t, r.readSecrets(ctx)
+}
+
+// successor returns the incarnation that has stopped the last one with a claim, or 0. A restore claims before it stops anybody, so somebody
+// has deleted that claim.
+func (r *Restored) successor(ctx context.Context, last uint32) (uint32, error) {
+	var turn turnObject
+	err := r.claim.retry(ctx, func(ctx context.Context) error {
+		n, err := r.lastTurn(ctx, last)
+		if err != nil || n == 0 {
+			return err
+		}
+		return r.claim.read(ctx, turnKeyOf(r.options.Cluster, last, n), &turn)
+	})
+	if errors.Is(err, errUnexpectedContent) { // the restore needs nothing else of it
+		r.options.Logger.Warn("cannot tell whether a later incarnation has continued the journal", "error", err)
+		return 0, nil
+	}
+	return turn.Restored, err
+}
+
+// gapAfter returns the gap at which reading has ended, or nil. A journal that is whole may have been continued by one that is gone.
+func (r *Restored) gapAfter(t *journal.Takeover) *journal.Gap {
+	if t.Gap != nil || r.gone == 0 {
+		return t.Gap
+	}
+	key := incarnationKey(r.options.Cluster, r.gone)
+	return &journal.Gap{First: t.Last() + 1, Key: key, Damage: fmt.Errorf("incarnation %d has continued it, and %s is gone", r.gone, key)}
 }
 
 // takeOver stops the old leader, and reads what it has added.
@@ -341,12 +375,13 @@ func (r *Restored) takeOver(ctx context.Context, t *journal.Takeover, fence func
 		return fmt.Errorf("read the journal: %w", err)
 	}
 	r.machine.index.Store(last)
-	if r.Origin.Whole = whole; !whole {
+	gap := r.gapAfter(t)
+	if r.Origin.Whole = whole && gap == nil; !r.Origin.Whole {
 		r.Missing = journal.DefaultPolicy().Lag
 	}
 	r.finishReading()
-	if t.Gap != nil {
-		r.Gap, r.Missing = t.Gap.Error(), max(r.Missing, time.Since(r.Taken))
+	if gap != nil {
+		r.Gap, r.Missing = gap.Error(), max(r.Missing, time.Since(r.Taken))
 	}
 	return r.readSecrets(ctx)
 }

@@ -24,6 +24,7 @@ func (r *Restored) checkBackup(ctx context.Context, backup *journal.About, first
 	end := &Restored{Identity: r.Identity, options: r.options, claim: r.claim}
 	end.options.AcceptGap = true
 	t, err := end.readJournal(ctx, first, last)
+	r.gone = end.gone
 	switch {
 	case errors.Is(err, errNoJournal), errors.Is(err, objstore.ErrNotFound), errors.Is(err, journal.ErrDamaged), errors.Is(err, control.ErrSnapshot):
 		return nil
@@ -38,7 +39,7 @@ func (r *Restored) checkBackup(ctx context.Context, backup *journal.About, first
 	if newer := end.Taken.Sub(backup.Taken).Round(time.Second); newer > 0 {
 		how = fmt.Sprintf("is %s newer than this backup", newer)
 	}
-	if t.Gap != nil {
+	if end.gapAfter(t) != nil {
 		how += ", even up to its gap"
 	}
 	return fmt.Errorf("the journal in the bucket %s: %w", how, ErrOlderBackup)

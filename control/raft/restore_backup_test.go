@@ -106,6 +106,27 @@ func TestABackupGetsALaterIncarnationThanAnOldCopyOfTheBucketHas(t *testing.T) {
 	})
 }
 
+func TestI22AJournalWhoseSuccessorIsGoneHasAGap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newDisklessBed(t)
+		b.propose(b.start("a"), createShare("1"))
+		if _, err := b.restore(RestoreOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		d := b.start("b")
+		b.propose(d, createShare("2"))
+		d.Fail(errors.New("killed"))
+		b.lose("main/meta/2/")
+		if _, err := b.restore(RestoreOptions{}); !errors.As(err, new(*journal.Gap)) {
+			t.Fatalf("the restore ends with %v", err)
+		}
+		r, err := b.restore(RestoreOptions{AcceptGap: true})
+		if err != nil || r.Origin.Whole || r.Gap == "" || b.start("c").Identity().Incarnation != 3 {
+			t.Errorf("with the gap accepted: %+v, %v", r, err)
+		}
+	})
+}
+
 // unlisted is a bucket that denies lists of journals.
 type unlisted struct{ Claims }
 

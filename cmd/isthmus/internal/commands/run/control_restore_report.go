@@ -45,6 +45,7 @@ type restoreReport struct {
 	copied   bool             // the bucket is not the one in which the state was written
 	backup   bool             // the state is from a file
 	later    bool             // the archive has changes that the state lacks
+	earlier  time.Time        // of the state of an earlier restore, if that is the only one that may have lost something
 	unlisted map[string]error // shares that have moved to a place that may be empty
 }
 
@@ -52,12 +53,17 @@ type restoreReport struct {
 func (p *restoreReport) noteLosses(restored *raft.Restored) {
 	var open []string
 	restored.State.EachOpenTransaction(func(t control.Transaction) bool { open = append(open, t.ID); return true })
-	if p.Complete = restored.State.Complete(restored.Origin); p.Complete {
-		p.Open = open
+	all := func(*controlpb.UndoneChange) bool { return true }
+	waits := restored.State.Suspension() // after an earlier restore, which this one may only repeat with other options
+	p.Undone = undoneOf(waits.GetUndone(), all)
+	if restored.State.Complete(restored.Origin) {
+		if p.Open, p.Complete = open, waits == nil; !p.Complete {
+			p.earlier = time.UnixMilli(waits.GetSince()).UTC()
+		}
 		return
 	}
 	p.Aborted = open
-	p.Undone = undoneOf(restored.State.Undoes(restored.Origin.Later), func(*controlpb.UndoneChange) bool { return true })
+	p.Undone = append(p.Undone, undoneOf(restored.State.Undoes(restored.Origin.Later), all)...)
 	p.later = len(restored.Origin.Later) > 0
 	p.NotSeen = append(p.NotSeen, "revocations, narrower filters, trims and tombstones after the time of the state are undone. "+
 		"restore sees no tombstones, and only the changes that the audit's archive in this bucket has: repeat them all before you resume a group")
@@ -71,6 +77,8 @@ func (p *restoreReport) lost() string {
 		return "nothing but the records of missing objects"
 	case p.Complete:
 		return "nothing"
+	case !p.earlier.IsZero():
+		return "what an earlier restore has lost, whose state was of " + p.earlier.Format(time.RFC3339)
 	case p.Gap != "":
 		return after + ", because " + p.Gap
 	case p.backup:
@@ -170,6 +178,9 @@ func (p *restoreReport) print(o *cli.Operator, r *restoring) error {
 	if len(p.Suspended) > 0 || p.PeopleSuspended {
 		rows = append(rows, []any{"suspended", suspendedText(p.Suspended, p.PeopleSuspended)},
 			[]any{"then", "check each one's access, and let it in: isthmus control resume --help"})
+	}
+	if p.PeopleSuspended {
+		rows = append(rows, []any{"", "your own binding is suspended too, so log in with a certificate: isthmus control admin-cert --help"})
 	}
 	return o.Print(nil, "", rows)
 }

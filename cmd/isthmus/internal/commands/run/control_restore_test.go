@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/raft"
 )
 
 func TestOnlyACompleteRestoreSaysThatNothingIsLost(t *testing.T) {
@@ -20,6 +23,21 @@ func TestOnlyACompleteRestoreSaysThatNothingIsLost(t *testing.T) {
 		if got := report.lost(); !strings.HasSuffix(got, want) || strings.HasPrefix(got, "nothing") != report.Complete {
 			t.Errorf("%+v: %q, want %q at the end", report, got, want)
 		}
+	}
+}
+
+// The manual has operators restore again, with --drop-missing or --share-bucket. The second restore reads the journal of the first.
+func TestARepeatedRestoreNamesWhatTheFirstHasLost(t *testing.T) {
+	st := control.NewState(control.Default())
+	st.Apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
+		GossipKey: []byte("key"), Request: &controlpb.LoginRequest{Agent: "a", Group: "acme", Roles: []string{control.RoleFetch}},
+	}}})
+	later := []*controlpb.AuditEvent{{Number: 1 << 30, Kind: control.AuditChange, Group: "acme", Detail: "revoke group acme"}}
+	st.BeginIncarnation(2, control.Origin{Later: later}, func() []byte { return []byte("new key") })
+	var report restoreReport
+	report.noteLosses(&raft.Restored{State: st, Origin: control.Origin{Whole: true}})
+	if report.Complete || !strings.Contains(report.lost(), "an earlier restore") || len(report.Undone) != 1 {
+		t.Errorf("lost %s: %+v", report.lost(), report)
 	}
 }
 
