@@ -202,7 +202,7 @@ func (m *Membership) keep(ctx context.Context, g Grant) {
 		switch {
 		case ctx.Err() != nil:
 			return
-		case errors.Is(err, ErrDenied), err == nil && beat.Ended:
+		case errors.Is(err, ErrDenied), errors.Is(err, ErrSuspended), err == nil && beat.Ended: // a restore ends all sessions
 			why := "the control plane ended it"
 			if err != nil {
 				why = err.Error()

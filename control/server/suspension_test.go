@@ -57,16 +57,19 @@ func TestI22AnAgentWaitsUntilItsGroupIsResumed(t *testing.T) {
 // An agent empties its caches when it is refused. If it took the suspension for an outage, it would go on serving from them.
 func TestI22ARunningAgentLearnsThatItIsRefused(t *testing.T) {
 	t.Parallel()
-	b := newBed(t)
-	b.start()
-	a := b.agent("a", "fetch")
-	b.restoreFromACopy()
+	b, _ := boundBed(t)
 	ctx, refused := context.WithCancelCause(t.Context())
 	defer refused(nil)
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	request := client.LoginRequest{Agent: "a", Group: "g-a", Roles: []string{"fetch"}}
-	must(t, client.NewMembership(a.Client, request, client.Hooks{Denied: refused}, quiet()).Run(ctx))
+	request := client.LoginRequest{Agent: "a", Group: "analytics", Roles: []string{"fetch"}}
+	hooks := client.Hooks{Granted: func(client.Grant) {}, Ended: func(uint64) {}, Seeds: func([]string) {}, Denied: refused}
+	m := client.NewMembership(b.as(request.Group, request.Agent, request.Roles, role("analytics")).Client, request, hooks, quiet())
+	_, err := m.Grant(ctx)
+	must(t, err)
+	b.restoreFromACopy()
+	m.BeatNow()
+	must(t, m.Run(ctx))
 	if err := context.Cause(ctx); !errors.Is(err, client.ErrSuspended) {
 		t.Errorf("the agent has heard: %v", err)
 	}
