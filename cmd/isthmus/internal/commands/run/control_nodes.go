@@ -64,10 +64,7 @@ While the cluster can't answer, for instance because its other nodes have yet to
 		if err != nil {
 			return err
 		}
-		format, err := cmd.Flags().GetString("output")
-		if err != nil {
-			return err
-		}
+		format := cmd.Flag("output").Value.String()
 		return printInvite(&cli.Operator{Out: cmd.OutOrStdout(), JSON: format == "json"}, p, token, time.UnixMilli(i.Expires).UTC(), out)
 	}
 	return cmd
