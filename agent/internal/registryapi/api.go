@@ -132,6 +132,8 @@ func (a *API) failure(err error) wire.HTTPAnswer {
 		code, message = schema.Unsupported, "the control plane has an older version without a schema registry: upgrade all control nodes"
 	case errors.Is(err, client.ErrDenied):
 		code, message = schema.Forbidden, "the control plane refuses this agent. The agent's log says why"
+	case errors.Is(err, client.ErrSuspended):
+		code, message = schema.NotYet, "this agent's group is suspended after a restore of the cluster, until an operator resumes it: try again later"
 	case unanswered(err):
 		code, message = schema.NotYet, "the control plane does not answer: try again"
 	default:

@@ -30,11 +30,11 @@ import (
 // for an hour. The tests in internal/test/e2e/cluster use the real control plane.
 type rig struct {
 	*API
-	t                    *testing.T
-	sight                *controlpb.SchemaSight
-	away, revoked, older atomic.Bool
-	asked, broken        atomic.Int32
-	logged               strings.Builder
+	t                               *testing.T
+	sight                           *controlpb.SchemaSight
+	away, revoked, older, suspended atomic.Bool
+	asked, broken                   atomic.Int32
+	logged                          strings.Builder
 }
 
 func withRig(t *testing.T, test func(*rig)) {
@@ -58,6 +58,8 @@ func (r *rig) reach(ctx context.Context) error {
 	for sched.Pause(ctx, 10*time.Millisecond) {
 		if r.older.Load() {
 			return client.ErrOlder
+		} else if r.suspended.Load() {
+			return client.ErrSuspended
 		} else if !r.away.Load() {
 			return nil
 		}
@@ -269,6 +271,13 @@ func TestAnOlderControlPlaneIsNamed(t *testing.T) {
 	withRig(t, func(r *rig) {
 		r.older.Store(true)
 		r.expect(`501 {"error_code":50101,"message":"the control plane has an older version`, repeatable...)
+	})
+}
+
+func TestASuspensionIsNamed(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.suspended.Store(true)
+		r.expect(`503 {"error_code":50301,"message":"this agent's group is suspended`, repeatable...)
 	})
 }
 

@@ -17,6 +17,9 @@ func (r *Report) judgeEmptyGroups() {
 		if r.isGuest(group) && !granted[group] { // judgeGuests has advised to stop them
 			continue
 		}
+		if slices.Contains(r.Reach().Suspension.GetGroups(), group) { // its agents may well run, and the control plane reports why they wait
+			continue
+		}
 		if _, lately := r.stopped[group]; lately {
 			latest = append(latest, group)
 		} else if !slices.Contains(r.unstarted, group) {

@@ -143,7 +143,7 @@ func pageOf(text string) (rest, page string) {
 }
 
 func (r *Report) judgeAgents() {
-	if len(r.Agents) == 0 && !r.partial {
+	if len(r.Agents) == 0 && !r.partial && len(r.Reach().Suspension.GetGroups()) == 0 {
 		r.add(Problem, KindNoAgents, "no agent is connected, so clients can't connect: start one, or look at the logs of those that run", "isthmus agent --help")
 	} else {
 		r.judgeEmptyGroups()

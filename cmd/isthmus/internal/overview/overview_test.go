@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
@@ -201,6 +202,10 @@ func TestJudge(t *testing.T) {
 		{name: "a group that has never started", change: func(c *cluster) {
 			c.status.EmptyGroups, c.status.UnstartedGroups = []string{"audit"}, []string{"audit"}
 		}},
+		{"a suspended group", func(c *cluster) {
+			c.status.Agents, c.status.EmptyGroups, c.status.Warnings = nil, []string{"audit"}, []string{"group audit is suspended"}
+			c.access.Suspension = &controlpb.Suspension{Groups: []string{"audit"}}
+		}, Warning, KindControlPlane, "group audit is suspended", ""},
 		{name: "a person who sees no agents", change: func(c *cluster) { c.status.Agents, c.status.Partial = nil, true }},
 		{"a person whose agents have stopped", func(c *cluster) {
 			c.status.Agents, c.status.Partial, c.status.EmptyGroups = nil, true, []string{"audit"}
