@@ -158,10 +158,10 @@ func (r *request) byStatus(status int) (try string, class error) {
 	case http.StatusConflict, http.StatusRequestTimeout, http.StatusTemporaryRedirect:
 		return "", objstore.ErrUnavailable
 	case http.StatusNotFound:
-		switch {
-		case r.Op == "head": // its answer can't have a code, so Head checks who has sent it
+		switch r.Op {
+		case "head": // its answer can't have a code, so Head checks who has sent it
 			return "", objstore.ErrNotFound
-		case r.Op == "get": // without NoSuchKey, the answer may be that of a proxy which has lost its server
+		case "get": // without NoSuchKey, the answer may be that of a proxy which has lost its server
 			return tryConnect, objstore.ErrUnavailable
 		}
 		return tryBucket, objstore.ErrNoBucket
