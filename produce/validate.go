@@ -78,7 +78,7 @@ func checkHeader(b record.Batch, t *topic.Topic, version int16) *refusal {
 	switch {
 	case b.IsControl():
 		return refuse(kafka.InvalidRecord, "only the cluster may write control batches")
-	case b.Mirrored(): // a recovery from the bucket skips batches that are marked as a mirror's, which would shift later offsets
+	case b.Mirrored(): // checks of a stored segment let such a batch have gaps in its offsets
 		return refuse(kafka.InvalidRecord, "leader epoch %d is reserved for the batches of mirrors", b.Epoch())
 	case b.IsTransactional() && b.ProducerID() < 0:
 		return refuse(kafka.InvalidRecord, "a transactional batch without a producer id")

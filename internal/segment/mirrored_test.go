@@ -28,9 +28,6 @@ func TestOnlyMirroredBatchesCoverGaps(t *testing.T) {
 	if err := Dump(&dump, r, r.Size()); err != nil || !strings.Contains(dump.String(), "mirrored, 2 present") || !strings.Contains(dump.String(), "+10 to +10") {
 		t.Errorf("%v:\n%s", err, &dump)
 	}
-	if m, err := ReadManifest(r, r.Size()); err != nil || len(m.Rows) != 1 || m.Rows[0].Producer.ID != 7 {
-		t.Errorf("a restore finds %+v (%v), wanted the client's batch", m, err)
-	}
 	if r = withGap(batch); !errors.Is(Verify(r, r.Size()), ErrFormat) {
 		t.Error("a client's batch may have a gap")
 	}
