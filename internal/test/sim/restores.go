@@ -283,6 +283,11 @@ func (r *restores) takeOver(s *scheduler, incarnation uint32) error {
 		return err
 	}
 	r.source, r.copied, r.lostKey = incarnation, bucket, ""
+	if !w.quiet && w.chance(0.15) { // the journal then ends with a snapshot
+		w.saw("restored twice in a row")
+		w.after(time.Second, "the restored directory is lost", r.restore)
+		return nil
+	}
 	w.after(w.between(200*time.Millisecond, 2*time.Second), "the restored node starts", func() {
 		r.leader, r.restoring = newLeader(r, incarnation, st, last), false
 		r.leader.start()

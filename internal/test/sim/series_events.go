@@ -18,7 +18,7 @@ var requiredEvents = []struct {
 		"tenant placed", "tenant denied", "tenant logged out", "foreign producer denied",
 		"restored into a copy", "hole in a copy", "restored from a copy that is behind",
 		"transaction open after a restore", "resumed after a restore", "revocation undone by a restore",
-		"disk lost", "restored beside a leader", "last second lost", "object deleted", "superseded", "session over after a restore", "zombie after a restore", "transactional producer recovers after a restore",
+		"disk lost", "restored beside a leader", "restored twice in a row", "last second lost", "object deleted", "superseded", "session over after a restore", "zombie after a restore", "transactional producer recovers after a restore",
 		"transaction committed", "transaction aborted", "transaction timed out", "transaction timeout refused", "aborted records skipped",
 		"transactional batch given up", "transactional commit answered twice", "transactions wait for an older agent", "older agent refused",
 		"offset moved while a transaction is open", "offset of an open transaction deleted", "offset committed in a deleted topic",
