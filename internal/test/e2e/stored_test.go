@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	recordbytes "github.com/isthmusdata/isthmus/internal/record"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // storedBatch is a stored batch of a topic, with its decompressed records.
@@ -113,13 +114,13 @@ func (c *cluster) committed(t *testing.T, group, topic string) int64 {
 	defer cancel()
 	client := c.admin(t)
 	defer client.Close()
-	offsets, err := kadm.NewClient(client).FetchOffsets(ctx, group)
-	if err == nil {
-		err = offsets.Error()
-	}
-	if err != nil {
-		t.Fatalf("ask for the offsets of group %s: %v", group, err)
-	}
+	var offsets kadm.OffsetResponses
+	eventually.Succeeds(t, "the offsets of group "+group+" are known", func() (err error) { // after a restore, agents log in one by one
+		if offsets, err = kadm.NewClient(client).FetchOffsets(ctx, group); err == nil {
+			err = offsets.Error()
+		}
+		return err
+	})
 	sum := int64(0)
 	for _, o := range offsets[topic] {
 		sum += o.At
