@@ -4,9 +4,11 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
@@ -43,16 +45,25 @@ func transact(t *testing.T, agents []*agent, end kgo.TransactionEndTry, records 
 	}
 }
 
-// endsOf asks where a topic's partitions end. It tries again, because an agent may have been killed, or may not have logged in yet.
-func endsOf(ctx context.Context, t *testing.T, client *kgo.Client, topic string) (ends kadm.ListedOffsets) {
+// askAgain repeats a question while agents log in, as they do one by one after a restore. An error that clients don't retry fails the test.
+func askAgain(t *testing.T, what string, ask func() error) {
 	t.Helper()
-	eventually.Succeeds(t, "the end of "+topic+" is known", func() (err error) {
-		if ends, err = kadm.NewClient(client).ListEndOffsets(ctx, topic); err == nil {
-			err = ends.Error()
+	eventually.Succeeds(t, what, func() error {
+		err := ask()
+		if code := (*kerr.Error)(nil); errors.As(err, &code) && !code.Retriable {
+			t.Fatalf("%s: %v", what, err)
 		}
 		return err
 	})
-	return ends
+}
+
+// listEnds asks once where a topic's partitions end.
+func listEnds(ctx context.Context, client *kgo.Client, topic string) (kadm.ListedOffsets, error) {
+	ends, err := kadm.NewClient(client).ListEndOffsets(ctx, topic)
+	if err != nil {
+		return nil, err
+	}
+	return ends, ends.Error()
 }
 
 // readAll reads a topic from its beginning to its current end, through a group with the role fetch. It also returns records
@@ -63,7 +74,11 @@ func readAll(t *testing.T, agents []*agent, topic string) []*kgo.Record {
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	ends := endsOf(ctx, t, client, topic)
+	var ends kadm.ListedOffsets
+	eventually.Succeeds(t, "the end of "+topic+" is known", func() (err error) { // an agent may have been killed before
+		ends, err = listEnds(ctx, client, topic)
+		return err
+	})
 	left := int64(0)
 	ends.Each(func(end kadm.ListedOffset) { left += end.Offset })
 	var all []*kgo.Record
@@ -95,7 +110,8 @@ func readCommitted(t *testing.T, c *cluster, topic string) []*kgo.Record {
 	defer cancel()
 	client := newClient(t, c.analytics, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	defer client.Close()
-	ends := endsOf(ctx, t, client, topic)
+	var ends kadm.ListedOffsets
+	askAgain(t, "the end of "+topic+" is known", func() (err error) { ends, err = listEnds(ctx, client, topic); return err })
 	open := len(ends[topic])
 	var marks []*kgo.Record
 	for partition := range ends[topic] {

@@ -18,7 +18,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	recordbytes "github.com/isthmusdata/isthmus/internal/record"
-	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // storedBatch is a stored batch of a topic, with its decompressed records.
@@ -49,7 +48,10 @@ func (c *cluster) stored(t *testing.T, topic string) []storedBatch {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	client := c.admin(t)
-	ends := endsOf(ctx, t, client, topic)
+	ends, err := listEnds(ctx, client, topic)
+	if err != nil {
+		t.Fatalf("ask where %s ends: %v", topic, err)
+	}
 	var all []storedBatch
 	for partition, end := range ends[topic] {
 		for next := int64(0); next < end.Offset; {
@@ -115,7 +117,7 @@ func (c *cluster) committed(t *testing.T, group, topic string) int64 {
 	client := c.admin(t)
 	defer client.Close()
 	var offsets kadm.OffsetResponses
-	eventually.Succeeds(t, "the offsets of group "+group+" are known", func() (err error) { // after a restore, agents log in one by one
+	askAgain(t, "the offsets of group "+group+" are known", func() (err error) {
 		if offsets, err = kadm.NewClient(client).FetchOffsets(ctx, group); err == nil {
 			err = offsets.Error()
 		}

@@ -204,8 +204,8 @@ func TestJudge(t *testing.T) {
 		}},
 		{"a suspended group", func(c *cluster) {
 			c.status.Agents, c.status.EmptyGroups, c.status.Warnings = nil, []string{"audit"}, []string{"group audit is suspended"}
-			c.access.Suspension = &controlpb.Suspension{Groups: []string{"audit"}}
-		}, Warning, KindControlPlane, "group audit is suspended", ""},
+			c.status.Problems, c.access.Suspension = c.status.Warnings, &controlpb.Suspension{Groups: []string{"audit"}}
+		}, Problem, KindControlPlane, "group audit is suspended", ""},
 		{name: "a person who sees no agents", change: func(c *cluster) { c.status.Agents, c.status.Partial = nil, true }},
 		{"a person whose agents have stopped", func(c *cluster) {
 			c.status.Agents, c.status.Partial, c.status.EmptyGroups = nil, true, []string{"audit"}
