@@ -98,6 +98,10 @@ func revokeAndRestore(t *testing.T, from string) {
 	c.isthmus("control", "resume", "prod", "--yes")
 	ready(t, "agent", c.prod[0].http)
 	getsNothing()
+	eventually.True(t, "a shell offers only the group that still waits", func() bool { // a completion gives up soon on a busy machine
+		offered := command(t, c.bin, "__complete", "control", "resume", "--control", c.address, "")
+		return strings.Contains(offered, "analytics\n") && !strings.Contains(offered, "prod\n")
+	})
 	asked, err := exec.Command(c.bin, "control", "resume", "analytics", "--control", c.address).CombinedOutput()
 	if err == nil || strings.Contains(string(asked), "revoke group analytics") != (from != "replica") {
 		t.Errorf("without a terminal, resume ends with %v:\n%s", err, asked)
