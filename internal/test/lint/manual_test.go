@@ -11,7 +11,6 @@ import (
 const (
 	maxFirstWords = 13_000 // of the ten first pages together
 	maxGuideWords = 2_500
-	pointerWords  = 20 // a page with fewer words only says where its text has moved
 )
 
 // TestTheManualHasAWayIn: the index lists every guide and reference page, and a reader can finish its first pages in an afternoon.
@@ -27,7 +26,7 @@ func TestTheManualHasAWayIn(t *testing.T) {
 	for _, folder := range []string{"start", "use", "secure", "operate", "judge", "reference"} {
 		walk(t, filepath.Join(docs, folder), ".md", func(path, text string) {
 			page, words := strings.TrimPrefix(fromRoot(t, path), "docs/"), len(strings.Fields(text))
-			if words >= pointerWords && !slices.Contains(listed, page) {
+			if !slices.Contains(listed, page) {
 				t.Errorf("docs/README.md doesn't list %s", page)
 			}
 			if folder != "reference" && words > maxGuideWords && !slices.Contains(long, page) {
