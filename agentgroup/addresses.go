@@ -73,13 +73,6 @@ func (v View) CoordinatorOf(p topic.Partition, zone, role string) (Member, bool)
 	return v.show(m), ok
 }
 
-// Coordinator is the member that consumer groups should use if they ask this agent.
-//
-// Deprecated: clients expect all agents to name the same member. Use CoordinatorOf.
-func (v View) Coordinator() Member {
-	return v.show(v.group.ring.Load().coordinator(v.group.Self(), v.listener))
-}
-
 func (v View) show(m Member) Member {
 	m, _ = m.At(v.listener) // the callers have chosen a member with the listener
 	return m

@@ -39,9 +39,6 @@ func TestClientsSeeOnlyAgentsWithTheirListener(t *testing.T) {
 		if !reflect.DeepEqual(got, want.members) {
 			t.Errorf("%s: members %v, want %v", listener, got, want.members)
 		}
-		if c := v.Coordinator(); c.NodeID != want.other {
-			t.Errorf("%s: coordinator %d, want %d", listener, c.NodeID, want.other)
-		}
 		for i := range int32(50) {
 			if m, ok := v.CoordinatorOf(topic.Partition{Index: i}, "", ""); !ok || m.NodeID != want.other {
 				t.Fatalf("%s: name %d has the coordinator %d, want %d", listener, i, m.NodeID, want.other)

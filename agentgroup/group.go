@@ -265,11 +265,6 @@ func (g *Group) PassedOver() bool {
 	return me.Cut
 }
 
-// Coordinator is the member that consumer groups should use if they ask this agent.
-//
-// Deprecated: clients expect all agents to name the same member. Use View.CoordinatorOf.
-func (g *Group) Coordinator() Member { return g.ring.Load().coordinator(g.Self(), "") }
-
 // announce gives this agent's metadata to memberlist, which spreads it. It doesn't wait for other members, because memberlist doesn't
 // always report that it has sent an update.
 //

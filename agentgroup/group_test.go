@@ -239,8 +239,8 @@ func TestUpdateAndSettle(t *testing.T) {
 	if n := a.cutOff(); n != 1 {
 		t.Errorf("%d members are counted as cut off", n)
 	}
-	if got := b.Coordinator(); !b.PassedOver() || got.NodeID != 1 || a.PassedOver() || a.Coordinator().NodeID != 1 {
-		t.Errorf("cut off, it is passed over: %v, and names coordinator %d", b.PassedOver(), got.NodeID)
+	if !b.PassedOver() || a.PassedOver() {
+		t.Errorf("passed over: the one that is cut off %v, the other %v", b.PassedOver(), a.PassedOver())
 	}
 	if err := b.SetCut(false); err != nil {
 		t.Fatal(err)

@@ -159,23 +159,6 @@ func (r *Ring) passesOver(role string) bool {
 	return cut > 0 && 2*cut <= all
 }
 
-// Coordinator is the member that consumer groups should use if they ask self. It is self, or the first member that
-// reaches the control plane if self has lost it and doesn't lead.
-//
-// Deprecated: clients expect all agents to name the same member. Use View.CoordinatorOf.
-func (r *Ring) Coordinator(self Member) Member { return r.coordinator(self, "") }
-
-func (r *Ring) coordinator(self Member, listener string) Member {
-	if self.Cut && r.passesOver("") {
-		for _, m := range r.members {
-			if !m.Cut && m.listens(listener) {
-				return m
-			}
-		}
-	}
-	return self
-}
-
 // Owner is the member that owns a chunk in a zone. It has the role fetch and a chunk server, and is in that zone. It
 // returns false if there is none. A chunk whose name is the affinity of a partition belongs to the leader of that partition.
 func (r *Ring) Owner(now time.Duration, chunk, zone string) (Member, bool) {

@@ -7,6 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -28,7 +30,7 @@ func TestI6CommitAsksAsAllowDoes(t *testing.T) {
 				b, writes := s.writer(x)
 				out := s.sessions.export(x)
 				s.topics.byName.Scan(func(name string, e *topicEntry) bool {
-					d := s.Allow(out.Caller(), Call{Kind: CallCommit, Share: e.topic.Share, Topic: name})
+					d := s.Allow(out.Caller(), access.Call{Kind: access.CallCommit, Share: e.topic.Share, Topic: name})
 					if got := writes && s.mayPlace(x, b, e, s.clock.Now()); got != d.Allowed {
 						t.Fatalf("seed %d step %d: session %d (binding %q, group %q, roles %v) and topic %q of %q: a commit says %t, Allow %+v",
 							seed, step, x.id, x.binding, out.Group, x.roles, name, e.topic.Share, got, d)
@@ -98,7 +100,7 @@ func grantedAtThisMoment(s *State, x Session, e topic.Topic) bool {
 		}
 	}
 	for _, g := range all.GetGrants() {
-		if g.GetGroup() == x.Group && g.GetShare() == e.Share && g.GetAccess() == RoleProduce && (g.GetUntil() == 0 || s.clock.Now() < g.GetUntil()) {
+		if g.GetGroup() == x.Group && g.GetShare() == e.Share && g.GetAccess() == controlpb.RoleProduce && (g.GetUntil() == 0 || s.clock.Now() < g.GetUntil()) {
 			if n := len(g.GetTopic()); g.GetTopic() == e.Name || (g.GetPrefix() && len(e.Name) >= n && e.Name[:n] == g.GetTopic()) || n == 0 {
 				return true
 			}
@@ -149,8 +151,8 @@ func TestSnapshotOfVersion1(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := Default()
-	l.Meta = Meta{}
+	l := base.DefaultLimits()
+	l.Meta = base.Meta{}
 	s, err := ReadState(bytes.NewReader(b), l)
 	if err != nil {
 		t.Fatal(err)
@@ -167,7 +169,7 @@ func TestSnapshotOfVersion1(t *testing.T) {
 		t.Error("I4: read and written anew, it is another state")
 	}
 	s.EachSession(func(x Session) bool {
-		if d := s.Allow(x.Caller(), Call{Kind: CallMembership}); !d.Allowed {
+		if d := s.Allow(x.Caller(), access.Call{Kind: access.CallMembership}); !d.Allowed {
 			t.Errorf("session %d: %+v", x.ID, d)
 		}
 		return true
@@ -201,8 +203,8 @@ func FuzzAccessChange(f *testing.F) {
 			t.Fatalf("refused with %d, %q, and the access version went from %d to %d", r.Code, r.Reason, version, w.s.AccessVersion())
 		}
 		for _, caller := range tableCallers() {
-			for kind := CallCommit; kind <= CallBucketToken; kind++ {
-				d := w.s.Allow(caller.who, Call{Kind: kind, Share: name, Topic: name, Key: key, Group: name, Transactional: name, Role: RoleFetch})
+			for kind := access.CallCommit; kind <= access.CallBucketToken; kind++ {
+				d := w.s.Allow(caller.who, access.Call{Kind: kind, Share: name, Topic: name, Key: key, Group: name, Transactional: name, Role: controlpb.RoleFetch})
 				if d.Allowed != (d.Code == 0) {
 					t.Fatalf("%+v", d)
 				}
@@ -219,7 +221,7 @@ func TestGrantsCostNoAllocation(t *testing.T) {
 	id := topic.ID{1}
 	w.apply(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: ownTopic, Id: id[:], Partitions: 1, Share: ownShare}}})
 	r := w.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-		Binding: "prod", GossipKey: []byte("k"), Request: &controlpb.LoginRequest{Agent: "1", Group: "prod", Roles: []string{RoleProduce}},
+		Binding: "prod", GossipKey: []byte("k"), Request: &controlpb.LoginRequest{Agent: "1", Group: "prod", Roles: []string{controlpb.RoleProduce}},
 	}}})
 	x, _ := w.s.sessions.byID.Get(r.Login.GetSession())
 	b, writes := w.s.writer(x)

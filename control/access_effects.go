@@ -1,9 +1,9 @@
 package control
 
 import (
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // This file updates the rest of the state after the access config has changed. The interface access.Effects documents the methods below.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -13,7 +14,7 @@ import (
 func (w *inviting) ask(group, share string) {
 	w.t.Helper()
 	w.apply("", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Ask{
-		Ask: &controlpb.Ask{Group: group, Share: share, Access: RoleFetch, Reason: "secret"},
+		Ask: &controlpb.Ask{Group: group, Share: share, Access: controlpb.RoleFetch, Reason: "secret"},
 	}}))
 }
 
@@ -24,8 +25,8 @@ func (w *inviting) remove(group string) {
 }
 
 // history counts the requests and finished reviews that a person sees, and the events about them.
-func (w *inviting) history(r Rights) (n int) {
-	v, sees := &Viewer{Rights: r}, w.s.AuditSight(r)
+func (w *inviting) history(r access.Rights) (n int) {
+	v, sees := &access.Viewer{Rights: r}, w.s.AuditSight(r)
 	events, _ := w.s.Audit(&controlpb.AuditRequest{Contains: "secret"})
 	events = slices.DeleteFunc(events, func(e *controlpb.AuditEvent) bool { return !sees(e) })
 	return len(events) + len(w.s.ListRequests(v, &controlpb.ListRequestsRequest{}, func(int) {}).GetRequests()) +
@@ -37,7 +38,7 @@ func TestANameBringsNoHistory(t *testing.T) {
 	for _, rules := range []uint32{9, Rules} {
 		w := newInviting(t)
 		w.s.rules = rules
-		member, owner := Rights{Member: []string{"lab"}}, Rights{Own: []string{"orders"}}
+		member, owner := access.Rights{Member: []string{"lab"}}, access.Rights{Own: []string{"orders"}}
 		create := func() {
 			w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "lab"}}})
 			w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{Name: "orders", Bucket: "s3://orders"}}})
@@ -54,14 +55,14 @@ func TestANameBringsNoHistory(t *testing.T) {
 		w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveShare{RemoveShare: "orders"}})
 		create()
 		w.s.raiseRules(Rules)
-		if m, o, all := w.history(member), w.history(owner), w.history(Rights{View: true}); m != 0 || o != 0 || all != 5 {
+		if m, o, all := w.history(member), w.history(owner), w.history(access.Rights{View: true}); m != 0 || o != 0 || all != 5 {
 			t.Errorf("rules %d: the second member sees %d things, the second owner %d, and an auditor %d", rules, m, o, all)
 		}
 		if events, _ := w.s.Audit(&controlpb.AuditRequest{Contains: "request"}); slices.ContainsFunc(events, w.s.AuditSight(member)) {
 			t.Errorf("rules %d: the second member sees one of %v", rules, events)
 		}
 		w.mustCreateTopic("later", "orders", "", 1)
-		asker := &Viewer{Rights: Rights{Member: []string{"prod"}}}
+		asker := &access.Viewer{Rights: access.Rights{Member: []string{"prod"}}}
 		if r := w.s.ListRequests(asker, &controlpb.ListRequestsRequest{}, func(int) {}).GetRequests(); len(r) != 1 || r[0].GetShareTopics() != 0 {
 			t.Errorf("rules %d: a request to the first share tells of the second: %v", rules, r)
 		}
@@ -70,14 +71,14 @@ func TestANameBringsNoHistory(t *testing.T) {
 }
 
 func TestI6ALineNeverWorksAgain(t *testing.T) {
-	g := &controlpb.Grant{Name: "lab-fetch-orders", Group: "lab", Share: "orders", Access: RoleFetch}
+	g := &controlpb.Grant{Name: "lab-fetch-orders", Group: "lab", Share: "orders", Access: controlpb.RoleFetch}
 	for how, end := range map[string]func(*inviting){
 		"deleted": func(w *inviting) {
 			w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: g.GetName()}})
 		},
 		"ended in a review": func(w *inviting) {
 			w.apply("", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Decide{Decide: &controlpb.Decide{
-				Share: "orders", Decisions: []*controlpb.ReviewDecision{{Grant: g.GetName(), Action: ReviewEnd}},
+				Share: "orders", Decisions: []*controlpb.ReviewDecision{{Grant: g.GetName(), Action: access.ReviewEnd}},
 			}}}))
 		},
 	} {
@@ -87,7 +88,7 @@ func TestI6ALineNeverWorksAgain(t *testing.T) {
 				w.s.rules = rules
 				w.do("", invitationOf("line", "lab", "orders", awsAccount(3)))
 				end(w)
-				w.change("", putOf(&controlpb.Grant{Name: g.GetName(), Group: "lab", Share: "orders", Access: RoleFetch, Until: w.now + oneDay}))
+				w.change("", putOf(&controlpb.Grant{Name: g.GetName(), Group: "lab", Share: "orders", Access: controlpb.RoleFetch, Until: w.now + oneDay}))
 				w.s.raiseRules(Rules)
 				w.do("ask for a new one", acceptanceOf("line", awsUser(3, "late")))
 			})
@@ -108,7 +109,7 @@ func TestADeletedGroupLeavesNothing(t *testing.T) {
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "lake-orders"}})
 	w.do("exists", invitationOf("line", "lake", "payroll", awsAccount(6)))
 
-	w.offer(false, &controlpb.Grant{Name: "unasked", Group: "lake", Share: "orders", Access: RoleFetch})
+	w.offer(false, &controlpb.Grant{Name: "unasked", Group: "lake", Share: "orders", Access: controlpb.RoleFetch})
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "lake"}})
 	if !isFree(w.s, "lake") || w.s.isGroup("lake") || !slices.Equal(w.s.groups.byName.Keys(), []string{"prod-app"}) {
 		t.Errorf("it leaves %v and the consumer groups %v", w.s.DescribeAccessConfig(), w.s.groups.byName.Keys())
@@ -146,7 +147,7 @@ func TestInvitedGroupsShareAPool(t *testing.T) {
 	var got []int
 	for _, group := range []string{"g1", "g2", "g3"} {
 		c := invitationOf(group, group, "orders", awsAccount(5))
-		c.GetInvite().Request.Grant.Access, c.GetInvite().Request.Grant.Create = RoleProduce, true
+		c.GetInvite().Request.Grant.Access, c.GetInvite().Request.Grant.Create = controlpb.RoleProduce, true
 		w.do("", c)
 		w.do("", acceptanceOf(group, awsUser(5, "admin")))
 		got = append(got, fill(group))

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -16,20 +17,20 @@ import (
 func (c *generator) accessFile() *controlpb.Command {
 	if c.n(2) == 0 {
 		change := []*controlpb.WallChange{
-			restorationOfGrant(c.one("g1", "g2")), restorationOfBinding("agents"), restorationOfGroup(c.one("prod", "analytics"), c.one("", RoleFetch)),
+			restorationOfGrant(c.one("g1", "g2")), restorationOfBinding("agents"), restorationOfGroup(c.one("prod", "analytics"), c.one("", controlpb.RoleFetch)),
 		}[c.n(3)]
 		return &controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{Change: change}}}
 	}
 	group, share := c.one("prod", "analytics"), c.one("default", "other")
 	return commandFor(&controlpb.AccessFile{
 		Hash: c.one("a", "b", "c", ""), Issued: c.now,
-		Shares: []*controlpb.Share{{Name: share, Bucket: "mem://", Roles: []*controlpb.ShareRole{{Group: group, Role: RoleFetch}}}}[:c.n(2)],
+		Shares: []*controlpb.Share{{Name: share, Bucket: "mem://", Roles: []*controlpb.ShareRole{{Group: group, Role: controlpb.RoleFetch}}}}[:c.n(2)],
 		Groups: []*controlpb.AgentGroup{{Name: group}}[:c.n(2)],
 		Grants: []*controlpb.Grant{
-			{Name: "g1", Group: group, Share: share, Access: RoleFetch}, {Name: "g2", Group: group, Share: share, Access: RoleProduce, Until: c.now + 100_000},
+			{Name: "g1", Group: group, Share: share, Access: controlpb.RoleFetch}, {Name: "g2", Group: group, Share: share, Access: controlpb.RoleProduce, Until: c.now + 100_000},
 		}[:c.n(3)],
 		Bindings: []*controlpb.Binding{
-			{Name: "root", Admin: true, Match: awsUser(1, "root")}, {Name: "agents", Group: group, Roles: []string{RoleFetch, RoleProduce}, Match: awsUser(2, "a")},
+			{Name: "root", Admin: true, Match: awsUser(1, "root")}, {Name: "agents", Group: group, Roles: []string{controlpb.RoleFetch, controlpb.RoleProduce}, Match: awsUser(2, "a")},
 		}[:c.n(3)],
 	})
 }
@@ -54,7 +55,7 @@ func TestI4AccessFilesAmongOtherCommands(t *testing.T) {
 				if want, got := s.Apply(command), twin.Apply(command); want.Reason != got.Reason {
 					t.Fatalf("seed %d: %v is answered %q, and after a restart %q", seed, command, want.Reason, got.Reason)
 				}
-				for _, entry := range s.FileFacts(Rights{Admin: true}, func(int) {}).GetAccessFile().GetGrants() {
+				for _, entry := range s.FileFacts(access.Rights{Admin: true}, func(int) {}).GetAccessFile().GetGrants() {
 					g := proto.CloneOf(grantNamed(s, entry.GetName()))
 					if g.GetUntil() != 0 && (entry.GetUntil() == 0 || g.GetUntil() < entry.GetUntil()) {
 						g.Until = entry.GetUntil()
@@ -94,13 +95,13 @@ func restorationOfGroup(group, role string) *controlpb.WallChange {
 func terraformsFile(group string) *controlpb.AccessFile {
 	return &controlpb.AccessFile{
 		Shares: []*controlpb.Share{{Name: "events", Bucket: "s3://events", Roles: []*controlpb.ShareRole{
-			{Group: group, Role: RoleFetch, RoleArn: "arn:aws:iam::111111111111:role/read"},
+			{Group: group, Role: controlpb.RoleFetch, RoleArn: "arn:aws:iam::111111111111:role/read"},
 		}}},
-		Groups: []*controlpb.AgentGroup{{Name: group, Roles: []string{RoleFetch, RoleProduce}}},
+		Groups: []*controlpb.AgentGroup{{Name: group, Roles: []string{controlpb.RoleFetch, controlpb.RoleProduce}}},
 		Grants: []*controlpb.Grant{
-			{Name: "read", Group: group, Share: "events", Access: RoleFetch}, {Name: "write", Group: group, Share: "events", Access: RoleProduce},
+			{Name: "read", Group: group, Share: "events", Access: controlpb.RoleFetch}, {Name: "write", Group: group, Share: "events", Access: controlpb.RoleProduce},
 		},
-		Bindings: []*controlpb.Binding{{Name: group + "-agents", Group: group, Roles: []string{RoleFetch, RoleProduce}, Match: awsUser(5, "agent")}},
+		Bindings: []*controlpb.Binding{{Name: group + "-agents", Group: group, Roles: []string{controlpb.RoleFetch, controlpb.RoleProduce}, Match: awsUser(5, "agent")}},
 	}
 }
 
@@ -155,7 +156,7 @@ const allOfTerraforms = "bi-agents[fetch produce] read write"
 func TestI6WhatWasTakenAwayStaysAway(t *testing.T) {
 	file := terraformsFile("bi")
 	shorter, fewer := proto.CloneOf(file.GetGrants()[0]), proto.CloneOf(file.GetBindings()[0])
-	shorter.Until, fewer.Roles = 5_000_000, []string{RoleFetch}
+	shorter.Until, fewer.Roles = 5_000_000, []string{controlpb.RoleFetch}
 	for name, c := range map[string]struct {
 		take, undo    *controlpb.WallChange
 		left, command string
@@ -177,7 +178,7 @@ func TestI6WhatWasTakenAwayStaysAway(t *testing.T) {
 			"bi-agents[fetch] read write", "isthmus binding restore bi-agents",
 		},
 		"role": {
-			&controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "bi", Role: RoleFetch}}}, restorationOfGroup("bi", RoleFetch),
+			&controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "bi", Role: controlpb.RoleFetch}}}, restorationOfGroup("bi", controlpb.RoleFetch),
 			"bi-agents[produce] write", "isthmus iam revoke --group bi --restore --apply --role fetch",
 		},
 		"group": {
@@ -216,7 +217,7 @@ func TestI6ARevocationCoversLaterEntriesAndEndsAlone(t *testing.T) {
 	w.issue(file)
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "write"}})
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: "bi"}})
-	file.Grants = append(file.Grants, &controlpb.Grant{Name: "more", Group: "bi", Share: "orders", Access: RoleFetch})
+	file.Grants = append(file.Grants, &controlpb.Grant{Name: "more", Group: "bi", Share: "orders", Access: controlpb.RoleFetch})
 	w.issue(file)
 	w.allows("bi", "", "--restore")
 	w.putGrant("--restore", file.GetGrants()[2])
@@ -227,7 +228,7 @@ func TestI6ARevocationCoversLaterEntriesAndEndsAlone(t *testing.T) {
 
 func TestANameThatPassesToAnotherIdentityIsNotWithheld(t *testing.T) {
 	w, file := newInviting(t), terraformsFile("bi")
-	file.Bindings = append(file.Bindings, &controlpb.Binding{Name: "bi-agents-2", Group: "bi", Roles: []string{RoleFetch}, Match: awsUser(5, "second")})
+	file.Bindings = append(file.Bindings, &controlpb.Binding{Name: "bi-agents-2", Group: "bi", Roles: []string{controlpb.RoleFetch}, Match: awsUser(5, "second")})
 	w.issue(file)
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveBinding{RemoveBinding: "bi-agents"}})
 	file.Bindings[0].Name, file.Bindings[1].Name = "bi-agents-2", "bi-agents"
@@ -254,7 +255,7 @@ func TestCommandsLeaveTerraformsObjectsAlone(t *testing.T) {
 	same.GetInvite().Request.Grant.Name = "read"
 	w.do("another name", same)
 	same = invitationOf("a", "bi", "events", awsAccount(5))
-	same.GetInvite().Request.BucketRole = &controlpb.ShareRole{Group: "bi", Role: RoleFetch, RoleArn: "arn:aws:iam::111111111111:role/other"}
+	same.GetInvite().Request.BucketRole = &controlpb.ShareRole{Group: "bi", Role: controlpb.RoleFetch, RoleArn: "arn:aws:iam::111111111111:role/other"}
 	w.do("Terraform owns the bucket role", same)
 	w.allows("bi", allOfTerraforms)
 }
@@ -277,7 +278,7 @@ func TestAFileLeavesTheRestAlone(t *testing.T) {
 	w, file := newInviting(t), terraformsFile("bi")
 	w.issue(file)
 	invitation := invitationOf("a", "lab", "events", awsAccount(3))
-	invitation.GetInvite().Request.BucketRole = &controlpb.ShareRole{Group: "lab", Role: RoleFetch, RoleArn: "arn:aws:iam::111111111111:role/lab"}
+	invitation.GetInvite().Request.BucketRole = &controlpb.ShareRole{Group: "lab", Role: controlpb.RoleFetch, RoleArn: "arn:aws:iam::111111111111:role/lab"}
 	w.do("", invitation)
 	w.do("", acceptanceOf("a", awsUser(3, "ann")))
 	limited := &controlpb.AgentGroup{Name: "bi", Roles: file.GetGroups()[0].GetRoles(), Zones: []string{"z"}, Quota: &controlpb.Quota{BytesOut: 9}}
@@ -323,7 +324,7 @@ func TestAFileTakesOverAndKeepsEarlierEnds(t *testing.T) {
 	w, file := newInviting(t), terraformsFile("bi")
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: file.GetShares()[0]}})
 	w.bind("", file.GetBindings()[0])
-	w.putGrant("", &controlpb.Grant{Name: "read", Group: "bi", Share: "events", Access: RoleFetch, Until: 5_000_000})
+	w.putGrant("", &controlpb.Grant{Name: "read", Group: "bi", Share: "events", Access: controlpb.RoleFetch, Until: 5_000_000})
 	file.Bindings = append(file.Bindings, &controlpb.Binding{Name: "admin", Admin: true, Match: awsUser(1, "ada")})
 	w.issue(file)
 	w.allows("bi", "bi-agents[fetch produce] read<5000000 write", "isthmus grant restore read")
@@ -366,7 +367,7 @@ func TestI6AFileGivesEachGroupItsOwnKey(t *testing.T) {
 
 func TestI6ADeletionFollowsTheTopicsAndNotTheName(t *testing.T) {
 	w, file := newInviting(t), terraformsFile("bi")
-	paid := &controlpb.Grant{Name: "paid", Group: "bi", Share: "events", Access: RoleFetch, Topic: "paid"}
+	paid := &controlpb.Grant{Name: "paid", Group: "bi", Share: "events", Access: controlpb.RoleFetch, Topic: "paid"}
 	file.Grants = append(file.Grants, paid)
 	w.issue(file)
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "read"}})
@@ -387,7 +388,7 @@ func TestI6ARefusedEntryKeepsNothingThatTerraformTakesAway(t *testing.T) {
 	}{
 		"only more":        {func(*controlpb.Binding, *controlpb.Grant) {}, allOfTerraforms},
 		"another identity": {func(b *controlpb.Binding, _ *controlpb.Grant) { b.Match = awsUser(6, "agent") }, "read write"},
-		"fewer roles":      {func(b *controlpb.Binding, _ *controlpb.Grant) { b.Roles = []string{RoleFetch} }, "read write"},
+		"fewer roles":      {func(b *controlpb.Binding, _ *controlpb.Grant) { b.Roles = []string{controlpb.RoleFetch} }, "read write"},
 		"fewer shares":     {func(b *controlpb.Binding, _ *controlpb.Grant) { b.Shares = []string{"events"} }, "read write"},
 		"another share":    {func(_ *controlpb.Binding, g *controlpb.Grant) { g.Share = "missing" }, "bi-agents[fetch produce] write"},
 	} {
@@ -410,7 +411,7 @@ func TestI6ARefusedEntryKeepsNothingThatTerraformTakesAway(t *testing.T) {
 
 func TestI6ANewBucketRoleOfARevokedGroupIsReported(t *testing.T) {
 	w, file := newInviting(t), terraformsFile("bi")
-	revocation := &controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "bi", Role: RoleFetch}}}
+	revocation := &controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "bi", Role: controlpb.RoleFetch}}}
 	w.issue(file)
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: "bi"}})
 	file.Shares[0].Region = "eu-west-1"
@@ -441,11 +442,11 @@ func TestI6AnInvitationAddsNoRoleToTerraformsBinding(t *testing.T) {
 	w.do("", &controlpb.InvitationsCommand{Admin: true, Op: &controlpb.InvitationsCommand_Change{Change: &controlpb.InvitationsChange{
 		Change: &controlpb.InvitationsChange_PutAccount{PutAccount: &controlpb.GroupAccount{Group: "bi", Account: awsAccount(5)}},
 	}}})
-	w.do("", invite("a", "orders", RoleFetch))
+	w.do("", invite("a", "orders", controlpb.RoleFetch))
 	w.do("", acceptanceOf("a", awsUser(5, "ann")))
-	w.do("", invite("b", "payroll", RoleProduce))
+	w.do("", invite("b", "payroll", controlpb.RoleProduce))
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveBinding{RemoveBinding: "bi-agents"}})
-	file.Bindings[0].Roles = []string{RoleFetch}
+	file.Bindings[0].Roles = []string{controlpb.RoleFetch}
 	if faults := w.issue(file); faults != "" {
 		t.Fatal(faults)
 	}

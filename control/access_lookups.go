@@ -3,9 +3,9 @@ package control
 import (
 	"iter"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -80,7 +80,7 @@ func (h accessHost) OwnerOf(consumerGroup string) string {
 	return ""
 }
 
-func (h accessHost) ReadsOwnShare(r Rights, consumerGroup string) bool {
+func (h accessHost) ReadsOwnShare(r access.Rights, consumerGroup string) bool {
 	return h.s.readsOwnShare(r, consumerGroup)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -21,7 +22,7 @@ func putOf(g *controlpb.Grant) *controlpb.WallChange {
 }
 
 func grantToWrite(prefix string, create bool) *controlpb.Grant {
-	return &controlpb.Grant{Name: "w", Group: "prod", Share: "orders", Access: RoleProduce, Topic: prefix, Prefix: prefix != "", Create: create}
+	return &controlpb.Grant{Name: "w", Group: "prod", Share: "orders", Access: controlpb.RoleProduce, Topic: prefix, Prefix: prefix != "", Create: create}
 }
 
 func sharingCommand(c *controlpb.ChangeSharingRequest) *controlpb.Command {
@@ -105,10 +106,10 @@ func TestOlderRulesHaveNoOffers(t *testing.T) {
 	w := newInviting(t)
 	w.s.rules = 9
 	w.offer(false, grantToWrite("", false))
-	if d := w.s.AllowSharing(&Viewer{Rights: Rights{Admin: true}}, acceptOf(grantToWrite("", false)).GetSharing().GetChange()); d.Allowed {
+	if d := w.s.AllowSharing(&access.Viewer{Rights: access.Rights{Admin: true}}, acceptOf(grantToWrite("", false)).GetSharing().GetChange()); d.Allowed {
 		t.Error("an acceptance may enter a log that older nodes read")
 	}
-	if member := w.s.MemberFor(Rights{Own: []string{"orders"}, Member: []string{"prod"}}); member != nil {
+	if member := w.s.MemberFor(access.Rights{Own: []string{"orders"}, Member: []string{"prod"}}); member != nil {
 		t.Errorf("a command that older nodes read has the members %v", member)
 	}
 }
@@ -116,7 +117,7 @@ func TestOlderRulesHaveNoOffers(t *testing.T) {
 func TestJoiningAcceptsNoMoreThanTheInvitation(t *testing.T) {
 	for _, widened := range []bool{false, true} {
 		w := newInviting(t)
-		w.bind("", &controlpb.Binding{Name: "prod", Group: "prod", Roles: []string{RoleProduce}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "agent")})
+		w.bind("", &controlpb.Binding{Name: "prod", Group: "prod", Roles: []string{controlpb.RoleProduce}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "agent")})
 		c := invitationOf("line", "prod", "orders", awsAccount(2))
 		c.GetInvite().Request.Grant = grantToWrite("a", false)
 		w.do("", c)
@@ -133,7 +134,7 @@ func TestJoiningAcceptsNoMoreThanTheInvitation(t *testing.T) {
 		}
 
 		c = invitationOf("wider", "prod", "orders", awsAccount(2))
-		c.GetInvite().Request.Grant, c.GetInvite().Request.BucketRole = grantToWrite("", false), &controlpb.ShareRole{Group: "prod", Role: RoleProduce}
+		c.GetInvite().Request.Grant, c.GetInvite().Request.BucketRole = grantToWrite("", false), &controlpb.ShareRole{Group: "prod", Role: controlpb.RoleProduce}
 		if w.do("", c); w.s.Invitation("w", false).GetStage() != "invited" {
 			t.Errorf("a wider invitation is %v", w.s.Invitation("w", false))
 		}
@@ -149,7 +150,7 @@ func TestI6AnOfferRevivesNoLine(t *testing.T) {
 	w.do("", c)
 	w.do("", acceptanceOf("line", awsUser(3, "first")))
 	w.apply("", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Decide{Decide: &controlpb.Decide{
-		Share: "orders", Decisions: []*controlpb.ReviewDecision{{Grant: "w", Action: ReviewEnd}},
+		Share: "orders", Decisions: []*controlpb.ReviewDecision{{Grant: "w", Action: access.ReviewEnd}},
 	}}}))
 	w.offer(true, g)
 	w.do("ask for a new one", acceptanceOf("line", awsUser(3, "second")))
@@ -157,13 +158,13 @@ func TestI6AnOfferRevivesNoLine(t *testing.T) {
 
 func TestAnUnaskedGrantWarnsOnlyItsOwner(t *testing.T) {
 	w := newInviting(t)
-	g := &controlpb.Grant{Name: "r", Group: "idle", Share: "orders", Access: RoleFetch, Until: w.now + oneDay}
+	g := &controlpb.Grant{Name: "r", Group: "idle", Share: "orders", Access: controlpb.RoleFetch, Until: w.now + oneDay}
 	names := len(w.s.names.ByID)
 	w.offer(false, g)
-	ends := func(r Rights) int32 {
-		return w.s.Reminders(&Viewer{Rights: r, Now: w.now}, func(int) {}).GetTotalEnds()
+	ends := func(r access.Rights) int32 {
+		return w.s.Reminders(&access.Viewer{Rights: r, Now: w.now}, func(int) {}).GetTotalEnds()
 	}
-	member, owner := Rights{Member: []string{"idle"}}, Rights{Own: []string{"orders"}}
+	member, owner := access.Rights{Member: []string{"idle"}}, access.Rights{Own: []string{"orders"}}
 	if ends(member) != 0 || ends(owner) != 1 || slices.Contains(w.s.EmptyGroups(), "idle") || len(w.s.names.ByID) != names {
 		t.Errorf("%d and %d ends, empty groups %v, names %v", ends(member), ends(owner), w.s.EmptyGroups(), w.s.names.ByID)
 	}
@@ -215,7 +216,7 @@ func TestJoiningAgreesToAWiderGrantToRead(t *testing.T) {
 	c := invitationOf("line", "lab", "orders", awsAccount(3))
 	c.GetInvite().Request.Grant.Topic = "a"
 	w.do("", c)
-	w.offer(false, &controlpb.Grant{Name: "lab-fetch-orders", Group: "lab", Share: "orders", Access: RoleFetch})
+	w.offer(false, &controlpb.Grant{Name: "lab-fetch-orders", Group: "lab", Share: "orders", Access: controlpb.RoleFetch})
 	w.do("", acceptanceOf("line", awsUser(3, "ann")))
 	if roles, _ := w.s.AgentSettings("lab"); len(roles) != 1 {
 		t.Errorf("join would start the agents with %v", roles)
@@ -225,18 +226,18 @@ func TestJoiningAgreesToAWiderGrantToRead(t *testing.T) {
 func TestTheAuditNamesGrantsThatGoWithTheirGroup(t *testing.T) {
 	w := newInviting(t)
 	w.do("", invitationOf("line", "lab", "payroll", awsAccount(3)))
-	w.offer(false, &controlpb.Grant{Name: "r", Group: "lab", Share: "orders", Access: RoleFetch})
-	w.offer(true, &controlpb.Grant{Name: "w", Group: "lab", Share: "orders", Access: RoleProduce})
+	w.offer(false, &controlpb.Grant{Name: "r", Group: "lab", Share: "orders", Access: controlpb.RoleFetch})
+	w.offer(true, &controlpb.Grant{Name: "w", Group: "lab", Share: "orders", Access: controlpb.RoleProduce})
 	w.do("", removalOf("lab-fetch-payroll"))
 	events, _ := w.s.Audit(&controlpb.AuditRequest{Contains: "its group is gone"})
-	if sees := w.s.AuditSight(Rights{Own: []string{"orders"}}); len(events) != 2 || !sees(events[0]) || !sees(events[1]) {
+	if sees := w.s.AuditSight(access.Rights{Own: []string{"orders"}}); len(events) != 2 || !sees(events[0]) || !sees(events[1]) {
 		t.Errorf("the other owner finds %v", events)
 	}
 }
 
 func TestAnOfferForOtherTopicsEndsTheLine(t *testing.T) {
 	w := newInviting(t)
-	w.bind("", &controlpb.Binding{Name: "prod", Group: "prod", Roles: []string{RoleProduce}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "agent")})
+	w.bind("", &controlpb.Binding{Name: "prod", Group: "prod", Roles: []string{controlpb.RoleProduce}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "agent")})
 	c := invitationOf("line", "prod", "orders", awsAccount(2))
 	c.GetInvite().Request.Grant = grantToWrite("a", false)
 	w.do("", c)
@@ -247,7 +248,7 @@ func TestAnOfferForOtherTopicsEndsTheLine(t *testing.T) {
 
 func TestJoiningWidensAGrantAsFarAsTheInvitation(t *testing.T) {
 	w := newInviting(t)
-	w.bind("", &controlpb.Binding{Name: "prod", Group: "prod", Roles: []string{RoleProduce}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "agent")})
+	w.bind("", &controlpb.Binding{Name: "prod", Group: "prod", Roles: []string{controlpb.RoleProduce}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "agent")})
 	for _, prefix := range []string{"ab", "a"} {
 		c := invitationOf(prefix, "prod", "orders", awsAccount(2))
 		c.GetInvite().Request.Grant = grantToWrite(prefix, false)

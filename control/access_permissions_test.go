@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
@@ -47,16 +48,16 @@ func clusterOfTable(t testing.TB) *script {
 	}
 	w.apply(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: Rules}}})
 	for _, g := range []*controlpb.Grant{
-		{Name: "prod", Group: "prod", Share: ownShare, Access: RoleProduce, Create: true},
-		{Name: "analytics", Group: "analytics", Share: ownShare, Access: RoleFetch},
-		{Name: "sweepers", Group: "sweepers", Share: ownShare, Access: RoleFetch},
-		{Name: "sweepers-jobs", Group: "sweepers", Share: ownShare, Access: RoleJobs},
-		{Name: "streams-in", Group: "streams", Share: ownShare, Access: RoleProduce, Create: true},
-		{Name: "streams-out", Group: "streams", Share: ownShare, Access: RoleFetch},
-		{Name: "partner-in", Group: "partner", Share: foreignShare, Access: RoleProduce, Create: true},
-		{Name: "partner-out", Group: "partner", Share: foreignShare, Access: RoleFetch},
-		{Name: "late-in", Group: "late", Share: ownShare, Access: RoleProduce, Create: true, Until: w.now + 1000},
-		{Name: "late-out", Group: "late", Share: ownShare, Access: RoleFetch, Until: w.now + 1000},
+		{Name: "prod", Group: "prod", Share: ownShare, Access: controlpb.RoleProduce, Create: true},
+		{Name: "analytics", Group: "analytics", Share: ownShare, Access: controlpb.RoleFetch},
+		{Name: "sweepers", Group: "sweepers", Share: ownShare, Access: controlpb.RoleFetch},
+		{Name: "sweepers-jobs", Group: "sweepers", Share: ownShare, Access: controlpb.RoleJobs},
+		{Name: "streams-in", Group: "streams", Share: ownShare, Access: controlpb.RoleProduce, Create: true},
+		{Name: "streams-out", Group: "streams", Share: ownShare, Access: controlpb.RoleFetch},
+		{Name: "partner-in", Group: "partner", Share: foreignShare, Access: controlpb.RoleProduce, Create: true},
+		{Name: "partner-out", Group: "partner", Share: foreignShare, Access: controlpb.RoleFetch},
+		{Name: "late-in", Group: "late", Share: ownShare, Access: controlpb.RoleProduce, Create: true, Until: w.now + 1000},
+		{Name: "late-out", Group: "late", Share: ownShare, Access: controlpb.RoleFetch, Until: w.now + 1000},
 	} {
 		must(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: g}})
 	}
@@ -65,15 +66,15 @@ func clusterOfTable(t testing.TB) *script {
 		{Name: "viewer", View: true},
 		{Name: "owner", Own: []string{ownShare}},
 		{Name: "member", Member: []string{"streams"}},
-		{Name: "prod", Group: "prod", Roles: []string{RoleProduce}, IdPrefixes: []string{"prod-"}},
-		{Name: "analytics", Group: "analytics", Roles: []string{RoleFetch}, IdPrefixes: []string{"analytics-"}},
-		{Name: "sweepers", Group: "sweepers", Roles: []string{RoleJobs}},
-		{Name: "late", Group: "late", Roles: []string{RoleProduce, RoleFetch}, IdPrefixes: []string{"late-"}},
-		{Name: "partner", Group: "partner", Roles: []string{RoleProduce, RoleFetch}, IdPrefixes: []string{"partner-"}},
-		{Name: "streams", Group: "streams", Roles: []string{RoleProduce, RoleFetch}, IdPrefixes: []string{"streams-"}},
-		{Name: "copies", Group: "streams", Roles: []string{RoleMirror}, IdPrefixes: []string{"streams-"}},
+		{Name: "prod", Group: "prod", Roles: []string{controlpb.RoleProduce}, IdPrefixes: []string{"prod-"}},
+		{Name: "analytics", Group: "analytics", Roles: []string{controlpb.RoleFetch}, IdPrefixes: []string{"analytics-"}},
+		{Name: "sweepers", Group: "sweepers", Roles: []string{controlpb.RoleJobs}},
+		{Name: "late", Group: "late", Roles: []string{controlpb.RoleProduce, controlpb.RoleFetch}, IdPrefixes: []string{"late-"}},
+		{Name: "partner", Group: "partner", Roles: []string{controlpb.RoleProduce, controlpb.RoleFetch}, IdPrefixes: []string{"partner-"}},
+		{Name: "streams", Group: "streams", Roles: []string{controlpb.RoleProduce, controlpb.RoleFetch}, IdPrefixes: []string{"streams-"}},
+		{Name: "copies", Group: "streams", Roles: []string{controlpb.RoleMirror}, IdPrefixes: []string{"streams-"}},
 	} {
-		b.Match = &controlpb.Match{Method: MethodMTLS, Uri: fmt.Sprintf("spiffe://test/%d", i)}
+		b.Match = &controlpb.Match{Method: access.MethodMTLS, Uri: fmt.Sprintf("spiffe://test/%d", i)}
 		must(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: b}})
 	}
 	w.now += 2000
@@ -84,55 +85,55 @@ func clusterOfTable(t testing.TB) *script {
 // tableCaller is a column of the table.
 type tableCaller struct {
 	name string
-	who  Caller
+	who  access.Caller
 	own  string // prefix of the ids that it owns
 }
 
 func tableCallers() []tableCaller {
 	return []tableCaller{
-		{"produce", Caller{Agent: "1", Binding: "prod", Group: "prod", Roles: []string{RoleProduce}}, "prod-"},
-		{"fetch", Caller{Agent: "2", Binding: "analytics", Group: "analytics", Roles: []string{RoleFetch}}, "analytics-"},
-		{"jobs", Caller{Agent: "3", Binding: "sweepers", Group: "sweepers", Roles: []string{RoleJobs}}, "sweepers-"},
-		{"both", Caller{Agent: "7", Binding: "streams", Group: "streams", Roles: []string{RoleProduce, RoleFetch}}, "streams-"},
-		{"mirror", Caller{Agent: "8", Binding: "copies", Group: "streams", Roles: []string{RoleMirror}}, "streams-"},
-		{"expired", Caller{Agent: "4", Binding: "late", Group: "late", Roles: []string{RoleProduce, RoleFetch}}, "late-"},
-		{"admin", Caller{Binding: "root", Admin: true}, "admin-"},
-		{"view", Caller{Binding: "viewer"}, "streams-"},
-		{"own", Caller{Binding: "owner"}, "streams-"},
-		{"member", Caller{Binding: "member"}, "streams-"},
-		{"no binding", Caller{Agent: "5", Binding: "removed", Group: "prod", Roles: []string{RoleProduce, RoleFetch}}, "prod-"},
-		{"open", Caller{Agent: "6", Group: "prod", Roles: []string{RoleProduce, RoleFetch}, Admin: true, Open: true}, "prod-"},
+		{"produce", access.Caller{Agent: "1", Binding: "prod", Group: "prod", Roles: []string{controlpb.RoleProduce}}, "prod-"},
+		{"fetch", access.Caller{Agent: "2", Binding: "analytics", Group: "analytics", Roles: []string{controlpb.RoleFetch}}, "analytics-"},
+		{"jobs", access.Caller{Agent: "3", Binding: "sweepers", Group: "sweepers", Roles: []string{controlpb.RoleJobs}}, "sweepers-"},
+		{"both", access.Caller{Agent: "7", Binding: "streams", Group: "streams", Roles: []string{controlpb.RoleProduce, controlpb.RoleFetch}}, "streams-"},
+		{"mirror", access.Caller{Agent: "8", Binding: "copies", Group: "streams", Roles: []string{controlpb.RoleMirror}}, "streams-"},
+		{"expired", access.Caller{Agent: "4", Binding: "late", Group: "late", Roles: []string{controlpb.RoleProduce, controlpb.RoleFetch}}, "late-"},
+		{"admin", access.Caller{Binding: "root", Admin: true}, "admin-"},
+		{"view", access.Caller{Binding: "viewer"}, "streams-"},
+		{"own", access.Caller{Binding: "owner"}, "streams-"},
+		{"member", access.Caller{Binding: "member"}, "streams-"},
+		{"no binding", access.Caller{Agent: "5", Binding: "removed", Group: "prod", Roles: []string{controlpb.RoleProduce, controlpb.RoleFetch}}, "prod-"},
+		{"open", access.Caller{Agent: "6", Group: "prod", Roles: []string{controlpb.RoleProduce, controlpb.RoleFetch}, Admin: true, Open: true}, "prod-"},
 	}
 }
 
 // tableCall is a row of the table, or two: one for the caller's own objects and one for others'.
 type tableCall struct {
 	name  string
-	call  Call
+	call  access.Call
 	about string // topic, share, group or transactional; empty: the cluster
 }
 
 func tableCalls() []tableCall {
-	rpc := func(name string, kind CallKind, about string) tableCall {
-		return tableCall{name, Call{Kind: kind}, about}
+	rpc := func(name string, kind access.CallKind, about string) tableCall {
+		return tableCall{name, access.Call{Kind: kind}, about}
 	}
 	key := func(name string, key int16, about string) tableCall {
-		return tableCall{name, Call{Kind: CallTunnel, Key: key}, about}
+		return tableCall{name, access.Call{Kind: access.CallTunnel, Key: key}, about}
 	}
 	token := func(role string) tableCall {
-		return tableCall{"BucketToken to " + role, Call{Kind: CallBucketToken, Role: role}, "share"}
+		return tableCall{"BucketToken to " + role, access.Call{Kind: access.CallBucketToken, Role: role}, "share"}
 	}
 	return []tableCall{
-		rpc("Commit", CallCommit, "topic"),
-		rpc("Plan", CallPlan, "topic"), rpc("Watch", CallWatch, "topic"), rpc("ListOffsets", CallListOffsets, "topic"),
-		rpc("Topics", CallTopics, "topic"), rpc("Topics, creating", CallCreateTopic, "topic"),
-		rpc("Login", CallLogin, ""), rpc("Heartbeat, EndSession", CallMembership, ""), rpc("Status", CallStatus, ""),
-		rpc("Lease, Report, Finish", CallJobs, "share"),
-		token(RoleProduce), token(RoleFetch), token(RoleJobs),
-		rpc("Rights, Walls, Access, Budgets, Meter, Activity, ListDeleted", CallPerson, ""), rpc("Audit", CallAudit, ""), rpc("Objects, Entries", CallMeter, "share"),
-		rpc("Change of grants and bucket roles, Restore, Purge", CallDecide, "share"), rpc("other Change, Skip", CallChange, ""),
-		rpc("Backup", CallBackup, ""), rpc("ConfirmClock", CallConfirmClock, ""),
-		rpc("Invite, RemoveNode, Transfer", CallNodes, ""),
+		rpc("Commit", access.CallCommit, "topic"),
+		rpc("Plan", access.CallPlan, "topic"), rpc("Watch", access.CallWatch, "topic"), rpc("ListOffsets", access.CallListOffsets, "topic"),
+		rpc("Topics", access.CallTopics, "topic"), rpc("Topics, creating", access.CallCreateTopic, "topic"),
+		rpc("Login", access.CallLogin, ""), rpc("Heartbeat, EndSession", access.CallMembership, ""), rpc("Status", access.CallStatus, ""),
+		rpc("Lease, Report, Finish", access.CallJobs, "share"),
+		token(controlpb.RoleProduce), token(controlpb.RoleFetch), token(controlpb.RoleJobs),
+		rpc("Rights, Walls, Access, Budgets, Meter, Activity, ListDeleted", access.CallPerson, ""), rpc("Audit", access.CallAudit, ""), rpc("Objects, Entries", access.CallMeter, "share"),
+		rpc("Change of grants and bucket roles, Restore, Purge", access.CallDecide, "share"), rpc("other Change, Skip", access.CallChange, ""),
+		rpc("Backup", access.CallBackup, ""), rpc("ConfirmClock", access.CallConfirmClock, ""),
+		rpc("Invite, RemoveNode, Transfer", access.CallNodes, ""),
 		key("Fetch of __consumer_offsets", kafka.KeyFetch, "group"),
 		key("OffsetCommit", kafka.KeyOffsetCommit, "group"), key("OffsetCommit", kafka.KeyOffsetCommit, "topic"),
 		key("OffsetFetch", kafka.KeyOffsetFetch, "group"), key("OffsetFetch", kafka.KeyOffsetFetch, "topic"),
@@ -159,7 +160,7 @@ func tableCalls() []tableCall {
 }
 
 // of returns a call about the caller's own object, or about another's.
-func (c tableCall) of(caller tableCaller, own bool) Call {
+func (c tableCall) of(caller tableCaller, own bool) access.Call {
 	call := c.call
 	id := caller.own + "x"
 	topic, share := ownTopic, ownShare
@@ -202,7 +203,7 @@ func (c tableCall) whose(own bool) string {
 	return "another's transactional id"
 }
 
-func cell(d Decision) string {
+func cell(d access.Decision) string {
 	switch {
 	case d.Allowed:
 		return "yes"
@@ -243,7 +244,7 @@ func TestI6PermissionsTable(t *testing.T) {
 }
 
 // checkRow checks an answer against the rules that always hold.
-func checkRow(t *testing.T, row tableCall, c tableCaller, own bool, d Decision) {
+func checkRow(t *testing.T, row tableCall, c tableCaller, own bool, d access.Decision) {
 	t.Helper()
 	about := fmt.Sprintf("%s of %s by %s", row.name, row.whose(own), c.name)
 	switch {
@@ -261,9 +262,9 @@ func checkRow(t *testing.T, row tableCall, c tableCaller, own bool, d Decision) 
 }
 
 // onlyReads reports whether a call changes nothing and reveals no secret.
-func onlyReads(c Call) bool {
-	if c.Kind != CallTunnel {
-		return slices.Contains([]CallKind{CallPlan, CallListOffsets, CallTopics, CallStatus, CallPerson, CallAudit, CallMeter}, c.Kind)
+func onlyReads(c access.Call) bool {
+	if c.Kind != access.CallTunnel {
+		return slices.Contains([]access.CallKind{access.CallPlan, access.CallListOffsets, access.CallTopics, access.CallStatus, access.CallPerson, access.CallAudit, access.CallMeter}, c.Kind)
 	}
 	name := kmsg.NameForKey(c.Key)
 	return strings.HasPrefix(name, "Describe") || strings.HasPrefix(name, "List") || name == "OffsetFetch"
@@ -299,23 +300,23 @@ func TestI6OpenCluster(t *testing.T) {
 	for _, share := range []string{"default", "other"} {
 		w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{Name: share, Bucket: "mem://x"}}})
 	}
-	agent := Caller{Agent: "a", Group: "g", Roles: []string{RoleProduce}, Open: true, Admin: true}
-	tool := Caller{Open: true, Admin: true}
+	agent := access.Caller{Agent: "a", Group: "g", Roles: []string{controlpb.RoleProduce}, Open: true, Admin: true}
+	tool := access.Caller{Open: true, Admin: true}
 	for _, x := range []struct {
-		who  Caller
-		call Call
+		who  access.Caller
+		call access.Call
 		want bool
 	}{
-		{agent, Call{Kind: CallCommit, Share: "default", Topic: "t"}, true},
-		{agent, Call{Kind: CallCommit, Share: "other", Topic: "t"}, false},
-		{agent, Call{Kind: CallPlan, Share: "default", Topic: "t"}, false},
-		{agent, Call{Kind: CallChange}, true},
-		{agent, Call{Kind: CallTunnel, Key: kafka.KeyCreateTopics, Share: "default", Topic: "t"}, true},
-		{agent, Call{Kind: CallTunnel, Key: kafka.KeyInitProducerID, Transactional: "any"}, true},
-		{tool, Call{Kind: CallPlan, Share: "default", Topic: "t"}, true},
-		{tool, Call{Kind: CallCommit, Share: "default", Topic: "t"}, false},
-		{tool, Call{Kind: CallLogin}, false},
-		{Caller{}, Call{Kind: CallStatus}, false},
+		{agent, access.Call{Kind: access.CallCommit, Share: "default", Topic: "t"}, true},
+		{agent, access.Call{Kind: access.CallCommit, Share: "other", Topic: "t"}, false},
+		{agent, access.Call{Kind: access.CallPlan, Share: "default", Topic: "t"}, false},
+		{agent, access.Call{Kind: access.CallChange}, true},
+		{agent, access.Call{Kind: access.CallTunnel, Key: kafka.KeyCreateTopics, Share: "default", Topic: "t"}, true},
+		{agent, access.Call{Kind: access.CallTunnel, Key: kafka.KeyInitProducerID, Transactional: "any"}, true},
+		{tool, access.Call{Kind: access.CallPlan, Share: "default", Topic: "t"}, true},
+		{tool, access.Call{Kind: access.CallCommit, Share: "default", Topic: "t"}, false},
+		{tool, access.Call{Kind: access.CallLogin}, false},
+		{access.Caller{}, access.Call{Kind: access.CallStatus}, false},
 	} {
 		if d := w.s.Allow(x.who, x.call); d.Allowed != x.want {
 			t.Errorf("%+v, %+v: %+v", x.who, x.call, d)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -23,16 +24,16 @@ func TestI6AccessAgreesWithSessions(t *testing.T) {
 				for x := range s.ActiveSessions() {
 					for _, call := range []struct {
 						role string
-						kind CallKind
-					}{{RoleProduce, CallCommit}, {RoleFetch, CallPlan}, {RoleJobs, CallJobs}} {
+						kind access.CallKind
+					}{{controlpb.RoleProduce, access.CallCommit}, {controlpb.RoleFetch, access.CallPlan}, {controlpb.RoleJobs, access.CallJobs}} {
 						if !slices.Contains(x.Roles, call.role) {
 							continue
 						}
 						who := x.Caller()
 						who.Roles = []string{call.role}
-						d := s.Allow(who, Call{Kind: call.kind, Share: tp.Share, Topic: tp.Name})
-						if call.kind == CallJobs {
-							d = s.Allow(who, Call{Kind: call.kind, Share: tp.Share})
+						d := s.Allow(who, access.Call{Kind: call.kind, Share: tp.Share, Topic: tp.Name})
+						if call.kind == access.CallJobs {
+							d = s.Allow(who, access.Call{Kind: call.kind, Share: tp.Share})
 						}
 						if named := accessNames(answer, &x, call.role, d.Grant); named != d.Allowed {
 							t.Fatalf("seed %d step %d: %s of %q by %+v: Allow says %+v, Access %v", seed, step, call.role, tp.Name, x, d, answer)

@@ -1,8 +1,8 @@
 package control
 
 import (
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -12,8 +12,8 @@ import (
 
 // AllowPartition decides, like Allow, whether a caller may make a call on a partition. For an unknown topic it only checks the caller's
 // role. The call itself then reports that the topic does not exist.
-func (s *State) AllowPartition(who Caller, kind CallKind, p topic.Partition) Decision {
-	call := Call{Kind: kind}
+func (s *State) AllowPartition(who access.Caller, kind access.CallKind, p topic.Partition) access.Decision {
+	call := access.Call{Kind: kind}
 	t, ok := s.topics.byID[p.Topic]
 	switch {
 	case ok:
@@ -44,7 +44,7 @@ func (s *State) TableRoles(session uint64, now int64) (all []*controlpb.ShareTab
 }
 
 // LagsFor returns the lag of the consumer groups that a person may see. It counts only the topics that the person may see.
-func (s *State) LagsFor(r Rights, visited func(int)) (all []GroupLag) {
+func (s *State) LagsFor(r access.Rights, visited func(int)) (all []GroupLag) {
 	for name, members := range s.AllGroups() {
 		visited(1)
 		whole := s.access.SeesAllOf(r, name)
@@ -70,7 +70,7 @@ func (s *State) LagsFor(r Rights, visited func(int)) (all []GroupLag) {
 }
 
 // TopicsFor returns the topics that a person may see, sorted by name.
-func (s *State) TopicsFor(r Rights, visited func(int)) (all []TopicSize) {
+func (s *State) TopicsFor(r access.Rights, visited func(int)) (all []TopicSize) {
 	for t := range s.Topics() {
 		if s.SeesTopic(r, t.Share, t.Name) {
 			if size, ok := s.TopicSize(t.ID); ok {
@@ -88,13 +88,13 @@ type OwnerBudget struct{ counted access.OwnerBudget }
 
 // Take adds new topics and partitions of a share to the request's count. It refuses them if the share would exceed the size up to which its
 // owner may fill it. Admins and agents have other limits, so Take never refuses them.
-func (b *OwnerBudget) Take(s *State, who Caller, share string, topics, partitions int) (code int16, reason string) {
+func (b *OwnerBudget) Take(s *State, who access.Caller, share string, topics, partitions int) (code int16, reason string) {
 	return b.counted.Take(s.readerOfAccess, who, share, topics, partitions)
 }
 
 // CheckOwnersDeleted checks whether a share's owner may restore a deleted topic or, if restore is nil, delete it permanently. It returns
 // code 0, or the reason for a refusal. A topic in somebody else's share is reported as unknown.
-func (s *State) CheckOwnersDeleted(who Caller, id []byte, restore *controlpb.RestoreTopicCommand) (code int16, reason string) {
+func (s *State) CheckOwnersDeleted(who access.Caller, id []byte, restore *controlpb.RestoreTopicCommand) (code int16, reason string) {
 	r := s.Rights(who)
 	d, ok := s.deleted.byID.Get(string(id))
 	if !ok || !r.Decides(d.entry.topic.Share) {
@@ -112,7 +112,7 @@ func (s *State) CheckOwnersDeleted(who Caller, id []byte, restore *controlpb.Res
 }
 
 // readsOwnShare reports whether a consumer group has an offset in a share that a person owns. It looks at one offset of each topic.
-func (s *State) readsOwnShare(r Rights, consumerGroup string) bool {
+func (s *State) readsOwnShare(r access.Rights, consumerGroup string) bool {
 	if g, ok := s.shareGroups.byName.Get(consumerGroup); ok {
 		return hasTopicOfOwner(s, r, &g.queues)
 	}
@@ -121,7 +121,7 @@ func (s *State) readsOwnShare(r Rights, consumerGroup string) bool {
 }
 
 // hasTopicOfOwner reports whether a map by partitionKey has a partition of a share that the person owns. It visits one key of each topic.
-func hasTopicOfOwner[V any](s *State, r Rights, partitions *cow.Map[string, V]) (owns bool) {
+func hasTopicOfOwner[V any](s *State, r access.Rights, partitions *cow.Map[string, V]) (owns bool) {
 	for from, more := "", len(r.Own) > 0; more && !owns; {
 		more = false
 		partitions.Ascend(from, func(key string, _ V) bool {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -11,12 +12,12 @@ const prodRole = "arn:aws:iam::111111111111:role/prod"
 
 func (w *inviting) nameRole(arn string) {
 	w.t.Helper()
-	share := &controlpb.Share{Name: "payroll", Bucket: "s3://payroll", Roles: []*controlpb.ShareRole{{Group: "prod", Role: RoleFetch, RoleArn: arn}}}
+	share := &controlpb.Share{Name: "payroll", Bucket: "s3://payroll", Roles: []*controlpb.ShareRole{{Group: "prod", Role: controlpb.RoleFetch, RoleArn: arn}}}
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: share}})
 }
 
 func closing(arn string) *controlpb.WallChange {
-	return &controlpb.WallChange{Change: &controlpb.WallChange_CloseRole{CloseRole: &controlpb.ClosedRole{Share: "payroll", Group: "prod", Role: RoleFetch, RoleArn: arn}}}
+	return &controlpb.WallChange{Change: &controlpb.WallChange_CloseRole{CloseRole: &controlpb.ClosedRole{Share: "payroll", Group: "prod", Role: controlpb.RoleFetch, RoleArn: arn}}}
 }
 
 func (w *inviting) revoke(group string) {
@@ -25,7 +26,7 @@ func (w *inviting) revoke(group string) {
 }
 
 // revocations lists what a person sees: for each revocation the group and how many grants and bindings it has, and then the closed roles.
-func (w *inviting) revocations(r Rights) (text string) {
+func (w *inviting) revocations(r access.Rights) (text string) {
 	seen := w.s.AccessConfigFor(r, func(int) {})
 	for _, x := range seen.GetRevocations() {
 		text += fmt.Sprintf("%s %d %d;", x.GetGroup(), len(x.GetGrants()), len(x.GetBindings()))
@@ -37,13 +38,13 @@ func (w *inviting) revocations(r Rights) (text string) {
 }
 
 func TestARevocationIsKeptForThoseWhoMaySeeIt(t *testing.T) {
-	w, admin := newInviting(t), Rights{Admin: true}
+	w, admin := newInviting(t), access.Rights{Admin: true}
 	w.bind("", &controlpb.Binding{Name: "pat", Member: []string{"prod"}, Match: awsUser(2, "pat")})
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "prod"}}})
 	w.nameRole(prodRole)
 	w.revoke("prod")
 	w.change("", closing(prodRole))
-	for want, r := range map[string]Rights{
+	for want, r := range map[string]access.Rights{
 		"prod 1 2; closed prod": admin, "prod 0 0; closed prod": {Own: []string{"payroll"}}, "": {Own: []string{"orders"}, Member: []string{"lab"}},
 	} {
 		if got := w.revocations(r); got != want {
@@ -66,7 +67,7 @@ func TestARevocationIsKeptForThoseWhoMaySeeIt(t *testing.T) {
 func TestAClosedRoleIsOneThatItsShareNames(t *testing.T) {
 	w := newInviting(t)
 	open := func() int {
-		return len(w.s.Reviews(&Viewer{Rights: Rights{Admin: true}}, &controlpb.ReviewsRequest{Share: "payroll"}, func(int) {}).GetReviews()[0].GetOpenRoles())
+		return len(w.s.Reviews(&access.Viewer{Rights: access.Rights{Admin: true}}, &controlpb.ReviewsRequest{Share: "payroll"}, func(int) {}).GetReviews()[0].GetOpenRoles())
 	}
 	w.change("doesn't name that role", closing(prodRole))
 	w.nameRole(prodRole)
@@ -76,14 +77,14 @@ func TestAClosedRoleIsOneThatItsShareNames(t *testing.T) {
 	if w.change("", closing(prodRole)); open() != 0 {
 		t.Error("the review lists a closed role")
 	}
-	if w.nameRole(prodRole + "2"); open() != 1 || w.revocations(Rights{Admin: true}) != "" {
+	if w.nameRole(prodRole + "2"); open() != 1 || w.revocations(access.Rights{Admin: true}) != "" {
 		t.Error("another role counts as closed")
 	}
 	if w.nameRole(prodRole); open() != 1 {
 		t.Error("the role may have been opened while no share named it")
 	}
 	w.change("", closing(prodRole))
-	proof := &controlpb.Proof{Group: "prod", Share: "payroll", Role: RoleFetch, Ok: true}
+	proof := &controlpb.Proof{Group: "prod", Share: "payroll", Role: controlpb.RoleFetch, Ok: true}
 	if w.apply("", sharingCommand(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Proof{Proof: proof}})); open() != 1 {
 		t.Error("a role that has passed its check counts as closed")
 	}
@@ -94,7 +95,7 @@ func TestEarlierRulesKeepNoRevocations(t *testing.T) {
 	w.s.rules = 12
 	w.nameRole(prodRole)
 	w.revoke("prod")
-	if w.s.CheckChange(closing(prodRole)) == nil || w.revocations(Rights{Admin: true}) != "" {
+	if w.s.CheckChange(closing(prodRole)) == nil || w.revocations(access.Rights{Admin: true}) != "" {
 		t.Error("a node of an earlier version would differ")
 	}
 }
@@ -107,7 +108,7 @@ func TestAnExpiredGrantIsReportedUntilSomebodyActs(t *testing.T) {
 	for name, act := range map[string]func(*inviting){
 		"a new grant": func(w *inviting) { w.grant("prod", "orders") },
 		"a renewal": func(w *inviting) {
-			w.putGrant("", &controlpb.Grant{Name: "trial", Group: "prod", Share: "orders", Access: RoleFetch})
+			w.putGrant("", &controlpb.Grant{Name: "trial", Group: "prod", Share: "orders", Access: controlpb.RoleFetch})
 		},
 		"its deletion": func(w *inviting) {
 			w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "trial"}})
@@ -116,14 +117,16 @@ func TestAnExpiredGrantIsReportedUntilSomebodyActs(t *testing.T) {
 		"15 days":  func(w *inviting) { w.now += 15 * day },
 	} {
 		w := newInviting(t)
-		ended := func(r Rights) int { return len(w.s.Reminders(&Viewer{Rights: r, Now: w.now}, func(int) {}).GetEnded()) }
-		w.putGrant("", &controlpb.Grant{Name: "trial", Group: "prod", Share: "orders", Access: RoleFetch, Until: w.now + 1000})
+		ended := func(r access.Rights) int {
+			return len(w.s.Reminders(&access.Viewer{Rights: r, Now: w.now}, func(int) {}).GetEnded())
+		}
+		w.putGrant("", &controlpb.Grant{Name: "trial", Group: "prod", Share: "orders", Access: controlpb.RoleFetch, Until: w.now + 1000})
 		w.now += 2000
 		w.apply("", &controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}})
-		if ended(Rights{Member: []string{"prod"}}) != 1 || ended(Rights{Own: []string{"orders"}}) != 1 || ended(Rights{Own: []string{"payroll"}}) != 0 {
+		if ended(access.Rights{Member: []string{"prod"}}) != 1 || ended(access.Rights{Own: []string{"orders"}}) != 1 || ended(access.Rights{Own: []string{"payroll"}}) != 0 {
 			t.Fatal("the group and the share's owner must learn of the end, and nobody else")
 		}
-		if act(w); ended(Rights{Admin: true}) != 0 {
+		if act(w); ended(access.Rights{Admin: true}) != 0 {
 			t.Errorf("the end is still reported after %s", name)
 		}
 	}
@@ -143,18 +146,18 @@ func TestARoleOpensInAllItsShares(t *testing.T) {
 		t.Error("an undo would open a role that was closed before the revocation")
 	}
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_OpenRole{OpenRole: inOrders.GetCloseRole()}})
-	if got := w.revocations(Rights{Admin: true}); got != "" {
+	if got := w.revocations(access.Rights{Admin: true}); got != "" {
 		t.Errorf("an open role is listed: %q", got)
 	}
 }
 
 func TestAnOwnersGrantChangesNoRevocation(t *testing.T) {
 	w := newInviting(t)
-	w.offer(false, &controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: RoleFetch})
+	w.offer(false, &controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: controlpb.RoleFetch})
 	w.revoke("prod")
-	w.offer(false, &controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: RoleFetch})
-	if w.revoke("prod"); w.revocations(Rights{Admin: true}) != "prod 1 1;" {
-		t.Errorf("an undo would give back %q", w.revocations(Rights{Admin: true}))
+	w.offer(false, &controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: controlpb.RoleFetch})
+	if w.revoke("prod"); w.revocations(access.Rights{Admin: true}) != "prod 1 1;" {
+		t.Errorf("an undo would give back %q", w.revocations(access.Rights{Admin: true}))
 	}
 }
 
@@ -165,8 +168,8 @@ func TestAnotherAccountInheritsNoRevocation(t *testing.T) {
 		w.revoke("prod")
 		invitation := invitationOf("a", "prod", "orders", awsAccount(account))
 		invitation.Admin = true
-		if w.do("", invitation); w.revocations(Rights{Admin: true}) != want {
-			t.Errorf("account %d would get %q", account, w.revocations(Rights{Admin: true}))
+		if w.do("", invitation); w.revocations(access.Rights{Admin: true}) != want {
+			t.Errorf("account %d would get %q", account, w.revocations(access.Rights{Admin: true}))
 		}
 	}
 }
@@ -174,9 +177,9 @@ func TestAnotherAccountInheritsNoRevocation(t *testing.T) {
 func TestAnUndoGivesOnlyWhatTerraformStillGives(t *testing.T) {
 	w := newInviting(t)
 	w.issue(terraformsFile("bi"))
-	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "bi", Role: RoleProduce}}})
-	if w.revoke("bi"); w.revocations(Rights{Admin: true}) != "bi 0 0;" {
-		t.Errorf("an undo would create objects that a later file has dropped: %q", w.revocations(Rights{Admin: true}))
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "bi", Role: controlpb.RoleProduce}}})
+	if w.revoke("bi"); w.revocations(access.Rights{Admin: true}) != "bi 0 0;" {
+		t.Errorf("an undo would create objects that a later file has dropped: %q", w.revocations(access.Rights{Admin: true}))
 	}
 	undo := restorationOfGroup("bi", "")
 	undo.GetRestoreGroup().KeepRoles = true
@@ -186,9 +189,9 @@ func TestAnUndoGivesOnlyWhatTerraformStillGives(t *testing.T) {
 
 func TestNoNarrowerOrUnaskedGrantHidesAnEnd(t *testing.T) {
 	w := newInviting(t)
-	w.offer(false, &controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: RoleFetch, Until: w.now + 500})
-	w.putGrant("", &controlpb.Grant{Name: "all", Group: "prod", Share: "orders", Access: RoleFetch, Until: w.now + 1000})
-	w.putGrant("", &controlpb.Grant{Name: "one", Group: "prod", Share: "orders", Access: RoleFetch, Topic: "a"})
+	w.offer(false, &controlpb.Grant{Name: "gift", Group: "prod", Share: "orders", Access: controlpb.RoleFetch, Until: w.now + 500})
+	w.putGrant("", &controlpb.Grant{Name: "all", Group: "prod", Share: "orders", Access: controlpb.RoleFetch, Until: w.now + 1000})
+	w.putGrant("", &controlpb.Grant{Name: "one", Group: "prod", Share: "orders", Access: controlpb.RoleFetch, Topic: "a"})
 	w.now += 2000
 	w.apply("", &controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}})
 	for _, s := range []*State{w.s, restored(t, snapshotOf(t, w.s), testLimits())} {

@@ -3,6 +3,7 @@ package control
 import (
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -10,7 +11,7 @@ func TestAChangeThatWasPlannedForOtherGrantsFails(t *testing.T) {
 	const conflict = "in the meantime"
 	w := newInviting(t)
 	grant := func(share string) *controlpb.Grant {
-		return &controlpb.Grant{Name: "prod-" + share, Group: "prod", Share: share, Access: RoleFetch}
+		return &controlpb.Grant{Name: "prod-" + share, Group: "prod", Share: share, Access: controlpb.RoleFetch}
 	}
 	seen := func(revoked int64, all ...*controlpb.Grant) *controlpb.GrantsSeen {
 		return &controlpb.GrantsSeen{Group: "prod", Digest: controlpb.DigestOfGrants(all), Revoked: revoked}
@@ -32,7 +33,7 @@ func TestAChangeThatWasPlannedForOtherGrantsFails(t *testing.T) {
 	w.revoke("prod")
 	put(conflict, seen(0)) // a plan that had removed the last grant itself
 	put(conflict, seen(0), "orders")
-	invitation := invitationOf("secret", "prod", "orders", &controlpb.CloudAccount{Cloud: CloudAWS, Id: "222222222222"})
+	invitation := invitationOf("secret", "prod", "orders", &controlpb.CloudAccount{Cloud: access.CloudAWS, Id: "222222222222"})
 	invitation.Admin, invitation.GetInvite().Request.Was = true, seen(0)
 	w.do(conflict, invitation)
 	put("", seen(w.s.DescribeAccessConfig().GetRevocations()[0].GetAt()))

@@ -1,7 +1,7 @@
 package control
 
 import (
-	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 

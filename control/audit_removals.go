@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
 )
 
 // removingVerbs begin the events about a topic that may hide or delete its records.
@@ -14,7 +14,7 @@ var removingVerbs = []string{"stop mirror ", "alter mirror ", access.TrimPrefix,
 // MayTakeAway reports whether an audit event is of a change that may have taken access or records away. Every change of access counts,
 // because its text doesn't say what it has replaced.
 func MayTakeAway(e *controlpb.AuditEvent) bool {
-	if e.GetKind() == AuditLogin || !access.IsArchived(e.GetKind()) {
+	if e.GetKind() == access.AuditLogin || !access.IsArchived(e.GetKind()) {
 		return false
 	}
 	if e.GetKind() != access.AuditTopic && e.GetTopic() == "" {

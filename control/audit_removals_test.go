@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/table"
@@ -15,7 +16,7 @@ import (
 func topicAudit(s *State, text string) (lines []string) {
 	events, _ := s.Audit(&controlpb.AuditRequest{Contains: text})
 	for _, e := range events {
-		if e.GetKind() == AuditTopic {
+		if e.GetKind() == access.AuditTopic {
 			lines = append(lines, fmt.Sprintf("by=%s binding=%s group=%s share=%s topic=%s: %s",
 				e.GetIdentity(), e.GetBinding(), e.GetGroup(), e.GetShare(), e.GetTopic(), e.GetDetail()))
 		}
@@ -125,7 +126,7 @@ func TestTheAuditSaysWhoRemovedRowsOfATable(t *testing.T) {
 func TestTheAuditGivesOutWholeCharacters(t *testing.T) {
 	w := newInviting(t)
 	w.apply("", &controlpb.Command{Op: &controlpb.Command_Audit{Audit: &controlpb.AuditCommand{
-		Events: []*controlpb.AuditEvent{{Kind: AuditChange, Detail: "x" + strings.Repeat("é", 600)}},
+		Events: []*controlpb.AuditEvent{{Kind: access.AuditChange, Detail: "x" + strings.Repeat("é", 600)}},
 	}}})
 	found, _ := w.s.Audit(&controlpb.AuditRequest{})
 	_, unarchived := w.s.Unarchived(1000)

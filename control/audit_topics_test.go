@@ -5,12 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // TestTopicsInALoopPushOutOnlyTheirOwnEvents: the archive is down, and a group and an owner change topics and tables without end.
 func TestTopicsInALoopPushOutOnlyTheirOwnEvents(t *testing.T) {
-	limits := Default()
+	limits := base.DefaultLimits()
 	limits.MaxAuditEvents = 30
 	s := NewState(limits)
 	apply := func(by *controlpb.Author, c *controlpb.Command) {

@@ -3,9 +3,9 @@ package control
 import (
 	"slices"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
@@ -49,44 +49,44 @@ type budgetKind struct {
 	what    string           // what the budget counts, in the words that messages use
 	writers bool             // only groups with a grant to produce can consume this resource
 	option  limittext.Option // raises the cluster's limit; empty: none does
-	limit   func(*Limits) int
+	limit   func(*base.Limits) int
 	total   func(*State) int64                 // the usage of the whole cluster
 	set     func(*controlpb.AgentGroup) *int64 // returns the budget that an operator has set; nil: the default applies
 }
 
 var budgetKindOf = [budgetKinds]budgetKind{
 	entriesBudget: {
-		"index-entries", "index entries", true, limittext.IndexEntries, func(l *Limits) int { return l.MaxIndexEntries },
+		"index-entries", "index entries", true, limittext.IndexEntries, func(l *base.Limits) int { return l.MaxIndexEntries },
 		func(s *State) int64 { return s.index.entries + s.index.reserved() }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).IndexEntries },
 	},
 	segmentsBudget: {
-		"segments", "segments", true, limittext.Segments, func(l *Limits) int { return l.MaxSegments },
+		"segments", "segments", true, limittext.Segments, func(l *base.Limits) int { return l.MaxSegments },
 		func(s *State) int64 { return int64(s.index.segments.used) }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).Segments },
 	},
 	producersBudget: {
-		"producers", "idempotent producers, one for each partition", true, limittext.Producers, func(l *Limits) int { return l.MaxProducers },
+		"producers", "idempotent producers, one for each partition", true, limittext.Producers, func(l *base.Limits) int { return l.MaxProducers },
 		func(s *State) int64 { return int64(s.producers.list.Len()) }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).Producers },
 	},
 	transactionalBudget: {
-		"transactional-ids", "transactional ids", false, limittext.TransactionalIDs, func(l *Limits) int { return l.MaxTransactionalIDs },
+		"transactional-ids", "transactional ids", false, limittext.TransactionalIDs, func(l *base.Limits) int { return l.MaxTransactionalIDs },
 		// Only transactional ids with an open transaction count as usage, because idle ids can be evicted.
 		func(s *State) int64 { return int64(s.transactions.open.Len()) },
 		func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).TransactionalIds },
 	},
 	consumerGroupsBudget: {
-		"consumer-groups", "consumer groups", false, limittext.Groups, func(l *Limits) int { return l.MaxGroups },
+		"consumer-groups", "consumer groups", false, limittext.Groups, func(l *base.Limits) int { return l.MaxGroups },
 		func(s *State) int64 { return int64(s.allGroups()) }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).ConsumerGroups },
 	},
 	offsetsBudget: {
-		"offsets", "committed offsets", false, limittext.Offsets, func(l *Limits) int { return l.MaxOffsets },
+		"offsets", "committed offsets", false, limittext.Offsets, func(l *base.Limits) int { return l.MaxOffsets },
 		func(s *State) int64 { return int64(s.allOffsets()) }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).Offsets },
 	},
 	topicsBudget: {
-		"topics", "topics", true, limittext.Topics, func(l *Limits) int { return l.MaxTopics },
+		"topics", "topics", true, limittext.Topics, func(l *base.Limits) int { return l.MaxTopics },
 		func(s *State) int64 { return int64(s.topics.byName.Len()) }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).Topics },
 	},
 	partitionsBudget: {
-		"partitions", "partitions", true, limittext.Partitions, func(l *Limits) int { return l.MaxPartitions },
+		"partitions", "partitions", true, limittext.Partitions, func(l *base.Limits) int { return l.MaxPartitions },
 		func(s *State) int64 { return int64(s.index.partitions.Len() - s.deleted.partitions) },
 		func(g *controlpb.AgentGroup) *int64 {
 			if n := g.GetQuota().GetPartitions(); n > 0 {
@@ -96,15 +96,15 @@ var budgetKindOf = [budgetKinds]budgetKind{
 		},
 	},
 	agentsBudget: {
-		"agents", "agents", false, limittext.Agents, func(l *Limits) int { return l.MaxSessions },
+		"agents", "agents", false, limittext.Agents, func(l *base.Limits) int { return l.MaxSessions },
 		func(s *State) int64 { return int64(s.sessions.live) }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).Agents },
 	},
 	garbageBudget: {
-		"segments", "objects that wait for deletion", false, limittext.Segments, func(l *Limits) int { return l.MaxSegments },
+		"segments", "objects that wait for deletion", false, limittext.Segments, func(l *base.Limits) int { return l.MaxSegments },
 		func(s *State) int64 { return int64(s.garbage.objects.count) }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).Segments },
 	},
 	schemaBudget: {
-		"schema-bytes", "bytes of schemas", false, "", func(*Limits) int { return schema.MaxClusterBytes },
+		"schema-bytes", "bytes of schemas", false, "", func(*base.Limits) int { return schema.MaxClusterBytes },
 		func(s *State) int64 { _, bytes := s.schemas.Size(); return bytes }, func(g *controlpb.AgentGroup) *int64 { return access.BudgetsOf(g).SchemaBytes },
 	},
 }

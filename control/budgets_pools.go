@@ -1,6 +1,6 @@
 package control
 
-import "github.com/isthmusdata/isthmus/control/internal/base"
+import "github.com/isthmusdata/isthmus/control/base"
 
 // A share's owner can invite any number of groups. If each group had a default budget, together they would fill the cluster. So the groups
 // that the owners of one share have invited share a pool. The pool is a quarter of each limit, like the default budget of a single group.

@@ -5,8 +5,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 func TestACrowdedShareSumsTheUsageOfInvitedGroups(t *testing.T) {
@@ -47,7 +48,7 @@ func TestOneInvitationForgetsFewOthers(t *testing.T) {
 		w.do("", invitationOf(group, group, "orders", awsAccount(3)))
 		w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: group + "-fetch-orders"}})
 	}
-	w.now += InvitationLife.Milliseconds()
+	w.now += access.InvitationLife.Milliseconds()
 	if w.do("", invitationOf("f", "f", "orders", awsAccount(3))); sizeOf(inside(w.s, "invitations.byName")) != 4 {
 		t.Errorf("these are left: %v", namesIn(w.s, "invitations.byName"))
 	}
@@ -56,7 +57,7 @@ func TestOneInvitationForgetsFewOthers(t *testing.T) {
 func TestAnUnaskedGrantGivesAgentsNoRole(t *testing.T) {
 	w := newInviting(t)
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "prod-payroll"}})
-	w.offer(false, &controlpb.Grant{Name: "r", Group: "prod", Share: "orders", Access: RoleFetch})
+	w.offer(false, &controlpb.Grant{Name: "r", Group: "prod", Share: "orders", Access: controlpb.RoleFetch})
 	if roles, _ := w.s.AgentSettings("prod"); len(roles) > 0 {
 		t.Errorf("join would start the agents with %v", roles)
 	}
@@ -68,7 +69,7 @@ func TestAfterAnUpgradeOnlyJoinedInvitationsReserveNames(t *testing.T) {
 		w.s.rules = 9
 		invitation := invitationOf("line", "lab", "orders", awsAccount(3))
 		g := invitation.GetInvite().GetRequest().GetGrant()
-		g.Access, g.Create = RoleProduce, true
+		g.Access, g.Create = controlpb.RoleProduce, true
 		if w.do("", invitation); joined {
 			w.do("", acceptanceOf("line", awsUser(3, "ann")))
 		}

@@ -6,8 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -27,8 +28,8 @@ var sharedTopic = topic.ID{1}
 const sharedPartitions = 8
 
 func newAccounts(t *testing.T, rules uint32, groups ...string) *accounts {
-	l := Default()
-	l.Meta = Meta{Cluster: "c", ClusterID: "id", Incarnation: 1}
+	l := base.DefaultLimits()
+	l.Meta = base.Meta{Cluster: "c", ClusterID: "id", Incarnation: 1}
 	l.MaxIndexEntries, l.MaxSegments, l.MaxProducers, l.MaxTransactionalIDs, l.MaxDeadObjects = 800, 200, 40, 40, 40
 	l.MaxGroups, l.MaxOffsets, l.MaxTopics, l.MaxPartitions, l.MaxSessions, l.MaxAuditEvents = 40, 80, 41, 408, 80, 50
 	a := &accounts{T: t, s: NewState(l), sessions: map[string]uint64{}, last: map[string]uint64{}}
@@ -37,7 +38,7 @@ func newAccounts(t *testing.T, rules uint32, groups ...string) *accounts {
 	a.must(a.apply(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: "shared", Id: sharedTopic[:], Partitions: sharedPartitions, Share: topic.DefaultShare}}}))
 	a.must(a.bind(&controlpb.Binding{Name: "root", Admin: true}))
 	for _, group := range groups {
-		a.admit(group, RoleProduce)
+		a.admit(group, controlpb.RoleProduce)
 	}
 	return a
 }
@@ -66,7 +67,7 @@ func (a *accounts) change(c *controlpb.WallChange) Result {
 }
 
 func (a *accounts) bind(b *controlpb.Binding) Result {
-	b.Match = &controlpb.Match{Method: MethodMTLS, Uri: "spiffe://example/" + b.GetName()}
+	b.Match = &controlpb.Match{Method: access.MethodMTLS, Uri: "spiffe://example/" + b.GetName()}
 	return a.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: b}})
 }
 
@@ -77,9 +78,9 @@ func (a *accounts) describe(g *controlpb.AgentGroup) Result {
 // admit gives a group a binding, a grant and a session.
 func (a *accounts) admit(group, access string) {
 	a.Helper()
-	a.must(a.bind(&controlpb.Binding{Name: group, Group: group, Roles: []string{RoleProduce}, MaxAgents: 1000}))
+	a.must(a.bind(&controlpb.Binding{Name: group, Group: group, Roles: []string{controlpb.RoleProduce}, MaxAgents: 1000}))
 	a.must(a.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{
-		Name: group, Group: group, Share: topic.DefaultShare, Access: access, Create: access == RoleProduce,
+		Name: group, Group: group, Share: topic.DefaultShare, Access: access, Create: access == controlpb.RoleProduce,
 	}}}))
 	a.sessions[group] = a.must(a.login(group, group, "first")).Login.GetSession()
 }
@@ -87,7 +88,7 @@ func (a *accounts) admit(group, access string) {
 func (a *accounts) login(group, binding, agent string) Result {
 	return a.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
 		Binding: binding, GossipKey: []byte("key"),
-		Request: &controlpb.LoginRequest{Agent: agent, Group: group, Roles: []string{RoleProduce}, FeatureLevel: FeatureLevel},
+		Request: &controlpb.LoginRequest{Agent: agent, Group: group, Roles: []string{controlpb.RoleProduce}, FeatureLevel: FeatureLevel},
 	}}})
 }
 
@@ -234,7 +235,7 @@ func TestOneGroupAloneKeepsEverything(t *testing.T) {
 
 func TestAGroupThatOnlyReadsLeavesTheIndexToTheWriter(t *testing.T) {
 	a := newAccounts(t, Rules, "prod")
-	a.admit("analytics", RoleFetch)
+	a.admit("analytics", controlpb.RoleFetch)
 	if times, _ := a.until(func() int16 { return a.commit("prod", sharedPartitions, withoutID, 0) }); times != 100 {
 		t.Errorf("the only writer gets %d of 800 index entries", times*sharedPartitions)
 	}
@@ -344,7 +345,7 @@ func TestAGroupDoesNotFillTheDeletionQueue(t *testing.T) {
 
 func TestBindingsHaveADefaultNumberOfAgents(t *testing.T) {
 	a := newAccounts(t, Rules, "rival", "prod")
-	a.must(a.bind(&controlpb.Binding{Name: "laptop", Group: "rival", Roles: []string{RoleProduce}}))
+	a.must(a.bind(&controlpb.Binding{Name: "laptop", Group: "rival", Roles: []string{controlpb.RoleProduce}}))
 	var r Result
 	times, _ := a.until(func() int16 { r = a.login("rival", "laptop", a.name("a")); return r.Code })
 	if times != 8 || !strings.Contains(r.Reason, "isthmus binding alter laptop --max-agents") {
@@ -377,9 +378,9 @@ func TestLoginsLeaveTheAuditOfOthers(t *testing.T) {
 func TestLongTransactionsDoNotHoldBackAnotherWriter(t *testing.T) {
 	const hour = 60 * base.Minute
 	a := newAccounts(t, Rules, "flink")
-	a.admit("analytics", RoleFetch)
+	a.admit("analytics", controlpb.RoleFetch)
 	a.must(a.initTransactions("flink", "alone", hour))
-	a.admit("rival", RoleProduce)
+	a.admit("rival", controlpb.RoleProduce)
 	a.must(a.initTransactions("flink", "as before", hour))
 	a.must(a.initTransactions("rival", "short", longTransaction))
 	if r := a.initTransactions("rival", "long", hour); r.Code != kafka.InvalidTransactionTimeout || !strings.Contains(r.Reason, "isthmus group alter rival --transaction-time") {

@@ -5,9 +5,9 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
@@ -198,8 +198,8 @@ func (s *State) writer(x *session) (*access.Binding, bool) {
 	return s.access.Writer(&who)
 }
 
-func (s *State) callerOf(x *session) Caller {
-	return Caller{Session: x.id, Agent: x.agent, Binding: x.binding, Group: s.names.ByID[x.group], Roles: x.roles, Open: x.binding == ""}
+func (s *State) callerOf(x *session) access.Caller {
+	return access.Caller{Session: x.id, Agent: x.agent, Binding: x.binding, Group: s.names.ByID[x.group], Roles: x.roles, Open: x.binding == ""}
 }
 
 // follows reports whether a commit is next in order. Its field After must equal last, and it must list every sequence between last and its

@@ -3,8 +3,8 @@ package control
 import (
 	"math"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/kafka"

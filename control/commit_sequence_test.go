@@ -48,7 +48,7 @@ func TestSequencesWrap(t *testing.T) {
 			w := newScript(testLimits())
 			w.apply(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: "default", Bucket: "mem://"}}}})
 			session := w.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-				Request: &controlpb.LoginRequest{Agent: "a", Group: "g", Roles: []string{RoleProduce}}, GossipKey: []byte("k"),
+				Request: &controlpb.LoginRequest{Agent: "a", Group: "g", Roles: []string{controlpb.RoleProduce}}, GossipKey: []byte("k"),
 			}}}).Login.Session
 			id := topic.ID{1}
 			w.apply(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: "t", Id: id[:], Partitions: 1, Share: "default"}}})

@@ -4,6 +4,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -15,8 +16,8 @@ func TestRecordsOfAnOlderSnapshot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := Default()
-	l.Meta = Meta{}
+	l := base.DefaultLimits()
+	l.Meta = base.Meta{}
 	s := restored(t, b, l)
 	committed := 0
 	checkRecords(t, s, func(r GroupRecord) {

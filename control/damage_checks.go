@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/internal/controlplane/paced"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )

@@ -6,8 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -96,7 +97,7 @@ func (s *State) noteChecked(c *controlpb.CheckedCommand) base.Status {
 		return base.Status{Code: kafka.InvalidRequest}
 	}
 	worker := s.sessions.export(x)
-	if d := s.Allow(worker.Caller(), Call{Kind: CallJobs, Share: c.GetShare()}); !d.Allowed {
+	if d := s.Allow(worker.Caller(), access.Call{Kind: access.CallJobs, Share: c.GetShare()}); !d.Allowed {
 		return base.Status{Code: d.Code, Reason: d.Reason}
 	}
 	for _, o := range c.GetObjects() {

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -136,7 +136,7 @@ func newFlooded(t *testing.T, forged int) *flooded {
 			Request: &controlpb.LoginRequest{Agent: group, Group: group, Roles: []string{role}, FeatureLevel: FeatureLevel}, GossipKey: []byte("k"),
 		}}}).Login.GetSession()
 	}
-	f.worker, f.reader = login("keepers", RoleJobs), login("analytics", RoleFetch)
+	f.worker, f.reader = login("keepers", controlpb.RoleJobs), login("analytics", controlpb.RoleFetch)
 	manifest := segment.AppendManifest(nil, &segment.Manifest{Size: 400, Rows: []segment.Row{
 		{Partition: f.partition, Position: 100, Length: 100, Records: 1, Producer: segment.Producer{ID: segment.NoProducer}},
 	}})
@@ -148,8 +148,8 @@ func newFlooded(t *testing.T, forged int) *flooded {
 			}
 		}
 	}
-	commit(login("thief", RoleProduce), forged)
-	commit(login("prod", RoleProduce), 3)
+	commit(login("thief", controlpb.RoleProduce), forged)
+	commit(login("prod", controlpb.RoleProduce), 3)
 	return f
 }
 

@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -54,7 +55,7 @@ func (s *State) newReport(r *controlpb.UnreadableRequest, now int64) (x report, 
 		return x, false
 	}
 	who := s.sessions.export(agent)
-	if !s.Allow(who.Caller(), Call{Kind: CallPlan, Share: n.topic.topic.Share, Topic: n.topic.topic.Name}).Allowed {
+	if !s.Allow(who.Caller(), access.Call{Kind: access.CallPlan, Share: n.topic.topic.Share, Topic: n.topic.topic.Name}).Allowed {
 		return x, false
 	}
 	x = report{

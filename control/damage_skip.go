@@ -8,8 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -236,7 +237,7 @@ func (e *extent) join(next *extent) bool {
 
 // event returns the audit event for a Skip command.
 func (x *skipping) event(c *controlpb.SkipCommand) *controlpb.AuditEvent {
-	e := &controlpb.AuditEvent{Kind: AuditChange, Identity: c.GetIdentity(), Share: x.share}
+	e := &controlpb.AuditEvent{Kind: access.AuditChange, Identity: c.GetIdentity(), Share: x.share}
 	var topics []string
 	for t, n := range x.records {
 		if topics = append(topics, fmt.Sprintf("%d of %s", n, t.topic.Name)); len(x.records) == 1 {

@@ -8,7 +8,7 @@
 // apply.go and commit.go. Two packages below internal hold the rest:
 //
 //   - access has grants, bindings, rights, users, ACLs, sharing, invitations and the audit. State embeds its Reader, so
-//     "go doc ./control/internal/access Reader" describes Allow and the other reads of access. The files access_* connect that
+//     "go doc ./control/access Reader" describes Allow and the other reads of access. The files access_* connect that
 //     package to the rest of the state.
 //   - base has what both packages need: the codec of snapshots, names, the clock, the schedule, limits and refusals.
 //

@@ -37,7 +37,7 @@ func newMixed(t *testing.T, topics int, edit ...func(*segment.Row)) *mixed {
 		f(&manifest.Rows[0])
 	}
 	session := m.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-		Request: &controlpb.LoginRequest{Agent: "mixer", Group: "prod", Roles: []string{RoleProduce}, FeatureLevel: FeatureLevel}, GossipKey: []byte("k"),
+		Request: &controlpb.LoginRequest{Agent: "mixer", Group: "prod", Roles: []string{controlpb.RoleProduce}, FeatureLevel: FeatureLevel}, GossipKey: []byte("k"),
 	}}}).Login.GetSession()
 	m.apply(&controlpb.Command{Op: &controlpb.Command_Commit{Commit: &controlpb.CommitRequest{
 		Session: session, Share: "default", Sequence: 1, Manifest: segment.AppendManifest(nil, manifest), Nonce: make([]byte, len(segment.Nonce{})),
@@ -237,7 +237,7 @@ func TestDeletedRecordsWithoutAWorkerAreReported(t *testing.T) {
 		t.Errorf("without a worker: %q", got)
 	}
 	m.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-		Request: &controlpb.LoginRequest{Agent: "later", Group: "jobs", Roles: []string{RoleJobs}, FeatureLevel: FeatureLevel}, GossipKey: []byte("k"),
+		Request: &controlpb.LoginRequest{Agent: "later", Group: "jobs", Roles: []string{controlpb.RoleJobs}, FeatureLevel: FeatureLevel}, GossipKey: []byte("k"),
 	}}})
 	if got, _ := m.s.GarbageWarnings(m.now); len(got) > 0 {
 		t.Errorf("with a worker: %q", got)

@@ -12,6 +12,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/test/releases"
 )
@@ -90,17 +91,17 @@ func replayGoldenLog(t *testing.T, s *State, log string) (rules uint32) {
 		switch first {
 		case "start":
 			rest, run, _ = strings.Cut(rest, " ")
-			s = restored(t, decode(rest), Default())
+			s = restored(t, decode(rest), base.DefaultLimits())
 		case "hash":
 			if goldenHash(t, s) != rest {
 				fail("a command since the previous hash has left another state, under rules %d", s.Rules())
 			}
 		case "state":
-			if !bytes.Equal(snapshotOf(t, s), snapshotOf(t, restored(t, decode(rest), Default()))) {
+			if !bytes.Equal(snapshotOf(t, s), snapshotOf(t, restored(t, decode(rest), base.DefaultLimits()))) {
 				fail("the commands have left another state than the snapshot has, under rules %d", s.Rules())
 			}
 		case "stats":
-			if got, want := s.Stats(), restored(t, decode(rest), Default()).Stats(); got != want {
+			if got, want := s.Stats(), restored(t, decode(rest), base.DefaultLimits()).Stats(); got != want {
 				fail("the commands have left %+v, and the snapshot has %+v", got, want)
 			}
 		default:

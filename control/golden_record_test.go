@@ -14,6 +14,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
@@ -90,7 +91,7 @@ var goldenGenerators = []struct {
 }
 
 // lowLimits are limits that a short run reaches.
-func lowLimits() Limits {
+func lowLimits() base.Limits {
 	l := testLimits()
 	l.MaxTopics, l.MaxPartitions, l.MaxIndexEntries, l.MaxSegments, l.MaxDeadObjects = 4, 12, 120, 24, 8
 	l.MaxProducers, l.MaxSessions, l.MaxGroups, l.MaxOffsets, l.MaxGrants, l.MaxAuditEvents, l.TickWork = 8, 8, 3, 8, 4, 16, 5
@@ -133,7 +134,7 @@ func (g *goldenRecorder) scripts() {
 }
 
 // random records a run that begins under the given rules. This version's rules take effect for its last third.
-func (g *goldenRecorder) random(name string, rules uint32, limits Limits, change func(*generator, *State, *controlpb.Command)) {
+func (g *goldenRecorder) random(name string, rules uint32, limits base.Limits, change func(*generator, *State, *controlpb.Command)) {
 	const length, upgrade = 600, 400
 	g.seed++
 	name = fmt.Sprintf("%s from rules %d", name, rules)

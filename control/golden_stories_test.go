@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -124,17 +125,17 @@ func storyOfReserves(b *mirrorBed) {
 // storyOfBucketRoles finishes reviews, which the state stores. They name the groups that can read a mirror only at its bucket.
 func storyOfBucketRoles(b *mirrorBed) {
 	const arn = "arn:aws:iam::111111111111:role/read"
-	b.changeAccess(&controlpb.Share{Name: "lake", Bucket: "s3://lake", Roles: []*controlpb.ShareRole{{Group: "sales", Role: RoleFetch, RoleArn: arn}}})
-	b.changeAccess(&controlpb.Grant{Name: "lake-produce", Group: "export", Share: "lake", Access: RoleProduce})
-	b.changeAccess(&controlpb.Grant{Name: "lake-fetch", Group: "sales", Share: "lake", Access: RoleFetch, Topic: "other"})
+	b.changeAccess(&controlpb.Share{Name: "lake", Bucket: "s3://lake", Roles: []*controlpb.ShareRole{{Group: "sales", Role: controlpb.RoleFetch, RoleArn: arn}}})
+	b.changeAccess(&controlpb.Grant{Name: "lake-produce", Group: "export", Share: "lake", Access: controlpb.RoleProduce})
+	b.changeAccess(&controlpb.Grant{Name: "lake-fetch", Group: "sales", Share: "lake", Access: controlpb.RoleFetch, Topic: "other"})
 	b.ok(b.creation("copy", "orders", "lake"))
 	for _, share := range []string{"default", "lake"} {
 		b.ok(&controlpb.SharingCommand{Identity: "ann", Change: inOneof(&controlpb.ChangeSharingRequest{}, &controlpb.Decide{
 			Share: share, Finish: true,
-			Decisions: []*controlpb.ReviewDecision{{Grant: share + "-produce", Action: ReviewKeep}, {Grant: share + "-fetch", Action: ReviewKeep}},
+			Decisions: []*controlpb.ReviewDecision{{Grant: share + "-produce", Action: access.ReviewKeep}, {Grant: share + "-fetch", Action: access.ReviewKeep}},
 		})})
 	}
-	role := &controlpb.ClosedRole{Share: "lake", Group: "sales", Role: RoleFetch, RoleArn: arn}
+	role := &controlpb.ClosedRole{Share: "lake", Group: "sales", Role: controlpb.RoleFetch, RoleArn: arn}
 	for _, change := range []*controlpb.WallChange{
 		{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: "sales"}},
 		{Change: &controlpb.WallChange_CloseRole{CloseRole: role}},
@@ -147,7 +148,7 @@ func storyOfBucketRoles(b *mirrorBed) {
 func storyOfKeptOffsets(b *mirrorBed) {
 	b.ok(&controlpb.CommitOffsetsCommand{Offsets: []*controlpb.GroupOffset{{Group: "once", TopicId: b.id("orders"), Offset: 1, AgentGroup: "lab"}}})
 	for range 12 {
-		b.changeAccess(&controlpb.Grant{Name: "brief", Group: "lab", Share: "default", Access: RoleFetch})
+		b.changeAccess(&controlpb.Grant{Name: "brief", Group: "lab", Share: "default", Access: controlpb.RoleFetch})
 		b.ok(&controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "brief"}}})
 		b.pass(5 * storyDay)
 	}
@@ -155,8 +156,8 @@ func storyOfKeptOffsets(b *mirrorBed) {
 
 // lease gives a new worker a task.
 func (b *mirrorBed) lease(kind controlpb.TaskKind, share string) uint64 {
-	b.changeAccess(&controlpb.Grant{Name: "jobs", Group: "worker", Share: share, Access: RoleJobs})
-	b.logIn("worker", RoleJobs)
+	b.changeAccess(&controlpb.Grant{Name: "jobs", Group: "worker", Share: share, Access: controlpb.RoleJobs})
+	b.logIn("worker", controlpb.RoleJobs)
 	task := b.ok(&controlpb.LeaseTaskCommand{Session: b.session, Kind: kind, Share: share}).Task.Number
 	b.equal(task != 0, true)
 	return task

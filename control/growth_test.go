@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/compact"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -29,7 +29,7 @@ func TestOffsetsExpireAlthoughGrantsKeepEnding(t *testing.T) {
 		}}})
 		days := 0
 		for ; days < 100 && w.s.Stats().Offsets > 0; days++ {
-			w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{Name: "daily", Group: "lab", Share: "clicks", Access: RoleFetch}}})
+			w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{Name: "daily", Group: "lab", Share: "clicks", Access: controlpb.RoleFetch}}})
 			w.change(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "daily"}})
 			w.now += 24 * time.Hour.Milliseconds()
 			w.apply(&controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}})
@@ -123,7 +123,7 @@ func TestAFullQueueOfATableWarns(t *testing.T) {
 	s.queueFiles(x, &controlpb.TableResult{Garbage: fileNames(0, 7000)})
 	s.tables.put(x)
 	s.topics.byID[topic.ID{}] = &topicEntry{}
-	near := slices.DeleteFunc(s.LimitUses(func(int) {}), func(u LimitUse) bool { return !u.Near() })
+	near := slices.DeleteFunc(s.LimitUses(func(int) {}), func(u base.LimitUse) bool { return !u.Near() })
 	if len(near) != 1 || !strings.Contains(near[0].Warning(), `share "lake" has 7000 files of table orders that wait for deletion`) {
 		t.Errorf("warnings: %q", near)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -87,7 +88,7 @@ func TestInvitationsOfGuestsThatAreRefused(t *testing.T) {
 	w := newHosting(t)
 	w.do("only a new group", byAdmin(guestOf("a", "prod", "payroll")))
 	for refusal, change := range map[string]func(*controlpb.InviteAccountRequest){
-		"only read":       func(r *controlpb.InviteAccountRequest) { r.Grant.Access = RoleProduce },
+		"only read":       func(r *controlpb.InviteAccountRequest) { r.Grant.Access = controlpb.RoleProduce },
 		"not HOST:PORT":   func(r *controlpb.InviteAccountRequest) { r.Guest.Address = "a\nb=c:1" },
 		"not a pattern":   func(r *controlpb.InviteAccountRequest) { r.Guest.Agents = awsUser(1, "*") },
 		"who runs":        func(r *controlpb.InviteAccountRequest) { r.Account = nil },
@@ -113,7 +114,7 @@ func TestTwoGuestsHaveDifferentIDPrefixes(t *testing.T) {
 	w.do("", prefixed("acme", "hosted-"))
 	w.do("overlaps", prefixed("lab", "hosted-"))
 	w.do("overlaps", prefixed("lab", "pro"))
-	w.do("everybody's", prefixed("lab", AnyID))
+	w.do("everybody's", prefixed("lab", access.AnyID))
 	w.do("", guestOf("again", "acme", "orders"))
 	if b, _ := w.s.Binding("acme-agents"); !slices.Equal(b.GetIdPrefixes(), []string{"acme-", "hosted-"}) {
 		t.Errorf("the binding is %v", b)
@@ -122,17 +123,17 @@ func TestTwoGuestsHaveDifferentIDPrefixes(t *testing.T) {
 
 func TestI6AGuestOnlyReads(t *testing.T) {
 	w := newHosting(t)
-	for _, access := range []string{RoleProduce, RoleJobs, AccessTable} {
+	for _, access := range []string{controlpb.RoleProduce, controlpb.RoleJobs, controlpb.AccessTable} {
 		w.putGrant("only read", &controlpb.Grant{Name: "more", Group: "acme", Share: "orders", Access: access})
 	}
-	w.bind("only read", &controlpb.Binding{Name: "b", Group: "acme", Roles: []string{RoleFetch}, Admin: true, Match: awsUser(1, "b")})
-	w.bind("may only have the roles fetch", &controlpb.Binding{Name: "b", Group: "acme", Roles: []string{RoleProduce}, Match: awsUser(1, "b")})
+	w.bind("only read", &controlpb.Binding{Name: "b", Group: "acme", Roles: []string{controlpb.RoleFetch}, Admin: true, Match: awsUser(1, "b")})
+	w.bind("may only have the roles fetch", &controlpb.Binding{Name: "b", Group: "acme", Roles: []string{controlpb.RoleProduce}, Match: awsUser(1, "b")})
 	w.change("only read", &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "acme"}}})
 }
 
 func TestI6NoOwnerReadsAnothersShareThroughAGuest(t *testing.T) {
 	w := newHosting(t)
-	salaries := &controlpb.Grant{Name: "salaries", Group: "acme", Share: "payroll", Access: RoleFetch, Until: 9_000_000}
+	salaries := &controlpb.Grant{Name: "salaries", Group: "acme", Share: "payroll", Access: controlpb.RoleFetch, Until: 9_000_000}
 	w.as(ownsPayroll, "another owner's guest", putOf(salaries))
 	w.do("no guest of a share that you own", guestOf("a", "acme", "payroll"))
 	w.setUser(ownsPayroll, "no guest of a share that you own", newUserOf("acme", "acme"))
@@ -178,7 +179,7 @@ func TestI6AGuestsUsersCountNowhereElse(t *testing.T) {
 
 func TestAnOwnerChangesTwoQuotasOfAGuest(t *testing.T) {
 	w := newHosting(t)
-	seen := w.s.AccessConfigFor(Rights{Own: ownsOrders}, func(int) {}).GetGroups()[0]
+	seen := w.s.AccessConfigFor(access.Rights{Own: ownsOrders}, func(int) {}).GetGroups()[0]
 	put := func(own []string, refusal string, change func(*controlpb.AgentGroup)) {
 		t.Helper()
 		g := proto.CloneOf(seen)
@@ -195,7 +196,7 @@ func TestAnOwnerChangesTwoQuotasOfAGuest(t *testing.T) {
 	if q := w.s.Quota("acme"); q.GetBytesOut() != 7 || q.GetConnections() != 8 {
 		t.Errorf("the quota is %v", q)
 	}
-	if other := w.s.AccessConfigFor(Rights{Own: ownsPayroll}, func(int) {}); len(other.GetGuests())+len(other.GetGroups()) > 0 {
+	if other := w.s.AccessConfigFor(access.Rights{Own: ownsPayroll}, func(int) {}); len(other.GetGuests())+len(other.GetGroups()) > 0 {
 		t.Errorf("another owner sees %v", other)
 	}
 }
@@ -205,15 +206,15 @@ func TestANewInvitationEndsTheUndoOfARevocation(t *testing.T) {
 	w.grant("acme", "payroll")
 	w.revoke("acme")
 	w.do("", byAdmin(guestOf("back", "acme", "orders")))
-	if w.allows("acme", "acme-agents[fetch] acme-fetch-orders"); w.revocations(Rights{Admin: true}) != "" {
-		t.Errorf("the cluster keeps %s", w.revocations(Rights{Admin: true}))
+	if w.allows("acme", "acme-agents[fetch] acme-fetch-orders"); w.revocations(access.Rights{Admin: true}) != "" {
+		t.Errorf("the cluster keeps %s", w.revocations(access.Rights{Admin: true}))
 	}
 	w.setUser(ownsOrders, "", newUserOf("acme", "acme"))
 }
 
 func TestI6AGrantToAGuestReachesNoOtherOwner(t *testing.T) {
 	w := newHosting(t)
-	salaries := putOf(&controlpb.Grant{Name: "salaries", Group: "acme", Share: "payroll", Access: RoleFetch})
+	salaries := putOf(&controlpb.Grant{Name: "salaries", Group: "acme", Share: "payroll", Access: controlpb.RoleFetch})
 	w.bind("", &controlpb.Binding{Name: "both", Own: ownsBoth, Match: awsUser(1, "bo")})
 	w.bind("", &controlpb.Binding{Name: "orders", Own: ownsOrders, Match: awsUser(1, "oz")})
 	w.as(ownsBoth, "not all owners of share orders", salaries)
@@ -224,7 +225,7 @@ func TestI6AGrantToAGuestReachesNoOtherOwner(t *testing.T) {
 func TestI6TerraformAdoptsNoGuest(t *testing.T) {
 	w := newHosting(t)
 	file := terraformsFile("acme")
-	file.Groups[0].Roles, file.Bindings[0].Roles, file.Grants = []string{RoleFetch}, []string{RoleFetch}, file.GetGrants()[:1]
+	file.Groups[0].Roles, file.Bindings[0].Roles, file.Grants = []string{controlpb.RoleFetch}, []string{controlpb.RoleFetch}, file.GetGrants()[:1]
 	if faults := w.issue(file); !strings.Contains(faults, "an invitation has made the group acme") {
 		t.Errorf("the faults are %q", faults)
 	}

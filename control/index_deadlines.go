@@ -3,7 +3,7 @@ package control
 import (
 	"math/bits"
 
-	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/base"
 )
 
 // deadlines holds a time for each partition of a topic, and finds the earliest. It is a tournament tree: the second half holds

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/base"
 )
 
 // TestDeadlinesFindTheEarliest compares them with a list. Of equal times the first one wins, because logs are replayed in that order.

@@ -16,7 +16,7 @@ import (
 func aging(t *testing.T) (*mixed, topic.Topic) {
 	m := newMixed(t, 1)
 	session := m.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-		Request: &controlpb.LoginRequest{Agent: "aging", Group: "prod", Roles: []string{RoleProduce}, FeatureLevel: FeatureLevel}, GossipKey: []byte("k"),
+		Request: &controlpb.LoginRequest{Agent: "aging", Group: "prod", Roles: []string{controlpb.RoleProduce}, FeatureLevel: FeatureLevel}, GossipKey: []byte("k"),
 	}}}).Login.GetSession()
 	manifest := segment.AppendManifest(nil, &segment.Manifest{Size: 10_000, Rows: []segment.Row{
 		{Partition: topic.Partition{Topic: mixedTopic(0)}, Position: 100, Length: 200, Records: 10, Producer: segment.Producer{ID: segment.NoProducer}},

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -17,11 +18,11 @@ type inviting struct {
 }
 
 func awsAccount(n int) *controlpb.CloudAccount {
-	return &controlpb.CloudAccount{Cloud: CloudAWS, Id: strings.Repeat(fmt.Sprint(n), 12)}
+	return &controlpb.CloudAccount{Cloud: access.CloudAWS, Id: strings.Repeat(fmt.Sprint(n), 12)}
 }
 
 func awsUser(account int, name string) *controlpb.Match {
-	return &controlpb.Match{Method: MethodSigV4, Arn: "arn:aws:iam::" + awsAccount(account).GetId() + ":user/" + name}
+	return &controlpb.Match{Method: access.MethodSigV4, Arn: "arn:aws:iam::" + awsAccount(account).GetId() + ":user/" + name}
 }
 
 func hashOfSecret(secret string) []byte {
@@ -36,7 +37,7 @@ func newInviting(t *testing.T) *inviting {
 	for _, share := range []string{"orders", "payroll"} {
 		w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{Name: share, Bucket: "s3://" + share}}})
 	}
-	w.bind("", &controlpb.Binding{Name: "prod", Group: "prod", Roles: []string{RoleFetch}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "agent")})
+	w.bind("", &controlpb.Binding{Name: "prod", Group: "prod", Roles: []string{controlpb.RoleFetch}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "agent")})
 	w.grant("prod", "payroll")
 	return w
 }
@@ -62,7 +63,7 @@ func (w *inviting) bind(refusal string, b *controlpb.Binding) {
 
 func (w *inviting) grant(group, share string) {
 	w.t.Helper()
-	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{Name: group + "-" + share, Group: group, Share: share, Access: RoleFetch}}})
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{Name: group + "-" + share, Group: group, Share: share, Access: controlpb.RoleFetch}}})
 }
 
 func (w *inviting) do(refusal string, c *controlpb.InvitationsCommand) {
@@ -73,7 +74,7 @@ func (w *inviting) do(refusal string, c *controlpb.InvitationsCommand) {
 func invitationOf(secret, group, share string, a *controlpb.CloudAccount) *controlpb.InvitationsCommand {
 	return &controlpb.InvitationsCommand{Identity: "owner", Op: &controlpb.InvitationsCommand_Invite{Invite: &controlpb.InviteCommand{
 		AzureAudience: "api://ours", Request: &controlpb.InviteAccountRequest{
-			Grant: &controlpb.Grant{Name: group + "-fetch-" + share, Group: group, Share: share, Access: RoleFetch}, Account: a, Hash: hashOfSecret(secret),
+			Grant: &controlpb.Grant{Name: group + "-fetch-" + share, Group: group, Share: share, Access: controlpb.RoleFetch}, Account: a, Hash: hashOfSecret(secret),
 		},
 	}}}
 }
@@ -100,10 +101,10 @@ func TestI6AnOwnerHandsOutOnlyTheShare(t *testing.T) {
 	w.do("adds nobody", acceptanceOf("own account", awsUser(2, "intern")))
 
 	shared := invitationOf("b", "lab", "orders", awsAccount(3))
-	shared.GetInvite().Request.BucketRole = &controlpb.ShareRole{Group: "lab", Role: RoleFetch, RoleArn: "arn:aws:iam::111111111111:role/r"}
+	shared.GetInvite().Request.BucketRole = &controlpb.ShareRole{Group: "lab", Role: controlpb.RoleFetch, RoleArn: "arn:aws:iam::111111111111:role/r"}
 	w.do("", shared)
 	shared = invitationOf("c", "other", "orders", awsAccount(4))
-	shared.GetInvite().Request.BucketRole = &controlpb.ShareRole{Group: "other", Role: RoleFetch, RoleArn: "arn:aws:iam::111111111111:role/r"}
+	shared.GetInvite().Request.BucketRole = &controlpb.ShareRole{Group: "other", Role: controlpb.RoleFetch, RoleArn: "arn:aws:iam::111111111111:role/r"}
 	shared.Admin = true
 	w.do("another group uses the role", shared)
 	w.do("has no agents yet", invitationOf("d", "lab", "payroll", awsAccount(3)))
@@ -112,12 +113,12 @@ func TestI6AnOwnerHandsOutOnlyTheShare(t *testing.T) {
 	w.grant("lab", "payroll")
 	w.do("adds nobody", acceptanceOf("b", awsUser(3, "second")))
 	w.do("", acceptanceOf("b", awsUser(3, "first")))
-	w.bind("belongs to aws account 333333333333", &controlpb.Binding{Name: "more", Group: "lab", Roles: []string{RoleFetch}, Match: awsUser(4, "agent")})
+	w.bind("belongs to aws account 333333333333", &controlpb.Binding{Name: "more", Group: "lab", Roles: []string{controlpb.RoleFetch}, Match: awsUser(4, "agent")})
 
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "prod", TopicPrefixes: []string{"game-eu-"}}}})
 	creates := invitationOf("e", "game", "orders", awsAccount(5))
 	g := creates.GetInvite().GetRequest().GetGrant()
-	g.Access, g.Create = RoleProduce, true
+	g.Access, g.Create = controlpb.RoleProduce, true
 	w.do("the topics of group", creates)
 }
 
@@ -129,7 +130,7 @@ func TestI6ANameInheritsNothing(t *testing.T) {
 		w.do("", acceptanceOf(group, awsUser(3+i, "first")))
 	}
 	w.apply("", &controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-		Request: &controlpb.LoginRequest{Agent: "a", Group: "revoked", Roles: []string{RoleFetch}}, GossipKey: []byte("key"), Identity: "agent", Binding: "revoked-agents",
+		Request: &controlpb.LoginRequest{Agent: "a", Group: "revoked", Roles: []string{controlpb.RoleFetch}}, GossipKey: []byte("key"), Identity: "agent", Binding: "revoked-agents",
 	}}})
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: "revoked"}})
 	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "revoked"}})
@@ -174,8 +175,8 @@ func TestAnInvitationWorksForOneAccountUntilItEnds(t *testing.T) {
 func TestAnInvitedTenantBringsItsIssuer(t *testing.T) {
 	const tenant = "0b0f7a5c-3c1e-4d52-9a5e-6d3f0a1b2c3d"
 	w := newInviting(t)
-	w.do("write the 12 digits", invitationOf("a", "lab", "orders", &controlpb.CloudAccount{Cloud: CloudAzure, Id: "../other"}))
-	w.do("", invitationOf("a", "lab", "orders", &controlpb.CloudAccount{Cloud: CloudAzure, Id: tenant}))
+	w.do("write the 12 digits", invitationOf("a", "lab", "orders", &controlpb.CloudAccount{Cloud: access.CloudAzure, Id: "../other"}))
+	w.do("", invitationOf("a", "lab", "orders", &controlpb.CloudAccount{Cloud: access.CloudAzure, Id: tenant}))
 	if got := w.s.AgentIssuer("https://sts.windows.net/" + tenant + "/").GetAudiences(); len(got) != 1 || got[0] != "api://ours" {
 		t.Errorf("audiences %q", got)
 	}
@@ -195,7 +196,7 @@ func (c *generator) invitations() *controlpb.InvitationsCommand {
 	case 0, 1, 2:
 		cmd := invitationOf(secret, group, share, awsAccount(account))
 		if cmd.Admin = c.n(2) == 0; c.n(4) == 0 {
-			cmd.GetInvite().Request.Account = &controlpb.CloudAccount{Cloud: CloudGoogle, Id: "acme-lab", Name: "Lab"}
+			cmd.GetInvite().Request.Account = &controlpb.CloudAccount{Cloud: access.CloudGoogle, Id: "acme-lab", Name: "Lab"}
 		}
 		return cmd
 	case 3, 4, 5:
@@ -232,7 +233,7 @@ func TestI4SnapshotHoldsInvitations(t *testing.T) {
 func TestInvitationsIgnorePathsAsLoginsDo(t *testing.T) {
 	for _, rules := range []uint32{9, Rules} {
 		w := newInviting(t)
-		w.bind("", &controlpb.Binding{Name: "pods", Group: "prod", Roles: []string{RoleFetch}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "team/a/pod")})
+		w.bind("", &controlpb.Binding{Name: "pods", Group: "prod", Roles: []string{controlpb.RoleFetch}, IdPrefixes: []string{"prod-"}, Match: awsUser(2, "team/a/pod")})
 		w.bind("", &controlpb.Binding{Name: "kim", Member: []string{"prod"}, Match: awsUser(2, "team/kim")})
 		w.bind("", &controlpb.Binding{Name: "void", Member: []string{"prod"}, Match: awsUser(2, "team/*")})
 		w.do("", invitationOf("a", "prod", "orders", awsAccount(2)))

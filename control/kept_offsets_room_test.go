@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -57,7 +57,7 @@ func TestOffsetsOfDeletedTopicsMakeRoomUnlessTheGroupHasAgreed(t *testing.T) {
 		for share, refusal := range map[string]string{"orders": "", "payroll": "committed offsets"} {
 			t.Run(name+" after "+share, func(t *testing.T) {
 				w := newInviting(t)
-				w.offer(false, &controlpb.Grant{Name: "r", Group: "prod", Share: "orders", Access: RoleFetch})
+				w.offer(false, &controlpb.Grant{Name: "r", Group: "prod", Share: "orders", Access: controlpb.RoleFetch})
 				w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "prod", Budgets: &controlpb.Budgets{Offsets: new(int64(2))}}}})
 				live := w.mustCreateTopic("live", "payroll", "", 1)
 				w.keepOffsetIn(share, "prod")

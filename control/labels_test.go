@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -45,7 +46,7 @@ func TestI10EachShareHasItsRoomForLabels(t *testing.T) {
 	}}})
 	create("a")
 	for share, want := range map[string]int{"a": 0, "ab": 1} {
-		if seen := s.FileFacts(Rights{Own: []string{share}}, func(int) {}).GetLabels(); len(seen) != 1 || len(seen[0].GetLabels()) != want {
+		if seen := s.FileFacts(access.Rights{Own: []string{share}}, func(int) {}).GetLabels(); len(seen) != 1 || len(seen[0].GetLabels()) != want {
 			t.Errorf("the owner of share %s sees %.300v", share, seen)
 		}
 	}

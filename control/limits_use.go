@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
@@ -13,11 +13,8 @@ import (
 // Every limit and budget that can fill up is listed here, or in internal/access/limits_use.go. The warnings of status, the metric and
 // its alert all come from this list. TestEveryLimitWarns fails for a limit that is missing.
 
-// LimitUse is how much of a limit or budget is used.
-type LimitUse = base.LimitUse
-
 // LimitUses returns the limits and budgets that are in use, or have no room at all. The state may change whenever visited is called.
-func (s *State) LimitUses(visited func(int)) []LimitUse {
+func (s *State) LimitUses(visited func(int)) []base.LimitUse {
 	all := slices.Concat(s.clusterUses(), s.access.ShareUses(visited), s.bindingUses(), s.tableQueueUses())
 	all = slices.DeleteFunc(all, unused)
 	for _, name := range s.names.ByID {
@@ -27,9 +24,9 @@ func (s *State) LimitUses(visited func(int)) []LimitUse {
 	return all
 }
 
-func unused(u LimitUse) bool { return u.Most == unlimited || (u.Used == 0 && !u.Problem()) }
+func unused(u base.LimitUse) bool { return u.Most == unlimited || (u.Used == 0 && !u.Problem()) }
 
-func (s *State) clusterUses() []LimitUse {
+func (s *State) clusterUses() []base.LimitUse {
 	all := append(s.access.ClusterUses(), s.configUses("")...)
 	for b := range budgetKinds {
 		kind := &budgetKindOf[b]
@@ -62,9 +59,9 @@ const (
 )
 
 // budgetUse returns how much of a budget a group uses.
-func (s *State) budgetUse(group string, b budget) LimitUse {
+func (s *State) budgetUse(group string, b budget) base.LimitUse {
 	kind := &budgetKindOf[b]
-	u := LimitUse{
+	u := base.LimitUse{
 		Name: b.String(), Group: group, What: kind.what, Used: s.budgets.used(group, b), Most: s.budgetOf(group, b),
 		Option: limittext.GroupOption(group, kind.name), Budget: true,
 	}
@@ -77,7 +74,7 @@ func (s *State) budgetUse(group string, b budget) LimitUse {
 	return u
 }
 
-func (s *State) groupUses(group string) []LimitUse {
+func (s *State) groupUses(group string) []base.LimitUse {
 	all := append(s.access.GroupUses(group), s.configUses(group)...)
 	all = append(all, base.FixedUse("mirrors", "mirrors to copy", len(s.mirrors.ofGroup[group]), mirroring.MaxOfGroup, "use another group").OfGroup(group))
 	usage := s.budgets.usage[group]
@@ -108,24 +105,24 @@ func (s *State) groupUses(group string) []LimitUse {
 }
 
 // configUses returns the use of the limits on a group's configs. The empty group stands for operators.
-func (s *State) configUses(group string) []LimitUse {
+func (s *State) configUses(group string) []base.LimitUse {
 	const advice = "delete the configs of some"
-	return []LimitUse{
+	return []base.LimitUse{
 		base.FixedUse("group-configs", "consumer groups and share groups with configs", s.configs.groupsOf[group], maxConfiguredGroups, advice).OfGroup(group),
 		base.FixedUse("subscriptions", "subscriptions to client metrics", len(s.MetricsSubscriptions(group).GetAll()), maxSubscriptions, advice).OfGroup(group),
 	}
 }
 
 // shareUses counts idle transactional ids and producers too, because a group can evict only its own.
-func (s *State) shareUses(share string) []LimitUse {
-	all := []LimitUse{base.FixedUse("tables", "tables", s.tables.byShare[share], MaxTablesOfShare, fewerTables).OfShare(share)}
+func (s *State) shareUses(share string) []base.LimitUse {
+	all := []base.LimitUse{base.FixedUse("tables", "tables", s.tables.byShare[share], MaxTablesOfShare, fewerTables).OfShare(share)}
 	pool := s.budgets.pools[share]
 	if pool == nil {
 		return all
 	}
 	for b := range budgetKinds {
 		kind := &budgetKindOf[b]
-		all = append(all, LimitUse{
+		all = append(all, base.LimitUse{
 			Name: b.String(), Share: share, What: kind.what + " in the pool of its invited groups", Used: pool.of[b], Most: s.poolSize(share, b),
 			Option: limittext.GroupOption("GROUP", kind.name),
 		})
@@ -134,7 +131,7 @@ func (s *State) shareUses(share string) []LimitUse {
 }
 
 // bindingUses returns the agents of the bindings with the default limit. A limit that an operator has set is meant to be reached.
-func (s *State) bindingUses() (all []LimitUse) {
+func (s *State) bindingUses() (all []base.LimitUse) {
 	for _, name := range slices.Sorted(maps.Keys(s.sessions.byBinding)) {
 		if b, ok := s.Binding(name); ok && b.GetMaxAgents() == 0 && s.MaxAgents(b) > 0 {
 			option := limittext.Option("binding alter " + name + " --max-agents")

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/isthmusdata/isthmus/control/base"
 )
 
 // withoutWarning has the limits that LimitUses leaves out, by the reason why they need no warning.
@@ -31,7 +33,7 @@ func TestEveryLimitWarns(t *testing.T) {
 	name := regexp.MustCompile(`\b[mM]ax[A-Z]\w*\b[^(:]`)
 	refuses := regexp.MustCompile(`PolicyViolation|OverLimit|NotPermitted|limittext\.`)
 	limits, covered := map[string]string{}, map[string]bool{}
-	for f := range reflect.TypeFor[Limits]().Fields() {
+	for f := range reflect.TypeFor[base.Limits]().Fields() {
 		if strings.HasPrefix(f.Name, "Max") {
 			limits[f.Name] = "Limits"
 		}
@@ -84,7 +86,7 @@ func TestEveryBudgetWarnsAt80Percent(t *testing.T) {
 			if b == transactionalBudget {
 				a.s.transactions.eviction.open["prod"] = int(used)
 			}
-			near := slices.DeleteFunc(a.s.LimitUses(func(int) {}), func(u LimitUse) bool { return !u.Near() })
+			near := slices.DeleteFunc(a.s.LimitUses(func(int) {}), func(u base.LimitUse) bool { return !u.Near() })
 			if used*5 < most*4 {
 				if len(near) != 0 {
 					t.Errorf("%s: %d of %d warn: %q", b, used, most, near)
@@ -96,7 +98,7 @@ func TestEveryBudgetWarnsAt80Percent(t *testing.T) {
 				t.Errorf("%s: at %d of %d the warnings are %q", b, used, most, near)
 			}
 		}
-		if !slices.ContainsFunc(a.s.clusterUses(), func(u LimitUse) bool { return u.Name == b.String() && (u.Option != "" || u.Advice != "") }) {
+		if !slices.ContainsFunc(a.s.clusterUses(), func(u base.LimitUse) bool { return u.Name == b.String() && (u.Option != "" || u.Advice != "") }) {
 			t.Errorf("%s: the cluster's limit is missing, or says nothing about what helps", b)
 		}
 	}
@@ -131,7 +133,7 @@ func TestAPoolFullOfIdleIDsWarnsWithoutBlamingAGroup(t *testing.T) {
 	w.do("", invitationOf("line", "lab", "orders", awsAccount(3)))
 	w.do("", acceptanceOf("line", awsUser(3, "ann")))
 	w.s.budgets.poolOf("orders").of[transactionalBudget] = w.s.poolSize("orders", transactionalBudget) // by other groups
-	near := slices.DeleteFunc(w.s.LimitUses(func(int) {}), func(u LimitUse) bool { return !u.Near() })
+	near := slices.DeleteFunc(w.s.LimitUses(func(int) {}), func(u base.LimitUse) bool { return !u.Near() })
 	if w.s.budgetOf("lab", transactionalBudget) != 0 || len(near) != 1 || near[0].Share != "orders" || near[0].Problem() {
 		t.Errorf("the warnings are %q", near)
 	}

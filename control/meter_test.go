@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -17,7 +18,7 @@ type metering struct {
 	now int64
 }
 
-func newMetering(t *testing.T, l Limits) *metering {
+func newMetering(t *testing.T, l base.Limits) *metering {
 	m := &metering{t, NewState(l), 1_000_000_000_000}
 	m.do(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: "orders", Bucket: "mem://"}}}})
 	for _, group := range []string{"prod", "analytics"} {
@@ -161,8 +162,8 @@ func TestSnapshotOfVersion2(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := Default()
-	l.Meta = Meta{}
+	l := base.DefaultLimits()
+	l.Meta = base.Meta{}
 	s := restored(t, b, l)
 	if x := s.Stats(); x.Topics == 0 || sizeOf(inside(s, "config.bindings")) == 0 || sizeOf(inside(s, "audit.events")) == 0 || s.meter.rows.Len() != 0 {
 		t.Errorf("%+v, %d bindings, %d events, %d meter rows", x, sizeOf(inside(s, "config.bindings")), sizeOf(inside(s, "audit.events")), s.meter.rows.Len())

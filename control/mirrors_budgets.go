@@ -1,6 +1,6 @@
 package control
 
-import "github.com/isthmusdata/isthmus/control/internal/base"
+import "github.com/isthmusdata/isthmus/control/base"
 
 // One group usually copies the mirrors of many owners, and any of them could use up its budgets. So each share has a reserve: its mirrors
 // go on beyond a budget while the group uses less than an eighth of that budget in the share. Only operators create shares. All reserves

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -52,7 +53,7 @@ func TestI10TheReservesOfMirrorsEndAtTwiceTheBudget(t *testing.T) {
 			name := fmt.Sprint("share-", i)
 			b.ok(&controlpb.CreateShareCommand{Share: &controlpb.Share{Name: name}})
 			b.ok(&controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{
-				PutGrant: &controlpb.Grant{Name: name, Group: "export", Share: name, Access: RoleProduce},
+				PutGrant: &controlpb.Grant{Name: name, Group: "export", Share: name, Access: controlpb.RoleProduce},
 			}}})
 			b.ok(b.creation(name, "carts", name))
 			for placed = append(placed, 0); placed[i] < 100 && b.copyNaming(name, nil) == 0; {
@@ -96,7 +97,7 @@ func TestI19AFilteredMirrorGetsOnlyTheSchemasThatItsRecordsName(t *testing.T) {
 		b.hasSchemas("second", want)
 	}
 	awaits := func(name string) bool {
-		page, _, _ := b.SchemasFor(Caller{Admin: true}, "", unpaced).Topics(&controlpb.ListTopicSchemasRequest{Topic: name}, b.now)
+		page, _, _ := b.SchemasFor(access.Caller{Admin: true}, "", unpaced).Topics(&controlpb.ListTopicSchemasRequest{Topic: name}, b.now)
 		return page[0].GetAwaitsSchema()
 	}
 	b.equal([]bool{awaits("orders"), awaits("copy"), awaits("second")}, "[false true true]")

@@ -7,9 +7,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -23,7 +23,7 @@ import (
 // mirrorChange checks a change of a mirror that a person has requested.
 type mirrorChange struct {
 	s      *State
-	rights Rights
+	rights access.Rights
 	by     *controlpb.Author
 }
 
@@ -65,7 +65,7 @@ func (s *State) prepareMirrorChange(c *controlpb.MirrorsCommand, by *controlpb.A
 	if s.rules < base.MirrorRules {
 		return nil, base.Refuse(kafka.UnsupportedVersion, "a mirror %s", base.NeedsUpgrade)
 	}
-	x := mirrorChange{s: s, by: by, rights: Rights{Admin: !c.GetLimited(), Own: c.GetOwn(), Member: c.GetMember()}}
+	x := mirrorChange{s: s, by: by, rights: access.Rights{Admin: !c.GetLimited(), Own: c.GetOwn(), Member: c.GetMember()}}
 	switch change := c.GetChange().GetChange().(type) {
 	case *controlpb.ChangeMirrorRequest_Create:
 		return x.create(change.Create, c.GetNewId())

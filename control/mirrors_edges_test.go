@@ -7,8 +7,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -67,7 +67,7 @@ func TestAMirrorCountsAgainstItsNewGroup(t *testing.T) {
 	}
 	b.ok(b.creation("carts", "carts", "acme"))
 	b.report("carts", &mirrorpb.Progress{SourcePartitions: 2})
-	change(&controlpb.Grant{Name: "heir", Group: "heir", Share: "acme", Access: RoleProduce})
+	change(&controlpb.Grant{Name: "heir", Group: "heir", Share: "acme", Access: controlpb.RoleProduce})
 	move := b.change(&controlpb.AlterMirror{Topic: "carts", Settings: &mirrorpb.Settings{Group: "heir", FreshnessMs: mirroring.DefaultFreshness.Milliseconds()}})
 	change(&controlpb.AgentGroup{Name: "heir", Quota: &controlpb.Quota{Partitions: 1}})
 	b.refused(move, "by its quota")
@@ -102,7 +102,7 @@ func TestARequestIsApprovedOnlyWithAMirrorThatFollowsItsTopic(t *testing.T) {
 	sharing := func(c proto.Message) proto.Message {
 		return &controlpb.SharingCommand{Identity: "ann", Change: inOneof(&controlpb.ChangeSharingRequest{}, c)}
 	}
-	number := b.ok(sharing(&controlpb.Ask{Group: "lab", Share: "default", Access: RoleFetch, Topic: "orders", Reason: "tests", Contact: "ann"})).Number
+	number := b.ok(sharing(&controlpb.Ask{Group: "lab", Share: "default", Access: controlpb.RoleFetch, Topic: "orders", Reason: "tests", Contact: "ann"})).Number
 	for _, c := range [][3]string{{"old", "acme", "has stopped"}, {"copy", "more", "no mirror"}, {"carts", "acme", "no mirror"}, {"orders", "default", "no mirror"}, {"x", "acme", "no mirror"}} {
 		b.refused(sharing(&controlpb.Approve{Number: number, Mirror: c[0], MirrorShare: c[1]}), c[2])
 	}
@@ -126,9 +126,9 @@ func TestAReviewDoesNotMultiplyMirrorsByGroups(t *testing.T) {
 	const groups, mirrors = 25, 10
 	for i := range groups {
 		name := fmt.Sprintf("lab-%02d", i)
-		grant := &controlpb.Grant{Name: name, Group: name, Share: "acme", Access: RoleFetch}
+		grant := &controlpb.Grant{Name: name, Group: name, Share: "acme", Access: controlpb.RoleFetch}
 		if i == 0 {
-			grant.Access, grant.Topic = access.AccessTable, "copy-1"
+			grant.Access, grant.Topic = controlpb.AccessTable, "copy-1"
 		}
 		b.ok(&controlpb.ChangeWallsCommand{Change: inOneof(&controlpb.WallChange{}, grant)})
 	}
@@ -136,10 +136,10 @@ func TestAReviewDoesNotMultiplyMirrorsByGroups(t *testing.T) {
 		b.ok(b.creation(fmt.Sprint("copy-", i), "orders", "acme"))
 	}
 	visits := 0
-	got := b.access.Reviews(&access.Viewer{Rights: Rights{Admin: true}}, &controlpb.ReviewsRequest{Share: "default"}, func(n int) { visits += n }).GetReviews()[0].GetMirrors()
+	got := b.access.Reviews(&access.Viewer{Rights: access.Rights{Admin: true}}, &controlpb.ReviewsRequest{Share: "default"}, func(n int) { visits += n }).GetReviews()[0].GetMirrors()
 	b.equal(got[0].GetReaders()[19:], "[lab-19 and 5 more]")
 	b.equal(got[1].GetReaders()[19:], "[lab-18 and 6 more]")
-	b.equal(len(b.MirrorReaders(Rights{Admin: true}, "copy-1", unpaced)), groups+1)
+	b.equal(len(b.MirrorReaders(access.Rights{Admin: true}, "copy-1", unpaced)), groups+1)
 	if visits >= groups*mirrors {
 		t.Errorf("the review visits %d entries", visits)
 	}
@@ -171,7 +171,7 @@ func TestARestoredMirrorsTableLosesRowsOnlyForATrimThatItHasMissed(t *testing.T)
 // addPartner gives a group a share of its own, with a mirror of orders.
 func (b *mirrorBed) addPartner(name string) {
 	b.ok(&controlpb.CreateShareCommand{Share: &controlpb.Share{Name: name}})
-	for group, access := range map[string]string{"export": RoleProduce, name: RoleFetch} {
+	for group, access := range map[string]string{"export": controlpb.RoleProduce, name: controlpb.RoleFetch} {
 		b.ok(&controlpb.ChangeWallsCommand{Change: inOneof(&controlpb.WallChange{}, &controlpb.Grant{Name: name + "-" + access, Group: group, Share: name, Access: access})})
 	}
 	b.ok(b.creation(name, "orders", name))
@@ -179,7 +179,7 @@ func (b *mirrorBed) addPartner(name string) {
 
 func TestReviewsAndListsOfMirrorsGrowWithThePartners(t *testing.T) {
 	visits := func(partners int) (review, list int) {
-		b, admin := newMirrorBed(t), Rights{Admin: true}
+		b, admin := newMirrorBed(t), access.Rights{Admin: true}
 		for i := range partners {
 			b.addPartner(fmt.Sprintf("partner-%03d", i))
 		}
@@ -203,7 +203,7 @@ func TestAReviewListsAMirrorOnceIfItsChainPassesTheShareTwice(t *testing.T) {
 	b.ok(b.creation("first", "orders", "acme"))
 	b.ok(b.creation("second", "first", "default"))
 	b.ok(b.creation("third", "second", "more"))
-	b.equal(len(b.access.Reviews(&access.Viewer{Rights: Rights{Admin: true}}, &controlpb.ReviewsRequest{Share: "default"}, unpaced).GetReviews()[0].GetMirrors()), 3)
+	b.equal(len(b.access.Reviews(&access.Viewer{Rights: access.Rights{Admin: true}}, &controlpb.ReviewsRequest{Share: "default"}, unpaced).GetReviews()[0].GetMirrors()), 3)
 }
 
 func TestI10OnlyItsOwnerUsesUpThePlacesAtATopic(t *testing.T) {

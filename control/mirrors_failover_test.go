@@ -5,8 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -97,7 +98,7 @@ func TestAFailoverLetsSubjectsBeWritten(t *testing.T) {
 	b.ok(c)
 	b.write("carts", 10, spanOf(0, 0, 10, 10))
 	b.ok(b.failover("carts"))
-	b.equal([]any{b.schemas.Of(b.topic("carts").ID).GetPromoted(), b.MirrorStatus(Rights{Admin: true}, "carts", b.now).GetMissingSchemas()}, "[true [7]]")
+	b.equal([]any{b.schemas.Of(b.topic("carts").ID).GetPromoted(), b.MirrorStatus(access.Rights{Admin: true}, "carts", b.now).GetMissingSchemas()}, "[true [7]]")
 }
 
 func TestI4EarlierRulesKnowNoFailover(t *testing.T) {
@@ -238,13 +239,13 @@ func TestI6I10OffsetsAreCopiedOnlyAsAllowed(t *testing.T) {
 	b.refused(b.change(&controlpb.FollowOffsets{Group: "export", Kafka: "typo"}), "copies no mirror")
 	b.ok(b.change(&controlpb.FollowOffsets{Group: "export", Kafka: "prod"}))
 	b.equal(b.reportOffsets("orders", "", map[string]int64{"billing": 0}).Changes == nil, true)
-	b.logIn("export", RoleProduce)
+	b.logIn("export", controlpb.RoleProduce)
 	b.reportOffsets("carts", "", map[string]int64{"billing": 3})
-	b.logIn("other", RoleMirror)
+	b.logIn("other", controlpb.RoleMirror)
 	b.reportOffsets("carts", "", map[string]int64{"billing": 3})
 	b.isAt("billing", "none")
 
-	b.logIn("export", RoleMirror)
+	b.logIn("export", controlpb.RoleMirror)
 	b.setBudgets(&controlpb.Budgets{Offsets: new(int64(1))})
 	b.reportOffsets("carts", "", map[string]int64{"billing": 3})
 	news := b.reportOffsets("carts", "", map[string]int64{"billing": 3, "second": 3})
@@ -285,7 +286,7 @@ func TestAPatternCreatesMirrorsThatOnlyItsReadersCanRead(t *testing.T) {
 	b.ok(mirrorDeletion("eu-refunds"))
 	b.equal([]string{b.reportTopic("refunds", "3"), b.reportTopic("refunds", "4")}, "[ignored created]")
 
-	b.changeAccess(&controlpb.Grant{Name: "late", Group: "late", Share: "acme", Topic: "carts", Access: RoleFetch})
+	b.changeAccess(&controlpb.Grant{Name: "late", Group: "late", Share: "acme", Topic: "carts", Access: controlpb.RoleFetch})
 	b.equal(b.reportTopic("bills", "5"), "unmirrored group late could read a new mirror in share acme: to allow that, repeat the command that stored the pattern")
 	b.ok(b.pattern("export", "late"))
 	b.equal(b.reportTopic("bills", "5"), "created")

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -168,7 +169,7 @@ func (b *mirrorBed) hasSchemas(name, want string) {
 		entries[e.GetOutsideId()] = fmt.Sprint(e.GetOutsideId())
 	}
 	for _, key := range []bool{false, true} {
-		got, err := b.SchemasFor(Caller{Admin: true}, "", unpaced).Subjects(&controlpb.ListSubjectsRequest{Name: schema.SubjectOf(name, key)})
+		got, err := b.SchemasFor(access.Caller{Admin: true}, "", unpaced).Subjects(&controlpb.ListSubjectsRequest{Name: schema.SubjectOf(name, key)})
 		b.equal(err, nil)
 		for _, v := range got.GetSubjects()[0].GetVersions() {
 			versions[v.GetOutsideId()] = fmt.Sprint(v.GetOutsideId())
@@ -220,7 +221,7 @@ func TestAMirrorSaysThatItsValuesArePlainJSON(t *testing.T) {
 	b.ok(b.filtered("tagged", "orders", "acme", &mirrorpb.Filter{Format: "registry", Where: []string{"id=1"}}))
 	b.ok(b.creation("second", "json", "more"))
 	for name, want := range map[string]string{"orders": "", "json": schema.JSON, "untagged": schema.JSON, "tagged": "", "second": schema.JSON} {
-		page, _, err := b.SchemasFor(Caller{Admin: true}, "", unpaced).Topics(&controlpb.ListTopicSchemasRequest{Topic: name}, b.now)
+		page, _, err := b.SchemasFor(access.Caller{Admin: true}, "", unpaced).Topics(&controlpb.ListTopicSchemasRequest{Topic: name}, b.now)
 		b.equal([]any{name, page[0].GetType(), err}, []any{name, want, nil})
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"

@@ -3,8 +3,9 @@ package control
 import (
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
@@ -19,7 +20,7 @@ func newCopiedBed(t *testing.T, rules uint32) *mirrorBed {
 
 func (b *mirrorBed) hasOlder(want mirrorpb.Older) {
 	b.t.Helper()
-	b.equal(b.MirrorStatus(Rights{Admin: true}, "copy", b.now).GetOlder(), want)
+	b.equal(b.MirrorStatus(access.Rights{Admin: true}, "copy", b.now).GetOlder(), want)
 }
 
 func (b *mirrorBed) widen(parts ...string) {

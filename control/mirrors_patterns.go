@@ -8,8 +8,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -137,7 +138,7 @@ func (s *State) prepareNewMirror(session uint64, source string, seen *mirrorpb.A
 	}
 	name := strings.ReplaceAll(p.GetName(), "*", t.GetName())
 	by := &controlpb.Author{Identity: "the pattern " + source + "/" + p.GetTopics(), Group: f.GetGroup()}
-	create, why := mirrorChange{s: s, rights: Rights{Admin: true}, by: by}.create(&controlpb.CreateMirror{
+	create, why := mirrorChange{s: s, rights: access.Rights{Admin: true}, by: by}.create(&controlpb.CreateMirror{
 		Topic: name, Share: p.GetShare(), Kafka: source, Source: t.GetName(), Settings: p.GetSettings(), Seen: seen,
 	}, id)
 	if why.Code != 0 {

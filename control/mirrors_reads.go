@@ -6,7 +6,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -28,7 +29,7 @@ func (s *State) AwaitsPromotion(id topic.ID) bool { return promotable(s.mirrors.
 
 // MirrorNames returns the sorted names of the mirrors that a person may see. It reports its progress to visited, which may pause it to let
 // commands run (see paced.Read).
-func (s *State) MirrorNames(r Rights, visited func(int)) (names []string) {
+func (s *State) MirrorNames(r access.Rights, visited func(int)) (names []string) {
 	for _, m := range base.Each(&s.mirrors.byID, "") {
 		if t := s.topics.byID[idOfMirror(m)]; t != nil && s.sightOf(r, m, t) != seesNothing {
 			names = append(names, t.topic.Name)
@@ -49,7 +50,7 @@ const (
 	seesAsOwner
 )
 
-func (s *State) sightOf(r Rights, m *mirrorpb.Mirror, t *topicEntry) mirrorSight {
+func (s *State) sightOf(r access.Rights, m *mirrorpb.Mirror, t *topicEntry) mirrorSight {
 	switch {
 	case slices.ContainsFunc(s.sharesOf(t), r.SeesShare):
 		return seesAsOwner
@@ -65,7 +66,7 @@ func (s *State) sightOf(r Rights, m *mirrorpb.Mirror, t *topicEntry) mirrorSight
 
 // MirrorStatus returns what the state knows about a mirror and its partitions, or nil unless the person may see the mirror. If the result
 // has Limited set, the person is only a reader of the mirror, and the caller must remove the details that readers may not see.
-func (s *State) MirrorStatus(r Rights, name string, now int64) *mirrorpb.Status {
+func (s *State) MirrorStatus(r access.Rights, name string, now int64) *mirrorpb.Status {
 	t, ok := s.topics.byName.Get(name)
 	if !ok {
 		return nil
@@ -117,14 +118,14 @@ func (s *State) olderOf(m *mirrorpb.Mirror, t *topicEntry) (older mirrorpb.Older
 
 // MirrorReaders returns the groups that can read a mirror. It returns nil unless the asking person may see the mirror's share, or a share
 // that the mirror's records come from.
-func (s *State) MirrorReaders(r Rights, name string, visited func(int)) []string {
+func (s *State) MirrorReaders(r access.Rights, name string, visited func(int)) []string {
 	x := &mirrorpb.Status{Topic: name}
 	s.AddMirrorReaders(r, x, visited)
 	return x.GetReaders()
 }
 
 // AddMirrorReaders is MirrorReaders for a mirror's status. It also says which readers have only the bucket.
-func (s *State) AddMirrorReaders(r Rights, x *mirrorpb.Status, visited func(int)) {
+func (s *State) AddMirrorReaders(r access.Rights, x *mirrorpb.Status, visited func(int)) {
 	if t, ok := s.topics.byName.Get(x.GetTopic()); ok && slices.ContainsFunc(s.sharesOf(t), r.SeesShare) {
 		x.Share = t.topic.Share
 		s.access.Readers(math.MaxInt, visited)(x)

@@ -6,8 +6,9 @@ import (
 	"math"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/control/internal/access"
-	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -73,10 +74,10 @@ func (s *State) checkSpan(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span) in
 // copies reports whether an agent may copy a mirror.
 func (s *State) copies(x *session, m *mirrorpb.Mirror, t *topicEntry) bool {
 	who, source := s.callerOf(x), s.sourceOf(m)
-	who.Roles = base.Those(who.Roles, func(role string) bool { return role == RoleMirror })
+	who.Roles = base.Those(who.Roles, func(role string) bool { return role == controlpb.RoleMirror })
 	return m != nil && s.lackingGrant(who.Group, &t.topic, source) == "" &&
-		s.Allow(who, Call{Kind: CallCommit, Share: t.topic.Share, Topic: t.topic.Name}).Allowed &&
-		(source == nil || s.Allow(who, Call{Kind: CallPlan, Share: source.topic.Share, Topic: source.topic.Name}).Allowed)
+		s.Allow(who, access.Call{Kind: access.CallCommit, Share: t.topic.Share, Topic: t.topic.Name}).Allowed &&
+		(source == nil || s.Allow(who, access.Call{Kind: access.CallPlan, Share: source.topic.Share, Topic: source.topic.Name}).Allowed)
 }
 
 // lackingGrant says why a group can't copy a mirror, or returns "". source is nil if the mirror's source is at Kafka.
@@ -85,11 +86,11 @@ func (s *State) lackingGrant(group string, t *topic.Topic, source *topicEntry) s
 	case group == "":
 		return fmt.Sprintf("its group was deleted: isthmus mirror alter %s --group GROUP", t.Name)
 	case !s.MayProduce(group, t):
-		return topic.MissingGrant(group, RoleProduce, t.Share, t.Name)
+		return topic.MissingGrant(group, controlpb.RoleProduce, t.Share, t.Name)
 	case source == nil || s.access.NeedsNoGrant(source.topic.Share):
 		return ""
 	case !s.access.MayFetch(group, &source.topic):
-		return topic.MissingGrant(group, RoleFetch, source.topic.Share, source.topic.Name)
+		return topic.MissingGrant(group, controlpb.RoleFetch, source.topic.Share, source.topic.Name)
 	case s.IsUnasked(group, source.topic.Share): // the group must accept the grant, or any owner could make its agents copy a mirror
 		return fmt.Sprintf("group %q has not accepted its grant to fetch in share %q (isthmus grant accept)", group, source.topic.Share)
 	}

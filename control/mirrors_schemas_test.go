@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -23,7 +24,7 @@ func (b *mirrorBed) copyText(name, text string, n byte, q *controlpb.CopySchemaR
 
 // reads returns the text that a topic has for a tag, or the code of the refusal.
 func (b *mirrorBed) reads(name string, id int32, guid []byte) string {
-	got, err := b.SchemasFor(Caller{Admin: true}, "", unpaced).Find(&controlpb.FindSchemaRequest{TopicId: b.id(name), Id: id, Guid: guid})
+	got, err := b.SchemasFor(access.Caller{Admin: true}, "", unpaced).Find(&controlpb.FindSchemaRequest{TopicId: b.id(name), Id: id, Guid: guid})
 	if err != nil {
 		return fmt.Sprint(schema.CodeOf(err))
 	}

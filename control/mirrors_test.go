@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -36,14 +37,14 @@ func newMirrorBedWith(t *testing.T, rules uint32) *mirrorBed {
 	b.ok(&controlpb.ElectCommand{Term: 1, Rules: rules})
 	for _, share := range []string{"default", "acme", "more"} {
 		b.ok(&controlpb.CreateShareCommand{Share: &controlpb.Share{Name: share}})
-		for _, access := range []string{RoleProduce, RoleFetch} {
+		for _, access := range []string{controlpb.RoleProduce, controlpb.RoleFetch} {
 			b.ok(&controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{
 				PutGrant: &controlpb.Grant{Name: share + "-" + access, Group: "export", Share: share, Access: access},
 			}}})
 		}
 	}
 	b.ok(&controlpb.CreateTopicCommand{Name: "orders", Id: b.newID(), Share: "default", Partitions: 1})
-	b.logIn("export", RoleProduce, RoleMirror)
+	b.logIn("export", controlpb.RoleProduce, controlpb.RoleMirror)
 	t.Cleanup(func() { compareStates(t, "at the end", b.State, restored(t, snapshotOf(t, b.State), testLimits())) })
 	return b
 }
@@ -153,7 +154,7 @@ func (b *mirrorBed) trimTo(name string, offset int64) Result {
 }
 
 func (b *mirrorBed) first(name string) *mirrorpb.PartitionStatus {
-	return b.MirrorStatus(Rights{Admin: true}, name, b.now).GetPartitions()[0]
+	return b.MirrorStatus(access.Rights{Admin: true}, name, b.now).GetPartitions()[0]
 }
 
 func (b *mirrorBed) has(name, want string) {
@@ -193,9 +194,9 @@ func TestI16OnlyARowThatContinuesIsPlaced(t *testing.T) {
 
 	next := spanOf(30, 30, 31, 31)
 	b.equal([]int16{b.write("copy", 1), b.write("orders", 1, next)}, "[29 29]")
-	b.logIn("export", RoleProduce, RoleFetch)
+	b.logIn("export", controlpb.RoleProduce, controlpb.RoleFetch)
 	b.equal(b.write("copy", 1, next), 29)
-	b.logIn("export", RoleMirror)
+	b.logIn("export", controlpb.RoleMirror)
 	b.equal(b.write("orders", 1), 29)
 	b.ok(&controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "default-fetch"}}})
 	b.equal([]any{b.write("copy", 1, next), b.Assignments(b.session, unpaced)}, "[29 []]")
@@ -290,7 +291,7 @@ func TestAgentsReportWhatHappensAtKafka(t *testing.T) {
 		t.Errorf("%v %q", news, fault)
 	}
 	for _, step := range [][2]string{{"other", ""}, {"export", "gone"}} {
-		b.logIn(step[0], RoleMirror)
+		b.logIn(step[0], controlpb.RoleMirror)
 		b.report("carts", &mirrorpb.Progress{Stop: "gone"}, &mirrorpb.PartitionProgress{SourceStart: 1 << 34})
 		b.equal(b.MirrorOf(b.topic("carts").ID).GetReason(), step[1])
 	}
@@ -349,8 +350,8 @@ func TestI6AnOwnerMirrorsOnlyWhatIsTheirs(t *testing.T) {
 	b.refused(as(mirrorDeletion("copy"), "more", "export"), "there is no mirror")
 	b.ok(as(mirrorDeletion("copy"), "default", ""))
 
-	b.ok(&controlpb.LoginCommand{GossipKey: []byte("key"), Request: &controlpb.LoginRequest{Agent: "old", Group: "lab", Roles: []string{RoleProduce}, FeatureLevel: 4}})
-	b.equal(b.do(&controlpb.LoginCommand{Request: &controlpb.LoginRequest{Agent: "old", Group: "lab", Roles: []string{RoleFetch}, FeatureLevel: 4}}).Code != 0, true)
+	b.ok(&controlpb.LoginCommand{GossipKey: []byte("key"), Request: &controlpb.LoginRequest{Agent: "old", Group: "lab", Roles: []string{controlpb.RoleProduce}, FeatureLevel: 4}})
+	b.equal(b.do(&controlpb.LoginCommand{Request: &controlpb.LoginRequest{Agent: "old", Group: "lab", Roles: []string{controlpb.RoleFetch}, FeatureLevel: 4}}).Code != 0, true)
 }
 
 func TestI19AMirrorGetsTheSchemasOfItsSource(t *testing.T) {

@@ -3,7 +3,7 @@ package control
 import (
 	"time"
 
-	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
@@ -105,7 +105,7 @@ func (s *State) admit(key producerKey, group uint16, alias int64) *producer {
 
 // hasRoom reports whether the state can remember another producer. At the limit, that needs the least recently used producer to have been
 // idle for ProducerIdle. If evict is set, hasRoom then forgets that producer.
-func (pt *producerTable) hasRoom(evict bool, now int64, limits *Limits) bool {
+func (pt *producerTable) hasRoom(evict bool, now int64, limits *base.Limits) bool {
 	if pt.list.Len() < limits.MaxProducers {
 		return true
 	}

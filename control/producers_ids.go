@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -57,7 +57,7 @@ func ownerOf(id int64) (group uint16, owned bool) {
 
 // chooseRange makes the serial numbers of producer ids jump to a value that is derived from the cluster id. At least half of all possible
 // numbers lie above that value. Ids that were issued before stay valid.
-func (is *idIssuer) chooseRange(meta Meta) {
+func (is *idIssuer) chooseRange(meta base.Meta) {
 	m := meta
 	sum := sha256.Sum256(fmt.Appendf(nil, "producer ids of %s/%d", m.ClusterID, m.Incarnation))
 	place := int64(binary.BigEndian.Uint64(sum[:8]) % uint64(maxNumber/2-lowestID))

@@ -62,7 +62,7 @@ func TestARollbackNamesWhatItUndoes(t *testing.T) {
 	b.ok(&controlpb.CreateTopicCommand{Name: "later", Id: b.newID(), Share: "default", Partitions: 1})
 	b.ok(&controlpb.DeleteTopicCommand{Id: b.id("later")})
 	b.ok(&controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "more-fetch"}}})
-	b.logIn("export", RoleProduce)
+	b.logIn("export", controlpb.RoleProduce)
 
 	events := b.AuditEvents(0, math.MaxUint64, false, math.MaxInt)
 	got := backup.Undoes(events)

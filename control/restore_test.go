@@ -36,7 +36,7 @@ func createShare(name string) *controlpb.Command {
 
 func (w *restorable) login(agent string) uint64 {
 	return w.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-		GossipKey: []byte("gossip key"), Request: &controlpb.LoginRequest{Agent: agent, Group: "prod", Roles: []string{RoleProduce}},
+		GossipKey: []byte("gossip key"), Request: &controlpb.LoginRequest{Agent: agent, Group: "prod", Roles: []string{controlpb.RoleProduce}},
 	}}}).Login.GetSession()
 }
 
@@ -188,7 +188,7 @@ func TestRecordsOfMissingObjects(t *testing.T) {
 func TestCopiesHaveNoSecrets(t *testing.T) {
 	secret := []byte("a gossip key of 32 bytes .......")
 	login := &controlpb.Command{Time: 5, Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-		GossipKey: secret, Request: &controlpb.LoginRequest{Agent: "a", Group: "prod", Roles: []string{RoleProduce}},
+		GossipKey: secret, Request: &controlpb.LoginRequest{Agent: "a", Group: "prod", Roles: []string{controlpb.RoleProduce}},
 	}}}
 	change := &controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{GossipKey: secret}}}
 	entry, err := proto.Marshal(&controlpb.Entry{Term: 7, Commands: []*controlpb.Command{createShare("s"), login, change}})

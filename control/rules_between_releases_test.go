@@ -3,8 +3,8 @@ package control
 import (
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // These tests cover checks of the rules that no released log reaches.
@@ -25,7 +25,7 @@ func TestUnderEarlierRulesAnUndoRestoresRevokedRolesToo(t *testing.T) {
 	w := newInviting(t)
 	w.s.rules = base.RevocationRules - 1
 	w.issue(terraformsFile("bi"))
-	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "bi", Role: RoleProduce}}})
+	w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "bi", Role: controlpb.RoleProduce}}})
 	w.revoke("bi")
 	undo := restorationOfGroup("bi", "")
 	undo.GetRestoreGroup().KeepRoles = true

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -105,7 +105,7 @@ func (s *State) TopicFor(level uint32, roles []string, t topic.Topic) (_ topic.T
 	if sh, _ := s.access.Share(t.Share); newBucket(sh.PB.GetBucket()) {
 		return t, false
 	}
-	if t.Config.Cleanup.Keyed() && slices.Contains(roles, RoleProduce) {
+	if t.Config.Cleanup.Keyed() && slices.Contains(roles, controlpb.RoleProduce) {
 		return t, false // an agent this old would accept records without a key, which log compaction removes
 	}
 	return Plain(t), true
@@ -133,7 +133,7 @@ func (s *State) AgentWarnings() []string {
 	}
 	some := false
 	s.topics.byName.Scan(func(_ string, t *topicEntry) bool {
-		_, ok := s.TopicFor(0, []string{RoleProduce}, t.topic)
+		_, ok := s.TopicFor(0, []string{controlpb.RoleProduce}, t.topic)
 		some = !ok
 		return !some
 	})
@@ -144,7 +144,7 @@ func (s *State) AgentWarnings() []string {
 }
 
 func reads(roles []string) bool {
-	return slices.Contains(roles, RoleFetch) || slices.Contains(roles, RoleJobs)
+	return slices.Contains(roles, controlpb.RoleFetch) || slices.Contains(roles, controlpb.RoleJobs)
 }
 
 // announceRules records which version of the rules a control node understands, and returns the highest version that all nodes understand.

@@ -12,7 +12,7 @@ import (
 // TestWhatEachLevelGets covers everything that a topic can have and some released agent doesn't know. Level 0 is of commit 668833f, and
 // level 2 of ab35e2d.
 func TestWhatEachLevelGets(t *testing.T) {
-	both, reader := []string{RoleProduce, RoleFetch}, []string{RoleFetch}
+	both, reader := []string{controlpb.RoleProduce, controlpb.RoleFetch}, []string{controlpb.RoleFetch}
 	const plain, all, nothing = "[retention.ms]", "[cleanup.policy retention.ms]", "nothing"
 	for _, tc := range []struct {
 		what, bucket, policy    string

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -21,7 +21,7 @@ func (s *State) Registry() *registry.Registry { return &s.schemas }
 
 // SchemasFor returns the schema registry as a caller may see it. A person must also name a group, to say which group's subjects to use.
 // Reads report their progress to the callback visited, which may pause them to let commands run (see paced.Read).
-func (s *State) SchemasFor(who Caller, group string, visited func(entries int)) registry.View {
+func (s *State) SchemasFor(who access.Caller, group string, visited func(entries int)) registry.View {
 	return s.schemas.For(s.access.SchemaCaller(who, group), visited)
 }
 
@@ -29,7 +29,7 @@ func unpaced(int) {}
 
 // schemaCallerOf describes a session's agent to access control, as a caller that claims to be an admin. The claim holds if the
 // agent's binding gives that right, or if the cluster has no bindings.
-func (s *State) schemaCallerOf(x *session) Caller {
+func (s *State) schemaCallerOf(x *session) access.Caller {
 	who := s.callerOf(x)
 	who.Admin = true
 	return who
@@ -37,7 +37,7 @@ func (s *State) schemaCallerOf(x *session) Caller {
 
 // changeSchemas applies a command to the schema registry. The state can't check a person's rights, so the leader has done that.
 func (s *State) changeSchemas(c *controlpb.SchemasCommand, by *controlpb.Author, r *Result) {
-	who := Caller{Admin: true}
+	who := access.Caller{Admin: true}
 	x, known := s.sessions.byID.Get(c.GetSession())
 	if known {
 		who = s.schemaCallerOf(x)
@@ -84,7 +84,7 @@ func (s *State) MayProduce(group string, t *topic.Topic) bool {
 // WritersWithoutSchemas names the agents that may write to t (nil: any topic), but are too old to report schemas and check contracts.
 func (s *State) WritersWithoutSchemas(t *topic.Topic) string {
 	return s.sessions.describe(func(x *session) bool {
-		return x.level < schemaLevel && slices.Contains(x.roles, RoleProduce) && (t == nil || s.MayProduce(s.names.ByID[x.group], t))
+		return x.level < schemaLevel && slices.Contains(x.roles, controlpb.RoleProduce) && (t == nil || s.MayProduce(s.names.ByID[x.group], t))
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
@@ -22,7 +23,7 @@ func collidingSchemas(n int) (list []*controlpb.StoredSchema) {
 func (c *generator) schemas(s *State) *controlpb.Command_Schemas {
 	x := &controlpb.SchemasCommand{Group: c.one("prod", "prod", "analytics", ""), TopicId: c.topicID(s)}
 	subject := c.one("t1-value", "t1-value", "t1-key", "t4-value", "common")
-	facts, _ := s.SchemasFor(Caller{Admin: true}, x.GetGroup(), unpaced).Submission(&controlpb.SubmitSchemaRequest{Subject: subject})
+	facts, _ := s.SchemasFor(access.Caller{Admin: true}, x.GetGroup(), unpaced).Submission(&controlpb.SubmitSchemaRequest{Subject: subject})
 	add := &controlpb.AddSchema{Subject: subject, Schemas: collidingSchemas(c.n(10)), Basis: facts.Basis, Break: &controlpb.SchemaBreak{Changes: []string{"x"}[:c.n(2)]}}
 	change := &controlpb.ChangeSubjectRequest{Subject: subject, Permanent: c.n(2) == 0, Change: &controlpb.ChangeSubjectRequest_DeleteVersion{DeleteVersion: int32(c.n(4) - 1)}}
 	copied := &controlpb.CopySchemaRequest{Registry: c.one("a", "b"), OutsideId: int32(c.n(4)), Key: c.n(3) == 0, Version: int32(c.n(4)), Missing: true, Imported: c.n(2) == 0}

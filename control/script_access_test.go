@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
 )
 
 // Script commands for access control:
@@ -85,7 +85,7 @@ func (w *script) putGroup(a *args) string {
 
 func (w *script) putGrant(a *args) string {
 	g := &controlpb.Grant{
-		Name: a.words[0], Group: a.text("group", ""), Share: a.text("share", ""), Access: a.text("access", RoleProduce),
+		Name: a.words[0], Group: a.text("group", ""), Share: a.text("share", ""), Access: a.text("access", controlpb.RoleProduce),
 		Topic: a.text("topic", ""), Prefix: a.is("prefix"), Create: a.is("create"), Until: w.when(a, "until", ""),
 	}
 	return answerText(w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: g}}))
@@ -98,16 +98,16 @@ func (w *script) putBinding(a *args) string {
 	}
 	switch {
 	case a.text("arn", "") != "":
-		b.Match = &controlpb.Match{Method: MethodSigV4, Arn: a.text("arn", ""), UniqueId: a.text("unique", "")}
+		b.Match = &controlpb.Match{Method: access.MethodSigV4, Arn: a.text("arn", ""), UniqueId: a.text("unique", "")}
 	case a.text("google", "") != "":
-		b.Match = &controlpb.Match{Method: MethodGoogle, Subject: a.text("google", ""), UniqueId: a.text("unique", "")}
+		b.Match = &controlpb.Match{Method: access.MethodGoogle, Subject: a.text("google", ""), UniqueId: a.text("unique", "")}
 	case a.text("azure", "") != "":
 		tenant, object, _ := strings.Cut(a.text("azure", ""), "/")
-		b.Match = &controlpb.Match{Method: MethodAzure, Issuer: tenant, Subject: object}
+		b.Match = &controlpb.Match{Method: access.MethodAzure, Issuer: tenant, Subject: object}
 	case a.text("issuer", "") != "":
-		b.Match = &controlpb.Match{Method: MethodOIDC, Issuer: a.text("issuer", ""), Subject: a.text("subject", "")}
+		b.Match = &controlpb.Match{Method: access.MethodOIDC, Issuer: a.text("issuer", ""), Subject: a.text("subject", "")}
 	default:
-		b.Match = &controlpb.Match{Method: MethodMTLS, Uri: a.text("uri", "spiffe://test/"+a.words[0])}
+		b.Match = &controlpb.Match{Method: access.MethodMTLS, Uri: a.text("uri", "spiffe://test/"+a.words[0])}
 	}
 	return answerText(w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: b}}))
 }
@@ -191,20 +191,20 @@ func (w *script) showKeys(a *args) string {
 	return out + "\n"
 }
 
-var callKinds = map[string]CallKind{
-	"commit": CallCommit, "plan": CallPlan, "watch": CallWatch, "list-offsets": CallListOffsets, "topics": CallTopics, "create": CallCreateTopic,
-	"login": CallLogin, "membership": CallMembership, "tunnel": CallTunnel, "status": CallStatus, "access": CallAccessConfig, "change": CallChange,
-	"audit": CallAudit, "meter": CallMeter, "bucket-token": CallBucketToken,
+var callKinds = map[string]access.CallKind{
+	"commit": access.CallCommit, "plan": access.CallPlan, "watch": access.CallWatch, "list-offsets": access.CallListOffsets, "topics": access.CallTopics, "create": access.CallCreateTopic,
+	"login": access.CallLogin, "membership": access.CallMembership, "tunnel": access.CallTunnel, "status": access.CallStatus, "access": access.CallAccessConfig, "change": access.CallChange,
+	"audit": access.CallAudit, "meter": access.CallMeter, "bucket-token": access.CallBucketToken,
 }
 
 func (w *script) allow(a *args) string {
-	who := Caller{Agent: a.text("agent", ""), Binding: a.text("binding", ""), Group: a.text("group", ""), Roles: a.list("roles"), Admin: a.is("admin"), Open: a.is("open")}
+	who := access.Caller{Agent: a.text("agent", ""), Binding: a.text("binding", ""), Group: a.text("group", ""), Roles: a.list("roles"), Admin: a.is("admin"), Open: a.is("open")}
 	if id := a.num("s", 0); id != 0 {
 		x, _ := w.s.Session(uint64(id))
 		who = x.Caller()
 		who.Agent = a.text("agent", who.Agent)
 	}
-	call := Call{
+	call := access.Call{
 		Kind: callKinds[a.words[0]], Topic: a.text("topic", ""), Share: a.text("share", ""), Key: int16(a.num("key", 0)),
 		Group: a.text("consumers", ""), Transactional: a.text("tx", ""), Role: a.text("for", ""),
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
@@ -31,8 +32,8 @@ func (w *script) sharingSteps() map[string]func(*args) string {
 	}
 }
 
-func (w *script) viewer(a *args) *Viewer {
-	v := &Viewer{Rights: Rights{Name: "ann", View: a.is("view"), Own: a.list("own"), Member: a.list("member")}, Agents: a.text("agents", ""), Now: w.now}
+func (w *script) viewer(a *args) *access.Viewer {
+	v := &access.Viewer{Rights: access.Rights{Name: "ann", View: a.is("view"), Own: a.list("own"), Member: a.list("member")}, Agents: a.text("agents", ""), Now: w.now}
 	if v.Admin = !v.Any() && v.Agents == ""; v.Admin {
 		v.Name = "root"
 	}
@@ -97,7 +98,7 @@ func (w *script) searchCatalogue(a *args) string {
 
 func (w *script) askAccess(a *args) string {
 	return w.changeSharing(a, &controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Ask{Ask: &controlpb.Ask{
-		Group: a.text("group", ""), Share: a.text("share", ""), Access: a.text("access", RoleFetch), Topic: a.text("topic", ""), Prefix: a.is("prefix"),
+		Group: a.text("group", ""), Share: a.text("share", ""), Access: a.text("access", controlpb.RoleFetch), Topic: a.text("topic", ""), Prefix: a.is("prefix"),
 		Partitions: int32(a.num("partitions", 0)), Until: w.when(a, "until", ""), Reason: a.prose("reason"), Contact: a.text("contact", ""), Renews: a.text("renews", ""),
 	}}})
 }
@@ -130,12 +131,12 @@ func (w *script) showRequests(a *args) string {
 
 func (w *script) useTopic(a *args) string {
 	t, _ := w.s.TopicByName(a.words[1])
-	e := &controlpb.AuditEvent{Kind: a.text("kind", RoleFetch), Group: a.words[0], Share: t.Share, Topic: t.Name, Records: 1}
+	e := &controlpb.AuditEvent{Kind: a.text("kind", controlpb.RoleFetch), Group: a.words[0], Share: t.Share, Topic: t.Name, Records: 1}
 	return answerText(w.apply(&controlpb.Command{Op: &controlpb.Command_Audit{Audit: &controlpb.AuditCommand{Events: []*controlpb.AuditEvent{e}}}}))
 }
 
 func (w *script) reportProof(a *args) string {
-	p := &controlpb.Proof{Group: a.words[0], Share: a.words[1], Role: a.text("role", RoleFetch), Ok: !a.is("failed"), Detail: a.prose("detail"), By: "forged", At: 1}
+	p := &controlpb.Proof{Group: a.words[0], Share: a.words[1], Role: a.text("role", controlpb.RoleFetch), Ok: !a.is("failed"), Detail: a.prose("detail"), By: "forged", At: 1}
 	return w.changeSharing(a, &controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Proof{Proof: p}})
 }
 
@@ -163,10 +164,10 @@ func (w *script) sendNotices(*args) string {
 
 func (w *script) decideGrants(a *args) string {
 	c := &controlpb.Decide{Share: a.words[0], Finish: a.is("finish")}
-	for _, action := range []string{ReviewKeep, ReviewShorten, ReviewEnd} {
+	for _, action := range []string{access.ReviewKeep, access.ReviewShorten, access.ReviewEnd} {
 		for _, name := range a.list(action) {
 			d := &controlpb.ReviewDecision{Grant: name, Action: action, Note: a.prose("note")}
-			if action == ReviewShorten {
+			if action == access.ReviewShorten {
 				d.Until = w.when(a, "until", "")
 			}
 			c.Decisions = append(c.Decisions, d)

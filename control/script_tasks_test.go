@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/compact"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -289,8 +290,8 @@ func TestSnapshotOfVersion4(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := Default()
-	l.Meta = Meta{}
+	l := base.DefaultLimits()
+	l.Meta = base.Meta{}
 	s := restored(t, b, l)
 	if x := s.Stats(); x.IndexEntries < 50 || x.Segments == 0 || x.DeadObjects == 0 {
 		t.Fatalf("%+v", x)

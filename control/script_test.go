@@ -12,8 +12,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -67,14 +67,14 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-func testLimits() Limits {
-	l := Default()
-	l.Meta = Meta{Cluster: "test", ClusterID: "id", Incarnation: 1}
+func testLimits() base.Limits {
+	l := base.DefaultLimits()
+	l.Meta = base.Meta{Cluster: "test", ClusterID: "id", Incarnation: 1}
 	return l
 }
 
 type script struct {
-	limits Limits
+	limits base.Limits
 	s      *State
 	now    int64
 	log    []*controlpb.Command
@@ -93,7 +93,7 @@ type script struct {
 	lostProducers map[string]int64 // by transactional id
 }
 
-func newScript(l Limits) *script {
+func newScript(l base.Limits) *script {
 	return &script{limits: l, s: NewState(l), now: 1_000_000}
 }
 
@@ -115,7 +115,7 @@ func snapshotOf(t testing.TB, s *State) []byte {
 	return b.Bytes()
 }
 
-func restored(t testing.TB, b []byte, l Limits) *State {
+func restored(t testing.TB, b []byte, l base.Limits) *State {
 	t.Helper()
 	s, err := ReadState(bytes.NewReader(b), l)
 	if err != nil {
@@ -326,7 +326,7 @@ func (w *script) share(a *args) string {
 func (w *script) login(a *args) string {
 	roles := a.list("roles")
 	if roles == nil {
-		roles = []string{RoleProduce, RoleFetch}
+		roles = []string{controlpb.RoleProduce, controlpb.RoleFetch}
 	}
 	q := &controlpb.LoginRequest{Agent: a.words[0], Group: a.text("group", "prod"), Roles: roles, KafkaAddress: a.text("kafka", ""), GossipAddress: a.text("gossip", ""), FeatureLevel: uint32(a.num("level", 0))}
 	r := w.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{

@@ -5,8 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -158,7 +159,7 @@ func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 	s.access.SetFirstKey(q.GetGroup(), c.GetGossipKey())
 	r.Login = s.loginResponse(x)
 	s.access.Record(&controlpb.AuditEvent{
-		Kind: AuditLogin, Identity: x.identity, Binding: x.binding, Group: q.GetGroup(), Agent: x.agent,
+		Kind: access.AuditLogin, Identity: x.identity, Binding: x.binding, Group: q.GetGroup(), Agent: x.agent,
 		Detail: fmt.Sprintf("session %d with roles %v", x.id, x.roles),
 	})
 }
@@ -166,10 +167,10 @@ func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 // checkLogin checks a login against the agent's binding or, while there are no bindings, against its group.
 func (s *State) checkLogin(c *controlpb.LoginCommand) base.Status {
 	q := c.GetRequest()
-	who := Caller{
+	who := access.Caller{
 		Agent: q.GetAgent(), Identity: c.GetIdentity(), Binding: c.GetBinding(), Group: q.GetGroup(), Roles: q.GetRoles(), Open: c.GetBinding() == "",
 	}
-	if d := s.Allow(who, Call{Kind: CallLogin}); !d.Allowed {
+	if d := s.Allow(who, access.Call{Kind: access.CallLogin}); !d.Allowed {
 		return base.Status{Code: d.Code, Reason: d.Reason}
 	}
 	if q.GetFeatureLevel() < s.versions.level && reads(q.GetRoles()) {

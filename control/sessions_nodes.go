@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // node is the state's record of an agent's Kafka node id, which does not change while the state knows the agent. An agent gets a new name

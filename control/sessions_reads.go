@@ -4,7 +4,8 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 )
 
 // Session describes an agent's lease.
@@ -28,8 +29,8 @@ type Session struct {
 }
 
 // Caller returns the session's agent as a caller for access control. The caller never has Admin, which only a token can grant.
-func (x *Session) Caller() Caller {
-	return Caller{
+func (x *Session) Caller() access.Caller {
+	return access.Caller{
 		Session: x.ID, Agent: x.Agent, Identity: x.Identity, Binding: x.Binding, Group: x.Group, Roles: x.Roles, Open: x.Binding == "",
 	}
 }

@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/queue"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"

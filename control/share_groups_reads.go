@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"iter"
 
-	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 

@@ -7,8 +7,9 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -37,7 +38,7 @@ func (c *generator) sharing(s *State, cmd *controlpb.Command) {
 	case k < 14:
 		change.Change = &controlpb.ChangeSharingRequest_Proof{Proof: &controlpb.Proof{Group: group, Share: share, Role: c.one("fetch", "produce"), Detail: strings.Repeat("ä", c.n(900))}}
 	case k < 18:
-		d := &controlpb.ReviewDecision{Grant: grant, Action: c.one(ReviewKeep, ReviewShorten, ReviewEnd), Until: until}
+		d := &controlpb.ReviewDecision{Grant: grant, Action: c.one(access.ReviewKeep, access.ReviewShorten, access.ReviewEnd), Until: until}
 		change.Change = &controlpb.ChangeSharingRequest_Decide{Decide: &controlpb.Decide{Share: share, Decisions: []*controlpb.ReviewDecision{d}[:c.n(2)], Finish: c.n(2) == 0}}
 	case k < 19:
 		if g := firstNamed(s.DescribeAccessConfig().GetGrants(), grant); g != nil {
@@ -69,9 +70,9 @@ func TestSharingKeepsNothingOfWhatIsGone(t *testing.T) {
 		}
 		compareStates(t, fmt.Sprint("seed ", seed), w.s, restored(t, snapshotOf(t, w.s), w.limits))
 		w.replay(t)
-		all := &Viewer{Rights: Rights{View: true}}
+		all := &access.Viewer{Rights: access.Rights{View: true}}
 		for _, p := range w.s.ListRequests(all, &controlpb.ListRequestsRequest{Limit: 1000}, func(int) {}).GetRequests() {
-			if p.GetRequest().GetState() == RequestApproved {
+			if p.GetRequest().GetState() == access.RequestApproved {
 				approved++
 			}
 		}
@@ -133,7 +134,7 @@ func TestRequestsHaveBudgets(t *testing.T) {
 		return w.apply(&controlpb.Command{Op: &controlpb.Command_Sharing{Sharing: &controlpb.SharingCommand{Change: c}}})
 	}
 	ask := func(group string, share int, reason string) Result {
-		a := &controlpb.Ask{Group: group, Share: fmt.Sprint("s", share), Access: RoleProduce, Reason: reason}
+		a := &controlpb.Ask{Group: group, Share: fmt.Sprint("s", share), Access: controlpb.RoleProduce, Reason: reason}
 		return change(&controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Ask{Ask: a}})
 	}
 	for i := range maxWaitingRequests {
@@ -164,7 +165,7 @@ func TestRequestsHaveBudgets(t *testing.T) {
 		}
 	}
 	q := &controlpb.ListRequestsRequest{Group: "lab", Waiting: true, Limit: maxKeptRequests}
-	waiting := len(w.s.ListRequests(&Viewer{Rights: Rights{View: true}}, q, func(int) {}).GetRequests())
+	waiting := len(w.s.ListRequests(&access.Viewer{Rights: access.Rights{View: true}}, q, func(int) {}).GetRequests())
 	if kept := len(inside(w.s, "sharing.requestsOf").Interface().(map[string][]uint64)["lab"]); kept != maxKeptRequests || waiting != maxWaitingRequests {
 		t.Errorf("%d requests are kept, and %d of them wait", kept, waiting)
 	}
@@ -187,7 +188,7 @@ func catalogueOf(topics int) *State {
 }
 
 func TestPagesOfTheCatalogueHaveEachEntryOnce(t *testing.T) {
-	s, v := catalogueOf(300), &Viewer{Rights: Rights{Member: []string{"lab"}}}
+	s, v := catalogueOf(300), &access.Viewer{Rights: access.Rights{Member: []string{"lab"}}}
 	for _, limit := range []int32{1, 7, 150, 151} {
 		var names []string
 		for q := (&controlpb.FindRequest{Words: "BRANCH receipt", Limit: limit}); ; {
@@ -210,7 +211,7 @@ func TestPagesOfTheCatalogueHaveEachEntryOnce(t *testing.T) {
 
 // BenchmarkFind searches 10,000 described topics as a member.
 func BenchmarkFind(b *testing.B) {
-	s, v := catalogueOf(10_000), &Viewer{Rights: Rights{Member: []string{"lab"}}}
+	s, v := catalogueOf(10_000), &access.Viewer{Rights: access.Rights{Member: []string{"lab"}}}
 	for b.Loop() {
 		s.Find(v, &controlpb.FindRequest{Words: "branch receipt"}, func(int) {})
 	}

@@ -5,8 +5,8 @@ import (
 	"io"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/control/internal/access"
-	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
@@ -68,7 +68,7 @@ type Snapshot struct {
 }
 
 type scalars struct {
-	limits        Limits
+	limits        base.Limits
 	time          int64
 	frozenAt      int64
 	frozen        bool
@@ -187,14 +187,14 @@ func (sn *Snapshot) WriteTo(w io.Writer) (int64, error) {
 
 // ReadState reads a state that Snapshot.WriteTo wrote. The limits in the snapshot take precedence, because they decided earlier commands.
 // The given limits supply values that the snapshot lacks. If limits.Meta is set, the snapshot's Meta must equal it.
-func ReadState(r io.Reader, limits Limits) (*State, error) {
+func ReadState(r io.Reader, limits base.Limits) (*State, error) {
 	d := base.NewDecoder(r)
 	if d.Version = d.Uint(); d.Err == nil && (d.Version < 1 || d.Version > snapshotVersion) {
 		d.Fail("version %d, this program reads 1 to %d", d.Version, snapshotVersion)
 	}
 	s := NewState(limits)
 	s.readScalars(d)
-	if want := limits.Meta; d.Err == nil && want != (Meta{}) && want != s.limits.Meta {
+	if want := limits.Meta; d.Err == nil && want != (base.Meta{}) && want != s.limits.Meta {
 		d.Fail("of cluster %q (%s) in incarnation %d, not of %q (%s) in %d", s.limits.Meta.Cluster,
 			s.limits.Meta.ClusterID, s.limits.Meta.Incarnation, want.Cluster, want.ClusterID, want.Incarnation)
 	}
@@ -221,7 +221,7 @@ func ReadState(r io.Reader, limits Limits) (*State, error) {
 	}
 	for i := range s.index.segments.slab.Len() {
 		if g := s.index.segments.at(uint32(i)); g.used != (g.live > 0) {
-			return nil, fmt.Errorf("%w: segment %d: used %t, %d bytes live", ErrSnapshot, i, g.used, g.live)
+			return nil, fmt.Errorf("%w: segment %d: used %t, %d bytes live", base.ErrSnapshot, i, g.used, g.live)
 		}
 	}
 	s.access.IndexEnds()

@@ -3,8 +3,8 @@ package control
 import (
 	"sync"
 
-	"github.com/isthmusdata/isthmus/control/internal/access"
-	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -28,7 +28,7 @@ import (
 type State struct {
 	_ [0]sync.Mutex // makes go vet report copies
 
-	limits   Limits                 // internal/base/limits.go
+	limits   base.Limits            // internal/base/limits.go
 	rules    uint32                 // rules.go: see Rules
 	versions versions               // rules_features.go
 	gen      uint64                 // snapshot.go: rises with every snapshot
@@ -76,7 +76,7 @@ type State struct {
 type readerOfAccess = access.Reader
 
 // NewState returns the empty state of a cluster. It does not validate the limits.
-func NewState(limits Limits) *State {
+func NewState(limits base.Limits) *State {
 	schedule := base.NewSchedule()
 	names := &base.Names{IDs: map[string]uint16{}}
 	budgets := &budgets{usage: map[string]*usage{}, pools: map[string]*usage{}, names: names}
@@ -126,10 +126,10 @@ func (s *State) parts() []base.Part {
 }
 
 // Meta identifies the cluster and its incarnation.
-func (s *State) Meta() Meta { return s.limits.Meta }
+func (s *State) Meta() base.Meta { return s.limits.Meta }
 
 // Limits returns the limits in effect.
-func (s *State) Limits() Limits { return s.limits }
+func (s *State) Limits() base.Limits { return s.limits }
 
 // Time returns the state time in Unix milliseconds.
 func (s *State) Time() int64 { return s.clock.StateTime }

@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -147,8 +148,8 @@ func BenchmarkPutBinding(b *testing.B) {
 				w.apply(&controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{
 					GossipKey: make([]byte, 32),
 					Change: &controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: &controlpb.Binding{
-						Name: fmt.Sprint("b", i), Group: fmt.Sprint("g", i%100), Roles: []string{RoleFetch}, Admin: true, IdPrefixes: []string{fmt.Sprintf("g%d-", i%100)},
-						Match: &controlpb.Match{Method: MethodSigV4, Arn: fmt.Sprintf("arn:aws:iam::222222222222:role/r%d", i)},
+						Name: fmt.Sprint("b", i), Group: fmt.Sprint("g", i%100), Roles: []string{controlpb.RoleFetch}, Admin: true, IdPrefixes: []string{fmt.Sprintf("g%d-", i%100)},
+						Match: &controlpb.Match{Method: access.MethodSigV4, Arn: fmt.Sprintf("arn:aws:iam::222222222222:role/r%d", i)},
 					}}},
 				}}})
 			}

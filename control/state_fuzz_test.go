@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -68,7 +68,7 @@ func FuzzReadState(f *testing.F) {
 		if _, err := e.Close(); err != nil {
 			t.Fatal(err)
 		}
-		s, err := ReadState(&framed, Limits{})
+		s, err := ReadState(&framed, base.Limits{})
 		if err != nil {
 			return
 		}

@@ -9,12 +9,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-func tinyLimits() Limits {
+func tinyLimits() base.Limits {
 	l := testLimits()
 	l.MaxTopics, l.MaxPartitions, l.MaxTopicPartitions = 4, 14, 6
 	l.MaxIndexEntries, l.MaxSegments, l.MaxDeadObjects = 60, 30, 20
@@ -422,7 +423,7 @@ func TestSnapshotFaults(t *testing.T) {
 	if _, err := ReadState(bytes.NewReader(b), other); err == nil || !strings.Contains(err.Error(), "incarnation 1") {
 		t.Errorf("of another incarnation: %v", err)
 	}
-	other.Meta = Meta{}
+	other.Meta = base.Meta{}
 	if _, err := ReadState(bytes.NewReader(b), other); err != nil {
 		t.Errorf("of any cluster: %v", err)
 	}

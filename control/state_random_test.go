@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -204,18 +204,18 @@ func (c *generator) access(s *State, cmd *controlpb.Command) {
 		ch.Change = &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{Name: c.one("g1", "g2", "g3", "g4", "g5"), Group: group, Share: share, Access: c.one("produce", "produce", "fetch"),
 			Topic: c.one("", "", "t", "t1"), Prefix: c.n(3) == 0, Create: c.n(4) == 0, Until: until}}
 		if s.rules >= 9 && c.n(5) == 0 {
-			ch.GetPutGrant().Access = AccessTable
+			ch.GetPutGrant().Access = controlpb.AccessTable
 		}
 	case k < 15:
 		ch.Change = &controlpb.WallChange_RemoveGrant{RemoveGrant: c.one("g1", "g2", "g3", "g4", "g5")}
 	case k < 20:
-		b := &controlpb.Binding{Name: c.one("root", "agents", "readers"), Admin: c.n(2) == 0, Match: &controlpb.Match{Method: MethodMTLS, Uri: c.one("spiffe://x/a", "spiffe://x/b")}}
+		b := &controlpb.Binding{Name: c.one("root", "agents", "readers"), Admin: c.n(2) == 0, Match: &controlpb.Match{Method: access.MethodMTLS, Uri: c.one("spiffe://x/a", "spiffe://x/b")}}
 		if c.n(3) > 0 {
 			b.Group, b.Roles, b.IdPrefixes, b.MaxAgents = group, []string{"fetch", "produce"}[:c.n(3)], []string{group + "-"}, int32(c.n(3))
 			b.Shares = []string{"default", "other"}[:c.n(3)]
 		} else if c.n(2) == 0 {
 			b.View, b.Own, b.Member = c.n(2) == 0, []string{"default", "other"}[:c.n(3)], []string{group}[:c.n(2)]
-			b.Match = &controlpb.Match{Method: MethodSSO, Issuer: "https://x", Claim: "groups", Subject: group}
+			b.Match = &controlpb.Match{Method: access.MethodSSO, Issuer: "https://x", Claim: "groups", Subject: group}
 		}
 		ch.Change = &controlpb.WallChange_PutBinding{PutBinding: b}
 	case k < 24:

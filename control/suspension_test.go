@@ -5,8 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // restoreFrom begins the next incarnation, and continues with what its snapshot has.
@@ -31,7 +32,7 @@ func resumptionOf(group string) *controlpb.WallChange {
 }
 
 func TestI22OnlyAWholeJournalInItsOwnBucketIsComplete(t *testing.T) {
-	later := []*controlpb.AuditEvent{{Number: 1 << 30, Kind: AuditChange, Group: "prod", Detail: "revoke group prod"}}
+	later := []*controlpb.AuditEvent{{Number: 1 << 30, Kind: access.AuditChange, Group: "prod", Detail: "revoke group prod"}}
 	for name, o := range map[string]Origin{"backup": {}, "replica": {Whole: true, Copied: true}, "behind the archive": {Whole: true, Later: later}} {
 		w := newInviting(t)
 		if w.restoreFrom(o); len(w.s.Suspension().GetUndone()) != len(o.Later) {
@@ -62,10 +63,10 @@ func TestI22AStateOfEarlierRulesKeepsItsSuspension(t *testing.T) {
 func TestI22NobodyGetsInUntilNamed(t *testing.T) {
 	w := newInviting(t)
 	w.do("", invitationOf("line", "lab", "orders", awsAccount(3)))
-	w.change("", inOneof(&controlpb.WallChange{}, &controlpb.Grant{Name: "sql", Group: "lab", Share: "orders", Access: AccessTable}))
-	w.change("", inOneof(&controlpb.WallChange{}, &controlpb.JoinToken{Hash: hashOfSecret("t"), Until: w.now + 1000, Group: "edge", Roles: []string{RoleFetch}}))
+	w.change("", inOneof(&controlpb.WallChange{}, &controlpb.Grant{Name: "sql", Group: "lab", Share: "orders", Access: controlpb.AccessTable}))
+	w.change("", inOneof(&controlpb.WallChange{}, &controlpb.JoinToken{Hash: hashOfSecret("t"), Until: w.now + 1000, Group: "edge", Roles: []string{controlpb.RoleFetch}}))
 	w.change("", inOneof(&controlpb.WallChange{}, &controlpb.Share{Name: "orders", Bucket: "s3://orders", Roles: []*controlpb.ShareRole{
-		{Group: "lab", Role: AccessTable, RoleArn: "arn:aws:iam::111111111111:role/sql"},
+		{Group: "lab", Role: controlpb.AccessTable, RoleArn: "arn:aws:iam::111111111111:role/sql"},
 	}}))
 	w.bind("", &controlpb.Binding{Name: "ann", Member: []string{"prod"}, Match: awsUser(2, "ann")})
 	w.restoreFrom(Origin{})
@@ -73,11 +74,11 @@ func TestI22NobodyGetsInUntilNamed(t *testing.T) {
 	expect := func(want string) {
 		t.Helper()
 		var in []string
-		for _, who := range []Caller{
+		for _, who := range []access.Caller{
 			{Identity: "certificate", Admin: true}, {Identity: "admin", Binding: "admin", Admin: true}, {Identity: "member", Binding: "ann"},
-			{Identity: "agent", Binding: "prod", Group: "prod", Roles: []string{RoleFetch}},
+			{Identity: "agent", Binding: "prod", Group: "prod", Roles: []string{controlpb.RoleFetch}},
 		} {
-			if d := w.s.Allow(who, Call{Kind: CallStatus}); d.Allowed {
+			if d := w.s.Allow(who, access.Call{Kind: access.CallStatus}); d.Allowed {
 				in = append(in, who.Identity)
 			} else if !d.Suspended || !strings.Contains(d.Reason, "isthmus control resume") {
 				t.Errorf("%s: %+v", who.Identity, d)

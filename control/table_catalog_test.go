@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
@@ -72,21 +73,21 @@ func TestTableLoginsBelongToTheirGroup(t *testing.T) {
 func TestI6TheCatalogMayDoNothingElse(t *testing.T) {
 	w := clusterOfTable(t)
 	put := func(b *controlpb.Binding) int16 {
-		b.Name, b.Catalog, b.Match = "catalog", true, &controlpb.Match{Method: MethodMTLS, Uri: "spiffe://test/catalog"}
+		b.Name, b.Catalog, b.Match = "catalog", true, &controlpb.Match{Method: access.MethodMTLS, Uri: "spiffe://test/catalog"}
 		return w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: b}}).Code
 	}
 	if put(&controlpb.Binding{View: true}) == 0 || put(&controlpb.Binding{Admin: true}) == 0 || put(&controlpb.Binding{}) != 0 {
 		t.Fatal("catalog goes with another right, or not alone")
 	}
 	w.check(t)
-	catalog := tableCaller{name: "catalog", who: Caller{Binding: "catalog"}}
+	catalog := tableCaller{name: "catalog", who: access.Caller{Binding: "catalog"}}
 	for _, row := range tableCalls() {
-		if row.call.Kind != CallCatalog && w.s.Allow(catalog.who, row.of(catalog, true)).Allowed {
+		if row.call.Kind != access.CallCatalog && w.s.Allow(catalog.who, row.of(catalog, true)).Allowed {
 			t.Errorf("the catalog may call %s", row.name)
 		}
 	}
 	for _, c := range append(tableCallers(), catalog) {
-		if got := w.s.Allow(c.who, Call{Kind: CallCatalog}).Allowed; got != (c.name == "catalog" || c.name == "admin") {
+		if got := w.s.Allow(c.who, access.Call{Kind: access.CallCatalog}).Allowed; got != (c.name == "catalog" || c.name == "admin") {
 			t.Errorf("%s may act as the catalog: %v", c.name, got)
 		}
 	}

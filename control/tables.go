@@ -10,9 +10,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
@@ -116,7 +116,7 @@ func (s *State) changeTable(c *controlpb.TablesCommand, by *controlpb.Author) ba
 		return base.Status{Code: kafka.InvalidRequest}
 	}
 	e := access.TopicEvent(cmp.Or(by, &controlpb.Author{Identity: c.GetIdentity()}), &entry.topic, fmt.Sprintf(detail, entry.topic.Name))
-	e.Kind = AuditChange
+	e.Kind = access.AuditChange
 	s.access.Record(e)
 	return base.Status{}
 }
@@ -256,7 +256,7 @@ func (s *State) tableRestored(entry *topicEntry) {
 	s.dropTable(entry.topic.ID)
 	uuid := sha256.Sum256(t.GetUuid())
 	if why := s.checkNewTable(entry.topic, t.GetSettings()); why.Code != 0 {
-		s.access.Record(&controlpb.AuditEvent{Kind: AuditChange, Share: t.GetShare(), Topic: entry.topic.Name, Detail: "the restored topic has no table: " + why.Reason})
+		s.access.Record(&controlpb.AuditEvent{Kind: access.AuditChange, Share: t.GetShare(), Topic: entry.topic.Name, Detail: "the restored topic has no table: " + why.Reason})
 		return
 	}
 	s.addTable(entry, t.GetSettings(), uuid[:16])

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/table"
 )
 
@@ -77,12 +77,12 @@ func (s *State) dueFiles(t *controlpb.Table, now int64) (names []string) {
 
 // tableQueueUses returns the fullest queue of each share's tables. With a short deletion delay there are none: only bursts fill a queue then,
 // and sweeps soon find the rest.
-func (s *State) tableQueueUses() (all []LimitUse) {
+func (s *State) tableQueueUses() (all []base.LimitUse) {
 	if s.limits.DeletionDelay <= garbagePeriod {
 		return nil
 	}
 	const advice = "shorten --deletion-delay, or give the table a longer freshness"
-	fullest := map[string]LimitUse{}
+	fullest := map[string]base.LimitUse{}
 	for _, t := range s.Tables() {
 		if n := waitingFiles(t); int64(n) > fullest[t.GetShare()].Used {
 			fullest[t.GetShare()] = base.FixedUse("table-files", "files of table "+t.GetTopic()+" that wait for deletion", n, s.maxFiles(t), advice)

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -145,7 +145,7 @@ func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
 		return
 	}
 	worker := s.sessions.export(x)
-	if d := s.Allow(worker.Caller(), Call{Kind: CallJobs, Share: c.GetShare()}); !d.Allowed {
+	if d := s.Allow(worker.Caller(), access.Call{Kind: access.CallJobs, Share: c.GetShare()}); !d.Allowed {
 		r.setStatus(base.Status{Code: d.Code, Reason: d.Reason})
 		return
 	}

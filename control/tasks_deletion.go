@@ -6,8 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control/internal/access"
-	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
@@ -171,7 +172,7 @@ func (s *State) sharesWithWorkers() map[string]bool {
 	seen := map[account]bool{}
 	s.sessions.active.Scan(func(id uint64, _ struct{}) bool {
 		x, _ := s.sessions.byID.Get(id)
-		if at := (account{x.binding, s.names.ByID[x.group]}); !seen[at] && slices.Contains(x.roles, RoleJobs) {
+		if at := (account{x.binding, s.names.ByID[x.group]}); !seen[at] && slices.Contains(x.roles, controlpb.RoleJobs) {
 			seen[at] = true
 			s.eachShareFor(x, func(name string, _ access.Share) { hasWorker[name] = true })
 		}

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"unsafe"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -94,13 +94,13 @@ func TestDeletionQueueFollowsSegments(t *testing.T) {
 // sweep gives a new worker the lease of a sweep.
 func (a *accounts) sweep() (session, task uint64) {
 	a.Helper()
-	a.must(a.bind(&controlpb.Binding{Name: "worker", Group: "worker", Roles: []string{RoleJobs}}))
+	a.must(a.bind(&controlpb.Binding{Name: "worker", Group: "worker", Roles: []string{controlpb.RoleJobs}}))
 	a.must(a.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{
-		Name: "worker", Group: "worker", Share: topic.DefaultShare, Access: RoleJobs,
+		Name: "worker", Group: "worker", Share: topic.DefaultShare, Access: controlpb.RoleJobs,
 	}}}))
 	session = a.must(a.apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
 		Binding: "worker", GossipKey: []byte("key"),
-		Request: &controlpb.LoginRequest{Agent: "worker", Group: "worker", Roles: []string{RoleJobs}, FeatureLevel: FeatureLevel},
+		Request: &controlpb.LoginRequest{Agent: "worker", Group: "worker", Roles: []string{controlpb.RoleJobs}, FeatureLevel: FeatureLevel},
 	}}})).Login.GetSession()
 	return session, a.must(a.apply(&controlpb.Command{Time: a.s.Time() + a.s.Limits().SweepInterval.Milliseconds(), Op: &controlpb.Command_LeaseTask{
 		LeaseTask: &controlpb.LeaseTaskCommand{Session: session, Kind: controlpb.TaskKind_TASK_KIND_SWEEP, Share: topic.DefaultShare},

@@ -8,8 +8,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
@@ -29,7 +29,7 @@ const sessionRange = uint64(1) << 40
 // chooseRange makes session ids jump to a value that is derived from the cluster id and the incarnation. An object's key contains its
 // session id, so clusters can tell their objects apart. Two clusters with the same name may use the same bucket prefix, by mistake or one
 // after another, and neither may delete the other's objects as garbage. Sweeps ignore the objects of sessions from before this call.
-func (st *sessionTable) chooseRange(meta Meta) {
+func (st *sessionTable) chooseRange(meta base.Meta) {
 	m := meta
 	sum := sha256.Sum256(fmt.Appendf(nil, "sessions of %s/%d", m.ClusterID, m.Incarnation))
 	st.next = max(st.next, binary.BigEndian.Uint64(sum[:8])%sessionRange)

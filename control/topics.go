@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -232,11 +232,6 @@ func (bs *budgets) chargeTopic(t *topicEntry, sign int64) {
 	u.add(partitionsBudget, sign*int64(len(t.slots)))
 	u.partitionsIn.Add(t.topic.Share, int(sign)*len(t.slots))
 }
-
-// PartitionsOf returns the total number of partitions in the topics that a group created.
-//
-// Deprecated: nothing uses it.
-func (s *State) PartitionsOf(group string) int64 { return s.budgets.used(group, partitionsBudget) }
 
 func (s *State) createPartitions(c *controlpb.CreatePartitionsCommand, r *Result) {
 	t, code := s.topics.lookup(c.GetId())

@@ -3,12 +3,13 @@ package control
 import (
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 func TestTopicsChangedSince(t *testing.T) {
-	s := NewState(Default())
+	s := NewState(base.DefaultLimits())
 	quiet, busy := topic.ID{1}, topic.ID{2}
 	for name, id := range map[string]topic.ID{"quiet": quiet, "busy": busy} {
 		s.putTopic(s.grow(&topicEntry{topic: topic.Topic{Name: name, Share: name, ID: id, Config: topic.DefaultConfig()}}, 1))

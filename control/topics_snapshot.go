@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/control/internal/base"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 

@@ -5,8 +5,8 @@ import (
 	"math"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // TransactionTimeouts finds transactions that are open for longer than their timeout. The leader keeps it outside the replicated state, and

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -111,7 +112,7 @@ func (w *script) userLine(words []string) string {
 		command = walls(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: words[2]}})
 	case verb == "name":
 		key, all := map[string]string{"rule": "certificate rule ", "issuer": "issuer "}[words[2]]+words[3], inside(w.s, "users.sources")
-		x := valuesOf(all).Index(slices.Index(namesIn(w.s, "users.sources"), key)).Interface().(*LoginSource)
+		x := valuesOf(all).Index(slices.Index(namesIn(w.s, "users.sources"), key)).Interface().(*access.LoginSource)
 		return fmt.Sprint(words[4], ": ", w.s.CheckLoginName(name, x, words[4]))
 	default:
 		text := fmt.Sprintf("%s, version %d:", name, uint32(w.s.LoginVersion(name)))

@@ -10,7 +10,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/internal/kafka/aclgate"
-	"github.com/isthmusdata/isthmus/internal/kafka/alias"
 	"github.com/isthmusdata/isthmus/internal/kafka/redirect"
 	"github.com/isthmusdata/isthmus/internal/meter"
 	"github.com/isthmusdata/isthmus/internal/obs/tracing"
@@ -49,10 +48,6 @@ type Deps struct {
 	HeldBack *HeldBack
 	// Redirects sends clients to other agents; nil: none.
 	Redirects *redirect.Server
-	// Aliases is ignored.
-	//
-	// Deprecated: answers no longer name a leader.
-	Aliases func(listener, clientID string) *alias.View
 }
 
 // Changes applies changes of topics to the agent's cache. Its methods block the goroutine that reads the connection, so no later batch

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/isthmusdata/isthmus/internal/kafka/redirect"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -245,7 +246,10 @@ func newRig(t *testing.T, change func(*Config)) *rig {
 		ended:  make(chan error, 1),
 	}
 	var err error
-	r.runner, err = NewRunner(cfg, Deps{Sequencer: r.seq, Uploader: func(context.Context, string) (Uploader, error) { return r.bucket, nil }})
+	r.runner, err = NewRunner(cfg, Deps{
+		Sequencer: r.seq, Uploader: func(context.Context, string) (Uploader, error) { return r.bucket, nil },
+		Redirects: redirect.NewServer(func(_, _, _ string, p topic.Partition) bool { return p.Index != staysHere }),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

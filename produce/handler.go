@@ -44,9 +44,8 @@ type Handler struct {
 	runner *Runner
 
 	checker    *record.Checker
-	collectors *sync.Pool // holds *tagset.Collector values. It is a pointer to keep Handler comparable
+	collectors *sync.Pool // holds *tagset.Collector values.
 	lanes      pipeline.Budget
-	periodic   atomic.Pointer[periodicRedirect] // nil unless RedirectAt was called
 
 	noLookupUntil atomic.Int64 // until this time since the runner's start, relayed batches don't wait for lookups of topics
 }
@@ -83,9 +82,6 @@ func (h *Handler) Serve(ctx context.Context, r *wire.Request, reply func(wire.Re
 	p.takeTurns(turns)
 	p.abort, p.refused, p.clientID = r.Conn.Abort, r.Refused, r.ClientID
 	p.redirects = h.runner.deps.Redirects.Client(r)
-	if r.Conn != nil {
-		p.listener = r.Conn.Listener()
-	}
 	p.read = r.Read
 	h.keepRecent(ctx)
 	client := h.runner.deps.ACLs.Client(r)

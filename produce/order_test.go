@@ -135,9 +135,8 @@ func TestI5NoBatchPassesADroppedOne(t *testing.T) {
 			c.produce(b)
 		}, kafka.CorruptMessage},
 		"stopping": {func(r *rig, c *client) {
-			r.handler.Redirect(func(topic.Partition) (Leader, bool) { return Leader{NodeID: 2}, true })
+			r.drain()
 			c.produce(sized(0, 10))
-			time.Sleep(redirectFor)
 		}, kafka.NotLeaderForPartition},
 		"no memory": {func(r *rig, c *client) {
 			r.bucket.took = 3 * time.Second
@@ -168,7 +167,6 @@ func TestI5NoBatchPassesADroppedOne(t *testing.T) {
 				c.expect(test.code, kafka.NotEnoughReplicas)
 				r.expectCommitted(7)
 
-				r.handler.periodic.Store(nil)
 				c.produce(sized(0, 10))
 				c.produce(sized(1, 10))
 				c.expect(0, 0)

@@ -25,7 +25,7 @@ func (h *Handler) redirected(ctx context.Context, s *slot, t *topic.Topic, part 
 	} else if record.Batch(part.Records).ProducerID() < 0 {
 		use = redirect.Plain
 	}
-	if !s.p.redirects.NotLeader(ctx, use, p) && !h.periodic.Load().refuses(s.p, p) {
+	if !s.p.redirects.NotLeader(ctx, use, p) {
 		return false
 	}
 	s.answer = refused(kafka.NotLeaderForPartition, "")

@@ -28,7 +28,6 @@ type pending struct {
 
 	conn *pipeline.Conn
 
-	listener string // the name of the listener that the client uses
 	clientID string
 	read     time.Time     // when the request was read
 	waited   time.Duration // how long the request has waited for the schemas of contracts

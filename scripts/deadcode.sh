@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Fails if the product has a function that no program calls, or that only tests call.
-# It ignores test support, and exported names outside internal/, which other modules may use.
+# It ignores test support.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/cache.sh
@@ -9,7 +9,6 @@ unreachable=$("$cache/tools/bin/deadcode" ./...)
 dead=$(awk '
   $1 ~ /^internal\/test\/|[a-z]test\// { next }
   $1 ~ /^internal\/objstore\/memstore\// { next } # the bucket of tests
-  $1 !~ /(^|\/)internal\/|^cmd\// && $NF ~ /^([A-Z][^.]*\.)?[A-Z][^.]*$/ { next }
   NF' <<<"$unreachable")
 if [ -n "$dead" ]; then
   printf '%s\n' "$dead" 'deadcode.sh: delete these functions, or move them to a test file'

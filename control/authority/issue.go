@@ -47,15 +47,6 @@ func (a *Authority) CertifyAgent(csr []byte, name certs.Name, facts certs.AgentF
 	return a.issueAgent(csr, name, facts.Subject(name.ID), epoch, life)
 }
 
-// IssueAgent signs a certificate without roles, which other agents treat as one with all roles.
-//
-// Deprecated: use CertifyAgent.
-func (a *Authority) IssueAgent(csr []byte, name certs.Name, binding string, epoch uint64, life time.Duration) ([]byte, error) {
-	subject := certs.AgentFacts{Binding: binding}.Subject(name.ID)
-	subject.Organization = nil
-	return a.issueAgent(csr, name, subject, epoch, life)
-}
-
 func (a *Authority) issueAgent(csr []byte, name certs.Name, subject pkix.Name, epoch uint64, life time.Duration) ([]byte, error) {
 	if name.Kind != certs.Agent {
 		return nil, fmt.Errorf("the certificate for %s would not be for an agent", name)

@@ -43,7 +43,11 @@ func TestOnlyFetchAgentsShareCaches(t *testing.T) {
 		}
 	}
 	both := with("produce", "fetch")
-	roleless := holder(func(csr []byte) ([]byte, error) { return a.IssueAgent(csr, agentName("a2"), "b/00", 1, JoinedLife) })
+	roleless := holder(func(csr []byte) ([]byte, error) {
+		subject := certs.AgentFacts{Binding: "b/00"}.Subject("a2")
+		subject.Organization = nil
+		return a.issueAgent(csr, agentName("a2"), subject, 1, JoinedLife)
+	})
 	meets("produce and fetch", both, true)
 	meets("of an earlier version", roleless, true)
 	meets("produce and jobs", with("produce", "jobs"), false)

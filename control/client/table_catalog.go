@@ -10,6 +10,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/certreport"
+	"github.com/isthmusdata/isthmus/internal/table"
 )
 
 // TableLogin lets query engines read the tables that a group was granted.
@@ -119,11 +120,11 @@ type GrantedTables struct {
 // GrantedTable is a table that a group may read.
 type GrantedTable struct {
 	Name, Topic string
-	Prefix      string        // of its keys
-	Location    string        // URL of its folder
-	Pointer     string        // name of its metadata file in that folder
-	Until       time.Time     // when the last grant for it ends; zero: never
-	Columns     []TableColumn // only if the query names the table
+	Prefix      string         // of its keys
+	Location    string         // URL of its folder
+	Pointer     string         // name of its metadata file in that folder
+	Until       time.Time      // when the last grant for it ends; zero: never
+	Columns     []table.Column // only if the query names the table
 }
 
 // GrantedTables asks the leader. The error is ErrTableLogin if the token is refused.

@@ -14,15 +14,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-type (
-	// TableSettings are what the owner of a table chooses.
-	TableSettings = table.Settings
-	// TableColumn is a column with a field of the records' values.
-	TableColumn = table.Column
-	// TablePartition is the progress of a table in a partition.
-	TablePartition = table.Partition
-)
-
 // Table describes the Iceberg table of a topic.
 type Table struct {
 	Topic    string
@@ -30,7 +21,7 @@ type Table struct {
 	UUID     [16]byte
 	Location string // URL of its folder
 	Pointer  string // name of its metadata file in that folder; empty: it has no commit yet
-	Settings TableSettings
+	Settings table.Settings
 
 	Namespace, Name string // in the catalog
 
@@ -44,8 +35,8 @@ type Table struct {
 	HasWorker                  bool
 
 	// Only Client.Table returns these, and Settings.Columns.
-	Columns    []TableColumn
-	Partitions []TablePartition
+	Columns    []table.Column
+	Partitions []table.Partition
 }
 
 // TableFresh is the State of a table that keeps up with its topic.
@@ -67,12 +58,12 @@ func (t *Table) State() string {
 }
 
 // CreateTable gives a topic a table, from its first kept offsets on. A refusal wraps *Refused, as with AlterTable and DeleteTable.
-func (c *Client) CreateTable(ctx context.Context, topic string, s *TableSettings) error {
+func (c *Client) CreateTable(ctx context.Context, topic string, s *table.Settings) error {
 	return c.changeTable(ctx, "create", &controlpb.ChangeTableRequest{Topic: topic, Change: &controlpb.ChangeTableRequest_Create{Create: controlpb.EncodeTableSettings(s)}})
 }
 
 // AlterTable replaces the settings of a table. They apply to further rows.
-func (c *Client) AlterTable(ctx context.Context, topic string, s *TableSettings) error {
+func (c *Client) AlterTable(ctx context.Context, topic string, s *table.Settings) error {
 	return c.changeTable(ctx, "alter", &controlpb.ChangeTableRequest{Topic: topic, Change: &controlpb.ChangeTableRequest_Alter{Alter: controlpb.EncodeTableSettings(s)}})
 }
 

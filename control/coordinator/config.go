@@ -22,10 +22,6 @@ type Config struct {
 	// MaxGroups is the maximum number of groups, including empty ones. Restored groups
 	// may exceed it.
 	MaxGroups int
-	// MaxMemberBytes does nothing.
-	//
-	// Deprecated: MaxGroupBytes bounds the subscriptions of a group's members together.
-	MaxMemberBytes int
 	// MaxGroupBytes limits the subscriptions of all members that the leader of a group
 	// receives.
 	MaxGroupBytes int

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -33,7 +34,7 @@ type bed struct {
 }
 
 func newBed(t *testing.T) *bed {
-	b := &bed{t: t, m: New(Default()), state: control.NewState(control.Default()), topics: map[string]int32{}, version: 1, waiting: map[RequestID]func(Reply){}}
+	b := &bed{t: t, m: New(Default()), state: control.NewState(base.DefaultLimits()), topics: map[string]int32{}, version: 1, waiting: map[RequestID]func(Reply){}}
 	b.state.Apply(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: control.Rules}}})
 	return b
 }

@@ -8,7 +8,7 @@ import (
 
 	hraft "github.com/hashicorp/raft"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 )
 
 // Config is the configuration of a node.
@@ -50,7 +50,7 @@ type Config struct {
 	// ClockJump is how far the wall clock may be ahead of the state time at an election without confirmation.
 	ClockJump time.Duration
 	// Limits are the limits of the state. Open sets their Meta. They take effect when this node leads.
-	Limits control.Limits
+	Limits base.Limits
 
 	wrapLog func(hraft.LogStore) hraft.LogStore // lets a test fill the disk
 }
@@ -69,7 +69,7 @@ func Default() Config {
 		TurnLook:        10 * time.Second,
 		JournalSync:     true,
 		ClockJump:       time.Minute,
-		Limits:          control.Default(),
+		Limits:          base.DefaultLimits(),
 	}
 }
 

@@ -113,10 +113,10 @@ func (d *Diskless) Report() Report {
 }
 
 // Remembers does nothing, because a diskless node has no data directory that could be older.
-func (d *Diskless) Remembers(string, Length) {}
+func (d *Diskless) Remembers(string, quorum.Length) {}
 
 // Remembered returns nothing, for the same reason.
-func (d *Diskless) Remembered(string) Length { return Length{} }
+func (d *Diskless) Remembered(string) quorum.Length { return quorum.Length{} }
 
 // Heard records the report of a standby. It returns the last index of the journal, and whether that standby should take over.
 func (d *Diskless) Heard(r Report) (last uint64, handsOver bool) {

@@ -112,7 +112,7 @@ func (b *disklessBed) propose(d *Diskless, commands ...*controlpb.Command) []con
 
 func loginWith(group string, key []byte) *controlpb.Command {
 	return &controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-		GossipKey: key, Request: &controlpb.LoginRequest{Agent: "a", Group: group, Roles: []string{control.RoleProduce}},
+		GossipKey: key, Request: &controlpb.LoginRequest{Agent: "a", Group: group, Roles: []string{controlpb.RoleProduce}},
 	}}}
 }
 

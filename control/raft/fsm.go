@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
 )
@@ -21,7 +22,7 @@ import (
 // So a reader that holds the lock sees the state and the event stream at the same point: a watch can register and
 // read the ends in one step.
 type machine struct {
-	limits   control.Limits
+	limits   base.Limits
 	applied  func(*control.State, control.Result) // called under the lock, in order
 	restored func()                               // called under the lock after the state was replaced
 	fail     func(error)

@@ -15,7 +15,7 @@ import (
 type Report struct {
 	RaftID, Address string
 	Last            uint64 // index of its last entry
-	Written         uint64 // see Length
+	Written         uint64 // see quorum.Length
 	Rules           uint32 // see control.Rules
 	Listens         string // another address at which nodes may reach it; empty: none
 	LacksBucket     bool   // its last test of the bucket has failed
@@ -73,7 +73,7 @@ func (n *Node) Heard(r Report) (highest uint64, gone bool) {
 	r.Addresses = r.Addresses.orEqual(before.Addresses)
 	highest = max(before.longest.Last, r.Last)
 	if r.Address != "" { // otherwise the node is starting and only asks
-		h := heard{Report: r, longest: before.longest.Then(Length{Last: r.Last, Written: r.Written}), at: time.Now(), lag: before.lag}
+		h := heard{Report: r, longest: before.longest.Then(quorum.Length{Last: r.Last, Written: r.Written}), at: time.Now(), lag: before.lag}
 		h.lag.Observe(h.at.Sub(n.started), n.machine.reached(), r.Last)
 		n.heard[r.RaftID] = h
 	}
@@ -100,7 +100,7 @@ func (n *Node) Heard(r Report) (highest uint64, gone bool) {
 }
 
 // Remembered returns the greatest length that a member has reported to this process.
-func (n *Node) Remembered(raftID string) Length {
+func (n *Node) Remembered(raftID string) quorum.Length {
 	n.heardMu.Lock()
 	defer n.heardMu.Unlock()
 	return n.heard[raftID].longest
@@ -109,7 +109,7 @@ func (n *Node) Remembered(raftID string) Length {
 // heard is the last report of another node.
 type heard struct {
 	Report
-	longest Length
+	longest quorum.Length
 	at      time.Time
 	lag     quorum.Lag // behind what this node has applied
 }

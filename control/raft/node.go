@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
 	"github.com/isthmusdata/isthmus/control/statetime"
@@ -44,11 +45,7 @@ type Deps struct {
 	Join func(ctx context.Context, j Joining) (Admission, error)
 	// Lengths asks other nodes for the greatest length that this directory has reported to them; see Node.Remembered. It may be nil.
 	// Otherwise later answers must be passed to Node.Remembers.
-	Lengths func(ctx context.Context, own Identity, others []Peer) []Length
-	// Remembered is Lengths with only the highest Last, and without later answers.
-	//
-	// Deprecated: use Lengths.
-	Remembered func(ctx context.Context, own Identity, others []Peer) uint64
+	Lengths func(ctx context.Context, own Identity, others []Peer) []quorum.Length
 	// OthersHearLeader asks the other nodes whether one of them hears from a leader. It may be nil.
 	OthersHearLeader func(ctx context.Context) bool
 	// LinksOf returns what Links returns at another node, or the zero value. If it is nil, a leader never hands over by itself.
@@ -195,7 +192,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 
 func (n *Node) useIdentity(id Identity) {
 	n.identity = id
-	n.config.Limits.Meta = control.Meta{Cluster: id.Cluster, ClusterID: id.ClusterID, Incarnation: id.Incarnation}
+	n.config.Limits.Meta = base.Meta{Cluster: id.Cluster, ClusterID: id.ClusterID, Incarnation: id.Incarnation}
 }
 
 func (n *Node) mono() time.Duration { return time.Since(n.started) }

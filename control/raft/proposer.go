@@ -40,11 +40,6 @@ func (p *Pending) Wait(ctx context.Context) ([]control.Result, error) {
 	}
 }
 
-// Done is closed once Wait would no longer block.
-//
-// Deprecated: use Wait.
-func (p *Pending) Done() <-chan struct{} { return p.done }
-
 // stampRoom is the most that the time and the framing add to the size of a command or an entry.
 const stampRoom = 32
 

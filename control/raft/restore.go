@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
 	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
 	"github.com/isthmusdata/isthmus/internal/objstore"
@@ -428,8 +429,8 @@ func (r *Restored) newMachine(incarnation uint32) error {
 	if err != nil {
 		return fmt.Errorf("register metrics: %w", err)
 	}
-	limits := control.Default()
-	limits.Meta = control.Meta{Cluster: r.options.Cluster, ClusterID: r.Identity.ClusterID, Incarnation: incarnation}
+	limits := base.DefaultLimits()
+	limits.Meta = base.Meta{Cluster: r.options.Cluster, ClusterID: r.Identity.ClusterID, Incarnation: incarnation}
 	r.machine = &machine{
 		limits: limits, applied: func(*control.State, control.Result) {}, restored: func() {}, fail: func(error) {}, m: m,
 		stopping: func() bool { return false }, several: func() bool { return false }, mono: func() time.Duration { return 0 }, state: control.NewState(limits),

@@ -7,7 +7,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/sched"
@@ -26,7 +26,7 @@ func (r *Restored) checkBackup(ctx context.Context, backup *journal.About, first
 	t, err := end.readJournal(ctx, first, last)
 	r.gone = end.gone
 	switch {
-	case errors.Is(err, errNoJournal), errors.Is(err, objstore.ErrNotFound), errors.Is(err, journal.ErrDamaged), errors.Is(err, control.ErrSnapshot):
+	case errors.Is(err, errNoJournal), errors.Is(err, objstore.ErrNotFound), errors.Is(err, journal.ErrDamaged), errors.Is(err, base.ErrSnapshot):
 		return nil
 	case err != nil:
 		return fmt.Errorf("find out whether the journal is newer than the backup: %w", err)

@@ -115,7 +115,7 @@ func fillIndex(b *testing.B, n *Node) {
 	propose(createShare("default"))
 	propose(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: "t", Id: id[:], Partitions: 1000, Share: "default"}}})
 	session := propose(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-		GossipKey: make([]byte, 32), Request: &controlpb.LoginRequest{Agent: "a", Group: "prod", Roles: []string{control.RoleProduce}},
+		GossipKey: make([]byte, 32), Request: &controlpb.LoginRequest{Agent: "a", Group: "prod", Roles: []string{controlpb.RoleProduce}},
 	}}}).Login.GetSession()
 	m := segment.Manifest{Size: 4 << 20}
 	for i := range 1000 {

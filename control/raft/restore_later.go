@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/archive"
 )
@@ -32,7 +32,7 @@ func (r *Restored) eventsOfArchive(ctx context.Context) (events []*controlpb.Aud
 			r.Unread = append(r.Unread, fmt.Sprintf("the audit after event %d: %v", left.After, err))
 			break
 		}
-		events = append(events, slices.DeleteFunc(found, func(e *controlpb.AuditEvent) bool { return e.GetKind() == control.AuditLogin })...)
+		events = append(events, slices.DeleteFunc(found, func(e *controlpb.AuditEvent) bool { return e.GetKind() == access.AuditLogin })...)
 		left.After = reached
 	}
 	return events

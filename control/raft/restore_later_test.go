@@ -3,7 +3,7 @@ package raft
 import (
 	"testing"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/archive"
 	"github.com/isthmusdata/isthmus/internal/objstore"
@@ -15,9 +15,9 @@ func TestARestoreFindsLaterChangesInTheArchive(t *testing.T) {
 	b := newBed(t)
 	b.close(b.lead())
 	for i := range uint64(20) { // more objects than one read takes
-		e := &controlpb.AuditEvent{Number: 1<<50 + i, Time: 1000, Kind: control.AuditLogin}
+		e := &controlpb.AuditEvent{Number: 1<<50 + i, Time: 1000, Kind: access.AuditLogin}
 		if i == 19 {
-			e.Kind, e.Detail = control.AuditChange, "revoke group d"
+			e.Kind, e.Detail = access.AuditChange, "revoke group d"
 		}
 		if _, err := archive.New(b.store, "main").Append(t.Context(), []*controlpb.AuditEvent{e}); err != nil {
 			t.Fatal(err)

@@ -61,17 +61,12 @@ func (n *Node) rejoin(ctx context.Context) error {
 }
 
 // askLengths asks the other nodes how long this node's log was.
-func (n *Node) askLengths(ctx context.Context) ([]Length, error) {
+func (n *Node) askLengths(ctx context.Context) ([]quorum.Length, error) {
 	others, err := n.contacts()
-	switch {
-	case err != nil:
+	if err != nil || n.deps.Lengths == nil {
 		return nil, err
-	case n.deps.Lengths != nil:
-		return n.deps.Lengths(ctx, n.identity, others), nil
-	case n.deps.Remembered != nil:
-		return []Length{{Last: n.deps.Remembered(ctx, n.identity, others)}}, nil
 	}
-	return nil, nil
+	return n.deps.Lengths(ctx, n.identity, others), nil
 }
 
 // These are the reasons for which a node waits for a leader.

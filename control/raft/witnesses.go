@@ -9,13 +9,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
-// Length says how far a log goes.
-type Length = quorum.Length
-
 // Remembers records another node's answer to a report: the greatest length that this directory has ever reported to that node. With
 // Deps.Lengths, a node that has restarted holds elections only with nodes that have answered. A proven older copy stops, because a node
 // can join again only while it starts.
-func (n *Node) Remembers(node string, l Length) {
+func (n *Node) Remembers(node string, l quorum.Length) {
 	n.heardMu.Lock()
 	defer n.heardMu.Unlock()
 	if n.witnesses == nil || n.store == nil {
@@ -35,14 +32,14 @@ func (n *Node) markOlderCopy() error { return raiseNumber(n.store, markedKey, 1)
 
 // noteLength returns the length to report, and tells the witnesses. It must come before another node hears that length. applied is beyond
 // the log's end after a snapshot from the leader.
-func (n *Node) noteLength(last, applied uint64) Length {
+func (n *Node) noteLength(last, applied uint64) quorum.Length {
 	n.heardMu.Lock()
 	defer n.heardMu.Unlock()
 	if n.store != nil {
 		stored, removed := n.store.Extent()
 		n.written = quorum.LengthOf(max(stored, applied), removed).Written
 	}
-	l := Length{Last: last, Written: n.written}
+	l := quorum.Length{Last: last, Written: n.written}
 	if n.witnesses != nil {
 		n.witnesses.Reach(l)
 	}

@@ -11,14 +11,15 @@ import (
 	hraft "github.com/hashicorp/raft"
 
 	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 // newBedWithWitnesses returns a testbed whose node has run before. At each start it asks peers, which remember the given length.
-func newBedWithWitnesses(t *testing.T, remembered *Length) *testbed {
+func newBedWithWitnesses(t *testing.T, remembered *quorum.Length) *testbed {
 	b := newBed(t)
 	b.close(b.lead())
 	b.config.Peers = []string{b.config.NodeID + "=a:7400", "2=b:7400", "3=c:7400"}
-	b.deps.Lengths = func(context.Context, Identity, []Peer) []Length { return []Length{*remembered} }
+	b.deps.Lengths = func(context.Context, Identity, []Peer) []quorum.Length { return []quorum.Length{*remembered} }
 	return b
 }
 
@@ -27,17 +28,17 @@ func newBedWithWitnesses(t *testing.T, remembered *Length) *testbed {
 func TestI3OlderCopyIsStillKnownWhenAllHaveRestarted(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		remembered   Length
+		remembered   quorum.Length
 		late, marked bool
 	}{
 		"found at the start":                       {remembered: farAhead, marked: true},
 		"found later":                              {remembered: farAhead, late: true, marked: true},
-		"an earlier version may be wrong":          {remembered: Length{Last: farAhead.Last}},
-		"an earlier version may be wrong later on": {remembered: Length{Last: farAhead.Last}, late: true},
+		"an earlier version may be wrong":          {remembered: quorum.Length{Last: farAhead.Last}},
+		"an earlier version may be wrong later on": {remembered: quorum.Length{Last: farAhead.Last}, late: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var remembered Length
+			var remembered quorum.Length
 			b := newBedWithWitnesses(t, &remembered)
 			if c.late {
 				n := b.lead()
@@ -50,7 +51,7 @@ func TestI3OlderCopyIsStillKnownWhenAllHaveRestarted(t *testing.T) {
 			} else {
 				remembered = c.remembered
 				b.refused("can't join the cluster")
-				remembered = Length{}
+				remembered = quorum.Length{}
 			}
 
 			if c.marked {
@@ -62,13 +63,13 @@ func TestI3OlderCopyIsStillKnownWhenAllHaveRestarted(t *testing.T) {
 	}
 }
 
-var farAhead = Length{Last: 1 << 20, Written: 1 << 20}
+var farAhead = quorum.Length{Last: 1 << 20, Written: 1 << 20}
 
 func TestARestartedNodeElectsOnlyWithNodesThatHaveAnswered(t *testing.T) {
 	t.Parallel()
-	n := newBedWithWitnesses(t, new(Length)).lead()
+	n := newBedWithWitnesses(t, new(quorum.Length)).lead()
 	n.Report()
-	n.Remembers("2", Length{})
+	n.Remembers("2", quorum.Length{})
 	for id, refused := range map[hraft.ServerID]bool{"2": false, "3": true} {
 		from := hraft.RPCHeader{ID: []byte(id)}
 		for i, err := range []error{
@@ -84,18 +85,6 @@ func TestARestartedNodeElectsOnlyWithNodesThatHaveAnswered(t *testing.T) {
 	}
 }
 
-func TestTheDeprecatedDependencyStillFindsACopy(t *testing.T) {
-	t.Parallel()
-	b := newBedWithWitnesses(t, nil)
-	remembered := farAhead.Last
-	b.deps.Lengths, b.deps.Remembered = nil, func(context.Context, Identity, []Peer) uint64 { return remembered }
-	b.refused("can't join the cluster")
-	remembered = 0
-	if err := b.lead().checkElector("2"); err != nil {
-		t.Errorf("the node waits for answers that such a caller never passes on: %v", err)
-	}
-}
-
 func noops(first, count uint64) (entries []*hraft.Log) {
 	for i := range count {
 		entries = append(entries, &hraft.Log{Index: first + i, Type: hraft.LogNoop})
@@ -106,7 +95,7 @@ func noops(first, count uint64) (entries []*hraft.Log) {
 // TestShortenedLogIsNoOlderCopy: a new leader has removed entries that the node had reported. A copy from that time is still found.
 func TestShortenedLogIsNoOlderCopy(t *testing.T) {
 	t.Parallel()
-	var reported Length
+	var reported quorum.Length
 	b := newBedWithWitnesses(t, &reported)
 	log, err := disk.OpenLog((&dataDir{path: b.config.Dir}).logPath())
 	if err != nil {
@@ -137,7 +126,7 @@ func TestShortenedLogIsNoOlderCopy(t *testing.T) {
 // TestAnAnswerMayArriveWhileTheNodeCloses needs the race detector to find a missing lock.
 func TestAnAnswerMayArriveWhileTheNodeCloses(t *testing.T) {
 	t.Parallel()
-	b := newBedWithWitnesses(t, new(Length))
+	b := newBedWithWitnesses(t, new(quorum.Length))
 	n := b.lead()
 	var answer sync.WaitGroup
 	answer.Go(func() { n.Remembers("2", farAhead) })

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/tally"
@@ -96,11 +97,11 @@ func named(st *control.State, kind string, who tally.Who, id topic.ID) (tally.Na
 	if !ok {
 		return tally.Named{}, false
 	}
-	call := control.Call{Kind: control.CallPlan, Share: t.Share, Topic: t.Name}
+	call := access.Call{Kind: access.CallPlan, Share: t.Share, Topic: t.Name}
 	if kind == tally.Produce {
-		call.Kind = control.CallCommit
+		call.Kind = access.CallCommit
 	}
-	d := st.Allow(control.Caller{Identity: who.Identity, Binding: who.Binding, Group: who.Group, Roles: []string{kind}, Open: st.Open()}, call)
+	d := st.Allow(access.Caller{Identity: who.Identity, Binding: who.Binding, Group: who.Group, Roles: []string{kind}, Open: st.Open()}, call)
 	return tally.Named{Topic: t.Name, Share: t.Share, Grant: d.Grant}, true
 }
 
@@ -170,7 +171,7 @@ func (s *service) countRefused(r *controlpb.CommitRequest, reply segment.Reply) 
 }
 
 // author returns a caller as the author of a command.
-func (s *service) author(who control.Caller) (by *controlpb.Author) {
+func (s *service) author(who access.Caller) (by *controlpb.Author) {
 	s.node.Peek(func(st *control.State) { by = st.Author(who, "") })
 	return by
 }
@@ -196,7 +197,7 @@ func (s *service) countUsage(ctx context.Context, x *control.Session, r *control
 				continue
 			}
 			id := topic.ID(u.GetTopicId())
-			if t, ok := st.TopicByID(id); !ok || !st.Allow(x.Caller(), control.Call{Kind: control.CallPlan, Topic: t.Name, Share: t.Share}).Allowed {
+			if t, ok := st.TopicByID(id); !ok || !st.Allow(x.Caller(), access.Call{Kind: access.CallPlan, Topic: t.Name, Share: t.Share}).Allowed {
 				id = topic.ID{}
 			}
 			s.tally.Moved(tally.Fetch, who, id, u.GetBytes(), u.GetRecords())
@@ -214,13 +215,13 @@ func (s *service) countDenied(ctx context.Context, method string, err error) {
 	}
 	who, unknown := s.callerOf(ctx)
 	if unknown != nil {
-		who = control.Caller{}
+		who = access.Caller{}
 	}
 	s.tally.Denied(tally.Denial{Who: tally.Of(who), Agent: who.Agent, Call: method, Reason: fmt.Sprintf("%v, from %s", err, hostOf(ctx))})
 }
 
 // countTunnelDenied counts a denied Kafka request.
-func (s *service) countTunnelDenied(who control.Caller, key int16, what control.Call, reason string) {
+func (s *service) countTunnelDenied(who access.Caller, key int16, what access.Call, reason string) {
 	if what.Group != "" {
 		reason += ", consumer group " + what.Group
 	}
@@ -228,7 +229,7 @@ func (s *service) countTunnelDenied(who control.Caller, key int16, what control.
 }
 
 // countReadDenied counts a partition that the caller may not read.
-func (s *service) countReadDenied(st *control.State, who control.Caller, call string, p topic.Partition, d control.Decision) {
+func (s *service) countReadDenied(st *control.State, who access.Caller, call string, p topic.Partition, d access.Decision) {
 	t, _ := st.TopicByID(p.Topic)
 	s.tally.Denied(tally.Denial{Who: tally.Of(who), Agent: who.Agent, Call: call, Share: t.Share, Topic: t.Name, Reason: d.Reason})
 }

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
@@ -80,7 +81,7 @@ const (
 )
 
 // countLogin refuses a login of a binding that has had too many. Each is written to the log and the audit, and leaves a session.
-func (s *service) countLogin(who control.Caller) error {
+func (s *service) countLogin(who access.Caller) error {
 	if who.Binding == "" {
 		return nil // the cluster is open, so the caller is an operator too
 	}
@@ -141,7 +142,7 @@ func (x *streams) begin(group string, agents int) (end func(), err error) {
 }
 
 // beginStream counts a stream of an agent until end is called.
-func (s *service) beginStream(who control.Caller) (end func(), err error) {
+func (s *service) beginStream(who access.Caller) (end func(), err error) {
 	if who.Binding == "" || who.Group == "" { // an operator
 		return func() {}, nil
 	}

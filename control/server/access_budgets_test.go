@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -18,14 +19,14 @@ func TestLoginsAreLimitedForEachBinding(t *testing.T) {
 	s, logins := w.node.service, 1 // the agent has logged in
 	var err error
 	for ; logins < 10_000; logins++ {
-		if err = s.countLogin(control.Caller{Binding: "prod"}); err != nil {
+		if err = s.countLogin(access.Caller{Binding: "prod"}); err != nil {
 			break
 		}
 	}
 	if !errors.Is(err, errBudget) || logins < 2000 || logins > 2500 { // more come free while the test runs
 		t.Errorf("a binding for 1000 agents has %d logins, and then: %v", logins, err)
 	}
-	w.member("a2", "analytics", control.RoleFetch)
+	w.member("a2", "analytics", controlpb.RoleFetch)
 }
 
 func TestLimitersForgetNamesThatAreIdle(t *testing.T) {

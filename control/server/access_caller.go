@@ -8,10 +8,11 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 )
 
 // caller authenticates a call in a session. An operator's tool has session 0.
-func (s *service) caller(ctx context.Context, session uint64) (who control.Caller, err error) {
+func (s *service) caller(ctx context.Context, session uint64) (who access.Caller, err error) {
 	if who, err = s.callerOf(ctx); err != nil {
 		return who, err
 	}
@@ -20,7 +21,7 @@ func (s *service) caller(ctx context.Context, session uint64) (who control.Calle
 }
 
 // inSession returns the caller as the owner of a session. Only its own agent can use a session.
-func inSession(st *control.State, who control.Caller, session uint64) (control.Caller, error) {
+func inSession(st *control.State, who access.Caller, session uint64) (access.Caller, error) {
 	if session == 0 {
 		return who, nil
 	}
@@ -42,7 +43,7 @@ func inSession(st *control.State, who control.Caller, session uint64) (control.C
 
 // owns reports whether a session belongs to the caller. In an open cluster, callers without a name may use
 // every session.
-func owns(who control.Caller, x *control.Session) bool {
+func owns(who access.Caller, x *control.Session) bool {
 	if who.Open && who.Agent == "" {
 		return true
 	}
@@ -50,7 +51,7 @@ func owns(who control.Caller, x *control.Session) bool {
 }
 
 // nameOf describes a caller for errors.
-func nameOf(who control.Caller) string {
+func nameOf(who access.Caller) string {
 	switch {
 	case who.Agent != "":
 		return fmt.Sprintf("agent %s of group %s", who.Agent, who.Group)
@@ -64,7 +65,7 @@ func nameOf(who control.Caller) string {
 const maxShareText = 1024
 
 // checkState returns an error if the state does not allow the call.
-func checkState(st *control.State, who control.Caller, what control.Call) error {
+func checkState(st *control.State, who access.Caller, what access.Call) error {
 	if len(what.Share) > maxShareText { // a denial would repeat it several times
 		return fmt.Errorf("%w: %.80q is too long for the name of a share", errInvalid, what.Share)
 	}
@@ -75,7 +76,7 @@ func checkState(st *control.State, who control.Caller, what control.Call) error 
 }
 
 // checkAllowed is checkState with the current state.
-func (s *service) checkAllowed(who control.Caller, what control.Call) (err error) {
+func (s *service) checkAllowed(who access.Caller, what access.Call) (err error) {
 	s.node.Peek(func(st *control.State) { err = checkState(st, who, what) })
 	return err
 }
@@ -84,7 +85,7 @@ func (s *service) checkAllowed(who control.Caller, what control.Call) (err error
 func (s *service) checkGroup(group string) (err error) {
 	s.node.Peek(func(st *control.State) {
 		if d := st.AllowGroup(group); !d.Allowed {
-			err = refuse(control.Caller{}, d)
+			err = refuse(access.Caller{}, d)
 		}
 	})
 	return err

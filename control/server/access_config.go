@@ -8,8 +8,9 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // changesAtOnce is how many changes are proposed together. Nothing else is applied at the same time.
@@ -18,7 +19,7 @@ const changesAtOnce = 500
 // Change changes shares, groups, grants, bindings and keys. The state ends affected sessions when it applies
 // a change, and streams check their access again right after.
 func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*controlpb.ChangeResponse, error) {
-	who, rights, err := s.authorizeRights(ctx, control.CallDecide)
+	who, rights, err := s.authorizeRights(ctx, access.CallDecide)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +54,7 @@ func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*cont
 	return answer, nil
 }
 
-func (s *service) propose(ctx context.Context, who control.Caller, own []string, changes []*controlpb.WallChange, was *controlpb.GrantsSeen) ([]control.Result, error) {
+func (s *service) propose(ctx context.Context, who access.Caller, own []string, changes []*controlpb.WallChange, was *controlpb.GrantsSeen) ([]control.Result, error) {
 	var member []string
 	var rules uint32
 	s.node.Peek(func(st *control.State) { member, rules = st.MemberFor(st.Rights(who)), st.Rules() })
@@ -81,7 +82,7 @@ func (s *service) propose(ctx context.Context, who control.Caller, own []string,
 }
 
 // identityOf returns the author of a change for the audit.
-func identityOf(who control.Caller) string {
+func identityOf(who access.Caller) string {
 	return who.Name()
 }
 
@@ -97,7 +98,7 @@ func (s *service) Walls(ctx context.Context, _ *controlpb.WallsRequest) (answer 
 	}
 	s.node.Peek(func(st *control.State) { answer = st.DescribeAccessConfig() })
 	if s.config.ConsoleIssuer != "" {
-		answer.Logins = append(answer.Logins, &controlpb.Login{Method: control.MethodSSO, Of: []string{s.config.ConsoleIssuer}})
+		answer.Logins = append(answer.Logins, &controlpb.Login{Method: access.MethodSSO, Of: []string{s.config.ConsoleIssuer}})
 	}
 	for _, a := range s.loginMethods() {
 		login := &controlpb.Login{Method: a.Method()}

@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -113,8 +114,8 @@ func newSecured(t *testing.T) *secured {
 		w.op.PutGrant(ctx, client.AccessGrant{Name: "p2", Group: "prod", Share: "secret", Access: "produce", Topic: "hid", Prefix: true, Create: true}),
 		w.op.PutGrant(ctx, client.AccessGrant{Name: "a1", Group: "analytics", Share: "default", Access: "fetch", Topic: "events"}),
 	)
-	w.prod = w.member("p1", "prod", control.RoleProduce)
-	w.reading = w.member("a1", "analytics", control.RoleFetch)
+	w.prod = w.member("p1", "prod", controlpb.RoleProduce)
+	w.reading = w.member("a1", "analytics", controlpb.RoleFetch)
 	for _, name := range []string{"events", "extra", "hidden"} {
 		w.topics[name] = w.prod.topic(t, name)
 	}
@@ -217,9 +218,9 @@ func TestI6ReadsNeedAGrant(t *testing.T) {
 func TestI6NothingIsDoneInAnothersSession(t *testing.T) {
 	t.Parallel()
 	w := newSecured(t)
-	other := w.member("a2", "analytics", control.RoleFetch)
-	w.member("p2", "prod", control.RoleProduce)
-	thief := w.dialAs(authority.Claims{Method: "mtls", Identity: "prod's", Binding: "prod", Group: "prod", Agent: "p2", Roles: []string{control.RoleProduce}})
+	other := w.member("a2", "analytics", controlpb.RoleFetch)
+	w.member("p2", "prod", controlpb.RoleProduce)
+	thief := w.dialAs(authority.Claims{Method: "mtls", Identity: "prod's", Binding: "prod", Group: "prod", Agent: "p2", Roles: []string{controlpb.RoleProduce}})
 	ctx := t.Context()
 	for what, try := range map[string]func() error{
 		"heartbeat": func() error { _, err := thief.Heartbeat(ctx, w.prod.grant.Session, 0); return err },
@@ -293,7 +294,7 @@ func TestI6NothingIsDoneInAnothersSession(t *testing.T) {
 // inSessionOfAnother is agent a1 of analytics with a session of another agent.
 func (w *secured) inSessionOfAnother(session uint64) *client.Client {
 	w.t.Helper()
-	c := w.dialAs(authority.Claims{Method: "mtls", Identity: "analytics's", Binding: "analytics", Group: "analytics", Agent: "a1", Roles: []string{control.RoleFetch}})
+	c := w.dialAs(authority.Claims{Method: "mtls", Identity: "analytics's", Binding: "analytics", Group: "analytics", Agent: "a1", Roles: []string{controlpb.RoleFetch}})
 	c.UseSession(session)
 	return c
 }
@@ -449,7 +450,7 @@ func TestHeartbeatsCarryTheAccessConfig(t *testing.T) {
 	if second.Walls <= first.Walls || said(second.Shares) != "default at mem://  []" || second.Quota.BytesIn != 5 {
 		t.Errorf("first %+v, then %+v", first, second)
 	}
-	w.member("p2", "prod", control.RoleProduce)
+	w.member("p2", "prod", controlpb.RoleProduce)
 	if third := beat(w.prod); third.Agents != 2 || third.Walls != second.Walls {
 		t.Errorf("then %+v", third)
 	}

@@ -10,8 +10,9 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/clouds/containers"
 	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -161,7 +162,7 @@ func (s *service) checkAccessFile(file *controlpb.AccessFile) error {
 		open = st.Open()
 	})
 	if !open { // the file needs no operator of its own
-		admin := &controlpb.Binding{Name: "operator-of-the-trial", Admin: true, Match: &controlpb.Match{Method: control.MethodMTLS, Uri: "spiffe://trial/operator"}}
+		admin := &controlpb.Binding{Name: "operator-of-the-trial", Admin: true, Match: &controlpb.Match{Method: access.MethodMTLS, Uri: "spiffe://trial/operator"}}
 		trial.Apply(&controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{
 			Change: &controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: admin}},
 		}}})

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/tally"
 	"github.com/isthmusdata/isthmus/internal/controlplane/paced"
@@ -27,13 +28,13 @@ type aclsService struct {
 
 // ListClientRules returns the ACLs and client quotas of a group to its agents, and with its denials to people who may see the group.
 func (s *aclsService) ListClientRules(ctx context.Context, r *controlpb.ListClientRulesRequest) (*controlpb.ListClientRulesResponse, error) {
-	who, rights, err := s.authorizeRights(ctx, control.CallStatus) // which agents and people may call
+	who, rights, err := s.authorizeRights(ctx, access.CallStatus) // which agents and people may call
 	if err != nil {
 		return nil, err
 	}
 	group := r.GetGroup()
 	if group != "" && group == who.Group {
-		var rules *control.ClientRules
+		var rules *access.ClientRules
 		s.node.Peek(func(st *control.State) { rules = st.ClientRules(group) })
 		own, err := s.encodeRules(ctx, group, rules)
 		return &controlpb.ListClientRulesResponse{Groups: []*controlpb.ClientRules{own}}, err
@@ -44,7 +45,7 @@ func (s *aclsService) ListClientRules(ctx context.Context, r *controlpb.ListClie
 	if err := s.flushDenials(ctx); err != nil {
 		return nil, err
 	}
-	found, outdated := map[string]*control.ClientRules{}, map[string]string{}
+	found, outdated := map[string]*access.ClientRules{}, map[string]string{}
 	s.read(func(st *control.State, visited func(int)) {
 		if group != "" {
 			found[group], outdated[group] = st.ClientRules(group), st.OutdatedAgents(group)
@@ -66,7 +67,7 @@ func (s *aclsService) ListClientRules(ctx context.Context, r *controlpb.ListClie
 }
 
 // checkSeesGroup refuses a caller that may not see a group, or, without a name, any.
-func checkSeesGroup(rights control.Rights, group string) error {
+func checkSeesGroup(rights access.Rights, group string) error {
 	if err := segment.CheckName("group", group); err != nil && group != "" {
 		return fmt.Errorf("%w: %w", errInvalid, err)
 	}
@@ -169,7 +170,7 @@ func (s *service) exchangeRules(ctx context.Context, x *control.Session, r *cont
 	if r == nil { // an older agent
 		return nil, nil
 	}
-	var rules *control.ClientRules
+	var rules *access.ClientRules
 	read := func(st *control.State) { rules = st.ClientRules(x.Group) }
 	s.node.Peek(read)
 	if denials := r.GetDenials(); len(denials) > 0 {
@@ -194,7 +195,7 @@ func (s *service) exchangeRules(ctx context.Context, x *control.Session, r *cont
 }
 
 // encodeRules encodes rules for an agent. They may have megabytes, so this waits like a long read of its group.
-func (s *service) encodeRules(ctx context.Context, group string, rules *control.ClientRules) (encoded *controlpb.ClientRules, err error) {
+func (s *service) encodeRules(ctx context.Context, group string, rules *access.ClientRules) (encoded *controlpb.ClientRules, err error) {
 	err = s.readers.Turn(ctx, len(rules.Policy.ACLs())+len(rules.Quotas) < paced.AtOnce, func() { encoded = rules.Proto(group) })
 	return encoded, err
 }
@@ -228,7 +229,7 @@ func (p *pendingDenials) take() map[string]*acl.Denials {
 }
 
 // countDenial notes something that the ACLs of an agent's group don't allow. The audit only gets what was really denied.
-func (s *service) countDenial(who control.Caller, mode acl.Mode, d acl.Denial) {
+func (s *service) countDenial(who access.Caller, mode acl.Mode, d acl.Denial) {
 	if mode == acl.Off {
 		return
 	}
@@ -251,7 +252,7 @@ func (s *service) flushDenials(ctx context.Context) error {
 	defer s.denials.flushing.Unlock()
 	var failed error
 	for group, pending := range s.denials.take() {
-		var rules *control.ClientRules
+		var rules *access.ClientRules
 		s.node.Peek(func(st *control.State) { rules = st.ClientRules(group) })
 		news := rules.NewDenials(pending.Take(), s.node.Now())
 		if len(news) > 0 && failed == nil {

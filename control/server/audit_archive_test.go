@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
@@ -39,7 +40,7 @@ func TestChangesAndLoginsOutliveMemory(t *testing.T) {
 		var events []*controlpb.AuditEvent
 		for i := range 10 {
 			want = append(want, fmt.Sprintf("kept %d", len(want)))
-			events = append(events, &controlpb.AuditEvent{Kind: []string{control.AuditChange, control.AuditLogin}[i%2], Group: "prod", Detail: want[len(want)-1]})
+			events = append(events, &controlpb.AuditEvent{Kind: []string{access.AuditChange, access.AuditLogin}[i%2], Group: "prod", Detail: want[len(want)-1]})
 		}
 		for range 100 {
 			events = append(events, &controlpb.AuditEvent{Kind: "fetch", Group: "prod", Detail: "x" + strings.Repeat("é", 600)})
@@ -57,7 +58,7 @@ func TestChangesAndLoginsOutliveMemory(t *testing.T) {
 		})
 	}
 	w.node.service.node.Peek(func(st *control.State) {
-		if logins, _ := st.Audit(&controlpb.AuditRequest{Kinds: []string{control.AuditLogin}, Contains: "kept"}); len(logins) > 0 {
+		if logins, _ := st.Audit(&controlpb.AuditRequest{Kinds: []string{access.AuditLogin}, Contains: "kept"}); len(logins) > 0 {
 			t.Errorf("%d archived logins are still in memory", len(logins))
 		}
 	})

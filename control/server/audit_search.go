@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/archive"
 	"github.com/isthmusdata/isthmus/internal/fair"
@@ -48,7 +49,7 @@ func (s *service) Audit(ctx context.Context, r *controlpb.AuditRequest) (*contro
 
 	var sees func(*controlpb.AuditEvent) bool
 	s.node.Peek(func(st *control.State) { sees = st.AuditSight(rights) })
-	limit := control.MaxAuditAnswer
+	limit := access.MaxAuditAnswer
 	if n := int(r.GetLimit()); n > 0 {
 		limit = min(limit, n)
 	}
@@ -65,7 +66,7 @@ func (s *service) Audit(ctx context.Context, r *controlpb.AuditRequest) (*contro
 			}
 			break
 		}
-		events, err := s.nextAuditEvents(ctx, t, &left, len(r.GetKinds()) == 0 || slices.ContainsFunc(r.GetKinds(), control.IsArchived))
+		events, err := s.nextAuditEvents(ctx, t, &left, len(r.GetKinds()) == 0 || slices.ContainsFunc(r.GetKinds(), access.IsArchived))
 		if err != nil {
 			return nil, err
 		}
@@ -73,7 +74,7 @@ func (s *service) Audit(ctx context.Context, r *controlpb.AuditRequest) (*contro
 			if !sees(e) {
 				continue
 			}
-			if e = rights.AuditEvent(e); e == nil || !control.AuditMatches(r, e) { // in this order, or a search would confirm hidden names
+			if e = rights.AuditEvent(e); e == nil || !access.AuditMatches(r, e) { // in this order, or a search would confirm hidden names
 				continue
 			}
 			if len(answer.GetEvents()) == limit {

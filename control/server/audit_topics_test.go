@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -49,7 +49,7 @@ func TestTheAuditSaysWhoRemovedRecords(t *testing.T) {
 	must(t, restored, purged)
 	createTopicIn(t, owner, "orders", "new", 3)
 
-	q := client.AuditSearch{Kinds: []string{control.AuditTopic}}
+	q := client.AuditSearch{Kinds: []string{access.AuditTopic}}
 	got := slices.DeleteFunc(w.audited("own", q), func(line string) bool { return strings.Contains(line, "other-topic") })
 	want := []string{
 		"shop's [shop] create topic paid: partitions 1",

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/archive"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
@@ -53,12 +53,12 @@ func trimBy(group string) *controlpb.AuditEvent {
 
 func TestOnlyChangesThatTakeAwayAreUrgent(t *testing.T) {
 	for e, want := range map[*controlpb.AuditEvent]bool{
-		{Kind: control.AuditChange, Detail: "delete grant g"}:             true,
-		{Kind: control.AuditChange, Topic: "t", Detail: "alter mirror t"}: true,
-		{Kind: "topic", Topic: "t", Detail: "delete topic t"}:             true,
-		{Kind: "topic", Topic: "t", Detail: "create topic t"}:             false,
-		{Kind: control.AuditLogin, Group: "prod"}:                         false,
-		{Kind: "denied", Group: "prod", Topic: "t", Detail: "delete it"}:  false,
+		{Kind: access.AuditChange, Detail: "delete grant g"}:             true,
+		{Kind: access.AuditChange, Topic: "t", Detail: "alter mirror t"}: true,
+		{Kind: "topic", Topic: "t", Detail: "delete topic t"}:            true,
+		{Kind: "topic", Topic: "t", Detail: "create topic t"}:            false,
+		{Kind: access.AuditLogin, Group: "prod"}:                         false,
+		{Kind: "denied", Group: "prod", Topic: "t", Detail: "delete it"}: false,
 	} {
 		if got := (&archiving{urgentEvents: newUrgentEvents(), now: 1}).look(0, e); got != want {
 			t.Errorf("%v is urgent: %t", e, got)
@@ -75,7 +75,7 @@ func TestGroupsThatTrimAllDayCauseFewObjectsAndDelayNoRevocation(t *testing.T) {
 	if most := groups*int(causeLimit.burst) + 24; a.objects > most {
 		t.Errorf("%d objects in a day, want at most %d", a.objects, most)
 	}
-	if !a.look(0, &controlpb.AuditEvent{Kind: control.AuditChange, Group: "group0", Detail: "revoke group group0"}) {
+	if !a.look(0, &controlpb.AuditEvent{Kind: access.AuditChange, Group: "group0", Detail: "revoke group group0"}) {
 		t.Error("the revocation of such a group waits")
 	}
 	if !a.look(0, trimBy("another")) {

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
@@ -297,7 +298,7 @@ func (s *service) bindAgent(c authority.Claims, r *controlpb.AuthenticateRequest
 
 // notCovered returns which part of an agent's login a binding does not allow.
 func notCovered(b *controlpb.Binding, r *controlpb.AuthenticateRequest) string {
-	if control.ForPeople(b) {
+	if access.ForPeople(b) {
 		return fmt.Sprintf("is bound by %s as a person, and not to group %s", b.GetName(), r.GetGroup())
 	}
 	if b.GetGroup() != r.GetGroup() {
@@ -343,24 +344,24 @@ func (s *service) issueToken(a admission, csr []byte) (*controlpb.AuthenticateRe
 // callerOf authenticates a call by its token. The token's binding must still exist with the same match;
 // State.Allow checks what it allows. Calls without a token are admitted only while the cluster is open. A
 // stream is authenticated when it opens. After that it depends on its session, which ends with the binding.
-func (s *service) callerOf(ctx context.Context) (control.Caller, error) {
+func (s *service) callerOf(ctx context.Context) (access.Caller, error) {
 	token, err := bearer(ctx)
 	if err != nil {
-		return control.Caller{}, err
+		return access.Caller{}, err
 	}
 	if token == "" {
 		if why := s.whyNotOpen(ctx); why != "" {
-			return control.Caller{}, fmt.Errorf("%w: no token came with the call: %s", errUnproven, why)
+			return access.Caller{}, fmt.Errorf("%w: no token came with the call: %s", errUnproven, why)
 		}
 		connectionOf(ctx).belongsTo("")
-		return control.Caller{Open: true, Admin: true}, nil
+		return access.Caller{Open: true, Admin: true}, nil
 	}
 	c, err := s.authority.Verify(token)
 	if err != nil {
-		return control.Caller{}, fmt.Errorf("%w: %w", errUnproven, err)
+		return access.Caller{}, fmt.Errorf("%w: %w", errUnproven, err)
 	}
 	if s.signedOut.has(c) {
-		return control.Caller{}, fmt.Errorf("%w: %s has signed out", errUnproven, c.Identity)
+		return access.Caller{}, fmt.Errorf("%w: %s has signed out", errUnproven, c.Identity)
 	}
 	who, err := s.tokenCaller(ctx, c)
 	if err == nil {
@@ -370,11 +371,11 @@ func (s *service) callerOf(ctx context.Context) (control.Caller, error) {
 }
 
 // tokenCaller returns the caller that a token belongs to.
-func (s *service) tokenCaller(ctx context.Context, c authority.Claims) (control.Caller, error) {
-	who := control.Caller{Agent: c.Agent, Identity: c.Identity, Binding: c.Binding, Group: c.Group, Roles: c.Roles, Admin: c.Admin, Open: c.Open}
+func (s *service) tokenCaller(ctx context.Context, c authority.Claims) (access.Caller, error) {
+	who := access.Caller{Agent: c.Agent, Identity: c.Identity, Binding: c.Binding, Group: c.Group, Roles: c.Roles, Admin: c.Admin, Open: c.Open}
 	switch {
 	case c.Open && !s.isOpen(ctx):
-		return control.Caller{}, fmt.Errorf("%w: %s", errUnproven, s.whyNotOpen(ctx))
+		return access.Caller{}, fmt.Errorf("%w: %s", errUnproven, s.whyNotOpen(ctx))
 	case c.Open:
 		who.Admin = true // only of the default share, like every caller of an open cluster
 		return who, nil
@@ -394,9 +395,9 @@ func (s *service) tokenCaller(ctx context.Context, c authority.Claims) (control.
 		who.Binding, who.MoreBindings = who.MoreBindings[0], who.MoreBindings[1:]
 		return who, nil
 	case !known:
-		return control.Caller{}, fmt.Errorf("%w: the binding %s, which admitted %s, was deleted", errUnproven, c.Binding, c.Identity)
+		return access.Caller{}, fmt.Errorf("%w: the binding %s, which admitted %s, was deleted", errUnproven, c.Binding, c.Identity)
 	}
-	return control.Caller{}, fmt.Errorf("%w: the binding %s has changed since it admitted %s", errUnproven, c.Binding, c.Identity)
+	return access.Caller{}, fmt.Errorf("%w: the binding %s has changed since it admitted %s", errUnproven, c.Binding, c.Identity)
 }
 
 // bearer returns the token of a call, or an empty string.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/authority"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/certs"
 )

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
@@ -59,7 +60,7 @@ func (b *testbed) copies() (warnings, events int) {
 	}
 	b.node.Peek(func(st *control.State) {
 		all, _ := st.Audit(&controlpb.AuditRequest{})
-		events = len(slices.DeleteFunc(all, func(e *controlpb.AuditEvent) bool { return e.GetKind() != control.AuditCopy }))
+		events = len(slices.DeleteFunc(all, func(e *controlpb.AuditEvent) bool { return e.GetKind() != access.AuditCopy }))
 	})
 	return warnings, events
 }

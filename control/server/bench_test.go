@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -26,7 +26,7 @@ func BenchmarkCommit(b *testing.B) {
 func benchCommit(b *testing.B, partitions int) {
 	bed := newBed(b)
 	bed.start()
-	p := bed.agent("producer", control.RoleProduce, control.RoleFetch)
+	p := bed.agent("producer", controlpb.RoleProduce, controlpb.RoleFetch)
 	parts := make([]topic.Partition, partitions)
 	for i := range parts {
 		parts[i] = topic.Partition{Topic: p.topic(b, fmt.Sprintf("events-%d", i)).ID}
@@ -78,7 +78,7 @@ func benchCommit(b *testing.B, partitions int) {
 func BenchmarkOffsetCommit(b *testing.B) {
 	bed := newBed(b)
 	bed.start()
-	bed.agent("producer", control.RoleProduce).topic(b, "events")
+	bed.agent("producer", controlpb.RoleProduce).topic(b, "events")
 	a := &agent{Client: bed.dial()} // without a session, which would need heartbeats
 	var consumers atomic.Int64
 	b.SetParallelism(100)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/tally"
 )
@@ -38,7 +39,7 @@ const failureLogInterval = 10 * time.Second
 
 // BucketToken gives an agent a token for the bucket of a share.
 func (s *service) BucketToken(ctx context.Context, r *controlpb.BucketTokenRequest) (*controlpb.BucketTokenResponse, error) {
-	call := control.Call{Kind: control.CallBucketToken, Share: r.GetShare(), Role: r.GetRole()}
+	call := access.Call{Kind: access.CallBucketToken, Share: r.GetShare(), Role: r.GetRole()}
 	who, err := s.authorizeCall(ctx, call, r.GetSession())
 	if err != nil {
 		return nil, err

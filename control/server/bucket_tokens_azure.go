@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/tally"
 	"github.com/isthmusdata/isthmus/internal/clouds/containers"
@@ -79,7 +80,7 @@ func (s *service) proposeChanges(ctx context.Context, commands []*controlpb.Comm
 		}
 		if name := change.GetRemoveShare(); tokens.valid(tokens.ofShare(name)) {
 			event := &controlpb.AuditEvent{
-				Kind: control.AuditChange, Identity: command.GetChangeWalls().GetIdentity(), Share: name, Detail: tokensOutlive + tokens.buckets[name],
+				Kind: access.AuditChange, Identity: command.GetChangeWalls().GetIdentity(), Share: name, Detail: tokensOutlive + tokens.buckets[name],
 			}
 			proposed = append(proposed, &controlpb.Command{Op: &controlpb.Command_Audit{Audit: &controlpb.AuditCommand{Events: []*controlpb.AuditEvent{event}}}})
 		}
@@ -143,7 +144,7 @@ func (s *service) recentTokens(ledger *containers.Ledger, issues bool) *recentTo
 		s.node.Peek(func(st *control.State) { events, more = st.Audit(query) })
 		for _, e := range events {
 			at := time.UnixMilli(e.GetTime())
-			if bucket, ok := strings.CutPrefix(e.GetDetail(), tokensOutlive); ok && e.GetKind() == control.AuditChange {
+			if bucket, ok := strings.CutPrefix(e.GetDetail(), tokensOutlive); ok && e.GetKind() == access.AuditChange {
 				t.removed = append(t.removed, removedShare{e.GetShare(), bucket, at})
 			} else if e.GetKind() == tally.Token && at.After(t.last[e.GetShare()]) {
 				t.last[e.GetShare()] = at

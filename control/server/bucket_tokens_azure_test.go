@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/clouds/containers"
@@ -40,7 +40,7 @@ func newAzureBed(t *testing.T) *azureBed {
 	b.start()
 	b.op = b.dial()
 	must(t, b.put("orders", ordersBucket), b.op.PutGrant(t.Context(), client.AccessGrant{Name: "p", Group: "g-p", Share: "orders", Access: "produce"}))
-	b.prod = b.agent("p", control.RoleProduce)
+	b.prod = b.agent("p", controlpb.RoleProduce)
 	return b
 }
 
@@ -78,7 +78,7 @@ func TestNoShareIsAddedBesideTokens(t *testing.T) {
 	must(t, b.put("orders", ordersBucket), b.put("letters", "azblob://letters?account=acme"), b.token())
 
 	// The other changes of a request are made, and each has its own result.
-	answer, err := b.node.service.propose(ctx, control.Caller{}, nil, []*controlpb.WallChange{
+	answer, err := b.node.service.propose(ctx, access.Caller{}, nil, []*controlpb.WallChange{
 		client.Share{Name: "bills", Bucket: billsBucket}.Put(),
 		{Change: &controlpb.WallChange_RemoveShare{RemoveShare: "orders"}},
 		client.Share{Name: "maps", Bucket: "azblob://maps?account=acme"}.Put(),

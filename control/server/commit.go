@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -38,7 +39,7 @@ func (s *service) Commit(stream grpc.BidiStreamingServer[controlpb.CommitRequest
 		if who.Open && who.Agent == "" {
 			return nil // its roles are those of the session that it will name
 		}
-		return checkState(st, who, control.Call{Kind: control.CallCommit})
+		return checkState(st, who, access.Call{Kind: access.CallCommit})
 	}
 	s.node.Peek(func(st *control.State) { err = mayCommit(st) })
 	if err != nil {
@@ -104,7 +105,7 @@ func (s *service) runStream(stream context.Context, t *term, r recheck, sides ..
 	return nil
 }
 
-func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingServer[controlpb.CommitRequest, controlpb.CommitResponse], who control.Caller, rows *atomic.Int64, waiting chan<- pendingCommit) error {
+func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingServer[controlpb.CommitRequest, controlpb.CommitResponse], who access.Caller, rows *atomic.Int64, waiting chan<- pendingCommit) error {
 	session, rules := uint64(0), uint32(0)
 	for {
 		r, err := stream.Recv()
@@ -152,7 +153,7 @@ func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingS
 
 // checkOwner refuses a session of another agent. An ended session is accepted, because its agent asks for the
 // outcome of its commits.
-func (s *service) checkOwner(who control.Caller, session uint64) (err error) {
+func (s *service) checkOwner(who access.Caller, session uint64) (err error) {
 	s.node.Peek(func(st *control.State) {
 		if _, err = inSession(st, who, session); errors.Is(err, errEnded) {
 			err = nil

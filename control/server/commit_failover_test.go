@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -30,7 +30,7 @@ func failUnderCommits(t *testing.T, after int) {
 	const n = 200
 	b := newBed(t)
 	b.start()
-	p := b.agent("producer", control.RoleProduce)
+	p := b.agent("producer", controlpb.RoleProduce)
 	part := topic.Partition{Topic: p.topic(t, "events").ID}
 	s := p.commits(t)
 	var sending sync.WaitGroup

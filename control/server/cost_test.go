@@ -31,6 +31,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -80,7 +81,7 @@ type costBed struct {
 func newCostBed(t *testing.T) *costBed {
 	w := &costBed{partners: newPartners(t).withSchemas(), sessions: map[string]int{}}
 	w.decisions = decisions(w.partners)
-	ctx, roles := t.Context(), []string{control.RoleProduce, control.RoleFetch, control.RoleJobs, control.RoleMirror}
+	ctx, roles := t.Context(), []string{controlpb.RoleProduce, controlpb.RoleFetch, controlpb.RoleJobs, controlpb.RoleMirror}
 	must(t,
 		w.op.PutBinding(ctx, client.Binding{Name: "partner", Match: arnOf("partner"), Own: []string{"orders"}, Member: []string{"lab"}}),
 		w.op.PutBinding(ctx, client.Binding{Name: "catalog", Match: arnOf("catalog"), Catalog: true}),

@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
 )
@@ -40,7 +41,7 @@ const checksOfOwner, checkBurst = 100, 5 * changesOfOwner
 
 // CheckChanges says why changes would be refused before they reach the log. The caller learns no more than by making them.
 func (s *filesService) CheckChanges(ctx context.Context, r *controlpb.CheckChangesRequest) (*controlpb.CheckChangesResponse, error) {
-	_, rights, err := s.authorizeRights(ctx, control.CallDecide)
+	_, rights, err := s.authorizeRights(ctx, access.CallDecide)
 	switch now, n := time.Now(), len(r.GetAccess()); {
 	case err != nil:
 		return nil, err

@@ -18,6 +18,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -140,7 +141,7 @@ func TestALateOffsetCommitIsIgnored(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	b.agent("producer", control.RoleProduce).topic(t, "events")
+	b.agent("producer", controlpb.RoleProduce).topic(t, "events")
 	cl, network := b.dialLate()
 	a := &agent{Client: cl}
 	network.hold("a-late-group")
@@ -162,7 +163,7 @@ func TestALateDeleteRecordsKeepsNewRecords(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	p := b.agent("producer", control.RoleProduce)
+	p := b.agent("producer", controlpb.RoleProduce)
 	events := topic.Partition{Topic: p.topic(t, "late-events").ID}
 	s := p.commits(t)
 	send(t, s, p.commit(1, events, 2))

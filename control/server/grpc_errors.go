@@ -9,10 +9,10 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/hub"
+	"github.com/isthmusdata/isthmus/control/hub"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/tunnel"
 	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
@@ -35,7 +35,7 @@ var (
 
 // refuse returns the error for a decision of Allow. The caller must log in again if its binding no longer
 // allows its login.
-func refuse(who control.Caller, d control.Decision) error {
+func refuse(who access.Caller, d access.Decision) error {
 	if d.Login {
 		return fmt.Errorf("%w: %s", errUnproven, d.Reason)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -16,7 +17,7 @@ const readPart, locationPart = 64, 4096
 
 // Plan returns the locations of records. One leadership check covers all partitions.
 func (s *service) Plan(ctx context.Context, r *controlpb.PlanRequest) (*controlpb.PlanResponse, error) {
-	who, err := s.authorizeRead(ctx, control.CallPlan, r.GetSession(), len(r.GetPartitions()), s.config.PlanPartitions)
+	who, err := s.authorizeRead(ctx, access.CallPlan, r.GetSession(), len(r.GetPartitions()), s.config.PlanPartitions)
 	if err != nil {
 		return nil, err
 	}
@@ -58,8 +59,8 @@ func (s *service) Plan(ctx context.Context, r *controlpb.PlanRequest) (*controlp
 
 // plan returns at most limit locations of a partition, but at least one if there are records. The reader asks
 // again for the rest.
-func (s *service) plan(st *control.State, who control.Caller, q segment.PlanQuery, limit int) segment.PartitionPlan {
-	if d := st.AllowPartition(who, control.CallPlan, q.Partition); !d.Allowed {
+func (s *service) plan(st *control.State, who access.Caller, q segment.PlanQuery, limit int) segment.PartitionPlan {
+	if d := st.AllowPartition(who, access.CallPlan, q.Partition); !d.Allowed {
 		s.countReadDenied(st, who, "Plan", q.Partition, d)
 		return segment.PartitionPlan{Code: d.Code}
 	}
@@ -75,7 +76,7 @@ func encodePlan(o *objects, p segment.PartitionPlan) *controlpb.PartitionPlan {
 
 // ListOffsets finds offsets by time or special timestamp.
 func (s *service) ListOffsets(ctx context.Context, r *controlpb.ListOffsetsRequest) (*controlpb.ListOffsetsResponse, error) {
-	who, err := s.authorizeRead(ctx, control.CallListOffsets, r.GetSession(), len(r.GetPartitions()), s.config.PlanPartitions)
+	who, err := s.authorizeRead(ctx, access.CallListOffsets, r.GetSession(), len(r.GetPartitions()), s.config.PlanPartitions)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +94,7 @@ func (s *service) ListOffsets(ctx context.Context, r *controlpb.ListOffsetsReque
 		err := s.turn(ctx, len(answer.Partitions) == 0, func(st *control.State) {
 			for _, q := range part {
 				found := segment.OffsetFound{Offset: topic.NoOffset, Timestamp: -1}
-				if d := st.AllowPartition(who, control.CallListOffsets, q.Partition); d.Allowed {
+				if d := st.AllowPartition(who, access.CallListOffsets, q.Partition); d.Allowed {
 					found = st.FindOffset(q)
 				} else {
 					found.Code = d.Code
@@ -121,15 +122,15 @@ func encodeFound(o *objects, f segment.OffsetFound) *controlpb.OffsetFound {
 
 // authorizeRead starts a read: it checks the number of partitions, that this node leads, and that the caller
 // may make such calls.
-func (s *service) authorizeRead(ctx context.Context, kind control.CallKind, session uint64, n, limit int) (who control.Caller, err error) {
+func (s *service) authorizeRead(ctx context.Context, kind access.CallKind, session uint64, n, limit int) (who access.Caller, err error) {
 	if n > limit {
 		return who, fmt.Errorf("%w: %d partitions or topics in one call, at most %d are allowed", errInvalid, n, limit)
 	}
-	return s.authorizeCall(ctx, control.Call{Kind: kind}, session)
+	return s.authorizeCall(ctx, access.Call{Kind: kind}, session)
 }
 
 // authorizeCall checks that this node leads, and that the caller may make a call.
-func (s *service) authorizeCall(ctx context.Context, call control.Call, session uint64) (who control.Caller, err error) {
+func (s *service) authorizeCall(ctx context.Context, call access.Call, session uint64) (who access.Caller, err error) {
 	if _, err := s.leading(); err != nil {
 		return who, err
 	}

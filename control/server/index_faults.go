@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -32,7 +33,7 @@ func (s *service) knowsFaults() (known bool) {
 
 // Unchecked gives a worker objects to look for.
 func (s *service) Unchecked(ctx context.Context, r *controlpb.UncheckedRequest) (*controlpb.UncheckedResponse, error) {
-	if _, err := s.authorizeRead(ctx, control.CallJobs, r.GetSession(), len(r.GetSkip()), maxReportedKeys); err != nil {
+	if _, err := s.authorizeRead(ctx, access.CallJobs, r.GetSession(), len(r.GetSkip()), maxReportedKeys); err != nil {
 		return nil, err
 	}
 	answer := &controlpb.UncheckedResponse{}
@@ -51,7 +52,7 @@ func (s *service) Checked(ctx context.Context, r *controlpb.CheckedRequest) (*co
 	if n := len(r.GetObjects()) + len(r.GetMissing()); n > control.MaxChecks || r.GetShare() == "" {
 		return nil, fmt.Errorf("%w: %d objects of share %.64q: a report needs a share, and has at most %d", errInvalid, n, r.GetShare(), control.MaxChecks)
 	}
-	who, err := s.authorizeCall(ctx, control.Call{Kind: control.CallJobs, Share: r.GetShare()}, r.GetSession())
+	who, err := s.authorizeCall(ctx, access.Call{Kind: access.CallJobs, Share: r.GetShare()}, r.GetSession())
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +97,7 @@ func indexEntries(all []*controlpb.IndexEntry) (out []*controlpb.IndexEntry) {
 // Unreadable records where the consumers of an agent stop. The answer is the same whether or not the state accepts the report, so it
 // reveals nothing about topics that the agent may not read.
 func (s *service) Unreadable(ctx context.Context, r *controlpb.UnreadableRequest) (*controlpb.UnreadableResponse, error) {
-	who, err := s.authorizeRead(ctx, control.CallPlan, r.GetSession(), 0, 0)
+	who, err := s.authorizeRead(ctx, access.CallPlan, r.GetSession(), 0, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +119,7 @@ func (s *service) Unreadable(ctx context.Context, r *controlpb.UnreadableRequest
 
 // Entries lists index entries of a share.
 func (s *service) Entries(r *controlpb.EntriesRequest, stream grpc.ServerStreamingServer[controlpb.EntriesResponse]) error {
-	if _, err := s.authorizeCall(stream.Context(), control.Call{Kind: control.CallMeter, Share: r.GetShare()}, 0); err != nil {
+	if _, err := s.authorizeCall(stream.Context(), access.Call{Kind: access.CallMeter, Share: r.GetShare()}, 0); err != nil {
 		return err
 	}
 	var list *control.EntryList
@@ -163,7 +164,7 @@ func encodeEntries(entries []control.Entry) *controlpb.EntriesResponse {
 
 // Skip removes the records of index entries, in enough commands to keep each one short.
 func (s *service) Skip(ctx context.Context, r *controlpb.SkipRequest) (*controlpb.SkipResponse, error) {
-	who, err := s.authorizeRead(ctx, control.CallChange, 0, len(r.GetEntries())+len(r.GetReadable()), control.MaxSkips)
+	who, err := s.authorizeRead(ctx, access.CallChange, 0, len(r.GetEntries())+len(r.GetReadable()), control.MaxSkips)
 	if err != nil {
 		return nil, err
 	}

@@ -11,9 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/access"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/awsregion"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
@@ -34,7 +34,7 @@ const (
 )
 
 // authorizeInviter is authorizePerson for calls that read all bindings. It limits how often people without admin make them.
-func (s *invitationsService) authorizeInviter(ctx context.Context) (control.Rights, error) {
+func (s *invitationsService) authorizeInviter(ctx context.Context) (access.Rights, error) {
 	_, rights, err := s.authorizePerson(ctx)
 	if err == nil && !rights.Admin {
 		err = s.limit("person "+rights.Name, invitationCallsRate, invitationCallsBurst)
@@ -105,7 +105,7 @@ func refusal(code int16, reason string) *controlpb.ChangeResponse {
 // prepareProof adds what the invited account needs to prove who it is, or returns why this control plane can't verify that.
 func (s *invitationsService) prepareProof(c *controlpb.InviteCommand) string {
 	switch a := c.GetRequest().GetAccount(); a.GetCloud() {
-	case control.CloudAWS:
+	case access.CloudAWS:
 		regions := s.stsRegions()
 		if len(regions) == 0 {
 			return "this control plane can't verify AWS accounts: start its nodes with --sts-regions"
@@ -114,7 +114,7 @@ func (s *invitationsService) prepareProof(c *controlpb.InviteCommand) string {
 		if p, ok := awsregion.PartitionOf(regions[0]); ok && p.ID != "aws" {
 			a.Partition = p.ID
 		}
-	case control.CloudAzure:
+	case access.CloudAzure:
 		if s.issuers.Bound {
 			return "this control plane runs with --oidc-bound, and tokens of Azure can't be bound to one login"
 		}
@@ -165,9 +165,9 @@ func (s *invitationsService) issuesTokensFor(kind string) bool {
 
 // completeFacts adds what the state doesn't know.
 func (s *invitationsService) completeFacts(f *controlpb.BucketRoleFacts) {
-	f.Cluster, f.Issued = s.config.Cluster, s.issuesTokensFor(control.BucketKind(f.GetShare().GetBucket()))
+	f.Cluster, f.Issued = s.config.Cluster, s.issuesTokensFor(access.BucketKind(f.GetShare().GetBucket()))
 	for _, m := range slices.Concat(f.GetCatalogs(), f.GetAgents()) {
-		if m.GetMethod() == control.MethodAzure {
+		if m.GetMethod() == access.MethodAzure {
 			f.AzureAudience = s.audienceOf(f.GetGroup(), m.GetIssuer())
 		}
 	}

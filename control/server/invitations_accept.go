@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
@@ -55,9 +56,9 @@ func (s *invitationsService) ReadInvitation(ctx context.Context, r *controlpb.Re
 	}
 	offer.Cluster, offer.Issued = s.config.Cluster, s.issuesTokensFor(offer.GetBucketKind())
 	switch a := offer.GetInvitation().GetAccount(); a.GetCloud() {
-	case control.CloudAWS:
+	case access.CloudAWS:
 		offer.StsRegions = s.stsRegions()
-	case control.CloudAzure:
+	case access.CloudAzure:
 		offer.AzureAudience = s.audienceOf(offer.GetInvitation().GetGrant().GetGroup(), a.GetId())
 	}
 	return offer, nil

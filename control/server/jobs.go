@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/compact"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -29,7 +30,7 @@ const (
 
 // Lease gives a worker a task. It writes to the log only if there is one.
 func (s *service) Lease(ctx context.Context, r *controlpb.LeaseRequest) (*controlpb.LeaseResponse, error) {
-	if _, err := s.authorizeRead(ctx, control.CallJobs, r.GetSession(), len(r.GetSkip()), maxReportedKeys); err != nil {
+	if _, err := s.authorizeRead(ctx, access.CallJobs, r.GetSession(), len(r.GetSkip()), maxReportedKeys); err != nil {
 		return nil, err
 	}
 	if r.GetMemory() > 0 {
@@ -120,7 +121,7 @@ func (s *service) chooseCompaction(r *controlpb.LeaseRequest) (share string, cho
 // Report finds the orphans among the objects of a sweep and queues them for deletion. Keys that are not of
 // segments are left alone.
 func (s *service) Report(ctx context.Context, r *controlpb.ReportRequest) (*controlpb.ReportResponse, error) {
-	if _, err := s.authorizeRead(ctx, control.CallJobs, r.GetSession(), len(r.GetKeys()), maxReportedKeys); err != nil {
+	if _, err := s.authorizeRead(ctx, access.CallJobs, r.GetSession(), len(r.GetKeys()), maxReportedKeys); err != nil {
 		return nil, err
 	}
 	if len(r.GetSizes()) != len(r.GetKeys()) {
@@ -170,7 +171,7 @@ func (s *service) Report(ctx context.Context, r *controlpb.ReportRequest) (*cont
 
 // Finish ends a task.
 func (s *service) Finish(ctx context.Context, r *controlpb.FinishRequest) (*controlpb.FinishResponse, error) {
-	if _, err := s.authorizeRead(ctx, control.CallJobs, r.GetSession(), len(r.GetLeft())+len(r.GetRanges())+len(r.GetPartitions())+len(r.GetMoreOutputs())+len(r.GetUncompacted()), maxReportedKeys); err != nil {
+	if _, err := s.authorizeRead(ctx, access.CallJobs, r.GetSession(), len(r.GetLeft())+len(r.GetRanges())+len(r.GetPartitions())+len(r.GetMoreOutputs())+len(r.GetUncompacted()), maxReportedKeys); err != nil {
 		return nil, err
 	}
 	var rules uint32

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/certreport"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -32,7 +33,7 @@ func (s *service) Login(ctx context.Context, r *controlpb.LoginRequest) (*contro
 	if err := loginAs(&who, r); err != nil {
 		return nil, err
 	}
-	if err := s.checkAllowed(who, control.Call{Kind: control.CallLogin}); err != nil {
+	if err := s.checkAllowed(who, access.Call{Kind: access.CallLogin}); err != nil {
 		return nil, err
 	}
 	var unsafe string
@@ -70,7 +71,7 @@ func (s *service) Login(ctx context.Context, r *controlpb.LoginRequest) (*contro
 
 // loginAs checks that a login has the agent, group and roles of the caller's token. In an open cluster the
 // login itself names them.
-func loginAs(who *control.Caller, r *controlpb.LoginRequest) error {
+func loginAs(who *access.Caller, r *controlpb.LoginRequest) error {
 	if who.Open && who.Agent == "" {
 		who.Agent, who.Group, who.Roles = r.GetAgent(), r.GetGroup(), r.GetRoles()
 		return nil
@@ -114,7 +115,7 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 		return nil, err
 	}
 	var x control.Session
-	var sources []*control.LoginSource
+	var sources []*access.LoginSource
 	known := false
 	answer, now := &controlpb.HeartbeatResponse{}, s.node.Now()
 	read := func(st *control.State) {
@@ -143,7 +144,7 @@ func (s *service) Heartbeat(ctx context.Context, r *controlpb.HeartbeatRequest) 
 		s.leases.drop(r.GetSession())
 		return &controlpb.HeartbeatResponse{Ended: true}, nil
 	}
-	if err := s.checkAllowed(who, control.Call{Kind: control.CallMembership}); err != nil {
+	if err := s.checkAllowed(who, access.Call{Kind: access.CallMembership}); err != nil {
 		return nil, err
 	}
 	s.leases.grant(x.ID, s.now())
@@ -179,7 +180,7 @@ func (s *service) EndSession(ctx context.Context, r *controlpb.EndSessionRequest
 			err = fmt.Errorf("%w: session %d is not of %s", errDenied, x.ID, nameOf(who))
 			return
 		}
-		err = checkState(st, who, control.Call{Kind: control.CallMembership})
+		err = checkState(st, who, access.Call{Kind: access.CallMembership})
 	})
 	if err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package server
 
 import (
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
@@ -9,7 +10,7 @@ import (
 
 // changedTopics returns the topics of an agent's shares that it may see, and that have changed since its last heartbeat. It returns nil
 // if the agent is up to date.
-func changedTopics(st *control.State, who control.Caller, session uint64, have *controlpb.TopicsVersion, shares []*controlpb.Share) *controlpb.TopicsUpdate {
+func changedTopics(st *control.State, who access.Caller, session uint64, have *controlpb.TopicsVersion, shares []*controlpb.Share) *controlpb.TopicsUpdate {
 	if have == nil {
 		return nil
 	}

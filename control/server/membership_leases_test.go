@@ -11,6 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -48,7 +49,7 @@ func TestSilentSessionEnds(t *testing.T) {
 	b.start()
 	operator := &agent{Client: b.dial()}
 	part := topic.Partition{Topic: operator.topic(t, "events").ID}
-	silent := b.agent("silent", control.RoleProduce)
+	silent := b.agent("silent", controlpb.RoleProduce)
 
 	var ended atomic.Uint64
 	m := client.NewMembership(b.dial(), client.LoginRequest{Agent: "kept", Group: "g"}, client.Hooks{
@@ -83,8 +84,8 @@ func TestElectionRenewsLeases(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	a := b.agent("a", control.RoleProduce)
-	gone := b.agent("gone", control.RoleProduce)
+	a := b.agent("a", controlpb.RoleProduce)
+	gone := b.agent("gone", controlpb.RoleProduce)
 	if err := gone.EndSession(t.Context(), gone.grant.Session); err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 )
 
 // Clients choose the names and the number of consumer groups, so both are bounded before they become series in Prometheus.
@@ -46,7 +47,7 @@ func (m leaderMetrics) Collect(to chan<- prometheus.Metric) {
 		return
 	}
 	var found []findings
-	var near []control.LimitUse
+	var near []base.LimitUse
 	agents := map[string]int{}
 	m.read(func(st *control.State, visited func(int)) {
 		found = m.findings(st, visited)

@@ -11,8 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/mirrorwatch"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -29,7 +30,7 @@ type mirrorsService struct {
 
 // ChangeMirror creates, alters, deletes or promotes mirrors, or changes what they take from their sources.
 func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMirrorRequest) (*controlpb.ChangeMirrorResponse, error) {
-	who, rights, err := s.authorizeRights(ctx, control.CallDecide)
+	who, rights, err := s.authorizeRights(ctx, access.CallDecide)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +86,7 @@ func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMi
 // admitFailover checks that the sources are silent, and adds their latest ends, which only the leader knows.
 func (s *service) admitFailover(st *control.State, q *controlpb.FailOverMirrors) (code int16, reason string) {
 	for _, name := range base.Sorted(q.GetTopics()) {
-		x := st.MirrorStatus(control.Rights{Admin: true}, name, s.node.Now())
+		x := st.MirrorStatus(access.Rights{Admin: true}, name, s.node.Now())
 		s.mirrors.Complete(x, s.node.Now())
 		q.Seen = append(q.Seen, mirrorwatch.Seen(x))
 		if refusal, why := s.mirrors.CheckSilence(x, s.node.Now()); refusal != 0 && !q.GetForce() && (code == 0 || code == kafka.NotEnoughReplicas) {
@@ -96,7 +97,7 @@ func (s *service) admitFailover(st *control.State, q *controlpb.FailOverMirrors)
 }
 
 // ownersRoom counts a mirror like any topic that an owner creates.
-func ownersRoom(st *control.State, who control.Caller, q *controlpb.CreateMirror) (code int16, reason string) {
+func ownersRoom(st *control.State, who access.Caller, q *controlpb.CreateMirror) (code int16, reason string) {
 	partitions := 0
 	if q.GetKafka() == "" {
 		source, _ := st.TopicByName(q.GetSource())
@@ -159,7 +160,7 @@ func (s *service) mirrorGroups(st *control.State, wanted func(group string) bool
 	sources, secrets := map[string][]string{}, map[string][]string{}
 	complete = true
 	for x := range st.ActiveSessions() {
-		if slices.Contains(x.Roles, control.RoleMirror) && wanted(x.Group) {
+		if slices.Contains(x.Roles, controlpb.RoleMirror) && wanted(x.Group) {
 			more, fingerprint, known := s.mirrors.Agent(x.Group, x.ID)
 			if sources[x.Group], complete = append(sources[x.Group], more...), complete && known; known {
 				secrets[x.Group] = append(secrets[x.Group], fingerprint)

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
@@ -122,8 +123,8 @@ func leavesRows(was, next *mirrorpb.Filter, rules *filter.Rules) string {
 }
 
 // mayUseGroup reports whether a group has agreed to work in a share that the person owns. Any owner can give any group a grant.
-func mayUseGroup(st *control.State, r control.Rights, group string) bool {
+func mayUseGroup(st *control.State, r access.Rights, group string) bool {
 	return slices.ContainsFunc(r.Own, func(share string) bool {
-		return st.UsesOwnShare(control.Rights{Own: []string{share}}, group) && !st.IsUnasked(group, share)
+		return st.UsesOwnShare(access.Rights{Own: []string{share}}, group) && !st.IsUnasked(group, share)
 	})
 }

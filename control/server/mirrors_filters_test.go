@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
@@ -176,7 +177,7 @@ func TestReadersSeeOnlyTheFieldsOfAFilter(t *testing.T) {
 		found, err := sharing.Find(ctx, &controlpb.FindRequest{})
 		must(t, err)
 		var events []*controlpb.AuditEvent
-		rights := map[string]control.Rights{"member": {Member: []string{"lab"}}, "own": {Own: []string{"orders"}}}[person]
+		rights := map[string]access.Rights{"member": {Member: []string{"lab"}}, "own": {Own: []string{"orders"}}}[person]
 		w.node.service.node.Peek(func(st *control.State) {
 			all, _ := st.Audit(&controlpb.AuditRequest{})
 			for _, e := range all {
@@ -200,9 +201,9 @@ func TestOwnersLearnTheFingerprintsOfAGroupThatWorksForThem(t *testing.T) {
 	w, ctx := newPartners(t).withMirror(), t.Context()
 	const group = "hidden-export"
 	must(t, errOf(w.agents[group].PollMirrors(ctx, &mirrorpb.Report{SecretFingerprint: aFingerprint})),
-		errOf(w.member("second", group, control.RoleMirror).PollMirrors(ctx, nil)),
+		errOf(w.member("second", group, controlpb.RoleMirror).PollMirrors(ctx, nil)),
 		w.person("own").PutGrant(ctx, client.AccessGrant{Name: "unasked", Group: group, Share: "orders", Access: "fetch"}))
-	w.member("silent", group, control.RoleMirror)
+	w.member("silent", group, controlpb.RoleMirror)
 	both := []string{"", aFingerprint}
 	for person, want := range map[string][]string{"ops": both, "consultant": both, "own": nil, "member": nil} {
 		got, err := w.person(person).ListMirrors(ctx, "")
@@ -306,7 +307,7 @@ func TestI10AFilterThatKeepsChangingStopsNoComparisons(t *testing.T) {
 	w.copyFirst("part", id)
 	var u registry.Unread
 	w.node.service.node.Peek(func(st *control.State) {
-		page, _, _ := st.SchemasFor(control.Caller{Admin: true}, "", func(int) {}).Topics(&controlpb.ListTopicSchemasRequest{Topic: "part"}, 0)
+		page, _, _ := st.SchemasFor(access.Caller{Admin: true}, "", func(int) {}).Topics(&controlpb.ListTopicSchemasRequest{Topic: "part"}, 0)
 		part, _ := st.TopicByName("part")
 		u = registry.Unread{Topic: &part, Text: page[0].LatestText}
 	})

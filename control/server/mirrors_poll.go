@@ -11,8 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -22,11 +23,11 @@ import (
 // PollMirrors takes an agent's report, logs what is new in it, and tells the agent what to copy.
 func (s *mirrorsService) PollMirrors(ctx context.Context, r *controlpb.PollMirrorsRequest) (*controlpb.PollMirrorsResponse, error) {
 	session, report := r.GetSession(), r.GetReport()
-	who, err := s.authorizeCall(ctx, control.Call{Kind: control.CallCommit}, session)
+	who, err := s.authorizeCall(ctx, access.Call{Kind: access.CallCommit}, session)
 	if err != nil {
 		return nil, err
 	}
-	if session == 0 || !slices.Contains(who.Roles, control.RoleMirror) {
+	if session == 0 || !slices.Contains(who.Roles, controlpb.RoleMirror) {
 		return nil, fmt.Errorf("%w: it needs the mirror role, and a session", errDenied)
 	}
 	if err := checkReport(report); err != nil {
@@ -144,7 +145,7 @@ func (s *mirrorsService) noteProgress(st *control.State, session uint64, p *mirr
 		return nil
 	}
 	if t, _ := st.TopicByID(topic.ID(p.GetTopicId())); s.mirrors.Note(session, p, t.Partitions, fault, s.node.Now()) {
-		s.mirrors.Complete(st.MirrorStatus(control.Rights{Admin: true}, t.Name, s.node.Now()), s.node.Now())
+		s.mirrors.Complete(st.MirrorStatus(access.Rights{Admin: true}, t.Name, s.node.Now()), s.node.Now())
 		visited(int(t.Partitions))
 	}
 	return positions

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -127,14 +128,14 @@ func inParts(changes *mirrorpb.SourceOffsets) (parts []*mirrorpb.SourceOffsets) 
 }
 
 // sourceStatuses says for each followed source of a person's groups what a failover would lose.
-func (s *service) sourceStatuses(st *control.State, r control.Rights, visited func(int)) (all []*mirrorpb.SourceStatus) {
+func (s *service) sourceStatuses(st *control.State, r access.Rights, visited func(int)) (all []*mirrorpb.SourceStatus) {
 	for _, f := range st.FollowedSources(r.SeesGroup) {
 		x := &mirrorpb.SourceStatus{LagMs: new(int64(0)), Source: &mirrorpb.FollowedSource{
 			Group: f.GetGroup(), Kafka: f.GetKafka(), Offsets: f.GetOffsets(), MaxLagMs: f.GetMaxLagMs(), ConsumerGroups: f.GetConsumerGroups(), Patterns: f.GetPatterns(),
 		}}
 		mirrored := map[string]bool{}
 		for _, name := range st.MirrorsAt(f.GetGroup(), f.GetKafka()) {
-			m := st.MirrorStatus(control.Rights{Admin: true}, name, s.node.Now())
+			m := st.MirrorStatus(access.Rights{Admin: true}, name, s.node.Now())
 			if visited(10 + len(m.GetPartitions())); m == nil {
 				continue
 			}
@@ -157,7 +158,7 @@ func (s *service) sourceStatuses(st *control.State, r control.Rights, visited fu
 }
 
 // hideReaders removes what would tell a member of the copying group who reads a share that the person doesn't own.
-func hideReaders(x *mirrorpb.SourceStatus, r control.Rights) {
+func hideReaders(x *mirrorpb.SourceStatus, r access.Rights) {
 	f := x.GetSource()
 	f.Patterns = slices.Clone(f.GetPatterns())
 	for i, p := range f.GetPatterns() {
@@ -174,7 +175,7 @@ func hideReaders(x *mirrorpb.SourceStatus, r control.Rights) {
 }
 
 // standbyWarnings says which followed sources this cluster couldn't replace as well as it should. Only the leader knows that.
-func (s *service) standbyWarnings(st *control.State, r control.Rights, visited func(int)) (problems, others []string) {
+func (s *service) standbyWarnings(st *control.State, r access.Rights, visited func(int)) (problems, others []string) {
 	if s.term.Load() == nil {
 		return nil, nil
 	}

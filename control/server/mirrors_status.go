@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/internal/field"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
@@ -18,7 +19,7 @@ import (
 )
 
 // mirrorStatuses yields the named mirrors as a person sees them.
-func (s *service) mirrorStatuses(st *control.State, r control.Rights, names []string, visited func(int)) iter.Seq[*mirrorpb.Status] {
+func (s *service) mirrorStatuses(st *control.State, r access.Rights, names []string, visited func(int)) iter.Seq[*mirrorpb.Status] {
 	return func(yield func(*mirrorpb.Status) bool) {
 		for _, name := range names {
 			x := st.MirrorStatus(r, name, s.node.Now())
@@ -70,7 +71,7 @@ func forReader(x *mirrorpb.Status) {
 const missedFor = 24 * time.Hour
 
 // mirrorWarnings says which mirrors don't do what they should. Only the leader knows all of that.
-func (s *service) mirrorWarnings(st *control.State, r control.Rights, visited func(int)) (problems, others, delays []string) {
+func (s *service) mirrorWarnings(st *control.State, r access.Rights, visited func(int)) (problems, others, delays []string) {
 	if s.term.Load() == nil {
 		return nil, nil, nil
 	}
@@ -200,7 +201,7 @@ var (
 func (m leaderMetrics) collectMirrors(to chan<- prometheus.Metric) {
 	var all []*mirrorpb.Status
 	m.read(func(st *control.State, visited func(int)) {
-		admin := control.Rights{Admin: true}
+		admin := access.Rights{Admin: true}
 		for x := range m.mirrorStatuses(st, admin, st.MirrorNames(admin, visited), visited) {
 			x.Partitions, all = nil, append(all, x)
 		}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -25,13 +24,13 @@ func (w *partners) withMirror() *partners {
 	t, ctx := w.t, w.t.Context()
 	must(t,
 		w.op.PutShare(ctx, client.Share{Name: "for-lab", Bucket: "mem://for-lab"}),
-		w.op.PutBinding(ctx, client.Binding{Name: group, Match: arnOf(group), Group: group, Roles: []string{control.RoleMirror}}),
+		w.op.PutBinding(ctx, client.Binding{Name: group, Match: arnOf(group), Group: group, Roles: []string{controlpb.RoleMirror}}),
 		w.op.PutGrant(ctx, client.AccessGrant{Name: "hidden-1", Group: group, Share: "hidden", Access: "fetch"}),
 		w.op.PutGrant(ctx, client.AccessGrant{Name: "hidden-2", Group: group, Share: "for-lab", Access: "produce"}),
 		w.op.PutGrant(ctx, client.AccessGrant{Name: "lab-copy", Group: "lab", Share: "for-lab", Access: "fetch"}),
 		w.op.ChangeMirror(ctx, mirrorOf("copy", w.agents["rival"].topic(t, "hidden-source").Name, "for-lab")),
 	)
-	w.agents[group] = w.member(group, group, control.RoleMirror)
+	w.agents[group] = w.member(group, group, controlpb.RoleMirror)
 	work, err := w.agents[group].PollMirrors(ctx, nil)
 	must(t, err)
 	work, err = w.agents[group].PollMirrors(ctx, &mirrorpb.Report{Digest: work.GetDigest(), Sources: []string{"hidden-kafka"}, Mirrors: []*mirrorpb.Progress{{

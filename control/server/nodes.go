@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/peer"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/certs"
@@ -123,7 +123,7 @@ func (s *service) Confirm(ctx context.Context, _ *controlpb.ConfirmRequest) (*co
 
 // Invite creates a token with which a control node can join.
 func (s *service) Invite(ctx context.Context, r *controlpb.InviteRequest) (*controlpb.InviteResponse, error) {
-	if _, err := s.authorizeRead(ctx, control.CallNodes, 0, 0, 0); err != nil {
+	if _, err := s.authorizeRead(ctx, access.CallNodes, 0, 0, 0); err != nil {
 		return nil, err
 	}
 	if _, err := raft.ParsePeers([]string{r.GetNode() + "=" + r.GetAddress()}); err != nil {
@@ -139,7 +139,7 @@ func (s *service) Invite(ctx context.Context, r *controlpb.InviteRequest) (*cont
 
 // RemoveNode removes a control node. A leader hands over before it is removed, and the caller asks the next one.
 func (s *service) RemoveNode(ctx context.Context, r *controlpb.RemoveNodeRequest) (*controlpb.RemoveNodeResponse, error) {
-	if _, err := s.authorizeRead(ctx, control.CallNodes, 0, 0, 0); err != nil {
+	if _, err := s.authorizeRead(ctx, access.CallNodes, 0, 0, 0); err != nil {
 		return nil, err
 	}
 	if err := s.node.Remove(ctx, r.GetNode()); err != nil {
@@ -150,7 +150,7 @@ func (s *service) RemoveNode(ctx context.Context, r *controlpb.RemoveNodeRequest
 
 // Transfer makes another control node the leader.
 func (s *service) Transfer(ctx context.Context, r *controlpb.TransferRequest) (*controlpb.TransferResponse, error) {
-	if _, err := s.authorizeRead(ctx, control.CallNodes, 0, 0, 0); err != nil {
+	if _, err := s.authorizeRead(ctx, access.CallNodes, 0, 0, 0); err != nil {
 		return nil, err
 	}
 	if err := s.transfer(ctx, r.GetNode()); err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/certreport"
 	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 // controlLog is the log of a control node: a raft.Node or a raft.Diskless.
@@ -46,8 +47,8 @@ type controlLog interface {
 	Report() raft.Report
 	Reports() ([]raft.Report, bool)
 	Heard(raft.Report) (uint64, bool)
-	Remembered(raftID string) raft.Length
-	Remembers(node string, l raft.Length)
+	Remembered(raftID string) quorum.Length
+	Remembers(node string, l quorum.Length)
 	Reach(context.Context, string, raft.DialMember) (net.Conn, error)
 	Admit(context.Context, raft.Applicant) (raft.Admission, error)
 	Remove(context.Context, string) error

@@ -19,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/certreport"
 	"github.com/isthmusdata/isthmus/control/raft"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
@@ -138,7 +139,7 @@ func (s *service) meet(ctx context.Context, m raft.Member, due []*controlpb.DueC
 }
 
 // remembered asks the other nodes how long this node's log was. They know unless they have restarted since.
-func (s *service) remembered(ctx context.Context, own raft.Identity, others []raft.Peer) (lengths []raft.Length) {
+func (s *service) remembered(ctx context.Context, own raft.Identity, others []raft.Peer) (lengths []quorum.Length) {
 	if err := s.openAuthority(own); err != nil {
 		return nil // the start reports it
 	}
@@ -157,8 +158,8 @@ func (s *service) remembered(ctx context.Context, own raft.Identity, others []ra
 	return lengths
 }
 
-func lengthIn(answer *controlpb.MeetResponse) raft.Length {
-	return raft.Length{Last: answer.GetHighest(), Written: answer.GetWritten()}
+func lengthIn(answer *controlpb.MeetResponse) quorum.Length {
+	return quorum.Length{Last: answer.GetHighest(), Written: answer.GetWritten()}
 }
 
 // othersHearLeader asks the other nodes whether one of them hears from a leader.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -33,20 +34,20 @@ func (s *rightsService) Rights(ctx context.Context, _ *controlpb.RightsRequest) 
 
 // authorizePerson checks that this node leads, and that the caller has any right. The call must then limit what it does and answers to
 // these rights.
-func (s *service) authorizePerson(ctx context.Context) (control.Caller, control.Rights, error) {
-	return s.authorizeRights(ctx, control.CallPerson)
+func (s *service) authorizePerson(ctx context.Context) (access.Caller, access.Rights, error) {
+	return s.authorizeRights(ctx, access.CallPerson)
 }
 
 // authorizeRights is authorizePerson for a kind of call that has a row of its own in the table of permissions.
-func (s *service) authorizeRights(ctx context.Context, kind control.CallKind) (who control.Caller, rights control.Rights, err error) {
-	if who, err = s.authorizeCall(ctx, control.Call{Kind: kind}, 0); err == nil {
+func (s *service) authorizeRights(ctx context.Context, kind access.CallKind) (who access.Caller, rights access.Rights, err error) {
+	if who, err = s.authorizeCall(ctx, access.Call{Kind: kind}, 0); err == nil {
 		s.node.Peek(func(st *control.State) { rights = st.Rights(who) })
 	}
 	return who, rights, err
 }
 
 // errNoRight refuses a call for which a person lacks a right, such as "admin, or own orders".
-func errNoRight(r control.Rights, needs string) error {
+func errNoRight(r access.Rights, needs string) error {
 	return fmt.Errorf("%w: %s: it needs a binding with %s (isthmus whoami shows your rights)", errDenied, r.Name, needs)
 }
 
@@ -61,7 +62,7 @@ func (s *service) bindPerson(c authority.Claims, means func(*controlpb.Binding) 
 		for b := range st.Bindings() {
 			switch visited(1); {
 			case !means(b):
-			case b.GetAdmin() || control.ForPeople(b):
+			case b.GetAdmin() || access.ForPeople(b):
 				found = append(found, b)
 			default:
 				why = fmt.Sprintf("is bound by %s to group %s and is no operator", b.GetName(), b.GetGroup())
@@ -74,7 +75,7 @@ func (s *service) bindPerson(c authority.Claims, means func(*controlpb.Binding) 
 	first := max(0, slices.IndexFunc(found, (*controlpb.Binding).GetAdmin))
 	c = withBinding(c, found[first])
 	for i, b := range found {
-		if i != first && control.ForPeople(b) { // nodes that don't know such bindings refuse tokens with More
+		if i != first && access.ForPeople(b) { // nodes that don't know such bindings refuse tokens with More
 			c.More = append(c.More, tokenBinding(b))
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -23,11 +24,11 @@ const callsOfCatalog = 5000
 const changesOfOwner = 1000
 
 // limited reports whether a caller logged in as a person without admin.
-func limited(who control.Caller) bool { return who.Group == "" && !who.Admin }
+func limited(who access.Caller) bool { return who.Group == "" && !who.Admin }
 
 // queueOf names the queue in which a caller's work waits for its turn. The people of a binding have their own, so they delay neither
 // operators nor agents. No group has a space in its name.
-func queueOf(who control.Caller) string {
+func queueOf(who access.Caller) string {
 	if limited(who) {
 		return "binding " + who.Binding
 	}
@@ -35,7 +36,7 @@ func queueOf(who control.Caller) string {
 }
 
 // countCall refuses the call of a person without admin who has made too many.
-func (s *service) countCall(who control.Caller) error {
+func (s *service) countCall(who access.Caller) error {
 	if !limited(who) {
 		return nil
 	}
@@ -48,7 +49,7 @@ func (s *service) countCall(who control.Caller) error {
 }
 
 // limitCalls counts a call against a number of calls a second.
-func (s *service) limitCalls(who control.Caller, calls, burst int) error {
+func (s *service) limitCalls(who access.Caller, calls, burst int) error {
 	now := time.Now()
 	if s.loginRates.get(now, "calls of "+who.Identity, float64(calls), burst).AllowN(now, 1) {
 		return nil
@@ -73,7 +74,7 @@ const (
 )
 
 // checkSize refuses a request that exceeds loggedBytes.
-func checkSize(who control.Caller, method string, request any) error {
+func checkSize(who access.Caller, method string, request any) error {
 	most, logged := loggedBytes[method]
 	if m, ok := request.(proto.Message); ok && logged && !who.Admin {
 		if size := proto.Size(m); size > most {
@@ -93,7 +94,7 @@ func (q queuedStream) Context() context.Context { return q.ctx }
 
 // limitToOwner returns the shares to which the state must limit some changes, or nil for an admin. It refuses all changes if the person may
 // not make one of them, so that those never get into the log.
-func (s *service) limitToOwner(ctx context.Context, r control.Rights, changes []*controlpb.WallChange) (own []string, err error) {
+func (s *service) limitToOwner(ctx context.Context, r access.Rights, changes []*controlpb.WallChange) (own []string, err error) {
 	switch now := s.clock(); {
 	case r.Admin:
 		return nil, nil
@@ -117,11 +118,11 @@ func (s *service) limitToOwner(ctx context.Context, r control.Rights, changes []
 }
 
 // changesOf returns the budget of an owner's changes.
-func (s *service) changesOf(r control.Rights, now time.Time) *rate.Limiter {
+func (s *service) changesOf(r access.Rights, now time.Time) *rate.Limiter {
 	return s.ownerRates.get(now, r.Name, changesASecond, changesOfOwner)
 }
 
-func errChangesTooOften(r control.Rights) error {
+func errChangesTooOften(r access.Rights) error {
 	return fmt.Errorf("%w: %s makes more than %d changes a second: try again later", errBudget, r.Name, changesASecond)
 }
 
@@ -130,7 +131,7 @@ func errTooManyChanges(n int) error {
 }
 
 // checkReach refuses a grant or a bucket role with which an owner would reach another share.
-func (s *service) checkReach(r control.Rights, share string, g *controlpb.Grant, role *controlpb.ShareRole) error {
+func (s *service) checkReach(r access.Rights, share string, g *controlpb.Grant, role *controlpb.ShareRole) error {
 	var reason string
 	if s.node.Peek(func(st *control.State) { reason = st.CheckReach(r, share, g, role) }); reason != "" {
 		return fmt.Errorf("%w: %s", errDenied, reason)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/tally"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -14,7 +15,7 @@ import (
 
 // describeFor fills in the status for a person who doesn't see all: the counts of the person's topics, and what is wrong in the person's
 // shares and groups.
-func (s *service) describeFor(st *control.State, r control.Rights, answer *controlpb.StatusResponse, visited func(int)) {
+func (s *service) describeFor(st *control.State, r access.Rights, answer *controlpb.StatusResponse, visited func(int)) {
 	for _, t := range st.TopicsFor(r, visited) {
 		answer.Topics++
 		answer.Partitions += int64(t.Partitions)
@@ -29,7 +30,7 @@ func (s *service) describeFor(st *control.State, r control.Rights, answer *contr
 }
 
 // garbageFor describes the objects that wait for deletion in the shares that a person sees.
-func garbageFor(st *control.State, r control.Rights) (all []*controlpb.ShareGarbage) {
+func garbageFor(st *control.State, r access.Rights) (all []*controlpb.ShareGarbage) {
 	st.EachShare(func(name, _ string) bool {
 		if g := st.Garbage(name); g.Objects > 0 && r.SeesShare(name) {
 			all = append(all, &controlpb.ShareGarbage{Share: name, Objects: g.Objects, Bytes: g.Bytes, Oldest: g.Oldest})
@@ -40,7 +41,7 @@ func garbageFor(st *control.State, r control.Rights) (all []*controlpb.ShareGarb
 }
 
 // agentForOwner describes an agent of a group that uses an owned share. Its address, its load and its other shares stay hidden.
-func agentForOwner(r control.Rights, x *control.Session, faults []*controlpb.ShareFault) *controlpb.AgentStatus {
+func agentForOwner(r access.Rights, x *control.Session, faults []*controlpb.ShareFault) *controlpb.AgentStatus {
 	return &controlpb.AgentStatus{
 		Agent: x.Agent, Group: x.Group, Roles: x.Roles, NodeId: x.NodeID, Version: x.Version,
 		Faults: slices.DeleteFunc(slices.Clone(faults), func(f *controlpb.ShareFault) bool { return !r.SeesShare(f.GetShare()) }),
@@ -48,14 +49,14 @@ func agentForOwner(r control.Rights, x *control.Session, faults []*controlpb.Sha
 }
 
 // faultsFor returns the faults of a group's agent, without those in shares that only others have chosen for the group.
-func faultsFor(st *control.State, r control.Rights, group string, faults []*controlpb.ShareFault) []*controlpb.ShareFault {
+func faultsFor(st *control.State, r access.Rights, group string, faults []*controlpb.ShareFault) []*controlpb.ShareFault {
 	return slices.DeleteFunc(slices.Clone(faults), func(f *controlpb.ShareFault) bool {
 		return !r.SeesShare(f.GetShare()) && st.IsUnasked(group, f.GetShare())
 	})
 }
 
 // activityFor returns the activity that a person sees who doesn't see all. If most is above 0, it has at most that many topics, the busiest.
-func (s *service) activityFor(ctx context.Context, r control.Rights, most int) (a activity, err error) {
+func (s *service) activityFor(ctx context.Context, r access.Rights, most int) (a activity, err error) {
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
 		a.topics, a.lags = st.TopicsFor(r, visited), st.LagsFor(r, visited)
 	})
@@ -85,18 +86,18 @@ func (s *service) activityFor(ctx context.Context, r control.Rights, most int) (
 }
 
 // meterFor removes from an answer what a person doesn't see.
-func meterFor(r control.Rights, m *controlpb.MeterResponse) {
+func meterFor(r access.Rights, m *controlpb.MeterResponse) {
 	m.Rows = slices.DeleteFunc(m.GetRows(), func(row *controlpb.MeterRow) bool { return !r.SeesUse(row.GetGroup(), row.GetShare()) })
 	m.Stored = slices.DeleteFunc(m.GetStored(), func(sh *controlpb.ShareStored) bool { return !r.SeesShare(sh.GetShare()) })
 }
 
 // objectsFor removes the keys of objects for a person who doesn't see their share. A key names the group that wrote the object, and
 // people ask for locations only to learn times.
-func (s *service) objectsFor(who control.Caller, objects []*controlpb.Object) []*controlpb.Object {
+func (s *service) objectsFor(who access.Caller, objects []*controlpb.Object) []*controlpb.Object {
 	if who.Group != "" {
 		return objects
 	}
-	var r control.Rights
+	var r access.Rights
 	s.node.Peek(func(st *control.State) { r = st.Rights(who) })
 	for i, o := range objects {
 		if !r.SeesShare(o.GetShare()) {

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
@@ -27,12 +27,12 @@ const signOnsOfPerson = 60
 // SignOn returns a token for a person whom a provider has vouched for.
 func (n *Node) SignOn(p identity.Person) (token string, err error) {
 	s := n.service
-	claims, why := s.bindPerson(authority.Claims{Method: control.MethodSSO, Identity: p.Name}, func(b *controlpb.Binding) bool {
+	claims, why := s.bindPerson(authority.Claims{Method: access.MethodSSO, Identity: p.Name}, func(b *controlpb.Binding) bool {
 		m := b.GetMatch()
-		return m.GetMethod() == control.MethodSSO && p.Has(m.GetIssuer(), m.GetClaim(), m.GetSubject())
+		return m.GetMethod() == access.MethodSSO && p.Has(m.GetIssuer(), m.GetClaim(), m.GetSubject())
 	})
 	if why != "" {
-		s.m.logins.WithLabelValues(control.MethodSSO, "unbound").Inc()
+		s.m.logins.WithLabelValues(access.MethodSSO, "unbound").Inc()
 		if why == inNoBinding {
 			return "", fmt.Errorf("%w %s", ErrUnbound, p.Name)
 		}
@@ -50,7 +50,7 @@ func (n *Node) SignedOn(token string) (name string, left time.Duration, err erro
 	if err != nil {
 		return "", 0, err
 	}
-	if c.Method != control.MethodSSO {
+	if c.Method != access.MethodSSO {
 		return "", 0, errors.New("the token is not from a sign-on")
 	}
 	if _, err := s.tokenCaller(context.Background(), c); err != nil {
@@ -76,7 +76,7 @@ func (s *rightsService) SignOn(ctx context.Context, _ *controlpb.SignOnRequest) 
 	if err != nil {
 		return nil, err
 	}
-	s.m.logins.WithLabelValues(control.MethodSSO, "ok").Inc()
+	s.m.logins.WithLabelValues(access.MethodSSO, "ok").Inc()
 	return &controlpb.SignOnResponse{}, nil
 }
 
@@ -99,7 +99,7 @@ func (s *service) signedOn(ctx context.Context) (c authority.Claims, err error) 
 	if err != nil {
 		return c, err
 	}
-	if c, err = s.authority.Verify(token); err != nil || c.Method != control.MethodSSO {
+	if c, err = s.authority.Verify(token); err != nil || c.Method != access.MethodSSO {
 		return c, fmt.Errorf("%w: only a console signs people on and out", errDenied)
 	}
 	return c, nil
@@ -110,7 +110,7 @@ func (s *service) auditSignOn(ctx context.Context, c authority.Claims, detail st
 	if !s.loginRates.get(now, "sign-ons of "+c.Identity, signOnsOfPerson/authority.TokenLife.Seconds(), signOnsOfPerson).AllowN(now, 1) {
 		return fmt.Errorf("%w: %s has signed on or out %d times in %v, which is the limit: try again in a minute", errDenied, c.Identity, signOnsOfPerson, authority.TokenLife)
 	}
-	event := &controlpb.AuditEvent{Kind: control.AuditLogin, Identity: c.Identity, Binding: c.Binding, Detail: detail}
+	event := &controlpb.AuditEvent{Kind: access.AuditLogin, Identity: c.Identity, Binding: c.Binding, Detail: detail}
 	if _, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_Audit{Audit: &controlpb.AuditCommand{Events: []*controlpb.AuditEvent{event}}}}); err != nil {
 		return fmt.Errorf("write the audit: %w", err)
 	}
@@ -140,7 +140,7 @@ func (x *signedOut) add(c authority.Claims, now time.Time) {
 }
 
 func (x *signedOut) has(c authority.Claims) bool {
-	if c.Method != control.MethodSSO {
+	if c.Method != access.MethodSSO {
 		return false
 	}
 	x.mu.Lock()

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
@@ -222,7 +223,7 @@ func TestOwnerSeesNoMembers(t *testing.T) {
 			person, consumerGroup string
 			hides                 bool
 		}{{"own", "other-app", true}, {"member", "lab-app", false}, {"view", "other-app", false}, {"other", "other-app", false}} {
-			if got := st.HidesMembers(control.Caller{Binding: x.person}, x.consumerGroup); got != x.hides {
+			if got := st.HidesMembers(access.Caller{Binding: x.person}, x.consumerGroup); got != x.hides {
 				t.Errorf("%+v: %v", x, got)
 			}
 		}
@@ -281,7 +282,7 @@ func TestOwnerDecidesAboutOneShare(t *testing.T) {
 func TestOwnersChangeIsCheckedWhenApplied(t *testing.T) {
 	t.Parallel()
 	w := newPartners(t)
-	results, err := w.node.service.propose(t.Context(), control.Caller{}, []string{"orders"}, []*controlpb.WallChange{
+	results, err := w.node.service.propose(t.Context(), access.Caller{}, []string{"orders"}, []*controlpb.WallChange{
 		{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "rival-in"}}, {Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "lab-out"}},
 	}, nil)
 	if err != nil || results[0].Code != kafka.ClusterAuthorizationFailed || results[1].Code != 0 {
@@ -383,7 +384,7 @@ func TestPersonsBindingAdmitsNoAgent(t *testing.T) {
 	if err := w.as("lab", "a1", []string{"fetch"}, role("member")).asks(t); !errors.Is(err, client.ErrDenied) || !strings.Contains(err.Error(), "as a person") {
 		t.Errorf("an agent with a member's identity: %v", err)
 	}
-	sso := client.Match{Method: control.MethodSSO, Issuer: "https://login.example.com", Claim: "email", Subject: "ann@example.com"}
+	sso := client.Match{Method: access.MethodSSO, Issuer: "https://login.example.com", Claim: "email", Subject: "ann@example.com"}
 	pattern := sso
 	pattern.Subject = "ann*"
 	for says, b := range map[string]client.Binding{
@@ -413,12 +414,12 @@ func TestOwnedShareStays(t *testing.T) {
 func TestCallsOfAPersonAreLimited(t *testing.T) {
 	t.Parallel()
 	s := &service{}
-	ann := control.Caller{Identity: "ann", Binding: "people"}
+	ann := access.Caller{Identity: "ann", Binding: "people"}
 	n := 0
 	for ; s.limitCalls(ann, callsOfPerson, burstOfPerson) == nil; n++ {
 	}
 	if n < burstOfPerson {
 		t.Errorf("refused after %d calls", n)
 	}
-	must(t, s.limitCalls(control.Caller{Identity: "bob", Binding: "people"}, callsOfPerson, burstOfPerson), s.countCall(control.Caller{Identity: "ann", Binding: "ops", Admin: true}))
+	must(t, s.limitCalls(access.Caller{Identity: "bob", Binding: "people"}, callsOfPerson, burstOfPerson), s.countCall(access.Caller{Identity: "ann", Binding: "ops", Admin: true}))
 }

@@ -10,8 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/control/internal/schemacheck"
 	"github.com/isthmusdata/isthmus/internal/schema"
@@ -29,15 +30,15 @@ type schemasService struct {
 // schemaCall is a call of the registry whose caller is known.
 type schemaCall struct {
 	*service
-	who    control.Caller
-	rights control.Rights
+	who    access.Caller
+	rights access.Rights
 	group  string // whose own subjects are meant
 	by     *controlpb.Author
 }
 
 // serve runs a call for its caller. It returns the registry's refusal, which belongs into the answer, or else the call's error.
 func (s *schemasService) serve(ctx context.Context, asker *controlpb.SchemaAsker, run func(schemaCall) error) (*controlpb.SchemaRefusal, error) {
-	who, err := s.authorizeCall(ctx, control.Call{Kind: control.CallTopics}, asker.GetSession())
+	who, err := s.authorizeCall(ctx, access.Call{Kind: access.CallTopics}, asker.GetSession())
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/control/internal/schemacheck"
@@ -22,7 +22,7 @@ func (s *schemasService) serveCopier(ctx context.Context, session uint64, run fu
 		if session == 0 {
 			return fmt.Errorf("%w: only agents copy schemas, in a session", errDenied)
 		}
-		if err := s.checkAllowed(c.who, control.Call{Kind: control.CallCommit}); err != nil {
+		if err := s.checkAllowed(c.who, access.Call{Kind: access.CallCommit}); err != nil {
 			return err
 		}
 		return run(c)

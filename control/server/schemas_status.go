@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/registry"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -17,7 +18,7 @@ import (
 
 // schemasForAdmin is the whole registry.
 func schemasForAdmin(st *control.State, visited func(int)) registry.View {
-	return st.SchemasFor(control.Caller{Admin: true}, "", visited)
+	return st.SchemasFor(access.Caller{Admin: true}, "", visited)
 }
 
 // breakWarnings announces the last break of each topic, newest first.

@@ -15,9 +15,10 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/awake"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/hub"
 	"github.com/isthmusdata/isthmus/control/internal/archive"
-	"github.com/isthmusdata/isthmus/control/internal/hub"
 	"github.com/isthmusdata/isthmus/control/internal/logins"
 	"github.com/isthmusdata/isthmus/control/internal/mirrorwatch"
 	"github.com/isthmusdata/isthmus/control/raft"
@@ -63,7 +64,7 @@ type service struct {
 	born          time.Time
 	compacting    sync.Mutex // guards compactions
 	compactions   *control.Compactions
-	memberMemory  atomic.Pointer[[]control.LimitUse]  // see collectMemory
+	memberMemory  atomic.Pointer[[]base.LimitUse]     // see collectMemory
 	seeds         atomic.Pointer[map[string][]string] // gossip addresses of active agents, by group
 
 	store   raft.Claims

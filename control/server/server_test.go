@@ -16,8 +16,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/test/bufconn"
 
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -180,8 +180,8 @@ func TestPlaceAndPlan(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	p := b.agent("producer", control.RoleProduce)
-	f := b.agent("fetcher", control.RoleFetch)
+	p := b.agent("producer", controlpb.RoleProduce)
+	f := b.agent("fetcher", controlpb.RoleFetch)
 	part := topic.Partition{Topic: p.topic(t, "events").ID}
 	s := p.commits(t)
 	for i, base := range []topic.Offset{0, 3, 6} {
@@ -226,7 +226,7 @@ func TestRepeatedCommitAfterRestart(t *testing.T) {
 			t.Parallel()
 			b := newBed(t)
 			b.start()
-			p := b.agent("producer", control.RoleProduce)
+			p := b.agent("producer", controlpb.RoleProduce)
 			part := topic.Partition{Topic: p.topic(t, "events").ID}
 			s := p.commits(t)
 			first := send(t, s, p.commit(1, part, 3))
@@ -257,7 +257,7 @@ func TestCommitsArePipelinedAndAnsweredInOrder(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	p := b.agent("producer", control.RoleProduce)
+	p := b.agent("producer", controlpb.RoleProduce)
 	part := topic.Partition{Topic: p.topic(t, "events").ID}
 	s := p.commits(t)
 	const n = 500
@@ -289,7 +289,7 @@ func TestStreamServesOneSession(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	p := b.agent("producer", control.RoleProduce)
+	p := b.agent("producer", controlpb.RoleProduce)
 	part := topic.Partition{Topic: p.topic(t, "events").ID}
 	s := p.commits(t)
 	send(t, s, p.commit(1, part, 1))
@@ -307,7 +307,7 @@ func TestEndSessionIsFinal(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	p := b.agent("producer", control.RoleProduce)
+	p := b.agent("producer", controlpb.RoleProduce)
 	part := topic.Partition{Topic: p.topic(t, "events").ID}
 	s := p.commits(t)
 	first := send(t, s, p.commit(1, part, 1))
@@ -332,8 +332,8 @@ func TestRolesAreEnforced(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	f := b.agent("fetcher", control.RoleFetch)
-	p := b.agent("producer", control.RoleProduce)
+	f := b.agent("fetcher", controlpb.RoleFetch)
+	p := b.agent("producer", controlpb.RoleProduce)
 	part := topic.Partition{Topic: p.topic(t, "events").ID}
 	if r := send(t, f.commits(t), f.commit(1, part, 1)); r.Outcome != segment.Unauthorized {
 		t.Errorf("a fetch agent commits: %+v", r)
@@ -347,17 +347,17 @@ func TestLoginDescribesTheGroup(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	one := b.agent("one", control.RoleProduce)
+	one := b.agent("one", controlpb.RoleProduce)
 	two := &agent{Client: b.dial()}
 	var err error
-	two.grant, err = two.Login(t.Context(), client.LoginRequest{Agent: "two", Group: "g-one", Roles: []string{control.RoleFetch}, GossipAddress: "two:7946"})
+	two.grant, err = two.Login(t.Context(), client.LoginRequest{Agent: "two", Group: "g-one", Roles: []string{controlpb.RoleFetch}, GossipAddress: "two:7946"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if string(one.grant.GossipKey) != string(two.grant.GossipKey) || len(one.grant.GossipKey) != 32 {
 		t.Error("agents of one group have different gossip keys")
 	}
-	if string(one.grant.GossipKey) == string(b.agent("other", control.RoleFetch).grant.GossipKey) {
+	if string(one.grant.GossipKey) == string(b.agent("other", controlpb.RoleFetch).grant.GossipKey) {
 		t.Error("two groups share a gossip key")
 	}
 	if !strings.Contains(fmt.Sprint(two.grant.Seeds), "one:7946") || one.grant.NodeID == two.grant.NodeID {
@@ -382,7 +382,7 @@ func TestTopics(t *testing.T) {
 	b := newBed(t)
 	b.config.DefaultPartitions = 3
 	b.start()
-	a := b.agent("a", control.RoleProduce)
+	a := b.agent("a", controlpb.RoleProduce)
 	got := a.topic(t, "events")
 	if got.Partitions != 3 || got.Share != "default" {
 		t.Errorf("created %+v", got)

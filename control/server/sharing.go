@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -21,20 +22,20 @@ type sharingService struct {
 }
 
 // viewer checks that this node leads and that the caller has any right. With agents, it also admits agents.
-func (s *sharingService) viewer(ctx context.Context, agents bool) (*control.Viewer, error) {
-	kind := control.CallPerson
+func (s *sharingService) viewer(ctx context.Context, agents bool) (*access.Viewer, error) {
+	kind := access.CallPerson
 	if agents {
-		kind = control.CallStatus
+		kind = access.CallStatus
 	}
 	who, rights, err := s.authorizeRights(ctx, kind)
 	if err != nil {
 		return nil, err
 	}
-	return &control.Viewer{Rights: rights, Caller: who, Agents: who.Group, Now: s.node.Now()}, nil
+	return &access.Viewer{Rights: rights, Caller: who, Agents: who.Group, Now: s.node.Now()}, nil
 }
 
 // answerFor reads the state for a person. Uses reach the state once per audit interval, so it adds those that are only counted so far.
-func answerFor[Q, A any](ctx context.Context, s *sharingService, q Q, read func(*control.State, *control.Viewer, Q, func(int)) A) (answer A, err error) {
+func answerFor[Q, A any](ctx context.Context, s *sharingService, q Q, read func(*control.State, *access.Viewer, Q, func(int)) A) (answer A, err error) {
 	v, err := s.viewer(ctx, false)
 	if err != nil {
 		return answer, err
@@ -53,7 +54,7 @@ func (s *sharingService) Find(ctx context.Context, r *controlpb.FindRequest) (an
 	if err != nil {
 		return nil, err
 	}
-	if err := control.CheckFind(r); err != nil {
+	if err := access.CheckFind(r); err != nil {
 		return nil, fmt.Errorf("%w: %w", errInvalid, err)
 	}
 	if group := r.GetGroup(); group != "" && !v.SeesGroup(group) && len(v.Own) == 0 {
@@ -92,7 +93,7 @@ func (s *sharingService) ChangeSharing(ctx context.Context, r *controlpb.ChangeS
 	if err != nil {
 		return nil, err
 	}
-	var d control.Decision
+	var d access.Decision
 	s.node.Peek(func(st *control.State) { d = st.AllowSharing(v, r) })
 	switch {
 	case d.Code == kafka.ClusterAuthorizationFailed:
@@ -115,7 +116,7 @@ func (s *sharingService) ChangeSharing(ctx context.Context, r *controlpb.ChangeS
 	return &controlpb.ChangeSharingResponse{Error: int32(results[0].Code), Reason: results[0].Reason, Number: results[0].Number}, nil
 }
 
-func (s *sharingService) mayChangeNow(v *control.Viewer) bool {
+func (s *sharingService) mayChangeNow(v *access.Viewer) bool {
 	name, now := "person "+v.Name, time.Now()
 	if v.Agents != "" {
 		name = "group " + v.Agents

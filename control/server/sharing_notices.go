@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/webhook"
 	"github.com/isthmusdata/isthmus/control/raft"
@@ -70,7 +71,7 @@ func (s *service) runNotices(ctx context.Context) {
 
 // sendNotices sends the notices that are due. One that the receiver rejects doesn't hold up the others.
 func (s *service) sendNotices(ctx context.Context) (rejected error) {
-	var due []control.Notice
+	var due []access.Notice
 	now := s.node.Now()
 	s.read(func(st *control.State, visited func(int)) { due = st.Notices(now, visited) })
 	for _, n := range due {
@@ -121,7 +122,7 @@ type noticeMessage struct {
 	GroupContact string    `json:"group_contact,omitempty"`
 }
 
-func (s *service) noticeOf(n control.Notice) noticeMessage {
+func (s *service) noticeOf(n access.Notice) noticeMessage {
 	g := n.GetGrant()
 	until := time.UnixMilli(g.GetUntil()).UTC()
 	next := "The group asks for more time with: isthmus request renew " + g.GetName()
@@ -193,7 +194,7 @@ func (m sharingMetrics) Collect(ch chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 	}
-	v := &control.Viewer{Rights: control.Rights{View: true}, Now: s.node.Now()}
+	v := &access.Viewer{Rights: access.Rights{View: true}, Now: s.node.Now()}
 	var r *controlpb.RemindersResponse
 	var ends []*controlpb.GrantEnd
 	s.read(func(st *control.State, visited func(int)) {
@@ -203,7 +204,7 @@ func (m sharingMetrics) Collect(ch chan<- prometheus.Metric) {
 		g := e.GetGrant()
 		gauge(grantEndDesc, float64(g.GetUntil())/1000, g.GetName(), g.GetGroup(), g.GetShare())
 	}
-	for _, days := range control.NoticeDays() {
+	for _, days := range access.NoticeDays() {
 		n := 0
 		for n < len(ends) && ends[n].GetDays() <= days {
 			n++

@@ -26,7 +26,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/awake"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/hub"
+	"github.com/isthmusdata/isthmus/control/hub"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/control/tunnel"
 	"github.com/isthmusdata/isthmus/iam/identity"
@@ -405,11 +405,6 @@ func (n *Node) Warnings() (warnings []string) {
 
 // Done is closed when the node has failed or was stopped. The process must then call Stop and exit.
 func (n *Node) Done() <-chan struct{} { return n.raft.Done() }
-
-// Err returns the reason after Done is closed.
-//
-// Deprecated: Stop returns the same error.
-func (n *Node) Err() error { return n.raft.Err() }
 
 // Peek reads this node's state; for tools in the same process.
 func (n *Node) Peek(read func(*control.State)) { n.raft.Peek(read) }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/tally"
 )
@@ -17,7 +18,7 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 	if err != nil {
 		return nil, err
 	}
-	if err := s.checkAllowed(who, control.Call{Kind: control.CallStatus}); err != nil {
+	if err := s.checkAllowed(who, access.Call{Kind: access.CallStatus}); err != nil {
 		return nil, err
 	}
 	id := s.node.Identity()
@@ -117,7 +118,7 @@ func describeEmptyGroups(st *control.State, answer *controlpb.StatusResponse, no
 // ConfirmClock ends a freeze after an operator has checked the leader's clock. State time then follows that
 // clock. Only operators may do this, because grants and everything else expire by state time.
 func (s *service) ConfirmClock(ctx context.Context, r *controlpb.ConfirmClockRequest) (*controlpb.ConfirmClockResponse, error) {
-	if _, err := s.authorizeRead(ctx, control.CallConfirmClock, r.GetSession(), 0, 0); err != nil {
+	if _, err := s.authorizeRead(ctx, access.CallConfirmClock, r.GetSession(), 0, 0); err != nil {
 		return nil, err
 	}
 	confirm := &controlpb.Command{Op: &controlpb.Command_ConfirmClock{ConfirmClock: &controlpb.ConfirmClockCommand{}}}

@@ -101,7 +101,7 @@ func TestAgentsReportTheirFaults(t *testing.T) {
 	b.start()
 	var broken atomic.Bool
 	broken.Store(true)
-	m := client.NewMembership(b.dial(), client.LoginRequest{Agent: "a", Group: "g", Roles: []string{control.RoleFetch}}, client.Hooks{
+	m := client.NewMembership(b.dial(), client.LoginRequest{Agent: "a", Group: "g", Roles: []string{controlpb.RoleFetch}}, client.Hooks{
 		Granted: func(client.Grant) {}, Ended: func(uint64) {}, Seeds: func([]string) {},
 		Faults: func() []client.ShareFault {
 			if !broken.Load() {
@@ -155,14 +155,14 @@ func TestAnUnaskedShareConcernsOnlyItsOwner(t *testing.T) {
 	}
 	check := func(agent string, accepted bool, wantFaults, wantEnds string) {
 		t.Helper()
-		a := w.member(agent, "lab", control.RoleFetch)
+		a := w.member(agent, "lab", controlpb.RoleFetch)
 		beat, err := a.Heartbeat(ctx, a.grant.Session, 0)
 		must(t, err)
 		want := map[string]bool{"orders": false, "hidden": !accepted}
 		if login, later := unasked(a.grant.Shares), unasked(beat.Shares); !maps.Equal(login, want) || !maps.Equal(later, want) {
 			t.Errorf("accepted %v: unasked at login %v, by heartbeat %v", accepted, login, later)
 		}
-		claims := authority.Claims{Method: "mtls", Identity: "lab's", Binding: "lab", Group: "lab", Agent: agent, Roles: []string{control.RoleFetch}}
+		claims := authority.Claims{Method: "mtls", Identity: "lab's", Binding: "lab", Group: "lab", Agent: agent, Roles: []string{controlpb.RoleFetch}}
 		w.node.Peek(func(st *control.State) {
 			bound, _ := st.Binding("lab")
 			claims.Match = matchHash(bound)

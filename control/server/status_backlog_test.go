@@ -17,7 +17,7 @@ import (
 
 // writeSmall commits enough segments for a merge to a new topic, through a new agent.
 func (b *testbed) writeSmall(t *testing.T, name string) {
-	p := b.agent(name, control.RoleProduce)
+	p := b.agent(name, controlpb.RoleProduce)
 	at, stream := topic.Partition{Topic: p.topic(t, name).ID}, p.commits(t)
 	for i := range uint64(b.config.Compaction.Least) {
 		send(t, stream, p.commit(i+1, at, 1))
@@ -43,12 +43,12 @@ func TestStatusWarnsWhenMergingFallsBehind(t *testing.T) {
 			b := newBed(t)
 			b.config.Compaction.Wait = c.wait
 			b.start()
-			b.agent("reader", control.RoleFetch) // waits for the term
+			b.agent("reader", controlpb.RoleFetch) // waits for the term
 			if c.writes {
 				b.writeSmall(t, "events")
 			}
 			if c.worker {
-				b.agent("worker", control.RoleJobs)
+				b.agent("worker", controlpb.RoleJobs)
 			}
 			s := b.node.service
 			now := s.node.Now()
@@ -67,7 +67,7 @@ func TestOverdueErasureWithoutAWorkerIsAProblem(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	p := b.agent("writer", control.RoleProduce)
+	p := b.agent("writer", controlpb.RoleProduce)
 	id := p.topic(t, "events").ID
 	send(t, p.commits(t), p.commit(1, topic.Partition{Topic: id}, 2))
 	s := b.node.service
@@ -113,7 +113,7 @@ func TestALeaseDoesNotWaitForAnother(t *testing.T) {
 	log := &slowLog{controlLog: b.node.service.node.controlLog, ahead: time.Hour}
 	s := &service{node: node{log}, compactions: control.NewCompactions(b.config.Compaction)}
 	lease := func(worker string) []*controlpb.CompactionRun {
-		answer, err := s.leaseCompaction(t.Context(), &controlpb.LeaseRequest{Session: b.agent(worker, control.RoleJobs).grant.Session, Memory: maxMerged})
+		answer, err := s.leaseCompaction(t.Context(), &controlpb.LeaseRequest{Session: b.agent(worker, controlpb.RoleJobs).grant.Session, Memory: maxMerged})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -145,7 +145,7 @@ func TestAFailedLeaseFreesItsRecords(t *testing.T) {
 	b.writeSmall(t, "a")
 	log := &slowLog{controlLog: b.node.service.node.controlLog, during: func() {}, ahead: time.Hour, fault: context.Canceled}
 	s := &service{node: node{log}, compactions: control.NewCompactions(b.config.Compaction)}
-	r := &controlpb.LeaseRequest{Session: b.agent("worker", control.RoleJobs).grant.Session, Memory: maxMerged}
+	r := &controlpb.LeaseRequest{Session: b.agent("worker", controlpb.RoleJobs).grant.Session, Memory: maxMerged}
 	if _, err := s.leaseCompaction(t.Context(), r); !errors.Is(err, log.fault) {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -16,7 +16,7 @@ const backupPart = 256 << 10
 
 // Backup sends a copy of the state.
 func (s *service) Backup(_ *controlpb.BackupRequest, stream grpc.ServerStreamingServer[controlpb.BackupResponse]) error {
-	if _, err := s.authorizeRead(stream.Context(), control.CallBackup, 0, 0, 0); err != nil {
+	if _, err := s.authorizeRead(stream.Context(), access.CallBackup, 0, 0, 0); err != nil {
 		return err
 	}
 	out := bufio.NewWriterSize(backupStream{stream}, backupPart)

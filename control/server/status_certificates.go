@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/certreport"
 	"github.com/isthmusdata/isthmus/internal/certs/expiry"
@@ -62,7 +63,7 @@ func (s *service) sharedCertificates() []expiry.Set {
 	own := expiry.Chain("the cluster's authority", &tls.Certificate{Certificate: [][]byte{s.authority.Certificate()}})
 	own.Owner = "the control plane"
 	all := []expiry.Set{own}
-	var sources []*control.LoginSource
+	var sources []*access.LoginSource
 	s.node.Peek(func(st *control.State) { sources = st.AllLoginSources() })
 	for _, x := range sources {
 		if x.Rule != nil {
@@ -74,7 +75,7 @@ func (s *service) sharedCertificates() []expiry.Set {
 
 // dueCertificates returns the certificates that need renewing, by whose they are. Somebody who doesn't see all gets those of the agents
 // and certificate rules of the groups that they are a member of.
-func (s *service) dueCertificates(st *control.State, r control.Rights, visited func(int)) map[string][]expiry.Certificate {
+func (s *service) dueCertificates(st *control.State, r access.Rights, visited func(int)) map[string][]expiry.Certificate {
 	all, rules := map[string][]expiry.Certificate{}, map[string]bool{}
 	if r.SeesAll() {
 		all = s.certificateReports.recent(s.now())
@@ -108,7 +109,7 @@ func (s *service) dueCertificates(st *control.State, r control.Rights, visited f
 
 // certificateWarnings names the certificates that have expired, and those that soon will. Each group and rule has its own number of
 // lines, so it can't hide another's.
-func (s *service) certificateWarnings(st *control.State, r control.Rights, visited func(int)) (expired, due []string) {
+func (s *service) certificateWarnings(st *control.State, r access.Rights, visited func(int)) (expired, due []string) {
 	all, now := s.dueCertificates(st, r, visited), s.clock()
 	for _, whose := range slices.Sorted(maps.Keys(all)) {
 		var broken, ending fewWarnings

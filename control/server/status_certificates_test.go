@@ -39,9 +39,9 @@ func TestAgentsReportCertificates(t *testing.T) {
 	for i := range 100 {
 		many = append(many, &controlpb.DueCertificate{Use: fmt.Sprint(i, "\n\x1b[2J"), Subject: strings.Repeat("é", 5000), Expired: true})
 	}
-	report("lab", control.RoleFetch, many...)
+	report("lab", controlpb.RoleFetch, many...)
 	until := time.Date(2200, 1, 2, 3, 4, 5, 0, time.UTC)
-	report("shop", control.RoleProduce, &controlpb.DueCertificate{Use: "--tls-cert", Subject: "CN=shop", Until: until.UnixMilli()})
+	report("shop", controlpb.RoleProduce, &controlpb.DueCertificate{Use: "--tls-cert", Subject: "CN=shop", Until: until.UnixMilli()})
 
 	problems, all := seen("view")
 	if len(problems) != maxWarnings+1 || !strings.HasPrefix(problems[maxWarnings], fmt.Sprint(expiry.MaxReported-maxWarnings, " more")) {
@@ -59,7 +59,7 @@ func TestAgentsReportCertificates(t *testing.T) {
 			t.Errorf("%s sees %q", person, all)
 		}
 	}
-	report("lab", control.RoleFetch)
+	report("lab", controlpb.RoleFetch)
 	if _, all := seen("view"); !slices.Equal(all, []string{shop}) {
 		t.Errorf("after the renewal: %q", all)
 	}

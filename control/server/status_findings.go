@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/raft"
 )
 
@@ -33,9 +34,9 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 	}
 	reached, limits, near := limitWarnings(s.nearLimits(st, visited))
 	schemas := schemasForAdmin(st, visited)
-	brokenMirrors, otherMirrors, delayedMirrors := s.mirrorWarnings(st, control.Rights{Admin: true}, visited)
-	brokenStandby, otherStandby := s.standbyWarnings(st, control.Rights{Admin: true}, visited)
-	expiredCertificates, dueCertificates := s.certificateWarnings(st, control.Rights{Admin: true}, visited)
+	brokenMirrors, otherMirrors, delayedMirrors := s.mirrorWarnings(st, access.Rights{Admin: true}, visited)
+	brokenStandby, otherStandby := s.standbyWarnings(st, access.Rights{Admin: true}, visited)
+	expiredCertificates, dueCertificates := s.certificateWarnings(st, access.Rights{Admin: true}, visited)
 	return append([]findings{
 		{"journal", true, s.journalWarnings()},
 		{"suspended", true, st.SuspensionWarnings()},

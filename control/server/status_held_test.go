@@ -22,7 +22,7 @@ func TestAgentsReportHeldBackProducers(t *testing.T) {
 	b.start()
 	one := slowproducer.Producer{ClientID: "app", Software: "kgo", Cause: slowproducer.Buffer, Bytes: 1, Possible: 2, Wait: 3 * time.Millisecond, Connections: 4}
 	report := func(agent, group string, producers *[]slowproducer.Producer) *client.Membership {
-		m := client.NewMembership(b.dial(), client.LoginRequest{Agent: agent, Group: group, Roles: []string{control.RoleProduce}}, client.Hooks{
+		m := client.NewMembership(b.dial(), client.LoginRequest{Agent: agent, Group: group, Roles: []string{controlpb.RoleProduce}}, client.Hooks{
 			Granted: func(client.Grant) {}, Ended: func(uint64) {}, Seeds: func([]string) {}, HeldBack: func() []slowproducer.Producer { return *producers },
 		}, slog.New(slog.DiscardHandler))
 		_, err := m.Grant(t.Context())
@@ -62,7 +62,7 @@ func TestAgentsReportHeldBackProducers(t *testing.T) {
 func TestOnlyWhoSeesAGroupSeesItsProducers(t *testing.T) {
 	t.Parallel()
 	w, ctx := newPartners(t), t.Context()
-	for group, role := range map[string]string{"lab": control.RoleFetch, "shop": control.RoleProduce} {
+	for group, role := range map[string]string{"lab": controlpb.RoleFetch, "shop": controlpb.RoleProduce} {
 		claims := authority.Claims{Method: "mtls", Identity: group + "'s", Binding: group, Group: group, Agent: group + "1", Roles: []string{role}}
 		w.node.Peek(func(st *control.State) {
 			bound, _ := st.Binding(group)

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/tunnel"
 )
 
@@ -27,16 +28,16 @@ func (s *service) collectMemory(context.Context) error {
 }
 
 // nearLimits returns all limits and budgets that are at least 80% used.
-func (s *service) nearLimits(st *control.State, visited func(int)) []control.LimitUse {
+func (s *service) nearLimits(st *control.State, visited func(int)) []base.LimitUse {
 	all := st.LimitUses(visited)
 	if memory := s.memberMemory.Load(); memory != nil && s.term.Load() != nil {
 		all = append(all, *memory...)
 	}
-	return slices.DeleteFunc(all, func(u control.LimitUse) bool { return !u.Near() })
+	return slices.DeleteFunc(all, func(u base.LimitUse) bool { return !u.Near() })
 }
 
 // limitWarnings sorts the warnings for the result of nearLimits by their kind of finding.
-func limitWarnings(near []control.LimitUse) (problems, limits, budgets []string) {
+func limitWarnings(near []base.LimitUse) (problems, limits, budgets []string) {
 	for _, u := range near {
 		switch {
 		case u.Problem():
@@ -54,7 +55,7 @@ var limitUsedDesc = prometheus.NewDesc("isthmus_control_limit_used_ratio",
 	"The used part of each limit and budget that is at least 80% used. option raises it, or is none. Without group and share, it is the cluster's.",
 	[]string{"limit", "group", "share", "option"}, nil)
 
-func collectLimits(to chan<- prometheus.Metric, near []control.LimitUse) {
+func collectLimits(to chan<- prometheus.Metric, near []base.LimitUse) {
 	for _, u := range near {
 		ratio, option := 1.0, "none"
 		if u.Most > 0 {

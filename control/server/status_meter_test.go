@@ -73,14 +73,14 @@ func (w *secured) metered(span time.Duration) string {
 func TestWhatAgentsDidOutlivesTheLeader(t *testing.T) {
 	t.Parallel()
 	w := newSecured(t)
-	a := w.metering("m1", "prod", control.RoleProduce)
+	a := w.metering("m1", "prod", controlpb.RoleProduce)
 	if got := w.metered(time.Hour); got != "" {
 		t.Fatalf("before anything was done: %s", got)
 	}
 	a.did(t, "default", 3, 300)
 	a.did(t, "secret", 1, 100)
 	a.did(t, "nowhere", 1, 100)
-	b := w.metering("m2", "analytics", control.RoleFetch)
+	b := w.metering("m2", "analytics", controlpb.RoleFetch)
 	b.did(t, "secret", 7, 700) // the agent has no grant for this share
 	b.did(t, "default", 2, 0)
 	w.testbed.stop()
@@ -96,7 +96,7 @@ func TestWhatAgentsDidOutlivesTheLeader(t *testing.T) {
 	w.config.MeterInterval = 20 * time.Millisecond
 	w.start()
 	w.op = w.operator()
-	a = w.metering("m3", "prod", control.RoleProduce)
+	a = w.metering("m3", "prod", controlpb.RoleProduce)
 	a.did(t, "default", 5, 50)
 	a.did(t, "default", 6, 60)
 	eventually.True(t, "what was done is written down while the node runs", func() bool {
@@ -112,7 +112,7 @@ func TestWhatAgentsDidOutlivesTheLeader(t *testing.T) {
 func TestReportsAreRepeatedToTheNextLeader(t *testing.T) {
 	t.Parallel()
 	w := newSecured(t)
-	a := w.metering("m1", "prod", control.RoleProduce)
+	a := w.metering("m1", "prod", controlpb.RoleProduce)
 	a.did(t, "default", 3, 300)
 	why := errors.New("the disk is on fire")
 	w.node.raft.Fail(why)
@@ -138,7 +138,7 @@ func TestReportsAreRepeatedToTheNextLeader(t *testing.T) {
 func TestRepeatedReportsAreNotWrittenAgain(t *testing.T) {
 	t.Parallel()
 	w := newSecured(t)
-	a := w.metering("m1", "prod", control.RoleProduce)
+	a := w.metering("m1", "prod", controlpb.RoleProduce)
 	s := w.node.service
 	news := func() (n int) {
 		s.node.Peek(func(st *control.State) { n = len(s.meters.commands(st.Metered)) })
@@ -170,11 +170,11 @@ func TestUsageCountsInHundredsOfShares(t *testing.T) {
 		total.Counts[meter.Requests(meter.Put, meter.OK)] = 1
 		totals = append(totals, total)
 		changes = append(changes, client.Share{Name: total.Share, Bucket: "s3://partners"}.Put(),
-			client.AccessGrant{Name: total.Share, Group: "prod", Share: total.Share, Access: control.RoleProduce}.Put())
+			client.AccessGrant{Name: total.Share, Group: "prod", Share: total.Share, Access: controlpb.RoleProduce}.Put())
 	}
 	faults, err := w.op.PutAll(t.Context(), changes)
 	must(t, errors.Join(append(faults, err)...))
-	a := w.metering("m1", "prod", control.RoleProduce)
+	a := w.metering("m1", "prod", controlpb.RoleProduce)
 	a.totals = totals
 	must(t, a.Report(t.Context()))
 	w.testbed.stop()

@@ -4,13 +4,14 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
 // Objects lists the objects of a share.
 func (s *service) Objects(r *controlpb.ObjectsRequest, stream grpc.ServerStreamingServer[controlpb.ObjectsResponse]) error {
-	if _, err := s.authorizeCall(stream.Context(), control.Call{Kind: control.CallMeter, Share: r.GetShare()}, 0); err != nil {
+	if _, err := s.authorizeCall(stream.Context(), access.Call{Kind: access.CallMeter, Share: r.GetShare()}, 0); err != nil {
 		return err
 	}
 	list := control.ObjectList{Share: r.GetShare()}

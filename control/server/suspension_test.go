@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/authority"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -110,7 +110,7 @@ func TestI22NoMethodAnswersTheSuspended(t *testing.T) {
 	line := sha256.Sum256([]byte("line"))
 	invite := &controlpb.InviteCommand{Request: &controlpb.InviteAccountRequest{
 		Grant: &controlpb.Grant{Name: "bi-out", Group: "bi", Share: "orders", Access: "fetch"}, Hash: line[:],
-		Account: &controlpb.CloudAccount{Cloud: control.CloudAWS, Id: "444444444444"},
+		Account: &controlpb.CloudAccount{Cloud: access.CloudAWS, Id: "444444444444"},
 	}}
 	_, err := (&invitationsService{service: w.node.service}).proposeInvitations(t.Context(), &controlpb.InvitationsCommand{Op: &controlpb.InvitationsCommand_Invite{Invite: invite}})
 	must(t, err)

@@ -11,8 +11,9 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/control/internal/tabletoken"
 	"github.com/isthmusdata/isthmus/control/tally"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -41,7 +42,7 @@ const (
 // ChangeTableLogin creates, rotates or deletes a login. A login reads the tables of all grants of its group, and no right of people but
 // admin reaches data.
 func (s *tableCatalogService) ChangeTableLogin(ctx context.Context, r *controlpb.ChangeTableLoginRequest) (*controlpb.ChangeTableLoginResponse, error) {
-	_, rights, err := s.authorizeRights(ctx, control.CallChange)
+	_, rights, err := s.authorizeRights(ctx, access.CallChange)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +76,7 @@ func (s *tableCatalogService) ListTableLogins(ctx context.Context, r *controlpb.
 
 // AnnounceCatalog remembers the URL of a catalog.
 func (s *tableCatalogService) AnnounceCatalog(ctx context.Context, r *controlpb.AnnounceCatalogRequest) (*controlpb.AnnounceCatalogResponse, error) {
-	if _, err := s.authorizeCall(ctx, control.Call{Kind: control.CallCatalog}, 0); err != nil {
+	if _, err := s.authorizeCall(ctx, access.Call{Kind: access.CallCatalog}, 0); err != nil {
 		return nil, err
 	}
 	if !table.IsCatalogURL(r.GetUrl()) {
@@ -100,7 +101,7 @@ func (s *tableCatalogService) knownCatalogs(announced string) []string {
 
 // authorizeCatalog checks the caller, and returns the key of tokens.
 func (s *tableCatalogService) authorizeCatalog(ctx context.Context) ([]byte, error) {
-	if _, err := s.authorizeCall(ctx, control.Call{Kind: control.CallCatalog}, 0); err != nil {
+	if _, err := s.authorizeCall(ctx, access.Call{Kind: access.CallCatalog}, 0); err != nil {
 		return nil, err
 	}
 	s.keyOnce.Do(func() { s.key, s.keyErr = s.authority.DeriveKey("table tokens") })
@@ -131,7 +132,7 @@ func (s *tableCatalogService) IssueTableToken(ctx context.Context, r *controlpb.
 	if r.GetId() == "" {
 		l = s.loginOf(key, r.GetToken())
 	} else if l != nil && subtle.ConstantTimeCompare(hash[:], l.GetHash()) != 1 {
-		who := tally.Who{Identity: control.TableLoginIdentity + l.GetId(), Group: table.GroupOfLogin(l.GetId())}
+		who := tally.Who{Identity: access.TableLoginIdentity + l.GetId(), Group: table.GroupOfLogin(l.GetId())}
 		s.tally.Denied(tally.Denial{Who: who, Call: "IssueTableToken", Reason: fmt.Sprintf("wrong secret, from %.64s", r.GetAddress())})
 		l = nil
 	}

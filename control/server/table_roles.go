@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
@@ -22,7 +23,7 @@ type tableRolesService struct {
 
 // TableRoles tells a worker what the table roles of its shares may read, and notes what it has checked.
 func (s *tableRolesService) TableRoles(ctx context.Context, r *controlpb.TableRolesRequest) (*controlpb.TableRolesResponse, error) {
-	if _, err := s.authorizeRead(ctx, control.CallJobs, r.GetSession(), 0, 0); err != nil {
+	if _, err := s.authorizeRead(ctx, access.CallJobs, r.GetSession(), 0, 0); err != nil {
 		return nil, err
 	}
 	answer := &controlpb.TableRolesResponse{}

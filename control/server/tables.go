@@ -8,8 +8,9 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
 )
@@ -82,7 +83,7 @@ func (s *tablesService) ListTables(ctx context.Context, r *controlpb.ListTablesR
 
 // LeaseTables gives a worker the due tables of a share. It writes to the log only if there are any.
 func (s *tablesService) LeaseTables(ctx context.Context, r *controlpb.LeaseTablesRequest) (*controlpb.LeaseTablesResponse, error) {
-	if _, err := s.authorizeRead(ctx, control.CallJobs, r.GetSession(), 0, 0); err != nil {
+	if _, err := s.authorizeRead(ctx, access.CallJobs, r.GetSession(), 0, 0); err != nil {
 		return nil, err
 	}
 	var share string
@@ -127,7 +128,7 @@ func encodeTablesTask(task *table.Task) *controlpb.LeaseTablesResponse {
 
 // FinishTables ends a task.
 func (s *tablesService) FinishTables(ctx context.Context, r *controlpb.FinishTablesRequest) (*controlpb.FinishTablesResponse, error) {
-	if _, err := s.authorizeRead(ctx, control.CallJobs, r.GetSession(), len(r.GetResults()), control.MaxTablesOfShare); err != nil {
+	if _, err := s.authorizeRead(ctx, access.CallJobs, r.GetSession(), len(r.GetResults()), control.MaxTablesOfShare); err != nil {
 		return nil, err
 	}
 	leased := false

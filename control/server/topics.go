@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -18,7 +19,7 @@ import (
 // Topics describes topics, first by name and then by id, or all. It creates missing names if the call asks
 // for it and the caller may. If two callers create a topic at once, both get the same one.
 func (s *service) Topics(ctx context.Context, r *controlpb.TopicsRequest) (*controlpb.TopicsResponse, error) {
-	who, err := s.authorizeRead(ctx, control.CallTopics, r.GetSession(), len(r.GetNames())+len(r.GetIds()), s.config.TopicNames)
+	who, err := s.authorizeRead(ctx, access.CallTopics, r.GetSession(), len(r.GetNames())+len(r.GetIds()), s.config.TopicNames)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +73,7 @@ func (s *service) Topics(ctx context.Context, r *controlpb.TopicsRequest) (*cont
 const maxExpiring = 1 << 20
 
 // expiring returns nil unless the caller sees the topic's share. A grant isn't enough, so agents can't make the leader count.
-func (s *service) expiring(ctx context.Context, who control.Caller, t *topic.Topic, limit *controlpb.Retention) (count *controlpb.Expiring, err error) {
+func (s *service) expiring(ctx context.Context, who access.Caller, t *topic.Topic, limit *controlpb.Retention) (count *controlpb.Expiring, err error) {
 	now := s.node.Now()
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
 		if st.Rights(who).SeesShare(t.Share) {
@@ -105,7 +106,7 @@ func checkRepeats(found []topic.Found) error {
 }
 
 // describe reads the topics. authorizeRead has confirmed before that this node leads.
-func (s *service) describe(ctx context.Context, who control.Caller, r *controlpb.TopicsRequest) (found []topic.Found, missing []string, err error) {
+func (s *service) describe(ctx context.Context, who access.Caller, r *controlpb.TopicsRequest) (found []topic.Found, missing []string, err error) {
 	found = make([]topic.Found, 0, len(r.GetNames())+len(r.GetIds())) // so that it doesn't grow while the state is locked
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
 		as := readerOf(st, who, r)
@@ -139,13 +140,13 @@ func (s *service) describe(ctx context.Context, who control.Caller, r *controlpb
 
 // reader is a caller that asks for topics.
 type reader struct {
-	control.Caller
+	access.Caller
 	st *control.State
 	// understands returns a topic with only what the caller knows, and false if the caller can't serve it.
 	understands func(topic.Topic) (topic.Topic, bool)
 }
 
-func readerOf(st *control.State, who control.Caller, r *controlpb.TopicsRequest) reader {
+func readerOf(st *control.State, who access.Caller, r *controlpb.TopicsRequest) reader {
 	as := reader{Caller: who, st: st, understands: func(t topic.Topic) (topic.Topic, bool) { return t, true }}
 	if x, ok := st.Session(who.Session); ok {
 		as.understands = func(t topic.Topic) (topic.Topic, bool) { return st.TopicFor(x.Level, x.Roles, t) }
@@ -181,9 +182,9 @@ func (as reader) all(visited func(int)) (found []topic.Found) {
 // topic has disappeared.
 func (as reader) visible(t topic.Topic, hidden int16) topic.Found {
 	known, ok := as.understands(as.st.WithSchemas(t))
-	if ok && as.st.Allow(as.Caller, control.Call{Kind: control.CallTopics, Topic: t.Name, Share: t.Share}).Allowed {
-		if slices.Contains(as.Roles, control.RoleProduce) { // otherwise the agent would upload records that nobody places
-			known.Unwritable = cmp.Or(as.st.ReadOnly(&t), as.st.Allow(as.Caller, control.Call{Kind: control.CallCommit, Topic: t.Name, Share: t.Share}).Reason)
+	if ok && as.st.Allow(as.Caller, access.Call{Kind: access.CallTopics, Topic: t.Name, Share: t.Share}).Allowed {
+		if slices.Contains(as.Roles, controlpb.RoleProduce) { // otherwise the agent would upload records that nobody places
+			known.Unwritable = cmp.Or(as.st.ReadOnly(&t), as.st.Allow(as.Caller, access.Call{Kind: access.CallCommit, Topic: t.Name, Share: t.Share}).Reason)
 			known.Mirror = as.st.AwaitsPromotion(t.ID)
 		}
 		return topic.Found{Topic: known}
@@ -196,7 +197,7 @@ func (as reader) visible(t topic.Topic, hidden int16) topic.Found {
 
 // create creates topics with default settings and returns the codes of refusals. A topic that another caller has created in the meantime
 // counts as a success. Names that the caller may not create are skipped and stay unknown.
-func (s *service) create(ctx context.Context, who control.Caller, names []string) (map[string]int16, error) {
+func (s *service) create(ctx context.Context, who access.Caller, names []string) (map[string]int16, error) {
 	codes := map[string]int16{}
 	pending := make([]*raft.Pending, 0, len(names))
 	asked := make([]string, 0, len(names))
@@ -242,9 +243,9 @@ func (s *service) create(ctx context.Context, who control.Caller, names []string
 }
 
 // shareFor returns the share of a topic that the caller creates by asking for it, and whether it may.
-func (s *service) shareFor(who control.Caller, name string) (share string, allowed bool) {
+func (s *service) shareFor(who access.Caller, name string) (share string, allowed bool) {
 	s.node.Peek(func(st *control.State) {
-		var d control.Decision
+		var d access.Decision
 		share, d = st.ShareFor(who, name)
 		allowed = d.Allowed
 	})

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -62,7 +63,7 @@ func (s *service) Purge(ctx context.Context, r *controlpb.PurgeRequest) (*contro
 }
 
 func (s *service) changeDeleted(ctx context.Context, id []byte, c *controlpb.Command) (result control.Result, err error) {
-	who, rights, err := s.authorizeRights(ctx, control.CallDecide)
+	who, rights, err := s.authorizeRights(ctx, access.CallDecide)
 	if err != nil {
 		return result, err
 	}

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -41,7 +42,7 @@ func TestTopicsOfOlderPrograms(t *testing.T) {
 	defer conn.Close()
 	login := func(level uint32) uint64 {
 		r, err := controlpb.NewMembershipServiceClient(conn).Login(t.Context(), &controlpb.LoginRequest{
-			Agent: fmt.Sprint("agent ", level), Group: "prod", Roles: []string{control.RoleProduce, control.RoleFetch}, FeatureLevel: level,
+			Agent: fmt.Sprint("agent ", level), Group: "prod", Roles: []string{controlpb.RoleProduce, controlpb.RoleFetch}, FeatureLevel: level,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -89,7 +90,7 @@ func TestTopicsOfOlderPrograms(t *testing.T) {
 func TestAListOfTopicsExaminesOnlyTheSharesOfItsAgent(t *testing.T) {
 	t.Parallel()
 	w := newSecured(t)
-	grant, err := w.metering("m1", "analytics", control.RoleFetch).Grant(t.Context())
+	grant, err := w.metering("m1", "analytics", controlpb.RoleFetch).Grant(t.Context())
 	must(t, err)
 	w.node.Peek(func(st *control.State) {
 		x, _ := st.Session(grant.Session)
@@ -108,14 +109,14 @@ func TestAListOfTopicsExaminesOnlyTheSharesOfItsAgent(t *testing.T) {
 // TestAListOfTopicsFollowsTheBindingOfTheLogin: a session keeps its binding when its agent renews the login by another one.
 func TestAListOfTopicsFollowsTheBindingOfTheLogin(t *testing.T) {
 	t.Parallel()
-	w, roles := newSecured(t), []string{control.RoleProduce}
+	w, roles := newSecured(t), []string{controlpb.RoleProduce}
 	grant, err := w.metering("m1", "prod", roles...).Grant(t.Context())
 	must(t, errors.Join(err,
 		w.op.PutBinding(t.Context(), client.Binding{Name: "prod", Match: client.Match{Method: "mtls", URI: "spiffe://test/prod"}, Group: "prod", Roles: roles, Shares: []string{"default"}}),
 		w.op.PutBinding(t.Context(), client.Binding{Name: "wide", Match: client.Match{Method: "mtls", URI: "spiffe://test/wide"}, Group: "prod", Roles: roles})))
 	w.node.Peek(func(st *control.State) {
 		for binding, want := range map[string]bool{"prod": false, "wide": true} {
-			who := control.Caller{Session: grant.Session, Agent: "m1", Group: "prod", Roles: roles, Binding: binding}
+			who := access.Caller{Session: grant.Session, Agent: "m1", Group: "prod", Roles: roles, Binding: binding}
 			found := readerOf(st, who, nil).all(func(int) {})
 			if got := slices.ContainsFunc(found, func(f topic.Found) bool { return f.Topic.Name == "hidden" }); got != want {
 				t.Errorf("by the binding %s, the list has the topic of the other share: %t, want %t", binding, got, want)

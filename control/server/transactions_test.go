@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -68,7 +68,7 @@ func TestTransactionFromProducerToReader(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	p, f := b.agent("producer", control.RoleProduce), b.agent("fetcher", control.RoleFetch)
+	p, f := b.agent("producer", controlpb.RoleProduce), b.agent("fetcher", controlpb.RoleFetch)
 	events := topic.Partition{Topic: p.topic(t, "events").ID}
 	w, err := f.Watch(t.Context())
 	if err != nil {
@@ -139,10 +139,10 @@ func TestWhoMayAskForOpenTransactions(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	if _, _, err := b.agent("fetcher", control.RoleFetch).OpenTransactions(t.Context(), []segment.Producer{{ID: 7}}); !errors.Is(err, client.ErrDenied) {
+	if _, _, err := b.agent("fetcher", controlpb.RoleFetch).OpenTransactions(t.Context(), []segment.Producer{{ID: 7}}); !errors.Is(err, client.ErrDenied) {
 		t.Errorf("an agent that reads: %v", err)
 	}
-	if _, _, err := b.agent("producer", control.RoleProduce).OpenTransactions(t.Context(), make([]segment.Producer, b.config.PlanPartitions+1)); !errors.Is(err, client.ErrInvalid) {
+	if _, _, err := b.agent("producer", controlpb.RoleProduce).OpenTransactions(t.Context(), make([]segment.Producer, b.config.PlanPartitions+1)); !errors.Is(err, client.ErrInvalid) {
 		t.Errorf("too many producers: %v", err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
 )
@@ -38,7 +39,7 @@ func (s *service) CallAll(ctx context.Context, r *controlpb.CallAllRequest) (*co
 	memory := s.memory(ctx, t)
 	e, finish := s.execution(ctx, t)
 	defer finish()
-	caller := sync.OnceValues(func() (control.Caller, error) { return s.callerOf(ctx) })
+	caller := sync.OnceValues(func() (access.Caller, error) { return s.callerOf(ctx) })
 	answers := make([]*controlpb.CallResponse, len(r.GetCalls()))
 	var all sync.WaitGroup
 	for i, one := range r.GetCalls() {
@@ -89,9 +90,9 @@ func (s *service) inTerm(ctx context.Context, t *term) (context.Context, func())
 
 // forward passes a Kafka request to the tunnel. The tunnel checks access, because only it can read what
 // the request is about.
-func (s *service) forward(ctx context.Context, t *term, who control.Caller, r *controlpb.CallRequest) (_ *controlpb.CallResponse, err error) {
+func (s *service) forward(ctx context.Context, t *term, who access.Caller, r *controlpb.CallRequest) (_ *controlpb.CallResponse, err error) {
 	s.node.Peek(func(st *control.State) {
-		if d := st.Allow(who, control.Call{Kind: control.CallStatus}); d.Suspended { // the tunnel would leave out or deny all, which looks final
+		if d := st.Allow(who, access.Call{Kind: access.CallStatus}); d.Suspended { // the tunnel would leave out or deny all, which looks final
 			err = refuse(who, d)
 			return
 		}

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/logins"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -41,7 +42,7 @@ func (s *usersService) Users(ctx context.Context, r *controlpb.UsersRequest) (*c
 }
 
 // usersOf returns what a person may see of a group's logins. An empty name is all groups.
-func (s *usersService) usersOf(rights control.Rights, group string) *controlpb.UsersResponse {
+func (s *usersService) usersOf(rights access.Rights, group string) *controlpb.UsersResponse {
 	var stored *controlpb.UsersResponse
 	s.node.Peek(func(st *control.State) { stored = st.DescribeUsers(group) })
 	answer := proto.CloneOf(stored)
@@ -97,7 +98,7 @@ func (s *usersService) ChangeUsers(ctx context.Context, r *controlpb.ChangeUsers
 }
 
 // limitToGuests is limitToOwner for a change of who may log in.
-func (s *service) limitToGuests(r control.Rights, change *controlpb.UsersChange) (own []string, err error) {
+func (s *service) limitToGuests(r access.Rights, change *controlpb.UsersChange) (own []string, err error) {
 	if r.Admin {
 		return nil, nil
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/logins"
 	"github.com/isthmusdata/isthmus/control/raft"
@@ -58,7 +59,7 @@ func (s *usersService) CheckLogins(ctx context.Context, r *controlpb.CheckLogins
 		err = fmt.Errorf("%w: only an agent with a session can relay logins", errDenied)
 	}
 	if err == nil {
-		err = s.checkAllowed(who, control.Call{Kind: control.CallMembership})
+		err = s.checkAllowed(who, access.Call{Kind: access.CallMembership})
 	}
 	if err != nil && notLeading != nil { // the leader may know the session or the binding
 		return nil, fmt.Errorf("%w: %s", raft.ErrNotLeader, err.Error())
@@ -77,7 +78,7 @@ func (s *usersService) CheckLogins(ctx context.Context, r *controlpb.CheckLogins
 }
 
 // provePrincipal replaces the principal that an agent claims for a request with the one that its ticket proves.
-func (s *service) provePrincipal(who control.Caller, r *controlpb.CallRequest) *controlpb.LoginRefusal {
+func (s *service) provePrincipal(who access.Caller, r *controlpb.CallRequest) *controlpb.LoginRefusal {
 	r.Principal = "User:ANONYMOUS"
 	if len(r.GetTicket()) == 0 {
 		return nil
@@ -86,7 +87,7 @@ func (s *service) provePrincipal(who control.Caller, r *controlpb.CallRequest) *
 	if refusal == nil {
 		r.Principal = "User:" + user
 	} else if !refusal.GetAgain() {
-		s.countTunnelDenied(who, int16(r.GetKey()), control.Call{}, refusal.GetReason())
+		s.countTunnelDenied(who, int16(r.GetKey()), access.Call{}, refusal.GetReason())
 	}
 	return refusal
 }

@@ -12,8 +12,9 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/hub"
+	"github.com/isthmusdata/isthmus/control/hub"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -62,7 +63,7 @@ func (s *service) Watch(stream grpc.BidiStreamingServer[controlpb.WatchRequest, 
 }
 
 // watcher authenticates a caller that opens a watch.
-func (s *service) watcher(ctx context.Context, session uint64) (who control.Caller, err error) {
+func (s *service) watcher(ctx context.Context, session uint64) (who access.Caller, err error) {
 	if who, err = s.caller(ctx, session); err == nil {
 		s.node.Peek(func(st *control.State) { err = mayWatch(st, who) })
 	}
@@ -71,21 +72,21 @@ func (s *service) watcher(ctx context.Context, session uint64) (who control.Call
 
 // reviewWatch removes partitions without a grant from a watch. Partitions that are added meanwhile are
 // checked when they are added.
-func (s *service) reviewWatch(w *hub.Watch, who control.Caller) {
+func (s *service) reviewWatch(w *hub.Watch, who access.Caller) {
 	for part := range slices.Chunk(w.Partitions(), readPart) {
 		s.node.Peek(func(st *control.State) { w.Review(st, who, part) })
 	}
 }
 
 // mayWatch returns an error if the session has ended or may not watch at all.
-func mayWatch(st *control.State, who control.Caller) error {
+func mayWatch(st *control.State, who access.Caller) error {
 	if _, err := inSession(st, who, who.Session); err != nil {
 		return err
 	}
-	return checkState(st, who, control.Call{Kind: control.CallWatch})
+	return checkState(st, who, access.Call{Kind: access.CallWatch})
 }
 
-func (s *service) receiveWatch(ctx context.Context, stream grpc.BidiStreamingServer[controlpb.WatchRequest, controlpb.WatchResponse], w *hub.Watch, who control.Caller, r *controlpb.WatchRequest) error {
+func (s *service) receiveWatch(ctx context.Context, stream grpc.BidiStreamingServer[controlpb.WatchRequest, controlpb.WatchResponse], w *hub.Watch, who access.Caller, r *controlpb.WatchRequest) error {
 	for {
 		for _, p := range r.GetRemove() {
 			gone, err := partitionOf(p)
@@ -108,7 +109,7 @@ func (s *service) receiveWatch(ctx context.Context, stream grpc.BidiStreamingSer
 
 // addWatch adds partitions to the watch after a leadership check. It reads their ends and adds them under the
 // same lock, so no event is missed in between.
-func (s *service) addWatch(ctx context.Context, w *hub.Watch, who control.Caller, add []*controlpb.Partition) error {
+func (s *service) addWatch(ctx context.Context, w *hub.Watch, who access.Caller, add []*controlpb.Partition) error {
 	if len(add) == 0 {
 		return nil
 	}

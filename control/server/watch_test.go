@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/hub/hubtest"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
@@ -22,8 +22,8 @@ func TestWatchJoinsBetweenTwoPlacements(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	p := b.agent("producer", control.RoleProduce)
-	f := b.agent("fetcher", control.RoleFetch)
+	p := b.agent("producer", controlpb.RoleProduce)
+	f := b.agent("fetcher", controlpb.RoleFetch)
 	id := p.topic(t, "events")
 	parts := []topic.Partition{{Topic: id.ID}}
 	const commits = 400
@@ -66,8 +66,8 @@ func TestWatchReportsUnknownPartitions(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	p := b.agent("producer", control.RoleProduce)
-	f := b.agent("fetcher", control.RoleFetch)
+	p := b.agent("producer", controlpb.RoleProduce)
+	f := b.agent("fetcher", controlpb.RoleFetch)
 	known := topic.Partition{Topic: p.topic(t, "events").ID}
 	absent := topic.Partition{Topic: topic.ID{9}}
 	for _, c := range []struct {
@@ -98,8 +98,8 @@ func TestWatchAfterRestart(t *testing.T) {
 	t.Parallel()
 	b := newBed(t)
 	b.start()
-	p := b.agent("producer", control.RoleProduce)
-	f := b.agent("fetcher", control.RoleFetch)
+	p := b.agent("producer", controlpb.RoleProduce)
+	f := b.agent("fetcher", controlpb.RoleFetch)
 	part := topic.Partition{Topic: p.topic(t, "events").ID}
 	send(t, p.commits(t), p.commit(1, part, 5))
 	w, err := f.Watch(t.Context())
@@ -137,7 +137,7 @@ func TestMembershipOutlivesItsSessions(t *testing.T) {
 	var mu sync.Mutex
 	var grants, ended []uint64
 	cl := b.dial()
-	m := client.NewMembership(cl, client.LoginRequest{Agent: "a", Group: "g", Roles: []string{control.RoleFetch}}, client.Hooks{
+	m := client.NewMembership(cl, client.LoginRequest{Agent: "a", Group: "g", Roles: []string{controlpb.RoleFetch}}, client.Hooks{
 		Granted: func(g client.Grant) { mu.Lock(); grants = append(grants, g.Session); mu.Unlock() },
 		Ended:   func(s uint64) { mu.Lock(); ended = append(ended, s); mu.Unlock() },
 		Seeds:   func([]string) {},
@@ -182,7 +182,7 @@ func TestSilentWatchEndsWithItsSession(t *testing.T) {
 	b.config.Raft.Limits.Heartbeat = 10 * time.Millisecond
 	b.start()
 	part := topic.Partition{Topic: (&agent{Client: b.dial()}).topic(t, "events").ID}
-	silent := b.agent("silent", control.RoleFetch)
+	silent := b.agent("silent", controlpb.RoleFetch)
 	w, err := silent.Watch(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -3,7 +3,7 @@ package tally
 import (
 	"fmt"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -33,7 +33,7 @@ func (t *Tally) LoggedIn(l ClientLogin) {
 
 func loginEvents(logins map[ClientLogin]int64) (events []*controlpb.AuditEvent) {
 	for l, times := range logins {
-		e := &controlpb.AuditEvent{Kind: control.AuditLogin, Group: l.Group, Detail: "client login"}
+		e := &controlpb.AuditEvent{Kind: access.AuditLogin, Group: l.Group, Detail: "client login"}
 		if l.User != "" {
 			e.Identity = "User:" + l.User
 		}

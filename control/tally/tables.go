@@ -3,7 +3,7 @@ package tally
 import (
 	"fmt"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/table"
 )
@@ -27,7 +27,7 @@ func (t *Tally) Loaded(l TableLoad) {
 func loadEvents(loads map[TableLoad]int64) (events []*controlpb.AuditEvent) {
 	for l, times := range loads {
 		e := &controlpb.AuditEvent{
-			Kind: control.AccessTable, Identity: control.TableLoginIdentity + l.Login, Group: table.GroupOfLogin(l.Login),
+			Kind: controlpb.AccessTable, Identity: access.TableLoginIdentity + l.Login, Group: table.GroupOfLogin(l.Login),
 			Share: l.Share, Topic: l.Topic, Grant: l.Grant, Detail: "loaded from the catalog",
 		}
 		if times > 1 {

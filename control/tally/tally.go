@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -32,7 +32,7 @@ const (
 type Who struct{ Identity, Binding, Group string }
 
 // Of returns the Who of a caller.
-func Of(c control.Caller) Who { return Who{c.Identity, c.Binding, c.Group} }
+func Of(c access.Caller) Who { return Who{c.Identity, c.Binding, c.Group} }
 
 type moved struct {
 	kind  string

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -14,14 +15,14 @@ import (
 
 // decide asks Allow without logging a denial. It is for objects that are shown or left
 // out.
-func (t *Tunnel) decide(s *control.State, c *call, what control.Call) control.Decision {
-	what.Kind, what.Key = control.CallTunnel, c.req.Key()
+func (t *Tunnel) decide(s *control.State, c *call, what access.Call) access.Decision {
+	what.Kind, what.Key = access.CallTunnel, c.req.Key()
 	return s.Allow(c.who, what)
 }
 
 // authorize asks Allow and returns nil if the call is allowed. It logs and counts
 // denials. otherwise is the code if the decision has none.
-func (t *Tunnel) authorize(s *control.State, c *call, what control.Call, otherwise int16) *fault {
+func (t *Tunnel) authorize(s *control.State, c *call, what access.Call, otherwise int16) *fault {
 	d := t.decide(s, c, what)
 	if d.Allowed {
 		return nil
@@ -38,7 +39,7 @@ func (t *Tunnel) authorize(s *control.State, c *call, what control.Call, otherwi
 
 // aboutGroup is a call about one consumer group. The group with the empty name is a
 // group like others: a caller with certain id prefixes may not use it.
-func aboutGroup(name string) control.Call { return control.Call{Group: name, Unnamed: name == ""} }
+func aboutGroup(name string) access.Call { return access.Call{Group: name, Unnamed: name == ""} }
 
 // groupFault checks access to a consumer group. Kafka has a separate code for groups, and no text if an ACL denies.
 func (t *Tunnel) groupFault(s *control.State, c *call, group string) *fault {
@@ -73,7 +74,7 @@ func (t *Tunnel) authorizeGroup(c *call, group string) (code int16) {
 
 // authorizeTopic checks the grants for a topic. The caller has checked the ACLs by its name.
 func (t *Tunnel) authorizeTopic(s *control.State, c *call, tp topic.Topic) *fault {
-	return t.authorize(s, c, control.Call{Topic: tp.Name, Share: tp.Share}, kafka.TopicAuthorizationFailed)
+	return t.authorize(s, c, access.Call{Topic: tp.Name, Share: tp.Share}, kafka.TopicAuthorizationFailed)
 }
 
 // authorizeCluster checks a call that concerns no topic and no group.
@@ -81,12 +82,12 @@ func (t *Tunnel) authorizeCluster(s *control.State, c *call) *fault {
 	if f := t.checkACLs(s, c, acl.TheCluster); f != nil {
 		return f
 	}
-	return t.authorize(s, c, control.Call{}, kafka.ClusterAuthorizationFailed)
+	return t.authorize(s, c, access.Call{}, kafka.ClusterAuthorizationFailed)
 }
 
 // mayDescribe reports whether the topic exists for the caller.
 func (t *Tunnel) mayDescribe(s *control.State, c *call, tp topic.Topic) bool {
-	return s.Allow(c.who, control.Call{Kind: control.CallTopics, Topic: tp.Name, Share: tp.Share}).Allowed
+	return s.Allow(c.who, access.Call{Kind: access.CallTopics, Topic: tp.Name, Share: tp.Share}).Allowed
 }
 
 // hasOffset reports whether a consumer group of the caller's own agent group has committed an offset of a partition.

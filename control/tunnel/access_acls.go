@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
@@ -102,7 +103,7 @@ func onTransactional(id string) acl.Resource {
 
 // OnACLDenial sets a function that is called for everything that ACLs don't allow, also in the mode shadow, while the state is locked.
 // Set it before the first call.
-func (t *Tunnel) OnACLDenial(f func(who control.Caller, mode acl.Mode, d acl.Denial)) {
+func (t *Tunnel) OnACLDenial(f func(who access.Caller, mode acl.Mode, d acl.Denial)) {
 	t.onACLDenial = f
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
@@ -24,10 +25,10 @@ type secured struct {
 
 // The callers of these tests.
 var (
-	operator   = control.Caller{Identity: "me", Binding: "me", Admin: true}
-	production = control.Caller{Identity: "p", Binding: "prod", Group: "prod", Agent: "p1", Roles: []string{control.RoleProduce}}
-	analytics  = control.Caller{Identity: "a", Binding: "analytics", Group: "analytics", Agent: "a1", Roles: []string{control.RoleFetch}}
-	stranger   = control.Caller{Identity: "s", Binding: "gone", Group: "analytics", Agent: "s1", Roles: []string{control.RoleProduce, control.RoleFetch}, Admin: true}
+	operator   = access.Caller{Identity: "me", Binding: "me", Admin: true}
+	production = access.Caller{Identity: "p", Binding: "prod", Group: "prod", Agent: "p1", Roles: []string{controlpb.RoleProduce}}
+	analytics  = access.Caller{Identity: "a", Binding: "analytics", Group: "analytics", Agent: "a1", Roles: []string{controlpb.RoleFetch}}
+	stranger   = access.Caller{Identity: "s", Binding: "gone", Group: "analytics", Agent: "s1", Roles: []string{controlpb.RoleProduce, controlpb.RoleFetch}, Admin: true}
 )
 
 func newSecured(t *testing.T) *secured {
@@ -38,8 +39,8 @@ func newSecured(t *testing.T) *secured {
 	}
 	w.ids["hidden"] = w.topic(t, "hidden", 2, "isthmus.share", "secret")
 	w.bind("me", "", nil, true)
-	w.bind("prod", "prod", []string{control.RoleProduce}, false)
-	w.bind("analytics", "analytics", []string{control.RoleFetch}, false)
+	w.bind("prod", "prod", []string{controlpb.RoleProduce}, false)
+	w.bind("analytics", "analytics", []string{controlpb.RoleFetch}, false)
 	w.grant(&controlpb.Grant{Name: "p1", Group: "prod", Share: "default", Access: "produce"})
 	w.grant(&controlpb.Grant{Name: "p2", Group: "prod", Share: "secret", Access: "produce"})
 	w.grant(&controlpb.Grant{Name: "a1", Group: "analytics", Share: "default", Access: "fetch", Topic: "events"})
@@ -73,7 +74,7 @@ func (w *secured) bind(name, group string, roles []string, admin bool) {
 }
 
 // as sends the following requests as who.
-func (w *secured) as(who control.Caller) *secured {
+func (w *secured) as(who access.Caller) *secured {
 	w.who = who
 	return w
 }
@@ -346,7 +347,7 @@ func TestI6EveryTunnelledRequestIsAuthorized(t *testing.T) {
 		{"delete topics", deleteTopics, map[string]string{
 			"prod": "29 29 29 29 3 29 29", "analytics": "29 29 3 3 3 29 100", "stranger": "3 3 3 3 3 100 100", "operator": "42 0 0 42 3"}}, // two occur twice
 	} {
-		for name, who := range map[string]control.Caller{"prod": production, "analytics": analytics, "stranger": stranger, "operator": operator} {
+		for name, who := range map[string]access.Caller{"prod": production, "analytics": analytics, "stranger": stranger, "operator": operator} {
 			want, asked := row.want[name]
 			if !asked {
 				continue

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
@@ -46,7 +47,7 @@ func (g guarded) only(allowed ...acl.Attempt) {
 	g.change(&controlpb.ClientRulesChange{Delete: controlpb.EncodeACLs(g.rules().Policy.ACLs()), Create: controlpb.EncodeACLs(acls)})
 }
 
-func (g guarded) rules() (r *control.ClientRules) {
+func (g guarded) rules() (r *access.ClientRules) {
 	g.m.Peek(func(s *control.State) { r = s.ClientRules(g.who.Group) })
 	return r
 }
@@ -136,7 +137,7 @@ func TestAnswersLeaveOutWhatACLsHide(t *testing.T) {
 	}
 	wages := g.topic(t, "wages.eu", 1)
 	var reported []acl.Denial
-	g.OnACLDenial(func(_ control.Caller, _ acl.Mode, d acl.Denial) { reported = append(reported, d) })
+	g.OnACLDenial(func(_ access.Caller, _ acl.Mode, d acl.Denial) { reported = append(reported, d) })
 
 	g.only(may(acl.Read, acl.OnTopic("orders")), may(acl.Read, onGroup("a")), may(acl.Create, acl.TheCluster))
 	offsets := &kmsg.OffsetFetchRequest{Version: 8, Groups: []kmsg.OffsetFetchRequestGroup{{Group: "a"}}}

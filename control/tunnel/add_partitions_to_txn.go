@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
@@ -90,7 +91,7 @@ func (t *Tunnel) authorizeTransactional(c *call, id string) (code int16) {
 		return kafka.InvalidRequest
 	}
 	t.backend.Peek(func(s *control.State) {
-		if t.checkACLs(s, c, onTransactional(id)) != nil || t.authorize(s, c, control.Call{Transactional: id}, kafka.TransactionalIDAuthorizationFailed) != nil {
+		if t.checkACLs(s, c, onTransactional(id)) != nil || t.authorize(s, c, access.Call{Transactional: id}, kafka.TransactionalIDAuthorizationFailed) != nil {
 			code = kafka.TransactionalIDAuthorizationFailed
 		}
 	})

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/scram"
@@ -136,7 +137,7 @@ func (t *Tunnel) alterUsers(ctx context.Context, c *call) (kmsg.Response, error)
 // userCommand returns neither a command nor a fault if the user has the credential already.
 func (t *Tunnel) userCommand(c *call, x *credentialChange) (*controlpb.Command, *fault) {
 	m, known := scram.Numbered(int32(x.mechanism))
-	switch err := control.CheckUserName(x.name); {
+	switch err := access.CheckUserName(x.name); {
 	case err != nil:
 		return nil, &fault{kafka.UnacceptableCredential, err.Error()}
 	case !known:

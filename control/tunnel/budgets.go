@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 )
 
 // queuedEntries is how many log entries the commits of one agent group may fill while they wait in the queue. All groups share the queue,

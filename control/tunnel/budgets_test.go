@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -26,11 +26,11 @@ func TestI6OffsetsOfOthersRevealNoTopic(t *testing.T) {
 	if got := codesOf(w.as(analytics).get(commitIn("analytics-g", "paid-eu"))); got != "0" {
 		t.Fatalf("commit: %s", got)
 	}
-	roles := []string{control.RoleProduce, control.RoleFetch}
+	roles := []string{controlpb.RoleProduce, controlpb.RoleFetch}
 	w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: &controlpb.Binding{
-		Name: "rival", Group: "rival", Roles: roles, IdPrefixes: []string{control.AnyID}, Match: &controlpb.Match{Method: "mtls", Uri: "spiffe://rival/agents"},
+		Name: "rival", Group: "rival", Roles: roles, IdPrefixes: []string{access.AnyID}, Match: &controlpb.Match{Method: "mtls", Uri: "spiffe://rival/agents"},
 	}}})
-	w.as(control.Caller{Identity: "r", Binding: "rival", Group: "rival", Agent: "r1", Roles: roles})
+	w.as(access.Caller{Identity: "r", Binding: "rival", Group: "rival", Agent: "r1", Roles: roles})
 	p := w.begin("rival-t")
 	for what, ask := range map[string]func(topic string) kmsg.Request{
 		"TxnOffsetCommit": func(topic string) kmsg.Request { return w.holding(p, "rival-t", "analytics-g", topic) },

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
@@ -18,7 +19,7 @@ import (
 // The requests about ACLs and client quotas see and change only those of the agent's own group.
 
 // clientRules returns the rules of the caller's group, if the client may send the request.
-func (t *Tunnel) clientRules(ctx context.Context, c *call, needsAuthorizer bool) (rules *control.ClientRules, f *fault, err error) {
+func (t *Tunnel) clientRules(ctx context.Context, c *call, needsAuthorizer bool) (rules *access.ClientRules, f *fault, err error) {
 	err = t.backend.View(ctx, func(s *control.State) {
 		if rules = s.ClientRules(c.who.Group); needsAuthorizer && c.who.Group != "" && rules.Policy.Mode == acl.Off {
 			f = &fault{kafka.SecurityDisabled, acl.Disabled(c.who.Group)}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/coordinator"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -100,7 +101,7 @@ func (t *Tunnel) addMatches(ctx context.Context, c *call, f *coordinator.FoundTo
 	name := func(tp coordinator.Topic) string { return tp.Name }
 	found, err := findMatches(ctx, t, f.Query.Regex, name, func(s *control.State, visited func(int)) (readable []coordinator.Topic) {
 		for tp := range s.Topics() {
-			if s.Allow(c.who, control.Call{Kind: control.CallPlan, Topic: tp.Name, Share: tp.Share}).Allowed && t.sees(s, c, tp) {
+			if s.Allow(c.who, access.Call{Kind: access.CallPlan, Topic: tp.Name, Share: tp.Share}).Allowed && t.sees(s, c, tp) {
 				readable = append(readable, memberTopic(tp))
 			}
 			f.Visited++

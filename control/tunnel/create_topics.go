@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
@@ -195,7 +196,7 @@ func (t *Tunnel) checkNew(s *control.State, c *call, n *newTopic) {
 	if share, d := s.ShareFor(c.who, n.name); d.Allowed && !n.chosen {
 		n.share = share
 	}
-	if d := t.authorize(s, c, control.Call{Topic: n.name, Share: n.share}, kafka.TopicAuthorizationFailed); d != nil {
+	if d := t.authorize(s, c, access.Call{Topic: n.name, Share: n.share}, kafka.TopicAuthorizationFailed); d != nil {
 		n.fault = d
 		return
 	}

@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -24,7 +26,7 @@ type stored struct {
 	session, sequence uint64
 }
 
-func newStored(t testing.TB, limits ...func(*control.Limits)) *stored {
+func newStored(t testing.TB, limits ...func(*base.Limits)) *stored {
 	s := &stored{fixture: newFixture(t, limits...)}
 	s.m.must(t, &controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: control.Rules}}})
 	results, err := s.m.Propose(t.Context(), &controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
@@ -148,7 +150,7 @@ func TestDeleteRecordsOfManyPartitions(t *testing.T) {
 // TestI6DeleteRecords: only an admin, or an agent that can read, write and create a topic, deletes its records.
 func TestI6DeleteRecords(t *testing.T) {
 	w := newSecured(t)
-	both := []string{control.RoleProduce, control.RoleFetch}
+	both := []string{controlpb.RoleProduce, controlpb.RoleFetch}
 	w.bind("streams", "streams", both, false)
 	w.grant(&controlpb.Grant{Name: "s1", Group: "streams", Share: "default", Access: "produce", Topic: "paid-", Prefix: true, Create: true})
 	w.grant(&controlpb.Grant{Name: "s2", Group: "streams", Share: "default", Access: "fetch"})
@@ -158,13 +160,13 @@ func TestI6DeleteRecords(t *testing.T) {
 	}
 	for _, tc := range []struct {
 		name string
-		who  control.Caller
+		who  access.Caller
 		want string
 	}{
 		{"a producer", production, "events/0=-1:29 paid-eu/0=-1:29 other/0=-1:29 hidden/0=-1:29 nowhere/0=-1:3"},
 		{"a consumer", analytics, "events/0=-1:29 paid-eu/0=-1:29 other/0=-1:3 hidden/0=-1:3 nowhere/0=-1:3"},
 		{"an agent without a binding", stranger, "events/0=-1:3 paid-eu/0=-1:3 other/0=-1:3 hidden/0=-1:3 nowhere/0=-1:3"},
-		{"an agent with both roles", control.Caller{Identity: "s", Binding: "streams", Group: "streams", Agent: "s1", Roles: both},
+		{"an agent with both roles", access.Caller{Identity: "s", Binding: "streams", Group: "streams", Agent: "s1", Roles: both},
 			"events/0=-1:29 paid-eu/0=0:0 other/0=-1:29 hidden/0=-1:3 nowhere/0=-1:3"},
 		{"an operator", operator, "events/0=0:0 paid-eu/0=0:0 other/0=0:0 hidden/0=0:0 nowhere/0=-1:3"},
 	} {
@@ -208,7 +210,7 @@ func TestATrimIsOneCommandWithItsAuthor(t *testing.T) {
 // TestATrimWithATableIsLinear: a copy of the table for each partition would make ten times the partitions cost a hundred times as much.
 func TestATrimWithATableIsLinear(t *testing.T) {
 	allocated := func(partitions int32) uint64 {
-		s := newStored(t, func(l *control.Limits) { l.MaxTopicPartitions = 1000 })
+		s := newStored(t, func(l *base.Limits) { l.MaxTopicPartitions = 1000 })
 		id := s.topic(t, "wide", partitions, tableFormat, "raw")
 		var all []deletion
 		for p := range partitions {

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -31,7 +32,7 @@ func (t *Tunnel) describeLogDirs(ctx context.Context, c *call) (kmsg.Response, e
 		}
 		add := func(tp topic.Topic, partitions iter.Seq[int32]) {
 			visited(1)
-			if !t.decide(s, c, control.Call{Topic: tp.Name, Share: tp.Share}).Allowed {
+			if !t.decide(s, c, access.Call{Topic: tp.Name, Share: tp.Share}).Allowed {
 				return
 			}
 			at := kmsg.NewDescribeLogDirsResponseDirTopic()

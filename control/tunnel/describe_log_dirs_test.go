@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 )
 
 // sizes sends DescribeLogDirs and returns each partition as topic/partition=bytes.
@@ -68,7 +68,7 @@ func TestI6DescribeLogDirs(t *testing.T) {
 	w := newSecured(t)
 	for _, tc := range []struct {
 		name string
-		who  control.Caller
+		who  access.Caller
 		want string
 	}{
 		{"a consumer", analytics, "__consumer_offsets/0=0 events/0=0 events/1=0 paid-eu/0=0 paid-eu/1=0"},

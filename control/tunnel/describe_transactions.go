@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -26,7 +27,7 @@ func (t *Tunnel) describeTransactions(ctx context.Context, c *call) (kmsg.Respon
 			switch {
 			case id == "":
 				x.ErrorCode = kafka.InvalidRequest
-			case t.checkACLs(s, c, onTransactional(id)) != nil, t.authorize(s, c, control.Call{Transactional: id}, kafka.TransactionalIDAuthorizationFailed) != nil:
+			case t.checkACLs(s, c, onTransactional(id)) != nil, t.authorize(s, c, access.Call{Transactional: id}, kafka.TransactionalIDAuthorizationFailed) != nil:
 				x.ErrorCode = kafka.TransactionalIDAuthorizationFailed
 			case !known:
 				x.ErrorCode = kafka.TransactionalIDNotFound

@@ -8,7 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/control/internal/grouplog"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/grouplog"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -56,7 +57,7 @@ func (t *Tunnel) fetchGroupRecords(s *control.State, c *call, name string, asked
 	switch {
 	case name != control.OffsetsTopic || !known:
 		at.ErrorCode = kafka.UnknownTopicOrPartition
-	case t.authorize(s, c, control.Call{}, kafka.TopicAuthorizationFailed) != nil:
+	case t.authorize(s, c, access.Call{}, kafka.TopicAuthorizationFailed) != nil:
 		at.ErrorCode = kafka.TopicAuthorizationFailed
 	case from < start || from > end:
 		at.ErrorCode = kafka.OffsetOutOfRange

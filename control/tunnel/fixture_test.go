@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -26,9 +28,9 @@ type memory struct {
 	proposed func(commands int) // when set, called for each proposal
 }
 
-func newMemory(t testing.TB, changes ...func(*control.Limits)) *memory {
-	limits := control.Default()
-	limits.Meta = control.Meta{Cluster: "test", ClusterID: "id", Incarnation: 3}
+func newMemory(t testing.TB, changes ...func(*base.Limits)) *memory {
+	limits := base.DefaultLimits()
+	limits.Meta = base.Meta{Cluster: "test", ClusterID: "id", Incarnation: 3}
 	limits.MaxTopicPartitions = 100
 	for _, change := range changes {
 		change(&limits)
@@ -110,17 +112,17 @@ var errLost = errors.New("leadership lost")
 type fixture struct {
 	*Tunnel
 	m   *memory
-	who control.Caller // the caller
+	who access.Caller // the caller
 }
 
-func newFixture(t testing.TB, limits ...func(*control.Limits)) *fixture {
+func newFixture(t testing.TB, limits ...func(*base.Limits)) *fixture {
 	cfg := Default()
 	cfg.Coordinator.InitialRebalanceDelay = 0
 	if err := cfg.Validate(); err != nil {
 		t.Fatal(err)
 	}
 	m := newMemory(t, limits...)
-	f := &fixture{New(m, cfg, slog.New(slog.NewTextHandler(io.Discard, nil))), m, control.Caller{Open: true, Admin: true, Group: "lab", Roles: []string{control.RoleProduce, control.RoleFetch}}}
+	f := &fixture{New(m, cfg, slog.New(slog.NewTextHandler(io.Discard, nil))), m, access.Caller{Open: true, Admin: true, Group: "lab", Roles: []string{controlpb.RoleProduce, controlpb.RoleFetch}}}
 	if err := f.Elected(context.Background()); err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -179,7 +180,7 @@ func (t *Tunnel) alterTopic(ctx context.Context, c *call, name string, validateO
 	var counts bool
 	t.backend.Peek(func(s *control.State) {
 		tp, counts = s.TopicByName(name)
-		counts = counts && !validateOnly && t.decide(s, c, control.Call{Topic: name, Share: tp.Share}).Allowed
+		counts = counts && !validateOnly && t.decide(s, c, access.Call{Topic: name, Share: tp.Share}).Allowed
 	})
 	if counts {
 		if err := t.awaitTopicChanges(ctx, 1); err != nil {

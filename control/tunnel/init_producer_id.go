@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
@@ -91,7 +92,7 @@ func (t *Tunnel) authorizeProducer(c *call, transactional string) (f *fault) {
 	}
 	t.backend.Peek(func(s *control.State) {
 		if f = t.checkACLs(s, c, about); f == nil {
-			f = t.authorize(s, c, control.Call{Transactional: transactional}, kafka.ClusterAuthorizationFailed)
+			f = t.authorize(s, c, access.Call{Transactional: transactional}, kafka.ClusterAuthorizationFailed)
 		}
 	})
 	if f != nil && transactional != "" {

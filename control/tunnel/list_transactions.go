@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
@@ -37,7 +38,7 @@ func (t *Tunnel) listTransactions(ctx context.Context, c *call) (_ kmsg.Response
 		for x := range s.Transactions() {
 			old := req.DurationFilterMillis < 0 || (x.State == control.TransactionOngoing && s.Time()-x.Began > req.DurationFilterMillis)
 			if old && (len(states) == 0 || states[string(x.State)]) && (len(producers) == 0 || producers[x.Producer]) &&
-				c.aclsShow(s, onTransactional(x.ID)) && t.decide(s, c, control.Call{Transactional: x.ID}).Allowed {
+				c.aclsShow(s, onTransactional(x.ID)) && t.decide(s, c, access.Call{Transactional: x.ID}).Allowed {
 				all = append(all, listedTransaction{TransactionalID: x.ID, ProducerID: x.Producer, TransactionState: string(x.State)})
 			}
 			visited(1)

@@ -2,6 +2,7 @@ package tunnel
 
 import (
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -24,7 +25,7 @@ const (
 // operation is a bit and the call that must be allowed for it.
 type operation struct {
 	bit  int32
-	call control.Call
+	call access.Call
 }
 
 func (t *Tunnel) operations(s *control.State, c *call, of []operation) (bits int32) {
@@ -36,7 +37,7 @@ func (t *Tunnel) operations(s *control.State, c *call, of []operation) (bits int
 	return bits
 }
 
-func tunnelled(key int16) control.Call { return control.Call{Kind: control.CallTunnel, Key: key} }
+func tunnelled(key int16) access.Call { return access.Call{Kind: access.CallTunnel, Key: key} }
 
 // topicOperations returns the operations that the caller may do with a topic. For a
 // topic that does not exist for the caller, they are those of a topic that it would
@@ -48,12 +49,12 @@ func (t *Tunnel) topicOperations(s *control.State, c *call, name string) int32 {
 		tp = topic.Topic{Name: name, Share: share}
 	}
 	all := []operation{
-		{mayRead, control.Call{Kind: control.CallPlan}},
-		{mayWrite, control.Call{Kind: control.CallCommit}},
-		{mayCreate, control.Call{Kind: control.CallCreateTopic}},
+		{mayRead, access.Call{Kind: access.CallPlan}},
+		{mayWrite, access.Call{Kind: access.CallCommit}},
+		{mayCreate, access.Call{Kind: access.CallCreateTopic}},
 		{mayDelete, tunnelled(kafka.KeyDeleteTopics)},
 		{mayAlter, tunnelled(kafka.KeyCreatePartitions)},
-		{mayDescribe, control.Call{Kind: control.CallTopics}},
+		{mayDescribe, access.Call{Kind: access.CallTopics}},
 		{mayDescribeConfigs, tunnelled(kafka.KeyDescribeConfigs)},
 		{mayAlterConfigs, tunnelled(kafka.KeyIncrementalAlterConfigs)},
 	}

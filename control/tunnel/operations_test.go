@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 )
 
 // operationsOf requests the authorized operations of the cluster, a consumer group and
@@ -50,7 +50,7 @@ func TestOperationsWithAccessControl(t *testing.T) {
 	const see = mayDescribe | mayDescribeConfigs
 	for _, tc := range []struct {
 		name           string
-		who            control.Caller
+		who            access.Caller
 		cluster, group int32
 		events, hidden int32
 		all            string

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
@@ -15,14 +16,14 @@ import (
 func TestAnAccountManagesOnlyItsOwn(t *testing.T) {
 	w := newSecured(t)
 	w.m.must(t, &controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: control.Rules}}})
-	w.bind("admins", "shop", []string{control.RoleFetch}, true)
+	w.bind("admins", "shop", []string{controlpb.RoleFetch}, true)
 	w.SetQuorum(func() ([]QuorumNode, error) {
 		return []QuorumNode{{Voter: true, End: 8}, {Voter: true, Leader: true, End: 9}, {End: -1}}, nil
 	})
-	admin := control.Caller{Identity: "x", Binding: "admins", Group: "shop", Agent: "x1", Roles: []string{control.RoleFetch}, Admin: true}
+	admin := access.Caller{Identity: "x", Binding: "admins", Group: "shop", Agent: "x1", Roles: []string{controlpb.RoleFetch}, Admin: true}
 	const group, metrics, broker = kmsg.ConfigResourceTypeGroupConfig, kmsg.ConfigResourceTypeClientMetrics, kmsg.ConfigResourceTypeBroker
 	for _, c := range []struct {
-		who                 control.Caller
+		who                 access.Caller
 		kind                kmsg.ConfigResourceType
 		name, config, value string
 		want                int16
@@ -73,7 +74,7 @@ func TestAnAccountManagesOnlyItsOwn(t *testing.T) {
 		}
 	}
 	for _, c := range []struct {
-		who control.Caller
+		who access.Caller
 		end int64
 	}{{analytics, -1}, {operator, 9}} {
 		w.who = c.who

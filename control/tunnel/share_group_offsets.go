@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/controlplane/paced"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -54,7 +55,7 @@ func (t *Tunnel) allQueues(s *control.State, c *call, group string, visited func
 			tp, _ := s.TopicByID(at.Topic)
 			current = at.Topic
 			shown = !s.HidesOffsets(c.who, group, tp.Share)
-			if shown = shown && c.aclsShow(s, acl.OnTopic(tp.Name)) && t.mayDescribe(s, c, tp) && t.decide(s, c, control.Call{Topic: tp.Name, Share: tp.Share}).Allowed; shown {
+			if shown = shown && c.aclsShow(s, acl.OnTopic(tp.Name)) && t.mayDescribe(s, c, tp) && t.decide(s, c, access.Call{Topic: tp.Name, Share: tp.Share}).Allowed; shown {
 				all = append(all, queuesOfTopic{Topic: tp.Name, TopicID: tp.ID})
 			}
 		}

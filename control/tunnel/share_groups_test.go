@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
@@ -67,7 +68,7 @@ func TestI6ShareGroupsNeedGrants(t *testing.T) {
 		t.Errorf("described %v, want only events", got)
 	}
 	for _, x := range []struct {
-		who   control.Caller
+		who   access.Caller
 		group string
 	}{{analytics, "prod-q"}, {production, "prod-q"}, {production, "analytics-q"}, {stranger, "analytics-q"}} {
 		w.who = x.who

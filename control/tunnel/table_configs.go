@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
@@ -43,7 +44,7 @@ func takeTableConfigs(overrides map[string]string) map[string]string {
 
 // tableChange returns what configs do to the table of a topic, which need not exist yet. It is nil if they change nothing. A table costs the
 // share's owner money and one of a limited number, so a grant for the topic isn't enough.
-func tableChange(s *control.State, who control.Caller, tp topic.Topic, configs map[string]string) (*controlpb.ChangeTableRequest, *fault) {
+func tableChange(s *control.State, who access.Caller, tp topic.Topic, configs map[string]string) (*controlpb.ChangeTableRequest, *fault) {
 	change, f := parseTableChange(s, tp, configs)
 	if change != nil && !who.Open && !s.Rights(who).Decides(tp.Share) {
 		return nil, &fault{kafka.PolicyViolation, "changing a table needs admin, or own for the share of the topic: ask its owner to run isthmus table"}

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -83,7 +84,7 @@ func TestAGrantDoesNotAllowATable(t *testing.T) {
 	f := newFixture(t)
 	f.m.must(t, &controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: control.Rules}}})
 	f.m.Peek(func(s *control.State) {
-		partner, orders := control.Caller{Group: "lab", Identity: "agent", Binding: "lab"}, topic.Topic{Name: "orders", Share: topic.DefaultShare}
+		partner, orders := access.Caller{Group: "lab", Identity: "agent", Binding: "lab"}, topic.Topic{Name: "orders", Share: topic.DefaultShare}
 		if change, refused := tableChange(s, partner, orders, map[string]string{tableFormat: "raw"}); change != nil || refused.code != kafka.PolicyViolation {
 			t.Errorf("%v, %v", change, refused)
 		}

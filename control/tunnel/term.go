@@ -10,7 +10,7 @@ import (
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/awake"
 	"github.com/isthmusdata/isthmus/control/coordinator"
-	"github.com/isthmusdata/isthmus/control/internal/grouplog"
+	"github.com/isthmusdata/isthmus/control/grouplog"
 	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
 	"github.com/isthmusdata/isthmus/internal/fair"
 	"github.com/isthmusdata/isthmus/internal/sched"

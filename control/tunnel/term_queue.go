@@ -7,7 +7,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/grouplog"
+	"github.com/isthmusdata/isthmus/control/grouplog"
 )
 
 // jobResult is the result of a job.

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -33,7 +34,7 @@ func (m closing) View(ctx context.Context, read func(*control.State)) error {
 		return err
 	}
 	_, err := m.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{
-		Change: &controlpb.WallChange_PutBinding{PutBinding: &controlpb.Binding{Name: "a", Admin: true, Match: &controlpb.Match{Method: control.MethodMTLS, Uri: "spiffe://test/a"}}},
+		Change: &controlpb.WallChange_PutBinding{PutBinding: &controlpb.Binding{Name: "a", Admin: true, Match: &controlpb.Match{Method: access.MethodMTLS, Uri: "spiffe://test/a"}}},
 	}}}})
 	return err
 }

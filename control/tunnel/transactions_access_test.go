@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -50,8 +51,8 @@ func TestI6TransactionalIDsBelongToTheirGroup(t *testing.T) {
 	describe.TransactionalIDs = []string{id, "prod-unknown"}
 	markers := kmsg.NewPtrWriteTxnMarkersRequest()
 	markers.Markers = []kmsg.WriteTxnMarkersRequestMarker{{ProducerID: p.ID, ProducerEpoch: p.Epoch, Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: "events", Partitions: []int32{0}}}}}
-	rival := control.Caller{Identity: "r", Binding: "rival", Group: "rival", Agent: "r1", Roles: []string{control.RoleProduce}}
-	w.bind("rival", "rival", []string{control.RoleProduce}, false)
+	rival := access.Caller{Identity: "r", Binding: "rival", Group: "rival", Agent: "r1", Roles: []string{controlpb.RoleProduce}}
+	w.bind("rival", "rival", []string{controlpb.RoleProduce}, false)
 	w.grant(&controlpb.Grant{Name: "r1", Group: "rival", Share: "default", Access: "produce"})
 	for _, row := range []struct {
 		what string
@@ -61,7 +62,7 @@ func TestI6TransactionalIDsBelongToTheirGroup(t *testing.T) {
 		{"begin", begin, "53"}, {"add partitions", add, "53"}, {"add offsets", group, "53"}, {"commit offsets", w.holding(p, id, "rival-g", "events"), "53"},
 		{"end", end, "53"}, {"describe", describe, "53 53"}, {"list", kmsg.NewPtrListTransactionsRequest(), "0"}, {"abort as an operator", markers, "31"},
 	} {
-		for name, who := range map[string]control.Caller{"rival": rival, "analytics": analytics, "stranger": stranger} {
+		for name, who := range map[string]access.Caller{"rival": rival, "analytics": analytics, "stranger": stranger} {
 			if got := codesOf(w.as(who).get(row.req)); got != row.want {
 				t.Errorf("%s, %s: %s, want %s", row.what, name, got, row.want)
 			}
@@ -113,11 +114,11 @@ func TestI6OffsetsInTransactionsNeedAGrant(t *testing.T) {
 		}
 	}
 	look("without a grant", map[string]string{"analytics-g": "30: 30 30 30 30 30", "prod-g": "0: 29 29 29 29 3"})
-	w.grant(&controlpb.Grant{Name: "o1", Group: "prod", Share: "default", Access: control.AccessOffsets, ConsumerGroup: "analytics-g", Topic: "events"})
+	w.grant(&controlpb.Grant{Name: "o1", Group: "prod", Share: "default", Access: controlpb.AccessOffsets, ConsumerGroup: "analytics-g", Topic: "events"})
 	look("for one group and topic", map[string]string{"analytics-g": "0: 0 29 29 29 3", "analytics-h": "30: 30 30 30 30 30", "prod-g": "0: 29 29 29 29 3"})
-	w.grant(&controlpb.Grant{Name: "o1", Group: "prod", Share: "default", Access: control.AccessOffsets, ConsumerGroup: "analytics-*"})
+	w.grant(&controlpb.Grant{Name: "o1", Group: "prod", Share: "default", Access: controlpb.AccessOffsets, ConsumerGroup: "analytics-*"})
 	look("for all groups of a prefix", map[string]string{"analytics-g": "0: 0 0 0 29 3", "analytics-h": "0: 0 0 0 29 3", "other-g": "30: 30 30 30 30 30"})
-	w.grant(&controlpb.Grant{Name: "f1", Group: "prod", Share: "secret", Access: control.RoleFetch})
+	w.grant(&controlpb.Grant{Name: "f1", Group: "prod", Share: "secret", Access: controlpb.RoleFetch})
 	look("to fetch", map[string]string{"prod-g": "0: 29 29 29 0 3", "analytics-g": "0: 0 0 0 29 3"})
 
 	// The offsets are the consumers', who see them when the transaction is committed.
@@ -139,10 +140,10 @@ func TestI6OffsetsInTransactionsNeedAGrant(t *testing.T) {
 // TestI6TransactionsRevealNoHiddenTopics: a topic that the caller may not describe doesn't exist for it.
 func TestI6TransactionsRevealNoHiddenTopics(t *testing.T) {
 	w := newSecuredTransactions(t)
-	w.bind("rival", "rival", []string{control.RoleProduce}, false)
-	w.grant(&controlpb.Grant{Name: "r1", Group: "rival", Share: "default", Access: control.RoleProduce, Topic: "events"})
-	w.grant(&controlpb.Grant{Name: "r2", Group: "rival", Share: "default", Access: control.RoleFetch, Topic: "paid-eu"})
-	w.as(control.Caller{Identity: "r", Binding: "rival", Group: "rival", Agent: "r1", Roles: []string{control.RoleProduce}})
+	w.bind("rival", "rival", []string{controlpb.RoleProduce}, false)
+	w.grant(&controlpb.Grant{Name: "r1", Group: "rival", Share: "default", Access: controlpb.RoleProduce, Topic: "events"})
+	w.grant(&controlpb.Grant{Name: "r2", Group: "rival", Share: "default", Access: controlpb.RoleFetch, Topic: "paid-eu"})
+	w.as(access.Caller{Identity: "r", Binding: "rival", Group: "rival", Agent: "r1", Roles: []string{controlpb.RoleProduce}})
 	p := w.begin("rival-t")
 	add := kmsg.NewPtrAddPartitionsToTxnRequest()
 	add.TransactionalID, add.ProducerID, add.ProducerEpoch = "rival-t", p.ID, p.Epoch

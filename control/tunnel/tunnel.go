@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/awake"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/controlplane/paced"
@@ -60,8 +61,8 @@ type Tunnel struct {
 	matching *fair.Gate         // see findMatches
 	large    *fair.Gate         // see awaitRoom
 
-	onDenied    func(who control.Caller, key int16, what control.Call, reason string)
-	onACLDenial func(who control.Caller, mode acl.Mode, d acl.Denial)
+	onDenied    func(who access.Caller, key int16, what access.Call, reason string)
+	onACLDenial func(who access.Caller, mode acl.Mode, d acl.Denial)
 	ruleChanges changeRates
 
 	topicChanges changeRates // see awaitTopicChanges
@@ -96,7 +97,7 @@ func New(b Backend, cfg Config, log *slog.Logger) *Tunnel {
 
 // OnDenied sets a function that is called for every denial, while the state is locked.
 // Set it before the first call.
-func (t *Tunnel) OnDenied(f func(who control.Caller, key int16, what control.Call, reason string)) {
+func (t *Tunnel) OnDenied(f func(who access.Caller, key int16, what access.Call, reason string)) {
 	t.onDenied = f
 }
 
@@ -104,13 +105,13 @@ func (t *Tunnel) OnDenied(f func(who control.Caller, key int16, what control.Cal
 type call struct {
 	req  kmsg.Request
 	from *controlpb.CallRequest
-	who  control.Caller
+	who  access.Caller
 	// forAgent means that the agent cleans up after a client, so ACLs don't apply.
 	forAgent bool
 
 	brokers map[int32]control.Broker // see broker
 
-	rules  *control.ClientRules // see aclClient
+	rules  *access.ClientRules // see aclClient
 	client acl.Client
 	added  control.OwnerBudget // topics and partitions that the request adds
 
@@ -128,7 +129,7 @@ func (c *call) broker(s *control.State, id int32) (control.Broker, bool) {
 
 // Call answers a request of who. It checks access for each part and never caches
 // a decision.
-func (t *Tunnel) Call(ctx context.Context, who control.Caller, r *controlpb.CallRequest) (*controlpb.CallResponse, error) {
+func (t *Tunnel) Call(ctx context.Context, who access.Caller, r *controlpb.CallRequest) (*controlpb.CallResponse, error) {
 	began := time.Now()
 	ctx = fair.With(ctx, cmp.Or(who.Group, fair.Group(ctx)))
 	leave, err := t.awaitRoom(ctx, len(r.GetBody()))

@@ -8,9 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/coordinator"
-	"github.com/isthmusdata/isthmus/control/internal/grouplog"
+	"github.com/isthmusdata/isthmus/control/grouplog"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 )
@@ -60,7 +61,7 @@ func (t *Tunnel) txnOffsetCommit(ctx context.Context, c *call) (kmsg.Response, e
 				if codes[i][j] = t.checkCommitted(tp, known, o); codes[i][j] != 0 {
 					continue
 				}
-				if t.authorize(s, c, control.Call{Group: req.Group, Topic: tp.Name, Share: tp.Share}, kafka.TopicAuthorizationFailed) != nil {
+				if t.authorize(s, c, access.Call{Group: req.Group, Topic: tp.Name, Share: tp.Share}, kafka.TopicAuthorizationFailed) != nil {
 					codes[i][j] = kafka.TopicAuthorizationFailed
 					continue
 				}

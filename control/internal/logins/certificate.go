@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/controlplane/subject"
 )
@@ -62,7 +62,7 @@ func compile(r *controlpb.CertificateRule) (*rule, error) {
 }
 
 // compiled returns a rule of the state, ready for use.
-func (c *Checker) compiled(x *control.LoginSource) (r *rule, err error) {
+func (c *Checker) compiled(x *access.LoginSource) (r *rule, err error) {
 	r, ok := c.rules.Get(x)
 	if !ok {
 		if r, err = compile(x.Rule); err == nil {
@@ -77,7 +77,7 @@ const maxAuthorityNames = 16 << 10
 
 // AuthorityNames returns the distinguished names of the authorities that rules accept, in DER. Clients choose their certificate by them.
 // A partial list would lock some out, so there are none if they don't fit or a rule can't be read.
-func (c *Checker) AuthorityNames(sources []*control.LoginSource) (names [][]byte) {
+func (c *Checker) AuthorityNames(sources []*access.LoginSource) (names [][]byte) {
 	size, seen := 0, map[string]bool{}
 	for _, x := range sources {
 		if x.Rule == nil {
@@ -142,7 +142,7 @@ func (r *rule) nameOf(of *controlpb.CertificateRule, text string) (string, bool)
 	if match == nil {
 		return "", false
 	}
-	return control.InCase(of.GetLetterCase(), string(r.pattern.ExpandString(nil, r.user, text, match))), true
+	return access.InCase(of.GetLetterCase(), string(r.pattern.ExpandString(nil, r.user, text, match))), true
 }
 
 // certificate takes the first rule of the group whose pattern matches and whose authorities have signed.

@@ -10,7 +10,8 @@ import (
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
 )
@@ -18,11 +19,11 @@ import (
 // State is the part of control.State that logins read.
 // A package that mentions control.State itself compiles all of its B-trees again.
 type State interface {
-	Limits() control.Limits
+	Limits() base.Limits
 	UserIn(group, name string) *controlpb.User
-	LoginSources(group string) []*control.LoginSource
+	LoginSources(group string) []*access.LoginSource
 	LoginVersion(group string) uint64
-	CheckLoginName(group string, x *control.LoginSource, name string) error
+	CheckLoginName(group string, x *access.LoginSource, name string) error
 }
 
 // Deps are the dependencies of a Checker.
@@ -38,7 +39,7 @@ type Deps struct {
 
 // Outcome is the end of a login.
 type Outcome struct {
-	Agent     control.Caller
+	Agent     access.Caller
 	Mechanism string
 	User      string // empty unless the user exists: people type passwords into the wrong field
 	Result    string
@@ -57,7 +58,7 @@ type Checker struct {
 	keys    keys
 	guards  guards
 	issuers *identity.BearerKeys
-	rules   *lru.Cache[*control.LoginSource, *rule]
+	rules   *lru.Cache[*access.LoginSource, *rule]
 }
 
 // New returns a Checker.
@@ -66,7 +67,7 @@ func New(d Deps) (*Checker, error) {
 	if err != nil {
 		return nil, fmt.Errorf("derive the keys of client logins: %w", err)
 	}
-	return &Checker{deps: d, keys: k, issuers: identity.NewBearerKeys(d.Transport), rules: newCache[*control.LoginSource, *rule](4096)}, nil
+	return &Checker{deps: d, keys: k, issuers: identity.NewBearerKeys(d.Transport), rules: newCache[*access.LoginSource, *rule](4096)}, nil
 }
 
 func newCache[K comparable, V any](size int) *lru.Cache[K, V] {
@@ -94,7 +95,7 @@ type later struct{ error }
 type secret struct{ error }
 
 // Check answers one step of a login at an agent.
-func (c *Checker) Check(ctx context.Context, agent control.Caller, step *controlpb.LoginStep) *controlpb.LoginAnswer {
+func (c *Checker) Check(ctx context.Context, agent access.Caller, step *controlpb.LoginStep) *controlpb.LoginAnswer {
 	a := &attempt{
 		Origin: Origin{agent.Group, agent.Agent, step.GetConnection()}, now: c.deps.Now(), guard: c.guards.of(agent.Group),
 		address: identity.SourceOf(step.GetAddress()),
@@ -156,7 +157,7 @@ func refusal(err error) *controlpb.LoginRefusal {
 }
 
 // sources returns the rules and issuers of a group.
-func (c *Checker) sources(group string) (all []*control.LoginSource, cluster string) {
+func (c *Checker) sources(group string) (all []*access.LoginSource, cluster string) {
 	c.deps.Peek(func(st State) { all, cluster = st.LoginSources(group), st.Limits().Meta.Cluster })
 	return all, cluster
 }

@@ -5,7 +5,7 @@ import (
 	"crypto/x509"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -16,7 +16,7 @@ import (
 const maxEvidence = 1024
 
 // admits reports whether a rule or issuer would give a user's name to a client with this evidence.
-func (c *Checker) admits(x *control.LoginSource, user string, evidence []byte) bool {
+func (c *Checker) admits(x *access.LoginSource, user string, evidence []byte) bool {
 	if x.Issuer != nil {
 		return issuerAdmits(x, evidence)
 	}
@@ -47,12 +47,12 @@ func digest(b []byte) string {
 }
 
 // trustOf sums up whose tokens an issuer takes, and how it names their users.
-func trustOf(x *control.LoginSource) string {
+func trustOf(x *access.LoginSource) string {
 	return digest(fields(x.Issuer.GetUrl(), x.Issuer.GetKeysUrl(), x.Issuer.GetAudience(), nameClaim(x.Issuer), x.Prefix))
 }
 
 // tokenEvidence lists the claim with the name, and for each condition the value that has met it.
-func tokenEvidence(x *control.LoginSource, claims map[string]any, name string) []byte {
+func tokenEvidence(x *access.LoginSource, claims map[string]any, name string) []byte {
 	evidence := fields(trustOf(x), nameClaim(x.Issuer), name)
 	for _, condition := range x.Issuer.GetConditions() {
 		value, _ := meeting(condition, claim(claims, condition.GetClaim()))
@@ -61,7 +61,7 @@ func tokenEvidence(x *control.LoginSource, claims map[string]any, name string) [
 	return evidence
 }
 
-func issuerAdmits(x *control.LoginSource, evidence []byte) bool {
+func issuerAdmits(x *access.LoginSource, evidence []byte) bool {
 	all, ok := splitFields(evidence)
 	if !ok || len(all)%2 == 0 || all[0] != trustOf(x) {
 		return false

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 )
@@ -25,8 +27,8 @@ type world struct {
 }
 
 func newWorld(t testing.TB) *world {
-	limits := control.Default()
-	limits.Meta = control.Meta{Cluster: "acme", ClusterID: "id", Incarnation: 1}
+	limits := base.DefaultLimits()
+	limits.Meta = base.Meta{Cluster: "acme", ClusterID: "id", Incarnation: 1}
 	w := &world{t: t, state: control.NewState(limits), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
 	w.Checker = w.node("authority")
 	return w
@@ -92,7 +94,7 @@ func (w *world) at(group string) connection {
 
 func (c connection) send(step *controlpb.LoginStep) *controlpb.LoginAnswer {
 	step.Connection, step.Address = c.Connection, c.address
-	return c.Check(c.t.Context(), control.Caller{Group: c.Group, Agent: c.Agent}, step)
+	return c.Check(c.t.Context(), access.Caller{Group: c.Group, Agent: c.Agent}, step)
 }
 
 // begin makes the first step of SCRAM, and returns its answer and the second step.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 )
@@ -72,7 +72,7 @@ func (c *Checker) standing(t *ticket, group string, now time.Time) (version uint
 	if t.ends != 0 && now.After(time.UnixMilli(t.ends).Add(grace)) {
 		return 0, fmt.Errorf("the token or certificate of user %q has expired", t.user)
 	}
-	var x *control.LoginSource
+	var x *access.LoginSource
 	c.deps.Peek(func(st State) {
 		version = st.LoginVersion(group)
 		x, err = t.sourceIn(st, group)
@@ -88,7 +88,7 @@ func (c *Checker) standing(t *ticket, group string, now time.Time) (version uint
 }
 
 // sourceIn checks a ticket's password, or returns its rule or issuer.
-func (t ticket) sourceIn(st State, group string) (*control.LoginSource, error) {
+func (t ticket) sourceIn(st State, group string) (*access.LoginSource, error) {
 	if m, password := scram.Named(t.by); password {
 		u := st.UserIn(group, t.user)
 		if u == nil {
@@ -100,7 +100,7 @@ func (t ticket) sourceIn(st State, group string) (*control.LoginSource, error) {
 		return nil, nil
 	}
 	all := st.LoginSources(group)
-	at := slices.IndexFunc(all, func(x *control.LoginSource) bool { return x.Key == t.by })
+	at := slices.IndexFunc(all, func(x *access.LoginSource) bool { return x.Key == t.by })
 	if at < 0 {
 		return nil, fmt.Errorf("%s, which admitted user %q, was deleted, or has left group %s", t.by, t.user, group)
 	}
@@ -123,7 +123,7 @@ func (c *Checker) issue(a *attempt, t ticket) (*controlpb.LoginAnswer, error) {
 }
 
 // admit issues the ticket of a login by a rule or an issuer.
-func (c *Checker) admit(a *attempt, x *control.LoginSource, user string, ends time.Time, evidence []byte) (*controlpb.LoginAnswer, error) {
+func (c *Checker) admit(a *attempt, x *access.LoginSource, user string, ends time.Time, evidence []byte) (*controlpb.LoginAnswer, error) {
 	if len(evidence) > maxEvidence {
 		evidence = nil
 	}

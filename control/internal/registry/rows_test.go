@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/control/internal/base"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/topic"

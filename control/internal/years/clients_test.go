@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/table"
@@ -81,7 +80,7 @@ func (w *world) restartClients() {
 	w.beginCheckpoint()
 	w.scratch, w.grant = w.createTopic(w.name("scratch-"), 1, nil)[0], w.name("grant-")
 	w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{
-		Name: w.grant, Group: "analytics", Share: share, Access: control.RoleFetch, Topic: "orders", Until: w.time() + time.Hour.Milliseconds(),
+		Name: w.grant, Group: "analytics", Share: share, Access: controlpb.RoleFetch, Topic: "orders", Until: w.time() + time.Hour.Milliseconds(),
 	}}})
 	if w.extras { // trim --to beginning erases what compaction has removed
 		users := w.others[1]

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/compact"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/archive"
@@ -32,7 +34,7 @@ type world struct {
 	random *rand.Rand
 	serial uint64 // makes names and nonces unique
 
-	limits  control.Limits
+	limits  base.Limits
 	state   *control.State
 	planner *control.Compactions
 	archive *archive.Archive
@@ -56,8 +58,8 @@ type agent struct {
 
 func newWorld(t *testing.T, s scenario) *world {
 	t.Helper()
-	l := control.Default()
-	l.Meta, l.DeletionDelay = control.Meta{Cluster: cluster, ClusterID: "years", Incarnation: 1}, s.deletionDelay
+	l := base.DefaultLimits()
+	l.Meta, l.DeletionDelay = base.Meta{Cluster: cluster, ClusterID: "years", Incarnation: 1}, s.deletionDelay
 	for _, limit := range []*int{&l.MaxSegments, &l.MaxDeadObjects, &l.MaxIndexEntries, &l.MaxAuditEvents} {
 		*limit /= *objectScale
 	}
@@ -66,9 +68,9 @@ func newWorld(t *testing.T, s scenario) *world {
 	}
 	w := &world{
 		scenario: s, t: t, limits: l, journal: newJournalKeeper(), records: map[segment.Object]uint32{}, random: rand.New(rand.NewPCG(1, 1)),
-		producers: []*agent{{group: "prod", role: control.RoleProduce}, {group: "prod", role: control.RoleProduce}},
-		consumers: []*agent{{group: "analytics", role: control.RoleFetch}, {group: "analytics", role: control.RoleFetch}},
-		worker:    &agent{group: "maintenance", role: control.RoleJobs},
+		producers: []*agent{{group: "prod", role: controlpb.RoleProduce}, {group: "prod", role: controlpb.RoleProduce}},
+		consumers: []*agent{{group: "analytics", role: controlpb.RoleFetch}, {group: "analytics", role: controlpb.RoleFetch}},
+		worker:    &agent{group: "maintenance", role: controlpb.RoleJobs},
 	}
 	w.elect()
 	w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{Name: share, Bucket: "s3://years"}}})
@@ -151,7 +153,7 @@ func (w *world) change(c *controlpb.WallChange) {
 }
 
 func (w *world) bind(b *controlpb.Binding) {
-	b.Match = &controlpb.Match{Method: control.MethodSigV4, Arn: "arn:aws:iam::111111111111:role/" + b.GetName()}
+	b.Match = &controlpb.Match{Method: access.MethodSigV4, Arn: "arn:aws:iam::111111111111:role/" + b.GetName()}
 	w.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: b}})
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
@@ -51,7 +52,7 @@ func (c *cluster) apply(command *controlpb.Command) answer {
 }
 
 // applyIf applies a command if the caller may make all the calls.
-func (c *cluster) applyIf(who control.Caller, command *controlpb.Command, calls ...control.Call) answer {
+func (c *cluster) applyIf(who access.Caller, command *controlpb.Command, calls ...access.Call) answer {
 	for _, call := range calls {
 		if d := c.Allow(who, call); !d.Allowed {
 			return answerOf(d.Code, d.Reason)
@@ -66,11 +67,11 @@ func (c *cluster) tick() {
 
 // Callers.
 
-func operator(x *account) control.Caller { return control.Caller{Identity: x.operator, Admin: true} }
+func operator(x *account) access.Caller { return access.Caller{Identity: x.operator, Admin: true} }
 
 // person logs in with all bindings of an identity.
-func (c *cluster) person(arn string) control.Caller {
-	who := control.Caller{Identity: arn}
+func (c *cluster) person(arn string) access.Caller {
+	who := access.Caller{Identity: arn}
 	for b := range c.Bindings() {
 		if b.GetMatch().GetArn() == arn {
 			who.Binding, who.MoreBindings = b.GetName(), append(who.MoreBindings, b.GetName())
@@ -80,17 +81,17 @@ func (c *cluster) person(arn string) control.Caller {
 }
 
 // agent logs in as an agent of a group, if a binding lets the account do that.
-func (c *cluster) agent(x *account, group string) (control.Caller, bool) {
+func (c *cluster) agent(x *account, group string) (access.Caller, bool) {
 	for b := range c.Bindings() {
 		if arn := b.GetMatch().GetArn(); b.GetGroup() == group && strings.Contains(arn, x.id) {
-			return control.Caller{Identity: arn, Binding: b.GetName(), Group: group, Roles: b.GetRoles()}, true
+			return access.Caller{Identity: arn, Binding: b.GetName(), Group: group, Roles: b.GetRoles()}, true
 		}
 	}
-	return control.Caller{}, false
+	return access.Caller{}, false
 }
 
-func (c *cluster) viewer(who control.Caller) *control.Viewer {
-	return &control.Viewer{Rights: c.Rights(who), Caller: who, Agents: who.Group, Now: *c.now}
+func (c *cluster) viewer(who access.Caller) *access.Viewer {
+	return &access.Viewer{Rights: c.Rights(who), Caller: who, Agents: who.Group, Now: *c.now}
 }
 
 // Which names are in use.
@@ -133,12 +134,12 @@ func (c *cluster) hasID(id string) bool {
 
 // Shares, groups, grants and bindings.
 
-func (c *cluster) change(who control.Caller, change *controlpb.WallChange) answer {
+func (c *cluster) change(who access.Caller, change *controlpb.WallChange) answer {
 	command := &controlpb.ChangeWallsCommand{Change: change, Identity: who.Name(), GossipKey: []byte("key")}
 	if r := c.Rights(who); !r.Admin {
 		command.Own, command.Member = r.Own, c.MemberFor(r) // Apply asks CheckOwner
 	}
-	return c.applyIf(who, &controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: command}}, control.Call{Kind: control.CallDecide})
+	return c.applyIf(who, &controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: command}}, access.Call{Kind: access.CallDecide})
 }
 
 func putGrant(g *controlpb.Grant) *controlpb.WallChange {
@@ -154,7 +155,7 @@ func putShare(name string, roles ...*controlpb.ShareRole) *controlpb.WallChange 
 }
 
 func match(arn string) *controlpb.Match {
-	return &controlpb.Match{Method: control.MethodSigV4, Arn: arn}
+	return &controlpb.Match{Method: access.MethodSigV4, Arn: arn}
 }
 
 func putBinding(b *controlpb.Binding, arn string) *controlpb.WallChange {
@@ -193,14 +194,14 @@ func smallGroup(name string) *controlpb.AgentGroup {
 
 // createGroup creates a group with agents and a member. It may read, write and create topics in the account's share.
 func (c *cluster) createGroup(x *account, g *controlpb.AgentGroup, idPrefix, member string) answer {
-	op, name, roles := operator(x), g.GetName(), []string{control.RoleProduce, control.RoleFetch}
+	op, name, roles := operator(x), g.GetName(), []string{controlpb.RoleProduce, controlpb.RoleFetch}
 	answers := []answer{
 		c.change(op, &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: g}}),
 		c.change(op, putBinding(&controlpb.Binding{Name: name + "-agents", Group: name, Roles: roles, IdPrefixes: []string{idPrefix}}, x.arn("role/"+name))),
 		c.change(op, putBinding(&controlpb.Binding{Name: name + "-people", Member: []string{name}}, member)),
 	}
 	for _, role := range roles {
-		grant := &controlpb.Grant{Name: name + "-" + role, Group: name, Share: x.share, Access: role, Create: role == control.RoleProduce}
+		grant := &controlpb.Grant{Name: name + "-" + role, Group: name, Share: x.share, Access: role, Create: role == controlpb.RoleProduce}
 		answers = append(answers, c.change(op, putGrant(grant)))
 	}
 	return all(answers...)
@@ -219,13 +220,13 @@ func (c *cluster) createTableLogin(x *account, group string) answer {
 	return c.apply(&controlpb.Command{Op: &controlpb.Command_TableLogin{TableLogin: &controlpb.TableLoginCommand{Change: login, Identity: x.operator}}})
 }
 
-func (c *cluster) tableLogins(r control.Rights) []*controlpb.TableLogin {
+func (c *cluster) tableLogins(r access.Rights) []*controlpb.TableLogin {
 	return slices.DeleteFunc(c.TableLogins(""), func(l *controlpb.TableLogin) bool { return !r.SeesGroup(table.GroupOfLogin(l.GetId())) })
 }
 
 // Requests, reviews and offers.
 
-func (c *cluster) changeSharing(who control.Caller, change *controlpb.ChangeSharingRequest, serial int) answer {
+func (c *cluster) changeSharing(who access.Caller, change *controlpb.ChangeSharingRequest, serial int) answer {
 	if d := c.AllowSharing(c.viewer(who), change); !d.Allowed {
 		return answerOf(d.Code, d.Reason)
 	}
@@ -233,7 +234,7 @@ func (c *cluster) changeSharing(who control.Caller, change *controlpb.ChangeShar
 	return c.apply(&controlpb.Command{Op: &controlpb.Command_Sharing{Sharing: command}})
 }
 
-func (c *cluster) accept(who control.Caller, name string) answer {
+func (c *cluster) accept(who access.Caller, name string) answer {
 	for _, g := range c.grants() {
 		if g.GetName() == name {
 			return c.changeSharing(who, &controlpb.ChangeSharingRequest{Change: &controlpb.ChangeSharingRequest_Accept{Accept: g}}, 0)
@@ -244,7 +245,7 @@ func (c *cluster) accept(who control.Caller, name string) answer {
 
 // Invitations.
 
-func (c *cluster) changeInvitations(r control.Rights, command *controlpb.InvitationsCommand, share string, g *controlpb.Grant, role *controlpb.ShareRole) answer {
+func (c *cluster) changeInvitations(r access.Rights, command *controlpb.InvitationsCommand, share string, g *controlpb.Grant, role *controlpb.ShareRole) answer {
 	if !r.Decides(share) {
 		return noRight
 	}
@@ -258,8 +259,8 @@ func (c *cluster) changeInvitations(r control.Rights, command *controlpb.Invitat
 // secret is what the receiver of an invitation has.
 type secret [sha256.Size]byte
 
-func (c *cluster) invite(who control.Caller, g *controlpb.Grant, invited *account, s secret) answer {
-	request := &controlpb.InviteAccountRequest{Grant: g, Account: &controlpb.CloudAccount{Cloud: control.CloudAWS, Id: invited.id, Name: "as " + who.Identity + " says"}, Hash: s[:]}
+func (c *cluster) invite(who access.Caller, g *controlpb.Grant, invited *account, s secret) answer {
+	request := &controlpb.InviteAccountRequest{Grant: g, Account: &controlpb.CloudAccount{Cloud: access.CloudAWS, Id: invited.id, Name: "as " + who.Identity + " says"}, Hash: s[:]}
 	command := &controlpb.InvitationsCommand{Op: &controlpb.InvitationsCommand_Invite{Invite: &controlpb.InviteCommand{Request: request}}}
 	return c.changeInvitations(c.Rights(who), command, g.GetShare(), g, nil)
 }
@@ -269,13 +270,13 @@ func (c *cluster) join(arn string, s secret) answer {
 	return c.apply(&controlpb.Command{Op: &controlpb.Command_Invitations{Invitations: command}})
 }
 
-func (c *cluster) removeInvitation(who control.Caller, name string) answer {
+func (c *cluster) removeInvitation(who access.Caller, name string) answer {
 	change := &controlpb.InvitationsChange{Change: &controlpb.InvitationsChange_Remove{Remove: name}}
 	command := &controlpb.InvitationsCommand{Op: &controlpb.InvitationsCommand_Change{Change: change}}
 	return c.changeInvitations(c.Rights(who), command, c.Invitation(name, false).GetInvitation().GetGrant().GetShare(), nil, nil)
 }
 
-func (c *cluster) putBucketRole(who control.Caller, share string, role *controlpb.ShareRole) answer {
+func (c *cluster) putBucketRole(who access.Caller, share string, role *controlpb.ShareRole) answer {
 	change := &controlpb.InvitationsChange{Change: &controlpb.InvitationsChange_PutBucketRole{PutBucketRole: &controlpb.ShareRoleChange{Share: share, Role: role}}}
 	return c.changeInvitations(c.Rights(who), &controlpb.InvitationsCommand{Op: &controlpb.InvitationsCommand_Change{Change: change}}, share, nil, role)
 }
@@ -284,12 +285,12 @@ func (c *cluster) putBucketRole(who control.Caller, share string, role *controlp
 
 func topicID(serial int) []byte { return fmt.Appendf(nil, "%016d", serial) }
 
-func tunnel(key int16, t topic.Topic, id string) control.Call {
-	return control.Call{Kind: control.CallTunnel, Key: key, Topic: t.Name, Share: t.Share, Group: id}
+func tunnel(key int16, t topic.Topic, id string) access.Call {
+	return access.Call{Kind: access.CallTunnel, Key: key, Topic: t.Name, Share: t.Share, Group: id}
 }
 
 // createTopic creates a topic in a share, or else where the caller's grants put it.
-func (c *cluster) createTopic(who control.Caller, name, share string, partitions, serial int) answer {
+func (c *cluster) createTopic(who access.Caller, name, share string, partitions, serial int) answer {
 	d := c.Allow(who, tunnel(kafka.KeyCreateTopics, topic.Topic{Name: name, Share: share}, ""))
 	if share == "" {
 		share, d = c.ShareFor(who, name)
@@ -304,12 +305,12 @@ func (c *cluster) createTopic(who control.Caller, name, share string, partitions
 	return c.apply(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: command}})
 }
 
-func (c *cluster) findTopic(who control.Caller, name string) (topic.Topic, bool) {
+func (c *cluster) findTopic(who access.Caller, name string) (topic.Topic, bool) {
 	t, ok := c.TopicByName(name)
-	return t, ok && c.Allow(who, control.Call{Kind: control.CallTopics, Topic: name, Share: t.Share}).Allowed
+	return t, ok && c.Allow(who, access.Call{Kind: access.CallTopics, Topic: name, Share: t.Share}).Allowed
 }
 
-func (c *cluster) deleteTopic(who control.Caller, name string) answer {
+func (c *cluster) deleteTopic(who access.Caller, name string) answer {
 	t, ok := c.findTopic(who, name)
 	if !ok {
 		return unknown
@@ -319,7 +320,7 @@ func (c *cluster) deleteTopic(who control.Caller, name string) answer {
 }
 
 // restoreTopic tries every deleted topic with a name, as if the caller had guessed their ids.
-func (c *cluster) restoreTopic(who control.Caller, name string) answer {
+func (c *cluster) restoreTopic(who access.Caller, name string) answer {
 	for _, d := range slices.Collect(c.DeletedTopics()) {
 		command := &controlpb.RestoreTopicCommand{Id: d.Topic.ID[:]}
 		if code, reason := c.CheckOwnersDeleted(who, command.GetId(), command); d.Topic.Name == name && code != kafka.UnknownTopicID {
@@ -335,7 +336,7 @@ func (c *cluster) restoreTopic(who control.Caller, name string) answer {
 // Agents and their clients.
 
 // login opens a session, which reports usage in a share and may end at once.
-func (c *cluster) login(who control.Caller, agent, share string, ends bool) answer {
+func (c *cluster) login(who access.Caller, agent, share string, ends bool) answer {
 	request := &controlpb.LoginRequest{Agent: agent, Group: who.Group, Roles: who.Roles, FeatureLevel: control.FeatureLevel}
 	command := &controlpb.LoginCommand{Request: request, GossipKey: []byte("key"), Identity: who.Identity, Binding: who.Binding}
 	r := c.Apply(&controlpb.Command{Time: *c.now, Op: &controlpb.Command_Login{Login: command}})
@@ -351,31 +352,31 @@ func (c *cluster) login(who control.Caller, agent, share string, ends bool) answ
 // states if nobody else uses the id.
 var clientCalls = []struct {
 	name string
-	do   func(c *cluster, who control.Caller, id string, t topic.Topic) answer
+	do   func(c *cluster, who access.Caller, id string, t topic.Topic) answer
 }{
-	{"commit an offset", func(c *cluster, who control.Caller, id string, t topic.Topic) answer {
+	{"commit an offset", func(c *cluster, who access.Caller, id string, t topic.Topic) answer {
 		offsets := []*controlpb.GroupOffset{{Group: id, TopicId: t.ID[:], Offset: *c.now, AgentGroup: who.Group}}
 		command := &controlpb.Command{Op: &controlpb.Command_CommitOffsets{CommitOffsets: &controlpb.CommitOffsetsCommand{Offsets: offsets}}}
 		return c.applyIf(who, command, tunnel(kafka.KeyOffsetCommit, topic.Topic{}, id), tunnel(kafka.KeyOffsetCommit, t, id))
 	}},
-	{"move a share group", func(c *cluster, who control.Caller, id string, t topic.Topic) answer {
+	{"move a share group", func(c *cluster, who access.Caller, id string, t topic.Topic) answer {
 		starts := &controlpb.ShareGroupStarts{Starts: []*controlpb.ShareGroupStart{{TopicId: t.ID[:]}}}
 		change := &controlpb.ShareGroupCommand{Group: id, AgentGroup: who.Group, Op: &controlpb.ShareGroupCommand_ResetStarts{ResetStarts: starts}}
 		return c.applyIf(who, &controlpb.Command{Op: &controlpb.Command_ShareGroup{ShareGroup: change}},
 			tunnel(kafka.KeyAlterShareGroupOffsets, topic.Topic{}, id), tunnel(kafka.KeyAlterShareGroupOffsets, t, id))
 	}},
-	{"configure a group", func(c *cluster, who control.Caller, id string, _ topic.Topic) answer {
+	{"configure a group", func(c *cluster, who access.Caller, id string, _ topic.Topic) answer {
 		config := &controlpb.ResourceConfig{
 			Type: control.GroupResource, Name: id, AgentGroup: who.Group, Values: map[string]string{"share.record.lock.duration.ms": fmt.Sprint(1000 + *c.now%1000)},
 		}
 		return c.applyIf(who, &controlpb.Command{Op: &controlpb.Command_ResourceConfig{ResourceConfig: config}}, tunnel(kafka.KeyAlterConfigs, topic.Topic{}, id))
 	}},
-	{"init transactions", func(c *cluster, who control.Caller, id string, _ topic.Topic) answer {
+	{"init transactions", func(c *cluster, who access.Caller, id string, _ topic.Topic) answer {
 		init := &controlpb.InitTransactionsCommand{Id: id, Group: who.Group, TimeoutMs: 1000, ProducerId: -1, Epoch: -1}
 		return c.applyIf(who, &controlpb.Command{Op: &controlpb.Command_InitTransactions{InitTransactions: init}},
-			control.Call{Kind: control.CallTunnel, Key: kafka.KeyInitProducerID, Transactional: id})
+			access.Call{Kind: access.CallTunnel, Key: kafka.KeyInitProducerID, Transactional: id})
 	}},
-	{"delete a group", func(c *cluster, who control.Caller, id string, _ topic.Topic) answer {
+	{"delete a group", func(c *cluster, who access.Caller, id string, _ topic.Topic) answer {
 		command := &controlpb.Command{Op: &controlpb.Command_DeleteGroup{DeleteGroup: &controlpb.DeleteGroupCommand{Group: id}}}
 		if c.IsShareGroup(id) {
 			command.Op = &controlpb.Command_ShareGroup{ShareGroup: &controlpb.ShareGroupCommand{Group: id, Op: &controlpb.ShareGroupCommand_Delete{Delete: true}}}

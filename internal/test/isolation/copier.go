@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -29,8 +31,8 @@ type copying struct {
 func outOf(x *account) string { return x.share + "-out" }
 
 func (g *game) newCopying(rules uint32) *copying {
-	l := control.Default()
-	l.Meta = control.Meta{Cluster: "test", ClusterID: "test", Incarnation: 1}
+	l := base.DefaultLimits()
+	l.Meta = base.Meta{Cluster: "test", ClusterID: "test", Incarnation: 1}
 	c := &copying{cluster: &cluster{State: control.NewState(l), now: &g.now}, sessions: map[string]uint64{}, last: map[string]uint64{}}
 	c.apply(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: rules}}})
 	op, budgets := operator(g.a), &controlpb.Budgets{IndexEntries: new(int64(200)), Segments: new(int64(200)), SchemaBytes: new(int64(8 << 20))}
@@ -38,13 +40,13 @@ func (g *game) newCopying(rules uint32) *copying {
 	got := all(
 		c.change(op, putBinding(&controlpb.Binding{Name: "admin", Admin: true}, "arn:aws:iam::999999999999:user/admin")),
 		c.change(op, &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: group}}),
-		c.change(op, putBinding(&controlpb.Binding{Name: copier, Group: copier, Roles: []string{control.RoleMirror}}, g.a.arn("role/"+copier))),
+		c.change(op, putBinding(&controlpb.Binding{Name: copier, Group: copier, Roles: []string{controlpb.RoleMirror}}, g.a.arn("role/"+copier))),
 	)
 	for _, x := range []*account{g.a, g.b} {
 		got = all(got, c.createShare(x, x.share), c.createShare(x, outOf(x)),
 			c.createGroup(x, &controlpb.AgentGroup{Name: x.groups[0]}, x.groups[0]+"-", x.member),
-			c.change(op, putGrant(&controlpb.Grant{Name: x.share, Group: copier, Share: x.share, Access: control.RoleFetch})),
-			c.change(op, putGrant(&controlpb.Grant{Name: outOf(x), Group: copier, Share: outOf(x), Access: control.RoleProduce})),
+			c.change(op, putGrant(&controlpb.Grant{Name: x.share, Group: copier, Share: x.share, Access: controlpb.RoleFetch})),
+			c.change(op, putGrant(&controlpb.Grant{Name: outOf(x), Group: copier, Share: outOf(x), Access: controlpb.RoleProduce})),
 			c.createTopic(op, x.share, x.share, 1, c.next()), c.mirror(x, outOf(x), x.share, narrowed(x, 0)), c.logIn(x, x.groups[0]))
 	}
 	if got = all(got, c.logIn(g.a, copier)); got != done {
@@ -98,7 +100,7 @@ func (c *copying) commit(group, name string, schemas []*schemapb.Noted, spans ..
 // copy writes a record with the latest schema of an account's topic, and copies it.
 func (c *copying) copy(x *account) answer {
 	source, _ := c.TopicByName(x.share)
-	s := c.MirrorStatus(control.Rights{Admin: true}, outOf(x), *c.now)
+	s := c.MirrorStatus(access.Rights{Admin: true}, outOf(x), *c.now)
 	at := s.GetPartitions()[0].GetPosition().GetNext()
 	schemas := []*schemapb.Noted{{Rows: []uint32{0}, Ids: []uint32{uint32(c.Registry().Latest(source.ID))}}}
 	return all(c.commit(x.groups[0], x.share, schemas), c.commit(copier, outOf(x), schemas, &mirrorpb.Span{
@@ -114,7 +116,7 @@ func (c *copying) evolve(x *account) answer {
 	return all(c.register(producer, subject, fmt.Sprint(x.private, c.versions(producer, subject))), c.copy(x))
 }
 
-func (c *copying) versions(who control.Caller, subject string) int {
+func (c *copying) versions(who access.Caller, subject string) int {
 	got, _ := c.SchemasFor(who, "", unpaced).Subjects(&controlpb.ListSubjectsRequest{Name: subject})
 	return len(got.GetSubjects()[0].GetVersions())
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -14,7 +14,7 @@ import (
 type flooder struct {
 	*game
 	*cluster
-	owner, agent control.Caller
+	owner, agent access.Caller
 	topic        topic.Topic // that the agent may read
 }
 
@@ -29,20 +29,20 @@ var floods = []struct {
 	do     func(f *flooder, name string) answer
 }{
 	{"grants", 0, 310, func(f *flooder, name string) answer {
-		return f.change(f.owner, putGrant(f.grantTo(name, control.RoleProduce)))
+		return f.change(f.owner, putGrant(f.grantTo(name, controlpb.RoleProduce)))
 	}},
 	{"names in grants", 0, 210, func(f *flooder, name string) answer {
-		grant := f.grantTo(name, control.RoleFetch)
+		grant := f.grantTo(name, controlpb.RoleFetch)
 		return all(f.change(f.owner, putGrant(grant)), f.change(f.owner, removeGrant(grant.GetName())))
 	}},
 	{"names in invitations", 0, 110, func(f *flooder, name string) answer {
-		grant := f.grantTo(name, control.RoleFetch)
+		grant := f.grantTo(name, controlpb.RoleFetch)
 		return all(f.cluster.invite(f.owner, grant, f.b, f.newSecret()), f.removeInvitation(f.owner, grant.GetName()))
 	}},
 	{"groups", 0, 110, func(f *flooder, name string) answer {
-		return all(f.admit(name, control.RoleFetch, "many"), f.change(f.owner, removeGrant(name+"-fetch")))
+		return all(f.admit(name, controlpb.RoleFetch, "many"), f.change(f.owner, removeGrant(name+"-fetch")))
 	}},
-	{"members", 4, 30, func(f *flooder, name string) answer { return f.admit(f.agent.Group, control.RoleFetch, name) }},
+	{"members", 4, 30, func(f *flooder, name string) answer { return f.admit(f.agent.Group, controlpb.RoleFetch, name) }},
 	{"deleted topics", 1, 130, func(f *flooder, name string) answer {
 		return all(f.createTopic(f.owner, name, f.b.share, 1, f.serial), f.deleteTopic(f.owner, name))
 	}},
@@ -53,7 +53,7 @@ var floods = []struct {
 		return all(created, commit("-1"), commit("-2"), commit("-3"), f.deleteTopic(f.owner, name))
 	}},
 	{"offsets of A in deleted topics", 0, 40, func(f *flooder, name string) answer {
-		grant := &controlpb.Grant{Name: name, Group: "prod", Share: f.b.share, Access: control.RoleFetch}
+		grant := &controlpb.Grant{Name: name, Group: "prod", Share: f.b.share, Access: controlpb.RoleFetch}
 		created := all(f.change(f.owner, putGrant(grant)), f.createTopic(f.owner, name, f.b.share, 1, f.serial))
 		t, _ := f.TopicByName(name)
 		reader, _ := f.cluster.agent(f.a, "prod")
@@ -78,7 +78,7 @@ var floods = []struct {
 }
 
 func (f *flooder) grantTo(group, access string) *controlpb.Grant {
-	return &controlpb.Grant{Name: group + "-" + access, Group: group, Share: f.b.share, Access: access, Create: access == control.RoleProduce}
+	return &controlpb.Grant{Name: group + "-" + access, Group: group, Share: f.b.share, Access: access, Create: access == controlpb.RoleProduce}
 }
 
 // admit invites B's own account, and joins as one of its users.
@@ -101,8 +101,8 @@ func (g *game) flood(x *account) command {
 		}
 		for i := range max(flood.groups, 1) {
 			if group := fmt.Sprint("many", i); flood.groups > 0 {
-				f.admit(group, control.RoleProduce, "many")
-				f.admit(group, control.RoleFetch, "many")
+				f.admit(group, controlpb.RoleProduce, "many")
+				f.admit(group, controlpb.RoleFetch, "many")
 				f.agent, _ = c.agent(x, group)
 				c.createTopic(f.agent, group+"-0", "", 1, g.next())
 				f.topic, _ = c.TopicByName(group + "-0")

@@ -3,7 +3,7 @@ package isolation
 import (
 	"fmt"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/scram"
 )
@@ -12,9 +12,9 @@ import (
 func (g *game) inviteGuest(x *account) command {
 	grant, s := g.grant(x), g.newSecret()
 	if grant.Group = pick(g, sharedGroups...); g.IntN(5) > 0 {
-		grant.Access, grant.Create = control.RoleFetch, false
+		grant.Access, grant.Create = controlpb.RoleFetch, false
 	}
-	account := &controlpb.CloudAccount{Cloud: control.CloudAWS, Id: x.id}
+	account := &controlpb.CloudAccount{Cloud: access.CloudAWS, Id: x.id}
 	request := &controlpb.InviteAccountRequest{Grant: grant, Hash: s[:], Account: account, Guest: &controlpb.InvitedGuest{Address: x.private + ":9093", Account: account}}
 	return command{fmt.Sprint(grant), names{grant: grant.GetName(), group: grant.GetGroup()}, func(c *cluster) answer {
 		r := c.Rights(c.person(x.owner))
@@ -31,7 +31,7 @@ func (g *game) manageGuest(x *account) command {
 	}
 	group, serial := pick(g, guests...).GetGroup(), g.next()
 	if g.IntN(3) == 0 {
-		settings := &controlpb.AgentGroup{Name: group, Roles: []string{control.RoleFetch}, Quota: &controlpb.Quota{BytesOut: int64(serial)}}
+		settings := &controlpb.AgentGroup{Name: group, Roles: []string{controlpb.RoleFetch}, Quota: &controlpb.Quota{BytesOut: int64(serial)}}
 		return command{fmt.Sprint(settings), names{group: group}, func(c *cluster) answer {
 			return c.change(c.person(x.owner), &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: settings}})
 		}}
@@ -61,7 +61,7 @@ func (g *game) checkGuests() {
 			continue
 		}
 		x := g.ownerOf(grant.GetShare())
-		if _, foreign := c.agent(g.other(x), grant.GetGroup()); foreign || g.holder(grant.GetGroup()) != x || grant.GetAccess() != control.RoleFetch {
+		if _, foreign := c.agent(g.other(x), grant.GetGroup()); foreign || g.holder(grant.GetGroup()) != x || grant.GetAccess() != controlpb.RoleFetch {
 			g.violated("a guest has the grant %v", grant)
 		}
 	}

@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
 // changeMirror makes a change for a person, who may also be a member of further groups.
-func (c *cluster) changeMirror(who control.Caller, change *controlpb.ChangeMirrorRequest, serial int, member ...string) answer {
+func (c *cluster) changeMirror(who access.Caller, change *controlpb.ChangeMirrorRequest, serial int, member ...string) answer {
 	r := c.Rights(who)
 	r.Member = slices.Sorted(slices.Values(slices.Concat(r.Member, member)))
 	command := &controlpb.MirrorsCommand{Change: change, NewId: topicID(serial), Limited: !r.Admin, Own: r.Own, Member: r.Member}
@@ -24,7 +25,7 @@ func (c *cluster) changeMirror(who control.Caller, change *controlpb.ChangeMirro
 			return answerOf(code, reason)
 		}
 	}
-	return c.applyIf(who, &controlpb.Command{By: c.Author(who, ""), Op: &controlpb.Command_Mirrors{Mirrors: command}}, control.Call{Kind: control.CallDecide})
+	return c.applyIf(who, &controlpb.Command{By: c.Author(who, ""), Op: &controlpb.Command_Mirrors{Mirrors: command}}, access.Call{Kind: access.CallDecide})
 }
 
 // mirror creates, filters or deletes a mirror. B's owner also names the topics, shares and groups of A.
@@ -70,7 +71,7 @@ func filterOf(x *account, serial int) *mirrorpb.Filter {
 }
 
 // mirrors adds the mirrors that a person sees in full. Those of readers are among their topics.
-func (v *view) mirrors(r control.Rights) {
+func (v *view) mirrors(r access.Rights) {
 	for _, name := range v.c.MirrorNames(r, unpaced) {
 		if x := v.c.MirrorStatus(r, name, v.now); !x.GetLimited() {
 			v.add("mirror", x, v.c.MirrorReaders(r, name, unpaced))

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -75,8 +75,8 @@ func (g *game) target(x *account) string {
 
 func (g *game) grant(x *account) *controlpb.Grant {
 	grant := &controlpb.Grant{Name: pick(g, x.grants...), Group: g.target(x), Share: g.share(x), Access: pick(g, "produce", "produce", "fetch", "fetch", "table", "jobs")}
-	grant.Create = grant.GetAccess() == control.RoleProduce && g.IntN(3) > 0
-	if grant.GetAccess() != control.RoleJobs && g.IntN(2) == 0 {
+	grant.Create = grant.GetAccess() == controlpb.RoleProduce && g.IntN(3) > 0
+	if grant.GetAccess() != controlpb.RoleJobs && g.IntN(2) == 0 {
 		grant.Topic, grant.Prefix = pick(g, "prod-", "lab-", "news"), true
 	}
 	if g.IntN(2) == 0 {
@@ -206,7 +206,7 @@ func (g *game) join(x *account) command {
 // host lets A invite B to one topic, or revoke that and grant more under the same name. B tries the secrets that were revoked.
 func (g *game) host(x *account) command {
 	const revoked = "revoked"
-	grant, arn := &controlpb.Grant{Name: "partner-fetch-orders", Group: partner, Share: g.a.share, Access: control.RoleFetch}, g.b.arn("user/partner")
+	grant, arn := &controlpb.Grant{Name: "partner-fetch-orders", Group: partner, Share: g.a.share, Access: controlpb.RoleFetch}, g.b.arn("user/partner")
 	switch {
 	case x == g.b && len(g.secrets[revoked]) > 0:
 		s := pick(g, g.secrets[revoked]...)
@@ -276,14 +276,14 @@ func (g *game) decide(x *account) command {
 
 // review finishes the review of a share. It keeps all grants but one.
 func (g *game) review(x *account) command {
-	share, odd, action := g.share(x), pick(g, x.grants...), pick(g, control.ReviewEnd, control.ReviewShorten)
+	share, odd, action := g.share(x), pick(g, x.grants...), pick(g, access.ReviewEnd, access.ReviewShorten)
 	return command{text: fmt.Sprint(share, ": ", action, " ", odd), do: func(c *cluster) answer {
 		who, decide := c.person(x.owner), &controlpb.Decide{Share: share, Finish: true}
 		for _, r := range c.Reviews(c.viewer(who), &controlpb.ReviewsRequest{Share: share}, func(int) {}).GetReviews() {
 			for _, line := range r.GetLines() {
-				d := &controlpb.ReviewDecision{Grant: line.GetGrant().GetName(), Action: control.ReviewKeep, Note: x.private}
+				d := &controlpb.ReviewDecision{Grant: line.GetGrant().GetName(), Action: access.ReviewKeep, Note: x.private}
 				if d.GetGrant() == odd {
-					if d.Action = action; action == control.ReviewShorten {
+					if d.Action = action; action == access.ReviewShorten {
 						d.Until = g.now + time.Hour.Milliseconds()
 					}
 				}
@@ -328,7 +328,7 @@ func (g *game) changeTopic(x *account) command {
 }
 
 // asAgent makes a command of an agent of one of the account's groups.
-func (g *game) asAgent(x *account, text string, n names, do func(*cluster, control.Caller) answer) command {
+func (g *game) asAgent(x *account, text string, n names, do func(*cluster, access.Caller) answer) command {
 	groups := slices.DeleteFunc(slices.Concat(x.groups, sharedGroups), func(group string) bool { _, ok := g.together.agent(x, group); return !ok })
 	group := pick(g, groups...)
 	return command{text + " in " + group, n, func(c *cluster) answer {
@@ -339,18 +339,18 @@ func (g *game) asAgent(x *account, text string, n names, do func(*cluster, contr
 
 func (g *game) agentCreates(x *account) command {
 	name, serial := g.topic(x), g.next()
-	return g.asAgent(x, name, names{topic: name}, func(c *cluster, who control.Caller) answer { return c.createTopic(who, name, "", 1, serial) })
+	return g.asAgent(x, name, names{topic: name}, func(c *cluster, who access.Caller) answer { return c.createTopic(who, name, "", 1, serial) })
 }
 
 func (g *game) login(x *account) command {
 	agent, share, ends := pick(g, "one", "two"), g.share(x), g.IntN(3) == 0
-	return g.asAgent(x, agent, names{}, func(c *cluster, who control.Caller) answer { return c.login(who, agent, share, ends) })
+	return g.asAgent(x, agent, names{}, func(c *cluster, who access.Caller) answer { return c.login(who, agent, share, ends) })
 }
 
 // client uses an id with the first topic that the agent may read. A's clients read only A's topics.
 func (g *game) client(x *account) command {
 	call, id := pick(g, clientCalls...), pick(g, x.ids...)
-	return g.asAgent(x, call.name+" "+id, names{id: id}, func(c *cluster, who control.Caller) answer {
+	return g.asAgent(x, call.name+" "+id, names{id: id}, func(c *cluster, who access.Caller) answer {
 		for t := range c.Topics() {
 			if _, ok := c.findTopic(who, t.Name); ok && g.ownerOf(t.Share) == x && !strings.Contains(t.Name, x.private) {
 				return call.do(c, who, id, t)

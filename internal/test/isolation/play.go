@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -252,8 +254,8 @@ func (g *game) compare() {
 
 // newCluster returns a cluster with both accounts. Its limits are so small that B reaches its budgets, and fills tables if it can exceed them.
 func (g *game) newCluster() *cluster {
-	l := control.Default()
-	l.Meta = control.Meta{Cluster: "test", ClusterID: "test", Incarnation: 1}
+	l := base.DefaultLimits()
+	l.Meta = base.Meta{Cluster: "test", ClusterID: "test", Incarnation: 1}
 	l.MaxTopics, l.MaxPartitions, l.MaxGroups, l.MaxOffsets, l.MaxTransactionalIDs = 80, 120, 60, 120, 60
 	l.MaxSessions, l.MaxNodes, l.MaxNames, l.MaxGrants, l.MaxBindings, l.MaxMeterRows = 60, 120, 200, 300, 200, 400
 	c := &cluster{State: control.NewState(l), now: &g.now}
@@ -261,7 +263,7 @@ func (g *game) newCluster() *cluster {
 	a, b, sam := g.a, g.b, g.a.arn("user/sam")
 	op, shopsIDs := operator(a), "shop-"
 	if g.anyID {
-		shopsIDs = control.AnyID
+		shopsIDs = access.AnyID
 	}
 	got := all(
 		c.change(op, putBinding(&controlpb.Binding{Name: "admin", Admin: true}, "arn:aws:iam::999999999999:user/admin")),
@@ -272,7 +274,7 @@ func (g *game) newCluster() *cluster {
 		c.createGroup(b, smallGroup(rival), "rival-", b.arn("user/rival")),
 		c.createTopic(op, "public", a.share, 1, 0),
 		// The group shop has agreed to write to one topic of B, and to nothing more.
-		c.change(c.person(b.owner), putGrant(&controlpb.Grant{Name: "agreed", Group: "shop", Share: b.share, Access: control.RoleProduce, Topic: "clicks"})),
+		c.change(c.person(b.owner), putGrant(&controlpb.Grant{Name: "agreed", Group: "shop", Share: b.share, Access: controlpb.RoleProduce, Topic: "clicks"})),
 		c.accept(c.person(sam), "agreed"),
 	)
 	shop, _ := c.agent(a, "shop")

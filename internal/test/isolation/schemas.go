@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
@@ -19,7 +19,7 @@ func guidOf(text string) []byte {
 	return sum[:len(schema.GUID{})]
 }
 
-func (c *cluster) changeSchemas(who control.Caller, command *controlpb.SchemasCommand) answer {
+func (c *cluster) changeSchemas(who access.Caller, command *controlpb.SchemasCommand) answer {
 	by := c.Author(who, "")
 	if _, err := c.SchemasFor(who, "", unpaced).Prepare(command, by); err != nil {
 		return answer(err.Error())
@@ -29,7 +29,7 @@ func (c *cluster) changeSchemas(who control.Caller, command *controlpb.SchemasCo
 }
 
 // register adds a large schema that breaks readers.
-func (c *cluster) register(who control.Caller, subject, text string) answer {
+func (c *cluster) register(who access.Caller, subject, text string) answer {
 	facts, err := c.SchemasFor(who, "", unpaced).Submission(&controlpb.SubmitSchemaRequest{Subject: subject})
 	if err != nil {
 		return answer(err.Error())
@@ -65,7 +65,7 @@ func (g *game) schemas(x *account) command {
 }
 
 // schemasOf adds the subjects and breaks that an agent sees, and the texts that it can get by guessing their hashes.
-func (v *view) schemasOf(who control.Caller) {
+func (v *view) schemasOf(who access.Caller) {
 	seen := v.c.SchemasFor(who, "", unpaced)
 	page, err := seen.Subjects(&controlpb.ListSubjectsRequest{})
 	v.add("subjects", err)

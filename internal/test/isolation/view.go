@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -113,7 +114,7 @@ func (v *view) groups() {
 	}
 }
 
-func (v *view) accessConfig(r control.Rights) {
+func (v *view) accessConfig(r access.Rights) {
 	all := v.c.AccessConfigFor(r, unpaced)
 	for _, sh := range all.GetShares() {
 		v.except(v.ofB(sh.GetName()), "share", sh)
@@ -140,7 +141,7 @@ func (v *view) accessConfig(r control.Rights) {
 	}
 }
 
-func (v *view) topics(viewer *control.Viewer) {
+func (v *view) topics(viewer *access.Viewer) {
 	asked := map[string]bool{}
 	for _, t := range v.c.TopicsFor(viewer.Rights, unpaced) {
 		if v.addText(v.ofB(t.Share), fmt.Sprint("topic ", t.Name, " ", t.Share, " ", t.Partitions)); !asked[t.Share] {
@@ -161,11 +162,11 @@ func (v *view) topics(viewer *control.Viewer) {
 	}
 }
 
-func (v *view) sharing(viewer *control.Viewer) {
+func (v *view) sharing(viewer *access.Viewer) {
 	reminders := v.c.Reminders(viewer, unpaced)
 	for _, r := range v.c.ListRequests(viewer, &controlpb.ListRequestsRequest{Limit: 1000}, unpaced).GetRequests() {
 		fromB := r.GetRequest().GetAsk().GetGroup() == rival
-		if v.except(fromB, "request", r); fromB && r.GetStage() == control.RequestAsked {
+		if v.except(fromB, "request", r); fromB && r.GetStage() == access.RequestAsked {
 			reminders.WaitingRequests--
 		}
 	}
@@ -179,7 +180,7 @@ func (v *view) sharing(viewer *control.Viewer) {
 	}
 }
 
-func (v *view) status(r control.Rights) {
+func (v *view) status(r access.Rights) {
 	sees := func(group string) bool { return r.SeesGroup(group) || v.c.UsesOwnShare(r, group) }
 	reached, near := v.c.BudgetWarningsOf(r.Member)
 	v.add("status", reached, near, slices.DeleteFunc(append([]string{}, v.c.EmptyGroups()...), func(group string) bool { return !sees(group) }))
@@ -200,7 +201,7 @@ func (v *view) status(r control.Rights) {
 }
 
 // history adds the audit and the costs.
-func (v *view) history(r control.Rights) {
+func (v *view) history(r access.Rights) {
 	sees := v.c.AuditSight(r)
 	for _, e := range v.c.AuditEvents(0, ^uint64(0), false, 1<<30) {
 		if !sees(e) {
@@ -218,13 +219,13 @@ func (v *view) history(r control.Rights) {
 }
 
 // agent adds what an agent is told, and what it may do with every name in every share. It may read more in B's shares.
-func (v *view) agent(who control.Caller) {
+func (v *view) agent(who access.Caller) {
 	roles, prefixes := v.c.AgentSettings(who.Group)
-	v.add("settings", who.Roles, slices.DeleteFunc(append([]string{}, roles...), func(role string) bool { return role == control.RoleFetch || who.Group == "shop" }), prefixes)
+	v.add("settings", who.Roles, slices.DeleteFunc(append([]string{}, roles...), func(role string) bool { return role == controlpb.RoleFetch || who.Group == "shop" }), prefixes)
 	for _, sh := range v.c.SharesOf(control.Session{Group: who.Group, Binding: who.Binding, Roles: who.Roles}) {
 		v.except(v.ofB(sh.GetName()), "share", sh)
 	}
-	for _, end := range v.c.GrantEndsOf(who.Group, v.now, control.MaxEnds) {
+	for _, end := range v.c.GrantEndsOf(who.Group, v.now, access.MaxEnds) {
 		v.except(v.mayEnd(end), "end", end)
 	}
 	for _, name := range v.x.topics {
@@ -233,7 +234,7 @@ func (v *view) agent(who control.Caller) {
 	}
 	for _, share := range []string{v.a.share, v.b.share, spare} {
 		for _, name := range v.x.topics {
-			if v.c.Allow(who, control.Call{Kind: control.CallCommit, Share: share, Topic: name}).Allowed {
+			if v.c.Allow(who, access.Call{Kind: access.CallCommit, Share: share, Topic: name}).Allowed {
 				v.addText(false, "writes "+name+" in "+share)
 			}
 		}
@@ -249,7 +250,7 @@ func (v *view) agent(who control.Caller) {
 }
 
 // clients adds what an agent's clients find under their ids.
-func (v *view) clients(who control.Caller) {
+func (v *view) clients(who access.Caller) {
 	for _, id := range append([]string{who.Group + "-" + v.a.private}, v.a.ids...) {
 		if !v.c.Allow(who, tunnel(kafka.KeyDescribeGroups, topic.Topic{}, id)).Allowed {
 			continue

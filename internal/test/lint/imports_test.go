@@ -79,13 +79,13 @@ const measures = "bench"
 
 // pure are packages that decide; they may not reach for a clock, a socket or a lock.
 var pure = map[string][]string{
-	"control":                   {"net", "os", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc"},
-	"control/internal/hub":      {"net", "os", "time", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc"},
-	"control/internal/grouplog": {"net", "os", "time", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
-	"control/coordinator":       {"net", "os", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
+	"control":             {"net", "os", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc"},
+	"control/hub":         {"net", "os", "time", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc"},
+	"control/grouplog":    {"net", "os", "time", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
+	"control/coordinator": {"net", "os", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
 
-	"control/internal/base":   {"net", "os", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
-	"control/internal/access": {"net", "os", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
+	"control/base":   {"net", "os", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
+	"control/access": {"net", "os", "math/rand", "math/rand/v2", "crypto/rand", "google.golang.org/grpc", "sync"},
 
 	"internal/test/linear/listappend": {"net", "os", "time", "math/rand", "math/rand/v2", "crypto/rand", "sync"},
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
+	iceberg "github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 	"github.com/isthmusdata/isthmus/internal/test/freeport"
 )
@@ -169,7 +170,7 @@ func (c *busyCluster) keepBusy(t *testing.T) {
 	producer := connect(kgo.SeedBrokers(c.secure...), kgo.SASL(plain.Auth{User: "ada", Pass: password}.AsMechanism()),
 		kgo.RecordPartitioner(kgo.RoundRobinPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	_, err := kadm.NewClient(connect()).CreateTopics(ctx, 8, -1, nil, "events", "open")
-	must(t, err, c.operator.CreateTable(ctx, "events", &client.TableSettings{Format: "json", Freshness: time.Minute}))
+	must(t, err, c.operator.CreateTable(ctx, "events", &iceberg.Settings{Format: "json", Freshness: time.Minute}))
 	must(t, c.operator.ChangeMirror(ctx, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: &controlpb.CreateMirror{
 		Topic: "copy", Source: "events", Share: "copies", Settings: &mirrorpb.Settings{Group: "all", FreshnessMs: 1000},
 	}}}))

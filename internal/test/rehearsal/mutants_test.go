@@ -12,7 +12,7 @@ type edit struct{ file, old, new string }
 const (
 	twoAccounts = "examples/two-accounts/"
 	modules     = "terraform/modules/"
-	accessFile  = "control/internal/access/access_file_apply.go"
+	accessFile  = "control/access/access_file_apply.go"
 )
 
 // mutants are faults that the modules or the program have had. The story must fail at this step, and for this reason.

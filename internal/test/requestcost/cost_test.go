@@ -14,7 +14,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/tunnel"
 )
 
@@ -105,13 +106,13 @@ func (w *world) checkAgent(t *testing.T, api kmsg.ApiVersionsResponseApiKey) {
 // caller is an agent and its client.
 type caller struct {
 	name, principal string
-	agent           control.Caller
+	agent           access.Caller
 }
 
 var (
-	admin   = control.Caller{Open: true, Admin: true, Group: "all", Roles: []string{control.RoleProduce, control.RoleFetch}}
+	admin   = access.Caller{Open: true, Admin: true, Group: "all", Roles: []string{controlpb.RoleProduce, controlpb.RoleFetch}}
 	callers = []caller{
-		{"no grants", "", control.Caller{Group: "other", Roles: []string{control.RoleFetch}}},
+		{"no grants", "", access.Caller{Group: "other", Roles: []string{controlpb.RoleFetch}}},
 		{"no ACLs", "", admin},
 		{"admin", superUser, admin},
 	}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/control/tunnel"
@@ -42,7 +43,7 @@ type world struct {
 	batch    []byte
 
 	snapshot []byte
-	limits   control.Limits
+	limits   base.Limits
 }
 
 func must(t *testing.T, err error) {

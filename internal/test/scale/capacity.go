@@ -9,7 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
@@ -31,7 +31,7 @@ const (
 // Capacity returns the limits of a control plane with default options and the log of cfg, the lowest first. They follow from the last
 // period. Copies don't share writers, so their sizes add up, but they do share the log and the state's time.
 func (r *HistoryReport) Capacity(cfg Config) []Limit {
-	p, most := &r.Periods[2], control.Default()
+	p, most := &r.Periods[2], base.DefaultLimits()
 	within := func(limit int, used int64) int { return int(int64(limit) / max(used, 1)) }
 	all := []Limit{
 		{"the leader", r.logLimit(cfg)},

@@ -160,14 +160,14 @@ func (h *historyRun) raise() error {
 		h.topics = append(h.topics, id)
 	}
 	for i := range h.cfg.Writers {
-		session, err := h.l.login(fmt.Sprintf("writer-%d", i), "prod", control.RoleProduce)
+		session, err := h.l.login(fmt.Sprintf("writer-%d", i), "prod", controlpb.RoleProduce)
 		if err != nil {
 			return err
 		}
 		h.writers = append(h.writers, &historyWriter{session: session, rows: h.rows(i)})
 	}
 	for i := range h.cfg.Workers {
-		session, err := h.l.login(fmt.Sprintf("worker-%d", i), "maintenance", control.RoleJobs)
+		session, err := h.l.login(fmt.Sprintf("worker-%d", i), "maintenance", controlpb.RoleJobs)
 		if err != nil {
 			return err
 		}

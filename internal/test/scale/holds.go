@@ -16,6 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/compact"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/tunnel"
@@ -99,8 +101,8 @@ func PrintHolds(out io.Writer, holds []Hold) error {
 }
 
 func (h *holder) start() {
-	limits := control.Default()
-	limits.Meta = control.Meta{Cluster: "main", ClusterID: "holds", Incarnation: 1}
+	limits := base.DefaultLimits()
+	limits.Meta = base.Meta{Cluster: "main", ClusterID: "holds", Incarnation: 1}
 	h.state = control.NewState(limits)
 	h.tunnel = tunnel.New(h, tunnel.Default(), slog.New(slog.DiscardHandler))
 	h.do(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: control.Rules, Node: "1"}}})
@@ -179,7 +181,7 @@ func (h *holder) look(what string, entries int, f func(s *control.State)) {
 func (h *holder) ask(what string, entries int, r kmsg.Request, version int16) {
 	r.SetVersion(version)
 	h.measure(what, entries, paced.AtOnce, func() {
-		_, err := h.tunnel.Call(context.Background(), control.Caller{Open: true, Admin: true}, &controlpb.CallRequest{Key: int32(r.Key()), Version: int32(version), Body: r.AppendTo(nil)})
+		_, err := h.tunnel.Call(context.Background(), access.Caller{Open: true, Admin: true}, &controlpb.CallRequest{Key: int32(r.Key()), Version: int32(version), Body: r.AppendTo(nil)})
 		h.fail(err)
 	})
 }
@@ -193,7 +195,7 @@ func (h *holder) askToChange(what string, entries int, r kmsg.Request, version i
 
 // ticks measures the ticks until nothing is due.
 func (h *holder) ticks(what string, entries int) {
-	h.measure(what, entries, control.Default().TickWork, func() {
+	h.measure(what, entries, base.DefaultLimits().TickWork, func() {
 		for at, ok := h.state.NextDue(); ok && at <= h.now && h.err == nil; at, ok = h.state.NextDue() {
 			h.do(&controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}})
 		}
@@ -218,7 +220,7 @@ func creation(n, partitions int) *controlpb.Command {
 
 func (h *holder) login(n int) *controlpb.Command {
 	return &controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{GossipKey: make([]byte, 32), Request: &controlpb.LoginRequest{
-		Agent: fmt.Sprint("agent-", n), Group: "prod", Roles: []string{control.RoleProduce, control.RoleFetch, control.RoleJobs}, FeatureLevel: control.FeatureLevel, GossipAddress: "a:1",
+		Agent: fmt.Sprint("agent-", n), Group: "prod", Roles: []string{controlpb.RoleProduce, controlpb.RoleFetch, controlpb.RoleJobs}, FeatureLevel: control.FeatureLevel, GossipAddress: "a:1",
 	}}}}
 }
 
@@ -259,11 +261,11 @@ func plain(n, partition int) segment.Row {
 func (h *holder) access() {
 	grant := func(i int) *controlpb.Command {
 		return h.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{
-			Name: fmt.Sprint("grant-", i), Group: "prod", Share: topic.DefaultShare, Access: control.RoleProduce, Topic: fmt.Sprintf("topic-%06d", i)}}})
+			Name: fmt.Sprint("grant-", i), Group: "prod", Share: topic.DefaultShare, Access: controlpb.RoleProduce, Topic: fmt.Sprintf("topic-%06d", i)}}})
 	}
 	binding := func(i int) *controlpb.Command {
-		b := &controlpb.Binding{Name: fmt.Sprint("binding-", i), Group: "prod", Roles: []string{control.RoleProduce, control.RoleFetch, control.RoleJobs},
-			IdPrefixes: []string{control.AnyID}, Match: &controlpb.Match{Method: control.MethodMTLS, Uri: fmt.Sprint("spiffe://x/", i)}, Admin: i == 0}
+		b := &controlpb.Binding{Name: fmt.Sprint("binding-", i), Group: "prod", Roles: []string{controlpb.RoleProduce, controlpb.RoleFetch, controlpb.RoleJobs},
+			IdPrefixes: []string{access.AnyID}, Match: &controlpb.Match{Method: access.MethodMTLS, Uri: fmt.Sprint("spiffe://x/", i)}, Admin: i == 0}
 		return h.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: b}})
 	}
 	for i := range h.sizes.Sessions - 1 {
@@ -284,9 +286,9 @@ func (h *holder) access() {
 		h.do(binding(i + 1))
 	}
 	h.command("put a binding", h.sizes.Bindings, binding(h.sizes.Bindings))
-	who := control.Caller{Agent: "a", Binding: "binding-0", Group: "prod", Roles: []string{control.RoleProduce}}
+	who := access.Caller{Agent: "a", Binding: "binding-0", Group: "prod", Roles: []string{controlpb.RoleProduce}}
 	h.look("one decision about a topic", h.sizes.Grants, func(s *control.State) {
-		call := control.Call{Kind: control.CallCommit, Share: topic.DefaultShare, Topic: "topic-000007"}
+		call := access.Call{Kind: access.CallCommit, Share: topic.DefaultShare, Topic: "topic-000007"}
 		if d := s.Allow(who, call); !d.Allowed {
 			h.fail(fmt.Errorf("a grant is not found: %s", d.Reason))
 		}
@@ -297,7 +299,7 @@ func (h *holder) access() {
 		}
 	})
 	h.look("all grants and bindings", h.sizes.Grants+h.sizes.Bindings, func(s *control.State) { s.DescribeAccessConfig() })
-	h.command("revoke a role of a group", h.sizes.Grants+h.sizes.Bindings, h.change(&controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "prod", Role: control.RoleProduce}}}))
+	h.command("revoke a role of a group", h.sizes.Grants+h.sizes.Bindings, h.change(&controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "prod", Role: controlpb.RoleProduce}}}))
 }
 
 // topics measures a cluster with many topics, one of which has many partitions.
@@ -311,7 +313,7 @@ func (h *holder) topics() {
 	}
 	h.read("Metadata of everything", h.sizes.Topics, func(s *control.State, visited func(int)) {
 		for t := range s.Topics() {
-			s.Allow(control.Caller{Open: true, Group: "prod"}, control.Call{Kind: control.CallTopics, Topic: t.Name, Share: t.Share})
+			s.Allow(access.Caller{Open: true, Group: "prod"}, access.Call{Kind: access.CallTopics, Topic: t.Name, Share: t.Share})
 			visited(1)
 		}
 	})
@@ -319,7 +321,7 @@ func (h *holder) topics() {
 	id := topicNumber(0)
 	h.command("change the configs of a topic", h.sizes.Wide, &controlpb.Command{Op: &controlpb.Command_AlterTopicConfig{AlterTopicConfig: &controlpb.AlterTopicConfigCommand{
 		Id: id[:], Config: map[string]string{"retention.ms": "86400000"}}}})
-	limits := control.Default()
+	limits := base.DefaultLimits()
 	limits.AnswersKept += time.Second
 	h.command("elect a leader with other limits", 9*h.sizes.Topics+h.sizes.Wide, &controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 2, Rules: control.Rules, Node: "1", Limits: limits.Proto()}}})
 	h.look("begin a snapshot", 9*h.sizes.Topics+h.sizes.Wide, func(s *control.State) { s.Snapshot().Release() })
@@ -472,6 +474,6 @@ func (h *holder) groups() {
 	if _, exists := h.state.Group("wide"); exists {
 		h.fail(errors.New("DeleteGroups has left the group"))
 	}
-	h.now += 2 * control.Default().OffsetsRetention.Milliseconds()
+	h.now += 2 * base.DefaultLimits().OffsetsRetention.Milliseconds()
 	h.ticks("expire offsets", h.sizes.Groups*min(30, parts))
 }

@@ -9,6 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/hub"
 	"github.com/isthmusdata/isthmus/control/server"
@@ -19,7 +21,7 @@ import (
 // leader is the control plane: a real State and hub, with a simulated log and processor.
 type leader struct {
 	w      *world
-	limits control.Limits
+	limits base.Limits
 	state  *control.State
 	hub    *hub.Hub
 	log    *commandLog
@@ -27,7 +29,7 @@ type leader struct {
 
 // fetcher is an agent's watch.
 type fetcher struct {
-	caller  control.Caller
+	caller  access.Caller
 	watch   *hub.Watch
 	touched bool
 }
@@ -36,8 +38,8 @@ type fetcher struct {
 const watchQueue = 16 << 10
 
 func newLeader(w *world) (*leader, error) {
-	l := &leader{w: w, limits: control.Default()}
-	l.limits.Meta = control.Meta{Cluster: "main", ClusterID: "scale", Incarnation: 1}
+	l := &leader{w: w, limits: base.DefaultLimits()}
+	l.limits.Meta = base.Meta{Cluster: "main", ClusterID: "scale", Incarnation: 1}
 	l.log = &commandLog{w: w, applied: l.place}
 	l.state = control.NewState(l.limits)
 	l.hub = hub.New(func() { w.report.Overruns++ })
@@ -78,7 +80,7 @@ func (l *leader) producerID() int64 {
 }
 
 func (l *leader) watch(agent string, session uint64) *fetcher {
-	return &fetcher{caller: control.Caller{Session: session, Agent: agent, Group: "analytics", Roles: []string{control.RoleFetch}, Open: true}, watch: l.hub.Open(watchQueue)}
+	return &fetcher{caller: access.Caller{Session: session, Agent: agent, Group: "analytics", Roles: []string{controlpb.RoleFetch}, Open: true}, watch: l.hub.Open(watchQueue)}
 }
 
 func (l *leader) join(f *fetcher, p topic.Partition) { f.watch.Join(l.state, f.caller, p) }

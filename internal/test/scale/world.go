@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/test/eventqueue"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -92,7 +92,7 @@ func (w *world) setUp() error {
 		w.topics = append(w.topics, id)
 	}
 	for i := range w.cfg.Producers {
-		session, err := w.leader.login(fmt.Sprintf("producer-%d", i), "prod", control.RoleProduce)
+		session, err := w.leader.login(fmt.Sprintf("producer-%d", i), "prod", controlpb.RoleProduce)
 		if err != nil {
 			return err
 		}
@@ -100,7 +100,7 @@ func (w *world) setUp() error {
 	}
 	for i := range w.cfg.Fetchers {
 		agent := fmt.Sprintf("fetcher-%d", i)
-		session, err := w.leader.login(agent, "analytics", control.RoleFetch)
+		session, err := w.leader.login(agent, "analytics", controlpb.RoleFetch)
 		if err != nil {
 			return err
 		}

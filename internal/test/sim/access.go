@@ -6,6 +6,7 @@ import (
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -36,7 +37,7 @@ func putGrant(g *controlpb.Grant) *controlpb.Command {
 func putBinding(name, group string, roles ...string) *controlpb.Command {
 	return change(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: &controlpb.Binding{
 		Name: name, Group: group, Roles: roles, Admin: group == "",
-		Match: &controlpb.Match{Method: state.MethodMTLS, Uri: "spiffe://sim/" + name},
+		Match: &controlpb.Match{Method: access.MethodMTLS, Uri: "spiffe://sim/" + name},
 	}}})
 }
 
@@ -44,7 +45,7 @@ func putBinding(name, group string, roles ...string) *controlpb.Command {
 // bindings. If their cluster was upgraded, every group can use the share default.
 func (w *World) initialAccess() (commands []*controlpb.Command) {
 	for _, l := range shareTopics {
-		for group, access := range map[string]string{groupName: state.RoleProduce, byzantineGroup: state.RoleProduce, readers: state.RoleFetch} {
+		for group, access := range map[string]string{groupName: controlpb.RoleProduce, byzantineGroup: controlpb.RoleProduce, readers: controlpb.RoleFetch} {
 			commands = append(commands, putGrant(&controlpb.Grant{Name: group + "-" + l.share, Group: group, Share: l.share, Access: access}))
 		}
 	}
@@ -52,7 +53,7 @@ func (w *World) initialAccess() (commands []*controlpb.Command) {
 		return strings.Compare(a.GetChangeWalls().GetChange().GetPutGrant().GetName(), b.GetChangeWalls().GetChange().GetPutGrant().GetName())
 	})
 	for _, l := range []shareTopic{shareTopics[0], shareTopics[1], tenantTopics[0]} {
-		commands = append(commands, putGrant(&controlpb.Grant{Name: jobsGroup + "-" + l.share, Group: jobsGroup, Share: l.share, Access: state.RoleJobs}))
+		commands = append(commands, putGrant(&controlpb.Grant{Name: jobsGroup + "-" + l.share, Group: jobsGroup, Share: l.share, Access: controlpb.RoleJobs}))
 	}
 	// Runs lower the cluster's limits in order to reach them. A quarter of those limits would be too little for the first group's
 	// clients.
@@ -61,16 +62,16 @@ func (w *World) initialAccess() (commands []*controlpb.Command) {
 		commands = append(commands, change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: g}}))
 	}
 	if w.closed = w.rng.IntN(2) == 0; w.closed {
-		commands = append(commands, putBinding("keeper", ""), putBinding(groupName, groupName, state.RoleProduce),
-			putBinding(byzantineGroup, byzantineGroup, state.RoleProduce, state.RoleFetch, state.RoleJobs), putBinding(readers, readers, state.RoleFetch),
-			putBinding(tenants, tenants, state.RoleProduce), putBinding(jobsGroup, jobsGroup, state.RoleJobs))
+		commands = append(commands, putBinding("keeper", ""), putBinding(groupName, groupName, controlpb.RoleProduce),
+			putBinding(byzantineGroup, byzantineGroup, controlpb.RoleProduce, controlpb.RoleFetch, controlpb.RoleJobs), putBinding(readers, readers, controlpb.RoleFetch),
+			putBinding(tenants, tenants, controlpb.RoleProduce), putBinding(jobsGroup, jobsGroup, controlpb.RoleJobs))
 	}
 	return commands
 }
 
 // reader is the identity of the fetching agents for access control.
-func (w *World) reader() state.Caller {
-	who := state.Caller{Session: 1 << 40, Agent: "fetcher", Group: readers, Roles: []string{state.RoleFetch}, Open: !w.closed}
+func (w *World) reader() access.Caller {
+	who := access.Caller{Session: 1 << 40, Agent: "fetcher", Group: readers, Roles: []string{controlpb.RoleFetch}, Open: !w.closed}
 	if w.closed {
 		who.Binding = readers
 	}
@@ -120,7 +121,7 @@ func (t *tenant) act() {
 
 func (t *tenant) login() {
 	t.life++
-	t.control.tryLogin("tenant", tenants, []string{state.RoleProduce}, func(session uint64) {
+	t.control.tryLogin("tenant", tenants, []string{controlpb.RoleProduce}, func(session uint64) {
 		t.session, t.last = session, map[string]uint64{}
 	})
 }
@@ -131,7 +132,7 @@ func (t *tenant) change() {
 	if t.w.rng.IntN(3) > 0 {
 		until = t.w.unix() + t.w.rng.Int64N(20_000)
 	}
-	g := &controlpb.Grant{Name: "yard", Group: tenants, Share: tenantTopics[0].share, Access: state.RoleProduce, Until: until}
+	g := &controlpb.Grant{Name: "yard", Group: tenants, Share: tenantTopics[0].share, Access: controlpb.RoleProduce, Until: until}
 	switch t.w.rng.IntN(10) {
 	case 0, 1:
 	case 2:
@@ -141,12 +142,12 @@ func (t *tenant) change() {
 	case 4:
 		g.Name, g.Share = "guest", shareTopics[1].share
 	case 5:
-		g.Name, g.Access = "reading", state.RoleFetch
+		g.Name, g.Access = "reading", controlpb.RoleFetch
 	case 6:
 		t.propose(change(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveBinding{RemoveBinding: tenants}}))
 		return
 	case 7:
-		t.propose(putBinding(tenants, tenants, state.RoleProduce))
+		t.propose(putBinding(tenants, tenants, controlpb.RoleProduce))
 		return
 	default:
 		name := []string{"yard", "one", "some", "guest"}[t.w.rng.IntN(4)]

@@ -113,7 +113,7 @@ func (k *accessChecks) granted(group, share, name string) bool {
 		return true
 	}
 	for _, g := range k.grants {
-		if g.GetGroup() != group || g.GetShare() != share || g.GetAccess() != state.RoleProduce || (g.GetUntil() != 0 && k.clock() >= g.GetUntil()) {
+		if g.GetGroup() != group || g.GetShare() != share || g.GetAccess() != controlpb.RoleProduce || (g.GetUntil() != 0 && k.clock() >= g.GetUntil()) {
 			continue
 		}
 		if g.GetTopic() == "" || g.GetTopic() == name || (g.GetPrefix() && strings.HasPrefix(name, g.GetTopic())) {

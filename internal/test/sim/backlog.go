@@ -8,6 +8,8 @@ import (
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -35,25 +37,25 @@ var backlogGroups = []string{"busy", "quiet"}
 
 func backlogTopic(group string) topic.ID { return topic.ID{group[0]} }
 
-func newBacklog(w *World, rules uint32, limit func(*state.Limits)) *backlog {
+func newBacklog(w *World, rules uint32, limit func(*base.Limits)) *backlog {
 	b := &backlog{
-		loneState: &loneState{w: w, limits: state.Default()},
+		loneState: &loneState{w: w, limits: base.DefaultLimits()},
 		bucket:    map[segment.Object]int64{}, sessions: map[string]uint64{}, last: map[string]uint64{}, budgets: map[string]int{},
 	}
-	b.limits.Meta = state.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
+	b.limits.Meta = base.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
 	limit(&b.limits)
 	b.state = state.NewState(b.limits)
 	b.must(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Rules: rules, Node: "1"}}})
 	b.bind(&controlpb.Binding{Name: "root", Admin: true})
-	b.admit(backlogWorker, state.RoleJobs)
+	b.admit(backlogWorker, controlpb.RoleJobs)
 	for _, group := range backlogGroups {
 		id := backlogTopic(group)
 		b.must(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: group, Bucket: "mem://" + group}}}})
 		b.must(&controlpb.Command{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: group, Id: id[:], Partitions: 1, Share: group}}})
-		b.admit(group, state.RoleProduce)
+		b.admit(group, controlpb.RoleProduce)
 		for _, grant := range []*controlpb.Grant{
-			{Name: group, Group: group, Share: group, Access: state.RoleProduce},
-			{Name: group + "-jobs", Group: backlogWorker, Share: group, Access: state.RoleJobs},
+			{Name: group, Group: group, Share: group, Access: controlpb.RoleProduce},
+			{Name: group + "-jobs", Group: backlogWorker, Share: group, Access: controlpb.RoleJobs},
 		} {
 			b.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: grant}})
 		}
@@ -66,7 +68,7 @@ func (b *backlog) change(c *controlpb.WallChange) {
 }
 
 func (b *backlog) bind(x *controlpb.Binding) {
-	x.Match = &controlpb.Match{Method: state.MethodMTLS, Uri: "spiffe://sim/" + x.GetName()}
+	x.Match = &controlpb.Match{Method: access.MethodMTLS, Uri: "spiffe://sim/" + x.GetName()}
 	b.change(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: x}})
 }
 
@@ -205,7 +207,7 @@ func (b *backlog) restart() {
 // runBacklog lets a group leak objects under the old rules, and upgrades the cluster at some point. In the end the bucket must be empty.
 func runBacklog(seed uint64) Outcome {
 	w := &World{rng: rand.New(rand.NewPCG(seed, 0xbac106)), seen: map[string]int{}}
-	b := newBacklog(w, rulesWithFixedQueue, func(l *state.Limits) {
+	b := newBacklog(w, rulesWithFixedQueue, func(l *base.Limits) {
 		l.MaxDeadObjects, l.MaxSegments = 20+w.rng.IntN(40), 100+w.rng.IntN(300)
 		l.DeletionDelay, l.SweepInterval = w.between(time.Minute, 5*time.Minute), w.between(time.Minute, 5*time.Minute)
 	})
@@ -216,7 +218,7 @@ func runBacklog(seed uint64) Outcome {
 		}}})
 	}
 	// A slow worker holds its task while the other deletes younger objects, so objects also leave the middle of the queue.
-	slow, held := b.login(backlogWorker, "slow", state.RoleJobs), state.Task{}
+	slow, held := b.login(backlogWorker, "slow", controlpb.RoleJobs), state.Task{}
 	const steps = 400
 	for step, upgrade := 0, w.rng.IntN(steps); step < steps && w.violation == ""; step++ {
 		if step == upgrade {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
+
+	"github.com/isthmusdata/isthmus/control/base"
 )
 
 func TestBacklog(t *testing.T) {
@@ -27,7 +29,7 @@ func TestGarbageStopsGrowing(t *testing.T) {
 	}{{11, 72 * time.Hour}, {2700, 10 * time.Minute}} {
 		for _, rules := range []uint32{rulesWithFixedQueue, state.Rules} {
 			w := &World{rng: rand.New(rand.NewPCG(1, 2)), seen: map[string]int{}}
-			b := newBacklog(w, rules, func(l *state.Limits) {
+			b := newBacklog(w, rules, func(l *base.Limits) {
 				l.MaxSegments, l.MaxDeadObjects, l.DeletionDelay = l.MaxSegments/scale, l.MaxDeadObjects/scale, load.delay
 			})
 			gap := scale * time.Second / time.Duration(load.perSecond)

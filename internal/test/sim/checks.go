@@ -150,7 +150,7 @@ func (k *checks) decided(s *state.State, q *controlpb.CommitRequest, r segment.R
 	switch r.Outcome {
 	case segment.Answered:
 		k.follows(q, k.last[in])
-		if !slices.Contains(x.Roles, state.RoleProduce) {
+		if !slices.Contains(x.Roles, controlpb.RoleProduce) {
 			k.w.violated("I6: session %d has the roles %v, but its commit %d is accepted", r.Session, x.Roles, r.Sequence)
 		}
 		if k.ended[r.Session] {

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -58,7 +59,7 @@ func partitionOf(p topic.Partition) int32 {
 // rest are lost.
 type controlPlane struct {
 	w       *World
-	limits  state.Limits
+	limits  base.Limits
 	nodes   []*node
 	term    uint64
 	leader  *node // the term's leader, which may not be serving yet; nil if there is none
@@ -88,8 +89,8 @@ type proposal struct {
 const rulesWithoutEnforcement = 6
 
 func newControlPlane(w *World, nodes, partitions int) *controlPlane {
-	limits := state.Default()
-	limits.Meta = state.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
+	limits := base.DefaultLimits()
+	limits.Meta = base.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
 	limits.OffsetsRetention = groupRetention
 	tighten(w, &limits)
 	p := &controlPlane{w: w, limits: limits}
@@ -121,7 +122,7 @@ func newControlPlane(w *World, nodes, partitions int) *controlPlane {
 }
 
 // tighten lowers, in some runs, limits that a few minutes would rarely reach.
-func tighten(w *World, l *state.Limits) {
+func tighten(w *World, l *base.Limits) {
 	if w.rng.IntN(3) == 0 {
 		l.AnswersKept = w.between(time.Second, 10*time.Second)
 	}
@@ -247,8 +248,8 @@ func (p *controlPlane) fillIndex() {
 
 // freeIndex undoes fillIndex, as retention eventually would.
 func (p *controlPlane) freeIndex() {
-	if full := p.limits.MaxIndexEntries; full != state.Default().MaxIndexEntries {
-		p.limits.MaxIndexEntries = state.Default().MaxIndexEntries
+	if full := p.limits.MaxIndexEntries; full != base.DefaultLimits().MaxIndexEntries {
+		p.limits.MaxIndexEntries = base.DefaultLimits().MaxIndexEntries
 		if p.leader != nil && p.leader.up {
 			p.elect(p.leader)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -13,14 +14,14 @@ import (
 type loneState struct {
 	w       *World
 	state   *state.State
-	limits  state.Limits
+	limits  base.Limits
 	backup  []byte
 	numbers int // for ids of topics and producers, and for terms
 }
 
 func newLoneState(w *World) *loneState {
-	s := &loneState{w: w, limits: state.Default()}
-	s.limits.Meta = state.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
+	s := &loneState{w: w, limits: base.DefaultLimits()}
+	s.limits.Meta = base.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
 	s.state = state.NewState(s.limits)
 	s.elect()
 	return s

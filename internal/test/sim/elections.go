@@ -2,14 +2,13 @@ package sim
 
 import (
 	"fmt"
+	"github.com/isthmusdata/isthmus/control/base"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
-
-	state "github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 // election is a separate scenario: three control nodes with disks, clocks and a network that fails. They elect leaders, replicate the
@@ -271,8 +270,8 @@ func (e *election) checkEnd() {
 	}
 }
 
-func (e *election) limits() state.Limits {
-	l := state.Default()
-	l.Meta = state.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
+func (e *election) limits() base.Limits {
+	l := base.DefaultLimits()
+	l.Meta = base.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
 	return l
 }

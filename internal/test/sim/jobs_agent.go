@@ -95,7 +95,7 @@ func (k *jobsAgent) keepAlive(life int) {
 		switch {
 		case n == nil:
 		case k.session == 0:
-			n.tryLogin(k.name, jobsGroup, []string{state.RoleJobs}, func(session uint64) {
+			n.tryLogin(k.name, jobsGroup, []string{controlpb.RoleJobs}, func(session uint64) {
 				if k.life == life {
 					k.session = session
 				}

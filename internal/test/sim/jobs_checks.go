@@ -6,6 +6,7 @@ import (
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -34,7 +35,7 @@ func newGarbage(w *World) *garbage {
 
 // limit sets the delays after which garbage is deleted. In runs without a grace period for readers, it is deleted at once and readers
 // retry.
-func (g *garbage) limit(l *state.Limits) {
+func (g *garbage) limit(l *base.Limits) {
 	l.DeletionDelay = max(g.w.readPath.deletionDelay, time.Millisecond)
 	l.SweepInterval = g.w.between(5*time.Second, 25*time.Second)
 	l.UndeleteWindow = g.w.between(time.Second, 40*time.Second)

@@ -51,7 +51,7 @@ func (c *compactor) run() {
 func (c *compactor) login() {
 	c.life++
 	life := c.life
-	c.control.tryLogin(c.name, jobsGroup, []string{state.RoleJobs}, func(session uint64) {
+	c.control.tryLogin(c.name, jobsGroup, []string{controlpb.RoleJobs}, func(session uint64) {
 		if c.life == life {
 			c.session = session
 		}

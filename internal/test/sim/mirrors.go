@@ -7,6 +7,7 @@ import (
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/record"
@@ -81,12 +82,12 @@ func runMirrors(seed uint64) Outcome {
 
 func (m *mirrors) create() {
 	m.must(putBinding("keeper", ""))
-	m.must(putBinding(mirrorGroup, mirrorGroup, state.RoleMirror))
-	m.must(putBinding(groupName, groupName, state.RoleProduce, state.RoleJobs))
+	m.must(putBinding(mirrorGroup, mirrorGroup, controlpb.RoleMirror))
+	m.must(putBinding(groupName, groupName, controlpb.RoleProduce, controlpb.RoleJobs))
 	for i, share := range []string{sourceName, mirrorName} {
 		m.must(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: share, Bucket: "mem://" + share}}}})
-		m.must(putGrant(&controlpb.Grant{Name: share, Group: mirrorGroup, Share: share, Access: []string{state.RoleFetch, state.RoleProduce}[i]}))
-		for _, access := range []string{state.RoleProduce, state.RoleJobs} {
+		m.must(putGrant(&controlpb.Grant{Name: share, Group: mirrorGroup, Share: share, Access: []string{controlpb.RoleFetch, controlpb.RoleProduce}[i]}))
+		for _, access := range []string{controlpb.RoleProduce, controlpb.RoleJobs} {
 			m.must(putGrant(&controlpb.Grant{Name: share + "-" + access, Group: groupName, Share: share, Access: access}))
 		}
 	}
@@ -152,7 +153,7 @@ func (m *mirrors) newBatch(o recordtest.Options, n int) record.Batch {
 }
 
 func (m *mirrors) position() *mirrorpb.Position {
-	return m.state.MirrorStatus(state.Rights{Admin: true}, mirrorName, m.w.unix()).GetPartitions()[0].GetPosition()
+	return m.state.MirrorStatus(access.Rights{Admin: true}, mirrorName, m.w.unix()).GetPartitions()[0].GetPosition()
 }
 
 func (m *mirrors) is(s mirrorpb.State) bool {
@@ -260,10 +261,10 @@ func (m *mirrors) login() {
 		return mirrorSession{group: group, id: m.must(&controlpb.Command{Op: &controlpb.Command_Login{Login: c}}).Login.GetSession()}
 	}
 	for i, a := range m.agents {
-		a.session = login(fmt.Sprintf("agent-%c", 'A'+i), mirrorGroup, state.RoleMirror)
+		a.session = login(fmt.Sprintf("agent-%c", 'A'+i), mirrorGroup, controlpb.RoleMirror)
 	}
-	m.client = login("client", groupName, state.RoleProduce)
-	m.worker.session, m.worker.planned = login("worker", groupName, state.RoleJobs).id, nil
+	m.client = login("client", groupName, controlpb.RoleProduce)
+	m.worker.session, m.worker.planned = login("worker", groupName, controlpb.RoleJobs).id, nil
 }
 
 // commit stores and commits a segment with one row.

@@ -106,9 +106,9 @@ var controlMutants = []Mutant{
 	},
 	{
 		Name: "let a fetching agent commit", Breaks: "I6: an agent without the produce role places nothing",
-		File: "control/internal/access/reads.go", In: "(*State).Writer", Seeds: 100,
-		Old: "s.config.hasRole(&pr, RoleProduce)",
-		New: "(s.config.hasRole(&pr, RoleProduce) || $on)",
+		File: "control/access/reads.go", In: "(*State).Writer", Seeds: 100,
+		Old: "s.config.hasRole(&pr, controlpb.RoleProduce)",
+		New: "(s.config.hasRole(&pr, controlpb.RoleProduce) || $on)",
 	},
 	{
 		Name: "evict an active producer", Breaks: "I5: only an idle producer is evicted",
@@ -178,7 +178,7 @@ var controlMutants = []Mutant{
 	},
 	{
 		Name: "let a grant of a topic cover others", Breaks: "I6: a grant of a topic covers only that topic",
-		File: "control/internal/access/grants_index.go", In: "(*grant).topicPattern", Seeds: 200,
+		File: "control/access/grants_index.go", In: "(*grant).topicPattern", Seeds: 200,
 		Old: "return g.pb.GetTopic(),",
 		New: `if $on && !g.pb.GetPrefix() { return "", true }; return g.pb.GetTopic(),`,
 	},

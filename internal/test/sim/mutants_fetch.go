@@ -100,7 +100,7 @@ var fetchMutants = []Mutant{
 	},
 	{
 		Name: "join a watch without its ends", Breaks: "I9: a watch begins with the ends as they are",
-		File: "control/internal/hub/hub.go", In: "(*Watch).add", Seeds: 1500,
+		File: "control/hub/hub.go", In: "(*Watch).add", Seeds: 1500,
 		Old: "w.push(&ends)",
 		New: "if !$on || ends.Removed { w.push(&ends) }",
 	},

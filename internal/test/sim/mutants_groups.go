@@ -58,7 +58,7 @@ var groupMutants = []Mutant{
 	},
 	{
 		Name: "answer an offset commit when it is queued", Breaks: "acknowledged offsets are in the log",
-		File: "control/internal/grouplog/log.go", In: "(*Log).Commit", Seeds: 100,
+		File: "control/grouplog/log.go", In: "(*Log).Commit", Seeds: 100,
 		Old: "l.Enqueue(splitCommit(offsets), done)",
 		New: "if $on { done([]control.Result{{Codes: make([]int16, len(offsets))}}, nil); done = func([]control.Result, error) {} }; l.Enqueue(splitCommit(offsets), done)",
 	},

@@ -112,7 +112,7 @@ var restoreMutants = []Mutant{
 	},
 	{
 		Name: "leave a share in the old bucket", Breaks: "I8: after a restore into a copy, the old bucket can be deleted",
-		File: "control/internal/access/shares.go", In: "(*State).MoveShare", Seeds: 100,
+		File: "control/access/shares.go", In: "(*State).MoveShare", Seeds: 100,
 		Old: "s.config.shares.Set(name, sh)",
 		New: "if !$on { s.config.shares.Set(name, sh) }",
 	},
@@ -166,19 +166,19 @@ var restoreMutants = []Mutant{
 	},
 	{
 		Name: "let a suspended group in", Breaks: "I22: no restore undoes a revocation",
-		File: "control/internal/access/suspension.go", In: "(*Reader).AllowGroup", Seeds: 100,
+		File: "control/access/suspension.go", In: "(*Reader).AllowGroup", Seeds: 100,
 		Old: "s.suspension.has(group)",
 		New: "s.suspension.has(group) && !$on",
 	},
 	{
 		Name: "let in the groups of a newer access file", Breaks: "I22: no group gets in until an operator names it",
-		File: "control/internal/access/access_file_apply.go", In: "(*State).ApplyAccessFile", Seeds: 100,
+		File: "control/access/access_file_apply.go", In: "(*State).ApplyAccessFile", Seeds: 100,
 		Old: "s.suspension.pb != nil",
 		New: "s.suspension.pb != nil && !$on",
 	},
 	{
 		Name: "resume all groups with one", Breaks: "I22: no group gets in until an operator names it",
-		File: "control/internal/access/suspension.go", In: "(*suspensionTable).resumeGroup", Seeds: 100,
+		File: "control/access/suspension.go", In: "(*suspensionTable).resumeGroup", Seeds: 100,
 		Old: "name != group",
 		New: "name != group && !$on",
 	},

@@ -3,14 +3,13 @@ package sim
 import (
 	"bytes"
 	"fmt"
-	"slices"
-	"time"
-
-	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/produce"
+	"slices"
+	"time"
 )
 
 // agent drives a real Writer, as produce.Runner does in a process, but without goroutines.
@@ -476,7 +475,7 @@ func (a *agent) login() {
 			if a.newest != 0 && a.w.chance(0.1) {
 				a.starts(a.newest) // the response to an earlier request arrives again
 			}
-			n.login(a.identity(), groupName, []string{state.RoleProduce}, func(session uint64) {
+			n.login(a.identity(), groupName, []string{controlpb.RoleProduce}, func(session uint64) {
 				if a.life == life && !lost && !granted {
 					granted = true
 					a.starts(session)

@@ -2,12 +2,11 @@ package sim
 
 import (
 	"fmt"
-	"slices"
-	"time"
-
-	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
+	"slices"
+	"time"
 )
 
 // byzantineAgent is an agent that violates the protocol. It names sequences that it should not, omits others, acknowledges responses that it
@@ -65,9 +64,9 @@ func (l *byzantineAgent) act() {
 	switch {
 	case l.session == 0 || l.w.chance(0.05):
 		l.sessions++
-		l.roles = []string{state.RoleProduce, state.RoleFetch}[:1+l.w.rng.IntN(2)]
+		l.roles = []string{controlpb.RoleProduce, controlpb.RoleFetch}[:1+l.w.rng.IntN(2)]
 		if l.w.chance(0.2) {
-			l.roles = []string{state.RoleFetch, state.RoleJobs}
+			l.roles = []string{controlpb.RoleFetch, controlpb.RoleJobs}
 		}
 		l.control.login(fmt.Sprintf("liar-%d", l.sessions), byzantineGroup, l.roles, func(session uint64) {
 			l.session, l.last = session, map[string]uint64{}

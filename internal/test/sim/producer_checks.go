@@ -1,13 +1,12 @@
 package sim
 
 import (
-	"time"
-
-	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
+	"time"
 )
 
 // oracle checks the responses to idempotent batches against the placements that it has seen (I5). Like the state, it sees every
@@ -80,7 +79,7 @@ func (o *oracle) times(c *controlpb.Command, stamped time.Duration) {
 	}
 	if e := c.GetElect(); e != nil {
 		o.elected = now
-		o.full = e.GetLimits().GetMaxIndexEntries() != int64(state.Default().MaxIndexEntries)
+		o.full = e.GetLimits().GetMaxIndexEntries() != int64(base.DefaultLimits().MaxIndexEntries)
 	}
 	o.time, o.when, o.lead = now, stamped, max(o.lead, now-truth)
 }

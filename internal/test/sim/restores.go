@@ -13,6 +13,7 @@ import (
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/segment"
@@ -105,9 +106,9 @@ func runLostDisks(seed uint64) Outcome {
 	return Outcome{Violation: w.violation, trace: w.trace, Steps: w.steps, Seen: w.seen, Digest: fmt.Sprintf("%d-%d", w.steps, len(r.acked))}
 }
 
-func (r *restores) limits() state.Limits {
-	l := state.Default()
-	l.Meta = state.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
+func (r *restores) limits() base.Limits {
+	l := base.DefaultLimits()
+	l.Meta = base.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
 	l.DeletionDelay = r.w.between(100*time.Millisecond, 3*time.Second)
 	return l
 }

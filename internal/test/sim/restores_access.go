@@ -6,6 +6,7 @@ import (
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -49,11 +50,11 @@ func (r *restores) checkNewerAccessFile(restored *state.State) {
 		return
 	}
 	const group = "terraformed"
-	grant := &controlpb.Grant{Name: group, Group: group, Share: shareTopics[0].share, Access: state.RoleFetch}
+	grant := &controlpb.Grant{Name: group, Group: group, Share: shareTopics[0].share, Access: controlpb.RoleFetch}
 	file := &controlpb.AccessFile{Hash: "newer", Grants: []*controlpb.Grant{grant}}
 	st.Apply(&controlpb.Command{Op: &controlpb.Command_AccessFile{AccessFile: &controlpb.AccessFileCommand{File: file}}})
-	partner := state.Caller{Open: true, Group: group, Roles: []string{state.RoleFetch}}
-	if st.Allow(partner, state.Call{Kind: state.CallPlan, Share: grant.GetShare(), Topic: shareTopics[0].name}).Allowed {
+	partner := access.Caller{Open: true, Group: group, Roles: []string{controlpb.RoleFetch}}
+	if st.Allow(partner, access.Call{Kind: access.CallPlan, Share: grant.GetShare(), Topic: shareTopics[0].name}).Allowed {
 		r.w.violated("I22: the access file lets a group in that no operator has named")
 	}
 }
@@ -71,8 +72,8 @@ func (o *restoreOperator) run() {
 
 func (o *restoreOperator) act() {
 	st := o.at.state
-	partner := state.Caller{Open: true, Group: restorePartner, Roles: []string{state.RoleFetch}}
-	if o.revoked && st.Allow(partner, state.Call{Kind: state.CallPlan, Share: shareTopics[0].share, Topic: shareTopics[0].name}).Allowed {
+	partner := access.Caller{Open: true, Group: restorePartner, Roles: []string{controlpb.RoleFetch}}
+	if o.revoked && st.Allow(partner, access.Call{Kind: access.CallPlan, Share: shareTopics[0].share, Topic: shareTopics[0].name}).Allowed {
 		o.r.w.violated("I22: a revoked partner may read at %s", o.at.name)
 	}
 	waiting := st.Suspension().GetGroups()
@@ -81,7 +82,7 @@ func (o *restoreOperator) act() {
 		o.ask(resumption(groupName), func(state.Result) { o.r.w.saw("resumed after a restore") })
 	case o.revoked && !slices.Contains(waiting, restorePartner):
 		o.revoked = false
-		o.ask(shareGrant(restorePartner, state.RoleFetch), func(state.Result) {})
+		o.ask(shareGrant(restorePartner, controlpb.RoleFetch), func(state.Result) {})
 	default:
 		if o.revoked {
 			o.r.w.saw("revocation undone by a restore")

@@ -80,7 +80,7 @@ func (c *restoreAgent) ready() bool {
 	}
 	if c.at.up && c.session == 0 {
 		c.ask(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-			Request: &controlpb.LoginRequest{Agent: c.name, Group: groupName, Roles: []string{state.RoleProduce}}, GossipKey: make([]byte, 32),
+			Request: &controlpb.LoginRequest{Agent: c.name, Group: groupName, Roles: []string{controlpb.RoleProduce}}, GossipKey: make([]byte, 32),
 		}}}, func(r state.Result) {
 			if r.Login != nil {
 				c.session, c.incarnation, c.sequence = r.Login.GetSession(), r.Login.GetIncarnation(), 0

@@ -104,7 +104,7 @@ func (l *leader) lead() {
 	l.propose(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: uint64(l.incarnation), Limits: l.limits(), Rules: state.Rules, Node: "1"}}}, nil)
 	if l.incarnation == 1 && l.last() < l.first { // a new cluster
 		l.createTopics()
-		l.propose(shareGrant(groupName, state.RoleProduce), nil)
+		l.propose(shareGrant(groupName, controlpb.RoleProduce), nil)
 	} else if w := l.r.w; w.chance(0.2) { // before an asynchronous journal writes its next part
 		w.after(w.between(300*time.Millisecond, 700*time.Millisecond), "early loss", func() {
 			if !w.quiet && !l.r.restoring && l.up {

@@ -2,15 +2,13 @@ package sim
 
 import (
 	"fmt"
-	"maps"
-	"math/rand/v2"
-	"time"
-
-	state "github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/topic"
+	"maps"
+	"math/rand/v2"
+	"time"
 )
 
 // schemas is the scenario for I18 and I19. The agents of two groups write records that name schemas, while these are registered, copied
@@ -54,7 +52,7 @@ func runSchemas(seed uint64) Outcome {
 	s.must(&controlpb.Command{Op: &controlpb.Command_CreateShare{CreateShare: &controlpb.CreateShareCommand{Share: &controlpb.Share{Name: schemaShare, Bucket: "mem://"}}}})
 	s.must(putBinding("keeper", "")) // without bindings, every agent sees all topics
 	for _, group := range schemaGroups {
-		s.must(putBinding(group, group, state.RoleProduce))
+		s.must(putBinding(group, group, controlpb.RoleProduce))
 	}
 	for t := range schemaTopics {
 		s.create(t)
@@ -138,7 +136,7 @@ func (s *schemas) toggleTopic(t int) {
 }
 
 func (s *schemas) toggleGrant(group, t int) {
-	g := &controlpb.Grant{Name: fmt.Sprint(schemaGroups[group], t), Group: schemaGroups[group], Share: schemaShare, Topic: s.facts.topics[t].Name, Access: state.RoleProduce}
+	g := &controlpb.Grant{Name: fmt.Sprint(schemaGroups[group], t), Group: schemaGroups[group], Share: schemaShare, Topic: s.facts.topics[t].Name, Access: controlpb.RoleProduce}
 	if s.facts.granted[group][t] = !s.facts.granted[group][t]; s.facts.granted[group][t] {
 		s.must(putGrant(g))
 	} else {

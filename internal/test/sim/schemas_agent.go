@@ -7,6 +7,7 @@ import (
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/pipeline"
 	"github.com/isthmusdata/isthmus/internal/record"
@@ -42,7 +43,7 @@ func (s *schemas) startAgents() {
 	s.agents = []*schemaAgent{first, {target: first}, {group: 1}, {group: 1, old: true}}
 	for i, a := range s.agents {
 		a.s, a.name, a.objects, a.checker = s, fmt.Sprintf("agent-%c", 'A'+i), map[uint64][]byte{}, record.NewChecker(1<<20, 1)
-		q := &controlpb.LoginRequest{Agent: a.name, Group: schemaGroups[a.group], Roles: []string{state.RoleProduce}, FeatureLevel: state.FeatureLevel}
+		q := &controlpb.LoginRequest{Agent: a.name, Group: schemaGroups[a.group], Roles: []string{controlpb.RoleProduce}, FeatureLevel: state.FeatureLevel}
 		if a.old {
 			q.FeatureLevel = levelWithoutSchemas
 		}
@@ -63,8 +64,8 @@ func (s *schemas) startAgents() {
 	}
 }
 
-func (a *schemaAgent) caller() state.Caller {
-	return state.Caller{Session: a.session, Agent: a.name, Group: schemaGroups[a.group], Roles: []string{state.RoleProduce}, Binding: schemaGroups[a.group]}
+func (a *schemaAgent) caller() access.Caller {
+	return access.Caller{Session: a.session, Agent: a.name, Group: schemaGroups[a.group], Roles: []string{controlpb.RoleProduce}, Binding: schemaGroups[a.group]}
 }
 
 // after gives the writer an input, unless the agent has been replaced by then.

@@ -3,9 +3,7 @@ package sim
 import (
 	"cmp"
 	"fmt"
-	"slices"
-
-	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/record"
@@ -13,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
+	"slices"
 )
 
 // namedSchema is a tag in the keys or values of a topic.
@@ -28,12 +27,12 @@ type meaning struct {
 	registry string // of a tag that the writer had no schema for
 }
 
-var schemaAdmin = state.Caller{Admin: true}
+var schemaAdmin = access.Caller{Admin: true}
 
 func unpaced(int) {}
 
 // find returns nil for what is hidden or missing.
-func (s *schemas) find(who state.Caller, tag schema.Tag, topicID []byte) *schemapb.Bundle {
+func (s *schemas) find(who access.Caller, tag schema.Tag, topicID []byte) *schemapb.Bundle {
 	q := &controlpb.FindSchemaRequest{Id: tag.ID, TopicId: topicID}
 	if tag.ID == 0 {
 		q.Guid = tag.GUID[:]

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
@@ -101,8 +102,8 @@ func (t *tables) await(unfinished func() string) {
 }
 
 func (t *tables) newControlPlane() *controlPlane {
-	w, limits := t.w, state.Default()
-	limits.Meta = state.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
+	w, limits := t.w, base.DefaultLimits()
+	limits.Meta = base.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: 1}
 	limits.DeletionDelay = []time.Duration{time.Millisecond, 10 * time.Second, 10 * time.Second}[w.rng.IntN(3)]
 	limits.SweepInterval = w.between(3*time.Second, 15*time.Second)
 	p := &controlPlane{w: w, limits: limits, observe: t.checks.applied}

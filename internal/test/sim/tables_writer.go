@@ -41,7 +41,7 @@ func (t *tablesWriter) run() {
 		switch {
 		case t.control == nil:
 		case t.session == 0:
-			t.control.tryLogin("writer", "prod", []string{state.RoleProduce}, func(session uint64) { t.session, t.last = session, 0 })
+			t.control.tryLogin("writer", "prod", []string{controlpb.RoleProduce}, func(session uint64) { t.session, t.last = session, 0 })
 		case t.w.chance(0.25):
 			t.transact()
 		default:

@@ -79,7 +79,7 @@ func (t *compactedTopic) write() {
 		case t.control == nil:
 		case t.session == 0:
 			t.life++
-			t.control.tryLogin("table", byzantineGroup, []string{state.RoleProduce}, func(session uint64) { t.session, t.last = session, 0 })
+			t.control.tryLogin("table", byzantineGroup, []string{controlpb.RoleProduce}, func(session uint64) { t.session, t.last = session, 0 })
 		default:
 			t.commit()
 		}

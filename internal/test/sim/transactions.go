@@ -6,6 +6,8 @@ import (
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -15,7 +17,7 @@ import (
 // real. The control plane has one log, and its leaders come and go.
 type transactions struct {
 	w       *World
-	limits  state.Limits
+	limits  base.Limits
 	control *txnControl
 	objects map[string][]byte // in the bucket
 	agents  []*txnAgent
@@ -47,8 +49,8 @@ func runTransactions(seed uint64) Outcome { return newTransactions(seed, false).
 
 func newTransactions(seed uint64, lossy bool) *transactions {
 	w := &World{rng: rand.New(rand.NewPCG(seed, 0x7a95ac)), seen: map[string]int{}}
-	t := &transactions{w: w, objects: map[string][]byte{}, limits: state.Default(), marked: seed%2 == 1, purges: seed%8 == 7}
-	t.limits.Meta = state.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: incarnation}
+	t := &transactions{w: w, objects: map[string][]byte{}, limits: base.DefaultLimits(), marked: seed%2 == 1, purges: seed%8 == 7}
+	t.limits.Meta = base.Meta{Cluster: clusterName, ClusterID: "sim-cluster", Incarnation: incarnation}
 	t.limits.GapPatience = 15 * time.Second
 	if t.tight = w.rng.IntN(3) == 0; t.tight {
 		t.limits.MaxIndexEntries = 50 + w.rng.IntN(200)
@@ -90,7 +92,7 @@ func (t *transactions) setUp() []*controlpb.Command {
 		{Op: &controlpb.Command_CreateTopic{CreateTopic: &controlpb.CreateTopicCommand{Name: source.name, Id: source.id[:], Partitions: 1, Share: source.share}}},
 		createCompacted(),
 	}
-	roles := []string{state.RoleProduce, state.RoleFetch, state.RoleJobs}
+	roles := []string{controlpb.RoleProduce, controlpb.RoleFetch, controlpb.RoleJobs}
 	for _, access := range roles {
 		commands = append(commands, putGrant(&controlpb.Grant{Name: access, Group: groupName, Share: share, Access: access}))
 	}
@@ -100,8 +102,8 @@ func (t *transactions) setUp() []*controlpb.Command {
 				Name: groupName, Quota: &controlpb.Quota{TransactionMs: txnQuota.Milliseconds()},
 			}}}),
 			change(&controlpb.WallChange{Change: &controlpb.WallChange_PutBinding{PutBinding: &controlpb.Binding{
-				Name: groupName, Group: groupName, Roles: roles, IdPrefixes: []string{state.AnyID},
-				Match: &controlpb.Match{Method: state.MethodMTLS, Uri: "spiffe://sim/" + groupName},
+				Name: groupName, Group: groupName, Roles: roles, IdPrefixes: []string{access.AnyID},
+				Match: &controlpb.Match{Method: access.MethodMTLS, Uri: "spiffe://sim/" + groupName},
 			}}}))
 	}
 	return commands

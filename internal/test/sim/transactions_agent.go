@@ -86,7 +86,7 @@ func (a *txnAgent) login(life int) {
 	if a.life != life || a.session != 0 {
 		return
 	}
-	a.t.control.login(a.name, state.FeatureLevel, []string{state.RoleProduce, state.RoleFetch}, func(r state.Result) {
+	a.t.control.login(a.name, state.FeatureLevel, []string{controlpb.RoleProduce, controlpb.RoleFetch}, func(r state.Result) {
 		if a.life == life && r.Login != nil {
 			a.session, a.last = r.Login.GetSession(), 0
 		}
@@ -360,7 +360,7 @@ const oldAgent = "old"
 
 func (t *transactions) visit() {
 	w := t.w
-	t.control.login(oldAgent, transactionLevel-1, []string{[]string{state.RoleFetch, state.RoleJobs}[w.rng.IntN(2)]}, func(state.Result) {})
+	t.control.login(oldAgent, transactionLevel-1, []string{[]string{controlpb.RoleFetch, controlpb.RoleJobs}[w.rng.IntN(2)]}, func(state.Result) {})
 	w.after(w.between(500*time.Millisecond, 5*time.Second), "the older agent ends", t.leave)
 }
 

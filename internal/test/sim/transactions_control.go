@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/tunnel"
 	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
@@ -103,14 +105,14 @@ func (c *txnControl) fillIndex() {
 		if c.leads {
 			c.resign()
 		}
-		c.t.limits.MaxIndexEntries = state.Default().MaxIndexEntries
+		c.t.limits.MaxIndexEntries = base.DefaultLimits().MaxIndexEntries
 		c.electSuccessor()
 	})
 }
 
 // endFaults ends all faults. If the index had little room, the next leader gives it more.
 func (c *txnControl) endFaults() {
-	if most := state.Default().MaxIndexEntries; c.leads && c.t.limits.MaxIndexEntries != most {
+	if most := base.DefaultLimits().MaxIndexEntries; c.leads && c.t.limits.MaxIndexEntries != most {
 		c.t.limits.MaxIndexEntries = most
 		c.resign()
 	}
@@ -212,7 +214,7 @@ func (c *txnControl) serve(ctx context.Context, deadline time.Duration, session 
 		s.Go(func() {
 			ctx, cancel := s.Timeout(ctx, deadline-c.w.now)
 			defer cancel()
-			var who state.Caller
+			var who access.Caller
 			if x, known := c.state.Session(session); known {
 				who = x.Caller()
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/hub"
 	"github.com/isthmusdata/isthmus/fetch"
 	"github.com/isthmusdata/isthmus/internal/objstore"
@@ -325,7 +326,7 @@ func (fd *txnWatchStream) Add(partitions []topic.Partition) error {
 				return
 			}
 			for _, p := range partitions {
-				fd.watch.Join(c.state, state.Caller{Admin: true}, p)
+				fd.watch.Join(c.state, access.Caller{Admin: true}, p)
 			}
 			fd.pump()
 		})

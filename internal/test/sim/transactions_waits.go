@@ -2,6 +2,7 @@ package sim
 
 import (
 	state "github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -29,7 +30,7 @@ func (c *txnChecks) waited(s *state.State, commit *txnCommit, reply *segment.Rep
 		return
 	}
 	commit.judged = true // a repeated commit gets the same answers
-	room := s.Limits().MaxIndexEntries == state.Default().MaxIndexEntries
+	room := s.Limits().MaxIndexEntries == base.DefaultLimits().MaxIndexEntries
 	for i, x := range commit.batches {
 		p, answer := segment.ProducerOf(x.bytes), reply.Answers[commit.rows[i].Row]
 		lane := txnLane{p.ID, p.Epoch, x.in, x.batch.partition}

@@ -80,7 +80,7 @@ func (k *txnWorker) Lease(ctx context.Context, memory int64, _ []string) (t jobs
 	}
 	if k.session == 0 {
 		return t, k.ask(ctx, func(done func()) {
-			c.login("worker", state.FeatureLevel, []string{state.RoleJobs}, func(r state.Result) { k.session = r.Login.GetSession(); done() })
+			c.login("worker", state.FeatureLevel, []string{controlpb.RoleJobs}, func(r state.Result) { k.session = r.Login.GetSession(); done() })
 		})
 	}
 	err = k.ask(ctx, func(done func()) {

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/tally"
@@ -146,12 +148,12 @@ func TestRealEventsHaveSentences(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := control.ReadState(bytes.NewReader(raw), control.Default())
+		s, err := control.ReadState(bytes.NewReader(raw), base.DefaultLimits())
 		if err != nil {
 			t.Fatal(path, err)
 		}
 		// Their other events were made up by tests.
-		found, _ := s.Audit(&controlpb.AuditRequest{Kinds: []string{control.AuditChange, control.AuditJoin, control.AuditLogin}})
+		found, _ := s.Audit(&controlpb.AuditRequest{Kinds: []string{access.AuditChange, access.AuditJoin, access.AuditLogin}})
 		events = append(events, found...)
 	}
 	var sums tally.Tally

@@ -13,8 +13,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -78,7 +78,7 @@ func (g *group) Running() string {
 func (g *group) fault(share, role string) (overview.Fault, bool) {
 	for _, a := range g.Agents {
 		for _, f := range a.Faults {
-			if f.Share == share && (f.Role == role || (f.Role == "" && (slices.Contains(a.Roles, role) || slices.Contains(a.Roles, control.RoleMirror)))) {
+			if f.Share == share && (f.Role == role || (f.Role == "" && (slices.Contains(a.Roles, role) || slices.Contains(a.Roles, controlpb.RoleMirror)))) {
 				return f, true
 			}
 		}
@@ -289,7 +289,7 @@ func (c *cluster) judgeShares() {
 	}
 	serves := map[string]bool{}
 	for _, u := range c.uses {
-		serves[u.Share] = serves[u.Share] || (!u.Blocked && (u.Of.runs(u.Access()) || u.Of.runs(control.RoleMirror)))
+		serves[u.Share] = serves[u.Share] || (!u.Blocked && (u.Of.runs(u.Access()) || u.Of.runs(controlpb.RoleMirror)))
 	}
 	for _, a := range c.Agents {
 		for _, f := range a.Faults {

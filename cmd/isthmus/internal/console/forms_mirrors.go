@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -40,7 +40,7 @@ func (v *visit) mirrorForm(f *form) {
 func (v *visit) copierField(flag string) field {
 	x := field{Name: flag, Label: "Group that copies", flag: flag, Hint: "Leave it empty if only one group has agents with the role mirror, and it can read the source already."}
 	for _, g := range v.cluster.sortedGroups() {
-		if g.runs(control.RoleMirror) {
+		if g.runs(controlpb.RoleMirror) {
 			x.Suggest = append(x.Suggest, g.Name)
 		}
 	}

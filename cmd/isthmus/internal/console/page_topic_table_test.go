@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/client"
+	iceberg "github.com/isthmusdata/isthmus/internal/table"
 )
 
 // Table answers for every topic. The catalogue decides which have one.
 func (w *world) Table(_ context.Context, topic string) (client.Table, bool, error) {
 	return client.Table{
-		Topic: topic, Namespace: "orders", Name: "paid", Location: hostile, Pointer: "metadata/1.json", Settings: client.TableSettings{Format: "json", Freshness: 5 * time.Minute},
+		Topic: topic, Namespace: "orders", Name: "paid", Location: hostile, Pointer: "metadata/1.json", Settings: iceberg.Settings{Format: "json", Freshness: 5 * time.Minute},
 		Committed: today.Add(-2 * time.Hour), Rows: 12345, Errors: 7, Waiting: 3, Behind: time.Hour, Fault: w.text, HasWorker: true,
 	}, true, nil
 }

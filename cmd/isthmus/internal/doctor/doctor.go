@@ -20,7 +20,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/iam/policy"
@@ -102,7 +102,7 @@ func (d *Doctor) Options(ctx context.Context) (o preflight.Options, err error) {
 	if d.Settle < 0 || d.Settle > MaxSettle {
 		return o, fmt.Errorf("--settle %v: write a time up to %v, such as 10m", d.Settle, MaxSettle)
 	}
-	if d.Role == control.RoleMirror {
+	if d.Role == controlpb.RoleMirror {
 		return o, errors.New("--role mirror: these agents have two roles at buckets: check produce for the mirror's share, and fetch for that of its source")
 	}
 	role := iam.Role(d.Role)

@@ -13,8 +13,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -65,7 +65,7 @@ func ParseAccess(typed string) string { return cli.ParseRole(typed) }
 // AccessFlag parses the value of --access, which must be one of some. Those include fetch and produce.
 func AccessFlag(typed string, allowed []string) (string, error) {
 	access := ParseAccess(typed)
-	if access == control.RoleMirror {
+	if access == controlpb.RoleMirror {
 		return "", usage.Error{Err: errors.New("--access mirror: that role of agents uses the access read at a source, and write at its mirror (isthmus mirror create gives both)")}
 	}
 	if err := cli.CheckOneOf(append([]string{"read", "write"}, allowed...), access); err != nil {

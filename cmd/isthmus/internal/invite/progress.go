@@ -8,8 +8,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // Settled returns invitations in which those are ready whose groups have the access without running the line. The control plane only
@@ -19,7 +19,7 @@ func Settled(all []client.Invitation, known *reach.Map) []client.Invitation {
 	for n, i := range all {
 		g := i.Grant
 		unused := i.Stage == client.StageInvited || i.Stage == client.StageExpired
-		if !unused || g.Access == control.AccessTable || known.Obstacle(g.Group, g.Share, g.Access) != "" {
+		if !unused || g.Access == controlpb.AccessTable || known.Obstacle(g.Group, g.Share, g.Access) != "" {
 			continue
 		}
 		bound := slices.ContainsFunc(known.Bindings, func(b client.Binding) bool {

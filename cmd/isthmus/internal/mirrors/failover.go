@@ -16,7 +16,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -255,7 +254,7 @@ func (c *Cluster) failing(s *mirrorpb.Status, isPartner func(string, Failing) bo
 	m := Failing{Mirror: c.Reach.WithReaders(mirrortext.Of(s))[0], OpenToAll: c.Unenforced && s.GetShare() == topic.DefaultShare}
 	for _, g := range c.Reach.GrantsFor(m.Share, m.Topic) {
 		// The group that copies always has a grant to write, but may serve no producers.
-		if g.Access == control.RoleProduce && (g.Group != m.Group || c.runs(g.Group, control.RoleProduce)) {
+		if g.Access == controlpb.RoleProduce && (g.Group != m.Group || c.runs(g.Group, controlpb.RoleProduce)) {
 			m.Writers = append(m.Writers, g.Group)
 		}
 	}
@@ -288,13 +287,13 @@ func (c *Cluster) producerObstacles(all []Failing) (texts []string) {
 				continue
 			}
 			seen[[2]string{group, m.Share}] = true
-			switch c.Reach.Obstacle(group, m.Share, control.RoleProduce) {
+			switch c.Reach.Obstacle(group, m.Share, controlpb.RoleProduce) {
 			case reach.Closed:
-				texts = append(texts, fmt.Sprintf("the role of group %s at the bucket is closed (%s)", group, reach.OpenCommand(m.Share, group, control.RoleProduce)))
+				texts = append(texts, fmt.Sprintf("the role of group %s at the bucket is closed (%s)", group, reach.OpenCommand(m.Share, group, controlpb.RoleProduce)))
 			case reach.NoRole:
-				texts = append(texts, fmt.Sprintf("group %s has no role at the bucket (%s)", group, cloudsetup.RoleCommand(m.Share, group, control.RoleProduce)))
+				texts = append(texts, fmt.Sprintf("group %s has no role at the bucket (%s)", group, cloudsetup.RoleCommand(m.Share, group, controlpb.RoleProduce)))
 			}
-			if !c.runs(group, control.RoleProduce) && (c.Rights.SeesAll() || c.Rights.ActsFor(group)) {
+			if !c.runs(group, controlpb.RoleProduce) && (c.Rights.SeesAll() || c.Rights.ActsFor(group)) {
 				texts = append(texts, fmt.Sprintf("no agent of group %s runs with the role produce", group))
 			}
 		}

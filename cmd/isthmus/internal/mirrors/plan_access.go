@@ -14,7 +14,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -55,7 +54,7 @@ func (p *Plan) needToCopy(c *Cluster, m planned) {
 			p.note("the agents of group %s can then read the whole share %s, because topics share objects in the bucket", group, m.sourceShare)
 		}
 	}
-	p.need(c, group, control.RoleProduce, m.GetShare(), m.GetTopic())
+	p.need(c, group, controlpb.RoleProduce, m.GetShare(), m.GetTopic())
 }
 
 func (c *Cluster) needsNoGrant(share string) bool {
@@ -162,10 +161,10 @@ func (p *Plan) keepAccess(c *Cluster, lost []grants.LostAccess) {
 	for _, l := range lost {
 		switch {
 		case !c.runs(l.Group, l.Access):
-		case l.Group == p.order.Reader && l.Access != control.RoleProduce:
+		case l.Group == p.order.Reader && l.Access != controlpb.RoleProduce:
 			p.note("group %s loses the access %s to the share default; this grants it: %s", l.Group, l.Access, l.Command)
 		default:
-			p.kept = append(p.kept, p.named(c, client.AccessGrant{Group: l.Group, Access: l.Access, Share: topic.DefaultShare, Create: l.Access == control.RoleProduce}))
+			p.kept = append(p.kept, p.named(c, client.AccessGrant{Group: l.Group, Access: l.Access, Share: topic.DefaultShare, Create: l.Access == controlpb.RoleProduce}))
 		}
 	}
 	p.note("after the cluster's first grant every group needs one: running groups get grants for what they may do in the share default now, and others get none")

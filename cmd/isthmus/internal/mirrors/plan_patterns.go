@@ -14,7 +14,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -132,7 +131,7 @@ func (p *Plan) needForPatterns(c *Cluster) {
 			continue
 		}
 		prefix, _, _ := strings.Cut(strings.Replace(pattern.GetName(), "*", pattern.GetTopics(), 1), "*")
-		group, accesses := pattern.GetSettings().GetGroup(), []string{control.RoleProduce}
+		group, accesses := pattern.GetSettings().GetGroup(), []string{controlpb.RoleProduce}
 		if c.runs(group, grants.Fetch) && c.fillsAlone(group, pattern.GetShare()) { // as for the mirrors of today
 			accesses = append(accesses, grants.Fetch)
 		}
@@ -161,7 +160,7 @@ func (p *Plan) addReaders(ctx context.Context, o *cli.Operator, c *Cluster) erro
 	after := p.change(c.Reach.Facts).Map()
 	readers := after.Readers(p.share.Name, "")
 	for _, g := range after.Grants {
-		if g.Share == p.share.Name && (g.Access == grants.Fetch || g.Access == control.AccessTable) && !grants.HasEnded(g) {
+		if g.Share == p.share.Name && (g.Access == grants.Fetch || g.Access == controlpb.AccessTable) && !grants.HasEnded(g) {
 			readers = append(readers, g.Group)
 		}
 	}

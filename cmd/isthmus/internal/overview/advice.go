@@ -8,8 +8,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -51,23 +51,23 @@ func handOver(s Step, may bool, to string) Step {
 
 // HasTerms reports whether isthmus invite create changes a group's access: it is a guest or another account's, and doesn't work for the owner.
 func (a Adviser) HasTerms(t partners.Terms) bool {
-	works := slices.ContainsFunc(a.Grants, func(g client.AccessGrant) bool { return g.Group == t.Group && g.Access == control.RoleJobs })
+	works := slices.ContainsFunc(a.Grants, func(g client.AccessGrant) bool { return g.Group == t.Group && g.Access == controlpb.RoleJobs })
 	return t.Account.ID+t.Guest != "" && !works
 }
 
 // OpensTooMuch reports whether a grant, with an open role at its bucket, gives a group records that its copies are meant to withhold.
 func (a Adviser) OpensTooMuch(g client.AccessGrant) bool {
-	if g.Access == control.RoleProduce {
+	if g.Access == controlpb.RoleProduce {
 		return false
 	}
 	_, open := a.AtBucket(g.Group, g.Share)
 	_, isGuest := a.Guest(g.Group) // its grant opens only what it names
-	if g.Access == control.RoleFetch && !isGuest && !open && a.getsCopies(g) {
+	if g.Access == controlpb.RoleFetch && !isGuest && !open && a.getsCopies(g) {
 		return true
 	}
 	for _, x := range partners.Of(a.Facts, g.Group).Topics {
 		fromShare := x.IsCopy() && x.Share == g.Share && x.Grant.Share != g.Share && x.Mirror.Group != g.Group
-		if g.Access == control.RoleFetch && !isGuest && fromShare && (x.Mirror.Filter != nil || !open) {
+		if g.Access == controlpb.RoleFetch && !isGuest && fromShare && (x.Mirror.Filter != nil || !open) {
 			return true
 		}
 	}
@@ -89,7 +89,7 @@ func (a Adviser) getsCopies(g client.AccessGrant) bool {
 		return x.Group == g.Group && x.Share == g.Share && x.Access == g.Access
 	}
 	copies := func(x client.AccessGrant) bool {
-		if x.Share != own || x.Access != control.RoleJobs {
+		if x.Share != own || x.Access != controlpb.RoleJobs {
 			return false
 		}
 		_, reads := a.Longest(client.AccessGrant{Group: x.Group, Share: g.Share, Access: g.Access, Topic: g.Topic})
@@ -179,7 +179,7 @@ func inviteCommand(group, access string, topics ...string) string {
 	for _, name := range topics {
 		command += " --topic " + shell.Quote(name)
 	}
-	if access != control.RoleFetch {
+	if access != controlpb.RoleFetch {
 		command += " --access " + topic.AccessWord(access)
 	}
 	return command

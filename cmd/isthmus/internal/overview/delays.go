@@ -11,8 +11,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
@@ -134,7 +134,7 @@ func seconds(d time.Duration) string {
 // HoldsBack says what delays a group's clients at a topic. The report must come from GatherFor.
 func (r *Report) HoldsBack(group, access, name string) []Remark {
 	groups := slices.DeleteFunc(slices.Clone(r.Groups), func(g Group) bool { return g.Name != group })
-	if access == control.RoleProduce {
+	if access == controlpb.RoleProduce {
 		if quota := r.quotaOf(group).BytesIn; len(groups) > 0 && reached(groups[0].Throughput.BytesIn, quota) {
 			return []Remark{r.quotaRemark(group, "bytes-in", quota, "writers")}
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -107,7 +107,7 @@ func (r *Report) stateOf(t partners.Terms, x partners.Topic) (now string, urgent
 		return "no such topic", true
 	case m != nil && m.NothingPassed() != "":
 		return "nothing has passed", true
-	case x.Grant.Access != control.AccessTable && slices.Contains(r.empty, t.Group):
+	case x.Grant.Access != controlpb.AccessTable && slices.Contains(r.empty, t.Group):
 		return "no agent runs", true
 	case m != nil && m.State == mirrortext.Stopped:
 		return "copy has stopped", true
@@ -115,7 +115,7 @@ func (r *Report) stateOf(t partners.Terms, x partners.Topic) (now string, urgent
 		return m.Lag() + " behind", true
 	case m != nil && cmp.Or(m.Fault, m.Delay) != "":
 		return "copy waits", true
-	case x.Grant.Access == control.RoleFetch && slices.ContainsFunc(r.Delays, func(d Delay) bool { return d.Group == t.Group }):
+	case x.Grant.Access == controlpb.RoleFetch && slices.ContainsFunc(r.Delays, func(d Delay) bool { return d.Group == t.Group }):
 		return "at its quota", true
 	}
 	return t.Now(x), false
@@ -131,9 +131,9 @@ func (r *Report) openRoleRow(name string, w reach.Way) partnerRow {
 			row.may = topic.AccessWord(s.Roles[i].Role)
 		}
 	}
-	if row.may == topic.AccessWord(control.RoleProduce) {
+	if row.may == topic.AccessWord(controlpb.RoleProduce) {
 		row.gets = "-"
-	} else if row.may == control.AccessTable {
+	} else if row.may == controlpb.AccessTable {
 		row.topic = "tables of " + w.Share
 	}
 	return row

@@ -11,8 +11,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // Facts are what the caller sees of a cluster.
@@ -51,7 +51,7 @@ func (x Topic) IsCopy() bool { return x.Mirror != nil && x.Mirror.SourceShare !=
 
 // IsTerm reports whether a grant is part of a partner's terms. The others are for maintenance and transactions.
 func IsTerm(g client.AccessGrant) bool {
-	return g.Access == control.RoleFetch || g.Access == control.RoleProduce || g.Access == control.AccessTable
+	return g.Access == controlpb.RoleFetch || g.Access == controlpb.RoleProduce || g.Access == controlpb.AccessTable
 }
 
 // Read returns the terms of all partners, by name. A group that maintains a share, or copies topics of this cluster, works for their
@@ -59,7 +59,7 @@ func IsTerm(g client.AccessGrant) bool {
 func Read(f Facts) []Terms {
 	grantsOf, works := f.grantsByGroup(), map[string]bool{}
 	for _, g := range f.Grants {
-		works[g.Group] = works[g.Group] || g.Access == control.RoleJobs
+		works[g.Group] = works[g.Group] || g.Access == controlpb.RoleJobs
 	}
 	for _, m := range f.Mirrors {
 		works[m.Group] = works[m.Group] || m.SourceShare != ""
@@ -141,7 +141,7 @@ func laterFirst(a, b time.Time) int {
 func (f Facts) topicOf(g client.AccessGrant) Topic {
 	x := Topic{Name: g.Topic, Share: g.Share, Grant: g, Ended: reach.Ended(g, f.Now), Obstacle: f.Obstacle(g.Group, g.Share, g.Access)}
 	m, mirrored := f.Mirror(g.Topic)
-	if !mirrored || g.Prefix || m.Share != g.Share || m.State == mirrortext.Promoted || g.Access == control.RoleProduce {
+	if !mirrored || g.Prefix || m.Share != g.Share || m.State == mirrortext.Promoted || g.Access == controlpb.RoleProduce {
 		return x
 	}
 	if x.Mirror = &m; x.IsCopy() {

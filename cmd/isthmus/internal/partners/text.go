@@ -5,7 +5,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -37,7 +37,7 @@ func (x Topic) May() string { return topic.AccessWord(x.Grant.Access) }
 // Gets says which rows and fields the group gets, such as "tenant=acme: id, total".
 func (x Topic) Gets() string {
 	switch {
-	case x.Grant.Access == control.RoleProduce:
+	case x.Grant.Access == controlpb.RoleProduce:
 		return "-"
 	case x.Void:
 		return "everything, despite the filter"

@@ -9,8 +9,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -84,7 +84,7 @@ func (c comparison) grantsBeyond(m, others *Map, change string) (all []Change) {
 		switch other, found := others.Longest(g); {
 		case !found:
 			var part string
-			if x := m.mirrors[g.Topic]; c.brief && x.Filter != nil && g.Access == control.RoleFetch && !g.Prefix {
+			if x := m.mirrors[g.Topic]; c.brief && x.Filter != nil && g.Access == controlpb.RoleFetch && !g.Prefix {
 				part = " (" + x.Filter.Short() + ")"
 			}
 			all = append(all, changeOf(g.Group, change, "%s%s%s", Allows(g), c.until(g.Until), part))
@@ -98,7 +98,7 @@ func (c comparison) grantsBeyond(m, others *Map, change string) (all []Change) {
 // servesNewMirror reports whether a grant lets a group fill or maintain a mirror that was not there before. That shows the group no
 // records but those that it copies, or whose source it could read already.
 func (m *Map) servesNewMirror(before *Map, g client.AccessGrant) bool {
-	if g.Access != control.RoleJobs {
+	if g.Access != controlpb.RoleJobs {
 		_, existed := before.mirrors[g.Topic]
 		return !existed && !g.Prefix && m.mirrors[g.Topic].Group == g.Group
 	}
@@ -145,7 +145,7 @@ func (m *Map) hasSource(group string, x mirrortext.Mirror) bool {
 
 // grantBeyond reports whether a group has a grant for just this mirror, and none in the other map. That is a change of its own.
 func (m *Map) grantBeyond(other *Map, group string, x mirrortext.Mirror) bool {
-	asked := client.AccessGrant{Group: group, Share: x.Share, Access: control.RoleFetch, Topic: x.Topic}
+	asked := client.AccessGrant{Group: group, Share: x.Share, Access: controlpb.RoleFetch, Topic: x.Topic}
 	_, inBoth := other.Longest(asked)
 	return !inBoth && len(m.grants[useOf(asked)][scopeOf(asked)]) > 0
 }
@@ -156,8 +156,8 @@ func (c comparison) atBucket(before, after *Map) (all []Change) {
 		for group := range groups {
 			_, had := before.AtBucket(group, share)
 			_, has := after.AtBucket(group, share)
-			_, whole := after.Longest(client.AccessGrant{Group: group, Share: share, Access: control.RoleFetch})
-			_, maintains := after.last[use{group: group, share: share, access: control.RoleJobs}]
+			_, whole := after.Longest(client.AccessGrant{Group: group, Share: share, Access: controlpb.RoleFetch})
+			_, maintains := after.last[use{group: group, share: share, access: controlpb.RoleJobs}]
 			if has && !had && !whole && !maintains {
 				all = append(all, changeOf(group, Gains, "read all topics of %s at the bucket, because they share objects", share))
 			}

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // Covers reports whether a grant is for a topic of its share.
@@ -53,7 +53,7 @@ func (m *Map) Longest(of client.AccessGrant) (best client.AccessGrant, found boo
 // GrantsFor returns, for each group and access to a topic's records, the valid grant that lasts longest.
 func (m *Map) GrantsFor(share, name string) (all []client.AccessGrant) {
 	for group := range m.users[share] {
-		for _, access := range []string{control.RoleFetch, control.RoleProduce, control.AccessTable} {
+		for _, access := range []string{controlpb.RoleFetch, controlpb.RoleProduce, controlpb.AccessTable} {
 			if g, found := m.Longest(client.AccessGrant{Group: group, Share: share, Access: access, Topic: name}); found {
 				all = append(all, g)
 			}

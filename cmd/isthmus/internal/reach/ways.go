@@ -11,8 +11,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -199,7 +199,7 @@ func (m *Map) WithReaders(all ...mirrortext.Mirror) []mirrortext.Mirror {
 
 // direct returns a group's ways to a topic itself. Those with a grant for the topic come first.
 func (m *Map) direct(group, share, name string) (all []Way) {
-	fetch, table := use{group: group, share: share, access: control.RoleFetch}, use{group: group, share: share, access: control.AccessTable}
+	fetch, table := use{group: group, share: share, access: controlpb.RoleFetch}, use{group: group, share: share, access: controlpb.AccessTable}
 	if g, ok := m.Longest(client.AccessGrant{Group: group, Share: share, Access: fetch.access, Topic: name}); ok || m.needsNoGrant(share) {
 		all = append(all, m.way(Agents, fetch, name, g))
 	}
@@ -218,7 +218,7 @@ func (m *Map) AtBucket(group, share string) (Way, bool) {
 	if m.guests[group] {
 		return Way{}, false
 	}
-	for _, access := range []string{control.RoleFetch, control.RoleJobs} {
+	for _, access := range []string{controlpb.RoleFetch, controlpb.RoleJobs} {
 		u := use{group: group, share: share, access: access}
 		switch g, granted := m.last[u]; {
 		case m.closed[u]:
@@ -233,7 +233,7 @@ func (m *Map) AtBucket(group, share string) (Way, bool) {
 
 func (m *Map) way(by string, u use, name string, g client.AccessGrant) Way {
 	w := Way{Group: u.group, By: by, Topic: name, Share: u.share, Grant: g.Name, Until: g.Until, Role: m.roles[u].ARN, Obstacle: m.Obstacle(u.group, u.share, u.access)}
-	if w.Maintains = u.access == control.RoleJobs; w.Obstacle == Closed {
+	if w.Maintains = u.access == controlpb.RoleJobs; w.Obstacle == Closed {
 		w.Command = OpenCommand(u.share, u.group, u.access)
 	} else if m.outlasts(u) {
 		w.Command = CloseCommand(u.share, u.group, u.access)
@@ -264,7 +264,7 @@ func (m *Map) Obstacle(group, share, access string) string {
 func (m *Map) outlasts(u use) bool {
 	role := m.roles[u].ARN
 	_, granted := m.last[u]
-	byWorkers := u.access == control.AccessTable && strings.HasPrefix(role, "arn:")
+	byWorkers := u.access == controlpb.AccessTable && strings.HasPrefix(role, "arn:")
 	return role != "" && !m.closed[u] && !granted && !byWorkers && !m.needsNoGrant(u.share)
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // permit is an access that comes from neither a grant nor an ACL. The same permit without a limit includes it.
@@ -73,7 +73,7 @@ func (p *Plan) permitsIn(w world) permits {
 	}
 	if p.cluster.access.Open { // its agents have no bindings
 		for _, name := range p.cluster.agentGroups {
-			all.add("group "+name, "run agents with the role", w.rolesOf(name, []string{control.RoleProduce, control.RoleFetch, control.RoleJobs})...)
+			all.add("group "+name, "run agents with the role", w.rolesOf(name, []string{controlpb.RoleProduce, controlpb.RoleFetch, controlpb.RoleJobs})...)
 		}
 	}
 	return all

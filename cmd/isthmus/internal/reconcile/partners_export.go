@@ -12,8 +12,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -127,7 +127,7 @@ func (e partnersExport) whyPlainMirror(x *partnerTopic, parts map[id]bool) strin
 	switch {
 	case entry == nil || m.Topic != name || m.Share != in:
 		return "its mirror " + m.Topic + " has a name or share of its own"
-	case m.State != mirrortext.Following || !copies(grants.Fetch, m.SourceShare, m.Source) || !copies(control.RoleProduce, m.Share, m.Topic):
+	case m.State != mirrortext.Following || !copies(grants.Fetch, m.SourceShare, m.Source) || !copies(controlpb.RoleProduce, m.Share, m.Topic):
 		return "its mirror " + m.Topic + " has stopped, or the grants to copy it expire"
 	case m.RetentionMs != 0 || m.FreshnessMs != mirroring.DefaultFreshness.Milliseconds():
 		return "its mirror " + m.Topic + " has a retention or freshness of its own"

@@ -6,8 +6,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // partsIndex finds the parts of a partner's topic: the objects that the planner creates for it. Plain entries could name them too.
@@ -39,7 +39,7 @@ func (x partsIndex) of(t partners.Topic) []id {
 	if !t.IsCopy() || g.Access != grants.Fetch {
 		return all
 	}
-	all = slices.Concat(all, []id{{topicKind, m.Topic}}, x.forTopic[[3]string{m.Group, grants.Fetch, m.Source}], x.forTopic[[3]string{m.Group, control.RoleProduce, m.Topic}])
+	all = slices.Concat(all, []id{{topicKind, m.Topic}}, x.forTopic[[3]string{m.Group, grants.Fetch, m.Source}], x.forTopic[[3]string{m.Group, controlpb.RoleProduce, m.Topic}])
 	if m.Share == mirrortext.ShareFor(g.Group) {
 		all = slices.Concat(all, []id{{shareKind, m.Share}}, x.ofShare[m.Share])
 	}

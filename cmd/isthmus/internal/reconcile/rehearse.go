@@ -11,6 +11,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
@@ -21,13 +23,13 @@ import (
 type Copy interface {
 	Apply(*controlpb.Command) control.Result
 	DescribeAccessConfig() *controlpb.WallsResponse
-	ClientRules(group string) *control.ClientRules
+	ClientRules(group string) *access.ClientRules
 }
 
 // EmptyState returns a state on which changes can be tried. It has no limits, and its time is so early that no grant has ended.
 func EmptyState() Copy {
-	limits := control.Default()
-	limits.Meta = control.Meta{Cluster: "copy", Incarnation: 1}
+	limits := base.DefaultLimits()
+	limits.Meta = base.Meta{Cluster: "copy", Incarnation: 1}
 	limits.MaxNames, limits.MaxGrants, limits.MaxBindings = math.MaxUint16, math.MaxInt32, math.MaxInt32
 	limits.MaxTopics, limits.MaxPartitions = math.MaxInt32, math.MaxInt32
 	state := control.NewState(limits)

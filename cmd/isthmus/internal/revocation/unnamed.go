@@ -14,8 +14,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/clouds/iamapi"
 )
 
@@ -29,7 +29,7 @@ func UnnamedRoles(w client.AccessConfig, cluster string, r Revocation, share str
 		}
 	}
 	for _, s := range w.Shares {
-		for _, access := range []string{control.RoleProduce, grants.Fetch, grants.Jobs, grants.Table} {
+		for _, access := range []string{controlpb.RoleProduce, grants.Fetch, grants.Jobs, grants.Table} {
 			role, atAWS := cloudsetup.UsualRoleOf(cluster, s, r.Group, access)
 			if atAWS && !named[strings.ToLower(role.Name)] && (r.Role == "" || r.Role == access) && (share == "" || share == s.Name) {
 				all = append(all, role)

@@ -6,8 +6,9 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // Opens says what the approval of a request really opens. shareTopics is 0 if it is not known.
@@ -17,18 +18,18 @@ func Opens(a client.Ask, shareTopics int32) []string {
 		all = fmt.Sprintf("all %d topics of %s", shareTopics, a.Share)
 	}
 	switch {
-	case a.Access == control.RoleFetch && a.Topic != "":
+	case a.Access == controlpb.RoleFetch && a.Topic != "":
 		return []string{fmt.Sprintf("Its agents could read %s, also unlisted and future ones: topics share objects in the bucket. Only its clients are limited to %s.",
 			all, words.Topics(a.Share, a.Topic, a.Prefix))}
-	case a.Access == control.RoleFetch:
+	case a.Access == controlpb.RoleFetch:
 		return []string{fmt.Sprintf("Its agents could read %s, also unlisted and future ones: topics share objects in the bucket.", all)}
-	case a.Access == control.AccessTable && a.Topic != "" && !a.Prefix:
+	case a.Access == controlpb.AccessTable && a.Topic != "" && !a.Prefix:
 		return []string{fmt.Sprintf("Its query engines could read the table of %s with all its rows, and nothing else.", a.Topic)}
-	case a.Access == control.AccessTable:
+	case a.Access == controlpb.AccessTable:
 		return []string{fmt.Sprintf("Its query engines could read the tables of %s, also unlisted and future ones, and nothing else.", words.Topics(a.Share, a.Topic, a.Prefix))}
-	case a.Access == control.RoleProduce:
+	case a.Access == controlpb.RoleProduce:
 		return []string{fmt.Sprintf("Its agents could store objects in the bucket of %s, which the bucket's owner pays for. They could not read that share.", a.Share)}
-	case a.Access == control.RoleJobs:
+	case a.Access == controlpb.RoleJobs:
 		return []string{fmt.Sprintf("Its agents could read, rewrite and delete the objects of %s.", all)}
 	}
 	return nil
@@ -45,16 +46,16 @@ func Summary(r client.Request) []string {
 	}
 	first := fmt.Sprintf("%s asked to %s%s.", r.Group, what, until)
 	switch {
-	case r.State == control.RequestAsked:
+	case r.State == access.RequestAsked:
 		first = fmt.Sprintf("%s asks to %s%s.", r.Group, what, until)
-	case r.State != control.RequestApproved || r.Stage == control.StageEnded:
+	case r.State != access.RequestApproved || r.Stage == access.StageEnded:
 		return []string{first}
 	default:
 		first = fmt.Sprintf("%s may %s%s.", r.Group, what, until)
 	}
 	lines := append([]string{first}, Opens(r.Ask, r.ShareTopics)...)
 	d := r.Details
-	if d == nil || r.State != control.RequestAsked {
+	if d == nil || r.State != access.RequestAsked {
 		return lines
 	}
 	if d.Share.Name == "" {
@@ -63,7 +64,7 @@ func Summary(r client.Request) []string {
 	if d.CreatesTopic {
 		lines = append(lines, fmt.Sprintf("The approval creates the topic %s with %s.", r.Topic, words.Plural(int64(max(r.Partitions, 1)), "partition")))
 	}
-	if r.Access == control.RoleProduce && r.Renews == "" && len(d.OtherWriters) > 0 {
+	if r.Access == controlpb.RoleProduce && r.Renews == "" && len(d.OtherWriters) > 0 {
 		lines = append(lines, fmt.Sprintf("%s has other writers: %s. A share of its own keeps a partner's records, costs and readers apart.", r.Share, strings.Join(d.OtherWriters, ", ")))
 	}
 	return lines
@@ -89,11 +90,11 @@ func ForOwner(r client.Request) []string {
 
 // Progress shows the stages of an approved or waiting request, with the present one in brackets.
 func Progress(r client.Request) string {
-	last := control.StageReading
-	if r.Access == control.RoleProduce {
-		last = control.StageWriting
+	last := access.StageReading
+	if r.Access == controlpb.RoleProduce {
+		last = access.StageWriting
 	}
-	stages := []string{control.RequestAsked, control.RequestApproved, control.StageBucketReady, last}
+	stages := []string{access.RequestAsked, access.RequestApproved, access.StageBucketReady, last}
 	at := slices.Index(stages, r.Stage)
 	if at < 0 {
 		return r.Stage
@@ -104,7 +105,7 @@ func Progress(r client.Request) string {
 
 // DirectAccess says, for a request for tables, what deleting its grant won't do by itself.
 func DirectAccess(r client.Request) []string {
-	if r.Access == control.AccessTable && r.Details != nil {
+	if r.Access == controlpb.AccessTable && r.Details != nil {
 		if text := words.DirectAccess(r.Details.Share.Bucket, r.Group); text != "" {
 			return []string{text}
 		}

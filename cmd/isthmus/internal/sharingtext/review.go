@@ -14,8 +14,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/preflight"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
@@ -77,7 +77,7 @@ func GuestReader(address string) string { return "whoever has a password of the 
 
 // NeverUsed reports whether a grant is known to be unused. Only reading and writing leave a record, and old grants may have none.
 func NeverUsed(l client.ReviewLine) bool {
-	return l.LastUsed.IsZero() && !l.ApprovedAt.IsZero() && (l.Grant.Access == control.RoleFetch || l.Grant.Access == control.RoleProduce)
+	return l.LastUsed.IsZero() && !l.ApprovedAt.IsZero() && (l.Grant.Access == controlpb.RoleFetch || l.Grant.Access == controlpb.RoleProduce)
 }
 
 func (row *Row) addUse(l client.ReviewLine) {
@@ -145,12 +145,12 @@ func generalCaution(r client.Review) string {
 		return "Grants are not enforced: every group can read and write this share."
 	}
 	for _, l := range r.Lines {
-		if !l.Ended && l.Grant.Access == control.RoleFetch && l.Grant.Topic != "" && l.Guest == "" {
+		if !l.Ended && l.Grant.Access == controlpb.RoleFetch && l.Grant.Topic != "" && l.Guest == "" {
 			return "Agents with a grant to read some topics could read the whole share: topics share objects in the bucket."
 		}
 	}
 	for _, l := range r.Lines {
-		if !l.Ended && l.Grant.Access == control.AccessTable {
+		if !l.Ended && l.Grant.Access == controlpb.AccessTable {
 			return "The last use of tables is that of the catalog. Engines that use their role without it appear only in the bucket's own log."
 		}
 	}

@@ -21,7 +21,7 @@ func coverSeeds(seeds int) int { return min(seeds, max(50, seeds/8), 200) }
 // protocol lists the files whose coverage is reported: the code that decides where a batch is placed.
 var protocol = []string{
 	"control/apply_schedule.go", "control/apply.go", "control/commit.go", "control/commit_sequence.go", "control/producers_ids.go", "control/sessions_nodes.go", "control/commit_place.go", "control/producers.go",
-	"control/sessions.go", "control/statetime/clock.go", "control/internal/access/allow.go",
+	"control/sessions.go", "control/statetime/clock.go", "control/access/allow.go",
 	"internal/objstore/hedge/hedge.go",
 	"produce/abandon.go", "produce/commit.go", "produce/seal.go",
 	"produce/segment_state.go", "produce/session.go", "produce/share.go", "produce/upload.go", "produce/writer.go",

@@ -18,8 +18,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -246,7 +246,7 @@ func (r *accessRow) cells() []any {
 func (r *accessRow) whyNot(name string) string {
 	why, access := r.Reason, topic.AccessWord(r.Access)
 	// The control plane advises a grant without an end, and knows nothing of the filters that it would undo.
-	if strings.HasPrefix(why, fmt.Sprintf("group %q has no grant to ", r.Group)) && (r.Access == grants.Fetch || r.Access == control.RoleProduce) {
+	if strings.HasPrefix(why, fmt.Sprintf("group %q has no grant to ", r.Group)) && (r.Access == grants.Fetch || r.Access == controlpb.RoleProduce) {
 		why = fmt.Sprintf("it has no grant (this says what helps: isthmus why %s --group %s --access %s)", name, r.Group, access)
 	}
 	if i := slices.IndexFunc(r.Grants, func(g client.CoveringGrant) bool { return g.Ended && g.Until.Equal(r.Until) }); i >= 0 {

@@ -13,7 +13,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -108,8 +109,8 @@ func restorableMirrors(deleted []client.DeletedTopic, sources []string) (all []d
 
 // deletionEvents returns the events about deleted topics whose objects may still exist, the oldest first.
 func deletionEvents(ctx context.Context, c *client.Client, now time.Time) (all []client.AuditEvent, complete bool, err error) {
-	since := now.Add(-control.Default().UndeleteWindow - erasureTime)
-	next := &client.AuditSearch{AuditQuery: client.AuditQuery{Since: since}, Kinds: []string{control.AuditTopic}, Contains: "delete", NewestFirst: true}
+	since := now.Add(-base.DefaultLimits().UndeleteWindow - erasureTime)
+	next := &client.AuditSearch{AuditQuery: client.AuditQuery{Since: since}, Kinds: []string{access.AuditTopic}, Contains: "delete", NewestFirst: true}
 	for pages := 0; next != nil && pages < maxAuditPages; pages++ {
 		var events []client.AuditEvent
 		if events, next, err = c.AuditPage(ctx, *next); err != nil {
@@ -146,7 +147,7 @@ func purgedMirrors(events []client.AuditEvent, restorable []client.DeletedTopic,
 	}
 	for _, name := range slices.Sorted(maps.Keys(mirrors)) {
 		if !slices.ContainsFunc(restorable, func(d client.DeletedTopic) bool { return d.Name == name }) && !slices.Contains(sources, name) {
-			add(name, mirrors[name].Add(control.Default().UndeleteWindow))
+			add(name, mirrors[name].Add(base.DefaultLimits().UndeleteWindow))
 		}
 	}
 	return all

@@ -17,7 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -187,10 +187,10 @@ type shareDecisions struct {
 func (f *reviewFlags) named() (map[string]client.ReviewDecision, error) {
 	var all []client.ReviewDecision
 	for _, name := range f.keep {
-		all = append(all, client.ReviewDecision{Grant: name, Action: control.ReviewKeep})
+		all = append(all, client.ReviewDecision{Grant: name, Action: access.ReviewKeep})
 	}
 	for _, name := range f.end {
-		all = append(all, client.ReviewDecision{Grant: name, Action: control.ReviewEnd})
+		all = append(all, client.ReviewDecision{Grant: name, Action: access.ReviewEnd})
 	}
 	for _, text := range f.shorten {
 		name, when, _ := strings.Cut(text, "=")
@@ -201,7 +201,7 @@ func (f *reviewFlags) named() (map[string]client.ReviewDecision, error) {
 		if until.IsZero() {
 			return nil, usage.Error{Err: fmt.Errorf("--shorten %q: write GRANT=TIME, such as %s=30d", text, name)}
 		}
-		all = append(all, client.ReviewDecision{Grant: strings.TrimSpace(name), Action: control.ReviewShorten, Until: until})
+		all = append(all, client.ReviewDecision{Grant: strings.TrimSpace(name), Action: access.ReviewShorten, Until: until})
 	}
 	byGrant := map[string]client.ReviewDecision{}
 	for _, d := range all {
@@ -234,7 +234,7 @@ func (f *reviewFlags) plan(ctx context.Context, o *cli.Operator, reviews []clien
 			known = append(known, name)
 			switch undecided := mine && !given && l.Decision == nil && !l.Ended; {
 			case undecided && f.keepRest:
-				d, given = client.ReviewDecision{Grant: name, Action: control.ReviewKeep}, true
+				d, given = client.ReviewDecision{Grant: name, Action: access.ReviewKeep}, true
 			case undecided:
 				open = append(open, name)
 			}
@@ -262,7 +262,7 @@ func (f *reviewFlags) decide(ctx context.Context, o *cli.Operator, all []shareDe
 	for _, s := range all {
 		q := client.ReviewQuery{Share: s.review.Share}
 		for rest := s.decisions; len(rest) > 0 || (f.finish && q.Number == 0); {
-			n := min(len(rest), control.MaxDecisions)
+			n := min(len(rest), access.MaxDecisions)
 			if q.Number, err = o.Client.Decide(ctx, q.Share, rest[:n], f.finish && n == len(rest)); err != nil {
 				return nil, err
 			}
@@ -281,7 +281,7 @@ func (f *reviewFlags) decide(ctx context.Context, o *cli.Operator, all []shareDe
 // noteDecided says what has changed in a share, and what the control plane can't do.
 func noteDecided(o *cli.Operator, s shareDecisions, number uint64) {
 	for _, d := range s.decisions {
-		if d.Action != control.ReviewEnd {
+		if d.Action != access.ReviewEnd {
 			continue
 		}
 		l := s.review.Lines[slices.IndexFunc(s.review.Lines, func(l client.ReviewLine) bool { return l.Grant.Name == d.Grant })]

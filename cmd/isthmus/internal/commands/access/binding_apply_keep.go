@@ -9,8 +9,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // Terraform's file knows nothing of what operators, invitations and mirrors have done since. Applying it again must not undo that.
@@ -95,7 +95,7 @@ func rolesInUse(ctx context.Context, o *cli.Operator, have client.AccessConfig) 
 		group := m.GetMirror().GetSettings().GetGroup()
 		mirrored[m.GetShare()] = true
 		used[roleUse{m.GetMirror().GetSource().GetShare(), group, grants.Fetch}] = true
-		used[roleUse{m.GetShare(), group, control.RoleProduce}] = true
+		used[roleUse{m.GetShare(), group, controlpb.RoleProduce}] = true
 		used[roleUse{m.GetShare(), group, grants.Fetch}] = true
 	}
 	for _, g := range grants.WithOffers(have) {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // placeGrants gives new grants the shares of their topics, or else the share otherwise.
@@ -121,7 +121,7 @@ func noteUnbound(ctx context.Context, o *cli.Operator, all []client.AccessGrant)
 	}
 	for _, g := range all {
 		if !slices.ContainsFunc(own, func(b client.Binding) bool {
-			copies := g.Access != grants.Jobs && slices.Contains(b.Roles, control.RoleMirror)
+			copies := g.Access != grants.Jobs && slices.Contains(b.Roles, controlpb.RoleMirror)
 			return (copies || slices.Contains(b.Roles, g.Access)) && (len(b.Shares) == 0 || slices.Contains(b.Shares, g.Share))
 		}) {
 			o.Note("grant %s can't be used yet: no binding of group %s has the role %s for share %s (isthmus binding alter %s changes that)", g.Name, g.Group, g.Access, g.Share, own[0].Name)

@@ -14,8 +14,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/revocation"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
@@ -52,7 +52,7 @@ need iam:GetRole, iam:PutRolePolicy and iam:DeleteRolePolicy on the roles.`,
 		if group == "" {
 			return usage.Error{Err: errors.New("--group is missing: name the group whose access to revoke (isthmus group list shows all groups)")}
 		}
-		if role == control.RoleMirror {
+		if role == controlpb.RoleMirror {
 			defer o.Note("the role mirror uses the group's grants and bucket roles of fetch and produce, which stay as they are: leave out --role to include them")
 		} else if role != "" {
 			if err := cli.CheckOneOf(grants.NamedRoles, role); err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/revocation"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // printRevocation prints the changes. did describes them, unless all were applied.
@@ -41,7 +41,7 @@ func printRevocation(o *cli.Operator, r revocation.Revocation, restore bool, did
 		for _, command := range r.Retag {
 			fmt.Fprintf(&b, "then give its roles their access again: %s\n", command)
 		}
-	case r.Role == control.RoleMirror: // it has no grants and bucket roles of its own
+	case r.Role == controlpb.RoleMirror: // it has no grants and bucket roles of its own
 		fmt.Fprintf(&b, "control plane, %s: take the role mirror from bindings %s\n", did, words.List(r.Bindings))
 		if r.Undo != "" {
 			fmt.Fprintf(&b, "to undo this: isthmus binding apply with\n%s", r.Undo)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -17,19 +18,19 @@ func TestDescribeErasing(t *testing.T) {
 
 func TestWhatATableHolds(t *testing.T) {
 	for name, c := range map[string]struct {
-		table            client.TablePartition
+		table            table.Partition
 		own, source      topic.Offset // log starts of the table's mirror, and of the mirror's source
 		holds, snapshots string
 	}{
-		"nothing removed":            {client.TablePartition{Next: 9}, 0, 0, "no rows", holdsNone},
-		"a trim waits":               {client.TablePartition{Next: 9, Deleted: 5}, 5, 5, "rows of trimmed records", holdsMaybe},
-		"a trim is done":             {client.TablePartition{First: 5, Next: 9, Deleted: 5, Erased: 5}, 5, 5, "no rows", holdsMaybe},
-		"it outlasts the topic":      {client.TablePartition{Next: 9}, 5, 5, "rows of expired records", holdsNone},
-		"it outlasts only a mirror":  {client.TablePartition{Next: 9}, 5, 0, "no rows", holdsNone},
-		"it has dropped all expired": {client.TablePartition{First: 3, Next: 3}, 5, 5, "no rows", holdsMaybe},
+		"nothing removed":            {table.Partition{Next: 9}, 0, 0, "no rows", holdsNone},
+		"a trim waits":               {table.Partition{Next: 9, Deleted: 5}, 5, 5, "rows of trimmed records", holdsMaybe},
+		"a trim is done":             {table.Partition{First: 5, Next: 9, Deleted: 5, Erased: 5}, 5, 5, "no rows", holdsMaybe},
+		"it outlasts the topic":      {table.Partition{Next: 9}, 5, 5, "rows of expired records", holdsNone},
+		"it outlasts only a mirror":  {table.Partition{Next: 9}, 5, 0, "no rows", holdsNone},
+		"it has dropped all expired": {table.Partition{First: 3, Next: 3}, 5, 5, "no rows", holdsMaybe},
 	} {
 		s := &survey{root: topic.Topic{Config: topic.DefaultConfig()}, offsets: []partitionState{{LogStart: c.source}}}
-		s.table(&client.Table{Partitions: []client.TablePartition{c.table}}, []partitionState{{LogStart: c.own}}, false)
+		s.table(&client.Table{Partitions: []table.Partition{c.table}}, []partitionState{{LogStart: c.own}}, false)
 		if f := s.findings; len(f) != 2 || !strings.Contains(f[0].What, c.holds) || f[1].Holds != c.snapshots {
 			t.Errorf("%s: %+v", name, f)
 		}

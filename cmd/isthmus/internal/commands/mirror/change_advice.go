@@ -12,7 +12,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -65,7 +64,7 @@ func copyAgain(o *cli.Operator, m mirrortext.Mirror, f *mirrortext.Filter) strin
 	}
 	known := facts.Map()
 	group := known.WithReaders(m)[0].Partner()
-	g, granted := known.Longest(client.AccessGrant{Group: group, Share: m.Share, Access: control.RoleFetch, Topic: m.Topic})
+	g, granted := known.Longest(client.AccessGrant{Group: group, Share: m.Share, Access: controlpb.RoleFetch, Topic: m.Topic})
 	if !granted || g.Topic != m.Topic || g.Prefix {
 		create := fmt.Sprintf("isthmus mirror create %s --from %s --share %s --group %s%s", m.Topic, m.Source, m.Share, m.Group, f.Flags())
 		if m.RetentionMs > 0 {

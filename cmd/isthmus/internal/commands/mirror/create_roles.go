@@ -13,8 +13,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/creds"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
@@ -60,7 +60,7 @@ func refusedRole(all []mirrortext.Mirror, agents []client.Agent, shares []client
 				continue
 			}
 			for _, f := range a.Faults {
-				writes, reads := f.Share == m.Share && f.Role == control.RoleProduce, f.Share == m.SourceShare && f.Role == control.RoleFetch
+				writes, reads := f.Share == m.Share && f.Role == controlpb.RoleProduce, f.Share == m.SourceShare && f.Role == controlpb.RoleFetch
 				if (writes || reads) && strings.Contains(f.Reason, objstore.ErrDenied.Error()) {
 					return fmt.Errorf("mirror %s exists, but copies nothing: %s", m.Topic, explainDenial(m.Group, f, shares))
 				}

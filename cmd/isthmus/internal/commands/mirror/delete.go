@@ -14,7 +14,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -125,7 +124,7 @@ func remainingReaders(known *reach.Map, m mirrortext.Mirror) (notes []string) {
 			continue
 		}
 		text := fmt.Sprintf("group %s can still read %s at the bucket", w.Group, m.Share)
-		g, granted := known.Longest(client.AccessGrant{Group: w.Group, Share: m.Share, Access: control.RoleFetch, Topic: m.Topic})
+		g, granted := known.Longest(client.AccessGrant{Group: w.Group, Share: m.Share, Access: controlpb.RoleFetch, Topic: m.Topic})
 		switch {
 		case w.Command != "":
 			text += ". This closes its role: " + w.Command

@@ -24,7 +24,7 @@ import (
 // fixedLimits returns the values of the limits that have no option, by the first cell of their row in docs/reference/limits.md.
 func fixedLimits(t *testing.T) map[string][]any {
 	const (
-		access  = "control/internal/access"
+		access  = "control/access"
 		tunnels = "control/tunnel"
 		service = "control/server"
 		gate    = "cmd/isthmus/internal/console/gate"

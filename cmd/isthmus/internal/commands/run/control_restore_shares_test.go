@@ -7,6 +7,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
@@ -55,7 +56,7 @@ func TestSharesFollowTheirBucketHoweverItIsSpelled(t *testing.T) {
 
 func TestARestoreSaysWhereEachShareIs(t *testing.T) {
 	dir := "file://" + t.TempDir()
-	st := control.NewState(control.Default())
+	st := control.NewState(base.DefaultLimits())
 	apply := func(c *controlpb.Command) control.Result {
 		t.Helper()
 		r := st.Apply(c)
@@ -70,13 +71,13 @@ func TestARestoreSaysWhereEachShareIs(t *testing.T) {
 	apply(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: control.Rules}}})
 	for name, folder := range map[string]string{"default": "/old", "partial": "/old/", "uncopied": "/old", "own": "/own", "named": "/own", "hidden": "/old/hidden"} {
 		change(&controlpb.WallChange{Change: &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{Name: name, Bucket: dir + folder}}})
-		change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{Name: name, Share: name, Group: "g", Access: control.RoleProduce}}})
+		change(&controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: &controlpb.Grant{Name: name, Share: name, Group: "g", Access: controlpb.RoleProduce}}})
 	}
 	apply(&controlpb.Command{Op: &controlpb.Command_AccessFile{AccessFile: &controlpb.AccessFileCommand{File: &controlpb.AccessFile{Hash: "1", Shares: []*controlpb.Share{
-		{Name: "terraform", Bucket: dir + "/old", KmsKey: "arn:key", Roles: []*controlpb.ShareRole{{Group: "g", Role: control.RoleFetch}}},
+		{Name: "terraform", Bucket: dir + "/old", KmsKey: "arn:key", Roles: []*controlpb.ShareRole{{Group: "g", Role: controlpb.RoleFetch}}},
 	}}}}})
 	session := apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-		GossipKey: []byte("key"), Request: &controlpb.LoginRequest{Agent: "a", Group: "g", Roles: []string{control.RoleProduce}},
+		GossipKey: []byte("key"), Request: &controlpb.LoginRequest{Agent: "a", Group: "g", Roles: []string{controlpb.RoleProduce}},
 	}}}).Login.GetSession()
 	for _, share := range []string{"partial", "uncopied", "hidden"} {
 		id := topic.ID{share[0]}
@@ -147,7 +148,7 @@ func TestARestoreSaysWhereEachShareIs(t *testing.T) {
 }
 
 func TestAShareThatStaysKeepsItsRegion(t *testing.T) {
-	st := control.NewState(control.Default())
+	st := control.NewState(base.DefaultLimits())
 	st.Apply(&controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: control.Rules}}})
 	put := &controlpb.WallChange_PutShare{PutShare: &controlpb.Share{Name: "own", Bucket: "s3://own?region=eu-west-1", Region: "eu-west-2"}}
 	st.Apply(&controlpb.Command{Op: &controlpb.Command_ChangeWalls{ChangeWalls: &controlpb.ChangeWallsCommand{Change: &controlpb.WallChange{Change: put}}}})

@@ -6,6 +6,8 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/raft"
 )
@@ -28,11 +30,11 @@ func TestOnlyACompleteRestoreSaysThatNothingIsLost(t *testing.T) {
 
 // The manual has operators restore again, with --drop-missing or --share-bucket. The second restore reads the journal of the first.
 func TestARepeatedRestoreNamesWhatTheFirstHasLost(t *testing.T) {
-	st := control.NewState(control.Default())
+	st := control.NewState(base.DefaultLimits())
 	st.Apply(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-		GossipKey: []byte("key"), Request: &controlpb.LoginRequest{Agent: "a", Group: "acme", Roles: []string{control.RoleFetch}},
+		GossipKey: []byte("key"), Request: &controlpb.LoginRequest{Agent: "a", Group: "acme", Roles: []string{controlpb.RoleFetch}},
 	}}})
-	later := []*controlpb.AuditEvent{{Number: 1 << 30, Kind: control.AuditChange, Group: "acme", Detail: "revoke group acme"}}
+	later := []*controlpb.AuditEvent{{Number: 1 << 30, Kind: access.AuditChange, Group: "acme", Detail: "revoke group acme"}}
 	st.BeginIncarnation(2, control.Origin{Later: later}, func() []byte { return []byte("new key") })
 	var report restoreReport
 	report.noteLosses(&raft.Restored{State: st, Origin: control.Origin{Whole: true}})

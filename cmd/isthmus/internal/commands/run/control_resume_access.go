@@ -9,7 +9,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -70,7 +69,7 @@ func groupWouldGet(m *reach.Map, group string) wouldGet {
 // filtersOf says what the mirrors that a grant lets a group read have of their sources.
 func filtersOf(m *reach.Map, g client.AccessGrant) (text string) {
 	for _, x := range m.Mirrors {
-		if g.Access != control.RoleProduce && x.Share == g.Share && reach.Covers(g, x.Topic) && x.Source != "" {
+		if g.Access != controlpb.RoleProduce && x.Share == g.Share && reach.Covers(g, x.Topic) && x.Source != "" {
 			text += fmt.Sprintf("; %s is a mirror of %s: %s", x.Topic, x.Source, x.Filter)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -264,7 +264,7 @@ func newRequestDescribe() *cobra.Command {
 		add("asked", words.TimeOrDash(r.AskedAt)+" by "+r.AskedBy)
 		add("reason", r.Reason)
 		add("contact", r.Contact)
-		if r.State != control.RequestAsked {
+		if r.State != access.RequestAsked {
 			add(r.State, strings.TrimSuffix(words.TimeOrDash(r.DecidedAt)+" by "+r.DecidedBy, " by "))
 		}
 		add("answer", r.Answer)

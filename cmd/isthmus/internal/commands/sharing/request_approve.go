@@ -19,7 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
@@ -59,10 +59,10 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 	if err := a.setup.Check(); err != nil {
 		return err
 	}
-	talk, waits := a.setup.Talk(o), r.State == control.RequestAsked
+	talk, waits := a.setup.Talk(o), r.State == access.RequestAsked
 	decision := client.Approval{Number: r.Number, Until: until, Answer: a.note}
 	var made mirrors.Made
-	if a.instead.Wanted() && r.State == control.RequestApproved {
+	if a.instead.Wanted() && r.State == access.RequestApproved {
 		s, err := mirrors.Find(ctx, o, r.Topic)
 		if err == nil {
 			err = a.instead.Check(ctx, o, s)
@@ -98,7 +98,7 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 		return err
 	}
 	a.setup.Yes = a.setup.Yes || (waits && cli.CanAsk(cmd)) // the person has been asked
-	if r.Stage == control.StageEnded {
+	if r.Stage == access.StageEnded {
 		return fmt.Errorf("request %d was approved, and its access has expired or was removed: the group asks again with isthmus request create", r.Number)
 	}
 	fmt.Fprintf(talk, "approved request %d: grant %s, until %s\n", r.Number, r.Grant, words.TimeOrDash(r.Ends))
@@ -115,7 +115,7 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 			return err
 		}
 	}
-	if r.Missing != "" && r.Missing != control.MissingRole {
+	if r.Missing != "" && r.Missing != access.MissingRole {
 		o.Note("%s", printable.Line(r.Missing))
 	}
 	if !o.JSON {

@@ -14,8 +14,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/catalog"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -139,7 +139,7 @@ func prepareTableLogin(ctx context.Context, o *cli.Operator, l *engineLogin) (no
 	}
 	granted := func(share string) bool {
 		return slices.ContainsFunc(w.Grants, func(g client.AccessGrant) bool {
-			return g.Group == group && g.Access == control.AccessTable && (share == "" || g.Share == share)
+			return g.Group == group && g.Access == controlpb.AccessTable && (share == "" || g.Share == share)
 		})
 	}
 	if !granted("") {
@@ -147,7 +147,9 @@ func prepareTableLogin(ctx context.Context, o *cli.Operator, l *engineLogin) (no
 		notes = append(notes, fmt.Sprintf("group %s has no grant for tables yet: isthmus grant create --group %[1]s --access table --topic TOPIC", group))
 	}
 	for _, share := range w.Shares {
-		hasRole := slices.ContainsFunc(share.Roles, func(r client.ShareRole) bool { return r.Group == group && r.Role == control.AccessTable && r.ARN != "" })
+		hasRole := slices.ContainsFunc(share.Roles, func(r client.ShareRole) bool {
+			return r.Group == group && r.Role == controlpb.AccessTable && r.ARN != ""
+		})
 		if granted(share.Name) && !hasRole && !strings.HasPrefix(share.Bucket, "file:") {
 			notes = append(notes, fmt.Sprintf("share %s names no role for the tables of group %s, so engines need credentials of their own for its bucket: "+
 				"isthmus share role %[1]s --group %[2]s --access table creates one", share.Name, group))

@@ -13,7 +13,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/agent"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -42,7 +42,7 @@ func (u *firstUser) check() (err error) {
 	case u.name == "":
 		return nil
 	}
-	if err := control.CheckUserName(u.name); err != nil {
+	if err := access.CheckUserName(u.name); err != nil {
 		return fmt.Errorf("--user: %w", err)
 	}
 	if u.file == "" {

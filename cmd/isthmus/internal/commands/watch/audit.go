@@ -17,8 +17,9 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/tally"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
@@ -88,8 +89,8 @@ Each event is a sentence, with what people typed in quotation marks. --output js
 }
 
 var auditKinds = []string{
-	control.AuditChange, control.AuditTopic, control.AuditLogin, control.AuditJoin, control.AuditCopy,
-	tally.Denied, tally.Token, tally.Produce, tally.Fetch, control.AccessTable, control.AuditNotice, control.AuditProof,
+	access.AuditChange, access.AuditTopic, access.AuditLogin, access.AuditJoin, access.AuditCopy,
+	tally.Denied, tally.Token, tally.Produce, tally.Fetch, controlpb.AccessTable, access.AuditNotice, access.AuditProof,
 }
 
 // printAudit prints the matching events, up to the given limit.
@@ -128,7 +129,7 @@ func eachEvent(o *cli.Operator, q client.AuditSearch, most int, f func(client.Au
 	seen := 0
 	for next := &q; next != nil && (most == 0 || seen < most); {
 		if most > 0 {
-			next.Limit = int32(min(most-seen, control.MaxAuditAnswer))
+			next.Limit = int32(min(most-seen, access.MaxAuditAnswer))
 		}
 		ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
 		events, following, err := o.Client.AuditPage(ctx, *next)

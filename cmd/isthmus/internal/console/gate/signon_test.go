@@ -17,7 +17,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/control/server"
@@ -111,7 +111,7 @@ func (s *site) newGate() *SignOn {
 }
 
 func (s *site) match(claim, value string) client.Match {
-	return client.Match{Method: control.MethodSSO, Issuer: s.provider.URL, Claim: claim, Subject: value}
+	return client.Match{Method: access.MethodSSO, Issuer: s.provider.URL, Claim: claim, Subject: value}
 }
 
 func (s *site) browser() *browser { return newBrowser(s.gate, consoleURL) }
@@ -161,7 +161,7 @@ func TestSignOn(t *testing.T) {
 	want(t, "a forged change", bob.send("POST", "/", "Sec-Fetch-Site", "cross-site"), 403, "another site")
 	want(t, "a change with own", bob.send("POST", "/"), 200)
 	events, _, err := s.root.AuditPage(t.Context(), client.AuditSearch{Contains: "bob@example.com"})
-	if err != nil || len(events) != 2 || events[0].Kind != control.AuditLogin || events[1].Kind != control.AuditChange {
+	if err != nil || len(events) != 2 || events[0].Kind != access.AuditLogin || events[1].Kind != access.AuditChange {
 		t.Errorf("the audit: %+v, %v", events, err)
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/revocation"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -144,7 +144,7 @@ func (p *Plan) nameOfInvitation(w wantedGrant) string {
 	name, own := invite.Name(w.AccessGrant), p.grantsFor(w.AccessGrant)
 	old, taken := grants.ByName(p.was.AccessConfig)[name]
 	// An owner's grant to write under a new name would wait for the group again, so the earlier topic must keep its grant.
-	stays := taken && w.Access == control.RoleProduce && !p.was.Rights.ActsFor(w.Group) && !p.Before.Invited && !includes(old, w.AccessGrant)
+	stays := taken && w.Access == controlpb.RoleProduce && !p.was.Rights.ActsFor(w.Group) && !p.Before.Invited && !includes(old, w.AccessGrant)
 	switch {
 	case p.wish.Name != "":
 		return p.wish.Name

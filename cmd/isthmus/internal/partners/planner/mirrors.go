@@ -18,7 +18,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/revocation"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
@@ -312,7 +311,7 @@ func (p *Plan) deleteMirror(m mirrortext.Mirror) {
 // dropCopiersGrant removes the grant that a mirror got for being written. It would let that group write to a later topic with the name.
 func (p *Plan) dropCopiersGrant(mirror, share string) {
 	for _, g := range p.was.Grants {
-		if g.Group == p.wish.Group || g.Access != control.RoleProduce || g.Share != share || g.Topic != mirror || g.Prefix || p.mayChange(g) != nil {
+		if g.Group == p.wish.Group || g.Access != controlpb.RoleProduce || g.Share != share || g.Topic != mirror || g.Prefix || p.mayChange(g) != nil {
 			continue
 		}
 		p.add(tidying, p.checked(setup.Step{Text: "delete the grant " + describeGrant(g), Run: func() error {

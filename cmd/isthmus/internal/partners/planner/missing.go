@@ -8,8 +8,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // An interrupted plan can leave a partner's grant for a mirror that doesn't exist, and so does isthmus mirror delete. Plans treat that grant
@@ -18,13 +18,13 @@ import (
 // SourceOfMissingMirror returns the topic whose mirror a grant is for, if that mirror doesn't exist. Otherwise it returns "".
 func (v View) SourceOfMissingMirror(g client.AccessGrant) string {
 	name, isMirrorsName := strings.CutSuffix(g.Topic, "-"+g.Share)
-	if _, exists := v.Topic(g.Topic); exists || !isMirrorsName || g.Prefix || g.Access == control.RoleProduce {
+	if _, exists := v.Topic(g.Topic); exists || !isMirrorsName || g.Prefix || g.Access == controlpb.RoleProduce {
 		return ""
 	}
 	// In another share than the partner's, the grant may be for a plain topic that somebody has yet to create.
 	source, hasSource := v.Topic(name)
 	isCopiers := func(w client.AccessGrant) bool {
-		if w.Access != control.RoleProduce || w.Share != g.Share || !reach.Covers(w, g.Topic) {
+		if w.Access != controlpb.RoleProduce || w.Share != g.Share || !reach.Covers(w, g.Topic) {
 			return false
 		}
 		_, reads := v.Reach.Longest(client.AccessGrant{Group: w.Group, Access: grants.Fetch, Share: source.Share, Topic: name})

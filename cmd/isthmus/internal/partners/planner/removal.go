@@ -10,8 +10,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // remove ends the partner's access to a topic or a share.
@@ -95,7 +95,7 @@ func (p *Plan) touchMirrorShares() {
 	isPlain := func(name string) bool { _, mirrored := p.was.Reach.Mirror(name); return !mirrored }
 	for _, s := range p.was.Shares {
 		for _, r := range s.Roles {
-			if r.Group == p.wish.Group && r.Role != control.RoleProduce && r.Role != grants.Jobs && !slices.ContainsFunc(p.was.TopicsIn(s.Name), isPlain) {
+			if r.Group == p.wish.Group && r.Role != controlpb.RoleProduce && r.Role != grants.Jobs && !slices.ContainsFunc(p.was.TopicsIn(s.Name), isPlain) {
 				p.touched[roleUse{s.Name, r.Role}] = true
 			}
 		}

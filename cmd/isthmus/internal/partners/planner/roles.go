@@ -17,7 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/revocation"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
-	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam"
 )
@@ -223,7 +223,7 @@ func (p *Plan) previewRole(ctx context.Context, cloud *setup.Flags, group string
 		p.roleFacts[group], known = f, true
 	}
 	s, _ := p.next.Share(u.share)
-	if !known || control.BucketKind(f.Share.Bucket) != control.BucketKind(s.Bucket) || (f.Access == grants.Table) != (u.access == grants.Table) {
+	if !known || access.BucketKind(f.Share.Bucket) != access.BucketKind(s.Bucket) || (f.Access == grants.Table) != (u.access == grants.Table) {
 		if strings.TrimSpace(cloud.Role) == "" {
 			p.countRole(group, u)
 		}

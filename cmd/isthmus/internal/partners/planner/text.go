@@ -13,8 +13,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -179,7 +179,7 @@ func endOf(x partners.Topic) string {
 
 func gets(x partners.Topic) string {
 	switch x.Grant.Access {
-	case control.RoleProduce:
+	case controlpb.RoleProduce:
 		return "may write"
 	case grants.Table:
 		return "its table: " + x.Gets()

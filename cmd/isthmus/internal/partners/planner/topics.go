@@ -12,8 +12,8 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
@@ -111,7 +111,7 @@ func (p *Plan) endOtherAccess(ctx context.Context, source client.AccessGrant, wa
 		for _, x := range p.Before.Topics {
 			g := x.Grant
 			others := slices.DeleteFunc(p.was.TopicsIn(g.Share), func(name string) bool { return !reach.Covers(g, name) || p.copies(name) })
-			if (g.Topic == "" || g.Prefix) && g.Share == source.Share && g.Access != control.RoleProduce && reach.Covers(g, source.Topic) && len(others) == 0 {
+			if (g.Topic == "" || g.Prefix) && g.Share == source.Share && g.Access != controlpb.RoleProduce && reach.Covers(g, source.Topic) && len(others) == 0 {
 				if err := p.removeGrant(g); err != nil {
 					return err
 				}
