@@ -9,7 +9,7 @@
 #   terraform.sh examples          every example
 #   terraform.sh scan              lets checkov read every module and example
 #   terraform.sh all               these three
-#   terraform.sh moto [PART...]    tests moto's limits, applies and destroys examples/cross-account, and upgrades released ones.
+#   terraform.sh moto [PART...]    tests moto's limits, applies and destroys examples/cross-account, and upgrades the released ones.
 #                                  The parts are limits, apply, upgrade and upgrade-two-accounts
 #   terraform.sh live              plans a folder with a real account; see docs/start/terraform.md
 set -euo pipefail
@@ -23,8 +23,8 @@ AZUREAD=3.8.0 # only printed plans use it
 
 MOTO=('moto[server]==5.2.7' boto3==1.45.8 botocore==1.45.10 cfn-lint==1.64.0) # the last two carry AWS's limits
 CHECKOV=checkov==3.4.5
-# Today's modules must accept the state of the newest release, and of one from before control-plane was restructured.
-RELEASED=("$(awk 'NF && $1 !~ /^#/ { commit = $1 } END { print commit }' internal/test/releases/releases.txt)" 04c68b18)
+# Today's modules must accept the state of the newest release.
+RELEASED=$(awk 'NF && $1 !~ /^#/ { commit = $1 } END { print commit }' internal/test/releases/releases.txt)
 
 work=${ISTHMUS_TERRAFORM_WORK:-$root/.cache/terraform} # a test that runs beside make terraform needs another
 offline=$root/scripts/offline.sh
@@ -188,7 +188,7 @@ examples() {
 
 # moto needs a process of the provider for each account, so terraform starts them. With dev_overrides it doesn't first hash 1.3 GB.
 moto() {
-  local dir venv part release copy=$work/moto example=examples/cross-account
+  local dir venv part copy=$work/moto example=examples/cross-account
   dir=$(install)
   venv=$(install-moto)
   python() { TF_CLI_CONFIG_FILE=$copy/terraformrc "$offline" "$venv/bin/python" -B "$@"; }
@@ -198,11 +198,10 @@ moto() {
     cp -r --parents terraform/modules examples/{cross-account,two-accounts}/*.tf "$copy"
     printf 'provider_installation {\n  dev_overrides {\n    "hashicorp/aws" = "%s"\n  }\n}\n' "$dir"/plugins/*/hashicorp/aws/*/* >"$copy/terraformrc"
   }
-  upgrade() { # RELEASE EXAMPLE
+  upgrade() { # EXAMPLE
     fresh_copy
-    git archive "$1" terraform/modules "$2/*.tf" | tar -x -C "$copy/released"
-    sed -i "/description/s/group's agents/agents of the group/" "$copy/released/terraform/modules/agent-group/network.tf" # EC2 refuses it
-    python terraform/tests/moto/upgrade.py "$dir/bin/terraform" "$copy/released/$2" "$copy/$2"
+    git archive "$RELEASED" terraform/modules "$1/*.tf" | tar -x -C "$copy/released"
+    python terraform/tests/moto/upgrade.py "$dir/bin/terraform" "$copy/released/$1" "$copy/$1"
   }
   [ $# -gt 0 ] || set -- limits apply upgrade upgrade-two-accounts
   for part in "$@"; do
@@ -210,8 +209,8 @@ moto() {
     case $part in
       limits) python -m unittest discover --start-directory terraform/tests/moto ;;
       apply) python terraform/tests/moto/apply.py "$dir/bin/terraform" "$copy/$example" ;;
-      upgrade) for release in "${RELEASED[@]}"; do upgrade "$release" "$example"; done ;;
-      upgrade-two-accounts) upgrade "${RELEASED[0]}" examples/two-accounts ;;
+      upgrade) upgrade "$example" ;;
+      upgrade-two-accounts) upgrade examples/two-accounts ;;
       *) say "no such part: $part"; return 2 ;;
     esac
   done

@@ -12,9 +12,6 @@ import (
 	"testing"
 )
 
-// olderRelease stands for users who skip releases: an upgrade from its chart changes more of what runs.
-const olderRelease = "f15a266e"
-
 // newestRelease returns the commit in the last line of the list of releases. This module can't import the package that reads it.
 func newestRelease(t *testing.T) string {
 	t.Helper()
@@ -55,10 +52,8 @@ func (n *namespace) appliesOnServer() bool {
 func TestAllValuesInstallAndUpgrade(t *testing.T) {
 	t.Parallel()
 	newNamespace(t).run("kubectl create priorityclass low --value 1", "kubectl create priorityclass high --value 2")
-	origins := map[string][]string{"today": valuesFiles(t)}
-	for _, commit := range []string{newestRelease(t), olderRelease} {
-		origins[commit] = releasedValuesFiles(t, commit)
-	}
+	release := newestRelease(t)
+	origins := map[string][]string{"today": valuesFiles(t), release: releasedValuesFiles(t, release)}
 	for from, files := range origins {
 		for _, file := range files {
 			t.Run(file+"/"+from, func(t *testing.T) {

@@ -16,7 +16,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/slowproducer"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
-	"github.com/isthmusdata/isthmus/internal/test/releases"
 )
 
 const streamPartitions = 24
@@ -55,15 +54,11 @@ func TestAliases(t *testing.T) {
 	c.checkStreams(all)
 }
 
-// TestAliasesInAnUpgrade does the same beside a released agent, and with all kinds of producers. An agent with rules 9 ignores the word,
-// so their leaders change whenever they ask another agent for Metadata. In the end, the released agent is upgraded.
+// TestAliasesInAnUpgrade does the same beside a released agent, and with all kinds of producers. In the end,
+// the released agent is upgraded.
 func TestAliasesInAnUpgrade(t *testing.T) {
 	t.Parallel()
-	fromReleases(t, upgradeWithAliases, withRules9)
-}
-
-func upgradeWithAliases(t *testing.T, release releases.Release) {
-	old := releasedProgram(t, release.Commit)
+	old := releasedProgram(t)
 	c := startClusterOf(t, 1, "file://"+filepath.Join(t.TempDir(), "bucket"))
 	today := c.bin
 	c.bin = old

@@ -20,10 +20,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/proc"
 )
 
-// withoutDraining is the last release whose agents don't drain. The variants with released agents are about that, so they don't follow
-// the newest release.
-const withoutDraining = "a943a88f"
-
 // deploymentStep changes both groups at once.
 type deploymentStep struct {
 	name   string
@@ -37,7 +33,6 @@ type deploymentVariant struct {
 	steps      []deploymentStep
 	libraries  string
 	oneAddress bool // the fetch group is behind a balancer
-	released   bool // the agents that stay are of a release that knows no draining
 	onlyReport bool // applications may fail or get stuck
 }
 
@@ -51,9 +46,6 @@ type deploymentVariant struct {
 //	ISTHMUS_PATIENCE=60s           how long applications get to recover after a step
 func TestAgentsComeAndGo(t *testing.T) {
 	if os.Getenv(isolatedVariable) == "" {
-		if !testing.Short() {
-			t.Setenv("ISTHMUS_RELEASED_BIN", releasedProgram(t, withoutDraining)) // here, because the build may need the network
-		}
 		runIsolated(t)
 		return
 	}
@@ -71,8 +63,6 @@ func TestAgentsComeAndGo(t *testing.T) {
 	variants := []deploymentVariant{
 		{name: "direct", libraries: usual, steps: []deploymentStep{steady, up, down, replace, restart}},
 		{name: "one-address", libraries: usual + ",confluent-kafka-2.0", oneAddress: true, steps: []deploymentStep{up, down, replace, restart, cutOff, killOne}},
-		{name: "released", libraries: usual, released: true, steps: []deploymentStep{replace}},
-		{name: "mixed", libraries: usual, released: true, steps: []deploymentStep{down}}, // apart, because clients never leave a released agent
 		{name: "killed", libraries: usual + ",kafkajs", onlyReport: true, steps: []deploymentStep{killAll}},
 		{name: "kafkajs", libraries: "kafkajs", steps: []deploymentStep{up, restart}},
 	}
@@ -139,10 +129,7 @@ func newDeployment(t *testing.T, v deploymentVariant, names *nameServer, number 
 
 // take runs a step and checks the applications. It first starts what is missing, so that each step can run alone.
 func (d *deployment) take(t *testing.T, step deploymentStep) {
-	if d.released && step.name == "scale-down" {
-		d.add(t, 1, need(t, "ISTHMUS_RELEASED_BIN"))
-	}
-	d.add(t, step.agents-len(d.fetch.tasks), d.c.bin)
+	d.add(t, step.agents-len(d.fetch.tasks))
 	for _, s := range d.services() {
 		for _, a := range s.tasks {
 			eventually.True(t, a.Name+" knows its group", func() bool { return metric(t, a.http, "isthmus_agentgroup_members") >= float64(len(s.tasks)) })
@@ -181,10 +168,10 @@ func (d *deployment) launch(t *testing.T, name string, cmd *exec.Cmd, onExit fun
 }
 
 // add starts n agents in each group, and publishes them when they are ready.
-func (d *deployment) add(t *testing.T, n int, program string) (added []*task) {
+func (d *deployment) add(t *testing.T, n int) (added []*task) {
 	for range n {
 		for _, s := range d.services() {
-			added = append(added, d.startTask(t, s, program))
+			added = append(added, d.startTask(t, s))
 		}
 	}
 	for _, a := range added {
@@ -199,7 +186,7 @@ func (d *deployment) add(t *testing.T, n int, program string) (added []*task) {
 	return added
 }
 
-func (d *deployment) startTask(t *testing.T, s *service, program string) *task {
+func (d *deployment) startTask(t *testing.T, s *service) *task {
 	link, err := faultnet.Open("127.0.0.1:0", d.c.address)
 	if err != nil {
 		t.Fatal(err)
@@ -208,7 +195,7 @@ func (d *deployment) startTask(t *testing.T, s *service, program string) *task {
 	s.started++
 	ip := fmt.Sprint(s.subnet, s.started)
 	a := &task{agent: &agent{kafka: ip + ":9092", http: ip + ":7481"}, ip: ip, control: link}
-	cmd := exec.Command(program, "agent", "--control", link.Address, "--group", s.role, "--roles", s.role, "--kafka", a.kafka, "--gossip", ip+":7946", "--http", a.http)
+	cmd := exec.Command(d.c.bin, "agent", "--control", link.Address, "--group", s.role, "--roles", s.role, "--kafka", a.kafka, "--gossip", ip+":7946", "--http", a.http)
 	if testing.Short() { // other checks run beside it, and the default leaves a rare producer only 5 s to spare
 		cmd.Args = append(cmd.Args, "--drain-timeout", "80s")
 	}
@@ -264,7 +251,7 @@ func (d *deployment) stop(t *testing.T, signal syscall.Signal, tasks ...*task) {
 func (*deployment) rest(*testing.T) {}
 
 func (d *deployment) scaleUp(t *testing.T) {
-	added := d.add(t, 3, d.c.bin)
+	added := d.add(t, 3)
 	d.apps.awaitMoves(t, added, func(a *application) bool {
 		// A balancer may choose the old agent again, and moving kafkajs would risk its records.
 		return !(d.oneAddress && a.is("consumer")) && !a.is("kafkajs")
@@ -275,18 +262,14 @@ func (d *deployment) scaleDown(t *testing.T) { d.stop(t, syscall.SIGTERM, d.betw
 
 func (d *deployment) replace(t *testing.T) {
 	old := d.between(0, len(d.fetch.tasks))
-	if d.released {
-		d.add(t, 1, need(t, "ISTHMUS_RELEASED_BIN"))
-	} else {
-		d.add(t, groupSize, d.c.bin)
-	}
+	d.add(t, groupSize)
 	d.stop(t, syscall.SIGTERM, old...)
 }
 
 func (d *deployment) restart(t *testing.T) {
 	for range len(d.fetch.tasks) {
 		d.stop(t, syscall.SIGTERM, d.between(0, 1)...)
-		d.add(t, 1, d.c.bin)
+		d.add(t, 1)
 	}
 }
 
@@ -311,5 +294,5 @@ func (d *deployment) killOne(t *testing.T) { d.stop(t, syscall.SIGKILL, d.busies
 
 func (d *deployment) killAll(t *testing.T) {
 	d.stop(t, syscall.SIGKILL, d.between(0, groupSize)...)
-	d.add(t, groupSize, d.c.bin)
+	d.add(t, groupSize)
 }

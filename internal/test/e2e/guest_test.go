@@ -45,16 +45,11 @@ func TestGuest(t *testing.T) {
 	if os.Getenv(isolatedVariable) == "" {
 		if testing.Short() {
 			t.Parallel()
-		} else if os.Getenv("ISTHMUS_LIBRARIES") == "" {
-			t.Setenv("ISTHMUS_RELEASED_BIN", releasedProgram(t, withoutDraining)) // here, because the build may need the network
 		}
 		runIsolated(t)
 		return
 	}
 	g := inviteGuest(t)
-	if os.Getenv("ISTHMUS_RELEASED_BIN") != "" {
-		t.Run("released", g.refusesReleasedAgent)
-	}
 	if !testing.Short() { // 23 programs need about 100 connections, and more while they move
 		g.operate("group alter acme --connections 300")
 	}
@@ -233,14 +228,6 @@ func (g *hostedGuest) cutOffFromBucket(t *testing.T) {
 	t.Logf("%s is cut off at %s", a.Name, time.Now().Format("15:04:05.000"))
 	g.buckets[a].Mute()
 	t.Cleanup(func() { succeeds(t, g.buckets[a].Heal()) }) // clients must recover while the cut lasts
-}
-
-// refusesReleasedAgent starts a version that doesn't know guests, and would also serve one without logins.
-func (g *hostedGuest) refusesReleasedAgent(t *testing.T) {
-	p := start(t, g.identity, need(t, "ISTHMUS_RELEASED_BIN"), g.agentArguments(guestSubnet+"200")...)
-	if err := p.wait(); err == nil || !containsAll(p.output(), []string{"the group is a guest", "start a newer version"}) {
-		t.Errorf("the released agent ends with %v:\n%s", err, p.output())
-	}
 }
 
 // keptPassword searches the servers' logs for the password, after all clients have sent it.

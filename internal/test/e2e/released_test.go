@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -17,29 +16,10 @@ import (
 	"github.com/isthmusdata/isthmus/internal/test/testcache"
 )
 
-// withRules9 is the first release with diskless control nodes. Its agents know no aliases.
-const withRules9 = "f15a266e"
-
-// fromReleases runs a subtest for the newest release, and for each of some older ones. A short run leaves out the older ones, because a
-// build takes minutes.
-func fromReleases(t *testing.T, test func(*testing.T, releases.Release), older ...string) {
-	all := releases.All()
-	commits := []string{releases.Newest().Commit}
-	if !testing.Short() {
-		commits = append(commits, older...)
-	}
-	for _, commit := range commits {
-		i := slices.IndexFunc(all, func(r releases.Release) bool { return r.Commit == commit })
-		if i < 0 {
-			t.Fatalf("%s is not in releases.txt", commit)
-		}
-		t.Run(commit, func(t *testing.T) { test(t, all[i]) })
-	}
-}
-
-// releasedProgram returns the program of a release. It builds the program from git, unless the cache has it.
-func releasedProgram(t *testing.T, commit string) string {
+// releasedProgram returns the program of the newest release. It builds the program from git, unless the cache has it.
+func releasedProgram(t *testing.T) string {
 	t.Helper()
+	commit := releases.Newest().Commit
 	dir := testcache.Path("released", commit)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)

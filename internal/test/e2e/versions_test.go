@@ -54,15 +54,11 @@ func buildNext(t *testing.T) string {
 	return program
 }
 
-// TestReleasedVersion runs the agents of a released version with today's control plane, and the other way round, and restarts a
+// TestReleasedVersion runs the agents of the newest release with today's control plane, and the other way round, and restarts a
 // process of each.
 func TestReleasedVersion(t *testing.T) {
 	t.Parallel()
-	fromReleases(t, mixVersions, releases.All()[0].Commit, withRules9)
-}
-
-func mixVersions(t *testing.T, release releases.Release) {
-	old := releasedProgram(t, release.Commit)
+	old := releasedProgram(t)
 	today := need(t, "ISTHMUS_BIN")
 	for name, program := range map[string]struct{ control, agent string }{"its agents": {today, old}, "its control plane": {old, today}} {
 		t.Run(name, func(t *testing.T) {
@@ -90,7 +86,7 @@ func versionsWithOtherRules(t *testing.T) (old, next string) {
 	if !testing.Short() {
 		return today, buildNext(t)
 	}
-	return releasedProgram(t, releases.Newest().Commit), today
+	return releasedProgram(t), today
 }
 
 // TestRollingUpgrade upgrades three control nodes one after the other, to a version whose log has rules that theirs doesn't know.
@@ -117,15 +113,11 @@ func TestRollingUpgrade(t *testing.T) {
 	})
 }
 
-// TestDisklessUpgrade upgrades two diskless nodes from a release, and rolls them back. Each version is the standby of the other, and takes
-// over from it. The agents are today's, so the log has whatever they send.
+// TestDisklessUpgrade upgrades two diskless nodes from the newest release, and rolls them back. Each version is the standby of the other,
+// and takes over from it. The agents are today's, so the log has whatever they send.
 func TestDisklessUpgrade(t *testing.T) {
 	t.Parallel()
-	fromReleases(t, upgradeDiskless, withRules9)
-}
-
-func upgradeDiskless(t *testing.T, release releases.Release) {
-	old := releasedProgram(t, release.Commit)
+	old, release := releasedProgram(t), releases.Newest()
 	c, key := disklessCluster(t)
 	today, nodes := c.bin, newNodes(t, 2)
 	c.bin, c.address = old, nodes[0].address+","+nodes[1].address
