@@ -15,4 +15,3 @@ chmod 644 "$root/etc/ssl/certs/ca-certificates.crt"
 cd "$(dirname "$0")/.."
 # Static, because the image has no libraries.
 CGO_ENABLED=0 GOOS=linux go build -trimpath -ldflags="-s -w${VERSION:+ -X main.version=$VERSION}" -o "$root/usr/local/bin/isthmus" ./cmd/isthmus
-ln -sf isthmus "$root/usr/local/bin/healthcheck" # isthmus health, under the name that health checks of earlier images use

@@ -12,8 +12,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -181,11 +179,6 @@ func TestHealthOfAProcess(t *testing.T) {
 			t.Errorf("health --http %s: exit code %d, %q %s", written, code, stdout, stderr)
 		}
 	}
-	healthcheck := filepath.Join(t.TempDir(), "healthcheck")
-	l.must(os.Symlink(programPath(), healthcheck))
-	eventually.Succeeds(t, "the program answers to the name healthcheck", func() error { // which takes no --timeout
-		return exec.Command(healthcheck, "http://"+address+"/readyz").Run()
-	})
 	waiting := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		fmt.Fprintln(w, "waiting for \x1b[2J\nmore")

@@ -37,8 +37,6 @@ func newIAM(revoke *cobra.Command) *cobra.Command {
 // printsDocument makes cmd print a policy document.
 func printsDocument(cmd *cobra.Command, write func() (policy.Document, error)) *cobra.Command {
 	format := cmd.Flags().StringP("output", "o", "json", `output format: json, or hcl, which is data "aws_iam_policy_document" for Terraform`)
-	cmd.Flags().StringVar(format, "format", "json", "the same as --output")
-	cmd.Flags().Lookup("format").Hidden = true // its old name
 	compact := cmd.Flags().Bool("compact", false, "print JSON without whitespace, which IAM does not count")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		d, err := write()
@@ -52,11 +50,7 @@ func printsDocument(cmd *cobra.Command, write func() (policy.Document, error)) *
 		case *format == "json" && *compact:
 			text = d.JSON() + "\n"
 		case *format != "json":
-			flag := "output"
-			if cmd.Flags().Changed("format") {
-				flag = "format"
-			}
-			return usage.Error{Err: fmt.Errorf("--%s %q: write json, or hcl without --compact", flag, *format)}
+			return usage.Error{Err: fmt.Errorf("--output %q: write json, or hcl without --compact", *format)}
 		}
 		_, err = fmt.Fprint(cmd.OutOrStdout(), text)
 		return err
@@ -169,11 +163,6 @@ With --role table, it lets query engines and isthmus catalog assume the role. --
 	f.StringVar(&s.AzureAudience, "azure-audience", "", "audience of its tokens: the agents' --sts-audience, or their --login-audience with /aws at the end")
 	f.StringVar(&s.Account, "account", "", "account of the role, 12 digits; for --azure-identity")
 	f.StringVar(&s.Partition, "partition", "aws", "partition of the role, such as aws-cn; for --azure-identity")
-	var without []string
-	f.StringSliceVar(&without, "network-account", nil, "has no effect")
-	if err := f.MarkDeprecated("network-account", "STS does not know which account owns the VPC endpoint of a request: name the endpoints with --source-vpce"); err != nil {
-		panic(err) // the flag was just defined
-	}
 	f.BoolVar(&s.AllowSessionTags, "allow-session-tags", false, "allow session tags, which EKS Pod Identity sets")
 	f.BoolVar(&s.WithoutExternalID, "without-external-id", false, "require no external id: only for servers that don't know sts:ExternalId, never for AWS")
 	return printsDocument(cmd, func() (policy.Document, error) {

@@ -51,7 +51,7 @@ func TestAWrongPolicyIsRefusedWithWhatToTry(t *testing.T) {
 	for line, words := range map[string][]string{
 		"iam policy --bucket bkt":                                                  {"--role", "produce, fetch, jobs or control", "--cluster", "--share", "isthmus iam policy --help"},
 		"iam policy --role produce --bucket B_ --cluster c --share s":              {"--bucket", "--group"},
-		"iam policy --role fetch --bucket bkt --cluster c --share s --format yaml": {"--format", "hcl"},
+		"iam policy --role fetch --bucket bkt --cluster c --share s --output yaml": {"--output", "hcl"},
 		"iam policy --role fetch --bucket bkt --cluster c --share s --partition x": {"--partition", "aws-us-gov"},
 		"iam trust --group g":                                 {"--principal", "--external-id"},
 		"iam trust --group g --google-id " + googleAgent:      {"--google-id", "value(uniqueId)"},

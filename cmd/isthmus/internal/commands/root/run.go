@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"syscall"
 
@@ -28,7 +27,7 @@ func Main(linked string) int {
 	cli.Version = buildOf(linked).Version
 	ctx, stop := interruptible(context.Background())
 	defer stop()
-	return execute(ctx, calledAs(os.Args), os.Stdout, os.Stderr)
+	return execute(ctx, os.Args[1:], os.Stdout, os.Stderr)
 }
 
 // interruptible returns a context that ends at the first interrupt. The second interrupt exits the process immediately.
@@ -83,13 +82,4 @@ func rootFor(args []string) *cobra.Command {
 		return New()
 	}
 	return newRoot(false)
-}
-
-// calledAs returns the command-line arguments. The container image also provides the program as healthcheck, which takes a URL,
-// because compose files and pod specs use that name.
-func calledAs(line []string) []string {
-	if len(line) == 2 && filepath.Base(line[0]) == "healthcheck" {
-		return []string{"health", "--http", line[1]}
-	}
-	return line[1:]
 }
