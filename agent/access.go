@@ -104,7 +104,7 @@ func (a *access) explain(ctx context.Context, key string, denied error) error {
 	case errors.Is(err, objstore.ErrDenied):
 		a.deny(denied)
 	case readRefused(denied): // others may be readable, so the share stays in service. Package failing reports it
-	case errors.Is(err, canary.ErrUnmarked) && !canary.Hidden(denied): // older workers write no probe
+	case errors.Is(err, canary.ErrUnmarked) && !canary.Hidden(denied): // no worker has written the probe yet
 		return fmt.Errorf("%w; the object may be missing instead, because %w", denied, err)
 	case err == nil, errors.Is(err, canary.ErrUnmarked):
 		a.allow()

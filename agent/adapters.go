@@ -105,33 +105,23 @@ func (s taskSource) Finish(ctx context.Context, r jobs.Result) (over bool, refus
 }
 
 func (s taskSource) Unchecked(ctx context.Context, skip []string) ([]segment.Check, error) {
-	checks, err := s.client.Unchecked(ctx, skip)
-	return checks, unsupported(err)
+	return s.client.Unchecked(ctx, skip)
 }
 
 func (s taskSource) Checked(ctx context.Context, share string, checks []segment.Check) error {
-	return unsupported(s.client.Checked(ctx, share, checks))
+	return s.client.Checked(ctx, share, checks)
 }
 
 func (s taskSource) ReportMissing(ctx context.Context, share string, missing []segment.Location) error {
-	return unsupported(s.client.ReportMissing(ctx, share, missing))
+	return s.client.ReportMissing(ctx, share, missing)
 }
 
 func (s taskSource) LeaseTables(ctx context.Context) (table.Task, error) {
-	t, err := s.client.LeaseTables(ctx)
-	return t, unsupported(err)
+	return s.client.LeaseTables(ctx)
 }
 
 func (s taskSource) FinishTables(ctx context.Context, task uint64, results []table.Result) (over bool, refused []uint64, err error) {
 	return s.client.FinishTables(ctx, task, results)
-}
-
-// unsupported marks the error of a control plane that is too old for a call.
-func unsupported(err error) error {
-	if errors.Is(err, client.ErrInvalid) || errors.Is(err, client.ErrOlder) {
-		return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
-	}
-	return err
 }
 
 // controlPlane implements broker.Control.

@@ -28,8 +28,6 @@ func (a *Agent) readClientRules(ctx, _ context.Context) error {
 		case err == nil:
 			a.rules.set(all[0])
 			return nil
-		case errors.Is(err, client.ErrOlder): // rules only exist once all control nodes know them
-			return nil
 		case ctx.Err() != nil || !errors.Is(err, client.ErrUnavailable):
 			return a.refuseStart(ctx, fmt.Errorf("read the ACLs of group %s: %w", a.config.Group, err))
 		}

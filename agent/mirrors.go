@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/fetch"
-	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/mirror"
 )
 
@@ -23,11 +22,7 @@ func (a *Agent) startMirrors(_, life context.Context) error {
 	schemas := a.filterSchemas()
 	role, err := mirror.New(config, mirror.Deps{
 		ClusterID: a.grant.ClusterID, Sources: a.sources, Owns: a.group.Mirrors, Read: a.fetcher.Read, Write: a.producer.Mirror,
-		Poll: func(ctx context.Context, r *mirrorpb.Report) (*mirrorpb.Work, error) {
-			work, err := a.client.PollMirrors(ctx, r)
-			return work, unsupported(err)
-		},
-		Schema: schemas.find, EarlierSchemas: schemas.earlier, SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
+		Poll: a.client.PollMirrors, Schema: schemas.find, EarlierSchemas: schemas.earlier, SchemaDoubts: a.schemaDoubts, Log: a.log, Registry: a.deps.Registry,
 	})
 	if err != nil {
 		return err

@@ -31,7 +31,8 @@ func (q queues) CallQueues(ctx context.Context, from *wire.Request, c *queuepb.C
 	}
 	encoded, err := q.client.Call(ctx, call)
 	if wrong := (*client.WrongLogin)(nil); errors.As(err, &wrong) { // the client learns why when it connects again
-		if conn.EndLogin(login, err); c.GetAbandoned() { // only earlier versions need the login for that
+		conn.EndLogin(login, err)
+		if c.GetAbandoned() { // giving records back needs no login
 			call.Ticket = nil
 			encoded, err = q.client.Call(ctx, call)
 		}

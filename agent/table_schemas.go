@@ -2,10 +2,8 @@ package agent
 
 import (
 	"context"
-	"errors"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
@@ -17,9 +15,6 @@ import (
 func (a *Agent) tableSchemas(name string, id topic.ID) columns.TopicSchemas {
 	return func(ctx context.Context, tag schema.Tag) (*schemapb.Bundle, error) {
 		got, err := a.client.FindSchema(ctx, &controlpb.FindSchemaRequest{Id: tag.ID, Guid: tag.GUIDBytes(), TopicId: id[:]})
-		if errors.Is(err, client.ErrOlder) {
-			return nil, columns.ErrNoSchemas
-		}
 		if schema.CodeOf(err) != schema.NoSchema {
 			return got.GetBundle(), err
 		}

@@ -27,7 +27,7 @@ const (
 // nextCheck looks for objects that the index refers to, and reports whether there may be more.
 func (w *taskLoop) nextCheck(ctx context.Context) bool {
 	checks, err := w.checker.Unchecked(ctx, w.backedOff())
-	if err != nil && ctx.Err() == nil && !errors.Is(err, errors.ErrUnsupported) {
+	if err != nil && ctx.Err() == nil {
 		w.deps.Log.Warn("cannot get objects to check, retrying", "error", err)
 	}
 	if len(checks) == 0 {

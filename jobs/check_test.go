@@ -2,7 +2,6 @@ package jobs
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -125,16 +124,6 @@ func TestChecksReportNothingUnlessTheBucketIsSure(t *testing.T) {
 			})
 		}
 	}
-}
-
-func TestOlderControlPlaneHasNoChecks(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newChecking(t, 0, 0, 0)
-		c.err = errors.ErrUnsupported
-		if c.run(time.Minute); c.log.Len() > 0 {
-			t.Errorf("the log:\n%s", c.log)
-		}
-	})
 }
 
 // TestCompactionGoesAroundADeniedMissingObject: otherwise the task would fail forever at S3.

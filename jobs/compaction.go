@@ -225,7 +225,7 @@ func (w *Worker) reportMissing(ctx context.Context, share string, missing []segm
 	if w.checker == nil || len(missing) == 0 {
 		return
 	}
-	if err := w.checker.ReportMissing(ctx, share, missing); err != nil && ctx.Err() == nil && !errors.Is(err, errors.ErrUnsupported) {
+	if err := w.checker.ReportMissing(ctx, share, missing); err != nil && ctx.Err() == nil {
 		w.deps.Log.Warn("cannot report missing objects, so they count as damaged", "share", share, "error", err)
 	}
 }

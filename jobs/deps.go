@@ -44,8 +44,7 @@ type Control interface {
 	Finish(ctx context.Context, r Result) (over bool, refused int, err error)
 }
 
-// Checker is a Control that has workers check whether the objects of the index are stored. Its methods return an error that wraps
-// errors.ErrUnsupported if the control plane is too old for that.
+// Checker is a Control that has workers check whether the objects of the index are stored.
 type Checker interface {
 	// Unchecked returns objects of one share and group, in any share except those in skip.
 	Unchecked(ctx context.Context, skip []string) ([]segment.Check, error)

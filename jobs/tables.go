@@ -15,8 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 )
 
-// TableSource is a Control that has workers write tables. LeaseTables returns an error that wraps errors.ErrUnsupported if the control
-// plane is too old for that.
+// TableSource is a Control that has workers write tables.
 type TableSource interface {
 	// LeaseTables returns the due tables of one share.
 	LeaseTables(ctx context.Context) (table.Task, error)
@@ -29,7 +28,7 @@ type TableSource interface {
 func (w *Worker) nextTables(ctx context.Context) bool {
 	deadline := w.deps.WallClock().Add(maxTaskAge) // before the call, because the worker may freeze before it reads the answer
 	t, err := w.tables.LeaseTables(ctx)
-	if err != nil && ctx.Err() == nil && !errors.Is(err, errors.ErrUnsupported) {
+	if err != nil && ctx.Err() == nil {
 		w.deps.Log.Warn("cannot lease a task, retrying", "error", err)
 	}
 	if err != nil || t.Number == 0 {

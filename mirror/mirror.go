@@ -2,12 +2,10 @@ package mirror
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -44,7 +42,7 @@ type Deps struct {
 	Schema func(ctx context.Context, from *mirrorpb.Source, tag schema.Tag, since time.Time) (filter.Schema, error)
 	// EarlierSchemas returns the ids of the versions just before a schema that Schema has found, and maybe further ids. It caches like Schema.
 	EarlierSchemas func(ctx context.Context, from *mirrorpb.Source, tag schema.Tag) ([]int32, error)
-	// Poll sends a report to the control plane. It fails with errors.ErrUnsupported if the control plane is too old for mirrors.
+	// Poll sends a report to the control plane.
 	Poll func(context.Context, *mirrorpb.Report) (*mirrorpb.Work, error)
 	// Owns reports whether this agent copies a partition of a source. kafka names the source's cluster, and is empty for this cluster.
 	Owns func(kafka string, p topic.Partition) bool
@@ -85,8 +83,6 @@ func New(config Config, deps Deps) (_ *Runner, err error) {
 const (
 	pollEvery = 500 * time.Millisecond
 	pollPause = 50 * time.Millisecond // the shortest time between two reports, even urgent ones
-	// olderPause is the time between two tries to report to a control plane that is too old for mirrors.
-	olderPause = 10 * time.Second
 )
 
 // Run copies records until ctx ends. It reports a fault of a source or mirror to the control plane, and goes on. Call it once.
@@ -109,18 +105,12 @@ func (r *Runner) Run(ctx context.Context) error {
 	followed.start(ctx, r.clusters)
 	defer followed.running.Wait()
 	log := wire.NewRateLog(r.deps.Log, time.Minute)
-	older := sync.OnceFunc(func() { r.deps.Log.Warn("the control plane is too old for mirrors; the role waits for its upgrade") })
 	for ctx.Err() == nil {
-		pause := pollPause
-		switch err := r.poll(ctx, asked, followed); {
-		case errors.Is(err, errors.ErrUnsupported):
-			older()
-			pause = olderPause
-		case err != nil && ctx.Err() == nil:
+		if err := r.poll(ctx, asked, followed); err != nil && ctx.Err() == nil {
 			log.Warn("poll", "cannot ask the control plane for mirrors, retrying", "error", err)
 		}
-		follow.Sleep(ctx, pause, nil)
-		follow.Sleep(ctx, pollEvery-pause, r.urgent)
+		follow.Sleep(ctx, pollPause, nil)
+		follow.Sleep(ctx, pollEvery-pollPause, r.urgent)
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 )
 
-func TestPollsOutlastAnOlderControlPlaneAndRepeatAnswers(t *testing.T) {
+func TestPollsOutlastErrorsAndRepeatAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var log bytes.Buffer
@@ -22,7 +22,7 @@ func TestPollsOutlastAnOlderControlPlaneAndRepeatAnswers(t *testing.T) {
 		poll := func(_ context.Context, r *mirrorpb.Report) (*mirrorpb.Work, error) {
 			switch answers = append(answers, r.GetAnswers()); len(answers) {
 			case 1, 2:
-				return nil, errors.ErrUnsupported
+				return nil, errors.New("away")
 			case 3:
 				return &mirrorpb.Work{Questions: []*mirrorpb.Question{{Number: 7, Kafka: "prod"}}}, nil
 			case 4:
@@ -36,7 +36,7 @@ func TestPollsOutlastAnOlderControlPlaneAndRepeatAnswers(t *testing.T) {
 		if err == nil {
 			err = r.Run(ctx)
 		}
-		if err != nil || strings.Count(log.String(), "too old") != 1 {
+		if err != nil || strings.Count(log.String(), "cannot ask the control plane") != 1 {
 			t.Fatalf("%v\n%s", err, &log)
 		}
 		if again := answers[4]; len(answers[3]) != 1 || len(again) != 1 || len(answers[5]) != 0 || again[0].Number != 7 || !strings.Contains(again[0].Fault, "--source prod=") {

@@ -24,8 +24,8 @@ func agentHolder(t *testing.T, a *Authority, now func() time.Time, issue func(cs
 	return h
 }
 
-// TestOnlyFetchAgentsShareCaches: an agent without that role can neither read a cache nor offer one. Certificates of earlier versions have
-// no roles and work. None works for more than an hour, however long it is valid for logins.
+// TestOnlyFetchAgentsShareCaches: an agent without that role can neither read a cache nor offer one. No certificate works for
+// more than an hour, however long it is valid for logins.
 func TestOnlyFetchAgentsShareCaches(t *testing.T) {
 	c := newClock()
 	a := opened(t, t.TempDir(), c)
@@ -49,9 +49,9 @@ func TestOnlyFetchAgentsShareCaches(t *testing.T) {
 		return a.issueAgent(csr, agentName("a2"), subject, 1, JoinedLife)
 	})
 	meets("produce and fetch", both, true)
-	meets("of an earlier version", roleless, true)
 	meets("produce and jobs", with("produce", "jobs"), false)
 	meets("no roles", with(), false)
+	meets("no list of roles", roleless, false)
 
 	// Earlier versions read exactly one name and one unit.
 	leaf := both.Current().Leaf
@@ -61,7 +61,6 @@ func TestOnlyFetchAgentsShareCaches(t *testing.T) {
 
 	c.now = c.now.Add(certs.PeerLife + time.Minute)
 	meets("not renewed", both, false)
-	meets("of an earlier version, and not renewed", roleless, false)
 }
 
 // TestOnlyEqualProducersRelay: an agent writes for another only if both have the role produce from the same binding. An open link ends

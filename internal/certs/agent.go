@@ -23,7 +23,7 @@ const (
 	relayRole   = "produce"
 )
 
-// AgentFacts is what an agent's certificate contains besides its name. It is in the subject, which agents of earlier versions ignore.
+// AgentFacts is what an agent's certificate contains besides its name. It is in the subject.
 type AgentFacts struct {
 	Binding    string   // that admitted the agent; empty: none
 	Roles      []string // of its login
@@ -51,10 +51,9 @@ func Generation(c *x509.Certificate) uint64 {
 	return n
 }
 
-// checkPeer checks that an agent may take part in its group's cache. Control planes of earlier versions write no roles. Their certificates
-// pass, and are too old an hour after the upgrade.
+// checkPeer checks that an agent may take part in its group's cache.
 func checkPeer(c *x509.Certificate, name Name, now time.Time) error {
-	if roles, named := rolesOf(c); named && !slices.Contains(roles, cacheRole) {
+	if roles := rolesOf(c); !slices.Contains(roles, cacheRole) {
 		return fmt.Errorf("the certificate of %s has the roles %q, and not %s", name, strings.Join(roles, ","), cacheRole)
 	}
 	return checkRenewed(c, name, now)
@@ -62,7 +61,7 @@ func checkPeer(c *x509.Certificate, name Name, now time.Time) error {
 
 // checkRelay checks that an agent may produce what the owner of own may, and nothing else.
 func checkRelay(c *x509.Certificate, name Name, own *x509.Certificate, now time.Time) error {
-	if roles, _ := rolesOf(c); !slices.Contains(roles, relayRole) {
+	if roles := rolesOf(c); !slices.Contains(roles, relayRole) {
 		return fmt.Errorf("the certificate of %s has the roles %q, and not %s", name, strings.Join(roles, ","), relayRole)
 	}
 	if theirs, ours := c.Subject.OrganizationalUnit, own.Subject.OrganizationalUnit; !slices.Equal(theirs, ours) {
@@ -78,11 +77,11 @@ func checkRenewed(c *x509.Certificate, name Name, now time.Time) error {
 	return nil
 }
 
-func rolesOf(c *x509.Certificate) (roles []string, named bool) {
+func rolesOf(c *x509.Certificate) []string {
 	for _, text := range c.Subject.Organization {
 		if list, ok := strings.CutPrefix(text, rolesPrefix); ok {
-			return strings.Split(list, ","), true
+			return strings.Split(list, ",")
 		}
 	}
-	return nil, false
+	return nil
 }

@@ -38,8 +38,7 @@ type Settings struct {
 	// Retention is how long rows stay after their timestamp, even if the topic no longer has them. It may be Forever.
 	Retention time.Duration
 	Columns   []Column // whose types the owner has chosen, without names
-	// Layout may be empty in a request: a new table then gets Standard, and another keeps its layout. It is also empty if the control
-	// plane is too old for layouts.
+	// Layout may be empty in a request: a new table then gets Standard, and another keeps its layout.
 	Layout string
 }
 

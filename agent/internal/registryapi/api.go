@@ -128,8 +128,6 @@ func (a *API) failure(err error) wire.HTTPAnswer {
 	}
 	switch {
 	case code != 0:
-	case errors.Is(err, client.ErrOlder):
-		code, message = schema.Unsupported, "the control plane has an older version without a schema registry: upgrade all control nodes"
 	case errors.Is(err, client.ErrDenied):
 		code, message = schema.Forbidden, "the control plane refuses this agent. The agent's log says why"
 	case errors.Is(err, client.ErrSuspended):

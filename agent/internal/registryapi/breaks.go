@@ -8,7 +8,6 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/sched"
-	"github.com/isthmusdata/isthmus/internal/schema"
 )
 
 const breaksInterval = 30 * time.Second
@@ -22,7 +21,6 @@ func (a *API) WatchBreaks() {
 		case err == nil:
 			logged = a.announce(topics, logged)
 		case unanswered(err), errors.Is(err, client.ErrDenied): // the session's log lines say so
-		case errors.Is(err, client.ErrOlder), schema.CodeOf(err) == schema.Unsupported: // there are no schemas
 		default:
 			a.Log.Warn("cannot ask for changes of schemas, retrying", "error", err)
 		}

@@ -30,11 +30,11 @@ import (
 // for an hour. The tests in internal/test/e2e/cluster use the real control plane.
 type rig struct {
 	*API
-	t                               *testing.T
-	sight                           *controlpb.SchemaSight
-	away, revoked, older, suspended atomic.Bool
-	asked, broken                   atomic.Int32
-	logged                          strings.Builder
+	t                        *testing.T
+	sight                    *controlpb.SchemaSight
+	away, revoked, suspended atomic.Bool
+	asked, broken            atomic.Int32
+	logged                   strings.Builder
 }
 
 func withRig(t *testing.T, test func(*rig)) {
@@ -56,9 +56,7 @@ func withRig(t *testing.T, test func(*rig)) {
 func (r *rig) reach(ctx context.Context) error {
 	r.asked.Add(1)
 	for sched.Pause(ctx, 10*time.Millisecond) {
-		if r.older.Load() {
-			return client.ErrOlder
-		} else if r.suspended.Load() {
+		if r.suspended.Load() {
 			return client.ErrSuspended
 		} else if !r.away.Load() {
 			return nil
@@ -101,10 +99,7 @@ func (r *rig) SubmitSchema(ctx context.Context, q *controlpb.SubmitSchemaRequest
 	return &controlpb.SubmitSchemaResponse{Subject: r.subject(q.GetSubject()), Bundle: long}, r.reach(ctx)
 }
 
-func (r *rig) ChangeSubject(ctx context.Context, q *controlpb.ChangeSubjectRequest) (*controlpb.ChangeSubjectResponse, error) {
-	if q.GetConfig() != nil { // as before rules 15, for a group that may only produce
-		return &controlpb.ChangeSubjectResponse{}, schema.Errorf(schema.Forbidden, "this group may not delete")
-	}
+func (r *rig) ChangeSubject(ctx context.Context, _ *controlpb.ChangeSubjectRequest) (*controlpb.ChangeSubjectResponse, error) {
 	return &controlpb.ChangeSubjectResponse{}, r.reach(ctx)
 }
 
@@ -267,24 +262,10 @@ func TestClientsCauseFewCallsAtOnce(t *testing.T) {
 	}
 }
 
-func TestAnOlderControlPlaneIsNamed(t *testing.T) {
-	withRig(t, func(r *rig) {
-		r.older.Store(true)
-		r.expect(`501 {"error_code":50101,"message":"the control plane has an older version`, repeatable...)
-	})
-}
-
 func TestASuspensionIsNamed(t *testing.T) {
 	withRig(t, func(r *rig) {
 		r.suspended.Store(true)
 		r.expect(`503 {"error_code":50301,"message":"this agent's group is suspended`, repeatable...)
-	})
-}
-
-func TestAnOlderControlPlaneStillSetsLevels(t *testing.T) {
-	withRig(t, func(r *rig) {
-		r.expect("200", `PUT /config {"compatibility":"FULL"}`, `PUT /config {"compatibility":"FULL","normalize":false}`, "DELETE /config/orders-value")
-		r.expect("403", `PUT /config {"compatibility":"FULL","normalize":true}`)
 	})
 }
 

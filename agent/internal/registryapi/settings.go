@@ -72,15 +72,12 @@ func (r *request) setLevel() (any, error) {
 		return nil, schema.Errorf(schema.Unprocessable, `this registry has only the settings "compatibility" and "normalize": leave out the others`)
 	}
 	config, answer := &controlpb.SubjectConfig{Normalize: body.Normalize}, object{}
-	var older *controlpb.ChangeSubjectRequest
 	if body.Compatibility != nil {
 		level, err := schema.ParseLevel(*body.Compatibility)
 		if err != nil {
 			return nil, err
 		}
-		if config.Level, answer["compatibility"] = string(level), level; !config.GetNormalize() {
-			older = &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Level{Level: string(level)}}
-		}
+		config.Level, answer["compatibility"] = string(level), level
 	}
 	if body.Normalize != nil {
 		answer["normalize"] = *body.Normalize
@@ -90,30 +87,16 @@ func (r *request) setLevel() (any, error) {
 	} else if len(answer) == 0 {
 		return answer, r.mayChange(acl.Write)
 	}
-	return answer, r.set(acl.Write, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Config{Config: config}}, older)
-}
-
-// set changes a setting. A control plane that doesn't know the request gets the older one, which is nil if there is none.
-func (r *request) set(op acl.Operation, q, older *controlpb.ChangeSubjectRequest) error {
-	got, err := r.change(op, q)
-	code := schema.CodeOf(err)
-	mistaken := code == schema.Forbidden && got != nil && older != nil // an older control plane demands the right to delete for an unknown request
-	if code != schema.Unsupported && code != schema.Unprocessable && !mistaken {
-		return err
-	}
-	if older == nil {
-		return schema.Errorf(schema.Unsupported, "this setting needs a newer control plane: upgrade all its nodes")
-	}
-	_, err = r.change(op, older)
-	return err
+	_, err := r.change(acl.Write, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Config{Config: config}})
+	return answer, err
 }
 
 // resetLevel answers with the level before, and resetMode with the mode.
 func (r *request) resetLevel() (any, error) {
 	defaults, s, err := r.settings()
 	if err == nil {
-		err = r.set(acl.Write, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Config{Config: &controlpb.SubjectConfig{}}},
-			&controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_Level{}})
+		reset := &controlpb.ChangeSubjectRequest_Config{Config: &controlpb.SubjectConfig{}}
+		_, err = r.change(acl.Write, &controlpb.ChangeSubjectRequest{Change: reset})
 	}
 	return levelOf(defaults, s), err
 }
@@ -136,8 +119,8 @@ func (r *request) setMode() (any, error) {
 		_, err := r.change(acl.Delete, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_ReadOnly{ReadOnly: true}})
 		return object{"mode": mode}, err
 	case readWrite:
-		return object{"mode": mode}, r.set(acl.Delete, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_ReadWrite{ReadWrite: true}},
-			&controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_ReadOnly{}})
+		_, err := r.change(acl.Delete, &controlpb.ChangeSubjectRequest{Change: &controlpb.ChangeSubjectRequest_ReadWrite{ReadWrite: true}})
+		return object{"mode": mode}, err
 	case "IMPORT":
 		return nil, schema.Errorf(invalidMode, noImport)
 	}

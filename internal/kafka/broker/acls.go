@@ -21,7 +21,7 @@ func (b *broker) aboutACLs(key kmsg.Key, failed failedResponse) wire.API {
 		defer cancel()
 		resp, err := b.send(ctx, r, r.Body)
 		switch {
-		case err != nil && b.ACLs.Mode() == acl.Off: // the control plane is away, or too old for the request
+		case err != nil && b.ACLs.Mode() == acl.Off: // the control plane is away, but the answer is known
 			return failed(r.Body, fault{kafka.SecurityDisabled, new(acl.Disabled(b.GroupName))}), nil
 		case err != nil:
 			return b.fail(r, err, failed), nil

@@ -11,12 +11,12 @@ import (
 )
 
 // TestACLsAreDisabled: tools recognise a cluster without an authorizer by this code, and print the text. They get it even if the control
-// plane is too old for the requests.
+// plane fails the requests.
 func TestACLsAreDisabled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		older := newFakeControl()
-		older.serve = func(context.Context, Call, kmsg.Request) (kmsg.Response, error) { return nil, ErrInvalid }
-		a := newAgent(t, Default(), older, alone(), nil)
+		failing := newFakeControl()
+		failing.serve = func(context.Context, Call, kmsg.Request) (kmsg.Response, error) { return nil, ErrInvalid }
+		a := newAgent(t, Default(), failing, alone(), nil)
 		check := func(what string, code int16, text *string) {
 			t.Helper()
 			if code != kerr.SecurityDisabled.Code || text == nil || !strings.Contains(*text, "isthmus grant list") {

@@ -58,8 +58,8 @@ const maxHidden = 10_000
 // plane is unavailable.
 const listAge = 5 * time.Minute
 
-// TopicCache remembers topics for producers and consumers. Heartbeats bring changes, see Changed. An older control plane
-// reports none, and none reports deletions, so a lookup after the TTL reads the topic again. The old entry stays valid until
+// TopicCache remembers topics for producers and consumers. Heartbeats bring changes, see Changed. They don't
+// report deletions, so a lookup after the TTL reads the topic again. The old entry stays valid until
 // the read succeeds, including while the control plane is unavailable. The cache never remembers that a topic doesn't
 // exist: that needs a confirmed read.
 //

@@ -324,9 +324,6 @@ func TestRowsDescribeTheirRecords(t *testing.T) {
 	err := newConverter(table.Registry, table.Classic, registry).Convert(t.Context(), []iceberg.Row{{}, {Value: []byte(firstOrder(t))}, {Error: "unreadable"}},
 		func(r *iceberg.Row, _ bool) error { got = append(got, fmt.Sprint(r.Fields[:3])); return nil })
 	expect(t, must(got, err), "[true <null> <null>]", "[false 1 Order]", "[<null> <null> <null>]")
-	if schema := newConverter(table.Registry, "", registry).Schema(); len(schema) > 0 {
-		t.Errorf("an older control plane gets %v", schema)
-	}
 }
 
 const (

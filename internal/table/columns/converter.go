@@ -53,10 +53,9 @@ func NewConverter(s *table.Settings, columns iceberg.Schema, registry *RegistryC
 		format: s.Format, growth: newGrowth(s.Layout, columns), registry: registry,
 		schemas: map[schema.Tag]*registered{}, types: map[*registered]protoTypes{}, needed: map[need]bool{},
 	}
-	allowed := s.Layout != "" // an older control plane has no room for these columns
-	c.owned.tombstone = c.own(tombstoneName, iceberg.Boolean, allowed && s.Format != table.Raw)
-	c.owned.schemaID = c.own(schemaIDName, iceberg.Int, allowed && s.Format == table.Registry)
-	c.owned.recordName = c.own(recordName, iceberg.String, allowed && s.Format == table.Registry)
+	c.owned.tombstone = c.own(tombstoneName, iceberg.Boolean, s.Format != table.Raw)
+	c.owned.schemaID = c.own(schemaIDName, iceberg.Int, s.Format == table.Registry)
+	c.owned.recordName = c.own(recordName, iceberg.String, s.Format == table.Registry)
 	for _, column := range s.Columns {
 		c.choose(column.Source, iceberg.Type(column.Type))
 	}

@@ -24,7 +24,7 @@ func NoteLogins(o *cli.Operator, w client.AccessConfig, bindings ...client.Bindi
 // whyNoLogin returns why nobody can log in with the identity of a binding, or "".
 func whyNoLogin(w client.AccessConfig, m client.Match) string {
 	if len(w.Logins) == 0 {
-		return "" // an older control plane does not list its login methods
+		return "" // only callers who see everything learn the login methods
 	}
 	at := slices.IndexFunc(w.Logins, func(l client.Login) bool { return l.Method == m.Method })
 	if at < 0 {

@@ -26,6 +26,6 @@ func TestBindingsThatAdmitNobody(t *testing.T) {
 		}
 	}
 	if got := whyNoLogin(client.AccessConfig{}, client.Match{Method: MethodSigV4}); got != "" {
-		t.Errorf("an older control plane tells no logins: %q", got)
+		t.Errorf("an owner, who is told no logins: %q", got)
 	}
 }

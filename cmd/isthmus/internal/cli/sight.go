@@ -2,11 +2,9 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
@@ -19,12 +17,11 @@ const (
 	SeesSome Sight = false
 )
 
-// Sight asks the control plane. An older control plane hides nothing. After any other error, Sight returns SeesSome, whose words are true
-// for everybody.
+// Sight asks the control plane. After an error, it returns SeesSome, whose words are true for everybody.
 func (o *Operator) Sight(ctx context.Context) Sight {
 	if o.Sees == nil {
 		rights, err := o.Client.Rights(ctx)
-		o.Sees = new(Sight(rights.SeesAll() || rights.Open || errors.Is(err, client.ErrOlder)))
+		o.Sees = new(Sight(err == nil && (rights.SeesAll() || rights.Open)))
 	}
 	return *o.Sees
 }

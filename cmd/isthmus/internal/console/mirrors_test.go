@@ -39,7 +39,7 @@ func (w *world) ListMirrors(context.Context, string) (*controlpb.ListMirrorsResp
 
 func TestMirrorsAreShownWhereTheyCanBeListed(t *testing.T) {
 	s := newSite(t)
-	for _, fault := range []error{nil, client.ErrOlder, client.ErrDenied} {
+	for _, fault := range []error{nil, client.ErrDenied} {
 		s.change(func(w *world) { w.noMirrors = fault })
 		for address, want := range map[string]string{
 			"/map?share=" + shareName(1): ">mirror 2.5 s →<",

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
 
@@ -40,16 +39,8 @@ var aclColumns = columns[aclRow]{
 	"From":      byText(func(r aclRow) string { return r.Host }),
 }
 
-// unlessOlder turns the answer of a control plane that lacks a feature into an empty one.
-func unlessOlder[T any](answer T, err error) (T, error) {
-	if errors.Is(err, client.ErrOlder) {
-		err = nil
-	}
-	return answer, err
-}
-
 func (v *visit) groupUsers(group string) client.Users {
-	return read(v, fresh, "group users", group, func() (client.Users, error) { return unlessOlder(v.source.Users(v.ctx, group)) })
+	return read(v, fresh, "group users", group, func() (client.Users, error) { return v.source.Users(v.ctx, group) })
 }
 
 func (v *visit) groupClients(group string) (c groupClients) {
@@ -58,7 +49,7 @@ func (v *visit) groupClients(group string) (c groupClients) {
 		c.Anonymous, c.Logins = c.Anonymous || len(l.Mechanisms) == 0, c.Logins || len(l.Mechanisms) > 0
 	}
 	var rows []aclRow
-	for _, r := range read(v, fresh, "group rules", group, func() ([]client.ClientRules, error) { return unlessOlder(v.source.ACLs(v.ctx, group)) }) {
+	for _, r := range read(v, fresh, "group rules", group, func() ([]client.ClientRules, error) { return v.source.ACLs(v.ctx, group) }) {
 		c.Mode, c.Denials, rows = r.Policy.Mode.String(), len(r.Denials), aclRows(r.Policy)
 	}
 	// A page has one page number, so only the table that the address names is long.

@@ -67,7 +67,7 @@ func (v *visit) connect(g *group) *connectPanel {
 		for _, a := range first(g.Agents, glanceRows) {
 			p.Addresses = append(p.Addresses, a.Kafka)
 		}
-		p.Warning = "It isn't known whether these addresses need TLS or a login. The agents have just started, or they or the control nodes need an upgrade."
+		p.Warning = "It isn't known whether these addresses need TLS or a login. The agents have not reported their listeners yet."
 	default:
 		p.Addresses, p.TLS, p.Login = listener.Addresses, listener.TLS, p.pick(v, "login", listener.Mechanisms...)
 		prefix := g.Name + "-"

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 )
 
@@ -26,7 +26,7 @@ func (w *world) ListTopicSchemas(_ context.Context, r *controlpb.ListTopicSchema
 	t := &controlpb.TopicSchemas{Topic: r.GetTopic(), TopicId: []byte{1}, Contract: true, Latest: 1, Type: "AVRO", Record: hostile, Registry: "corp", RegistryFault: hostile}
 	switch r.GetTopic() {
 	case topicName(3):
-		return nil, client.ErrOlder
+		return nil, schema.Errorf(schema.NoSubject, "no such topic")
 	case "":
 		for n := range 100 {
 			all = append(all, &controlpb.TopicSchemas{Topic: topicName(n), Contract: true, Breaks: largeSchema().GetBreaks()})

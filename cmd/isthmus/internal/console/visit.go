@@ -150,8 +150,6 @@ func (v *visit) failed(err error) *page {
 	switch {
 	case errors.Is(err, client.ErrDenied), errors.Is(err, client.ErrSuspended):
 		return v.forbidden(err.Error())
-	case errors.Is(err, client.ErrOlder):
-		return &page{Template: "problem", Title: "The control plane is too old", Status: http.StatusBadGateway, Data: problem{"Upgrade the control nodes to use the console.", err.Error()}}
 	case errors.Is(err, client.ErrInvalid):
 		return &page{Template: "problem", Title: "The request is not valid", Status: http.StatusBadRequest, Still: true, Data: problem{Detail: err.Error()}}
 	}

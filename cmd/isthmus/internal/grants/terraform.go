@@ -9,10 +9,10 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// TerraformsObjects returns the entries of the cluster's access file, or nil if it has none. An older control plane has none.
+// TerraformsObjects returns the entries of the cluster's access file, or nil if it has none.
 func TerraformsObjects(ctx context.Context, o *cli.Operator) (*controlpb.AccessFile, error) {
 	facts, err := o.Client.FileFacts(ctx)
-	if errors.Is(err, client.ErrOlder) || errors.Is(err, client.ErrDenied) { // such a caller may change nothing either
+	if errors.Is(err, client.ErrDenied) { // such a caller may change nothing either
 		return nil, nil
 	}
 	return facts.GetAccessFile(), err

@@ -2,7 +2,6 @@ package mirrors
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -22,7 +21,6 @@ type Cluster struct {
 	Rights client.Rights
 	Reach  *reach.Map
 
-	tooOld      error // why the control plane has no mirrors
 	enforcement client.Enforcement
 	agents      []client.Agent
 	listed      *controlpb.ListMirrorsResponse
@@ -36,10 +34,11 @@ type Cluster struct {
 // Look reads the cluster.
 func Look(ctx context.Context, o *cli.Operator) (*Cluster, error) {
 	listed, err := o.Client.ListMirrors(ctx, "")
-	if o.Answered(); err != nil && !errors.Is(err, client.ErrOlder) {
+	o.Answered()
+	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{tooOld: err, listed: listed, groups: listed.GetGroups(), shareOf: map[string]string{}, compacted: map[string]bool{}, mirrors: map[string]*mirrorpb.Status{}}
+	c := &Cluster{listed: listed, groups: listed.GetGroups(), shareOf: map[string]string{}, compacted: map[string]bool{}, mirrors: map[string]*mirrorpb.Status{}}
 	for _, s := range listed.GetMirrors() {
 		c.mirrors[s.GetTopic()] = s
 	}

@@ -68,9 +68,6 @@ func PlanFailover(ctx context.Context, o *cli.Operator, names []string, from str
 	if err != nil {
 		return nil, err
 	}
-	if c.tooOld != nil {
-		return nil, c.tooOld
-	}
 	chosen, err := chooseFailing(c.listed.GetMirrors(), names, from, func(name string) error {
 		_, err := cli.FindNamed(ctx, o, "mirror", name, c.listed.GetMirrors(), (*mirrorpb.Status).GetTopic)
 		if _, statErr := os.Lstat(name); statErr == nil { // the shell has replaced a *

@@ -1,7 +1,6 @@
 package mirrors
 
 import (
-	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -128,18 +127,6 @@ func TestAnAgentAnswersOnlyItsQuestion(t *testing.T) {
 	if keepAsked(a, []string{"orders", "carts"}) == nil {
 		t.Error("an answer may leave a topic out")
 	}
-}
-
-func TestReportsDoWithoutMirrorsAtAnOlderControlPlane(t *testing.T) {
-	if all, err := mirrortext.Seen(t.Context(), older{}); all != nil || err != nil {
-		t.Errorf("got %v, %v", all, err)
-	}
-}
-
-type older struct{}
-
-func (older) ListMirrors(context.Context, string) (*controlpb.ListMirrorsResponse, error) {
-	return nil, client.ErrOlder
 }
 
 func FuzzParseSources(f *testing.F) {

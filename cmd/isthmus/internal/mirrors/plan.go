@@ -103,7 +103,7 @@ func (order Order) check() (map[string][]string, error) {
 // Prepare plans an order in this cluster. If the plan makes the cluster's first grant, c changes to one that enforces grants.
 func (c *Cluster) Prepare(ctx context.Context, o *cli.Operator, order Order) (*Plan, error) {
 	from, err := order.check()
-	if err = cmp.Or(err, c.tooOld); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	p := &Plan{order: order}

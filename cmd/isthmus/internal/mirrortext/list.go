@@ -15,7 +15,7 @@ type Source interface {
 	ListMirrors(ctx context.Context, topic string) (*controlpb.ListMirrorsResponse, error)
 }
 
-// Seen returns the mirrors for a report about something else. There are none at an older control plane, or for a caller who may not ask.
+// Seen returns the mirrors for a report about something else. There are none for a caller who may not ask.
 func Seen(ctx context.Context, from Source) ([]Mirror, error) {
 	all, _, err := SeenWithStandbys(ctx, from)
 	return all, err
@@ -24,7 +24,7 @@ func Seen(ctx context.Context, from Source) ([]Mirror, error) {
 // SeenWithStandbys is Seen with the followed sources.
 func SeenWithStandbys(ctx context.Context, from Source) ([]Mirror, []Standby, error) {
 	listed, err := from.ListMirrors(ctx, "")
-	if errors.Is(err, client.ErrOlder) || errors.Is(err, client.ErrDenied) {
+	if errors.Is(err, client.ErrDenied) {
 		return nil, nil, nil
 	}
 	return OfAll(listed.GetMirrors()), Standbys(listed), err

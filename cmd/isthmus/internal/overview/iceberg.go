@@ -2,7 +2,6 @@ package overview
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -31,9 +30,6 @@ func gatherTables(ctx context.Context, from Source) (all []Table, err error) {
 		return nil, nil
 	}
 	tables, err := source.Tables(ctx)
-	if errors.Is(err, client.ErrOlder) {
-		return nil, nil
-	}
 	for i := range tables {
 		t := &tables[i]
 		all = append(all, Table{t.Topic, t.Share, t.State(), t.Rows, t.Errors, t.Bytes, t.Behind.Seconds()})

@@ -3,7 +3,6 @@ package overview
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -26,11 +25,7 @@ func gatherInvitations(ctx context.Context, from Source) ([]client.Invitation, e
 	if !ok {
 		return nil, nil
 	}
-	all, err := source.Invitations(ctx, "")
-	if errors.Is(err, client.ErrOlder) {
-		return nil, nil
-	}
-	return all, err
+	return source.Invitations(ctx, "")
 }
 
 // newsOf returns the invitations whose line still works, or that lack something.

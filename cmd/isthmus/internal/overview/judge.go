@@ -118,9 +118,6 @@ func (r *Report) judgeControl() {
 	if r.ClockFrozen {
 		r.add(Warning, KindClock, "the leader's clock has jumped: records and grants don't expire until you confirm it", "isthmus control confirm-clock")
 	}
-	if r.older {
-		r.add(Warning, KindVersions, fmt.Sprintf("the control plane has version %s, which doesn't report topics, consumer groups and throughput", r.Version), "docs/operate/install.md#upgrade")
-	}
 }
 
 // breakAdvice splits the warning of a break. Its text quotes another account, so no other command in it may become our advice.

@@ -23,7 +23,6 @@ type cluster struct {
 	access   client.AccessConfig
 	meter    client.Meter
 	activity client.Activity
-	older    bool
 
 	reminders client.Reminders
 }
@@ -35,9 +34,6 @@ func (c *cluster) AccessConfig(context.Context) (client.AccessConfig, error)  { 
 func (c *cluster) Meter(context.Context, time.Duration) (client.Meter, error) { return c.meter, nil }
 
 func (c *cluster) Activity(_ context.Context, topics, groups int32) (client.Activity, error) {
-	if c.older {
-		return client.Activity{}, fmt.Errorf("activity: %w", client.ErrOlder)
-	}
 	a := c.activity
 	if topics > 0 {
 		a.Topics, a.ConsumerGroups = a.Topics[:min(int(topics), len(a.Topics))], a.ConsumerGroups[:min(int(groups), len(a.ConsumerGroups))]
@@ -195,7 +191,6 @@ func TestJudge(t *testing.T) {
 		{"a limit", func(c *cluster) { c.status.Warnings = []string{"nearly full"} }, Warning, KindControlPlane, "nearly full", ""},
 		{"a new node", func(c *cluster) { c.status.Nodes[2].Voter = false }, Warning, KindCatchingUp, "control node 3", "docs/operate/control-nodes.md"},
 		{"the clock", func(c *cluster) { c.status.ClockFrozen = true }, Warning, KindClock, "clock", "isthmus control confirm-clock"},
-		{"an older control plane", func(c *cluster) { c.older = true }, Warning, KindVersions, "v1.4.0, which doesn't report", "docs/operate/install.md#upgrade"},
 		{"no agents", func(c *cluster) { c.status.Agents = nil }, Problem, KindNoAgents, "no agent is connected", "isthmus agent --help"},
 		{"a group without agents", func(c *cluster) { c.status.EmptyGroups = []string{"audit"} }, Problem, KindNoAgents, "group audit has no agents", "isthmus agent --group audit"},
 		{"groups without agents", func(c *cluster) { c.status.EmptyGroups = []string{"a", "b", "c", "d", "e"} }, Problem, KindNoAgents, "5 groups have no agents, so clients can't connect there: a, b, c and 2 more", "isthmus agent --group a"},

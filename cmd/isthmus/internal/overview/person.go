@@ -2,7 +2,6 @@ package overview
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -12,11 +11,11 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// AskRights returns the caller's rights. An open cluster and an older control plane treat everybody whom they answer as an admin.
+// AskRights returns the caller's rights. An open cluster treats everybody as an admin.
 func AskRights(ctx context.Context, c *client.Client) (client.Rights, error) {
 	rights, err := c.Rights(ctx)
-	if errors.Is(err, client.ErrOlder) || rights.Open {
-		rights.Admin, err = true, nil
+	if rights.Open {
+		rights.Admin = true
 	}
 	return rights, err
 }
@@ -27,7 +26,7 @@ func GatherFor(ctx context.Context, c *client.Client, rights client.Rights, most
 	if err != nil {
 		return nil, err
 	}
-	if r.accounts, err = c.GroupAccounts(ctx); err != nil && !errors.Is(err, client.ErrOlder) {
+	if r.accounts, err = c.GroupAccounts(ctx); err != nil {
 		return nil, err
 	}
 	r.rights, r.Partners = rights, partners.Read(r.facts())

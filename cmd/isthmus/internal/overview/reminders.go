@@ -1,15 +1,12 @@
 package overview
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
-	"github.com/isthmusdata/isthmus/control/client"
 )
 
 // Kinds of findings about sharing.
@@ -19,15 +16,6 @@ const (
 	KindVoidFilter   = "void_filter"            // a reader of a filtered mirror can get around the filter
 	KindReviewMissed = sharingtext.ReviewMissed // of the access to a share
 )
-
-// gatherReminders treats a control plane that knows no reminders as one that has none.
-func gatherReminders(ctx context.Context, from Source) (client.Reminders, error) {
-	r, err := from.Reminders(ctx)
-	if errors.Is(err, client.ErrOlder) {
-		err = nil
-	}
-	return r, err
-}
 
 // judgeReminders turns ends and missed reviews into warnings.
 func (r *Report) judgeReminders() {

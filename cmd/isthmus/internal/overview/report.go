@@ -3,7 +3,6 @@ package overview
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -61,7 +60,6 @@ type Report struct {
 
 	reach    *reach.Map
 	offers   int      // that wait for their groups
-	older    bool     // the control plane doesn't report topics and consumer groups
 	open     bool     // see Open
 	problems []string // reported by the control plane
 	warnings []string // reported by the control plane
@@ -213,7 +211,6 @@ func GatherAt(ctx context.Context, from Source, most int32, now time.Time) (*Rep
 	var tables []Table
 	var mirrors []mirrortext.Mirror
 	var standbys []mirrortext.Standby
-	older := false
 	var guests []hostedGuest
 	ask, ctx := errgroup.WithContext(ctx)
 	ask.Go(func() (err error) {
@@ -222,7 +219,7 @@ func GatherAt(ctx context.Context, from Source, most int32, now time.Time) (*Rep
 		}
 		return err
 	})
-	ask.Go(func() (err error) { reminders, err = gatherReminders(ctx, from); return err })
+	ask.Go(func() (err error) { reminders, err = from.Reminders(ctx); return err })
 	ask.Go(func() (err error) { invited, err = gatherInvitations(ctx, from); return err })
 	ask.Go(func() (err error) { tables, err = gatherTables(ctx, from); return err })
 	if source, ok := from.(mirrortext.Source); ok {
@@ -235,18 +232,12 @@ func GatherAt(ctx context.Context, from Source, most int32, now time.Time) (*Rep
 		})
 	}
 	ask.Go(func() (err error) { used, err = from.Meter(ctx, recent); return err })
-	ask.Go(func() (err error) {
-		activity, err = from.Activity(ctx, most, most)
-		if older = errors.Is(err, client.ErrOlder); older {
-			return nil
-		}
-		return err
-	})
+	ask.Go(func() (err error) { activity, err = from.Activity(ctx, most, most); return err })
 	if err := ask.Wait(); err != nil {
 		return nil, err
 	}
 	r := newReport(&status, &activity)
-	r.older, r.open, r.Reminders, r.TableList = older, access.Open, reminders, tables
+	r.open, r.Reminders, r.TableList = access.Open, reminders, tables
 	r.offers, r.reach = len(access.Offers), reach.From(access, mirrors, now).Map()
 	r.Mirrors, r.Standbys = r.reach.WithReaders(mirrors...), standbys
 	r.invited = invite.Settled(invited, r.reach)

@@ -19,7 +19,6 @@ import (
 
 // registry is what a Cluster knows about schemas beyond its objects.
 type registry struct {
-	tooOld error // why the control plane has none; nil: it has
 	topics map[string]*controlpb.TopicSchemas
 	groups map[string]string             // that copy from each outside registry. A plan adds those of its files
 	bytes  map[string]int64              // that each group uses
@@ -30,10 +29,7 @@ func (x *Cluster) readSchemas(ctx context.Context, c *client.Client) error {
 	r := &x.registry
 	r.topics, r.groups, r.texts = map[string]*controlpb.TopicSchemas{}, map[string]string{}, map[int32]clusterfile.Version{}
 	topics, err := c.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{})
-	if errors.Is(err, client.ErrOlder) {
-		r.tooOld = err
-		return nil
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 	for _, t := range topics {

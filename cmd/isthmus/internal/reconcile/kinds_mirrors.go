@@ -3,7 +3,6 @@ package reconcile
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -27,7 +26,6 @@ import (
 
 // knownMirrors is what a Cluster knows about mirrors beyond its objects.
 type knownMirrors struct {
-	tooOld  error                       // why the control plane has none
 	byTopic map[string]*mirrorpb.Mirror // without the promoted ones
 	foreign map[string]string           // by source: a mirror in a share that the caller doesn't see
 	groups  []*controlpb.MirrorGroup
@@ -39,10 +37,6 @@ type knownMirrors struct {
 func (x *Cluster) readMirrors(ctx context.Context, c *client.Client) error {
 	all, err := c.ListMirrors(ctx, "")
 	x.reach = reach.From(x.access, mirrortext.OfAll(all.GetMirrors()), time.Now())
-	if errors.Is(err, client.ErrOlder) {
-		x.mirrors.tooOld = err
-		return nil
-	}
 	x.mirrors.byTopic, x.mirrors.foreign = map[string]*mirrorpb.Mirror{}, map[string]string{}
 	x.mirrors.groups, x.mirrors.followed, x.mirrors.failedOver = all.GetGroups(), all.GetFollowed(), map[string]*mirrorpb.Mirror{}
 	for _, s := range all.GetMirrors() {
@@ -136,8 +130,8 @@ func (x *topicObject) checkMirror(p *Plan, c *Change) error {
 		p.warn(x.Mirror.Faultf("group", "you see no running agent of group %s with the role mirror: unless a binding gives it that role, the cluster refuses the mirror", x.Mirror.Group))
 	}
 	switch {
-	case p.cluster.mirrors.tooOld != nil || !x.Mirror.Inside():
-		return x.Fault("mirror", p.cluster.mirrors.tooOld)
+	case !x.Mirror.Inside():
+		return nil
 	case p.after.depth(x) > mirroring.MaxChain:
 		return x.Mirror.Faultf("from", "the mirror is its own source, or there are more than %d mirrors in a row", mirroring.MaxChain)
 	}

@@ -89,14 +89,14 @@ func (x *schemaSettings) check(p *Plan, _ *Change) error {
 	if group := x.request.GetRegistryGroup(); group != "" && !p.actsFor(group) {
 		return x.Faultf("registry", "it needs a binding with admin, or member of group %s", group)
 	}
-	return x.Fault("", p.cluster.registry.tooOld)
+	return nil
 }
 
 func (x *schemaSettings) put(s *script) {
 	s.add(nil, func(ctx context.Context, o *cli.Operator) error { return o.Client.AlterTopicSchemas(ctx, x.request) })
 }
 
-// checkSettings asks the leader about the topics that exist: their agents may be too old, or their records have a registry's ids.
+// checkSettings asks the leader about the topics that exist: their records may have a registry's ids.
 func (p *Plan) checkSettings(ctx context.Context, o *cli.Operator) error {
 	var faults clusterfile.Faults
 	for _, c := range p.Changes {
@@ -191,8 +191,8 @@ func (x *subject) check(p *Plan, _ *Change) error {
 		return x.Faultf("", "the topic's schemas are copied from the registry %s: change them there", t.GetRegistry())
 	case was.stored.GetReadOnly() && !isCopied(t):
 		return x.Faultf("", "a client has made subject %s read-only", x.name)
-	case p.cluster.registry.tooOld != nil || len(x.adds) == 0:
-		return x.Fault("", p.cluster.registry.tooOld)
+	case len(x.adds) == 0:
+		return nil
 	}
 	judge := p.after.trialOf(x)
 	if err := judge.begin(&p.cluster.registry, was); err != nil {

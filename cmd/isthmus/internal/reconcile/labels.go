@@ -59,9 +59,6 @@ func newLabels(c *Cluster, sources []*clusterfile.Source, options Options) (*lab
 		takenOver: labelChanges{},
 	}
 	l.keepRevoked()
-	if !c.facts.GetKeepsLabels() && !options.OnlyShow {
-		return nil, errors.New("apply needs the new version on all control nodes: upgrade them first")
-	}
 	folderOf := map[string]string{} // by label
 	for _, s := range sources {
 		// Otherwise one of the folders, applied by itself, would prune the other's objects.

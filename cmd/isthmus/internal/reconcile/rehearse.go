@@ -116,9 +116,6 @@ func checkTurningOn(ctx context.Context, o *cli.Operator, group string, next *ac
 	if err != nil {
 		return err
 	}
-	if all[0].Outdated != "" {
-		return fmt.Errorf("agents are too old to enforce ACLs (%s): upgrade them first", all[0].Outdated)
-	}
 	for _, d := range all[0].Denials {
 		if who := next.Client(d.Principal, d.Host); !who.Permits(d.Operation, d.Resource).Allowed {
 			return fmt.Errorf("clients of group %s have done things that these ACLs don't allow: "+

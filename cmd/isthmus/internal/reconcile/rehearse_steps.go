@@ -26,9 +26,6 @@ func Rehearse(ctx context.Context, o *cli.Operator, steps []setup.Step) error {
 		return nil
 	}
 	reasons, err := o.Client.CheckChanges(ctx, check)
-	if errors.Is(err, client.ErrOlder) {
-		return nil
-	}
 	if reason := cmp.Or(reasons...); reason != "" || err != nil {
 		return cmp.Or(err, errors.New(reason))
 	}

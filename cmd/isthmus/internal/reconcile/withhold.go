@@ -3,7 +3,6 @@ package reconcile
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -93,9 +92,6 @@ func (l *labels) keepRevoked() {
 // Relabel gives the grants that an undo has restored back to their files. They have new ids, so their labels would no longer count.
 func Relabel(ctx context.Context, c *client.Client, restored []client.AccessGrant) error {
 	facts, err := c.FileFacts(ctx)
-	if errors.Is(err, client.ErrOlder) {
-		return nil
-	}
 	if err != nil {
 		return fmt.Errorf("read the labels of files: %w", err)
 	}

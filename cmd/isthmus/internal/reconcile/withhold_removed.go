@@ -3,7 +3,6 @@ package reconcile
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -77,9 +76,6 @@ func (p *Plan) withholdsWithMirror(x, old object) bool {
 // LabelRemovals notes what a plan with some removals has taken, so that no file gives it again.
 func LabelRemovals(ctx context.Context, c *client.Client, plan *planner.Plan, removals []planner.Removal) error {
 	now, err := read(ctx, c, (*Cluster).readCaller, (*Cluster).readShares, (*Cluster).readTopics)
-	if errors.Is(err, client.ErrOlder) {
-		return nil
-	}
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package schemas
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,11 +19,11 @@ type Source interface {
 	ListTopicSchemas(context.Context, *controlpb.ListTopicSchemasRequest) ([]*controlpb.TopicSchemas, error)
 }
 
-// OfTopic returns nil if the control plane is too old to have schemas, or if the caller may not see those of the topic.
+// OfTopic returns nil if the caller may not see those of the topic.
 func OfTopic(ctx context.Context, c Source, topic string, fields bool) (*controlpb.TopicSchemas, error) {
 	found, err := c.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: topic, Fields: fields})
 	switch {
-	case errors.Is(err, client.ErrOlder) || schema.CodeOf(err) == schema.NoSubject:
+	case schema.CodeOf(err) == schema.NoSubject:
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("read the schemas of topic %s: %w", topic, err)
@@ -32,13 +31,9 @@ func OfTopic(ctx context.Context, c Source, topic string, fields bool) (*control
 	return found[0], nil
 }
 
-// OfAll returns the topics that have schemas or settings for them, by name. An older control plane has none.
+// OfAll returns the topics that have schemas or settings for them, by name.
 func OfAll(ctx context.Context, c Source) ([]*controlpb.TopicSchemas, error) {
-	all, err := c.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{})
-	if errors.Is(err, client.ErrOlder) {
-		return nil, nil
-	}
-	return all, err
+	return c.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{})
 }
 
 // Matching returns the paths of the fields that have one of the words of a search in their path or doc.

@@ -2,7 +2,6 @@ package shares
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -68,13 +67,10 @@ func (f *listingFlags) PutOfNew(ctx context.Context, o *cli.Operator, l client.L
 	return nil
 }
 
-// ListingOf returns what the catalogue says about a share or a topic. It is empty if the control plane has no catalogue.
+// ListingOf returns what the catalogue says about a share or a topic.
 func ListingOf(ctx context.Context, o *cli.Operator, kind, name string) (client.Listing, error) {
 	page, err := o.Client.Find(ctx, client.FindQuery{Kind: kind, Name: name})
 	if len(page.Entries) == 0 {
-		if errors.Is(err, client.ErrOlder) {
-			err = nil
-		}
 		return client.Listing{}, err
 	}
 	return page.Entries[0].Listing, nil

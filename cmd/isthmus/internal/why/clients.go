@@ -24,7 +24,7 @@ func (in *inquiry) groupsClients(ctx context.Context, from Source) ([]Check, err
 		return []Check{{Name: "acls", Result: Unknown, Title: "The group decides which of its clients get in", Text: "Its members see its users and ACLs."}}, nil
 	}
 	rules, err := from.ACLs(ctx, in.Group)
-	if unlessOlder(err) != nil {
+	if err != nil {
 		return nil, err
 	}
 	policy := &acl.Policy{}
@@ -35,7 +35,7 @@ func (in *inquiry) groupsClients(ctx context.Context, from Source) ([]Check, err
 		return nil, nil
 	}
 	users, err := from.Users(ctx, in.Group)
-	if unlessOlder(err) != nil {
+	if err != nil {
 		return nil, err
 	}
 	if in.User == "" {

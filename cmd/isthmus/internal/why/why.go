@@ -226,7 +226,7 @@ func (in *inquiry) read(ctx context.Context, from Source) error {
 	}
 	if in.share = answer.Share; in.share == "" { // without a grant, a member sees a topic only if it is listed
 		found, err := from.Find(ctx, client.FindQuery{Kind: "topic", Name: in.Topic})
-		if unlessOlder(err) != nil {
+		if err != nil {
 			return err
 		}
 		if in.share = in.shareOfEndedGrant(); len(found.Entries) > 0 {
@@ -242,7 +242,7 @@ func (in *inquiry) read(ctx context.Context, from Source) error {
 		return nil
 	}
 	in.waiting, _, err = from.Requests(ctx, client.RequestQuery{Group: in.Group, Share: in.share, Waiting: true})
-	return unlessOlder(err)
+	return err
 }
 
 // shareOfEndedGrant returns the share of a topic that a member no longer sees, because the group's grant for it has ended.
@@ -254,14 +254,6 @@ func (in *inquiry) shareOfEndedGrant() string {
 		}
 	}
 	return ""
-}
-
-// unlessOlder drops the error of a control plane that lacks a feature, because it then has no objects of that kind.
-func unlessOlder(err error) error {
-	if errors.Is(err, client.ErrOlder) {
-		return nil
-	}
-	return err
 }
 
 func (in *inquiry) seesGroup() bool { return in.Rights.SeesAll() || in.Rights.ActsFor(in.Group) }

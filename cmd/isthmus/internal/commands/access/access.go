@@ -85,7 +85,7 @@ For a topic named review, write isthmus access -- review, with any flags before 
 		}
 		report := newAccessReport(q, answer, known)
 		users, err := o.Client.TopicUsers(ctx, q.Topic, q.Group)
-		if err != nil && !errors.Is(err, client.ErrOlder) { // an older control plane has no users
+		if err != nil {
 			return err
 		}
 		report.Users = append([]client.TopicUser{}, users...)

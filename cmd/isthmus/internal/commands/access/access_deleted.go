@@ -2,7 +2,6 @@ package access
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -57,9 +56,7 @@ func (r *accessReport) addDeletedMirrors(ctx context.Context, o *cli.Operator, k
 		return nil
 	}
 	deleted, err := o.Client.DeletedTopics(ctx)
-	if errors.Is(err, client.ErrOlder) {
-		return nil
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 	sources := []string{r.Topic}

@@ -3,7 +3,6 @@ package access
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
@@ -77,15 +76,13 @@ func keepRoles(ctx context.Context, o *cli.Operator, have client.AccessConfig, w
 	return nil
 }
 
-// rolesInUse returns the bucket roles that invitations, requests and mirrors need. An older control plane may have none of these.
+// rolesInUse returns the bucket roles that invitations, requests and mirrors need.
 func rolesInUse(ctx context.Context, o *cli.Operator, have client.AccessConfig) (map[roleUse]bool, error) {
 	invitations, noInvitations := o.Client.Invitations(ctx, "")
 	facts, noFacts := o.Client.FileFacts(ctx)
 	mirrors, noMirrors := o.Client.ListMirrors(ctx, "")
-	for _, err := range []error{noInvitations, noFacts, noMirrors} {
-		if err != nil && !errors.Is(err, client.ErrOlder) {
-			return nil, err
-		}
+	if err := cmp.Or(noInvitations, noFacts, noMirrors); err != nil {
+		return nil, err
 	}
 	used, mirrored := map[roleUse]bool{}, map[string]bool{}
 	for _, i := range invitations {

@@ -30,7 +30,7 @@ enforce names the groups whose running agents have no grant. Run it with --dry-r
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "name the groups that would lose access, but change nothing")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
-		lost, err := grants.WithoutGrants(ctx, o) // first, because it detects an older control plane
+		lost, err := grants.WithoutGrants(ctx, o)
 		if err != nil {
 			return err
 		}

@@ -80,7 +80,11 @@ need iam:GetRole, iam:PutRolePolicy and iam:DeleteRolePolicy on the roles.`,
 			if err != nil {
 				return err
 			}
-			if hasTableLogins(ctx, o, group) {
+			hasLogins, err := hasTableLogins(ctx, o, group)
+			if err != nil {
+				return err
+			}
+			if hasLogins {
 				known = append(known, group)
 			}
 			if !slices.Contains(known, group) && units.Nearest(group, known) != "" {
@@ -131,10 +135,13 @@ func confirmRestoring(ctx context.Context, o *cli.Operator, cmd *cobra.Command, 
 	return o.ConfirmAccess(cmd, cmd.Flags().Changed("yes"), func(f reach.Facts) reach.Facts { return f.WithOpened(r.Roles).WithGrants(back...) })
 }
 
-// hasTableLogins reports whether a group has logins for tables. An older control plane has none, and fails to say so.
-func hasTableLogins(ctx context.Context, o *cli.Operator, group string) bool {
+// hasTableLogins reports whether a group has logins for tables that the caller may see.
+func hasTableLogins(ctx context.Context, o *cli.Operator, group string) (bool, error) {
 	logins, _, err := o.Client.TableLogins(ctx, group)
-	return err == nil && len(logins) > 0
+	if errors.Is(err, client.ErrDenied) {
+		return false, nil
+	}
+	return len(logins) > 0, err
 }
 
 // endRevocation gives a group the bindings and grants that Terraform owns. A revocation holds for all shares, so --share doesn't end it.

@@ -63,10 +63,10 @@ and iam:DeleteRolePolicy in the bucket's account. To revoke one role, or to see 
 			return c.removeTopics(o, group)
 		}
 		rights, err := o.Client.Rights(ctx)
-		if err != nil && !errors.Is(err, client.ErrOlder) { // an older control plane answers only admins
+		if err != nil {
 			return err
 		}
-		if err == nil && !rights.Admin && !rights.Open {
+		if !rights.Admin && !rights.Open {
 			return errors.New("revoking a group needs a binding with admin, because it removes access in all shares. An owner gives --topic or --share")
 		}
 		w, err := o.Client.AccessConfig(ctx)
@@ -99,8 +99,14 @@ func (c *revokeCommand) revoke(ctx context.Context, o *cli.Operator, w client.Ac
 		return err
 	}
 	_, again := revocationOf(w, group)
-	if !again && len(r.Roles)+len(r.Manual)+len(r.Members) == 0 && !slices.Contains(known, group) && !hasTableLogins(ctx, o, group) {
-		return errors.New("nothing was revoked: " + o.Sight(ctx).Missing("group", group, known))
+	if !again && len(r.Roles)+len(r.Manual)+len(r.Members) == 0 && !slices.Contains(known, group) {
+		hasLogins, err := hasTableLogins(ctx, o, group)
+		if err != nil {
+			return err
+		}
+		if !hasLogins {
+			return errors.New("nothing was revoked: " + o.Sight(ctx).Missing("group", group, known))
+		}
 	}
 	status, err := o.Client.Status(ctx)
 	if err != nil {
@@ -139,7 +145,7 @@ func (c *revokeCommand) revoke(ctx context.Context, o *cli.Operator, w client.Ac
 	return o.Print(r, "", revokedRows(r, terms))
 }
 
-// isRemembered reports whether the cluster is known to have what --undo needs. Earlier versions keep no revocations.
+// isRemembered reports whether the cluster is known to have what --undo needs.
 func isRemembered(o *cli.Operator, group string) bool {
 	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
 	defer cancel()

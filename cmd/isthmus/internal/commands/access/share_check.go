@@ -64,8 +64,6 @@ func noteTablesNeed(ctx context.Context, o *cli.Operator, s client.Share) error 
 	defer cancel()
 	tables, err := o.Client.Tables(ctx)
 	switch {
-	case errors.Is(err, client.ErrOlder): // it has no tables
-		return nil
 	case err != nil:
 		return err
 	case slices.ContainsFunc(tables, func(t client.Table) bool { return t.Share == s.Name && t.Pointer != "" }):

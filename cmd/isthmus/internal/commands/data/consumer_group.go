@@ -117,7 +117,7 @@ func describeGroup(ctx context.Context, o *cli.Operator, name string) (kmsg.Desc
 	if g := answer.Groups[0]; g.ErrorCode != 0 || g.State != "Dead" {
 		return g, cli.Refused("describe consumer group "+name, g.ErrorCode, nil)
 	}
-	// The list says whether it uses the consumer protocol. Older control nodes don't know the request for that.
+	// The list says whether it uses the consumer protocol.
 	groups, err := o.ListGroups(ctx)
 	if slices.ContainsFunc(groups, func(g kmsg.ListGroupsResponseGroup) bool { return g.Group == name && g.GroupType == "consumer" }) {
 		return describeConsumers(ctx, o, name)

@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// isShareGroup reports whether a name is that of one of Kafka's share groups. Older control nodes list none.
+// isShareGroup reports whether a name is that of one of Kafka's share groups.
 func isShareGroup(ctx context.Context, o *cli.Operator, name string) (bool, error) {
 	request := kmsg.NewPtrListGroupsRequest()
 	request.TypesFilter = []string{"share"}

@@ -95,9 +95,6 @@ func findUnreadable(ctx context.Context, o *cli.Operator, share string, f *skipF
 	defer cancel()
 	chosen := func(e *client.Entry) bool { return f.group == "" || e.Object.Group == f.group }
 	reported, err := o.Client.Entries(ctx, s.Name, false, chosen)
-	if errors.Is(err, client.ErrOlder) {
-		err = fmt.Errorf("%w; its version is %s", err, status.Version)
-	}
 	if err != nil {
 		return found, err
 	}

@@ -147,7 +147,7 @@ field as the records do.`,
 func usualFormat(ctx context.Context, o *cli.Operator, name string) (string, error) {
 	all, err := o.Client.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: name})
 	switch {
-	case errors.Is(err, client.ErrOlder), schema.CodeOf(err) == schema.NoSubject: // creating the table says what is missing
+	case schema.CodeOf(err) == schema.NoSubject: // creating the table says what is missing
 	case err != nil:
 		return "", err
 	case len(all) == 1 && all[0].GetType() == schema.JSON: // a filter has left values without a schema

@@ -43,8 +43,8 @@ func newACLMode() *cobra.Command {
   shadow   the same, but isthmus acl denied shows what on would deny
   on       clients may do only what ACLs allow
 
-mode refuses on while isthmus acl denied shows something, or while an agent of the group is too old to enforce ACLs. --force denies those
-clients, and shuts out those agents. It asks first if no listener of the group has logins.
+mode refuses on while isthmus acl denied shows something. --force denies those clients. It asks first if no listener of the group has
+logins.
 
 While the authorizer is on, the group's bindings with admin administer only this group: its ACLs, users and quotas, and the topics that
 its grants let it create.`,
@@ -53,7 +53,7 @@ its grants let it create.`,
 	cmd.Flags().StringVar(&group, "group", "", "group of agents")
 	yes := cli.AddYesFlag(cmd)
 	cli.AddOnlyTyped(cmd.Flags(), func(flags *pflag.FlagSet) {
-		flags.BoolVar(&force, "force", false, "turn the authorizer on although it denies clients or shuts out old agents")
+		flags.BoolVar(&force, "force", false, "turn the authorizer on although it denies clients")
 	})
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		name, err := agentGroupFlag(group, len(args) > 0)
@@ -129,21 +129,10 @@ func noteMode(o *cli.Operator, r *client.ClientRules, w client.AccessConfig) {
 	if on && len(r.Policy.ACLs())+len(r.Policy.SuperUsers()) == 0 {
 		o.Note("group %s has no ACLs, so its clients can do nothing: isthmus acl denied shows what they try", r.Group)
 	}
-	if on && r.Outdated != "" {
-		o.Note("agents that are too old to enforce ACLs have lost their sessions; stop them, because their clients get errors: %s", printable.Line(r.Outdated))
-	} else {
-		noteOutdated(o, r)
-	}
 	for _, b := range w.Bindings {
 		if b.Admin && b.Group == r.Group {
 			o.Note("in the mode on, binding %s administers only group %s, and the topics that it has a grant with --create-topics for", b.Name, r.Group)
 		}
-	}
-}
-
-func noteOutdated(o *cli.Operator, r *client.ClientRules) {
-	if r.Outdated != "" {
-		o.Note("some agents are too old for ACLs and client quotas, and ignore them: %s", printable.Line(r.Outdated))
 	}
 }
 
@@ -188,7 +177,6 @@ Read the commands before you run them: every client can add to them, just by try
 		denied, watching := []deniedRow{}, false
 		for i := range all {
 			denied, watching = append(denied, deniedRows(&all[i])...), watching || all[i].Policy.Mode != acl.Off
-			noteOutdated(o, &all[i])
 			if isFull(all[i].Denials) {
 				o.Note("group %s has as many denials as are kept, so there may be more: allow or forget these, and look again", all[i].Group)
 			}

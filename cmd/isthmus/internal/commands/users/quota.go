@@ -173,7 +173,6 @@ id in the same order. Clients choose their own ids, so only a quota without --cl
 		if err := o.Client.ChangeACLs(ctx, client.RulesChange{Group: group, Quotas: changes}); err != nil {
 			return fmt.Errorf("set the quotas of %s: %w", entity, err)
 		}
-		noteOutdated(o, &rules)
 		row := quotaRowOf(group, rules.Quotas.With(changes...).Of(entity))
 		return o.Print(row, quotaHeading, [][]any{row.cells()})
 	})

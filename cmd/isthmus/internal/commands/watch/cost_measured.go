@@ -2,7 +2,6 @@ package watch
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -89,9 +88,6 @@ func keptSizes(ctx context.Context, o *cli.Operator, m *client.Meter) (kept []co
 		kept = append(kept, cost.Kept{Share: s.Share, Bytes: s.Bytes, Objects: s.Objects, GarbageBytes: s.GarbageBytes, GarbageObjects: s.GarbageObjects})
 	}
 	tables, err := o.Client.Tables(ctx)
-	if errors.Is(err, client.ErrOlder) {
-		return kept, nil
-	}
 	for i := range tables {
 		at := slices.IndexFunc(kept, func(k cost.Kept) bool { return k.Share == tables[i].Share })
 		if at < 0 { // its tables keep rows longer than its topics

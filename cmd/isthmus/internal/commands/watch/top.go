@@ -46,9 +46,6 @@ topics, consumer groups or such producers, and the same key again shows all.`,
 			return usage.Error{Err: fmt.Errorf("--interval %v: at least %v", interval, leastInterval)}
 		}
 		r, err := overview.GatherLive(ctx, o.Client, maxShown)
-		if errors.Is(err, client.ErrOlder) {
-			return fmt.Errorf("%w, which doesn't report throughput: upgrade it (docs/operate/install.md#upgrade)", client.ErrOlder)
-		}
 		if err != nil {
 			return err
 		}

@@ -2,7 +2,6 @@ package dialogue
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -107,7 +106,7 @@ func OfferMirror(ctx context.Context, o *cli.Operator, g client.AccessGrant) []s
 		return s.GetShare() == g.Share && s.GetMirror().GetSource().GetShare() != ""
 	}
 	switch {
-	case errors.Is(err, client.ErrOlder) || slices.ContainsFunc(listed.GetMirrors(), apart): // after other errors, the offer does no harm
+	case err == nil && slices.ContainsFunc(listed.GetMirrors(), apart): // after an error, the offer does no harm
 		return nil
 	case g.Topic == "" || g.Prefix:
 		return []string{"With --topic and --mirror, it gets copies of single topics, in a share of its own."}
