@@ -12,6 +12,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment/canary"
 )
 
@@ -198,14 +199,7 @@ func (a *access) notify() {
 
 // probe tries the bucket until it allows access. A reader reads the canary, a writer stores a small object.
 func (a *access) probe() {
-	for wait := accessProbe; ; wait = min(2*wait, accessProbeMax) {
-		timer := time.NewTimer(wait)
-		select {
-		case <-a.Life.Done():
-			timer.Stop()
-			return
-		case <-timer.C:
-		}
+	for wait := accessProbe; sched.Pause(a.Life, wait); wait = min(2*wait, accessProbeMax) {
 		a.mu.Lock()
 		if a.denied == nil {
 			a.probing = false

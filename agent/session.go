@@ -75,12 +75,10 @@ func (a *Agent) login(ctx, life context.Context) (err error) {
 			notice.Stop()
 			a.waitsFor("not let in: " + err.Error())
 			a.log.Warn("login refused, trying again", "error", err)
-			select {
-			case <-time.After(config.DeniedPause):
-				continue
-			case <-ctx.Done():
+			if !sched.Pause(ctx, config.DeniedPause) {
 				return ctx.Err()
 			}
+			continue
 		case !errors.Is(err, client.ErrUnavailable):
 			return err
 		}

@@ -242,7 +242,7 @@ func (c *claim) compare(found clusterObject) error {
 // retry retries while the bucket does not answer, until ctx ends. It returns errors that need an operator, such as a
 // denied request, at once.
 func (c *claim) retry(ctx context.Context, try func(context.Context) error) error {
-	return c.retryWhile(ctx, try, transient)
+	return c.retryWhile(ctx, try, objstore.Transient)
 }
 
 func (c *claim) retryWhile(ctx context.Context, try func(context.Context) error, may func(error) bool) error {
@@ -256,8 +256,4 @@ func (c *claim) retryWhile(ctx context.Context, try func(context.Context) error,
 			return fmt.Errorf("%w (last: %w)", context.Cause(ctx), err)
 		}
 	}
-}
-
-func transient(err error) bool {
-	return errors.Is(err, objstore.ErrThrottled) || errors.Is(err, objstore.ErrUnavailable) || errors.Is(err, objstore.ErrUnknownOutcome)
 }

@@ -26,6 +26,11 @@ func Explained(err error) bool {
 	return errors.As(err, &e) && e.Explained
 }
 
+// Transient reports whether a request failed only because the store was busy or did not answer.
+func Transient(err error) bool {
+	return errors.Is(err, ErrThrottled) || errors.Is(err, ErrUnavailable) || errors.Is(err, ErrUnknownOutcome)
+}
+
 func (e *Error) Error() string {
 	var b strings.Builder
 	b.WriteString(e.Op)

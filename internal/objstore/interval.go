@@ -5,6 +5,8 @@ import (
 	"errors"
 	"math/rand/v2"
 	"time"
+
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // Limited is a store that limits the rate of writes to one key. It refuses the others with ErrThrottled, whatever their
@@ -32,12 +34,8 @@ func WriteAgain(ctx context.Context, interval time.Duration, write func(context.
 		return write(ctx)
 	}
 	for attempt := 1; ; attempt++ {
-		timer := time.NewTimer(interval + rand.N(interval/2))
-		select {
-		case <-ctx.Done():
-			timer.Stop()
+		if !sched.Pause(ctx, interval+rand.N(interval/2)) {
 			return ContextError(ctx)
-		case <-timer.C:
 		}
 		if err := write(ctx); !errors.Is(err, ErrThrottled) || attempt == intervalAttempts {
 			return err

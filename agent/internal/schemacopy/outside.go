@@ -21,6 +21,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/internal/certs"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/source"
@@ -74,9 +75,7 @@ func (o *outside) send(request *http.Request) (*http.Response, error) {
 			return response, err
 		}
 		response.Body.Close()
-		select {
-		case <-time.After(time.Duration(try) * busyPause):
-		case <-request.Context().Done():
+		if !sched.Pause(request.Context(), time.Duration(try)*busyPause) {
 			return nil, request.Context().Err()
 		}
 	}

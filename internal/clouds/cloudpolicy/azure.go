@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/isthmusdata/isthmus/iam"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // Azure is what limits a role in a container of Azure Blob Storage.
@@ -139,8 +140,8 @@ func (a Azure) Commands() string { return script(a.Define() + a.Assign()) }
 // Define returns the commands of az that define the role, for a script with Functions.
 func (a Azure) Define() string {
 	subscription := a.Assignment.subscription()
-	return fmt.Sprintf("DEFINED=$(az role definition list --subscription %s --scope %s --name %s --query '[].id' --output tsv)\n", subscription, quote(a.Role.AssignableScopes[0]), quote(a.Role.Name)) +
-		fmt.Sprintf("test -n \"$DEFINED\" ||\n  az role definition create --subscription %s --role-definition %s\n", subscription, quote(JSON(a.Role, true)))
+	return fmt.Sprintf("DEFINED=$(az role definition list --subscription %s --scope %s --name %s --query '[].id' --output tsv)\n", subscription, shell.Quote(a.Role.AssignableScopes[0]), shell.Quote(a.Role.Name)) +
+		fmt.Sprintf("test -n \"$DEFINED\" ||\n  az role definition create --subscription %s --role-definition %s\n", subscription, shell.Quote(JSON(a.Role, true)))
 }
 
 // Assign returns the commands that follow those of Define.
@@ -156,7 +157,7 @@ func (a AzureAssignment) subscription() string { return strings.Split(a.Scope, "
 // list returns the start of a command that selects the assignment of this role to a principal, which may be a variable of the shell.
 func (a AzureAssignment) list(principal string) string {
 	return fmt.Sprintf("az role assignment list --subscription %s --scope %s \\\n  --query \"[?principalId=='%s' && roleDefinitionName=='%s']\"",
-		a.subscription(), quote(a.Scope), principal, a.Role)
+		a.subscription(), shell.Quote(a.Scope), principal, a.Role)
 }
 
 // IDOf returns a command that prints the id of this role's assignment to a principal, or nothing.
@@ -167,7 +168,7 @@ func (a AzureAssignment) IDOf(principal string) string { return a.list(principal
 func (a AzureAssignment) commands() string {
 	principal := strings.ToLower(a.Assignee)
 	create := fmt.Sprintf("patiently az role assignment create --subscription %s --assignee-object-id %s --assignee-principal-type ServicePrincipal \\\n    --role %s \\\n    --scope %s",
-		a.subscription(), a.Assignee, quote(a.Role), quote(a.Scope))
+		a.subscription(), a.Assignee, shell.Quote(a.Role), shell.Quote(a.Scope))
 	if a.Condition == "" {
 		return fmt.Sprintf("HELD=$(%s)\ntest -n \"$HELD\" ||\n  %s\n", a.IDOf(principal), create)
 	}
@@ -181,5 +182,5 @@ else
     --condition-version %s --condition "$WANTED" --query condition --output tsv)
   test "$GOT" = "$WANTED" || fail 'The role is assigned with another condition. Run this again in a minute.'
 fi
-`, a.list(principal), quote(".merge(@, `"+condition+"`) | [0]"), a.subscription(), quote(a.Condition), create, a.ConditionVersion)
+`, a.list(principal), shell.Quote(".merge(@, `"+condition+"`) | [0]"), a.subscription(), shell.Quote(a.Condition), create, a.ConditionVersion)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
 // Google is what limits a role in a bucket of Google Cloud Storage. The bucket must have uniform bucket-level access.
@@ -174,7 +175,7 @@ func (g Google) Steps() string {
 	for _, id := range slices.Sorted(maps.Keys(g.Roles)) {
 		role := g.Roles[id]
 		fmt.Fprintf(&b, "has \"$ROLES\" %s ||\n  gcloud iam roles create %[1]s --project=%s --title=%s --description=%s --stage=%s --permissions=%s\n",
-			id, g.project, quote(role.Title), quote(role.Description), role.Stage, strings.Join(role.Permissions, ","))
+			id, g.project, shell.Quote(role.Title), shell.Quote(role.Description), role.Stage, strings.Join(role.Permissions, ","))
 	}
 	if all := g.Bucket.Bindings; len(all) > 0 && all[0].part != "" {
 		fmt.Fprintf(&b, "BOUND=$(gcloud storage buckets get-iam-policy gs://%s %s)\n", g.bucket, GoogleBindings)
@@ -183,7 +184,7 @@ func (g Google) Steps() string {
 	}
 	for _, binding := range g.Bucket.Bindings {
 		fmt.Fprintf(&b, "patiently gcloud storage buckets add-iam-policy-binding gs://%s --member=%s --role=%s \\\n  --condition=%s\n",
-			g.bucket, g.member, binding.Role, quote("title="+binding.Condition.Title+",expression="+binding.Condition.Expression))
+			g.bucket, g.member, binding.Role, shell.Quote("title="+binding.Condition.Title+",expression="+binding.Condition.Expression))
 	}
 	for _, folder := range slices.Sorted(maps.Keys(g.Folders)) {
 		url := "gs://" + g.bucket + "/" + folder

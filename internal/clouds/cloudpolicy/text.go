@@ -19,6 +19,3 @@ func JSON(v any, compact bool) string {
 	}
 	return strings.TrimSuffix(b.String(), "\n")
 }
-
-// quote returns text as one word of a shell.
-func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

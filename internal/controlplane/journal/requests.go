@@ -92,15 +92,11 @@ func (s *sequence[T]) next() (value T, ok bool, err error) {
 func (j Place) retry(ctx context.Context, try func() error) error {
 	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
 		err := try()
-		if err == nil || !transient(err) {
+		if err == nil || !objstore.Transient(err) {
 			return err
 		}
 		if !sched.Sleep(ctx, j.Sched, sched.Jitter(j.Sched, pause)) {
 			return errors.Join(context.Cause(ctx), err)
 		}
 	}
-}
-
-func transient(err error) bool {
-	return errors.Is(err, objstore.ErrThrottled) || errors.Is(err, objstore.ErrUnavailable) || errors.Is(err, objstore.ErrUnknownOutcome)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/isthmusdata/isthmus/internal/kafka"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
@@ -191,11 +192,8 @@ func (b *broker) park(ctx context.Context, r *wire.Request, wait time.Duration, 
 		if ctx.Err() != nil || final(err) || time.Since(failing) > b.cfg.CallTimeout {
 			return b.fail(r, err, failed)
 		}
-		select {
-		case <-time.After(retry):
-			retry = min(2*retry, parkRetryMax)
-		case <-ctx.Done():
-		}
+		sched.Pause(ctx, retry)
+		retry = min(2*retry, parkRetryMax)
 	}
 }
 

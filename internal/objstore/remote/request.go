@@ -14,6 +14,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/certs"
 	"github.com/isthmusdata/isthmus/internal/objstore"
+	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
 // ErrTimeout is the cause if Limits.Timeout ended a request.
@@ -143,15 +144,11 @@ func (r *Request) Repeat(ctx context.Context, longest time.Duration, send func()
 		if !passes || attempt == attempts || ctx.Err() != nil {
 			return err
 		}
-		timer := time.NewTimer(min(wait, longest)/2 + rand.N(min(wait, longest)/2+1))
-		select {
-		case <-ctx.Done():
-			timer.Stop()
+		if half := min(wait, longest) / 2; !sched.Pause(ctx, half+rand.N(half+1)) {
 			if r.Caller.Err() != nil {
 				return r.NoAnswer(ctx, err, Advice{})
 			}
 			return err
-		case <-timer.C:
 		}
 		objstore.Repeat(ctx)
 	}

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/time/rate"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -208,9 +209,7 @@ func (c *Cache) readUntil(ctx context.Context, t *topic.Topic, tag schema.Tag, s
 		if err == nil || errors.Is(err, topic.ErrUnknown) {
 			return s, err
 		}
-		select {
-		case <-time.After(retryPause):
-		case <-ctx.Done():
+		if !sched.Pause(ctx, retryPause) {
 			return nil, err
 		}
 	}

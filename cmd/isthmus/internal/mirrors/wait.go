@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
+	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -43,10 +44,8 @@ func Await(o *cli.Operator, timeout time.Duration, try func(context.Context) (wa
 			told, toldAt = waitsFor, time.Now()
 			fmt.Fprintln(o.Err, printable.Line(waitsFor))
 		}
-		select {
-		case <-o.Life.Done():
+		if !sched.Pause(o.Life, pause) {
 			return context.Cause(o.Life)
-		case <-time.After(pause):
 		}
 	}
 }
