@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/certs"
+	"github.com/isthmusdata/isthmus/internal/durable"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
@@ -72,20 +73,7 @@ func (c *savedIdentity) write(certified client.Certified) error {
 	for _, der := range certified.Certificate.Certificate {
 		raw = append(raw, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
 	}
-	file, err := os.OpenFile(c.path+".tmp", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return fmt.Errorf("write the agent's --state: %w", err)
-	}
-	if _, err = file.Write(raw); err == nil {
-		err = file.Sync()
-	}
-	if err = errors.Join(err, file.Close()); err == nil {
-		err = os.Rename(c.path+".tmp", c.path)
-	}
-	if err == nil {
-		err = syncFolder(filepath.Dir(c.path))
-	}
-	if err != nil {
+	if err := durable.Replace(c.path, raw); err != nil {
 		return fmt.Errorf("write the agent's --state: %w", err)
 	}
 	saved, err := tls.X509KeyPair(raw, raw)
@@ -94,14 +82,6 @@ func (c *savedIdentity) write(certified client.Certified) error {
 	}
 	c.saved.Store(&saved)
 	return nil
-}
-
-func syncFolder(path string) error {
-	folder, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(folder.Sync(), folder.Close())
 }
 
 // forLogin returns the certificate to log in with. It is the saved one while that is valid. If the agent used one that it could not save,

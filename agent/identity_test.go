@@ -53,7 +53,7 @@ func TestAgentLogsInWithWhatItHasSaved(t *testing.T) {
 	renew(1)
 	saved := renew(1)
 	uses("its latest certificate", saved)
-	if err := os.Mkdir(a.identity.path+".tmp", 0o700); err != nil { // so writing fails
+	if err := os.RemoveAll(filepath.Dir(a.identity.path)); err != nil { // so writing fails
 		t.Fatal(err)
 	}
 	unsaved := renew(2)

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/internal/filesum"
+	"github.com/isthmusdata/isthmus/internal/durable"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
 )
 
@@ -233,28 +234,9 @@ func (f folder) read(name string, secret bool) ([]byte, error) {
 
 // write writes a file atomically and syncs it.
 func (f folder) write(name string, content []byte) error {
-	content = filesum.Add(content, checksumLine)
 	path := filepath.Join(f.path, name)
-	file, err := os.OpenFile(path+".tmp", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return fmt.Errorf("write a file of the cluster's authority: %w", err)
-	}
-	_, err = file.Write(content)
-	if err == nil {
-		err = file.Sync()
-	}
-	if err = errors.Join(err, file.Close()); err == nil {
-		err = os.Rename(path+".tmp", path)
-	}
-	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	dir, err := os.Open(f.path)
-	if err != nil {
-		return fmt.Errorf("sync %s: %w", f.path, err)
-	}
-	if err := errors.Join(dir.Sync(), dir.Close()); err != nil {
-		return fmt.Errorf("sync %s: %w", f.path, err)
+	if err := durable.Replace(path, filesum.Add(content, checksumLine)); err != nil {
+		return fmt.Errorf("write %s, a file of the cluster's authority: %w", path, err)
 	}
 	return nil
 }

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/isthmusdata/isthmus/control/internal/filesum"
-	"github.com/isthmusdata/isthmus/control/raft/internal/disk"
 	"github.com/isthmusdata/isthmus/internal/diskspace"
+	"github.com/isthmusdata/isthmus/internal/durable"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 
@@ -206,35 +206,18 @@ func (d *dataDir) store(id Identity) error {
 	}
 	raw = filesum.Add(bytes.TrimSuffix(raw, []byte("\n}")), nodeChecksum)
 	path := filepath.Join(d.path, "node.json")
-	if err := writeSynced(path+".tmp", raw); err != nil {
+	if err := durable.Replace(path, raw); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
-	}
-	if err := os.Rename(path+".tmp", path); err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	return d.sync()
-}
-
-// sync syncs the directory, so that new file names survive a crash.
-func (d *dataDir) sync() error {
-	if err := disk.SyncDir(d.path); err != nil {
-		return fmt.Errorf("sync data directory %s: %w", d.path, err)
 	}
 	return nil
 }
 
-func writeSynced(path string, raw []byte) error {
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
+// sync syncs the directory, so that new file names survive a crash.
+func (d *dataDir) sync() error {
+	if err := durable.SyncFolder(d.path); err != nil {
+		return fmt.Errorf("sync data directory %s: %w", d.path, err)
 	}
-	if _, err := f.Write(raw); err != nil {
-		return errors.Join(err, f.Close())
-	}
-	if err := f.Sync(); err != nil {
-		return errors.Join(err, f.Close())
-	}
-	return f.Close()
+	return nil
 }
 
 // ReadIdentity reads the identity of a data directory. The directory may be in use.

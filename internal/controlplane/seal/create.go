@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/isthmusdata/isthmus/internal/durable"
 )
 
 // IsFile reports whether an option names a file, and not a KMS key.
@@ -30,9 +32,5 @@ func Create(path string) error {
 	if err = errors.Join(err, os.Remove(f.Name())); err != nil {
 		return err
 	}
-	dir, err := os.Open(folder)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return durable.SyncFolder(folder)
 }

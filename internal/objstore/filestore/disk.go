@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/isthmusdata/isthmus/internal/diskspace"
+	"github.com/isthmusdata/isthmus/internal/durable"
 	"github.com/isthmusdata/isthmus/internal/objstore"
 )
 
@@ -42,17 +43,9 @@ func realDisk() disk {
 		syncFile: (*os.File).Sync,
 		link:     os.Link, rename: os.Rename, remove: os.Remove,
 		mkdir:      func(path string) error { return os.Mkdir(path, 0o777) },
-		syncFolder: syncFolder,
+		syncFolder: durable.SyncFolder,
 		refresh:    refresh,
 	}
-}
-
-func syncFolder(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
 }
 
 func isNotFolder(err error) bool { return errors.Is(err, syscall.ENOTDIR) }

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/agext/levenshtein"
 )
 
 // Bytes is a size in bytes. As text it has a unit, such as 8MiB. It implements pflag.Value and
@@ -110,7 +112,7 @@ func Nearest(name string, known []string) string {
 	}
 	best, bestDistance := "", len(name)/3+2
 	for _, k := range known {
-		if d := distance(strings.ToLower(name), strings.ToLower(k)); d < bestDistance {
+		if d := levenshtein.Distance(strings.ToLower(name), strings.ToLower(k), nil); d < bestDistance {
 			best, bestDistance = k, d
 		}
 	}
@@ -121,24 +123,4 @@ func Nearest(name string, known []string) string {
 var otherNames = map[string][]string{
 	"username": {"sasl-user", "user"}, "user": {"sasl-user", "user"}, "password": {"sasl-password-file", "password-file"},
 	"bootstrap-servers": {"brokers"}, "bootstrap-server": {"brokers"},
-}
-
-// distance is the Levenshtein distance of two short names.
-func distance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := 1; i <= len(a); i++ {
-		diagonal := row[0]
-		row[0] = i
-		for j := 1; j <= len(b); j++ {
-			cost := 1
-			if a[i-1] == b[j-1] {
-				cost = 0
-			}
-			diagonal, row[j] = row[j], min(row[j]+1, row[j-1]+1, diagonal+cost)
-		}
-	}
-	return row[len(b)]
 }

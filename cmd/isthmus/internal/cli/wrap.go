@@ -5,7 +5,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/mitchellh/go-wordwrap"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // columns is the width of sentences on a terminal.
@@ -28,48 +31,31 @@ func fit(wraps bool, text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// wrap breaks a line between words, and indents the rest. It never breaks a command, which could then not be pasted.
+// quoted matches a shell's word in single quotes.
+const quoted = `'(?:'\\''|[^'])*'`
+
+// aroundCommand splits a text into what precedes its first command, the command with the rest of its clause, and what follows.
+// Punctuation in quotes or before a flag doesn't end the clause.
+var aroundCommand = lazyregexp.New(`^(|.*? )` +
+	`(\(?(?:` + play.Variable + `=\S+|isthmus|aws|az|echo|export|gcloud|openssl|terraform|unset) (?:` + quoted + `)?` +
+	`(?:[ =]` + quoted + `|.)*?(?:[.,;)]|$))( [^-].*|)$`)
+
+// wrap breaks a line between words, and indents the rest. A command gets a line of its own and stays whole, so that it can be pasted.
 func wrap(line string) string {
 	text := strings.TrimLeft(line, " ")
 	if utf8.RuneCountInString(line) <= columns || strings.Contains(text, "  ") { // that is a row of a table
 		return line
 	}
 	indent := line[:len(line)-len(text)]
-	parts := unbreakable(text)
-	lines := []string{indent + parts[0]}
-	for _, part := range parts[1:] {
-		if last := &lines[len(lines)-1]; utf8.RuneCountInString(*last+" "+part) <= columns {
-			*last += " " + part
-		} else {
-			lines = append(lines, indent+"  "+part)
+	width := uint(max(columns-len(indent)-2, 2))
+	var lines []string
+	for text != "" {
+		prose, command, rest := text, "", ""
+		if parts := aroundCommand.FindStringSubmatch(text); parts != nil {
+			prose, command, rest = parts[1], parts[2], parts[3]
 		}
+		lines = append(lines, strings.Split(wordwrap.WrapString(strings.TrimSpace(prose), width), "\n")...)
+		lines, text = append(lines, command), rest
 	}
-	return strings.Join(lines, "\n")
-}
-
-// programs begin the commands that messages advise.
-var programs = []string{"isthmus", "aws", "az", "echo", "export", "gcloud", "openssl", "terraform", "unset"}
-
-// afterCommand are the verbs with which a sentence goes on after a command.
-var afterCommand = []string{"adds", "asks", "changes", "checks", "creates", "lists", "makes", "prints", "says", "shows"}
-
-// unbreakable splits a text into words and whole commands. A command ends with its clause, so the rest of a clause may count as its part.
-func unbreakable(text string) (parts []string) {
-	inCommand, quoted := false, false
-	all := strings.Split(text, " ")
-	for i, word := range all {
-		if inCommand && (quoted || !slices.Contains(afterCommand, word)) {
-			parts[len(parts)-1] += " " + word
-		} else {
-			first := strings.TrimPrefix(word, "(")
-			parts, inCommand = append(parts, word), slices.Contains(programs, first) || strings.HasPrefix(first, play.Variable+"=")
-		}
-		if inCommand && strings.Count(strings.ReplaceAll(word, `'\''`, ""), "'")%2 == 1 {
-			quoted = !quoted
-		}
-		flagFollows := i+1 < len(all) && strings.HasPrefix(all[i+1], "-") // a prefix of topics may end with a dot
-		endsClause := strings.TrimRight(word, ".,;)") != word && !flagFollows
-		inCommand = inCommand && (quoted || !endsClause)
-	}
-	return parts
+	return indent + strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n  "+indent)
 }

@@ -60,7 +60,7 @@ func configOf(name, value string) configRow {
 	case strings.HasPrefix(name, "retention.") && n < 0, strings.HasSuffix(name, ".ms") && n > foreverMs:
 		row.Means = "no limit"
 	case strings.HasSuffix(name, ".ms") && n >= 1000:
-		row.Means = span(time.Duration(n) * time.Millisecond)
+		row.Means = overview.Duration(time.Duration(n) * time.Millisecond)
 	case strings.HasSuffix(name, ".bytes") && n > 0:
 		row.Means = overview.Size(n)
 	}
@@ -74,7 +74,7 @@ func retention(c topic.Config) string {
 	case c.RetentionMs < 0 || c.RetentionMs > foreverMs:
 		return "kept forever"
 	}
-	return "kept for " + span(time.Duration(c.RetentionMs)*time.Millisecond)
+	return "kept for " + overview.Duration(time.Duration(c.RetentionMs)*time.Millisecond)
 }
 
 // partitions returns nothing if the topic is gone, or the person may not see its offsets.

@@ -10,6 +10,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/console/mesh"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
@@ -22,7 +24,7 @@ import (
 // functions are what templates can call.
 var functions = template.FuncMap{
 	"link": link, "path": pathTo, "short": short, "brief": brief, "text": printable.Line, "lines": printable.Lines, "join": strings.Join,
-	"count": count, "plural": plural, "size": overview.Size, "rate": rate, "span": span, "dollars": dollars, "gib": gib,
+	"count": count, "plural": plural, "size": overview.Size, "rate": rate, "span": overview.Duration, "dollars": dollars, "gib": gib,
 	"day": words.ShortDay, "clock": clock, "ago": ago, "verb": words.ShortVerb, "covers": covers, "level": levelName, "command": shownCommand, "rights": describeRights,
 	"identity": identity, "reader": readerLink, "person": person, "advice": advice, "pasted": play.Pasted,
 	"rem": func(sixteenths int) string { return fmt.Sprintf("%grem", float64(sixteenths)/16) },
@@ -87,7 +89,7 @@ func sentence(message string) string {
 }
 
 // count formats an integer of any size with commas.
-func count(n any) string { return words.Count(whole(n)) }
+func count(n any) string { return humanize.Comma(whole(n)) }
 
 func whole(n any) int64 {
 	switch n := n.(type) {
@@ -112,40 +114,18 @@ func gib(n float64) string { return overview.Size(int64(n * float64(units.GiB)))
 
 func dollars(amount float64) string { return words.Money("$", amount) }
 
-// span formats a duration with one or two units.
-func span(d time.Duration) string {
-	switch {
-	case d < 10*time.Second:
-		return fmt.Sprintf("%.1f s", d.Seconds())
-	case d < time.Minute:
-		return fmt.Sprintf("%d s", d/time.Second)
-	case d < time.Hour:
-		return fmt.Sprintf("%d min %d s", d/time.Minute, d%time.Minute/time.Second)
-	case d < 2*units.Day:
-		return fmt.Sprintf("%d h %d min", d/time.Hour, d%time.Hour/time.Minute)
-	}
-	return plural(int64(d/units.Day), "day")
-}
-
 func clock(t time.Time) string { return t.UTC().Format("2 Jan 15:04:05") }
 
 // ago says roughly how far a time is from now, in the past or the future.
 func ago(now, t time.Time) string {
-	var text string
-	switch d := now.Sub(t).Abs(); {
-	case d < time.Minute:
+	switch d := now.Sub(t); {
+	case d.Abs() < time.Minute:
 		return "just now"
-	case d < time.Hour:
-		text = fmt.Sprintf("%d min", d/time.Minute)
-	case d < 36*time.Hour:
-		text = plural(int64(d.Round(time.Hour)/time.Hour), "hour")
+	case d < 0:
+		return "in " + words.Span(d.Abs())
 	default:
-		text = plural(int64(d.Round(units.Day)/units.Day), "day")
+		return words.Span(d) + " ago"
 	}
-	if t.After(now) {
-		return "in " + text
-	}
-	return text + " ago"
 }
 
 // Kinds of access.

@@ -25,6 +25,7 @@ import (
 	"go.yaml.in/yaml/v3"
 	"golang.org/x/sys/unix"
 
+	"github.com/isthmusdata/isthmus/internal/durable"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
@@ -241,23 +242,15 @@ func Change(path string, change func(*File) error) (err error) {
 }
 
 // write replaces the file atomically.
-func (f *File) write() (err error) {
+func (f *File) write() error {
 	var text bytes.Buffer
 	e := yaml.NewEncoder(&text)
 	e.SetIndent(2)
 	if err := errors.Join(e.Encode(f.root), e.Close()); err != nil {
 		return fmt.Errorf("write the contexts: %w", err)
 	}
-	next, err := os.CreateTemp(filepath.Dir(f.path), ".contexts-*") // with mode 0600
-	if err != nil {
+	if err := durable.Replace(f.path, text.Bytes()); err != nil {
 		return fmt.Errorf("write the contexts: %w", err)
-	}
-	_, err = next.Write(text.Bytes())
-	if err = errors.Join(err, next.Sync(), next.Close()); err == nil {
-		err = os.Rename(next.Name(), f.path)
-	}
-	if err != nil {
-		return fmt.Errorf("write the contexts: %w", errors.Join(err, os.Remove(next.Name())))
 	}
 	return nil
 }

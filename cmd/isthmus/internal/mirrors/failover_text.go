@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -61,7 +63,7 @@ func lineIf(due bool, format string, args ...any) []string {
 
 func fewLines(all []string) []string {
 	if more := len(all) - linesOfAKind; more > 0 {
-		return append(all[:linesOfAKind:linesOfAKind], fmt.Sprintf("and %s more (--output json has all)", words.Count(int64(more))))
+		return append(all[:linesOfAKind:linesOfAKind], fmt.Sprintf("and %s more (--output json has all)", humanize.Comma(int64(more))))
 	}
 	return all
 }
@@ -134,13 +136,13 @@ func (f *Failover) stopped() (lines []string) {
 func (f *Failover) gap() []string {
 	if f.Skip != nil {
 		return append([]string{fmt.Sprintf("each partition skips %s after its source's last known end", words.CountOf(*f.Skip, "offset"))},
-			lineIf(*f.Skip < f.estimate, "the estimate is up to %s: with less, jobs such as Flink's may miss new records", words.Count(f.estimate))...)
+			lineIf(*f.Skip < f.estimate, "the estimate is up to %s: with less, jobs such as Flink's may miss new records", humanize.Comma(f.estimate))...)
 	}
 	widest := slices.MaxFunc(f.Mirrors, func(a, b Failing) int { return cmp.Compare(a.WidestGap, b.WidestGap) })
 	if widest.WidestGap <= mirroring.MinSkip {
 		return []string{fmt.Sprintf("each partition skips %s", words.CountOf(mirroring.MinSkip, "offset"))}
 	}
-	return []string{fmt.Sprintf("each partition skips %s to %s, the most in %s", words.Count(mirroring.MinSkip), words.CountOf(widest.WidestGap, "offset"), widest.Topic)}
+	return []string{fmt.Sprintf("each partition skips %s to %s, the most in %s", humanize.Comma(mirroring.MinSkip), words.CountOf(widest.WidestGap, "offset"), widest.Topic)}
 }
 
 func (f *Failover) consumers() (lines []string) {
@@ -150,7 +152,7 @@ func (f *Failover) consumers() (lines []string) {
 			unbound = append(unbound, g.Name)
 		}
 		if g.Unread != nil {
-			g.Name += " (lag " + words.Count(*g.Unread) + ")"
+			g.Name += " (lag " + humanize.Comma(*g.Unread) + ")"
 		}
 		copied = append(copied, g.Name)
 	}

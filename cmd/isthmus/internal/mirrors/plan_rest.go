@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
@@ -80,7 +81,7 @@ func (p *Plan) sample(ctx context.Context, o *cli.Operator, at *brokers.Config, 
 	}
 	if tried.Passed == 0 {
 		return nil, fmt.Errorf("it has no schema, and no record in JSON that meets the conditions among its newest %s, so its fields aren't known: name them with --keep",
-			words.Count(sampled))
+			humanize.Comma(sampled))
 	}
 	p.detail("%s has no schema, so the fields are those of %s. A field that none of them has doesn't pass", m.source(), words.CountOf(tried.Passed, "recent record"))
 	return tried.Values(), nil

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -147,7 +149,7 @@ func (c *Counts) String() string {
 		return "not counted yet"
 	}
 	return fmt.Sprintf("%s passed, %s failed a condition, %s lacked its field, %s withheld",
-		words.Count(c.Passed), words.Count(c.Failed), words.Count(c.Lacking), words.CountOf(c.Deletes, "tombstone"))
+		humanize.Comma(c.Passed), humanize.Comma(c.Failed), humanize.Comma(c.Lacking), words.CountOf(c.Deletes, "tombstone"))
 }
 
 // NothingPassed returns a warning if a filter has seen records and withheld them all, because that is how a typo in a condition shows.
@@ -159,7 +161,7 @@ func (m Mirror) NothingPassed() string {
 	var causes []string
 	for i, n := range []int64{c.Failed, c.Lacking, m.Misfits} {
 		if n > 0 {
-			causes = append(causes, words.Count(n)+[]string{" failed a condition", " lacked the field of a condition", " couldn't be evaluated"}[i])
+			causes = append(causes, humanize.Comma(n)+[]string{" failed a condition", " lacked the field of a condition", " couldn't be evaluated"}[i])
 		}
 	}
 	check := "the spelling and the letter case"

@@ -5,7 +5,8 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -61,7 +62,7 @@ func Summary(all []Mirror) string {
 	var parts []string
 	for _, state := range []string{Following, "waiting", Stopped, Promoted, failedOver} {
 		if counts[state] > 0 {
-			parts = append(parts, words.Count(counts[state])+" "+state)
+			parts = append(parts, humanize.Comma(counts[state])+" "+state)
 		}
 	}
 	if lag >= 0 {

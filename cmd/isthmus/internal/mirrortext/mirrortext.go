@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -138,7 +140,7 @@ func Seconds(ms int64) string {
 	if ms > 0 && ms < 10_000 {
 		return fmt.Sprintf("%.1f s", float64(ms)/1000)
 	}
-	return words.Count(ms/1000) + " s"
+	return humanize.Comma(ms/1000) + " s"
 }
 
 // Lag returns how far the mirror is behind, or a dash.

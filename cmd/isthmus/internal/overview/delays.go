@@ -76,9 +76,9 @@ func (r *Report) transactionDelay(t transaction) Delay {
 	cause := fmt.Sprintf("the transaction %s is open in %s.", t.id, words.Some(t.topics))
 	switch held := slices.Concat(d.Mirrors, d.ConsumerGroups); {
 	case len(held) == 0:
-		d.Text = fmt.Sprintf("Readers with read_committed have waited %s: %s", seconds(t.open), cause)
+		d.Text = fmt.Sprintf("Readers with read_committed have waited %s: %s", Duration(t.open), cause)
 	case len(d.ConsumerGroups) == 0 && len(held) > 1 && len(t.topics) == 1:
-		d.Text = fmt.Sprintf("%d copies of %s are %s behind: the transaction %s is open.", len(held), t.topics[0], seconds(behind), t.id)
+		d.Text = fmt.Sprintf("%d copies of %s are %s behind: the transaction %s is open.", len(held), t.topics[0], Duration(behind), t.id)
 	default:
 		d.Text = areBehind(held, behind) + cause
 	}
@@ -118,17 +118,9 @@ func (r *Report) mayJoin(group, consumerGroup string) (own, may bool) {
 
 func areBehind(names []string, behind time.Duration) string {
 	if names = slices.Compact(slices.Clone(names)); len(names) == 1 { // HoldBack has a consumer group once for each topic
-		return fmt.Sprintf("%s is %s behind: ", names[0], seconds(behind))
+		return fmt.Sprintf("%s is %s behind: ", names[0], Duration(behind))
 	}
-	return fmt.Sprintf("%s are up to %s behind: ", words.Some(names), seconds(behind))
-}
-
-// seconds formats a lag for a sentence.
-func seconds(d time.Duration) string {
-	if d < 5*time.Minute {
-		return words.Count(int64(d.Seconds())) + " s"
-	}
-	return Duration(d)
+	return fmt.Sprintf("%s are up to %s behind: ", words.Some(names), Duration(behind))
 }
 
 // HoldsBack says what delays a group's clients at a topic. The report must come from GatherFor.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 )
 
@@ -29,7 +31,7 @@ func (r *Report) judgeEmptyGroups() {
 	slices.SortStableFunc(latest, func(a, b string) int { return cmp.Compare(r.stopped[a], r.stopped[b]) })
 	own := min(len(latest), maxListed)
 	for _, group := range latest[:own] {
-		text := fmt.Sprintf("group %s has no agents, so clients can't connect there: the last one left %s ago", group, age(r.stopped[group]))
+		text := fmt.Sprintf("group %s has no agents, so clients can't connect there: the last one left %s ago", group, Duration(r.stopped[group]))
 		r.add(Problem, KindNoAgents, text, r.startHelp(group), group)
 	}
 	switch rest = slices.Concat(latest[own:], rest); len(rest) {
@@ -37,7 +39,7 @@ func (r *Report) judgeEmptyGroups() {
 	case 1:
 		r.add(Problem, KindNoAgents, fmt.Sprintf("group %s has no agents, so clients can't connect there", rest[0]), r.startHelp(rest[0]), rest...)
 	default:
-		text := fmt.Sprintf("%s groups have no agents, so clients can't connect there: %s", words.Count(int64(len(rest))), words.Some(rest))
+		text := fmt.Sprintf("%s groups have no agents, so clients can't connect there: %s", humanize.Comma(int64(len(rest))), words.Some(rest))
 		r.add(Problem, KindNoAgents, text, r.startHelp(rest[0]), rest...)
 	}
 }
@@ -51,5 +53,5 @@ func (r *Report) unstartedNotes() []Remark {
 	case 1:
 		return []Remark{note(fmt.Sprintf("group %s has not started an agent yet", groups[0]), r.startHelp(groups[0]))}
 	}
-	return []Remark{note(fmt.Sprintf("%s groups have not started an agent yet (%s)", words.Count(int64(len(groups))), words.Some(groups)), r.startHelp(groups[0]))}
+	return []Remark{note(fmt.Sprintf("%s groups have not started an agent yet (%s)", humanize.Comma(int64(len(groups))), words.Some(groups)), r.startHelp(groups[0]))}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -48,7 +50,7 @@ func (r *Report) tableSummary() string {
 	}
 	freshness := "all fresh"
 	if stale > 0 {
-		freshness = words.Count(stale) + " not fresh"
+		freshness = humanize.Comma(stale) + " not fresh"
 	}
-	return fmt.Sprintf("%s, %s: %s, %s with an error, %s", words.CountOf(int64(len(r.TableList)), "table"), freshness, words.CountOf(rows, "row"), words.Count(misfits), Size(bytes))
+	return fmt.Sprintf("%s, %s: %s, %s with an error, %s", words.CountOf(int64(len(r.TableList)), "table"), freshness, words.CountOf(rows, "row"), humanize.Comma(misfits), Size(bytes))
 }

@@ -7,8 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -80,7 +81,7 @@ func (r *Report) invitationNotes(short bool) (notes []Remark) {
 		}
 	}
 	if more := len(notes) - maxInvitations; more > 0 {
-		notes = append(notes[:maxInvitations], note(words.Count(int64(more))+" more invitations", "isthmus invite list"))
+		notes = append(notes[:maxInvitations], note(humanize.Comma(int64(more))+" more invitations", "isthmus invite list"))
 	}
 	return notes
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/certs/expiry"
 	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
@@ -153,7 +155,7 @@ func (r *Report) judgeAgents() {
 		names := slices.SortedFunc(maps.Keys(versions), func(a, b string) int { return cmp.Or(cmp.Compare(versions[b], versions[a]), strings.Compare(a, b)) })
 		counts := make([]string, len(names))
 		for i, name := range names {
-			counts[i] = fmt.Sprintf("%s (%s)", cmp.Or(name, "unknown"), words.Count(int64(versions[name])))
+			counts[i] = fmt.Sprintf("%s (%s)", cmp.Or(name, "unknown"), humanize.Comma(int64(versions[name])))
 		}
 		r.add(Warning, KindVersions, "agents run different versions: "+words.Some(counts), "docs/operate/install.md#upgrade", names...)
 	}
@@ -163,7 +165,7 @@ func (r *Report) judgeShares() {
 	for _, s := range r.Shares {
 		r.judgeAccess(s.Name)
 		text := func(percent int64) string {
-			return fmt.Sprintf("share %s: %d%% of %s requests to its bucket in the last few minutes", s.Name, percent, words.Count(s.Requests))
+			return fmt.Sprintf("share %s: %d%% of %s requests to its bucket in the last few minutes", s.Name, percent, humanize.Comma(s.Requests))
 		}
 		if percent, many := s.percent(s.Failed); many {
 			r.add(Warning, KindRequests, text(percent)+" failed", "docs/operate/buckets.md", s.Name)
@@ -230,9 +232,9 @@ func (r *Report) judgeConsumers(maxLag time.Duration) {
 	}
 	about := "consumer group " + worst.Name + " is "
 	if more := len(late) - 1; more > 0 {
-		about = fmt.Sprintf("%s consumer groups are behind, the furthest is %s: ", words.Count(int64(len(late))), worst.Name)
+		about = fmt.Sprintf("%s consumer groups are behind, the furthest is %s: ", humanize.Comma(int64(len(late))), worst.Name)
 	}
-	r.add(Warning, KindConsumerGroup, fmt.Sprintf("%s%s behind, with %s records to read, most of topic %s", about, age(worst.behind()), words.Count(worst.Lag), worst.Topic),
+	r.add(Warning, KindConsumerGroup, fmt.Sprintf("%s%s behind, with %s records to read, most of topic %s", about, Duration(worst.behind()), humanize.Comma(worst.Lag), worst.Topic),
 		"isthmus consumer-group describe "+argument(worst.Name), late...)
 }
 

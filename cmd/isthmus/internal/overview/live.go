@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
@@ -132,7 +134,7 @@ func (r *Report) Tables(v View, width, rows int) string {
 var rates = []string{"IN/S", "OUT/S", "REC IN/S", "REC OUT/S"}
 
 func (t *Throughput) cells() []string {
-	return []string{Size(t.BytesIn), Size(t.BytesOut), words.Count(t.RecordsIn), words.Count(t.RecordsOut)}
+	return []string{Size(t.BytesIn), Size(t.BytesOut), humanize.Comma(t.RecordsIn), humanize.Comma(t.RecordsOut)}
 }
 
 func (r *Report) liveGroups(v View) *table {
@@ -141,7 +143,7 @@ func (r *Report) liveGroups(v View) *table {
 	t := &table{headings: append([]string{"GROUP", "AGENTS"}, rates...)}
 	for i := range groups {
 		g := &groups[i]
-		t.add(append([]string{g.Name, words.Count(int64(g.Agents))}, g.Throughput.cells()...)...)
+		t.add(append([]string{g.Name, humanize.Comma(int64(g.Agents))}, g.Throughput.cells()...)...)
 	}
 	return t
 }

@@ -217,10 +217,10 @@ func TestJudge(t *testing.T) {
 		{"few requests", func(c *cluster) { c.meter.Rows = []client.Metered{requests("default", 0, 0, 3)} }, "", "", "", ""},
 		{"throttling", func(c *cluster) { c.meter.Rows = []client.Metered{requests("default", 50, 50, 0)} }, Warning, KindThrottling, "50% of 100 requests to its bucket in the last few minutes were throttled", "docs/architecture/throttling.md"},
 		{"versions", func(c *cluster) { c.status.Agents[0].Version = "v1.3.0" }, Warning, KindVersions, "agents run different versions: v1.4.0 (3), v1.3.0 (1)", "docs/operate/install.md#upgrade"},
-		{"a late consumer group", func(c *cluster) { c.activity.ConsumerGroups[0].Behind = time.Hour }, Warning, KindConsumerGroup, "consumer group dashboard is 1h00m behind, with 512 records to read, most of topic events", "isthmus consumer-group describe dashboard"},
+		{"a late consumer group", func(c *cluster) { c.activity.ConsumerGroups[0].Behind = time.Hour }, Warning, KindConsumerGroup, "consumer group dashboard is 1h behind, with 512 records to read, most of topic events", "isthmus consumer-group describe dashboard"},
 		{"late consumer groups", func(c *cluster) {
 			c.activity.ConsumerGroups = []client.ConsumerGroup{{Name: "-a b", Members: true, Behind: time.Hour}, {Name: "c", Members: true, Behind: 2 * time.Hour, Records: 1, Topic: "t"}, {Name: "-a b", Members: true, Behind: 3 * time.Hour}}
-		}, Warning, KindConsumerGroup, "3 consumer groups are behind, the furthest is -a b: 3h00m", "isthmus consumer-group describe -- '-a b'"},
+		}, Warning, KindConsumerGroup, "3 consumer groups are behind, the furthest is -a b: 3h", "isthmus consumer-group describe -- '-a b'"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			x := healthy()
@@ -256,8 +256,8 @@ func TestAGroupThatHasJustStoppedStandsOut(t *testing.T) {
 		got = append(got, f.Text)
 	}
 	want := []string{
-		"group writer has no agents, so clients can't connect there: the last one left " + age(12*time.Second) + " ago",
-		"group reader has no agents, so clients can't connect there: the last one left " + age(20*time.Minute) + " ago",
+		"group writer has no agents, so clients can't connect there: the last one left " + Duration(12*time.Second) + " ago",
+		"group reader has no agents, so clients can't connect there: the last one left " + Duration(20*time.Minute) + " ago",
 		"3 groups have no agents, so clients can't connect there: a, b, c",
 		"2 groups have not started an agent yet (new-1, new-2): isthmus agent --group new-1",
 	}

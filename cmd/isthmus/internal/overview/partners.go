@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
@@ -42,7 +44,7 @@ func (r *Report) shortPartnerTable() string {
 	}
 	text := fmt.Sprintf("and %s of %s", words.CountOf(int64(len(rows)-maxPartnerRows), "more row"), words.CountOf(int64(len(groups)), "partner"))
 	if more := len(urgent) - maxPartnerRows; more > 0 {
-		text += ", " + words.Count(int64(more)) + " to look at"
+		text += ", " + humanize.Comma(int64(more)) + " to look at"
 	}
 	return partnerTable(rows[:maxPartnerRows]) + Remark{Mark: "…", Text: text + ": isthmus access"}.String()
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -101,7 +103,7 @@ func (r *Report) summary() []string {
 				answer++
 			}
 		}
-		control += fmt.Sprintf(", %s of %s answer", words.Count(answer), words.CountOf(int64(len(r.Nodes)), "node"))
+		control += fmt.Sprintf(", %s of %s answer", humanize.Comma(answer), words.CountOf(int64(len(r.Nodes)), "node"))
 	}
 	if r.Version != "" {
 		control += ", version " + r.Version
@@ -157,7 +159,7 @@ func (r *Report) groupTable() *table {
 	})
 	t := &table{headings: []string{"GROUP", "AGENTS", "ROLES ", "VERSION ", "IN/S", "OUT/S"}}
 	for _, g := range groups {
-		t.add(g.Name, words.Count(int64(g.Agents)), strings.Join(g.Roles, ","), versionsOf(g), Size(g.Throughput.BytesIn), Size(g.Throughput.BytesOut))
+		t.add(g.Name, humanize.Comma(int64(g.Agents)), strings.Join(g.Roles, ","), versionsOf(g), Size(g.Throughput.BytesIn), Size(g.Throughput.BytesOut))
 	}
 	return t
 }
@@ -216,7 +218,7 @@ func (r *Report) consumerTable() *table {
 		if !g.Members {
 			members = "none"
 		}
-		t.add(g.Name, members, words.Count(g.Lag), age(g.behind()), g.Topic)
+		t.add(g.Name, members, humanize.Comma(g.Lag), Duration(g.behind()), g.Topic)
 	}
 	return t
 }

@@ -68,7 +68,7 @@ func TestFindingsWithOneCauseAreJoined(t *testing.T) {
 	const blocked = "partition 0 of its source has an open transaction at offset 1"
 	stuck := []transaction{{"shop-stuck", 80 * time.Second, []string{"orders"}}, {"later", 40 * time.Second, []string{"orders"}}}
 	for want, change := range map[string]func(*shop){
-		"! 3 copies of orders are 76 s behind: the transaction shop-stuck is open.\n  To end it and discard its records: isthmus transaction abort shop-stuck\n\n! main has 1 warning": func(s *shop) {
+		"! 3 copies of orders are 1m16s behind: the transaction shop-stuck is open.\n  To end it and discard its records: isthmus transaction abort shop-stuck\n\n! main has 1 warning": func(s *shop) {
 			s.waits("waits", blocked)
 			s.open = stuck
 		},
@@ -78,7 +78,7 @@ func TestFindingsWithOneCauseAreJoined(t *testing.T) {
 			s.status.EmptyGroups = []string{"prod"}
 		},
 		"✓ main is healthy": func(s *shop) { s.open = stuck }, // nobody waits
-		"! etl is 70 s behind: the transaction shop-stuck is open in orders.\n": func(s *shop) {
+		"! etl is 1m10s behind: the transaction shop-stuck is open in orders.\n": func(s *shop) {
 			s.open = stuck
 			s.activity.ConsumerGroups = []client.ConsumerGroup{
 				{Name: "slow", Members: true, Records: 9, Behind: 4 * time.Minute, Topic: "orders"}, {Name: "etl", Members: true, Records: 1, Behind: 70 * time.Second, Topic: "orders"},

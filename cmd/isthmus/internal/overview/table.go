@@ -5,7 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -43,7 +44,7 @@ func (t *table) lines(width, height int) []string {
 	}
 	rows, headings := t.rows[:min(room, len(t.rows))], slices.Clone(t.headings)
 	if total := max(t.total, len(t.rows)); total > len(rows) {
-		headings[0] += fmt.Sprintf(" (%d of %s)", len(rows), words.Count(int64(total)))
+		headings[0] += fmt.Sprintf(" (%d of %s)", len(rows), humanize.Comma(int64(total)))
 	}
 	widths := t.widths(headings, rows, width)
 	all := []string{t.line(headings, widths)}

@@ -2,14 +2,14 @@ package overview
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 // TestLiveFitsEveryTerminal: whatever the size, no line is too long and there are not too many.
@@ -41,11 +41,8 @@ func TestTextsFit(t *testing.T) {
 		if widthOf(fit(s, most)) > most || widthOf(cut(s, most)) > most {
 			t.Fatalf("%q in %d columns: %q, %q", s, most, fit(s, most), cut(s, most))
 		}
-		lines := wrap(s, most, 3)
-		for _, line := range lines {
-			if widthOf(line) > most || len(lines) > 3 {
-				t.Fatalf("%q in %d columns: %q", s, most, lines)
-			}
+		if lines := wrap(s, most, 3); len(lines) > 3 || !slices.Equal(strings.Fields(strings.Join(lines, " ")), strings.Fields(s)) {
+			t.Fatalf("%q in %d columns: %q", s, most, lines)
 		}
 	})
 }
@@ -54,13 +51,20 @@ func TestFormats(t *testing.T) {
 	for got, want := range map[string]string{
 		printable.Line("a\x1b[2J\xff\u202e"): `a\x1b[2J\xff\u202e`, printable.Line("日本 é"): "日本 é",
 		fit("orders-eu-west-1", 9): "orde…st-1", fit("日本語日本語", 7): "日本…語", cut("日本語", 4): "日…",
-		words.Count(0): "0", words.Count(-1234567): "-1,234,567", words.Count(999): "999",
-		Size(1023): "1023 B", Size(1024): "1.0 KiB", Size(10<<20 - 1): "10 MiB", Size(999 << 20): "999 MiB", Size(1000 << 20): "1.0 GiB", Size(1 << 62): "4096 PiB",
-		age(59 * time.Second): "59s", age(time.Hour - 1): "59m59s", age(25 * time.Hour): "25h00m", age(100 * time.Hour): "4d",
+		Size(1023): "1023 B", Size(1024): "1.0 KiB", Size(10<<20 - 1): "10 MiB", Size(1000 << 20): "1000 MiB", Size(1 << 30): "1.0 GiB",
+		Size(1 << 40): "1.0 TiB", Size(1 << 62): "4.0 EiB", Size(-2048): "-2.0 KiB",
 		argument("a b'c"): `'a b'\''c'`, argument(""): "''", argument("-x"): "-- -x",
 	} {
 		if got != want {
 			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestOptionsAcceptPrintedDurations(t *testing.T) {
+	for _, text := range []string{"0s", "500ms", "1.5s", "59s", "1m", "1m05s", "59m59s", "25h", "1h30m", "2d12h", "7d", "100d"} {
+		if d, err := units.ParseDuration(text); err != nil || Duration(d) != text {
+			t.Errorf("%s is printed as %s: %v", text, Duration(d), err)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func Reminders(r client.Reminders, now time.Time) (all []Reminder) {
 		g := e.Grant
 		x := Reminder{
 			Kind: GrantEnds, About: []string{g.Name}, Command: "isthmus request renew " + g.Name,
-			Text: fmt.Sprintf("grant %s expires in %s, on %s: %s can then no longer %s %s", g.Name, span(g.Until.Sub(now)), words.ShortDay(g.Until), g.Group, words.Verb(g.Access), words.Topics(g.Share, g.Topic, g.Prefix)),
+			Text: fmt.Sprintf("grant %s expires in %s, on %s: %s can then no longer %s %s", g.Name, words.Span(g.Until.Sub(now)), words.ShortDay(g.Until), g.Group, words.Verb(g.Access), words.Topics(g.Share, g.Topic, g.Prefix)),
 		}
 		if e.Renewal != 0 {
 			x.Text, x.Command = x.Text+"; a request to renew it waits for the owner", fmt.Sprintf("isthmus request approve %d", e.Renewal)
@@ -62,7 +62,7 @@ func endedReminders(ended []client.GrantEnd, now time.Time) (all []Reminder) {
 		g := e.Grant
 		x := Reminder{
 			Kind: GrantEnded, About: []string{g.Name}, Command: "isthmus request renew " + g.Name,
-			Text: fmt.Sprintf("grant %s expired %s ago: %s can no longer %s. If that is intended, an owner deletes the grant", g.Name, span(now.Sub(g.Until)), g.Group, reach.Allows(g)),
+			Text: fmt.Sprintf("grant %s expired %s ago: %s can no longer %s. If that is intended, an owner deletes the grant", g.Name, words.Span(now.Sub(g.Until)), g.Group, reach.Allows(g)),
 		}
 		if e.Renewal != 0 {
 			x.Command = fmt.Sprintf("isthmus request approve %d", e.Renewal)
@@ -94,16 +94,4 @@ func reviewReminders(due []client.DueReview, now time.Time) (all []Reminder) {
 		all = append(all, x)
 	}
 	return all
-}
-
-// span rounds a time to days, hours or minutes.
-func span(d time.Duration) string {
-	const day = 24 * time.Hour
-	switch {
-	case d >= 2*day:
-		return words.Plural(int64(d.Round(day)/day), "day")
-	case d >= 2*time.Hour:
-		return words.Plural(int64(d.Round(time.Hour)/time.Hour), "hour")
-	}
-	return words.Plural(max(int64(d.Round(time.Minute)/time.Minute), 1), "minute")
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strings"
 	"time"
+
+	"github.com/dustin/go-humanize"
 )
 
 // OrDash returns a dash for an empty value.
@@ -40,7 +42,7 @@ func TimeOrDash(at time.Time) string {
 func Some(names []string) string {
 	const listed = 3
 	if more := len(names) - listed; more > 0 {
-		return strings.Join(names[:listed], ", ") + " and " + Count(int64(more)) + " more"
+		return strings.Join(names[:listed], ", ") + " and " + humanize.Comma(int64(more)) + " more"
 	}
 	return strings.Join(names, ", ")
 }

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/isthmusdata/isthmus/control/internal/filesum"
+	"github.com/isthmusdata/isthmus/internal/durable"
 )
 
 const (
@@ -180,7 +181,7 @@ func (w *recordWriter) publish() error {
 		return err
 	}
 	w.named = true
-	return SyncDir(filepath.Dir(w.path))
+	return durable.SyncFolder(filepath.Dir(w.path))
 }
 
 // discard closes the file, and removes it unless it has its name.
@@ -190,13 +191,4 @@ func (w *recordWriter) discard() error {
 		err = errors.Join(err, os.Remove(w.path+".tmp"))
 	}
 	return err
-}
-
-// SyncDir makes the names in a directory durable.
-func SyncDir(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

@@ -312,9 +312,9 @@ func TestTheHintOfAStuckTransaction(t *testing.T) {
 	}
 	shop.types(`{"id":3}`+"\n", "produce orders", 0)
 
-	aborts := shop.hint("status", "2 copies of orders are", "s behind: the transaction shop-stuck is open.", "has 1 warning")
+	aborts := shop.hint("status", "2 copies of orders are", " behind: the transaction shop-stuck is open.", "has 1 warning")
 	for _, line := range []string{"why orders-for-acme --group acme", "consumer-group describe acme-etl"} {
-		if got := shop.hint(line, "orders-for-acme is", "s behind: the transaction shop-stuck is open in orders."); got != aborts {
+		if got := shop.hint(line, "orders-for-acme is", " behind: the transaction shop-stuck is open in orders."); got != aborts {
 			t.Errorf("%s advises %s", line, got)
 		}
 	}
@@ -349,7 +349,7 @@ func TestTheHintOfAQuota(t *testing.T) {
 		}
 	}()
 
-	const cause = "s behind: acme has reached its quota of 8.0 KiB/s."
+	const cause = " behind: acme has reached its quota of 8.0 KiB/s."
 	raises := shop.hint("status", "acme-etl is", cause, "is healthy", "at its quota")
 	for _, d := range []*desk{shop, acme} {
 		for _, line := range []string{"why orders-for-acme --group acme", "consumer-group describe acme-etl"} {

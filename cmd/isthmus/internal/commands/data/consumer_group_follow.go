@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
@@ -164,7 +165,7 @@ func describeFollowing(s mirrortext.Standby) [][]any {
 	const named = 20
 	list := func(names []string) string {
 		if len(names) > named {
-			return fmt.Sprintf("%s and %s more", strings.Join(names[:named], ", "), words.Count(int64(len(names)-named)))
+			return fmt.Sprintf("%s and %s more", strings.Join(names[:named], ", "), humanize.Comma(int64(len(names)-named)))
 		}
 		return strings.Join(names, ", ")
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -106,5 +107,5 @@ func printTried(o *cli.Operator, x triedSource) {
 		}
 	}
 	fmt.Fprintf(o.Out, "\n%s: %d passed, %d failed a condition, %s unreadable\n",
-		words.CountOf(int64(len(x.Records)), "record"), x.Passed, x.Unmet, words.Count(x.Misfits))
+		words.CountOf(int64(len(x.Records)), "record"), x.Passed, x.Unmet, humanize.Comma(x.Misfits))
 }

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dustin/go-humanize"
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
@@ -101,7 +101,7 @@ func withValues(t *testing.T, name, cell string, values []any) string {
 		case strings.HasSuffix(old, "iB"):
 			return units.Bytes(n).String()
 		}
-		return words.Count(n)
+		return humanize.Comma(n)
 	})
 	if len(values) > 0 {
 		t.Errorf("docs/reference/limits.md, row %q: there is no place for %v", name, values)

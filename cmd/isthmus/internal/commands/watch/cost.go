@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/cost"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -319,7 +319,7 @@ func cents(v float64) string { return strconv.FormatFloat(v, 'f', 3, 64) }
 func amount(v float64) string {
 	switch {
 	case v >= 100 && v < 1<<62:
-		return words.Count(int64(math.Round(v)))
+		return humanize.Comma(int64(math.Round(v)))
 	case v > 0 && v < 100:
 		text := strconv.FormatFloat(v, 'f', 3-int(math.Floor(math.Log10(v))), 64)
 		return strings.TrimSuffix(strings.TrimRight(text, "0"), ".")

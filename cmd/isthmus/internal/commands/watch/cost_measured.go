@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
@@ -166,7 +168,7 @@ func printMeasured(o *cli.Operator, m *cost.Measured) error {
 		fmt.Fprintln(o.Out)
 		var rows [][]any
 		for _, s := range m.Storage {
-			rows = append(rows, []any{s.Share, gib(s.GiB), words.Count(s.Objects), gib(s.GarbageGiB), words.Count(s.GarbageObjects), gib(s.TableGiB), money(m, s.AllMonth)})
+			rows = append(rows, []any{s.Share, gib(s.GiB), humanize.Comma(s.Objects), gib(s.GarbageGiB), humanize.Comma(s.GarbageObjects), gib(s.TableGiB), money(m, s.AllMonth)})
 		}
 		if err := o.Print(nil, "STORED NOW\tSIZE\tOBJECTS\tGARBAGE\tITS OBJECTS\tTABLES\tA MONTH", rows); err != nil {
 			return err
@@ -234,9 +236,9 @@ func printSpent(o *cli.Operator, m *cost.Measured) error {
 			group, share = "all", ""
 		}
 		costs = append(costs, []any{group, share, gib(s.In), gib(s.Out), money(m, s.Cost), money(m, s.Month), amount(s.Cents)})
-		requests = append(requests, []any{group, share, words.Count(s.Kafka), words.Count(s.Puts), words.Count(s.Gets), words.Count(s.Lists), words.Count(s.Deletes)})
+		requests = append(requests, []any{group, share, humanize.Comma(s.Kafka), humanize.Comma(s.Puts), humanize.Comma(s.Gets), humanize.Comma(s.Lists), humanize.Comma(s.Deletes)})
 		if s.Hedged+s.Throttled+s.Failed > 0 {
-			others = append(others, []any{group, share, words.Count(s.Hedged), words.Count(s.Throttled), words.Count(s.Failed)})
+			others = append(others, []any{group, share, humanize.Comma(s.Hedged), humanize.Comma(s.Throttled), humanize.Comma(s.Failed)})
 		}
 	}
 	headings := []string{"GROUP\tSHARE\tWRITTEN\tREAD\tCOST\tA MONTH\tCENTS A GIB", "REQUESTS\tSHARE\tKAFKA\tPUT\tGET\tLIST\tDELETE", "OF THOSE\tSHARE\tHEDGED\tTHROTTLED\tFAILED"}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
@@ -349,7 +351,7 @@ func (p *Plan) warnOfLoss(ctx context.Context, m mirrortext.Mirror, format strin
 	}
 	count := words.CountOf(n, "copied record")
 	if !known {
-		count = words.Count(n) + " or more copied records"
+		count = humanize.Comma(n) + " or more copied records"
 	}
 	p.warn(format+" %s", count, p.unread(ctx, m.Topic))
 	_, hasTable, err := p.O.Client.Table(ctx, m.Topic)
@@ -368,7 +370,7 @@ func (p *Plan) unread(ctx context.Context, name string) string {
 	case err != nil || len(page.Rows) == 0:
 		return "It isn't known how far " + p.wish.Group + " has read."
 	case page.Rows[0].Records > 0:
-		return fmt.Sprintf("%s has yet to read up to %s.", page.Rows[0].Name, words.Count(page.Rows[0].Records))
+		return fmt.Sprintf("%s has yet to read up to %s.", page.Rows[0].Name, humanize.Comma(page.Rows[0].Records))
 	}
 	return p.wish.Group + "'s consumer groups have read everything."
 }
