@@ -27,7 +27,8 @@ func newTable(number byte, format string) table.Work {
 	prefix := table.Prefix("main", "default", fmt.Sprint("topic", number), [16]byte{number})
 	return table.Work{
 		Number: uint64(number), TopicID: topic.ID{number}, Prefix: prefix, Location: "s3://b/" + strings.TrimSuffix(prefix, "/"),
-		Settings: table.Settings{Format: format}, Partitions: make([]table.Partition, 1), Plans: make([]segment.PartitionPlan, 1),
+		Settings:   table.Settings{Format: format, Layout: table.Classic},
+		Partitions: make([]table.Partition, 1), Plans: make([]segment.PartitionPlan, 1),
 	}
 }
 
@@ -95,12 +96,15 @@ func (b *fixture) eachRow(w *table.Work, f func(iceberg.Schema, *iceberg.Row)) {
 	}
 }
 
-// rows describes the rows of a table: offset, bytes in kafka_value and in the first column, and error.
+// rows describes the rows of a table: offset, bytes in kafka_value and in the last column, and error.
 func (b *fixture) rows(w *table.Work) (rows []string) {
 	b.t.Helper()
 	b.eachRow(w, func(_ iceberg.Schema, r *iceberg.Row) {
-		first := append(r.Fields, iceberg.Value{})[0]
-		rows = append(rows, strings.TrimSpace(fmt.Sprint(r.Offset, len(r.Value), len(first.Bytes()), " "+r.Error)))
+		var last iceberg.Value
+		if len(r.Fields) > 1 { // the first is kafka_tombstone
+			last = r.Fields[len(r.Fields)-1]
+		}
+		rows = append(rows, strings.TrimSpace(fmt.Sprint(r.Offset, len(r.Value), len(last.Bytes()), " "+r.Error)))
 	})
 	slices.Sort(rows)
 	return rows

@@ -192,7 +192,7 @@ func TestPeersMeet(t *testing.T) {
 	a, other := opened(t, t.TempDir(), c), opened(t, t.TempDir(), c)
 	holder := func(from *Authority, name certs.Name, epoch uint64) *certs.Holder {
 		csr, key := request(t, &x509.CertificateRequest{})
-		der, err := from.CertifyAgent(csr, name, certs.AgentFacts{}, epoch, AgentLife)
+		der, err := from.CertifyAgent(csr, name, certs.AgentFacts{Roles: []string{"fetch"}}, epoch, AgentLife)
 		if err != nil {
 			t.Fatal(err)
 		}
