@@ -3,10 +3,10 @@ package records
 import (
 	"bufio"
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -18,8 +18,9 @@ import (
 
 // Input says how records are read.
 type Input struct {
+	File         string // the name of the input; empty: it has none
 	Format       string // text, json, or a template
-	FormatGiven  bool   // the user has chosen Format, so it needs no warning
+	FormatGiven  bool   // the user has chosen Format, so the file's name doesn't
 	KeySeparator string // text: what separates the key from the value; empty: there are no keys
 	// Delimiter terminates a text record. If it is set, all other bytes are preserved. Empty means lines as editors save them: with or
 	// without a byte-order mark, in UTF-8 or UTF-16, ending in LF or CRLF.
@@ -35,6 +36,16 @@ type Input struct {
 // hasJSON reports whether every value must be JSON.
 func (i Input) hasJSON() bool { return i.KeyField != nil || i.Schema != 0 }
 
+// isJSONFile reports whether the input is read as a JSON file: its name says so, and no option says how to split it.
+func (i Input) isJSONFile() bool {
+	split := i.FormatGiven || i.KeySeparator != "" || i.Delimiter != ""
+	return i.fileEndsIn(".json") && (i.Format == "json" || !split)
+}
+
+func (i Input) fileEndsIn(extension string) bool {
+	return strings.EqualFold(filepath.Ext(i.File), extension)
+}
+
 // anyPartition is the partition of a record for which the partitioner chooses one.
 const anyPartition = -1
 
@@ -42,6 +53,9 @@ const anyPartition = -1
 func (i Input) Validate() error {
 	text := i.Format == "text"
 	switch {
+	case i.fileEndsIn(".csv") && !i.FormatGiven:
+		return fmt.Errorf("%s is CSV, whose header and line breaks in fields would become records: add --format text to write each line, "+
+			"or convert the rows to JSON: mlr --icsv --ojsonl cat FILE | isthmus produce TOPIC", i.File)
 	case i.KeyField != nil && i.KeySeparator != "":
 		return errors.New("--key-field with --key-separator: both define the key, so leave one of them out")
 	case !text && i.KeySeparator != "":
@@ -72,11 +86,11 @@ type source func() (*kgo.Record, int64, error)
 func (i Input) open(r io.Reader, most int) (source, error) {
 	var next source
 	var err error
-	switch i.Format {
-	case "text":
+	switch {
+	case i.Format == "json" || i.isJSONFile():
+		next, err = i.jsonRecords(r, most)
+	case i.Format == "text":
 		next, err = i.lines(r, most)
-	case "json":
-		next, err = i.objects(r, most)
 	default:
 		next, err = i.templates(r, most)
 	}
@@ -161,55 +175,6 @@ func until(r *bufio.Reader, delimiter []byte, most int) ([]byte, error) {
 			return text, nil
 		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
 			return nil, err
-		}
-	}
-}
-
-// escaping is how much larger a value can be in JSON: a control character takes six bytes.
-const escaping = 6
-
-// objects reads JSON objects. They may take one line or several, as jq prints them.
-func (i Input) objects(r io.Reader, most int) (source, error) {
-	r, err := userfile.Stream(r)
-	if err != nil {
-		return nil, err
-	}
-	seen := &counted{r: r}
-	decoder := json.NewDecoder(seen)
-	return func() (*kgo.Record, int64, error) {
-		seen.most = decoder.InputOffset() + escaping*int64(most) + 64<<10
-		var raw json.RawMessage
-		err := decoder.Decode(&raw)
-		if err != nil {
-			if wrong, ok := errors.AsType[*json.SyntaxError](err); ok {
-				return nil, seen.line(wrong.Offset - 1), fmt.Errorf("it is not JSON: %w (for plain text, leave out --format json)", err)
-			}
-			if errors.Is(err, io.ErrUnexpectedEOF) {
-				err = errors.New("the input ends inside a JSON object")
-			}
-			if errors.As(err, new(tooLarge)) {
-				err = tooLarge{most}
-			}
-			return nil, seen.line(decoder.InputOffset() + spaces(decoder.Buffered())), err
-		}
-		line := seen.line(decoder.InputOffset() - int64(len(raw)))
-		if i.hasJSON() && !isRecord(raw) {
-			value, err := text("value", raw, nil)
-			return &kgo.Record{Partition: anyPartition, Value: value}, line, err
-		}
-		record, err := fromJSON(raw)
-		if err == nil {
-			i.takeDecoded(raw, record)
-		}
-		return record, line, err
-	}, nil
-}
-
-// spaces returns how many spaces and newlines r begins with.
-func spaces(r io.Reader) (n int64) {
-	for b := bufio.NewReader(r); ; n++ {
-		if c, err := b.ReadByte(); err != nil || !strings.ContainsRune(" \t\r\n", rune(c)) {
-			return n
 		}
 	}
 }

@@ -40,6 +40,7 @@ func show(text []byte) string {
 func TestInput(t *testing.T) {
 	text := Input{Format: "text"}
 	keyed := Input{Format: "text", KeySeparator: ":"}
+	file := Input{Format: "text", File: "a.JSON"}
 	for _, c := range []struct {
 		name  string
 		input Input
@@ -77,6 +78,28 @@ func TestInput(t *testing.T) {
 		{"JSON with a wrong field", Input{Format: "json"}, "\n\n{\"v\":1}", "", "3: unknown field"},
 		{"JSON that ends early", Input{Format: "json"}, "{\"value\":\"a\"}\n{", `1 null="a"`, "2: the input ends inside"},
 		{"JSON that is too large", Input{Format: "json"}, "{\"value\":\"a\"}\r\n" + `{"value":"01234567890"}`, `1 null="a"`, "2: the record is larger"},
+		{"an indented array", file, "[\n {\n  \"b\": 1.0\n },\n \"x y\", null\n]\n", `2 null="{\"b\":1.0}"|5 null="\"x y\""|5 null="null"`, ""},
+		{"an array from Windows", file, "\ufeff\r\n[[1,\r\n2],\r\n1e400]\r\n", `2 null="[1,2]"|4 null="1e400"`, ""},
+		{"an array in UTF-16", file, "\xff\xfe[\x001\x00]\x00", `1 null="1"`, ""},
+		{"an empty array", file, " [ ] ", "", ""},
+		{"an empty file", file, "\n", "", ""},
+		{"indented values", file, "{\n \"b\": 1\n}{}\n", `1 null="{\"b\":1}"|3 null="{}"`, ""},
+		{"JSON Lines keep their bytes", file, "{\"b\": 1}\r\n\n[1, 2]\n", `1 null="{\"b\": 1}"|3 null="[1, 2]"`, ""},
+		{"several arrays", file, "[1]\n[2]\n", `1 null="1"`, "2: more follows the file's array"},
+		{"an array that ends early", file, "[1,\n2\n", `1 null="1"|2 null="2"`, "the input ends inside"},
+		{"an array that ends after a comma", file, "[1,", `1 null="1"`, "the input ends inside"},
+		{"a comma too many", file, "[1,\n]", `1 null="1"`, "2: it is not JSON"},
+		{"a missing comma", file, "[1\n\n{\n\nx}]", `1 null="1"`, "3: it is not JSON"},
+		{"a fault inside an element", file, "[\n\n\n1,\n{\n\nx}]", `4 null="1"`, "7: it is not JSON"},
+		{"a bracket too many", file, "[1]\n]", `1 null="1"`, "2: it is not JSON"},
+		{"dates", file, "2026-12-31\n", `1 null="2026"`, "1: it is not JSON"},
+		{"JSON in another encoding", file, "[\"\xfc\"]", "", "1: it is not UTF-8"},
+		{"an element that is too large", file, `["0123456789"]`, "", "1: the record is larger"},
+		{"an array of records", Input{Format: "json", FormatGiven: true, File: "a.json"}, `[{"key":"k","value":"v"}]`, `1 "k"="v"`, ""},
+		{"a JSON file as text", Input{Format: "text", FormatGiven: true, File: "a.json"}, "[1]\n[2]", `1 null="[1]"|2 null="[2]"`, ""},
+		{"a JSON file with keys", Input{Format: "text", KeySeparator: ":", File: "a.json"}, "k:{}", `1 "k"="{}"`, ""},
+		{"an array under another name", Input{Format: "text", File: "a.jsonl"}, "[1,2]", `1 null="[1,2]"`, ""},
+		{"bytes after a mark", text, "\ufeff\xfc\x00\n", `1 null="\xfc\x00"`, ""},
 		{"a template", Input{Format: `%k %v\n`}, "k v\nk w", `1 "k"="v"|2 "k"="w"`, ""},
 		{"a template with sizes", Input{Format: `%V{big16}%v`}, "\x00\x02\r\n\x00\x00", `1 null="\r\n"|2 null=""`, ""},
 		{"a template that ends early", Input{Format: `%k %v\n`}, "k v\nk", `1 "k"="v"`, "2: the input ends before"},
@@ -117,6 +140,7 @@ func TestInputOptionsThatDoNotFit(t *testing.T) {
 	for want, i := range map[string]Input{
 		"not an input format": {Format: "avro"}, "--key-separator is for text": {Format: "json", KeySeparator: ":"},
 		"--delimiter is for text": {Format: "%v", Delimiter: ":"}, "%k key": {Format: "%s"},
+		"a.CSV is CSV": {Format: "text", File: "a.CSV"},
 	} {
 		if err := i.Validate(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want %q", i, err, want)

@@ -223,6 +223,24 @@ func TestProduceChoosesPartitions(t *testing.T) {
 	k.must(k.produce(copied, `{"value":"v","partition":9}`))
 }
 
+func TestAJSONFileWithAFaultWritesNothing(t *testing.T) {
+	t.Parallel()
+	k := startKafka(t)
+	id, err := ParseField("id")
+	k.must(err)
+	p := Produce{Topic: "one", Partition: AnyPartition, Input: Input{Format: "text", File: "a.json", KeyField: &id}}
+	for file, want := range map[string]string{
+		`[{"id":1},{"id":2},]`: "record 3, line 1: it is not JSON",
+		"[{\"id\":1},\n{}]":    "record 2, line 2: its value has no field id",
+	} {
+		if err := k.produce(p, file); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %s", file, err, want)
+		}
+	}
+	k.must(k.produce(p, "[{\n\"id\": 3\n}, {\"id\": 4}]"))
+	k.expect(whole("one"), "{\"id\":3}\n{\"id\": 4}\n")
+}
+
 func TestProduceFaults(t *testing.T) {
 	t.Parallel()
 	k := startKafka(t)

@@ -27,7 +27,6 @@ type Produce struct {
 	Brokers     brokers.Config
 	Topic       string
 	Input       Input
-	File        string             // the name of the input; empty: it has none
 	Key         *string            // for records without a key
 	Headers     []kgo.RecordHeader // for all records, after their own
 	Partition   int32              // for all records; AnyPartition: chosen by the key
@@ -102,7 +101,32 @@ func (p *Produce) Run(ctx context.Context, in io.Reader) error {
 	}
 	defer client.Close()
 	w := &writing{Produce: p, client: client, partitions: int32(len(topics[p.Topic].Partitions)), most: most, encoding: encoders, failed: make(chan struct{})}
+	if file, ok := in.(io.ReadSeeker); ok && p.Input.isJSONFile() {
+		if err := w.check(ctx, file); err != nil {
+			return fmt.Errorf("%w\nnothing was written", err)
+		}
+	}
 	return w.run(ctx, in)
+}
+
+// check reads a whole file without writing, and rewinds it. Records can't be taken back, and unlike lines, the rest of an array is hard
+// to send alone.
+func (w *writing) check(ctx context.Context, file io.ReadSeeker) error {
+	next, err := w.Input.open(file, w.most)
+	if err != nil {
+		return err
+	}
+	for number := int64(1); ctx.Err() == nil; number++ {
+		record, line, err := next()
+		if errors.Is(err, io.EOF) {
+			_, err := file.Seek(0, io.SeekStart)
+			return err
+		}
+		if err := w.prepare(item{record, origin{number, line}, err}); err != nil {
+			return err
+		}
+	}
+	return errors.New("interrupted")
 }
 
 // writing is one run of Produce.
@@ -117,8 +141,8 @@ type writing struct {
 	mu       sync.Mutex
 	sent     int64
 	written  int64
-	line     int64 // of the first record that failed
-	err      error // why
+	first    origin // of the first record that failed
+	err      error  // why
 	failed   chan struct{}
 	printing error // why writing to Places stopped
 }
@@ -126,9 +150,12 @@ type writing struct {
 // item is the next element of the input.
 type item struct {
 	record *kgo.Record
-	line   int64
+	origin origin
 	err    error
 }
+
+// origin is where a record is in the input. Both numbers begin at 1.
+type origin struct{ number, line int64 }
 
 func (w *writing) run(ctx context.Context, in io.Reader) error {
 	// An interrupt stops the reading. Records that were already sent get a little more time.
@@ -154,9 +181,9 @@ func (w *writing) run(ctx context.Context, in io.Reader) error {
 	case w.err != nil && errors.Is(cause, errMirror):
 		return fmt.Errorf("topic %s %w: until then, produce to its source", w.Topic, cause)
 	case w.err != nil && cause != nil:
-		return fmt.Errorf("%s: %w, so it and later records may or may not be written", w.at(w.line), cause)
+		return fmt.Errorf("%s: %w, so it and later records may or may not be written", w.at(w.first), cause)
 	case w.err != nil:
-		return fmt.Errorf("%s: %w", w.at(w.line), w.err)
+		return fmt.Errorf("%s: %w", w.at(w.first), w.err)
 	case wrong != nil:
 		return wrong
 	case w.printing != nil && !errors.Is(w.printing, syscall.EPIPE):
@@ -165,24 +192,23 @@ func (w *writing) run(ctx context.Context, in io.Reader) error {
 	return nil
 }
 
-// at names a position in the input. A template may read several lines for a record, or none.
-func (w *writing) at(line int64) string {
-	if strings.Contains(w.Input.Format, "%") {
-		return fmt.Sprintf("record %d", line)
+// at names a position in the input. A template may read several lines for a record, or none. A whole array may be on one line.
+func (w *writing) at(o origin) string {
+	switch {
+	case strings.Contains(w.Input.Format, "%"):
+		return fmt.Sprintf("record %d", o.number)
+	case w.Input.isJSONFile():
+		return fmt.Sprintf("record %d, line %d", o.number, o.line)
 	}
-	return fmt.Sprintf("line %d", line)
+	return fmt.Sprintf("line %d", o.line)
 }
 
 func (w *writing) read(ctx context.Context, in io.Reader, items chan<- item) {
 	defer close(items)
-	var next source
-	in, err := w.warnOfShape(in)
-	if err == nil {
-		next, err = w.Input.open(in, w.most)
-	}
-	for err == nil {
-		var i item
-		i.record, i.line, i.err = next()
+	next, err := w.Input.open(in, w.most)
+	for number := int64(1); err == nil; number++ {
+		i := item{origin: origin{number: number}}
+		i.record, i.origin.line, i.err = next()
 		if err = i.err; errors.Is(err, io.EOF) {
 			return
 		}
@@ -193,7 +219,7 @@ func (w *writing) read(ctx context.Context, in io.Reader, items chan<- item) {
 		}
 	}
 	if next == nil {
-		items <- item{err: err}
+		items <- item{origin: origin{1, 1}, err: err}
 	}
 }
 
@@ -212,22 +238,30 @@ func (w *writing) send(ctx, sending context.Context, items <-chan item) error {
 			if !ok {
 				return nil
 			}
-			if i.err == nil {
-				i.err = w.complete(i.record)
-			}
-			if errors.As(i.err, new(tooLarge)) {
-				i.err = w.tooLarge()
-			}
-			if i.err != nil {
-				return fmt.Errorf("%s: %w", w.at(i.line), i.err)
+			if err := w.prepare(i); err != nil {
+				return err
 			}
 			w.mu.Lock()
 			w.sent++
 			w.mu.Unlock()
 			w.pending.Add(1)
-			w.client.Produce(sending, i.record, func(r *kgo.Record, err error) { w.done(r, i.line, err) })
+			w.client.Produce(sending, i.record, func(r *kgo.Record, err error) { w.done(r, i.origin, err) })
 		}
 	}
+}
+
+// prepare makes a record ready to be sent. Its error names the place in the input.
+func (w *writing) prepare(i item) error {
+	if i.err == nil {
+		i.err = w.complete(i.record)
+	}
+	if i.err == nil {
+		return nil
+	}
+	if errors.As(i.err, new(tooLarge)) {
+		i.err = w.tooLarge()
+	}
+	return fmt.Errorf("%s: %w", w.at(i.origin), i.err)
 }
 
 // complete applies the options that affect every record.
@@ -264,23 +298,23 @@ func (w *writing) tooLarge() error {
 }
 
 // done handles the result of a record. franz-go calls it for one record at a time.
-func (w *writing) done(r *kgo.Record, line int64, err error) {
+func (w *writing) done(r *kgo.Record, from origin, err error) {
 	defer w.pending.Done()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err == nil {
 		w.written++
 		if w.Places != nil && w.printing == nil {
-			w.printing = json.NewEncoder(w.Places).Encode(place{line, r.Topic, r.Partition, r.Offset, r.Timestamp.UnixMilli()})
+			w.printing = json.NewEncoder(w.Places).Encode(place{from.line, r.Topic, r.Partition, r.Offset, r.Timestamp.UnixMilli()})
 		}
 		return
 	}
 	if w.err == nil {
 		close(w.failed)
-	} else if line > w.line {
+	} else if from.number > w.first.number {
 		return
 	}
-	w.line, w.err = line, w.explain(r, err)
+	w.first, w.err = from, w.explain(r, err)
 }
 
 // place is where a record was written.

@@ -27,7 +27,10 @@ func newProduce() *cobra.Command {
 		Use:   "produce TOPIC",
 		Short: "Write lines to a topic of any Kafka-compatible cluster",
 		Long: `produce reads standard input, or --file, and writes each line as a record. It exits with 1 if a record could not be written,
-and names its line. It warns if the input is clearly not lines, such as indented JSON or CSV with a header, unless you give --format.
+and names its line.
+
+A --file whose name ends in .json gives a record for each JSON value, or for each element of its array. A file that ends in .csv is
+refused. With --format text, both are read as lines.
 
 --format sets the format of a line:
   text       the value of a record. With --key-separator, its key, the separator and its value
@@ -41,7 +44,7 @@ themselves the values, on one line or on several.
 --schema encodes each value, which must be JSON, with a version of the topic's schema. --format json then takes such objects too.`,
 		Example: `  isthmus produce events --brokers 127.0.0.1:9092 --file events.txt
   isthmus produce players --key-separator : --header source=import
-  isthmus produce orders --key-field customer.id --file orders.jsonl
+  isthmus produce orders --key-field customer.id --file orders.json
   isthmus produce orders --schema latest --file orders.jsonl
   isthmus produce copy --format json`,
 		Args: cobra.ExactArgs(1),
@@ -74,7 +77,7 @@ themselves the values, on one line or on several.
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		check := func(cmd *cobra.Command) error {
 			var faults [4]error
-			p.Topic, p.File, p.Input.FormatGiven = args[0], file, f.Changed("format")
+			p.Topic, p.Input.File, p.Input.FormatGiven = args[0], file, f.Changed("format")
 			p.Input.KeySeparator, faults[0] = unescaped("key-separator", separator)
 			p.Input.Delimiter, faults[1] = unescaped("delimiter", delimiter)
 			p.Headers, faults[2] = parseHeaders(headers)

@@ -1,0 +1,158 @@
+package records
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/isthmusdata/isthmus/internal/text/userfile"
+)
+
+// escaping is how much larger a value can be in JSON: a control character takes six bytes.
+const escaping = 6
+
+// jsonRecords reads a record from each JSON value. Values may take one line or several, as jq prints them.
+func (i Input) jsonRecords(r io.Reader, most int) (source, error) {
+	r, err := userfile.Stream(r)
+	if err != nil {
+		return nil, err
+	}
+	v := &jsonValues{seen: &counted{r: r}, most: most, mayBeArray: i.isJSONFile(), instead: "for plain text, leave out --format json"}
+	v.decoder = json.NewDecoder(v.seen)
+	if i.isJSONFile() {
+		v.instead = "--format text writes each line as it is"
+	}
+	return func() (*kgo.Record, int64, error) {
+		raw, line, err := v.next()
+		if err != nil {
+			return nil, line, err
+		}
+		record, err := i.recordOf(raw)
+		return record, line, err
+	}, nil
+}
+
+// recordOf returns the record that a JSON value is, or that it describes.
+func (i Input) recordOf(raw json.RawMessage) (*kgo.Record, error) {
+	switch {
+	case i.Format == "text":
+		value, err := oneLine(raw)
+		return &kgo.Record{Partition: anyPartition, Value: value}, err
+	case i.hasJSON() && !isRecord(raw):
+		value, err := text("value", raw, nil)
+		return &kgo.Record{Partition: anyPartition, Value: value}, err
+	}
+	record, err := fromJSON(raw)
+	if err == nil {
+		i.takeDecoded(raw, record)
+	}
+	return record, err
+}
+
+// oneLine compacts an indented value. A value on one line keeps its bytes, so JSON Lines give the same records under any file name.
+func oneLine(raw json.RawMessage) ([]byte, error) {
+	if !utf8.Valid(raw) {
+		return nil, errors.New("it is not UTF-8: save the file as UTF-8 (--format text writes each line as it is)")
+	}
+	if !bytes.ContainsAny(raw, "\r\n") {
+		return raw, nil
+	}
+	var compact bytes.Buffer
+	err := json.Compact(&compact, raw)
+	return compact.Bytes(), err
+}
+
+// jsonValues reads the values of an input one by one.
+type jsonValues struct {
+	decoder *json.Decoder
+	seen    *counted
+	most    int
+	instead string // advice for input that is not JSON
+
+	mayBeArray bool // an array that comes next is a list of the values
+	inArray    bool
+	lastLine   int64 // on which the previous value ends
+}
+
+// next returns a value and the line on which it begins, or io.EOF after the last one.
+func (v *jsonValues) next() (json.RawMessage, int64, error) {
+	v.seen.most = v.decoder.InputOffset() + escaping*int64(v.most) + 64<<10
+	if err := v.passBrackets(); err != nil {
+		return v.fault(err)
+	}
+	var raw json.RawMessage
+	if err := v.decoder.Decode(&raw); err != nil {
+		return v.fault(err)
+	}
+	end := v.decoder.InputOffset()
+	line := v.seen.line(end - int64(len(raw)))
+	if !v.inArray && line == v.lastLine && raw[0] != '{' { // the decoder would read 2026-01-31 as four numbers
+		return nil, line, fmt.Errorf("it is not JSON: more text follows a value (%s)", v.instead)
+	}
+	v.lastLine = v.seen.line(end)
+	return raw, line, nil
+}
+
+// errAfterArray refuses to guess whether several arrays are records or lists of records.
+var errAfterArray = errors.New("more follows the file's array: --format text writes a record for each line, " +
+	"and jq -c '.[]' FILE | isthmus produce TOPIC one for each element of several arrays")
+
+// passBrackets reads the beginning and the end of the array that holds the values.
+func (v *jsonValues) passBrackets() error {
+	if v.mayBeArray && v.decoder.More() { // which also skips spaces
+		first, err := bufio.NewReader(v.decoder.Buffered()).ReadByte()
+		if v.inArray = first == '['; v.inArray {
+			_, err = v.decoder.Token()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	v.mayBeArray = false
+	if !v.inArray || v.decoder.More() {
+		return nil
+	}
+	if _, err := v.decoder.Token(); err != nil {
+		return err
+	}
+	v.inArray = false
+	if _, err := v.decoder.Token(); err != nil {
+		return err // io.EOF, if all is well
+	}
+	return errAfterArray
+}
+
+// fault explains an error of the decoder, and finds its line.
+func (v *jsonValues) fault(err error) (json.RawMessage, int64, error) {
+	at := spaces(v.decoder.Buffered())
+	switch {
+	case errors.As(err, new(*json.SyntaxError)):
+		// The offsets of a decoder leave out what it has read as tokens, so a new one finds the position.
+		again := json.NewDecoder(v.decoder.Buffered()).Decode(new(json.RawMessage))
+		if wrong, ok := errors.AsType[*json.SyntaxError](again); ok && wrong.Error() == err.Error() {
+			at = wrong.Offset - 1
+		}
+		err = fmt.Errorf("it is not JSON: %w (%s)", err, v.instead)
+	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.EOF) && v.inArray:
+		err = errors.New("the input ends inside a JSON value")
+	case errors.As(err, new(tooLarge)):
+		err = tooLarge{v.most}
+	}
+	return nil, v.seen.line(v.decoder.InputOffset() + at), err
+}
+
+// spaces returns how many spaces and newlines r begins with.
+func spaces(r io.Reader) (n int64) {
+	for b := bufio.NewReader(r); ; n++ {
+		if c, err := b.ReadByte(); err != nil || !strings.ContainsRune(" \t\r\n", rune(c)) {
+			return n
+		}
+	}
+}
