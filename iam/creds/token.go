@@ -41,10 +41,13 @@ func (p *Provider) token(ctx context.Context) (string, error) {
 // ReadToken reads a token that a platform has written for this process.
 func ReadToken(file string) (string, error) {
 	b, err := userfile.Read(file, maxToken)
+	if err == nil {
+		b, err = userfile.Secret(b)
+	}
 	if err != nil {
 		return "", fmt.Errorf("read the web identity token: %w", err)
 	}
-	token := strings.TrimSpace(string(b))
+	token := string(b)
 	if token == "" {
 		return "", fmt.Errorf("web identity token %s is empty", file)
 	}

@@ -126,6 +126,9 @@ var (
 
 // withoutValues rewords an error of the YAML parser, which may quote a password.
 func withoutValues(err error) error {
+	if errors.As(err, new(userfile.LineError)) {
+		return err
+	}
 	if m := unknownKey.FindStringSubmatch(err.Error()); m != nil {
 		known := strings.Fields(strings.NewReplacer(",", "", " and ", " ").Replace(kafkaKeys + " " + registryKeys))
 		if near := units.Nearest(m[2], known); near != "" && near != m[2] {

@@ -53,7 +53,7 @@ func Open(name string) (*Key, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w (create a key with: openssl rand -base64 32 > FILE)", err)
 	}
-	text, err := userfile.Text(raw)
+	text, err := userfile.Secret(raw)
 	if err != nil {
 		return nil, fmt.Errorf("read the key in %s: %w", name, err)
 	}

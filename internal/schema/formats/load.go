@@ -68,7 +68,7 @@ func (l *loader) load(file string) (*schemapb.Schema, error) {
 	s := &schemapb.Schema{Text: strings.ReplaceAll(string(raw), "\r\n", "\n")}
 	names, err := l.imports(s.Text)
 	if err != nil {
-		if _, cause := userfile.Text(raw); cause != nil { // it names what editors leave behind
+		if _, cause := userfile.Text(raw); cause != nil { // it names a wrong encoding
 			err = cause
 		}
 		return nil, fmt.Errorf("%s: %w", file, err)

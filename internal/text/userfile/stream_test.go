@@ -2,6 +2,7 @@ package userfile
 
 import (
 	"encoding/binary"
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -16,6 +17,7 @@ func TestStream(t *testing.T) {
 		"UTF-16 little endian": {string(utf16Of(sample, binary.LittleEndian)), sample},
 		"UTF-16 big endian":    {string(utf16Of(sample, binary.BigEndian)), sample},
 		"another encoding":     {"M\xfcller\n", "M\xfcller\n"},
+		"bytes after a mark":   {"\ufeff\x00\xfc\xff", "\x00\xfc\xff"},
 		"almost a mark":        {"\xef\xbbx", "\xef\xbbx"},
 		"half of a mark":       {"\xff", "\xff"},
 		"nothing":              {"", ""},
@@ -29,6 +31,27 @@ func TestStream(t *testing.T) {
 				t.Errorf("%s, %s: %q, %v; want %q", name, way, got, err, c.want)
 			}
 		}
+	}
+}
+
+// terminal is a terminal at which the user types Ctrl-D, and then more.
+type terminal struct{ ended bool }
+
+func (t *terminal) Read(p []byte) (int, error) {
+	if t.ended {
+		return copy(p, "more"), nil
+	}
+	t.ended = true
+	return 0, io.EOF
+}
+
+func TestStreamEndsAtOnce(t *testing.T) {
+	stream, err := Stream(&terminal{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if n, err := stream.Read(make([]byte, 8)); n != 0 || !errors.Is(err, io.EOF) {
+		t.Errorf("%d bytes, %v", n, err)
 	}
 }
 

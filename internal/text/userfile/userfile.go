@@ -84,18 +84,33 @@ func tooLarge(name string, most units.Bytes) error {
 	return fmt.Errorf("%s is larger than %s, the limit for such files: is it the right file?", name, most)
 }
 
-// ReadPEM returns a file of certificates or keys in the form that package pem reads. For other formats, the error says how to convert them.
+// notPEM is the error for a file in another format. Key stores would need libraries, and options for their passwords.
+type notPEM struct{ path string }
+
+func (e notPEM) Error() string {
+	return e.path + " holds no certificate or key in PEM. Convert PKCS12 with openssl pkcs12 -nodes, JKS first to PKCS12 with " +
+		"keytool -importkeystore, DER with openssl x509 or openssl pkey, and PKCS7 with openssl pkcs7 -print_certs"
+}
+
+// Is makes it an ErrNoCertificate, which decides the exit code.
+func (notPEM) Is(target error) bool { return target == ErrNoCertificate }
+
+// ReadPEM returns a file of certificates or keys in the form that package pem reads. The file may be empty.
 func ReadPEM(path string) ([]byte, error) {
 	raw, err := Read(path, Keys)
 	if err != nil {
 		return nil, err
 	}
-	if format, command := otherFormat(raw); format != "" {
-		return nil, convert(path, format, command)
-	}
 	text, err := Decode(raw)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	hasBlock := bytes.Contains(text, []byte("CERTIFICATE-----")) || bytes.Contains(text, []byte("KEY-----"))
+	if !hasBlock && len(bytes.TrimSpace(text)) > 0 {
+		return nil, notPEM{path}
+	}
 	// Files that were joined into a chain have a mark each, and package pem silently skips the block after one.
-	return bytes.ReplaceAll(text, []byte("\ufeff"), nil), err
+	return bytes.ReplaceAll(text, []byte("\ufeff"), nil), nil
 }
 
 // KeyPair reads a certificate and its key from PEM files. Each may also be the PEM text itself, which no error repeats.
@@ -118,10 +133,7 @@ func KeyPair(certificate, key string) (tls.Certificate, error) {
 		}
 	}
 	if err != nil && (bytes.Contains(k, []byte(pemBegin+" ENCRYPTED")) || bytes.Contains(k, []byte("Proc-Type: 4,ENCRYPTED"))) {
-		if IsText(key) {
-			return pair, errors.New("the key is encrypted. Decrypt it: " + fromKey)
-		}
-		return pair, convert(key, "an encrypted key", fromKey)
+		return pair, errors.New("the key is encrypted. Decrypt it: openssl pkey -in FILE -out NEW")
 	}
 	return pair, err
 }

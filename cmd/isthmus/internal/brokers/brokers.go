@@ -109,7 +109,11 @@ func (c *Config) password() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("--sasl-password-file: %w", err)
 	}
-	return strings.TrimRight(string(text), "\r\n"), nil
+	password := strings.TrimRight(string(text), "\r\n")
+	if password == "" {
+		return "", fmt.Errorf("--sasl-password-file: %s is empty", c.PasswordFile)
+	}
+	return password, nil
 }
 
 func (c *Config) sasl() ([]sasl.Mechanism, error) {

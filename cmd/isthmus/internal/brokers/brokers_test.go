@@ -24,6 +24,7 @@ func TestFaultsNameTheOption(t *testing.T) {
 	}{
 		"nothing listens":   {func(*Config) {}, "the connection is refused"},
 		"a file is missing": {func(c *Config) { c.CA = "none.pem" }, "--tls-ca"},
+		"an empty password": {func(c *Config) { c.User, c.PasswordFile = "me", "/dev/null" }, "is empty"},
 		"no password":       {func(c *Config) { c.User, c.PasswordFile = "me", "none" }, "--sasl-password-file"},
 	} {
 		config := Default()

@@ -103,7 +103,7 @@ func Resolve(cmd *cobra.Command) (origin, error) {
 // setOption sets a flag from a variable or a file.
 func setOption(flags *pflag.FlagSet, f *pflag.Flag, value, source string) error {
 	if err := flags.Set(f.Name, value); err != nil {
-		return fmt.Errorf("%s: option %s: %w", source, f.Name, userfile.PointedOut(err))
+		return fmt.Errorf("%s: option %s: %w", source, f.Name, err)
 	}
 	return flags.SetAnnotation(f.Name, notTyped, []string{source})
 }

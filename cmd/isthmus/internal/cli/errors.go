@@ -13,7 +13,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
-	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
 // UsageError marks an error as a usage error; nil stays nil.
@@ -70,5 +69,5 @@ func FlagFault(cmd *cobra.Command, err error) error {
 			err = fmt.Errorf("%w: did you mean --%s?", err, near)
 		}
 	}
-	return usage.Error{Err: fmt.Errorf("%w (try: %s --help)", userfile.PointedOut(err), cmd.CommandPath())}
+	return usage.Error{Err: fmt.Errorf("%w (try: %s --help)", err, cmd.CommandPath())}
 }

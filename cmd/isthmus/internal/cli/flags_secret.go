@@ -61,12 +61,12 @@ func (v *SecretURL) URL() (string, error) {
 		return "", fmt.Errorf("--%s: it is neither a URL like %s nor a file that exists", v.Flag, v.example)
 	}
 	if err == nil {
-		raw, err = userfile.Text(raw)
+		raw, err = userfile.Secret(raw)
 	}
 	if err != nil {
 		return "", fmt.Errorf("--%s: %w", v.Flag, err)
 	}
-	url := strings.TrimSpace(string(raw))
+	url := string(raw)
 	if url == "" {
 		return "", fmt.Errorf("--%s: %s is empty: write the URL into it", v.Flag, v.Text)
 	}

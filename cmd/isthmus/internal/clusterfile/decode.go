@@ -1,11 +1,9 @@
 package clusterfile
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"reflect"
 	"slices"
 	"strings"
@@ -68,23 +66,9 @@ func (d *decoder) file(raw []byte, into *File) {
 }
 
 // documentsOf returns the documents of a file that are not empty.
-func documentsOf(raw []byte) (all []*yaml.Node, _ error) {
-	text, err := userfile.Text(raw)
-	if err != nil {
-		return nil, err
-	}
-	for stream := yaml.NewDecoder(bytes.NewReader(text)); ; {
-		var n yaml.Node
-		switch err := stream.Decode(&n); {
-		case errors.Is(err, io.EOF):
-			return all, nil
-		case err != nil:
-			_, withCause := userfile.YAML(text)
-			return nil, cmp.Or(withCause, err)
-		case len(n.Content) > 0 && !isNull(n.Content[0]):
-			all = append(all, n.Content[0])
-		}
-	}
+func documentsOf(raw []byte) ([]*yaml.Node, error) {
+	all, err := userfile.Documents(raw)
+	return slices.DeleteFunc(all, isNull), err
 }
 
 func (d *decoder) fail(n *yaml.Node, path string, err error) {
@@ -127,7 +111,7 @@ func (d *decoder) value(n *yaml.Node, v reflect.Value, path string, enum []strin
 	case v.Kind() == reflect.Struct && !own:
 		d.entry(n, v, path)
 	case d.expect(yaml.ScalarNode, n, path):
-		d.fail(n, path, userfile.PointedOut(setScalar(v, n.Value, enum)))
+		d.fail(n, path, setScalar(v, n.Value, enum))
 		d.warnOfMinutes(n, path)
 	}
 }

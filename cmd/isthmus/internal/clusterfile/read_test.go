@@ -91,10 +91,10 @@ var faulty = map[string]string{
 	"topcis: []":               `(did you mean "topics"?)`,
 	"topics: {name: a}":        ":1: topics: expected a list",
 	"topics:\n- orders":        ":2: topics: expected fields",
-	"topics:\n\t- name: a":     "begins with a tab",
+	"topics:\n\t- name: a":     "no tabs",
 	"topics: []\ntopics: []":   ":2: topics: line 1 has this field too",
 	"topics:\n- partitions: 2": ":2: topics.name: this field is missing",
-	"```yaml\ngroups: []\n```": "Markdown",
+	"```yaml\ngroups: []\n```": "no ```",
 	"label: a/b":               ":1: label:",
 	"groups: [&a {<<: *a}]":    "refer to themselves",
 	"label: a\n---\nlabel: b":  ":3: label: this file already has the label a",
@@ -107,7 +107,7 @@ var faulty = map[string]string{
 	"groups: [{name: a, quota: {bytes_in: 100.000}}]":                 `"100.000" is ambiguous`,
 	"bindings: [{grant: {max_agents: 100.000}}]":                      `"100.000" is ambiguous`,
 	"groups: [{name: a, quota: {bytes_in: 10 potatoes}}]":             `"10 potatoes" is not a size`,
-	"groups: [{name: a, quota: {requests: '1,5'}}]":                   "write a decimal point",
+	"groups: [{name: a, quota: {requests: '1,5'}}]":                   `"1,5"`,
 	"groups: [{name: a, quota: {transaction_time: 15}}]":              `"15" is not a duration`,
 	"grants: [{name: a, until: 6M}]":                                  "180d for months",
 	"topics: [{name: a, config: {retention.ms: 6M}}]":                 "180d for months",
@@ -163,7 +163,7 @@ func FuzzRead(f *testing.F) {
 
 func TestWhatIsWrittenReadsTheSame(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		odd := rapid.SampledFrom([]string{"*", "User:", "\n", "```", ": “a”", "\u00a0", "\u202e", " ", "~", "<<", "#", "010", "\x1b", ",", "a", "😀", "on", "\u2028"})
+		odd := rapid.SampledFrom([]string{"*", "User:", "\n", "```", ": “a”", "‘a’", "\u00a0", "\u202e", " ", "~", "<<", "#", "010", "\x1b", ",", "a", "😀", "on", "\u2028"})
 		text := rapid.OneOf(rapid.StringN(1, 20, -1), rapid.Map(rapid.SliceOfN(odd, 1, 3), func(parts []string) string { return strings.Join(parts, "") }))
 		number := rapid.Custom(func(t *rapid.T) int64 {
 			return rapid.Int64Range(0, 5000).Draw(t, "n") * rapid.SampledFrom([]int64{1, 1000, 1024, 1 << 30, 3_600_000}).Draw(t, "unit")

@@ -28,7 +28,7 @@ func (f *File) YAML() ([]byte, error) {
 
 // isOdd reports whether a character could hide something from a reviewer, or would be refused as an accident of a word processor.
 func isOdd(r rune) bool {
-	return (r != '\n' && !unicode.IsPrint(r)) || strings.ContainsRune("“”„", r)
+	return (r != '\n' && !unicode.IsPrint(r)) || strings.ContainsRune("“”„‘", r)
 }
 
 // escapeOdd relies on textNode, which puts these characters into double quotes.
@@ -51,7 +51,7 @@ func escapeOdd(text string) string {
 func textNode(text string) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: strings.ToValidUTF8(text, "\uFFFD")}
 	lines := strings.Contains(text, "\n") && !strings.HasPrefix(text, "-----BEGIN")
-	if lines || strings.ContainsFunc(text, isOdd) || strings.Contains(text, "```") || slices.Contains([]string{"<<", "on", "off", "yes", "no"}, text) {
+	if lines || strings.ContainsFunc(text, isOdd) || slices.Contains([]string{"<<", "on", "off", "yes", "no"}, text) {
 		n.Style = yaml.DoubleQuotedStyle
 	}
 	return n
@@ -63,7 +63,7 @@ type block string
 // node writes a YAML block, if that reads back the same and hides nothing.
 func (b block) node() *yaml.Node {
 	n := textNode(string(b))
-	if text := strings.TrimSuffix(n.Value, "\n"); strings.Contains(text, "\n") && text == strings.TrimSpace(text) && !strings.ContainsFunc(text, isOdd) && !strings.Contains(text, "```") {
+	if text := strings.TrimSuffix(n.Value, "\n"); strings.Contains(text, "\n") && text == strings.TrimSpace(text) && !strings.ContainsFunc(text, isOdd) {
 		n.Style = yaml.LiteralStyle
 	}
 	return n

@@ -103,11 +103,11 @@ func readJoinToken(named string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("--join-token: neither a token nor a file with one: %w (isthmus control join creates one)", err)
 	}
-	text, err := userfile.Text(raw)
+	text, err := userfile.Secret(raw)
 	if err != nil {
 		return "", fmt.Errorf("--join-token: read %s: %w", named, err)
 	}
-	return strings.TrimSpace(string(text)), nil
+	return string(text), nil
 }
 
 func newControlRemove() *cobra.Command {

@@ -24,7 +24,7 @@ import (
 func readOptions(path string) (*yaml.Node, error) {
 	raw, err := userfile.Read(path, userfile.Config)
 	if err == nil {
-		raw, err = userfile.Text(raw)
+		raw, err = userfile.YAML(raw)
 	}
 	var document yaml.Node
 	if err == nil {

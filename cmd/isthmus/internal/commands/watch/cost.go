@@ -199,7 +199,7 @@ func (c *costCommand) readPrices() (*cost.Prices, error) {
 	}
 	p, err := cost.ParsePrices(file)
 	if err != nil {
-		return nil, usage.Error{Err: fmt.Errorf("--prices %s: %w (isthmus cost prices prints a complete file)", c.prices, userfile.PointedOut(err))}
+		return nil, usage.Error{Err: fmt.Errorf("--prices %s: %w (isthmus cost prices prints a complete file)", c.prices, err)}
 	}
 	return p, nil
 }

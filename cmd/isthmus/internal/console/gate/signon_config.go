@@ -94,12 +94,12 @@ func (c Config) ReadSecret() (string, error) {
 	}
 	raw, err := userfile.Read(c.SecretFile, 16*units.KiB)
 	if err == nil {
-		raw, err = userfile.Text(raw)
+		raw, err = userfile.Secret(raw)
 	}
 	if err != nil {
 		return "", fmt.Errorf("--console-client-secret-file: %w", err)
 	}
-	secret := strings.TrimSpace(string(raw))
+	secret := string(raw)
 	if secret == "" {
 		return "", fmt.Errorf("--console-client-secret-file: %s is empty: put the secret into it, or leave the option out for a client without one", c.SecretFile)
 	}

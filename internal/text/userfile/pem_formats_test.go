@@ -22,33 +22,19 @@ func save(t *testing.T, content string) string {
 	return path
 }
 
-func TestOtherFormatsNameTheirCommand(t *testing.T) {
+func TestOtherFormatsAreRefused(t *testing.T) {
 	ca := testca.MustSign(t, nil, testca.Authority("ca"))
 	cert, key := ca.MustWrite(t, t.TempDir(), "ca")
-	der, err := x509.MarshalPKCS8PrivateKey(ca.TLS().PrivateKey)
-	if err != nil {
-		t.Fatal(err)
-	}
-	// Stores and bundles are cut off after what identifies them.
-	for name, c := range map[string]struct{ content, want string }{
-		"JKS":                   {"\xfe\xed\xfe\xed\x00\x00\x00\x02", "-srckeystore %s -destkeystore"},
-		"JCEKS":                 {"\xce\xce\xce\xce\x00\x00\x00\x02", "openssl pkcs12 -in %s.p12 -nodes"},
-		"PKCS12":                {"\x30\x82\x0a\x5f\x02\x01\x03\x30\x82\x0a\x15", "openssl pkcs12 -in %s -nodes"},
-		"PKCS12 without length": {"\x30\x80\x02\x01\x03\x30\x80\x06\x09", "openssl pkcs12 -in %s -nodes"},
-		"certificate":           {string(ca.Certificate.Raw), "openssl x509 -inform DER -in %s"},
-		"key":                   {string(der), "openssl pkey -in %s"},
-		"short key":             {"\x30\x77\x02\x01\x01\x04\x20\xec\x35", "openssl pkey -in %s"},
-		"encrypted key":         {"\x30\x10\x30\x0b\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x05\x0d\x04\x01\x00", "openssl pkey -in %s"},
-		"PKCS7":                 {"\x30\x82\x03\x8b\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02", "-print_certs -inform DER -in %s"},
-		"PKCS7 as text":         {"-----BEGIN PKCS7-----\n", "-print_certs -in %s"},
+	for name, content := range map[string]string{
+		"JKS": "\xfe\xed\xfe\xed\x00\x00\x00\x02", "DER": string(ca.Certificate.Raw), "PKCS7 as text": "-----BEGIN PKCS7-----\n",
 	} {
-		path := save(t, c.content)
+		path := save(t, content)
 		_, asAuthority := ReadAuthorities(nil, path)
 		_, asCertificate := KeyPair(path, key)
 		_, asKey := KeyPair(cert, path)
 		for _, err := range []error{asAuthority, asCertificate, asKey} {
-			if want := fmt.Sprintf(c.want, "'"+path+"'"); !errors.Is(err, ErrNoCertificate) || !strings.Contains(err.Error(), want) {
-				t.Errorf("%s: %v, want %s", name, err, want)
+			if !errors.Is(err, ErrNoCertificate) || !strings.Contains(err.Error(), path+" holds no certificate or key in PEM. Convert") {
+				t.Errorf("%s: %v", name, err)
 			}
 		}
 	}
