@@ -144,7 +144,6 @@ var (
 	_ jobs.Control      = taskSource{}
 
 	// The roles use these optional interfaces only if they find them.
-	_ broker.JoinedJudge      = controlPlane{}
 	_ jobs.Checker            = taskSource{}
 	_ fetch.Reporter          = index{}
 	_ produce.ProducerChecker = (*client.Client)(nil)

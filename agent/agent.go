@@ -229,7 +229,7 @@ func (a *Agent) serve(_, life context.Context) (err error) {
 	if a.config.has("produce") {
 		config.MaxWithProduce = produce.MaxInFlight
 	}
-	if a.server, err = wire.NewServer(config, wire.Deps{Log: a.log, Registerer: a.deps.Registry, Poison: a.deps.Poison, Rules: a.client.Rules, HTTP: a.registry}, apis); err != nil {
+	if a.server, err = wire.NewServer(config, wire.Deps{Log: a.log, Registerer: a.deps.Registry, Poison: a.deps.Poison, HTTP: a.registry}, apis); err != nil {
 		return err
 	}
 	if err := a.prepareLogins(); err != nil {

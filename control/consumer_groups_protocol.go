@@ -7,9 +7,6 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// ConsumerProtocolRules is the first version of the log's rules that supports the consumer protocol (KIP-848).
-const ConsumerProtocolRules = base.ConsumerProtocolRules
-
 // consumers is the part of a consumer group that only the consumer protocol (KIP-848) has. The coordinator decides its content, and limits
 // its size. group.generation holds the group's epoch. A change replaces a stored protobuf message, and never modifies one.
 type consumers struct {
@@ -35,7 +32,7 @@ func (c *consumers) len() int {
 // changeConsumerGroup stores changes of a group that uses the consumer protocol. A classic consumer group with the same name is converted
 // to that protocol, and keeps its offsets.
 func (s *State) changeConsumerGroup(c *controlpb.ConsumerGroupCommand) base.Status {
-	if s.rules < ConsumerProtocolRules {
+	if s.rules < base.ConsumerProtocolRules {
 		return base.Refuse(kafka.UnsupportedVersion, "the consumer protocol needs newer control nodes: upgrade all of them")
 	}
 	g, why := s.openGroup(c.GetGroup(), c.GetAgentGroup())

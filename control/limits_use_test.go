@@ -38,7 +38,7 @@ func TestEveryLimitWarns(t *testing.T) {
 			limits[f.Name] = "Limits"
 		}
 	}
-	for _, pattern := range []string{"*.go", "internal/access/*.go", "internal/registry/*.go"} {
+	for _, pattern := range []string{"*.go", "access/*.go", "internal/registry/*.go"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)

@@ -2,14 +2,12 @@ package control
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
-	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // Control nodes and agents of different versions may run at the same time. Each announces what it understands:
@@ -17,8 +15,9 @@ import (
 //   - A control node announces its rules (see Rules) when it joins, after an upgrade, and with the first command of its
 //     term. The lowest version of all nodes is in effect, but the version in effect never decreases.
 //   - An agent announces its feature level when it logs in. The index contains a location of a new kind only when
-//     all active agents with the roles fetch and jobs can read it. From then on, older agents can't log in. Until then,
-//     older agents serve the topics that they understand: see TopicFor.
+//     all active agents with the roles fetch and jobs can read it. From then on, older agents can't log in.
+//
+// The server keeps out processes that are older than the last release. The state still knows all versions, because it replays old logs.
 
 // versions records which versions of the rules and features the cluster can use.
 type versions struct {
@@ -90,59 +89,6 @@ func (st *sessionTable) describe(which func(x *session) bool) string {
 	return strings.Join(names, ", ")
 }
 
-// topicLevel is the first feature level at which agents know all topic configs and all kinds of buckets.
-const topicLevel = 1
-
-// cleanupPolicy is the only topic config with values that agents of feature level 0 don't know.
-const cleanupPolicy = "cleanup.policy"
-
-// TopicFor returns a topic in a form that an agent of a feature level understands. ok is false if the agent can't serve the topic, which is
-// then hidden from it. An agent rejects a whole answer that contains anything unknown, and would then have no topics at all.
-func (s *State) TopicFor(level uint32, roles []string, t topic.Topic) (_ topic.Topic, ok bool) {
-	if level >= topicLevel {
-		return t, true
-	}
-	if sh, _ := s.access.Share(t.Share); newBucket(sh.PB.GetBucket()) {
-		return t, false
-	}
-	if t.Config.Cleanup.Keyed() && slices.Contains(roles, controlpb.RoleProduce) {
-		return t, false // an agent this old would accept records without a key, which log compaction removes
-	}
-	return Plain(t), true
-}
-
-// Plain removes cleanup.policy from the configs of a compacted topic, for agents and tools that are too old to know compaction.
-func Plain(t topic.Topic) topic.Topic {
-	if t.Config.Cleanup.Keyed() {
-		t.Overrides = maps.Clone(t.Overrides)
-		delete(t.Overrides, cleanupPolicy)
-	}
-	return t
-}
-
-// newBucket reports whether a bucket is at Google or Azure, so that agents of feature level 0 can't open it.
-func newBucket(url string) bool {
-	return strings.HasPrefix(url, "gs://") || strings.HasPrefix(url, "azblob://")
-}
-
-// AgentWarnings names agents that are too old to serve all topics.
-func (s *State) AgentWarnings() []string {
-	old := s.sessions.describe(func(x *session) bool { return x.level < topicLevel })
-	if old == "" {
-		return nil
-	}
-	some := false
-	s.topics.byName.Scan(func(_ string, t *topicEntry) bool {
-		_, ok := s.TopicFor(0, []string{controlpb.RoleProduce}, t.topic)
-		some = !ok
-		return !some
-	})
-	if !some {
-		return nil
-	}
-	return []string{"some agents are too old for compacted topics, and for buckets at Google and Azure. Their clients can't see such topics: " + old}
-}
-
 func reads(roles []string) bool {
 	return slices.Contains(roles, controlpb.RoleFetch) || slices.Contains(roles, controlpb.RoleJobs)
 }
@@ -172,6 +118,17 @@ func (s *State) announceNode(c *controlpb.AnnounceNodeCommand) {
 // NodeRules returns the version of the rules that a control node has announced.
 func (s *State) NodeRules(node string) (rules uint32, known bool) {
 	return s.versions.nodeRules.Get(node)
+}
+
+// NodesBelow returns the control nodes that have announced a version of the rules below the given one.
+func (s *State) NodesBelow(rules uint32) (nodes []string) {
+	s.versions.nodeRules.Scan(func(node string, announced uint32) bool {
+		if announced < rules {
+			nodes = append(nodes, node)
+		}
+		return true
+	})
+	return nodes
 }
 
 // raiseRules puts a version of the rules into effect, unless a higher version already applies.

@@ -2,7 +2,6 @@ package control
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/base"
@@ -79,13 +78,6 @@ func (s *State) WithSchemas(t topic.Topic) topic.Topic {
 // MayProduce reports whether a group has a grant to write a topic.
 func (s *State) MayProduce(group string, t *topic.Topic) bool {
 	return s.access.NeedsNoGrant(t.Share) || s.clock.Now() < s.access.ProduceUntil(group, t.Share, t.Name)
-}
-
-// WritersWithoutSchemas names the agents that may write to t (nil: any topic), but are too old to report schemas and check contracts.
-func (s *State) WritersWithoutSchemas(t *topic.Topic) string {
-	return s.sessions.describe(func(x *session) bool {
-		return x.level < schemaLevel && slices.Contains(x.roles, controlpb.RoleProduce) && (t == nil || s.MayProduce(s.names.ByID[x.group], t))
-	})
 }
 
 // FieldWords implements access.Lookups.

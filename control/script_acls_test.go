@@ -110,7 +110,7 @@ func (w *script) showClientRules(a *args) string {
 		x := d.Decode()
 		lines = append(lines, fmt.Sprintf("denied: %s %s %s from %s, for %d ms", x.Principal, x.Operation, x.Resource, x.Host, d.GetLast()-d.GetFirst()))
 	}
-	return strings.Join(append(lines, w.s.ClientRuleWarnings()...), "\n") + "\n"
+	return strings.Join(lines, "\n") + "\n"
 }
 
 func (w *script) checkClient(a *args) (out string) {

@@ -67,8 +67,8 @@ func (st *shareGroupTable) mut(g *shareGroup, gen uint64) *shareGroup {
 
 // changeShareGroup applies a ShareGroupCommand.
 func (s *State) changeShareGroup(c *controlpb.ShareGroupCommand, r *Result) {
-	if err := s.CheckShareGroups(); err != nil {
-		r.setStatus(base.Status{Code: kafka.UnsupportedVersion, Reason: err.Error()})
+	if s.rules < base.ShareGroupRules {
+		r.setStatus(base.Refuse(kafka.UnsupportedVersion, "a share group %s", base.NeedsUpgrade))
 		return
 	}
 	switch op := c.GetOp().(type) {

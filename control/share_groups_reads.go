@@ -1,20 +1,11 @@
 package control
 
 import (
-	"fmt"
 	"iter"
 
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
-
-// CheckShareGroups returns an error unless all control nodes know share groups.
-func (s *State) CheckShareGroups() error {
-	if s.rules < base.ShareGroupRules {
-		return fmt.Errorf("a share group %s", base.NeedsUpgrade)
-	}
-	return nil
-}
 
 // ShareGroup describes a share group.
 type ShareGroup struct {

@@ -108,7 +108,7 @@ func (s *State) topicWithID(raw []byte) *topic.Topic {
 // the configs that remove records first. So nobody can hide a shorter retention from the audit behind other configs.
 func describeOverrides(before, after map[string]string) string {
 	names := base.Sorted(slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after)))
-	removes := func(name string) bool { return name == cleanupPolicy || strings.HasPrefix(name, "retention.") }
+	removes := func(name string) bool { return name == "cleanup.policy" || strings.HasPrefix(name, "retention.") }
 	var text strings.Builder
 	for _, name := range slices.Concat(base.Those(names, removes), slices.DeleteFunc(names, removes)) {
 		was, had := before[name]

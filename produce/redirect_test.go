@@ -8,6 +8,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/redirect"
 	"github.com/isthmusdata/isthmus/internal/topic"
+	"github.com/isthmusdata/isthmus/internal/wire"
 )
 
 // staysHere is the partition that has no other leader.
@@ -16,7 +17,7 @@ const staysHere = 3
 // drain returns when the agent also redirects clients whose library it doesn't know.
 func (r *rig) drain() {
 	redirects := r.runner.deps.Redirects
-	redirects.Observe(redirect.Group{Members: 2, Listeners: map[string]redirect.Listener{"": {Successor: true}}})
+	redirects.Observe(redirect.Group{Members: 2, Listeners: map[string]redirect.Listener{wire.DefaultListener: {Successor: true}}})
 	redirects.Drain(time.Minute)
 	time.Sleep(10 * time.Second)
 }

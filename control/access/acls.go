@@ -246,7 +246,7 @@ func (s *State) checkTurningOn(group string, next *ClientRules, c *controlpb.Acl
 	if c.GetChange().GetForce() {
 		return base.Status{}
 	}
-	if old := s.OutdatedAgents(group); old != "" {
+	if old := s.rest.DescribeAgents(func(x Agent) bool { return x.Level < aclLevel && x.Group == group }); old != "" {
 		return base.Refuse(kafka.PolicyViolation, "agents are too old to enforce ACLs (%s): upgrade them, or shut them out with --force", old)
 	}
 	if n := len(next.denials); n > 0 {
@@ -256,33 +256,10 @@ func (s *State) checkTurningOn(group string, next *ClientRules, c *controlpb.Acl
 	return base.Status{}
 }
 
-// OutdatedAgents names the agents of a group that ignore ACLs and client quotas, or returns "".
-func (s *Reader) OutdatedAgents(group string) string {
-	return s.rest.DescribeAgents(func(x Agent) bool { return x.Level < aclLevel && x.Group == group })
-}
-
 // CheckEnforces refuses the login of an agent that is too old to apply ACLs, if its group enforces them. Clients could bypass them there.
 func (s *State) CheckEnforces(q *controlpb.LoginRequest) base.Status {
 	if q.GetFeatureLevel() < aclLevel && s.acls.enforced(q.GetGroup()) {
 		return base.Refuse(kafka.UnsupportedVersion, "the authorizer of group %q is on, and this version of isthmus can't enforce ACLs: start a newer version", q.GetGroup())
 	}
 	return base.Status{}
-}
-
-// ClientRuleWarnings warns of agents that are too old to apply their group's ACLs and client quotas.
-func (s *Reader) ClientRuleWarnings() (all []string) {
-	if s.acls.groups.Len() == 0 {
-		return nil
-	}
-	old := s.rest.DescribeAgents(func(x Agent) bool {
-		if x.Level >= aclLevel {
-			return false
-		}
-		r := s.acls.of(x.Group)
-		return r.Policy.Mode != acl.Off || len(r.Quotas) > 0
-	})
-	if old != "" {
-		all = append(all, "some agents are too old for the ACLs and client quotas of their group, and ignore them: "+old)
-	}
-	return all
 }

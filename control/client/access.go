@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -45,19 +44,6 @@ type AccessIdentity struct {
 	Lacks    string    // controlpb.LacksBinding, LacksRole or LacksResumption, if that is the reason
 }
 
-// lackOf returns the code of an identity's reason. An older control plane sends no code, but its sentences don't change any more.
-func lackOf(id *controlpb.AccessIdentity) string {
-	switch {
-	case id.GetLacks() != "":
-		return id.GetLacks()
-	case strings.HasPrefix(id.GetReason(), "no binding"):
-		return controlpb.LacksBinding
-	case strings.Contains(id.GetReason(), "does not have the role"):
-		return controlpb.LacksRole
-	}
-	return ""
-}
-
 // CoveringGrant is a grant that covers a topic, or covered it until it expired.
 type CoveringGrant struct {
 	Name  string    `json:"name"`
@@ -80,7 +66,7 @@ func (c *Client) Access(ctx context.Context, q AccessQuery) (TopicAccess, error)
 			Group: a.GetGroup(), Role: a.GetRole(), Allowed: a.GetAllowed(), ReachesShare: a.GetReachesShare(), BucketRole: a.GetBucketRole(), Agents: a.GetAgents(),
 		}
 		for _, id := range a.GetIdentities() {
-			g.Identities = append(g.Identities, AccessIdentity{id.GetBinding(), id.GetAllowed(), id.GetReason(), timeOrZero(id.GetLastUsed()), lackOf(id)})
+			g.Identities = append(g.Identities, AccessIdentity{id.GetBinding(), id.GetAllowed(), id.GetReason(), timeOrZero(id.GetLastUsed()), id.GetLacks()})
 		}
 		for _, grant := range a.GetGrants() {
 			g.Grants = append(g.Grants, CoveringGrant{grant.GetName(), timeOrZero(grant.GetUntil()), grant.GetEnded()})

@@ -17,8 +17,6 @@ type ClientRules struct {
 	Quotas quota.Rules
 	// Denials are what clients have tried in the last days, and the ACLs still don't allow. Agents get none.
 	Denials []ACLDenial
-	// Outdated names the group's agents that are too old to apply the rules. It is only set for a group that was asked for by name.
-	Outdated string
 }
 
 // ACLDenial is something that a client tried, and that the ACLs don't allow.
@@ -30,7 +28,7 @@ type ACLDenial struct {
 }
 
 func clientRulesOf(x *controlpb.ClientRules) (ClientRules, error) {
-	r := ClientRules{Group: x.GetGroup(), Outdated: x.GetOutdated()}
+	r := ClientRules{Group: x.GetGroup()}
 	acls, quotas := controlpb.DecodeACLs(x.GetAcls()), controlpb.DecodeQuotas(x.GetQuotas())
 	if r.Policy.Mode = controlpb.DecodeMode(x.GetMode()); !r.Policy.Mode.Valid() {
 		return r, fmt.Errorf("%w: the authorizer of group %s has the mode %d", ErrInternal, r.Group, x.GetMode())

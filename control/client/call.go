@@ -20,7 +20,7 @@ type TunnelCall struct {
 	Principal    string   // the control plane ignores it, and takes the user from the ticket
 	Ticket       []byte   // of the client's login, if any
 	Connection   uint64   // ClientConn.ID of that login
-	Joined       []uint32 // for an OffsetCommit that joins several: how many topics each has. It needs JudgesJoined
+	Joined       []uint32 // for an OffsetCommit that joins several: how many topics each has
 }
 
 // Call sends a request to the leader. It returns the encoded answer in the same version. If the ticket has expired, Call renews it for

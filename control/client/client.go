@@ -41,7 +41,6 @@ type Client struct {
 	session atomic.Uint64 // sent with calls; 0: an operator's tool
 
 	incarnation atomic.Uint32 // of the last login
-	rules       atomic.Uint32 // see Rules
 	subscribed  atomic.Pointer[controlpb.MetricsSubscriptions]
 	unreadCA    atomic.Bool // the last call of Config.Authorities failed
 	batcher     batcher

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,6 +46,7 @@ type script struct {
 	topics   *controlpb.TopicsResponse
 	beats    []*controlpb.HeartbeatResponse
 	logins   uint64
+	rules    uint32             // 0: controlpb.OldestRules
 	beatMs   int64              // 0: 1
 	fetched  []*controlpb.Usage // from the last heartbeat
 	away     atomic.Bool        // heartbeats get no answer
@@ -116,7 +118,7 @@ func (s *script) Login(ctx context.Context, _ *controlpb.LoginRequest) (*control
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.logins++
-	return &controlpb.LoginResponse{Session: s.logins, LeaseMs: 1000, HeartbeatMs: max(s.beatMs, 1)}, nil
+	return &controlpb.LoginResponse{Session: s.logins, LeaseMs: 1000, HeartbeatMs: max(s.beatMs, 1), Rules: cmp.Or(s.rules, controlpb.OldestRules)}, nil
 }
 
 func (s *script) Heartbeat(_ context.Context, r *controlpb.HeartbeatRequest) (*controlpb.HeartbeatResponse, error) {
@@ -439,6 +441,14 @@ func TestMembershipGivesUpWhatCannotSucceed(t *testing.T) {
 	m := NewMembership(serve(t, s), LoginRequest{Agent: "a", Group: "g"}, Hooks{}, slog.New(slog.NewTextHandler(io.Discard, nil)))
 	if err := m.Run(t.Context()); !errors.Is(err, ErrDenied) || !strings.Contains(err.Error(), "group g") {
 		t.Error(err)
+	}
+}
+
+func TestAnAgentRefusesAControlPlaneBefore06(t *testing.T) {
+	c := serve(t, &script{rules: controlpb.OldestRules - 1})
+	_, err := c.Login(t.Context(), LoginRequest{Agent: "a", Group: "g"})
+	if !errors.Is(err, ErrOlder) || retriable(err) || c.Session() != 0 || !strings.Contains(err.Error(), "upgrade all control nodes first") {
+		t.Errorf("session %d, %v", c.Session(), err)
 	}
 }
 

@@ -57,16 +57,13 @@ func (s *CommitStream) waits() time.Duration {
 func (s *CommitStream) Send(c *segment.Commit) error {
 	m := &controlpb.CommitRequest{
 		Session: c.Session, Share: c.Share, Sequence: c.Sequence, After: c.After, Abandoned: c.Abandoned,
-		Nonce: c.Nonce[:], Acked: c.Acked, Spans: c.Spans,
+		Nonce: c.Nonce[:], Acked: c.Acked, Spans: c.Spans, Schemas: c.Schemas,
 	}
 	for _, loser := range c.Losers {
 		m.Losers = append(m.Losers, append([]byte(nil), loser[:]...))
 	}
 	if !c.Empty() {
 		m.Manifest, m.Order = segment.AppendManifest(nil, &c.Manifest), segment.EncodeOrder(c.Manifest.Rows)
-	}
-	if s.client.Rules() >= controlpb.SchemaRules {
-		m.Schemas = c.Schemas
 	}
 	s.send.Lock()
 	defer s.send.Unlock()

@@ -33,6 +33,9 @@ var (
 	ErrInternal = errors.New("control plane failed")
 )
 
+// errBefore06 means that a control node is too old for this agent, and could stop at its commits or misread its requests.
+var errBefore06 = fmt.Errorf("%w than 0.6 on some of its nodes: upgrade all control nodes first (docs/operate/install.md#upgrade)%.0w", ErrOlder, ErrInvalid)
+
 // errToken means that the control plane refused the token or the proof.
 var errToken = fmt.Errorf("%w: not logged in", ErrDenied)
 

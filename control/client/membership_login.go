@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -99,8 +100,11 @@ func (c *Client) Login(ctx context.Context, r LoginRequest) (Grant, error) {
 	if g.Session == 0 || g.Heartbeat <= 0 || g.Lease <= 0 {
 		return Grant{}, fmt.Errorf("log in as agent %s of group %s: %w: the answer names session %d, heartbeat %s, lease %s", r.Agent, r.Group, ErrInternal, g.Session, g.Heartbeat, g.Lease)
 	}
+	if got.GetRules() < controlpb.OldestRules {
+		refusal := fmt.Errorf("log in as agent %s of group %s: %w", r.Agent, r.Group, errBefore06)
+		return Grant{}, errors.Join(refusal, c.EndSession(ctx, g.Session))
+	}
 	c.learnNodes(got.GetControlNodes())
-	c.rules.Store(got.GetRules())
 	c.incarnation.Store(g.Incarnation) // first, so that no answer to the new session is mistaken for one of the old incarnation
 	c.session.Store(g.Session)
 	return g, nil

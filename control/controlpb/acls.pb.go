@@ -296,7 +296,7 @@ type ClientRules struct {
 	SuperUsers    []string               `protobuf:"bytes,5,rep,name=super_users,json=superUsers,proto3" json:"super_users,omitempty"`
 	Quotas        []*ClientQuota         `protobuf:"bytes,6,rep,name=quotas,proto3" json:"quotas,omitempty"`
 	Denials       []*AclDenial           `protobuf:"bytes,7,rep,name=denials,proto3" json:"denials,omitempty"`   // only for people
-	Outdated      string                 `protobuf:"bytes,8,opt,name=outdated,proto3" json:"outdated,omitempty"` // only for people: the group's agents that are too old to apply the rules
+	Outdated      string                 `protobuf:"bytes,8,opt,name=outdated,proto3" json:"outdated,omitempty"` // unused
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // A diskless cluster has no list of members, so its leader speaks for all processes. A term begins with the rules that are in effect.
@@ -22,7 +23,7 @@ func (d *Diskless) firstRules() (rules uint32) {
 	rules = control.Rules
 	d.node.machine.read(func(s *control.State) {
 		if _, led := s.NodeRules(disklessNode); led {
-			rules = s.Rules()
+			rules = max(s.Rules(), controlpb.OldestRules) // a leader serves nobody below these
 		}
 	})
 	return rules

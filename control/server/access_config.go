@@ -9,7 +9,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
-	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -56,16 +55,9 @@ func (s *service) Change(ctx context.Context, r *controlpb.ChangeRequest) (*cont
 
 func (s *service) propose(ctx context.Context, who access.Caller, own []string, changes []*controlpb.WallChange, was *controlpb.GrantsSeen) ([]control.Result, error) {
 	var member []string
-	var rules uint32
-	s.node.Peek(func(st *control.State) { member, rules = st.MemberFor(st.Rights(who)), st.Rules() })
-	if rules < base.PartnerRules { // an older node would stop at the field
-		was = nil
-	}
+	s.node.Peek(func(st *control.State) { member = st.MemberFor(st.Rights(who)) })
 	commands := make([]*controlpb.Command, len(changes))
 	for i, change := range changes {
-		if b := change.GetPutGroup().GetBudgets(); b != nil && b.SchemaBytes != nil && rules < base.SchemaRules { // an older node would stop at the field
-			return nil, fmt.Errorf("%w: a budget for schemas %s", errInvalid, base.NeedsUpgrade)
-		}
 		key := make([]byte, gossipKeyBytes)
 		if _, err := rand.Read(key); err != nil {
 			return nil, fmt.Errorf("create a gossip key: %w", err)

@@ -89,10 +89,10 @@ func (s *service) followAccessFile(ctx context.Context, parse accessParser) {
 	}
 }
 
-// mayApply reports whether this node leads, and the state would accept its file. An older node would stop at the command.
+// mayApply reports whether this node serves as the leader, and the state would accept its file.
 func (s *service) mayApply(st *control.State, file *controlpb.AccessFile) bool {
 	_, issued, _ := st.AccessFile()
-	return file != nil && s.term.Load() != nil && st.Rules() >= base.AccessFileRules && file.GetIssued() >= issued
+	return file != nil && s.serving() && file.GetIssued() >= issued
 }
 
 func (s *service) loadAccessFile(ctx context.Context, parse accessParser) *loadedFile {
@@ -249,8 +249,6 @@ func (s *service) accessDifferences(st *control.State, visited func(int)) []stri
 	case hash != "" && s.config.Access == "":
 		few.add("this control node has no --access, but Terraform still owns what its last access file named (docs/secure/access-control.md#terraform)")
 	case s.accessFile.Load() == nil || s.accessFile.Load().file == nil:
-	case st.Rules() < base.AccessFileRules:
-		few.add("the access file waits, because it %s", base.NeedsUpgrade)
 	case s.accessFile.Load().file.GetIssued() < issued:
 		few.add("%s", olderFile(issued))
 	}

@@ -45,10 +45,10 @@ func (s *aclsService) ListClientRules(ctx context.Context, r *controlpb.ListClie
 	if err := s.flushDenials(ctx); err != nil {
 		return nil, err
 	}
-	found, outdated := map[string]*access.ClientRules{}, map[string]string{}
+	found := map[string]*access.ClientRules{}
 	s.read(func(st *control.State, visited func(int)) {
 		if group != "" {
-			found[group], outdated[group] = st.ClientRules(group), st.OutdatedAgents(group)
+			found[group] = st.ClientRules(group)
 			return
 		}
 		for name, rules := range st.AllClientRules() {
@@ -60,7 +60,7 @@ func (s *aclsService) ListClientRules(ctx context.Context, r *controlpb.ListClie
 	answer := &controlpb.ListClientRulesResponse{}
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		x := found[name].Proto(name)
-		x.Denials, x.Outdated = found[name].Denials(s.node.Now()), outdated[name]
+		x.Denials = found[name].Denials(s.node.Now())
 		answer.Groups = append(answer.Groups, x)
 	}
 	return answer, nil

@@ -65,9 +65,6 @@ func (s *service) Commit(stream grpc.BidiStreamingServer[controlpb.CommitRequest
 // maxCommitBytes has room for the largest manifest, and for the sequences that an agent gives up in a long outage.
 const maxCommitBytes = 4 * segment.MaxManifest
 
-// orderRules are the first rules under which a logged commit has the order and the schemas of its rows. An earlier node would stop at them.
-const orderRules = 10
-
 // pendingCommit is a commit that waits for the log.
 type pendingCommit struct {
 	request *controlpb.CommitRequest
@@ -106,7 +103,7 @@ func (s *service) runStream(stream context.Context, t *term, r recheck, sides ..
 }
 
 func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingServer[controlpb.CommitRequest, controlpb.CommitResponse], who access.Caller, rows *atomic.Int64, waiting chan<- pendingCommit) error {
-	session, rules := uint64(0), uint32(0)
+	var session uint64
 	for {
 		r, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
@@ -129,15 +126,6 @@ func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingS
 		}
 		if err := s.awaitRows(ctx, who.Group, rows.Load(), r); err != nil {
 			return err
-		}
-		if rules < control.Rules {
-			s.node.Peek(func(st *control.State) { rules = st.Rules() })
-		}
-		if rules < orderRules {
-			r.Order, r.Schemas, r.Spans = nil, nil, nil
-		}
-		for _, sp := range r.GetSpans() {
-			dropNewer(sp, rules)
 		}
 		p, err := s.node.EnqueueFor(who.Group, &controlpb.Command{Op: &controlpb.Command_Commit{Commit: r}})
 		if err != nil {

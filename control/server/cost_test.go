@@ -121,7 +121,7 @@ func newCostBed(t *testing.T) *costBed {
 		"CallRequest.key": int(kmsg.ListGroups), "CallRequest.id": nil, "HeartbeatRequest.topics": nil, "UserChange.set": nil, "ChangeRequest.more": nil,
 		"put_grant": true, "ask": true, "put_bucket_role": true, "ChangeTableRequest.create": true, "UsersChange.user": true, "Share.name": "orders",
 		"cloud": "aws", "CloudAccount.id": "555555555555", "hash": id + id, "role_arn": "arn:aws:iam::111111111111:role/bucket-lab", "span_ms": 3_600_000,
-		"ChangeTableLoginRequest.id": "lab.x", "IssueTableTokenRequest.id": "lab.x",
+		"ChangeTableLoginRequest.id": "lab.x", "IssueTableTokenRequest.id": "lab.x", "LoginRequest.feature_level": oldestLevel,
 		"Schema.references": nil, "Bundle.imports": nil, "SchemaAsker.group": nil, "subject": "paid-key", "SubmitSchemaRequest.action": 1, "Schema.type": "AVRO", "Schema.text": `"long"`, "Schema.id": 1,
 		"Reference.id": 1, "Reference.subject": "paid-value", "Reference.version": 1, "FindSchemaRequest.id": 1, "Noted.ids": 1, "outside_id": 1, "CopySchemaRequest.registry": "x",
 		"Filter.hash": "x", "ChangeMirrorRequest.create": true,

@@ -8,9 +8,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
-	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
 )
 
@@ -89,8 +87,6 @@ func (s *filesService) SetLabels(ctx context.Context, r *controlpb.SetLabelsRequ
 	if err != nil {
 		return nil, err
 	}
-	var rules uint32
-	s.node.Peek(func(st *control.State) { rules = st.Rules() })
 	switch n := len(r.GetLabels().GetLabels()); {
 	case !rights.Decides(r.GetLabels().GetShare()):
 		return nil, errNoRight(rights, "admin, or own for the share")
@@ -98,8 +94,6 @@ func (s *filesService) SetLabels(ctx context.Context, r *controlpb.SetLabelsRequ
 		return &controlpb.SetLabelsResponse{}, nil
 	case n > controlpb.LabelsAtOnce:
 		return nil, fmt.Errorf("%w: %d labels at once, at most %d are allowed", errInvalid, n, controlpb.LabelsAtOnce)
-	case rules < base.LabelRules:
-		return &controlpb.SetLabelsResponse{Error: int32(kafka.UnsupportedVersion), Reason: "a label " + base.NeedsUpgrade}, nil
 	}
 	if now := time.Now(); !rights.Admin && !s.loginRates.get(now, "labels of "+rights.Name, changesASecond, changeBurst).AllowN(now, 1) {
 		return nil, fmt.Errorf("%w: %s sets labels more than %d times a second: try again later", errBudget, rights.Name, changesASecond)

@@ -27,6 +27,7 @@ var (
 	errBudget    = errors.New("over budget")
 	errAway      = errors.New("the login cannot be verified now")
 	errSuspended = errors.New("not let in yet")
+	errOldNodes  = errors.New("the upgrade is incomplete")
 
 	errLate        = dedup.ErrLate
 	errInterrupted = errors.New("the caller is no longer waiting")
@@ -66,7 +67,7 @@ func toStatus(err error) (*status.Status, metadata.MD) {
 	case errors.Is(err, errSuspended):
 		refused.Set(controlpb.SuspendedTrailer, "1")
 		return status.New(codes.Unavailable, err.Error()), refused
-	case errors.Is(err, errAway), errors.Is(err, raft.ErrBucketAway):
+	case errors.Is(err, errAway), errors.Is(err, raft.ErrBucketAway), errors.Is(err, errOldNodes):
 		return status.New(codes.Unavailable, err.Error()), refused
 	case errors.Is(err, errUnproven), errors.Is(err, authority.ErrNonce):
 		return status.New(codes.Unauthenticated, err.Error()), refused

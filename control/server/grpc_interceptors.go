@@ -24,7 +24,7 @@ func (s *service) unary(ctx context.Context, request any, info *grpc.UnaryServer
 		ctx, err = fair.With(ctx, queueOf(who)), cmp.Or(s.countCall(who), checkSize(who, method, request))
 		s.relays.note(ctx, who.Group)
 	}
-	if err == nil {
+	if err = cmp.Or(err, s.checkServed(info.FullMethod)); err == nil {
 		answer, err = s.executeOnce(ctx, func(ctx context.Context) (any, error) {
 			return s.recoverPanic(method, func() (any, error) { return handle(ctx, request) })
 		})
@@ -61,7 +61,7 @@ func (s *service) streaming(server any, stream grpc.ServerStream, info *grpc.Str
 	if who, unknown := s.callerOf(stream.Context()); unknown == nil && limited(who) {
 		stream, err = queuedStream{stream, fair.With(stream.Context(), queueOf(who))}, s.countCall(who)
 	}
-	if err == nil {
+	if err = cmp.Or(err, s.checkServed(info.FullMethod)); err == nil {
 		_, err = s.recoverPanic(method, func() (any, error) { return nil, handle(server, stream) })
 	}
 	if err == nil {

@@ -17,18 +17,10 @@ import (
 // findingsAtOnce is how many findings one command records.
 const findingsAtOnce = 2_000
 
-// errOldNodes refuses what an older control node would not understand in the log.
-var errOldNodes = fmt.Errorf("%w: a control node is too old for missing objects: upgrade all of them first (isthmus control status)", errInvalid)
-
 func (s *service) checks() *control.Checks {
 	s.compacting.Lock()
 	defer s.compacting.Unlock()
 	return s.compactions.Checks()
-}
-
-func (s *service) knowsFaults() (known bool) {
-	s.node.Peek(func(st *control.State) { known = st.KnowsFaults() })
-	return known
 }
 
 // Unchecked gives a worker objects to look for.
@@ -55,9 +47,6 @@ func (s *service) Checked(ctx context.Context, r *controlpb.CheckedRequest) (*co
 	who, err := s.authorizeCall(ctx, access.Call{Kind: access.CallJobs, Share: r.GetShare()}, r.GetSession())
 	if err != nil {
 		return nil, err
-	}
-	if !s.knowsFaults() {
-		return nil, errOldNodes
 	}
 	var news []*controlpb.CheckedObject
 	s.read(func(st *control.State, visited func(int)) { news = st.News(r, visited) })
@@ -167,9 +156,6 @@ func (s *service) Skip(ctx context.Context, r *controlpb.SkipRequest) (*controlp
 	who, err := s.authorizeRead(ctx, access.CallChange, 0, len(r.GetEntries())+len(r.GetReadable()), control.MaxSkips)
 	if err != nil {
 		return nil, err
-	}
-	if !s.knowsFaults() {
-		return nil, errOldNodes
 	}
 	answer := &controlpb.SkipResponse{}
 	records := map[topic.ID]int64{}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
-	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/awsregion"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -69,17 +68,10 @@ func (s *invitationsService) InviteAccount(ctx context.Context, r *controlpb.Inv
 		return &controlpb.InviteAccountResponse{Refused: refusal(kafka.PolicyViolation, why)}, nil
 	}
 	command := &controlpb.InvitationsCommand{Identity: rights.Name, Admin: rights.Admin, Op: &controlpb.InvitationsCommand_Invite{Invite: invite}}
-	if why := s.checkInvitationRules(); why != nil {
-		return &controlpb.InviteAccountResponse{Refused: why}, nil
+	if (r.GetWas() != nil || r.GetGuest() != nil) && !rights.Admin {
+		invite.Own = rights.Own
 	}
-	s.node.Peek(func(st *control.State) {
-		if st.Rules() < base.PartnerRules { // an older node would stop at the fields
-			invite.Request.Was = nil
-		} else if (r.GetWas() != nil || r.GetGuest() != nil) && !rights.Admin {
-			invite.Own = rights.Own
-		}
-		answer = st.PreviewInvitation(command, s.bucketTokens != nil)
-	})
+	s.node.Peek(func(st *control.State) { answer = st.PreviewInvitation(command, s.bucketTokens != nil) })
 	if answer.GetRefused() != nil {
 		return answer, nil
 	}
@@ -123,21 +115,8 @@ func (s *invitationsService) prepareProof(c *controlpb.InviteCommand) string {
 	return ""
 }
 
-// checkInvitationRules refuses commands that a node with an earlier version would stop at.
-func (s *invitationsService) checkInvitationRules() (why *controlpb.ChangeResponse) {
-	s.node.Peek(func(st *control.State) {
-		if st.Rules() < base.SharingRules {
-			why = refusal(kafka.UnsupportedVersion, "this change needs the new version on all control nodes: upgrade them first")
-		}
-	})
-	return why
-}
-
 // proposeInvitations returns why a command was refused, or nil.
 func (s *invitationsService) proposeInvitations(ctx context.Context, c *controlpb.InvitationsCommand) (*controlpb.ChangeResponse, error) {
-	if why := s.checkInvitationRules(); why != nil {
-		return why, nil
-	}
 	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_Invitations{Invitations: c}})
 	if err != nil {
 		return nil, fmt.Errorf("change the invitations: %w", err)

@@ -24,8 +24,6 @@ const (
 	// A compaction gets between leastMerged and maxMerged bytes of new segments, whatever memory its worker has. The result
 	// must fit into one segment.
 	leastMerged, maxMerged = 16 << 20, 1 << 30
-	// cutRules are the first rules under which a logged range has its cut. An earlier node would stop at that field.
-	cutRules = 10
 )
 
 // Lease gives a worker a task. It writes to the log only if there is one.
@@ -174,14 +172,12 @@ func (s *service) Finish(ctx context.Context, r *controlpb.FinishRequest) (*cont
 	if _, err := s.authorizeRead(ctx, access.CallJobs, r.GetSession(), len(r.GetLeft())+len(r.GetRanges())+len(r.GetPartitions())+len(r.GetMoreOutputs())+len(r.GetUncompacted()), maxReportedKeys); err != nil {
 		return nil, err
 	}
-	var rules uint32
 	s.node.Peek(func(st *control.State) {
-		rules = st.Rules()
 		if share, leased := st.Leased(r.GetSession(), r.GetTask()); leased && !r.GetFailed() {
 			s.uncompacted.note(st, share, r)
 		}
 	})
-	c := finishCommand(r, rules)
+	c := finishCommand(r)
 	entries := 1 + len(c.GetLeft()) + len(c.GetRanges()) + len(c.GetDamaged()) + len(c.GetMoreOutputs()) + len(c.GetPartitions())
 	if size := proto.Size(c); size > entries*finishedEntryBytes {
 		return nil, fmt.Errorf("%w: a result of %d bytes with %d entries: an id or a nonce is too long", errInvalid, size, entries)
@@ -200,12 +196,7 @@ func (s *service) Finish(ctx context.Context, r *controlpb.FinishRequest) (*cont
 }
 
 // finishCommand returns what is logged of a task's result.
-func finishCommand(r *controlpb.FinishRequest, rules uint32) *controlpb.FinishTaskCommand {
-	if rules < cutRules {
-		for _, x := range r.GetRanges() {
-			x.Cut = 0
-		}
-	}
+func finishCommand(r *controlpb.FinishRequest) *controlpb.FinishTaskCommand {
 	// All inputs of a task may be damaged. If its result were refused for that, the same task would be retried forever.
 	damaged := r.GetDamaged()[:min(len(r.GetDamaged()), maxReportedKeys)]
 	return &controlpb.FinishTaskCommand{

@@ -36,11 +36,14 @@ func (s *service) Login(ctx context.Context, r *controlpb.LoginRequest) (*contro
 	if err := s.checkAllowed(who, access.Call{Kind: access.CallLogin}); err != nil {
 		return nil, err
 	}
+	if r.GetFeatureLevel() < oldestLevel {
+		return nil, loginRefused(r, control.Result{Reason: tooOldAgent(r.GetVersion())})
+	}
 	var unsafe string
 	if s.node.Peek(func(st *control.State) { unsafe = st.CheckGuestsListeners(r.GetGroup(), r.GetListeners()) }); unsafe != "" {
 		return nil, loginRefused(r, control.Result{Reason: unsafe})
 	}
-	r.Listeners = nil // an older node would stop at the field. No agent has a token for a group before that is a guest
+	r.Listeners = nil // the log doesn't need them. No agent has a token for a group before that is a guest
 	if size := proto.Size(r); size > maxLoginBytes {
 		return nil, fmt.Errorf("%w: a login of %d bytes, at most %d are allowed", errInvalid, size, maxLoginBytes)
 	}

@@ -32,7 +32,7 @@ func changedTopics(st *control.State, who access.Caller, session uint64, have *c
 		return u // the agent reads its topics again, and gets the error then
 	}
 	u.Complete = known
-	as := readerOf(st, who, nil)
+	as := reader{who, st}
 	for _, t := range changed {
 		if f := as.visible(t, kafka.UnknownTopicOrPartition); f.Code == 0 {
 			u.Changed = append(u.Changed, encodeTopic(f))

@@ -53,9 +53,8 @@ func (s *mirrorsService) ChangeMirror(ctx context.Context, r *controlpb.ChangeMi
 		if code, reason = st.CheckMirrorChange(c); code != 0 {
 			return
 		}
-		known := st.Rules() >= base.PartnerRules // an older node would stop at these fields
-		if r.Purge = r.GetPurge() && known; r.GetAlter() != nil {
-			r.GetAlter().HidesNothing = known && hidesNothing(st, r.GetAlter())
+		if alter := r.GetAlter(); alter != nil {
+			alter.HidesNothing = hidesNothing(st, alter)
 		}
 		if err := admitFilter(st, r); err != nil {
 			code, reason = kafka.InvalidConfig, strings.ToValidUTF8(err.Error(), "")

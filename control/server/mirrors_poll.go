@@ -12,7 +12,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
-	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -103,9 +102,6 @@ func (s *mirrorsService) logNews(ctx context.Context, group string, session uint
 			if faults = append(faults, cmp.Or(p.GetFault(), fault)); news != nil {
 				c.Progress = append(c.Progress, news)
 			}
-			for _, x := range news.GetPartitions() {
-				dropNewer(x.GetGap(), st.Rules())
-			}
 			visited(10 + len(p.GetPartitions()))
 		}
 	}); err != nil || len(c.GetProgress()) == 0 {
@@ -126,16 +122,6 @@ func (s *mirrorsService) logFor(ctx context.Context, group string, c *controlpb.
 		return control.Result{}, fmt.Errorf("note the progress of mirrors: %w", err)
 	}
 	return results[0], nil
-}
-
-// dropNewer removes the fields of a span that the log's rules don't use yet. An older node would stop at them. The span may be nil.
-func dropNewer(sp *mirrorpb.Span, rules uint32) {
-	if sp != nil && rules < base.FilterRules {
-		sp.Counts = nil
-	}
-	if sp != nil && rules < base.SourceHistoryRules {
-		sp.FromChecksum, sp.Checksum, sp.Compacted = 0, 0, false
-	}
 }
 
 // noteProgress remembers the lag and the fault of a mirror that the agent may copy, and returns the positions that it asks for.

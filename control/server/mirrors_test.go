@@ -102,14 +102,3 @@ func TestTheLeaderTakesALaterStartAndAnEnvelope(t *testing.T) {
 		t.Error(x)
 	}
 }
-
-func TestASpanIsLoggedWithoutTheFieldsThatAnOlderNodeLacks(t *testing.T) {
-	for rules, want := range map[uint32]string{11: "9 0 0 false false", 13: "9 1 2 true false", 14: "9 1 2 true true"} {
-		sp := &mirrorpb.Span{Next: 9, FromChecksum: 1, Checksum: 2, Compacted: true, Counts: &mirrorpb.Counts{}}
-		dropNewer(nil, rules)
-		dropNewer(sp, rules)
-		if got := fmt.Sprint(sp.GetNext(), sp.GetFromChecksum(), sp.GetChecksum(), sp.GetCompacted(), sp.GetCounts() != nil); got != want {
-			t.Errorf("rules %d: got %s, want %s", rules, got, want)
-		}
-	}
-}

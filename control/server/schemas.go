@@ -69,9 +69,6 @@ const schemaChanges, schemaBurst, schemaChangeBytes = 50, 5000, 16 << 10
 
 // check returns the refusal that a command would get, and whether it would change anything.
 func (c schemaCall) check(ctx context.Context, command *controlpb.SchemasCommand) (changes bool, err error) {
-	if c.by == nil { // as under all rules without the registry
-		return false, schema.Errorf(schema.Unsupported, "the schema registry %s", base.NeedsUpgrade)
-	}
 	command.Group, command.Session = c.group, c.who.Session
 	err = c.view(ctx, func(v registry.View) error {
 		execute, err := v.Prepare(command, c.by)

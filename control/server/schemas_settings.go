@@ -46,9 +46,6 @@ func (c schemaCall) alteration(st *control.State, r *controlpb.AlterTopicSchemas
 		return nil, errNoRight(c.rights, "admin, or own for the share")
 	}
 	has := st.Registry().Of(t.ID)
-	if old := st.WritersWithoutSchemas(t); old != "" && r.GetContract() && !has.GetContract() {
-		return nil, schema.Errorf(schema.NotPermitted, "some agents that may write %s can't check a contract, so upgrade them first: %s", t.Name, old)
-	}
 	logged := proto.CloneOf(r)
 	// Only at one of its topics, or an admin who picks a name that is taken would move that registry unawares.
 	takesOver := c.rights.Admin && r.GetRegistryGroup() != "" && (r.Registry == nil || r.GetRegistry() == has.GetRegistry())

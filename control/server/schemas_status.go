@@ -82,17 +82,6 @@ func (s *service) schemaProblem(st *control.State, t *topic.Topic) string {
 	return fmt.Sprintf("records of topic %s name the schema %v, %s (docs/use/registry.md)", t.Name, registry.TagOf(lacking[at]), why)
 }
 
-// notingWarnings names the agents whose records give their topics no schemas.
-func notingWarnings(st *control.State) []string {
-	if !st.Registry().InUse() {
-		return nil
-	}
-	if old := st.WritersWithoutSchemas(nil); old != "" {
-		return []string{"some agents are too old to note which schemas their records have, and can't write topics with a contract: " + old}
-	}
-	return nil
-}
-
 // schemaMetrics are the metrics of the schema registry.
 type schemaMetrics struct{ s *service }
 

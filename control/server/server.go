@@ -149,6 +149,8 @@ type term struct {
 	ctx    context.Context
 	nonces *authority.Nonces
 	calls  *calls
+	// outdated is set while the cluster has a node or an agent that is too old; see versions.go.
+	outdated atomic.Bool
 
 	archive       *archive.Archive
 	auditSearches *fair.Gate
@@ -182,13 +184,6 @@ func (s *service) applied(st *control.State, r control.Result) {
 
 // lead serves one term until ctx ends. It is called after the term barrier is applied.
 func (s *service) lead(ctx context.Context) {
-	var live []uint64
-	s.read(func(st *control.State, visited func(int)) {
-		for x := range st.ActiveSessions() {
-			live = append(live, x.ID)
-			visited(1)
-		}
-	})
 	s.rates.Reset(s.now())
 	s.flows.Reset(s.now())
 	for err := s.prepareTerm(ctx); err != nil; err = s.prepareTerm(ctx) {
@@ -201,7 +196,7 @@ func (s *service) lead(ctx context.Context) {
 			return
 		}
 	}
-	s.leases.reset(live, s.now()) // only now can agents renew them
+	s.leases.reset(s.activeSessions(), s.now()) // only now can agents renew them
 	s.collectSeeds()
 	uptime := func() time.Duration { return time.Since(s.born) }
 	nonces, err := authority.NewNonces(uptime)
@@ -217,17 +212,30 @@ func (s *service) lead(ctx context.Context) {
 	s.compactions = control.NewCompactions(s.config.Compaction)
 	s.compacting.Unlock()
 	t := &term{ctx: ctx, nonces: nonces, calls: newCalls(uptime), archive: archive.New(s.store, s.node.Identity().Cluster), auditSearches: fair.NewGate(1)}
+	t.outdated.Store(s.hasOldProcesses())
 	s.term.Store(t)
 	var background sync.WaitGroup
-	background.Go(func() { s.runArchive(t) })
-	background.Go(func() { s.runNotices(ctx) })
-	background.Go(func() { s.runBacklogs(t) })
-	background.Go(func() { s.runComparisons(ctx) })
 	defer background.Wait()
-	s.warnIfOpen()
-	s.runTicks(ctx)
+	if s.awaitUpgrades(t) {
+		background.Go(func() { s.runArchive(t) })
+		background.Go(func() { s.runNotices(ctx) })
+		background.Go(func() { s.runBacklogs(t) })
+		background.Go(func() { s.runComparisons(ctx) })
+		s.warnIfOpen()
+		s.runTicks(ctx)
+	}
 	s.term.Store(nil)
 	s.tunnel.Resigned()
+}
+
+func (s *service) activeSessions() (ids []uint64) {
+	s.read(func(st *control.State, visited func(int)) {
+		for x := range st.ActiveSessions() {
+			ids = append(ids, x.ID)
+			visited(1)
+		}
+	})
+	return ids
 }
 
 // prepareTerm creates the default share and starts the coordinator.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
-	"github.com/isthmusdata/isthmus/control/raft"
 )
 
 // findings are the warnings of one kind.
@@ -20,17 +19,13 @@ type findings struct {
 
 // findings returns every kind of warning, including those that don't apply at the moment.
 func (s *service) findings(st *control.State, visited func(int)) []findings {
-	var silent, rules []string
+	var silent []string
 	for _, node := range s.node.Silent() {
 		silent = append(silent, fmt.Sprintf("control node %s does not answer: if its machine is lost, replace it (docs/operate/control-nodes.md#replace-a-node)", node))
 	}
 	for _, node := range s.node.Behind() {
 		silent = append(silent, fmt.Sprintf("control node %s is behind the leader's log, so it can't help a majority: stop no other node. "+
 			"If it doesn't catch up, look at its log, its disk and its network (docs/operate/control-nodes.md#when-a-node-is-ready)", node))
-	}
-	if st.Term() > 0 && st.Rules() < control.Rules {
-		rules = append(rules, fmt.Sprintf("the log has rules %d, and this control node knows %d: its new features and fixes take effect when all nodes are upgraded, "+
-			"and with --diskless %.0f minutes later (docs/operate/install.md#upgrade)", st.Rules(), control.Rules, raft.RulesWait.Minutes()))
 	}
 	reached, limits, near := limitWarnings(s.nearLimits(st, visited))
 	schemas := schemasForAdmin(st, visited)
@@ -68,9 +63,7 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 		{"long_transaction", false, st.TransactionWarnings(s.node.Now())},
 		{"notice_webhook", false, s.notices.warnings()},
 		{"anonymous_clients", false, s.anonymousWarnings()},
-		{"client_rules", false, st.ClientRuleWarnings()},
-		{"old_agents", false, append(st.AgentWarnings(), notingWarnings(st)...)},
-		{"old_rules", false, rules},
+		rulesFindings(st),
 	}, garbageFindings(st, s.node.Now())...)
 }
 

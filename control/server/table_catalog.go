@@ -12,11 +12,9 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
-	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/tabletoken"
 	"github.com/isthmusdata/isthmus/control/tally"
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
 )
 
@@ -45,10 +43,6 @@ func (s *tableCatalogService) ChangeTableLogin(ctx context.Context, r *controlpb
 	_, rights, err := s.authorizeRights(ctx, access.CallChange)
 	if err != nil {
 		return nil, err
-	}
-	var rules uint32
-	if s.node.Peek(func(st *control.State) { rules = st.Rules() }); rules < base.TableRules {
-		return &controlpb.ChangeTableLoginResponse{Error: int32(kafka.UnsupportedVersion), Reason: "tables need the new version on all control nodes: upgrade them first"}, nil
 	}
 	results, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_TableLogin{TableLogin: &controlpb.TableLoginCommand{Change: r, Identity: rights.Name}}})
 	if err != nil {

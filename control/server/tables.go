@@ -9,7 +9,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
-	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/table"
@@ -28,19 +27,14 @@ func (s *tablesService) ChangeTable(ctx context.Context, r *controlpb.ChangeTabl
 		return nil, err
 	}
 	var share string
-	var rules uint32
 	s.node.Peek(func(st *control.State) {
 		t, _ := st.TopicByName(r.GetTopic())
-		share, rules = t.Share, st.Rules()
+		share = t.Share
 	})
 	settings, least := cmp.Or(r.GetCreate(), r.GetAlter()), cmp.Or(s.config.MinTableFreshness, table.MinFreshness)
 	switch {
 	case !rights.Decides(share): // the same for a topic that doesn't exist
 		return nil, errNoRight(rights, "admin, or own for the share of the topic")
-	case rules < base.TableRules:
-		return &controlpb.ChangeTableResponse{Error: int32(kafka.UnsupportedVersion), Reason: "tables need the new version on all control nodes: upgrade them first"}, nil
-	case rules < base.LayoutRules && cmp.Or(settings.GetLayout(), table.Classic) != table.Classic:
-		return &controlpb.ChangeTableResponse{Error: int32(kafka.UnsupportedVersion), Reason: "a layout " + base.NeedsUpgrade}, nil
 	case settings != nil && settings.GetFreshnessMs() < least.Milliseconds():
 		return &controlpb.ChangeTableResponse{Error: int32(kafka.InvalidConfig), Reason: fmt.Sprintf("the freshness must be at least %s", least)}, nil
 	}
@@ -132,10 +126,8 @@ func (s *tablesService) FinishTables(ctx context.Context, r *controlpb.FinishTab
 		return nil, err
 	}
 	leased := false
-	if s.node.Peek(func(st *control.State) {
-		_, leased = st.Leased(r.GetSession(), r.GetTask())
-		leased = leased && st.Rules() >= base.TableRules
-	}); !leased {
+	s.node.Peek(func(st *control.State) { _, leased = st.Leased(r.GetSession(), r.GetTask()) })
+	if !leased {
 		return &controlpb.FinishTablesResponse{Over: true}, nil
 	}
 	for _, x := range r.GetResults() {

@@ -109,7 +109,7 @@ func checkRepeats(found []topic.Found) error {
 func (s *service) describe(ctx context.Context, who access.Caller, r *controlpb.TopicsRequest) (found []topic.Found, missing []string, err error) {
 	found = make([]topic.Found, 0, len(r.GetNames())+len(r.GetIds())) // so that it doesn't grow while the state is locked
 	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
-		as := readerOf(st, who, r)
+		as := reader{who, st}
 		if r.GetAll() {
 			found = as.all(visited)
 			return
@@ -142,19 +142,6 @@ func (s *service) describe(ctx context.Context, who access.Caller, r *controlpb.
 type reader struct {
 	access.Caller
 	st *control.State
-	// understands returns a topic with only what the caller knows, and false if the caller can't serve it.
-	understands func(topic.Topic) (topic.Topic, bool)
-}
-
-func readerOf(st *control.State, who access.Caller, r *controlpb.TopicsRequest) reader {
-	as := reader{Caller: who, st: st, understands: func(t topic.Topic) (topic.Topic, bool) { return t, true }}
-	if x, ok := st.Session(who.Session); ok {
-		as.understands = func(t topic.Topic) (topic.Topic, bool) { return st.TopicFor(x.Level, x.Roles, t) }
-	} else if r.GetAll() && r.GetFeatureLevel() == 0 {
-		// An earlier tool. The first ones can't read a list with a config that they don't know, and no tool uses the configs in a list.
-		as.understands = func(t topic.Topic) (topic.Topic, bool) { return control.Plain(t), true }
-	}
-	return as
 }
 
 // all returns the topics that the caller sees. Every agent asks again and again, so the shares of other groups must cost next to nothing.
@@ -177,12 +164,11 @@ func (as reader) all(visited func(int)) (found []topic.Found) {
 	return found
 }
 
-// visible returns a topic as the caller may see it. A topic without a grant does not exist for the caller and gets the code hidden, as does
-// one that the caller can't serve. Only a caller that has seen a topic knows its id, so a call by id gets a denial, which explains why the
-// topic has disappeared.
+// visible returns a topic as the caller may see it. A topic without a grant does not exist for the caller and gets the code hidden.
+// Only a caller that has seen a topic knows its id, so a call by id gets a denial, which explains why the topic has disappeared.
 func (as reader) visible(t topic.Topic, hidden int16) topic.Found {
-	known, ok := as.understands(as.st.WithSchemas(t))
-	if ok && as.st.Allow(as.Caller, access.Call{Kind: access.CallTopics, Topic: t.Name, Share: t.Share}).Allowed {
+	if as.st.Allow(as.Caller, access.Call{Kind: access.CallTopics, Topic: t.Name, Share: t.Share}).Allowed {
+		known := as.st.WithSchemas(t)
 		if slices.Contains(as.Roles, controlpb.RoleProduce) { // otherwise the agent would upload records that nobody places
 			known.Unwritable = cmp.Or(as.st.ReadOnly(&t), as.st.Allow(as.Caller, access.Call{Kind: access.CallCommit, Topic: t.Name, Share: t.Share}).Reason)
 			known.Mirror = as.st.AwaitsPromotion(t.ID)

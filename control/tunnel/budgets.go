@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"github.com/isthmusdata/isthmus/control"
-	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -14,22 +13,10 @@ import (
 // so this is the most that others wait for.
 const queuedEntries = 4
 
-// agentGroup returns the caller's group for a command that may create a consumer group. Control nodes with earlier rules would not
-// understand the field.
-func agentGroup(s *control.State, c *call) string {
-	if s.Rules() < base.BudgetRules {
-		return ""
-	}
-	return c.who.Group
-}
-
-// budgetOf returns agentGroup, and how many consumer groups it may have. 0 means that it has no budget for them, nor for their members.
+// budgetOf returns the caller's agent group, and how many consumer groups it may have. 0 means that it has no budget for them, nor for their members.
 func (t *Tunnel) budgetOf(c *call) (group string, most int) {
-	t.backend.Peek(func(s *control.State) {
-		group = agentGroup(s, c)
-		most = int(s.MaxConsumerGroups(group))
-	})
-	return group, most
+	t.backend.Peek(func(s *control.State) { most = int(s.MaxConsumerGroups(c.who.Group)) })
+	return c.who.Group, most
 }
 
 // smallRequest is the most bytes of a request that never waits for room. Heartbeats and usual commits are smaller.

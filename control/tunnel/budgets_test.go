@@ -74,17 +74,3 @@ func TestConsumerGroupsCountForTheCallersGroup(t *testing.T) {
 		t.Errorf("an operator commits with %s", got)
 	}
 }
-
-// TestOlderControlNodesGetNoNewField: they would stop at a command that names the agent group.
-func TestOlderControlNodesGetNoNewField(t *testing.T) {
-	w := newSecured(t)
-	var named []string
-	w.m.set(func() {
-		w.m.seen = func(c *controlpb.Command) {
-			named = append(named, c.GetCommitOffsets().GetOffsets()[0].GetAgentGroup())
-		}
-	})
-	if got := codesOf(w.as(analytics).get(commitIn("analytics-1", "events"))); got != "0" || len(named) != 1 || named[0] != "" {
-		t.Errorf("the commit gets %s, and its commands name %q", got, named)
-	}
-}

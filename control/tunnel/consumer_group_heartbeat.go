@@ -48,7 +48,7 @@ func (t *Tunnel) consumerGroupHeartbeat(ctx context.Context, c *call) (kmsg.Resp
 	var f *fault
 	t.backend.Peek(func(s *control.State) {
 		f, timing, h.View = t.authorizeConsumer(s, c, req), s.GroupConfig(req.Group).Consumer, c.view(s)
-		h.AgentGroup = agentGroup(s, c)
+		h.AgentGroup = c.who.Group
 		h.MaxGroups = int(s.MaxConsumerGroups(h.AgentGroup))
 	})
 	if f == nil {
@@ -91,9 +91,6 @@ func (t *Tunnel) consumerGroupHeartbeat(ctx context.Context, c *call) (kmsg.Resp
 func (t *Tunnel) authorizeConsumer(s *control.State, c *call, req *kmsg.ConsumerGroupHeartbeatRequest) *fault {
 	if f := t.groupFault(s, c, req.Group); f != nil {
 		return f
-	}
-	if s.Rules() < control.ConsumerProtocolRules {
-		return &fault{kafka.UnsupportedVersion, "the consumer protocol needs newer control nodes: upgrade all of them, or set group.protocol=classic"}
 	}
 	if s.IsShareGroup(req.Group) {
 		return &fault{kafka.GroupIDNotFound, fmt.Sprintf("Group %s is not a consumer group.", req.Group)}

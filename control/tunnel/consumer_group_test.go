@@ -89,13 +89,9 @@ func TestRegularExpressionsObeyACLs(t *testing.T) {
 	}
 }
 
-// TestOtherRequestsMeetAConsumerGroup also shows that nothing is proposed before all control nodes know the protocol.
 func TestOtherRequestsMeetAConsumerGroup(t *testing.T) {
 	f := newFixture(t)
 	f.topic(t, "orders", 1)
-	if resp, _ := f.joinConsumers(t, "g", "", "orders"); resp.ErrorCode != kafka.UnsupportedVersion {
-		t.Fatalf("under older rules: code %d", resp.ErrorCode)
-	}
 	f.withNewestRules(t)
 	f.joinConsumers(t, "g", "", "orders")
 	partitions := []kmsg.OffsetCommitRequestTopic{{Topic: "orders", Partitions: make([]kmsg.OffsetCommitRequestTopicPartition, 1)}}

@@ -23,7 +23,7 @@ func (t *Tunnel) heartbeat(ctx context.Context, c *call) (kmsg.Response, error) 
 	most := 0
 	if resp.ErrorCode = checkGroupName(req.Group, false); resp.ErrorCode == 0 {
 		t.backend.Peek(func(s *control.State) {
-			resp.ErrorCode, view, most = t.authorizeGroupIn(s, c, req.Group), c.view(s), int(s.MaxConsumerGroups(agentGroup(s, c)))
+			resp.ErrorCode, view, most = t.authorizeGroupIn(s, c, req.Group), c.view(s), int(s.MaxConsumerGroups(c.who.Group))
 		})
 	}
 	if resp.ErrorCode != 0 {

@@ -114,7 +114,7 @@ func (t *Tunnel) resolveCommit(ctx context.Context, c *call, req *kmsg.OffsetCom
 				}
 				valid.add(i, j, &controlpb.GroupOffset{
 					Group: req.Group, TopicId: tp.ID[:], Partition: rp.Partition,
-					Offset: rp.Offset, LeaderEpoch: commitEpoch(req.Version, rp), Metadata: text(rp.Metadata), AgentGroup: agentGroup(s, c),
+					Offset: rp.Offset, LeaderEpoch: commitEpoch(req.Version, rp), Metadata: text(rp.Metadata), AgentGroup: c.who.Group,
 				})
 			}
 		}

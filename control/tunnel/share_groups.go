@@ -107,16 +107,13 @@ func shareGroupCommand(c *controlpb.ShareGroupCommand) *controlpb.Command {
 	return &controlpb.Command{Op: &controlpb.Command_ShareGroup{ShareGroup: c}}
 }
 
-// checkShareGroup checks the name of a share group, the caller's access to it, and that all control nodes know share groups.
+// checkShareGroup checks the name of a share group and the caller's access to it.
 func (t *Tunnel) checkShareGroup(s *control.State, c *call, name string) *fault {
 	if f := t.groupFault(s, c, name); f != nil {
 		return f
 	}
 	if code := checkGroupName(name, false); code != 0 {
 		return &fault{code: code}
-	}
-	if err := s.CheckShareGroups(); err != nil {
-		return &fault{kafka.UnsupportedVersion, err.Error()}
 	}
 	return nil
 }

@@ -67,7 +67,7 @@ func (t *Tunnel) txnOffsetCommit(ctx context.Context, c *call) (kmsg.Response, e
 				}
 				valid.add(i, j, &controlpb.GroupOffset{
 					Group: req.Group, TopicId: tp.ID[:], Partition: rp.Partition, Offset: rp.Offset, LeaderEpoch: rp.LeaderEpoch, Metadata: text(rp.Metadata),
-					AgentGroup: agentGroup(s, c),
+					AgentGroup: c.who.Group,
 				})
 			}
 		}

@@ -20,10 +20,6 @@ type API struct {
 	// Weight is the memory that the handler may need to answer a request, as a multiple of the decoded request; 0
 	// means 1. The charge for it never exceeds the one for decoding.
 	Weight int
-	// Rules is the version of the control plane's rules that the request needs. Until they are in effect, versions up to MaxBefore
-	// are advertised, or none if that is 0.
-	Rules     uint32
-	MaxBefore int16
 }
 
 // Versions of the two requests that depend on an agent's role. Agents that refuse them advertise the same versions.

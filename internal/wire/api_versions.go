@@ -3,7 +3,6 @@ package wire
 import (
 	"context"
 	"maps"
-	"math"
 	"regexp"
 	"slices"
 
@@ -45,7 +44,7 @@ func (s *Server) serveApiVersions(_ context.Context, r *Request, reply func(Repl
 		}
 		r.Conn.setSoftware(req.ClientSoftwareName, req.ClientSoftwareVersion, r.ClientID)
 	}
-	o := s.offer()
+	o := s.offered
 	resp.ApiKeys, resp.FinalizedFeaturesEpoch = o.versions, featuresEpoch(o.features)
 	for _, f := range o.features {
 		if r.Version >= 4 || f.Lowest > 0 { // older clients can't read a feature whose lowest version is 0
@@ -56,36 +55,22 @@ func (s *Server) serveApiVersions(_ context.Context, r *Request, reply func(Repl
 	reply(Reply{Body: resp})
 }
 
-// offer is what ApiVersions advertises under some rules of the control plane.
+// offer is what ApiVersions advertises.
 type offer struct {
-	rules    uint32
 	versions []kmsg.ApiVersionsResponseApiKey // sorted by key
 	features []Feature
 }
 
-func (s *Server) offer() *offer {
-	rules := uint32(math.MaxUint32)
-	if s.rules != nil {
-		rules = s.rules()
-	}
-	if o := s.offered.Load(); o != nil && o.rules == rules {
-		return o
-	}
-	o := &offer{rules: rules}
+func (s *Server) offer() (o offer) {
 	for _, key := range slices.Sorted(maps.Keys(s.apis)) {
 		a, k := s.apis[key], kmsg.NewApiVersionsResponseApiKey()
 		k.ApiKey, k.MinVersion, k.MaxVersion = a.Key, a.Min, a.Max
-		if rules < a.Rules {
-			if k.MaxVersion = a.MaxBefore; a.MaxBefore == 0 {
-				continue
-			}
-		}
 		o.versions = append(o.versions, k)
 	}
 	o.features = Features(func(key int16) bool {
-		return slices.ContainsFunc(o.versions, func(k kmsg.ApiVersionsResponseApiKey) bool { return k.ApiKey == key })
+		_, served := s.apis[key]
+		return served
 	})
-	s.offered.Store(o)
 	return o
 }
 

@@ -262,7 +262,6 @@ func TestMembersOfShareGroupsCanAcknowledgeOverQuota(t *testing.T) {
 				}
 				reply(Reply{Throttle: true, Withheld: withheld, Gathered: net.Buffers{make([]byte, size)}})
 			}))[0]
-			api.Rules = 0
 			limit(newRig(t, Default(), p, api))
 			c, start := p.Dial(), time.Now()
 			for time.Since(start) < 25*time.Second {

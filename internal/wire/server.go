@@ -9,7 +9,6 @@ import (
 	"net"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -22,8 +21,6 @@ type Deps struct {
 	Registerer prometheus.Registerer // nil: metrics are not registered
 	// Poison overwrites the bytes of finished Produce requests, so that tests detect code that still reads them.
 	Poison bool
-	// Rules returns the rules that the control plane has in effect; see API.Rules. If it is nil, all requests are advertised.
-	Rules func() uint32
 	// HTTP answers the connections that speak HTTP. If it is nil, they are closed.
 	HTTP HTTPHandler
 }
@@ -37,8 +34,7 @@ type Server struct {
 	loginLog  *RateLog // failed logins, which must not crowd out other lines
 	strangers *RateLog // the same, for other faults of clients that have yet to log in
 	apis      map[int16]API
-	rules     func() uint32
-	offered   atomic.Pointer[offer] // see Server.offer
+	offered   offer
 	budget    *budget
 	frames    framePool
 	unwritten allUnwritten
@@ -69,7 +65,6 @@ func NewServer(cfg Config, deps Deps, apis []API) (*Server, error) {
 		cfg:       cfg,
 		log:       deps.Log,
 		apis:      make(map[int16]API),
-		rules:     deps.Rules,
 		budget:    newBudget(cfg.MaxMemory, parseCharge(keyProduce, cfg.MaxFrame)),
 		unwritten: allUnwritten{limit: cfg.MaxMemory / 4},
 		frames:    framePool{poison: deps.Poison},
@@ -96,6 +91,7 @@ func NewServer(cfg Config, deps Deps, apis []API) (*Server, error) {
 		}
 		s.apis[a.Key] = a
 	}
+	s.offered = s.offer()
 	var err error
 	s.metrics, err = newMetrics(deps.Registerer, s.budget, apis)
 	return s, err

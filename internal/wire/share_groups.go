@@ -8,16 +8,13 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka/quota"
 )
 
-// ShareGroupRules are the first rules of the control plane that have share groups.
-const ShareGroupRules = 9
-
 const keyShareFetch = int16(kmsg.ShareFetch)
 
 // ShareAPIs are the APIs ShareFetch and ShareAcknowledge with handler h.
 func ShareAPIs(h Handler) []API {
 	return []API{
-		{Key: keyShareFetch, Min: 1, Max: 2, ServeMin: 1, Handler: h, Weight: fetchWeight, Rules: ShareGroupRules},
-		{Key: int16(kmsg.ShareAcknowledge), Min: 1, Max: 2, ServeMin: 1, Handler: h, Weight: fetchWeight, Rules: ShareGroupRules},
+		{Key: keyShareFetch, Min: 1, Max: 2, ServeMin: 1, Handler: h, Weight: fetchWeight},
+		{Key: int16(kmsg.ShareAcknowledge), Min: 1, Max: 2, ServeMin: 1, Handler: h, Weight: fetchWeight},
 	}
 }
 

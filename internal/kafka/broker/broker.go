@@ -30,12 +30,6 @@ type Control interface {
 	ListOffsets(ctx context.Context, qs []segment.OffsetQuery) ([]segment.OffsetFound, error)
 }
 
-// JoinedJudge is an optional part of Control.
-type JoinedJudge interface {
-	// JudgesJoined reports whether the control plane reads Call.Joined, and accepts or refuses each commit by itself.
-	JudgesJoined() bool
-}
-
 // ErrInvalid means that the request can never succeed.
 var ErrInvalid = errors.New("the control plane rejects the request as invalid")
 

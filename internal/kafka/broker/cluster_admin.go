@@ -9,28 +9,23 @@ import (
 // clusterAdmin returns the requests with which tools manage Kafka's brokers. All are tunnelled, and package control/tunnel describes
 // them. If the control plane doesn't answer, the code is REQUEST_TIMED_OUT (7).
 func (b *broker) clusterAdmin() []wire.API {
-	api := func(key kmsg.Key, failed failedResponse) wire.API {
-		a := b.tunnelled(key, failed)
-		a.Rules = 9
-		return a
-	}
 	return []wire.API{
-		api(kmsg.ElectLeaders, electLeadersFailed),
-		api(kmsg.AlterPartitionAssignments, func(_ kmsg.Request, f fault) kmsg.Response {
+		b.tunnelled(kmsg.ElectLeaders, electLeadersFailed),
+		b.tunnelled(kmsg.AlterPartitionAssignments, func(_ kmsg.Request, f fault) kmsg.Response {
 			resp := kmsg.NewPtrAlterPartitionAssignmentsResponse()
 			resp.ErrorCode, resp.ErrorMessage = f.code, f.text
 			return resp
 		}),
-		api(kmsg.ListPartitionReassignments, func(_ kmsg.Request, f fault) kmsg.Response {
+		b.tunnelled(kmsg.ListPartitionReassignments, func(_ kmsg.Request, f fault) kmsg.Response {
 			return &kmsg.ListPartitionReassignmentsResponse{ErrorCode: f.code, ErrorMessage: f.text}
 		}),
-		api(kmsg.DescribeQuorum, func(_ kmsg.Request, f fault) kmsg.Response {
+		b.tunnelled(kmsg.DescribeQuorum, func(_ kmsg.Request, f fault) kmsg.Response {
 			return &kmsg.DescribeQuorumResponse{ErrorCode: f.code, ErrorMessage: f.text}
 		}),
-		api(kmsg.UpdateFeatures, func(_ kmsg.Request, f fault) kmsg.Response {
+		b.tunnelled(kmsg.UpdateFeatures, func(_ kmsg.Request, f fault) kmsg.Response {
 			return &kmsg.UpdateFeaturesResponse{ErrorCode: f.code, ErrorMessage: f.text}
 		}),
-		api(kmsg.ListConfigResources, func(_ kmsg.Request, f fault) kmsg.Response {
+		b.tunnelled(kmsg.ListConfigResources, func(_ kmsg.Request, f fault) kmsg.Response {
 			return &kmsg.ListConfigResourcesResponse{ErrorCode: f.code}
 		}),
 	}

@@ -8,7 +8,7 @@ import (
 
 // ConsumerGroupDescribe is tunnelled.
 func (b *broker) consumerGroupDescribe() wire.API {
-	return withConsumerProtocol(0, b.tunnelled(kmsg.ConsumerGroupDescribe, consumerGroupDescribeFailed))
+	return b.tunnelled(kmsg.ConsumerGroupDescribe, consumerGroupDescribeFailed)
 }
 
 func consumerGroupDescribeFailed(r kmsg.Request, f fault) kmsg.Response {

@@ -145,60 +145,15 @@ func (b *broker) serveAsOne(ctx context.Context, all []*wire.Request) ([]kmsg.Re
 // serveCommits serves joined commits.
 //
 // With an old member epoch, one partition that the member doesn't own refuses a whole commit, so the control plane must know where each
-// commit ends. An older control plane refuses them all. They are then sent again in order, and only neighbours with the same partitions
-// stay joined, because those would get the same answer alone.
+// commit ends.
 func (b *broker) serveCommits(ctx context.Context, all []*wire.Request, serve serveFunc) ([]kmsg.Response, error) {
-	join := func(some []*wire.Request) ([]kmsg.Response, error) {
-		return joinTopics(ctx, some, serve,
-			func(r *kmsg.OffsetCommitRequest) *[]kmsg.OffsetCommitRequestTopic { return &r.Topics },
-			func(r *kmsg.OffsetCommitResponse) *[]kmsg.OffsetCommitResponseTopic { return &r.Topics })
+	first := *all[0]
+	for _, r := range all {
+		first.Joined = append(first.Joined, uint32(len(r.Body.(*kmsg.OffsetCommitRequest).Topics)))
 	}
-	if judge, ok := b.Control.(JoinedJudge); ok && judge.JudgesJoined() {
-		first := *all[0]
-		for _, r := range all {
-			first.Joined = append(first.Joined, uint32(len(r.Body.(*kmsg.OffsetCommitRequest).Topics)))
-		}
-		return join(append([]*wire.Request{&first}, all[1:]...))
-	}
-	answers, err := join(all)
-	if err != nil || !slices.ContainsFunc(answers, isStale) || countAlike(all) == len(all) {
-		return answers, err
-	}
-	for at := 0; at < len(all); {
-		again, err := join(all[at : at+countAlike(all[at:])])
-		if err != nil {
-			return nil, err
-		}
-		at += copy(answers[at:], again)
-	}
-	return answers, nil
-}
-
-// isStale reports whether a commit was refused for its member epoch. In a group of the consumer protocol, that is what a classic
-// member sends as its generation.
-func isStale(resp kmsg.Response) bool {
-	for _, t := range resp.(*kmsg.OffsetCommitResponse).Topics {
-		for _, p := range t.Partitions {
-			if p.ErrorCode == kafka.StaleMemberEpoch || p.ErrorCode == kafka.IllegalGeneration {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// countAlike returns how many commits in a row name the partitions of the first.
-func countAlike(commits []*wire.Request) int {
-	topics := func(i int) []kmsg.OffsetCommitRequestTopic { return commits[i].Body.(*kmsg.OffsetCommitRequest).Topics }
-	samePartition := func(a, b kmsg.OffsetCommitRequestTopicPartition) bool { return a.Partition == b.Partition }
-	sameTopic := func(a, b kmsg.OffsetCommitRequestTopic) bool {
-		return a.Topic == b.Topic && a.TopicID == b.TopicID && slices.EqualFunc(a.Partitions, b.Partitions, samePartition)
-	}
-	n := 1
-	for n < len(commits) && slices.EqualFunc(topics(0), topics(n), sameTopic) {
-		n++
-	}
-	return n
+	return joinTopics(ctx, append([]*wire.Request{&first}, all[1:]...), serve,
+		func(r *kmsg.OffsetCommitRequest) *[]kmsg.OffsetCommitRequestTopic { return &r.Topics },
+		func(r *kmsg.OffsetCommitResponse) *[]kmsg.OffsetCommitResponseTopic { return &r.Topics })
 }
 
 // joinTopics serves one request with the topics of all, and divides the topics of its response among them.

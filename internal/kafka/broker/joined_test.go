@@ -300,48 +300,6 @@ func TestAShortAnswerIsNotDivided(t *testing.T) {
 	})
 }
 
-// TestAStaleCommitFailsNoOther: with an old member epoch, the control plane refuses a whole request for one partition that the member
-// doesn't own. Here that is partition 9. A classic member gets another code for it.
-func TestAStaleCommitFailsNoOther(t *testing.T) {
-	const stale, illegal = kafka.StaleMemberEpoch, kafka.IllegalGeneration
-	for _, c := range []struct {
-		refusal    int16
-		partitions []int32
-		codes      []int16
-		calls      string
-	}{
-		{stale, []int32{1, 1, 9, 9, 2}, []int16{0, 0, stale, stale, 0}, "0 | 1,2,3,4,5 | 1,2 | 3,4 | 5"},
-		{stale, []int32{9, 9, 9}, []int16{stale, stale, stale}, "0 | 1,2,3"},
-		{illegal, []int32{1, 9, 2}, []int16{0, illegal, 0}, "0 | 1,2,3 | 1 | 2 | 3"},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			control := newFarControl()
-			accept := control.serve
-			control.serve = func(ctx context.Context, call Call, req kmsg.Request) (kmsg.Response, error) {
-				resp, err := accept(ctx, call, req)
-				for _, rt := range req.(*kmsg.OffsetCommitRequest).Topics {
-					if rt.Partitions[0].Partition == 9 {
-						resp = offsetCommitFailed(req, fault{code: c.refusal})
-					}
-				}
-				return resp, err
-			}
-			requests := []kmsg.Request{commitOf(0)}
-			for i, p := range c.partitions {
-				requests = append(requests, commitOf(int64(i+1), func(r *kmsg.OffsetCommitRequest) { r.Topics[0].Partitions[0].Partition = p }))
-			}
-			answers, _ := newAgent(t, Default(), control, alone(), nil).pipeline(time.Millisecond, requests...)
-			var codes []int16
-			for _, resp := range answers[1:] {
-				codes = append(codes, resp.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode)
-			}
-			if calls := control.history(); !slices.Equal(codes, c.codes) || calls != c.calls {
-				t.Errorf("partitions %v: codes %v after the calls %q, want %v after %q", c.partitions, codes, calls, c.codes, c.calls)
-			}
-		})
-	}
-}
-
 // TestFewEnoughRequestsAreJoined: each is compared with all before it, and a connection may have thousands that are tiny.
 func TestFewEnoughRequestsAreJoined(t *testing.T) {
 	b, tiny := &broker{cfg: Default()}, &wire.Request{Key: kafka.KeyOffsetCommit, Body: commitOf(0), Size: 20}
@@ -351,11 +309,6 @@ func TestFewEnoughRequestsAreJoined(t *testing.T) {
 		}
 	}
 }
-
-// judgingControl is a control plane that judges each of the joined commits.
-type judgingControl struct{ *farControl }
-
-func (judgingControl) JudgesJoined() bool { return true }
 
 // TestRefusedCommitsShareACall: librdkafka sends a commit for each record with the previous generation, and its SyncGroup waits behind them.
 func TestRefusedCommitsShareACall(t *testing.T) {
@@ -374,7 +327,7 @@ func TestRefusedCommitsShareACall(t *testing.T) {
 				return offsetCommitFailed(req, fault{code: code}), err
 			}
 			twice := func(r *kmsg.OffsetCommitRequest) { r.Topics = slices.Repeat(r.Topics, 2) }
-			answers, _ := newAgent(t, Default(), judgingControl{control}, alone(), nil).pipeline(time.Millisecond,
+			answers, _ := newAgent(t, Default(), control, alone(), nil).pipeline(time.Millisecond,
 				commitOf(0), commitOf(1), commitOf(2, twice), commitOf(3))
 			for i, resp := range answers {
 				if p := resp.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0]; p.ErrorCode != code || p.Partition != int32(i) {

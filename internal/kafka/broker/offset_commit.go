@@ -9,7 +9,7 @@ import (
 // OffsetCommit is tunnelled. The answer comes after the offsets are in the control plane's log. Commits that a client sends
 // without waiting for their answers are joined.
 func (b *broker) offsetCommit() wire.API {
-	return withConsumerProtocol(9, b.tunnelled(kmsg.OffsetCommit, offsetCommitFailed))
+	return b.tunnelled(kmsg.OffsetCommit, offsetCommitFailed)
 }
 
 func offsetCommitFailed(r kmsg.Request, f fault) kmsg.Response {

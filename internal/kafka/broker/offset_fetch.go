@@ -9,7 +9,7 @@ import (
 // OffsetFetch is tunnelled. An unknown consumer group has offset -1 everywhere and no error.
 // Version 8 asks for several consumer groups.
 func (b *broker) offsetFetch() wire.API {
-	return withConsumerProtocol(9, b.tunnelled(kmsg.OffsetFetch, offsetFetchFailed))
+	return b.tunnelled(kmsg.OffsetFetch, offsetFetchFailed)
 }
 
 // offsetFetchFailed sets the error per consumer group from version 8, at the top from version 2, and per partition in

@@ -9,15 +9,9 @@ import (
 // The requests about share groups are tunnelled, except ShareFetch and ShareAcknowledge, which package fetch answers. If the control
 // plane doesn't answer, clients get COORDINATOR_NOT_AVAILABLE (15) and ask again.
 
-func (b *broker) aboutShareGroups(key kmsg.Key, failed failedResponse) wire.API {
-	a := b.tunnelled(key, failed)
-	a.Rules = wire.ShareGroupRules
-	return a
-}
-
 // shareGroupHeartbeat serves ShareGroupHeartbeat.
 func (b *broker) shareGroupHeartbeat() wire.API {
-	return b.aboutShareGroups(kmsg.ShareGroupHeartbeat, func(_ kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.ShareGroupHeartbeat, func(_ kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrShareGroupHeartbeatResponse()
 		resp.ErrorCode, resp.ErrorMessage = f.code, f.text
 		return resp
@@ -26,7 +20,7 @@ func (b *broker) shareGroupHeartbeat() wire.API {
 
 // shareGroupDescribe serves ShareGroupDescribe.
 func (b *broker) shareGroupDescribe() wire.API {
-	return b.aboutShareGroups(kmsg.ShareGroupDescribe, func(r kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.ShareGroupDescribe, func(r kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrShareGroupDescribeResponse()
 		for _, name := range r.(*kmsg.ShareGroupDescribeRequest).GroupIDs {
 			g := kmsg.NewShareGroupDescribeResponseGroup()
@@ -39,7 +33,7 @@ func (b *broker) shareGroupDescribe() wire.API {
 
 // describeShareGroupOffsets serves DescribeShareGroupOffsets.
 func (b *broker) describeShareGroupOffsets() wire.API {
-	return b.aboutShareGroups(kmsg.DescribeShareGroupOffsets, func(r kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.DescribeShareGroupOffsets, func(r kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrDescribeShareGroupOffsetsResponse()
 		for _, asked := range r.(*kmsg.DescribeShareGroupOffsetsRequest).Groups {
 			g := kmsg.NewDescribeShareGroupOffsetsResponseGroup()
@@ -52,7 +46,7 @@ func (b *broker) describeShareGroupOffsets() wire.API {
 
 // alterShareGroupOffsets serves AlterShareGroupOffsets.
 func (b *broker) alterShareGroupOffsets() wire.API {
-	return b.aboutShareGroups(kmsg.AlterShareGroupOffsets, func(_ kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.AlterShareGroupOffsets, func(_ kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrAlterShareGroupOffsetsResponse()
 		resp.ErrorCode, resp.ErrorMessage = f.code, f.text
 		return resp
@@ -61,7 +55,7 @@ func (b *broker) alterShareGroupOffsets() wire.API {
 
 // deleteShareGroupOffsets serves DeleteShareGroupOffsets.
 func (b *broker) deleteShareGroupOffsets() wire.API {
-	return b.aboutShareGroups(kmsg.DeleteShareGroupOffsets, func(_ kmsg.Request, f fault) kmsg.Response {
+	return b.tunnelled(kmsg.DeleteShareGroupOffsets, func(_ kmsg.Request, f fault) kmsg.Response {
 		resp := kmsg.NewPtrDeleteShareGroupOffsetsResponse()
 		resp.ErrorCode, resp.ErrorMessage = f.code, f.text
 		return resp

@@ -40,7 +40,7 @@ func APIs(subscriptions func() *Subscriptions, reg prometheus.Registerer) ([]wir
 		return nil, fmt.Errorf("register the metrics of clients: %w", err)
 	}
 	return []wire.API{
-		{Key: kafka.KeyGetTelemetrySubscriptions, Rules: 9, Handler: wire.Serial(func(_ context.Context, r *wire.Request) (kmsg.Response, error) {
+		{Key: kafka.KeyGetTelemetrySubscriptions, Handler: wire.Serial(func(_ context.Context, r *wire.Request) (kmsg.Response, error) {
 			req := r.Body.(*kmsg.GetTelemetrySubscriptionsRequest)
 			instance := req.ClientInstanceID
 			if instance == [16]byte{} {
@@ -48,7 +48,7 @@ func APIs(subscriptions func() *Subscriptions, reg prometheus.Registerer) ([]wir
 			}
 			return rc.clientOf(r, instance).subscribe(time.Now()), nil
 		})},
-		{Key: kafka.KeyPushTelemetry, Rules: 9, Handler: wire.Serial(rc.servePush)},
+		{Key: kafka.KeyPushTelemetry, Handler: wire.Serial(rc.servePush)},
 	}, nil
 }
 

@@ -212,7 +212,9 @@ func logsInWithoutEnd(ctx context.Context, a *account) func() (int, error) {
 	c, name, _ := a.intruder()
 	ctx = metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+c.token)
 	return func() (int, error) {
-		_, err := controlpb.NewMembershipServiceClient(c.conn).Login(ctx, &controlpb.LoginRequest{Agent: name, Group: "rival", Roles: []string{"produce"}})
+		_, err := controlpb.NewMembershipServiceClient(c.conn).Login(ctx, &controlpb.LoginRequest{
+			Agent: name, Group: "rival", Roles: []string{"produce"}, FeatureLevel: controlpb.FeatureLevel,
+		})
 		if status.Code(err) == codes.ResourceExhausted {
 			err = nil // it continues
 		}

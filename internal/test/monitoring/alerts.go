@@ -275,10 +275,6 @@ func Alerts() []Alert {
 			"Cluster {{isthmus_cluster}} can't copy schemas from an outside registry.",
 		},
 		{
-			"IsthmusClientRulesAtRisk", warning, "10m", finding("client_rules"),
-			"A group of cluster {{isthmus_cluster}} has agents that are too old for its ACLs.",
-		},
-		{
 			"IsthmusGrantEndsSoon", warning, "5m", endsSoon("isthmus_cluster, group, share, grant", "isthmus_control_grant_end_timestamp_seconds"),
 			"Grant {{grant}} expires within 3 days. Group {{group}} then loses its access to share {{share}}.",
 		},

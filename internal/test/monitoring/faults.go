@@ -179,7 +179,6 @@ func faults() []fault {
 		{"IsthmusACLsDeny", ofGroup, set(producer, aclDenials, 600)},
 		{"IsthmusSchemaBreaksReaders", ofGroup, set(producer, "isthmus_registry_recent_breaks", 2)},
 		found("IsthmusSchemasNotCopied", "outside_registry"),
-		found("IsthmusClientRulesAtRisk", "client_rules"),
 		{"IsthmusGrantEndsSoon", ofCluster + ` grant="auditors" group="audit" share="orders"`, func(w world) { w[leader][grantEnd], w[worker][ownGrantEnd] = 2*day, 2*day }},
 		{"IsthmusGrantHasEnded", ofCluster + ` grant="auditors" share="orders"`, func(w world) { w[leader][grantEnd], w[worker][ownGrantEnd] = -day, -day }},
 		{"IsthmusGrantHasEnded", `isthmus_cluster="remote" grant="auditors" share="orders"`, set(remote, ownGrantEnd, -day)},

@@ -110,7 +110,7 @@ func (p *Plan) sign(s *step) {
 	}
 }
 
-// checkTurningOn makes the checks of an authorizer that depend on its group's agents and clients.
+// checkTurningOn makes the checks of an authorizer that depend on its group's clients.
 func checkTurningOn(ctx context.Context, o *cli.Operator, group string, next *acl.Policy) error {
 	all, err := o.Client.ACLs(ctx, group)
 	if err != nil {
