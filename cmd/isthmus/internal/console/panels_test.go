@@ -72,7 +72,7 @@ func TestOnlyThoseWhoSeeAGroupSeeItsClients(t *testing.T) {
 func TestATopicShowsItsPartitionsAndConfigs(t *testing.T) {
 	newSite(t).has("owner", "/topics/"+topicName(1)+"?sort=-partitions.partition",
 		`<td>999<td class="n" data-l="First offset">999<td class="n" data-l="Next offset">2,997<td class="n" data-l="Records at most">1,998`,
-		"(3 days)", "cleanup.policy", "/do/describe-topic")
+		"(3d)", "cleanup.policy", "/do/describe-topic")
 }
 
 func TestListsAreSortedBeforeTheyAreCutIntoPages(t *testing.T) {
