@@ -51,11 +51,6 @@ type GroupRecord struct {
 	Committed *CommittedOffset // nil: the record describes the consumer group and its members
 }
 
-// EachGroupRecord calls f for the records of __consumer_offsets, starting at the offset from, until f returns false.
-func (s *State) EachGroupRecord(from topic.Offset, f func(GroupRecord) bool) {
-	s.groups.records.Ascend(int64(from), func(at int64, key recordKey) bool { return f(s.groups.groupRecord(at, key)) })
-}
-
 func (gt *groupTable) groupRecord(at int64, key recordKey) GroupRecord {
 	g, _ := gt.byName.Get(key.group)
 	r := GroupRecord{Offset: topic.Offset(at), At: g.synced, Group: g.export()}

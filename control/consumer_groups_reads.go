@@ -48,13 +48,6 @@ func (s *State) Offset(group string, p topic.Partition) (CommittedOffset, bool) 
 	return g.offsets.Get(partitionKey(p))
 }
 
-// EachOffset calls f for every offset of a consumer group, sorted by topic id and partition, until f returns false.
-func (s *State) EachOffset(group string, f func(topic.Partition, CommittedOffset) bool) {
-	if g, ok := s.groups.byName.Get(group); ok {
-		g.offsets.Scan(func(k string, o CommittedOffset) bool { return f(partitionOfKey(k), o) })
-	}
-}
-
 // Offsets yields the offsets of a consumer group, sorted by topic id and partition.
 func (s *State) Offsets(group string) iter.Seq2[topic.Partition, CommittedOffset] {
 	return func(yield func(topic.Partition, CommittedOffset) bool) {

@@ -142,16 +142,6 @@ func (s *State) bindingUses() (all []base.LimitUse) {
 	return all
 }
 
-// NearlyFull describes the limits of the cluster that are at least 80% used.
-func (s *State) NearlyFull() (near []string) {
-	for _, u := range s.clusterUses() {
-		if !unused(u) && u.Near() {
-			near = append(near, u.String())
-		}
-	}
-	return near
-}
-
 // BudgetWarnings describes the budgets of groups that are at least 80% used. reached has those that are problems, and near has the rest.
 func (s *State) BudgetWarnings() (reached, near []string) { return s.BudgetWarningsOf(s.names.ByID) }
 

@@ -13,15 +13,6 @@ type ActiveProducer struct {
 	Ended bool
 }
 
-// ActiveProducers returns the producers of a partition. Open is where the producer's open transaction begins, or topic.NoOffset.
-func (s *State) ActiveProducers(at topic.Partition) (all []ActiveProducer) {
-	list := s.ProducersOf(at)
-	for done := false; !done; {
-		done = list.Next(s, func(a ActiveProducer) { all = append(all, a) })
-	}
-	return all
-}
-
 // ProducerList reads the producers of a partition in several calls. The state may change between the calls.
 type ProducerList struct {
 	partition uint64

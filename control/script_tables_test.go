@@ -66,12 +66,12 @@ func (w *script) showTables(a *args) string {
 func (w *script) leaseTables(a *args) string {
 	session := w.session(a, 1)
 	version := int32(a.num("version", table.Version))
-	share := w.s.NextTablesFor(session, w.now, version)
+	share := w.s.NextTables(session, w.now, version)
 	if share == "" {
 		return "nothing\n"
 	}
 	r := w.apply(&controlpb.Command{Op: &controlpb.Command_LeaseTask{LeaseTask: &controlpb.LeaseTaskCommand{Session: session, Kind: controlpb.TaskKind_TASK_KIND_TABLES, Share: share}}})
-	task, err := w.s.TablesTaskFor(session, r.Task.Number, version)
+	task, err := w.s.TablesTask(session, r.Task.Number, version)
 	if err != nil {
 		a.d.Fatalf(a.t, "%v", err)
 	}

@@ -161,7 +161,7 @@ func (w *script) late(*args) string {
 		w.timeouts = NewTransactionTimeouts()
 	}
 	out := ""
-	for _, end := range w.timeouts.Late(w.s, w.now) {
+	for _, end := range w.timeouts.Late(w.s, w.now, func(int) {}) {
 		out += end.GetId() + " aborted\n" + w.ended(w.apply(&controlpb.Command{Op: &controlpb.Command_EndTransaction{EndTransaction: end}}))
 	}
 	return out

@@ -102,20 +102,15 @@ func (tk *taskTable) writingTables(except uint64) map[uint16]bool {
 	return shares
 }
 
-// NextTables returns a share with due tables that a session may write, or "". The share whose table has waited longest for a worker goes
-// first, so a long backfill doesn't keep other shares waiting.
-func (s *State) NextTables(session uint64, now int64) (name string) {
-	return s.NextTablesFor(session, now, table.Version)
-}
-
 // writable reports whether a worker may write a table. version is the newest format of a table's files that the worker knows (see
 // table.Version). An older worker can't make nested columns, and can't read the Iceberg manifests that a newer worker writes.
 func writable(t *controlpb.Table, version int32) bool {
 	return version >= t.GetCommit().GetVersion() && (version > 1 || cmp.Or(t.GetSettings().GetLayout(), table.Classic) == table.Classic)
 }
 
-// NextTablesFor is like NextTables, for a worker that knows table files only up to the given version.
-func (s *State) NextTablesFor(session uint64, now int64, version int32) (name string) {
+// NextTables returns a share with due tables that a session may write, or "". The share whose table has waited longest for a worker goes
+// first, so a long backfill doesn't keep other shares waiting. The worker knows table files up to the given version.
+func (s *State) NextTables(session uint64, now int64, version int32) (name string) {
 	if s.tables.byNumber.Len() == 0 {
 		return ""
 	}
@@ -131,13 +126,9 @@ func (s *State) NextTablesFor(session uint64, now int64, version int32) (name st
 	return name
 }
 
-// TablesTask returns the work of a table task that a session has just leased. The result has no tables if the lease has ended.
-func (s *State) TablesTask(session, number uint64) (task table.Task, err error) {
-	return s.TablesTaskFor(session, number, table.Version)
-}
-
-// TablesTaskFor is like TablesTask, for a worker that knows table files only up to the given version.
-func (s *State) TablesTaskFor(session, number uint64, version int32) (task table.Task, err error) {
+// TablesTask returns the work of a table task that a session has just leased. The result has no tables if the lease has ended. The
+// worker knows table files up to the given version.
+func (s *State) TablesTask(session, number uint64, version int32) (task table.Task, err error) {
 	l, ok := s.tasks.leased(session, number)
 	if !ok {
 		return task, nil

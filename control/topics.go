@@ -33,7 +33,7 @@ type topicEntry struct {
 }
 
 // OffsetsTopic is the internal topic from which monitoring tools read the offsets of consumer groups. It always exists and has one
-// partition. Its records are generated from the state: see EachGroupRecord.
+// partition. Its records are generated from the state: see consumer_groups_offsets_log.go.
 const OffsetsTopic = base.OffsetsTopic
 
 func offsetsTopic() topic.Topic {

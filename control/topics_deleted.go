@@ -223,9 +223,6 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) base.Status {
 	return base.Status{}
 }
 
-// EachDeletedTopic calls f for every deleted topic that can be restored, until f returns false.
-func (s *State) EachDeletedTopic(f func(DeletedTopic) bool) { s.DeletedTopics()(f) }
-
 // dropDeletedOf purges the deleted topics of a share that is removed.
 func (s *State) dropDeletedOf(share string) {
 	var ids []topic.ID

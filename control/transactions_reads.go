@@ -61,11 +61,6 @@ func (s *State) Transaction(id string) (Transaction, bool) {
 	return s.exportTransaction(t), true
 }
 
-// EachTransaction calls f for every transactional id, sorted, until f returns false.
-func (s *State) EachTransaction(f func(Transaction) bool) {
-	s.transactions.byID.Scan(func(_ string, t *transactional) bool { return f(s.exportTransaction(t)) })
-}
-
 // EachOpenTransaction calls f for every open transaction, the oldest first, until f returns false.
 func (s *State) EachOpenTransaction(f func(Transaction) bool) {
 	s.transactions.open.Scan(func(_ uint64, id string) bool {

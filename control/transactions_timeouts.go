@@ -23,12 +23,9 @@ func NewTransactionTimeouts() *TransactionTimeouts {
 
 // Late returns the commands that abort the transactions that have timed out. now is the leader's clock in milliseconds, which stops
 // while its process does not run. Call it about once a second.
-func (d *TransactionTimeouts) Late(s *State, now int64) (late []*controlpb.EndTransactionCommand) {
-	return d.LateInParts(s, now, func(int) {})
-}
-
-// LateInParts is like Late, but reports its progress to visited, which may pause it to let commands run (see paced.Read).
-func (d *TransactionTimeouts) LateInParts(s *State, now int64, visited func(int)) (late []*controlpb.EndTransactionCommand) {
+//
+// It reports its progress to visited, which may pause it to let commands run (see paced.Read).
+func (d *TransactionTimeouts) Late(s *State, now int64, visited func(int)) (late []*controlpb.EndTransactionCommand) {
 	until := make(map[uint64]int64, len(d.until))
 	for number, id := range base.Each(&s.transactions.open, 0) {
 		visited(1)

@@ -222,12 +222,12 @@ func TestRefineCompacted(t *testing.T) {
 			widened(recordtest.Batch(recordtest.Options{Records: 2, Time: 200, LogAppendTime: true, BaseOffset: 20}), 3),
 		})
 		for ts, want := range map[int64]topic.Offset{0: 13, 105: 14, 111: 20, 201: topic.NoOffset} {
-			if offset, _, err := h.Refine(t.Context(), l, ts); err != nil || offset != want {
+			if offset, _, err := h.FindRecord(t.Context(), l, l.Base, ts); err != nil || offset != want {
 				t.Errorf("time %d: offset %d (%v), wanted %d", ts, offset, err, want)
 			}
 		}
 		empty := segment.Location{Partition: l.Partition, Base: 30, Empty: 5}
-		if offset, _, err := h.Refine(t.Context(), empty, 0); err != nil || offset != topic.NoOffset {
+		if offset, _, err := h.FindRecord(t.Context(), empty, empty.Base, 0); err != nil || offset != topic.NoOffset {
 			t.Errorf("without records: offset %d (%v)", offset, err)
 		}
 	})

@@ -550,7 +550,7 @@ func TestRefuse(t *testing.T) {
 }
 
 // TestRefine: the first record at or after a time, inside a location.
-func TestRefine(t *testing.T) {
+func TestFindRecordInALocation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, "events")
 		h := w.handler()
@@ -561,7 +561,7 @@ func TestRefine(t *testing.T) {
 			recordtest.Batch(recordtest.Options{Records: 2, Time: 300, Step: 10, LogAppendTime: true}),
 		}})
 		for ts, want := range map[int64][2]int64{0: {0, 100}, 100: {0, 100}, 101: {1, 110}, 120: {2, 120}, 121: {3, 200}, 215: {5, 220}, 221: {6, 310}, 311: {-1, 0}} {
-			offset, at, err := h.Refine(t.Context(), w.logs[e].locations[0], ts)
+			offset, at, err := h.FindRecord(t.Context(), w.logs[e].locations[0], w.logs[e].locations[0].Base, ts)
 			if err != nil || int64(offset) != want[0] || at != want[1] {
 				t.Errorf("time %d: offset %d at %d (%v), wanted %d", ts, offset, at, err, want)
 			}

@@ -34,11 +34,6 @@ type foundRecord struct {
 	at     int64
 }
 
-// Refine is FindRecord for all records of a location.
-func (h *Handler) Refine(ctx context.Context, in segment.Location, ts int64) (topic.Offset, int64, error) {
-	return h.FindRecord(ctx, in, in.Base, ts)
-}
-
 // FindRecord finds the first record of a location at or after ts, in Unix milliseconds. For segment.TimestampMax it finds
 // the first record with the greatest timestamp. Records before the offset from are ignored, because they may be deleted.
 // The offset is topic.NoOffset if there is no such record. ListOffsets by time needs this, because the control plane

@@ -93,11 +93,6 @@ func (s *State) putBinding(in *controlpb.Binding, key []byte) base.Status {
 	return base.Status{}
 }
 
-// EachBinding calls f for every binding, by name, until f returns false. Bindings are immutable.
-func (s *Reader) EachBinding(f func(*controlpb.Binding) bool) {
-	s.config.bindings.Scan(func(_ string, b *Binding) bool { return f(b.pb) })
-}
-
 // setBinding and deleteBinding keep accessIndex and the count of operators' bindings up to date. If a binding is replaced by one for the
 // same identity, the agent's certificates stay valid. So setBinding then keeps the record of which certificate was used last.
 func (ac *accessConfig) setBinding(b *Binding) {

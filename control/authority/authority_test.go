@@ -418,40 +418,40 @@ func TestNonceIsGoodOnce(t *testing.T) {
 	}
 	n, next := newTerm(), newTerm()
 	first := give(n)
-	if err := next.Take(first); !errors.Is(err, ErrNonce) {
+	if err := next.TakeFor("", maxUsed, first); !errors.Is(err, ErrNonce) {
 		t.Errorf("the next leader takes it: %v", err)
 	}
-	if err := n.Take(first); err != nil {
+	if err := n.TakeFor("", maxUsed, first); err != nil {
 		t.Error(err)
 	}
-	if err := n.Take(first); !errors.Is(err, ErrNonce) {
+	if err := n.TakeFor("", maxUsed, first); !errors.Is(err, ErrNonce) {
 		t.Errorf("taken twice: %v", err)
 	}
 	old, kept := give(n), give(n)
 	now += nonceLife - 1
-	if err := n.Take(kept); err != nil {
+	if err := n.TakeFor("", maxUsed, kept); err != nil {
 		t.Error(err)
 	}
 	now++
-	if err := n.Take(old); !errors.Is(err, ErrNonce) {
+	if err := n.TakeFor("", maxUsed, old); !errors.Is(err, ErrNonce) {
 		t.Errorf("taken after a minute: %v", err)
 	}
 	for i := range nonceBytes {
 		b := give(n)
 		b[i] ^= 1
-		if err := n.Take(b); !errors.Is(err, ErrNonce) {
+		if err := n.TakeFor("", maxUsed, b); !errors.Is(err, ErrNonce) {
 			t.Errorf("byte %d altered: %v", i, err)
 		}
 	}
 	now += time.Minute
-	if err := n.Take(give(n)); err != nil {
+	if err := n.TakeFor("", maxUsed, give(n)); err != nil {
 		t.Error(err)
 	}
 	if len(n.used) != 1 {
 		t.Errorf("%d nonces are remembered", len(n.used))
 	}
 	for range maxUsed {
-		if err := n.Take(give(n)); errors.Is(err, ErrBusy) {
+		if err := n.TakeFor("", maxUsed, give(n)); errors.Is(err, ErrBusy) {
 			return
 		} else if err != nil {
 			t.Fatal(err)

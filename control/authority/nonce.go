@@ -78,9 +78,6 @@ func (n *Nonces) Check(nonce []byte) (age time.Duration, err error) {
 	return n.now() - given, err
 }
 
-// Take accepts a nonce once.
-func (n *Nonces) Take(nonce []byte) error { return n.TakeFor("", maxUsed, nonce) }
-
 // TakeFor accepts a nonce once, unless its owner has already taken most nonces in the last minute. Owners share no limit, so callers must
 // not be able to invent them.
 func (n *Nonces) TakeFor(owner string, most int, nonce []byte) error {

@@ -209,12 +209,7 @@ func (n *Node) Propose(ctx context.Context, commands ...*controlpb.Command) ([]c
 	return p.Wait(ctx)
 }
 
-// Enqueue proposes commands without waiting. They are applied in the order of the calls.
-func (n *Node) Enqueue(commands ...*controlpb.Command) (*Pending, error) {
-	return n.EnqueueFor("", commands...)
-}
-
-// EnqueueFor is Enqueue for an agent group. Only the commands of one group stay in order.
+// EnqueueFor proposes commands of an agent group without waiting. The commands of one group are applied in the order of the calls.
 func (n *Node) EnqueueFor(group string, commands ...*controlpb.Command) (*Pending, error) {
 	if err := n.Err(); err != nil {
 		return nil, err

@@ -158,7 +158,7 @@ func TestEntriesAreBounded(t *testing.T) {
 	for i := range 200 {
 		c := createShare(fmt.Sprintf("s%d", i))
 		c.GetCreateShare().Share.Bucket = string(make([]byte, 4000)) // too long: refused, but logged
-		p, err := n.Enqueue(c)
+		p, err := n.EnqueueFor("", c)
 		if err != nil {
 			n.machine.entry.Unlock()
 			t.Fatal(err)
@@ -192,10 +192,10 @@ func TestEntriesAreBounded(t *testing.T) {
 		t.Errorf("a proposal that is larger than an entry of several: %v %v", r, err)
 	}
 	c.GetCreateShare().Share.Bucket = string(make([]byte, 2<<20))
-	if _, err := n.Enqueue(c); !errors.Is(err, ErrTooLarge) {
+	if _, err := n.EnqueueFor("", c); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("a command of half the queue: %v", err)
 	}
-	if _, err := n.Enqueue(createShare("\xff")); !errors.Is(err, ErrInvalid) {
+	if _, err := n.EnqueueFor("", createShare("\xff")); !errors.Is(err, ErrInvalid) {
 		t.Errorf("a command that cannot be encoded: %v", err)
 	}
 }

@@ -126,7 +126,7 @@ func fillIndex(b *testing.B, n *Node) {
 	manifest := segment.AppendManifest(nil, &m)
 	var waiting []*Pending
 	for sequence := uint64(1); sequence <= uint64(*restoreEntries)/1000; sequence++ {
-		p, err := n.Enqueue(&controlpb.Command{Op: &controlpb.Command_Commit{Commit: &controlpb.CommitRequest{
+		p, err := n.EnqueueFor("", &controlpb.Command{Op: &controlpb.Command_Commit{Commit: &controlpb.CommitRequest{
 			Session: session, Share: "default", Sequence: sequence, After: sequence - 1, Acked: sequence - min(sequence, 70), Nonce: append(make([]byte, 4), byte(sequence), byte(sequence>>8), byte(sequence>>16), 1, 2, 3, 4, 5), Manifest: manifest,
 		}}})
 		if err != nil {

@@ -163,7 +163,7 @@ func TestNobodySeesWhatTheJournalLacks(t *testing.T) {
 	n := b.lead()
 	bucket.away.Store(true)
 	before := passedOn.Load()
-	p, err := n.Enqueue(createShare("a"))
+	p, err := n.EnqueueFor("", createShare("a"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -81,7 +81,7 @@ func (s *tablesService) LeaseTables(ctx context.Context, r *controlpb.LeaseTable
 		return nil, err
 	}
 	var share string
-	if err := s.turn(ctx, true, func(st *control.State) { share = st.NextTablesFor(r.GetSession(), s.node.Now(), r.GetVersion()) }); err != nil || share == "" {
+	if err := s.turn(ctx, true, func(st *control.State) { share = st.NextTables(r.GetSession(), s.node.Now(), r.GetVersion()) }); err != nil || share == "" {
 		return &controlpb.LeaseTablesResponse{}, err
 	}
 	leased, err := s.leaseTask(ctx, r.GetSession(), control.TaskDue{Kind: controlpb.TaskKind_TASK_KIND_TABLES, Share: share})
@@ -89,7 +89,7 @@ func (s *tablesService) LeaseTables(ctx context.Context, r *controlpb.LeaseTable
 		return nil, err
 	}
 	var task table.Task
-	if s.node.Peek(func(st *control.State) { task, err = st.TablesTaskFor(r.GetSession(), leased.Number, r.GetVersion()) }); err != nil {
+	if s.node.Peek(func(st *control.State) { task, err = st.TablesTask(r.GetSession(), leased.Number, r.GetVersion()) }); err != nil {
 		return nil, fmt.Errorf("tables of share %q: %w", share, err)
 	}
 	if slices.ContainsFunc(task.Tables, func(w table.Work) bool { return w.Purge || len(w.Delete) > 0 }) {

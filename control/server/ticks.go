@@ -81,7 +81,7 @@ func (s *service) expireTransactions(ctx context.Context) error {
 	s.transactionsDue = now + transactionInterval
 	var late []*controlpb.EndTransactionCommand
 	s.read(func(st *control.State, visited func(int)) {
-		late = s.transactions.LateInParts(st, now.Milliseconds(), visited)
+		late = s.transactions.Late(st, now.Milliseconds(), visited)
 	})
 	for _, end := range late {
 		if _, err := s.node.Propose(ctx, &controlpb.Command{Op: &controlpb.Command_EndTransaction{EndTransaction: end}}); err != nil {

@@ -340,9 +340,6 @@ func (r refusal) Unwrap() error { return r.error }
 // permission is missing.
 func Denied(err error) error { return refusal{err} }
 
-// Exists marks an error of a Bucket as caused by an object under the same key.
-func Exists(err error) error { return fmt.Errorf("%w: %w", objstore.ErrExists, err) }
-
 func classify(err error) answer {
 	if err == nil {
 		return allowed

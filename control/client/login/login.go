@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
@@ -286,15 +285,6 @@ func (s *awsSource) source(ctx context.Context) (identity.Source, error) {
 		s.found = identity.NewSigV4Source(loaded.Credentials, loaded.Region, time.Now)
 	}
 	return s.found, nil
-}
-
-// ReadAuthorities reads the certificates in a PEM file. The error names the flag.
-func ReadAuthorities(flag, path string) (*x509.CertPool, error) {
-	authorities, err := OpenAuthorities(flag, path)
-	if err != nil {
-		return nil, err
-	}
-	return authorities.Pool()
 }
 
 // OpenAuthorities is ReadAuthorities for a file that may change.

@@ -36,7 +36,7 @@ func (w *world) work() {
 		}
 		w.finish(&controlpb.FinishTaskCommand{Task: task.Number, Claimed: true})
 	}
-	if w.every(tableStep) && w.state.NextTables(session, w.time()) != "" {
+	if w.every(tableStep) && w.state.NextTables(session, w.time(), table.Version) != "" {
 		w.writeTable()
 	}
 }
@@ -136,7 +136,7 @@ func freshness() time.Duration {
 // writeTable stands for all commits of the table during tableStep. Only their obsolete files exist, and at the full rate, because the queue
 // for them has no limit that could be scaled down.
 func (w *world) writeTable() {
-	task, err := w.state.TablesTask(w.worker.session, w.lease(controlpb.TaskKind_TASK_KIND_TABLES).Number)
+	task, err := w.state.TablesTask(w.worker.session, w.lease(controlpb.TaskKind_TASK_KIND_TABLES).Number, table.Version)
 	w.check(err)
 	work := &task.Tables[0]
 	r := &controlpb.TableResult{

@@ -409,7 +409,7 @@ func (h *holder) transactions() {
 	})
 	h.ask("ListTransactions", h.sizes.Transactions, kmsg.NewPtrListTransactionsRequest(), 2)
 	timeouts := control.NewTransactionTimeouts()
-	h.read("timeouts of open transactions (every second)", h.sizes.Transactions, func(s *control.State, visited func(int)) { timeouts.LateInParts(s, 0, visited) })
+	h.read("timeouts of open transactions (every second)", h.sizes.Transactions, func(s *control.State, visited func(int)) { timeouts.Late(s, 0, visited) })
 	h.command("abort a transaction beside others in the partition", h.sizes.Transactions, end("id-7", writers[7], false))
 	wide := begin("wide")
 	h.commit(h.sizes.Wide, func(i int) segment.Row {

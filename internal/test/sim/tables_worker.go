@@ -21,7 +21,7 @@ func (k tablesSource) LeaseTables(ctx context.Context) (table.Task, error) {
 	var task table.Task
 	session := k.session
 	err := k.ask(ctx, func(n *node, done func()) {
-		share := n.state.NextTables(session, n.clock.Now())
+		share := n.state.NextTables(session, n.clock.Now(), table.Version)
 		if share == "" {
 			done()
 			return
@@ -29,7 +29,7 @@ func (k tablesSource) LeaseTables(ctx context.Context) (table.Task, error) {
 		lease := &controlpb.LeaseTaskCommand{Session: session, Kind: controlpb.TaskKind_TASK_KIND_TABLES, Share: share}
 		n.propose(&controlpb.Command{Op: &controlpb.Command_LeaseTask{LeaseTask: lease}}, func(r state.Result) {
 			var err error
-			if task, err = n.state.TablesTask(session, r.Task.Number); err != nil {
+			if task, err = n.state.TablesTask(session, r.Task.Number, table.Version); err != nil {
 				k.w.violated("the work of task %d: %v", r.Task.Number, err)
 			}
 			done()

@@ -183,7 +183,7 @@ func (c *txnControl) watchTransactions(term int) {
 		if at, due := c.state.NextDue(); due && at <= c.w.unix() {
 			c.propose(&controlpb.Command{Op: &controlpb.Command_Tick{Tick: &controlpb.TickCommand{}}}, func(state.Result) {})
 		}
-		for _, end := range c.late.Late(c.state, c.w.now.Milliseconds()) {
+		for _, end := range c.late.Late(c.state, c.w.now.Milliseconds(), func(int) {}) {
 			c.propose(&controlpb.Command{Op: &controlpb.Command_EndTransaction{EndTransaction: end}}, func(state.Result) {})
 		}
 		if c.w.chance(0.1) {
