@@ -27,7 +27,7 @@ func TestIAMPolicyIsPrinted(t *testing.T) {
 	if code, stdout, stderr := command(t, append(line, "--compact")...); code != 0 || stdout != want.JSON()+"\n" {
 		t.Errorf("code %d: %s%s", code, stdout, stderr)
 	}
-	if code, stdout, stderr := command(t, append(line, "--format", "hcl")...); code != 0 || !strings.Contains(stdout, `data "aws_iam_policy_document" "policy" {`) {
+	if code, stdout, stderr := command(t, append(line, "--output", "hcl")...); code != 0 || !strings.Contains(stdout, `data "aws_iam_policy_document" "policy" {`) {
 		t.Errorf("code %d: %s%s", code, stdout, stderr)
 	}
 	const role = "arn:aws:iam::111111111111:role/x"

@@ -24,6 +24,7 @@ import (
 type someTransactions struct {
 	controlpb.UnimplementedTunnelServiceServer
 	controlpb.UnimplementedAuthServiceServer
+	controlpb.UnimplementedRightsServiceServer
 	t *testing.T
 
 	listed    []kmsg.ListTransactionsResponseTransactionState
@@ -49,6 +50,11 @@ func (s *someTransactions) Begin(context.Context, *controlpb.BeginRequest) (*con
 // Authenticate implements controlpb.AuthServiceServer.
 func (s *someTransactions) Authenticate(context.Context, *controlpb.AuthenticateRequest) (*controlpb.AuthenticateResponse, error) {
 	return &controlpb.AuthenticateResponse{Token: "t", RenewMs: time.Hour.Milliseconds()}, nil
+}
+
+// Rights implements controlpb.RightsServiceServer.
+func (s *someTransactions) Rights(context.Context, *controlpb.RightsRequest) (*controlpb.RightsResponse, error) {
+	return &controlpb.RightsResponse{Open: true}, nil
 }
 
 // Call implements controlpb.TunnelServiceServer.
@@ -102,6 +108,7 @@ func (s *someTransactions) serve() []string {
 	g := grpc.NewServer()
 	controlpb.RegisterTunnelServiceServer(g, s)
 	controlpb.RegisterAuthServiceServer(g, s)
+	controlpb.RegisterRightsServiceServer(g, s)
 	served := make(chan error, 1)
 	go func() { served <- g.Serve(l) }()
 	s.t.Cleanup(func() {
