@@ -81,6 +81,7 @@ func TestInput(t *testing.T) {
 		{"an indented array", file, "[\n {\n  \"b\": 1.0\n },\n \"x y\", null\n]\n", `2 null="{\"b\":1.0}"|5 null="\"x y\""|5 null="null"`, ""},
 		{"an array from Windows", file, "\ufeff\r\n[[1,\r\n2],\r\n1e400]\r\n", `2 null="[1,2]"|4 null="1e400"`, ""},
 		{"an array in UTF-16", file, "\xff\xfe[\x001\x00]\x00", `1 null="1"`, ""},
+		{"spaces and escapes in indented strings", file, "[[\"\\\\\",\n\" \"], [\n\"\\\" \" ]]", `1 null="[\"\\\\\",\" \"]"|2 null="[\"\\\" \"]"`, ""},
 		{"an empty array", file, " [ ] ", "", ""},
 		{"an empty file", file, "\n", "", ""},
 		{"indented values", file, "{\n \"b\": 1\n}{}\n", `1 null="{\"b\":1}"|3 null="{}"`, ""},
