@@ -141,5 +141,6 @@ func withoutValues(err error) error {
 	if m := faultyLine.FindStringSubmatch(err.Error()); m != nil {
 		place = m[0]
 	}
-	return fmt.Errorf("%s is not as expected: write each key once as KEY: VALUE, indent with spaces, write subjects, allow, where, keep and hash as lists, and put quotes around passwords, patterns and names with @", place)
+	return fmt.Errorf("%s is not as expected: write each key once as KEY: VALUE, use no tabs, non-breaking spaces or ``` lines, "+
+		"write subjects, allow, where, keep and hash as lists, and put quotes around passwords, patterns and names with @", place)
 }
