@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -89,28 +90,57 @@ func versionsWithOtherRules(t *testing.T) (old, next string) {
 	return releasedProgram(t), today
 }
 
-// TestRollingUpgrade upgrades three control nodes one after the other, to a version whose log has rules that theirs doesn't know.
-// They may take effect only when all nodes know them.
+// TestRollingUpgrade upgrades three control nodes one after the other, and then all agents. The new version's log has rules that the
+// old one doesn't know. They may take effect only when all nodes know them.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
 	old, next := versionsWithOtherRules(t)
-	nodes := newNodes(t, 3)
-	c := startVersion(t, old, "file://"+filepath.Join(t.TempDir(), "bucket"), nodes)
-	c.addAgents()
-	underLoad(t, c, 20*time.Second, func() {
+	t.Run("disks", func(t *testing.T) {
+		nodes := newNodes(t, 3)
+		c := startVersion(t, old, "file://"+filepath.Join(t.TempDir(), "bucket"), nodes)
+		c.bin = old
+		c.upgradeUnderLoad(nodes, next)
+	})
+	t.Run("diskless", func(t *testing.T) {
+		c, key := disklessCluster(t)
+		nodes := newNodes(t, 2)
+		c.bin, c.address = old, nodes[0].address+","+nodes[1].address
 		for _, n := range nodes {
-			time.Sleep(2 * time.Second)
-			n.terminate()
-			n.name = next
-			n.start()
+			c.startDiskless(n, key)
 			ready(t, "control node "+n.id, n.http)
+		}
+		c.upgradeUnderLoad(nodes, next)
+	})
+}
+
+// upgradeUnderLoad starts agents, and then replaces the program of each process in the manual's order.
+func (c *cluster) upgradeUnderLoad(nodes []*controlNode, program string) {
+	t := c.t
+	c.addAgents()
+	var load progress
+	upgraded := make(chan struct{})
+	replace := func(p *process, what, http string) {
+		p.terminate()
+		p.name = program
+		p.start()
+		ready(t, what, http)
+		load.continues(t, "after the upgrade of "+what)
+	}
+	underLoad(t, c, time.Hour, func() {
+		defer close(upgraded)
+		load.continues(t, "at first")
+		for _, n := range nodes {
+			replace(n.process, "control node "+n.id, n.http)
 			for _, other := range nodes {
 				if other.Exited() {
 					t.Errorf("node %s has ended after the upgrade of node %s: %v", other.id, n.id, other.Wait())
 				}
 			}
 		}
-	})
+		for _, a := range slices.Concat(c.prod, c.analytics) {
+			replace(a.process, "agent "+a.kafka, a.http)
+		}
+	}, func(b *bench.Config) { b.Watch, b.Until = &load, upgraded })
 }
 
 // TestDisklessUpgrade upgrades two diskless nodes from the newest release, and rolls them back. Each version is the standby of the other,
