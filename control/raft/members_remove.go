@@ -40,8 +40,11 @@ func (n *Node) Remove(ctx context.Context, node string) error {
 	if !found {
 		return fmt.Errorf("%w: the cluster has no node %s", ErrRefused, node)
 	}
+	// The node may have been the last with older rules. Forgetting it raises none, so the leader announces its own again.
+	gone := announcement(&controlpb.AnnounceNodeCommand{Node: node, Gone: true})
+	own := announcement(&controlpb.AnnounceNodeCommand{Node: n.identity.Node, Rules: control.Rules})
 	// If the term ends while the entry waits for the journal, it is committed and applied all the same.
-	if _, err := n.Propose(ctx, announcement(&controlpb.AnnounceNodeCommand{Node: node, Gone: true})); err != nil && n.knows(node) {
+	if _, err := n.Propose(ctx, gone, own); err != nil && n.knows(node) {
 		return fmt.Errorf("forget node %s: %w", node, err)
 	}
 	n.log.Info("a node was removed", "node", node)
