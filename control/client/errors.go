@@ -19,7 +19,8 @@ import (
 var (
 	// ErrUnavailable means that no leader answered in time. The call may have been executed.
 	ErrUnavailable = errors.New("control plane does not answer")
-	// ErrSuspended means that the caller waits for an operator after a restore. It wraps ErrUnavailable, because a later call may succeed.
+	// ErrSuspended means that the caller waits for an operator, after a restore or in an incomplete upgrade. It wraps ErrUnavailable,
+	// because a later call may succeed.
 	ErrSuspended = fmt.Errorf("not let in yet%.0w", ErrUnavailable) // %.0w wraps without printing
 	// ErrSessionEnded means that the session has ended. This is final.
 	ErrSessionEnded = errors.New("session has ended")

@@ -1,13 +1,10 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
 	"time"
-
-	"golang.org/x/time/rate"
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -75,10 +72,15 @@ func (s *service) hasOldProcesses() bool {
 // awaitUpgrades waits until no control node is too old, and then ends the sessions of agents that are. It reports false if the term
 // ends first.
 func (s *service) awaitUpgrades(t *term) bool {
-	warnings := rate.Sometimes{Interval: warnInterval}
+	var warning string
+	var warned time.Time
 	for t.outdated.Load() {
 		if err := s.endOldSessions(t.ctx); err != nil {
-			warnings.Do(func() { s.log.Warn("the leader doesn't serve yet", "reason", err) })
+			// The first warning may name upgraded nodes that the leader has yet to hear from, so a change is logged at once.
+			if err.Error() != warning || time.Since(warned) > warnInterval {
+				warning, warned = err.Error(), time.Now()
+				s.log.Warn("the leader doesn't serve yet", "reason", err)
+			}
 			if !sched.Pause(t.ctx, upgradePoll) {
 				return false
 			}
@@ -115,9 +117,12 @@ func (s *service) checkServed(method string) error {
 	if t := s.term.Load(); t == nil || !t.outdated.Load() || helpsUpgrade(method) {
 		return nil
 	}
-	why := "the leader ends the sessions of agents that are too old"
-	s.node.Peek(func(st *control.State) { why = cmp.Or(oldNodes(st), why) })
-	return fmt.Errorf("%w: %s", errOldNodes, why)
+	var why string
+	s.node.Peek(func(st *control.State) { why = oldNodes(st) })
+	if why != "" { // only an operator can help, so commands must not retry until their timeout
+		return fmt.Errorf("%w: %s", errSuspended, why)
+	}
+	return fmt.Errorf("%w: the leader ends the sessions of agents that are too old", errOldNodes)
 }
 
 // helpsUpgrade reports whether a call logs in, reads the status, makes a backup or manages control nodes.

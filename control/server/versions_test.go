@@ -2,8 +2,10 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"slices"
 	"strings"
@@ -15,17 +17,20 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control"
+	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/controlplane/journal"
 	"github.com/isthmusdata/isthmus/internal/objstore/memstore"
 	"github.com/isthmusdata/isthmus/internal/sched"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
 // ledBy starts a diskless node whose journal was begun by another node with some rules.
-func ledBy(t *testing.T, node string, rules uint32) *testbed {
+func ledBy(t *testing.T, node string, rules uint32) (*testbed, *logLines) {
 	t.Helper()
-	b := newBed(t)
+	b, lines := newBed(t), &logLines{}
+	b.deps.Logger = slog.New(slog.NewTextHandler(lines, nil))
 	b.config.Raft.Diskless, b.config.AgentAddresses = true, []string{inProcess}
 	b.deps.Unseal = func(_ context.Context, _ string, sealed []byte) ([]byte, error) { return sealed, nil }
 	b.deps.Seal = b.deps.Unseal
@@ -52,12 +57,12 @@ func ledBy(t *testing.T, node string, rules uint32) *testbed {
 	_, err = leader.Append(t.Context(), 1, entry)
 	must(t, err)
 	b.start()
-	return b
+	return b, lines
 }
 
 func TestALeaderServesOnlyTheUpgradeBesideANodeBefore06(t *testing.T) {
 	t.Parallel()
-	b := ledBy(t, "b", controlpb.OldestRules-1)
+	b, lines := ledBy(t, "b", controlpb.OldestRules-1)
 	c, s := b.dial(), b.node.service
 	const names = "last ran a version before 0.6: b. Upgrade"
 	status, err := c.Status(t.Context())
@@ -81,21 +86,27 @@ func TestALeaderServesOnlyTheUpgradeBesideANodeBefore06(t *testing.T) {
 	if got := fmt.Sprint(served); got != "[Authenticate Backup Begin Confirm Invite Join Meet RemoveNode Status TestLinks Transfer]" {
 		t.Errorf("the leader serves %s", got)
 	}
-	_, err = s.unary(t.Context(), &controlpb.TopicsRequest{}, &grpc.UnaryServerInfo{FullMethod: controlpb.IndexService_Topics_FullMethodName}, nil)
-	if _, message, _ := strings.Cut(fmt.Sprint(err), "Unavailable"); !strings.Contains(message, names) {
+	if _, err := c.AccessConfig(t.Context()); !errors.Is(err, client.ErrSuspended) || !strings.Contains(err.Error(), names) {
 		t.Errorf("a call gets %v", err)
 	}
 
-	_, err = b.node.raft.Propose(t.Context(), &controlpb.Command{Op: &controlpb.Command_AnnounceNode{
-		AnnounceNode: &controlpb.AnnounceNodeCommand{Node: "b", Rules: controlpb.OldestRules},
-	}})
-	must(t, err)
+	announce := func(node string, rules uint32) {
+		_, err := b.node.raft.Propose(t.Context(), &controlpb.Command{Op: &controlpb.Command_AnnounceNode{
+			AnnounceNode: &controlpb.AnnounceNodeCommand{Node: node, Rules: rules},
+		}})
+		must(t, err)
+	}
+	eventually.True(t, "the log names the node", func() bool { return lines.count(names) > 0 })
+	announce("c", controlpb.OldestRules-1)
+	announce("b", controlpb.OldestRules)
+	eventually.True(t, "the log names only the node that remains", func() bool { return lines.count("before 0.6: c. Upgrade") > 0 })
+	announce("c", controlpb.OldestRules)
 	b.agent("a", controlpb.RoleProduce).topic(t, "events")
 }
 
 func TestADisklessLeaderLeavesTheRulesBefore06AtOnce(t *testing.T) {
 	t.Parallel()
-	b := ledBy(t, "diskless", controlpb.OldestRules-1)
+	b, _ := ledBy(t, "diskless", controlpb.OldestRules-1)
 	b.node.Peek(func(st *control.State) {
 		if st.Rules() != controlpb.OldestRules {
 			t.Errorf("the rules are %d: a node of 0.6 must still be able to take over", st.Rules())

@@ -62,7 +62,7 @@ var (
 		"this Iceberg REST catalog has no such route: /v1/config lists them, and the URL in an engine's settings ends before /v1"}
 	errNoControl = &refusal{http.StatusServiceUnavailable, "ServiceUnavailableException", "the catalog can't ask its control plane: try again later"}
 	errSuspended = &refusal{http.StatusServiceUnavailable, "ServiceUnavailableException",
-		"access is suspended after a restore of the cluster, until an operator resumes it: try again later"}
+		"access is suspended after a restore or in an incomplete upgrade of the cluster, until an operator acts: try again later"}
 )
 
 // handler returns the routes.
