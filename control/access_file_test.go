@@ -345,9 +345,6 @@ func TestOlderFilesAndOlderRulesAreRefused(t *testing.T) {
 	w.s = NewState(testLimits())
 	w.apply("", &controlpb.Command{Op: &controlpb.Command_Elect{Elect: &controlpb.ElectCommand{Term: 1, Rules: 10}}})
 	w.apply("upgrade", commandFor(file))
-	if w.s.CheckChange(restorationOfGrant("read")) == nil {
-		t.Error("a restoration may enter a log that older nodes read")
-	}
 }
 
 func TestI6AFileGivesEachGroupItsOwnKey(t *testing.T) {

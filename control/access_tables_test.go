@@ -88,9 +88,6 @@ func TestAccessToTablesWaitsForTheUpgrade(t *testing.T) {
 	w := newInviting(t)
 	w.s.rules = 8
 	for _, c := range []*controlpb.WallChange{putTableGrant("all", "", false, 0), putTableRole("")} {
-		if w.s.CheckChange(c) == nil {
-			t.Errorf("%v may be proposed", c)
-		}
 		w.change("is neither", c)
 	}
 	w.do("upgrade them first", tableInvitationOf("a", "lake", "orders", awsAccount(3)))

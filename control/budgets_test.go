@@ -295,10 +295,6 @@ func TestOperatorsSetBudgets(t *testing.T) {
 	if r := a.describe(&controlpb.AgentGroup{Name: "rival", Budgets: &controlpb.Budgets{Rows: new(int64(-1))}}); r.Code != kafka.InvalidRequest {
 		t.Errorf("a negative budget gets code %d", r.Code)
 	}
-	change := &controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "rival", TopicPrefixes: []string{"r"}}}}
-	if now, before := a.s.CheckChange(change), newAccounts(t, 6).s.CheckChange(change); now != nil || before == nil {
-		t.Errorf("with all nodes upgraded: %v; with an older one: %v", now, before)
-	}
 }
 
 func TestIdleProducersMakeRoomInTheBudget(t *testing.T) {

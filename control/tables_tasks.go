@@ -167,11 +167,7 @@ func (s *State) tableWork(t *controlpb.Table, now int64, tables int) (w table.Wo
 		Maintain: due.maintain, Sweep: due.sweep, Purge: due.purge,
 		WithoutRegistry: t.GetFault() != "" && now >= t.GetFailingSince()+min(registryWait, 60*t.GetSettings().GetFreshnessMs()),
 	}
-	if w.Settings.Layout = cmp.Or(w.Settings.Layout, table.Classic); s.rules < base.LayoutRules {
-		// Without a column layout, the worker leaves out the columns for tombstones, schema ids and record names. An older control node
-		// would refuse them.
-		w.Settings.Layout = ""
-	}
+	w.Settings.Layout = cmp.Or(w.Settings.Layout, table.Classic)
 	if w.Prefix, w.Location, err = s.tableFiles(t); err != nil || due.purge {
 		return w, err
 	}

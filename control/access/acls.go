@@ -2,7 +2,6 @@ package access
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -80,19 +79,11 @@ const (
 	maxClientQuotas = 5_000
 )
 
-// CheckClientRules returns an error while the cluster may have a control node that is too old to apply an AclsCommand.
-func (s *Reader) CheckClientRules() error {
-	if s.rules() < base.ClientLoginRules {
-		return errors.New("a change of ACLs or client quotas " + base.NeedsUpgrade)
-	}
-	return nil
-}
-
 // ChangeACLs changes the ACLs and client quotas of a group, or records requests that its ACLs have denied.
 func (s *State) ChangeACLs(c *controlpb.AclsCommand) base.Status {
 	switch group := c.GetChange().GetGroup(); {
 	case s.rules() < base.ClientLoginRules:
-		return base.Refuse(kafka.UnsupportedVersion, "%v", s.CheckClientRules())
+		return base.Refuse(kafka.UnsupportedVersion, "a change of ACLs or client quotas %s", base.NeedsUpgrade)
 	case !base.ValidName(group):
 		return base.InvalidName("group", group)
 	case len(c.GetDenials()) > 0:

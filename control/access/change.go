@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -254,32 +253,10 @@ func DescribeBinding(b *controlpb.Binding) string {
 	return text + describeRights(b)
 }
 
-// CheckChange returns an error for a change that a control node with an earlier version would not understand. Such a change
+// CheckChange returns an error for a change that a control node with version 0.6 would not understand. Such a change
 // must not enter the log, because that node would stop there.
 func (s *Reader) CheckChange(c *controlpb.WallChange) error {
-	_, enforces := c.GetChange().(*controlpb.WallChange_EnforceGrants)
-	needsBudgetRules := enforces || c.GetPutGroup().GetBudgets() != nil || len(c.GetPutGroup().GetTopicPrefixes()) > 0
-	if s.rules() < base.BudgetRules && needsBudgetRules {
-		return errors.New("this change " + base.NeedsUpgrade)
-	}
-	if b := c.GetPutBinding(); s.rules() < base.PeopleRules && (ForPeople(b) || b.GetMatch().GetClaim() != "") {
-		return errors.New("a binding with view, own, member or a claim " + base.NeedsUpgrade)
-	}
-	if s.rules() < base.MirrorRules && slices.Contains(slices.Concat(c.GetPutGroup().GetRoles(), c.GetPutBinding().GetRoles(), c.GetPutJoinToken().GetRoles()), controlpb.RoleMirror) {
-		return errors.New("the role mirror " + base.NeedsUpgrade)
-	}
-	if s.rules() < base.TableRules && (namesTables(c) || c.GetPutBinding().GetCatalog()) {
-		return errors.New("access to tables " + base.NeedsUpgrade)
-	}
 	switch c.GetChange().(type) {
-	case *controlpb.WallChange_RestoreGrant, *controlpb.WallChange_RestoreBinding, *controlpb.WallChange_RestoreGroup:
-		if s.rules() < base.AccessFileRules {
-			return errors.New("restoring access " + base.NeedsUpgrade)
-		}
-	case *controlpb.WallChange_CloseRole, *controlpb.WallChange_OpenRole, *controlpb.WallChange_ForgetRevocation:
-		if s.rules() < base.RevocationRules {
-			return errors.New("noting what was revoked " + base.NeedsUpgrade)
-		}
 	case *controlpb.WallChange_ResumeGroup, *controlpb.WallChange_ResumePeople:
 		if s.rules() < base.SuspensionRules {
 			return errors.New("resuming " + base.NeedsUpgrade)

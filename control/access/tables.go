@@ -81,16 +81,6 @@ func (x *grantIndex) forTables() bool {
 	return false
 }
 
-// namesTables reports whether a change names the access or role "table". The log's rules before version 9 refuse such a change.
-func namesTables(c *controlpb.WallChange) bool {
-	for _, r := range c.GetPutShare().GetRoles() {
-		if r.GetRole() == controlpb.AccessTable {
-			return true
-		}
-	}
-	return c.GetPutGrant().GetAccess() == controlpb.AccessTable || c.GetRevokeRole().GetRole() == controlpb.AccessTable
-}
-
 // tableGrants returns the valid grants of a group for the tables of a share, sorted by name.
 func (s *Reader) tableGrants(group, share string, now int64) (valid []*controlpb.Grant) {
 	if l := s.config.grantsOf[group].lists(share, controlpb.AccessTable); l != nil {

@@ -3,7 +3,6 @@ package access
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,14 +25,6 @@ const (
 	maxSourceBytes  = 32 << 10 // size of one certificate rule or issuer
 	maxCiphertext   = 256
 )
-
-// CheckUsersChange refuses changes of users until all control nodes are upgraded, because an older node would stop at such a command.
-func (s *Reader) CheckUsersChange() error {
-	if s.rules() < base.ClientLoginRules {
-		return errors.New("a user, certificate rule or issuer " + base.NeedsUpgrade)
-	}
-	return nil
-}
 
 // ChangeUsers executes one change of a user, a certificate rule or a token issuer.
 func (s *State) ChangeUsers(c *controlpb.UsersCommand) base.Status {

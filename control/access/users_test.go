@@ -42,15 +42,6 @@ func TestUsersOfOneGroupLeaveRoomForOthers(t *testing.T) {
 	}
 }
 
-func TestUsersWaitForTheUpgradeOfAllNodes(t *testing.T) {
-	s := newTestState()
-	for _, rules := range []uint32{7, 8} {
-		if *s.rulesInEffect = rules; (s.CheckUsersChange() == nil) != (rules == 8) {
-			t.Errorf("with rules %d: %v", rules, s.CheckUsersChange())
-		}
-	}
-}
-
 func TestANewPasswordEndsTheOldOneForBothMechanisms(t *testing.T) {
 	for rules, want := range map[uint32]string{9: "[1] [1 2] [1 2] [1 2] [1 2] [1 2]", 10: "[1] [1 2] [2] [1 2] [1] [1 2]"} {
 		s := newTestState()

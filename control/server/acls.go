@@ -14,7 +14,6 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/tally"
 	"github.com/isthmusdata/isthmus/internal/controlplane/paced"
-	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -85,10 +84,6 @@ func (s *aclsService) ChangeClientRules(ctx context.Context, r *controlpb.Change
 	}
 	if !rights.Admin {
 		return nil, errNoRight(rights, "admin")
-	}
-	s.node.Peek(func(st *control.State) { err = st.CheckClientRules() })
-	if err != nil {
-		return &controlpb.ChangeClientRulesResponse{Error: int32(kafka.UnsupportedVersion), Reason: err.Error()}, nil //nolint:nilerr // the answer has it
 	}
 	command := aclsCommand(&controlpb.AclsCommand{Change: r.GetChange(), Identity: who.Name(), Binding: who.Binding})
 	if err := control.Check(command); err != nil {

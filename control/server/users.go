@@ -139,9 +139,6 @@ func (s *service) keepCredentials(ctx context.Context, c *controlpb.UserChange, 
 
 // prepareUsersChange checks what the state doesn't, and encrypts new passwords.
 func (s *service) prepareUsersChange(r *controlpb.ChangeUsersRequest) (change *controlpb.UsersChange, err error) {
-	if s.node.Peek(func(st *control.State) { err = st.CheckUsersChange() }); err != nil {
-		return nil, err
-	}
 	const most = 64 << 10
 	if size := proto.Size(r); size > most {
 		return nil, fmt.Errorf("the change has %d bytes, at most %d are allowed", size, most)

@@ -89,9 +89,6 @@ func (t *Tunnel) alterUsers(ctx context.Context, c *call) (kmsg.Response, error)
 	var refused *fault
 	err := t.backend.View(ctx, func(s *control.State) { // from here on, the state is new enough to say that nothing changes
 		refused = t.authorizeCluster(s, c)
-		if err := s.CheckUsersChange(); refused == nil && err != nil {
-			refused = &fault{kafka.UnsupportedVersion, err.Error()}
-		}
 	})
 	if err != nil {
 		return nil, err

@@ -36,11 +36,7 @@ func (t *Tunnel) changeRules(ctx context.Context, c *call, change *controlpb.Cli
 	if n == 0 {
 		return nil, nil
 	}
-	var older error
-	t.backend.Peek(func(s *control.State) { older = s.CheckClientRules() })
 	switch {
-	case older != nil:
-		return &fault{kafka.UnsupportedVersion, older.Error()}, nil //nolint:nilerr // the client gets it
 	case n > rulesAtOnce:
 		return &fault{kafka.PolicyViolation, limittext.Fixed(rulesAtOnce, "send several requests", "the request changes %d ACLs or quotas", n)}, nil
 	case !t.ruleChanges.allow(c.who.Group, n):
