@@ -360,14 +360,6 @@ groups:
         annotations:
           runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusschemasnotcopied
           summary: Cluster {{ $labels.isthmus_cluster }} can't copy schemas from an outside registry.
-      - alert: IsthmusClientRulesAtRisk
-        expr: max by (isthmus_cluster) (isthmus_control_findings{kind="client_rules"}) > 0
-        for: 10m
-        labels:
-          severity: warning
-        annotations:
-          runbook_url: https://github.com/isthmusdata/isthmus/blob/main/docs/reference/alerts.md#isthmusclientrulesatrisk
-          summary: A group of cluster {{ $labels.isthmus_cluster }} has agents that are too old for its ACLs.
       - alert: IsthmusGrantEndsSoon
         expr: min by (isthmus_cluster, group, share, grant) (isthmus_control_grant_end_timestamp_seconds) - time() > 0 < 3 * 86400
         for: 5m
