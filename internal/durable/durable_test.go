@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/google/renameio/v2"
 )
 
 func TestOnlyTheOwnerCanReadAReplacedFile(t *testing.T) {
@@ -17,6 +19,24 @@ func TestOnlyTheOwnerCanReadAReplacedFile(t *testing.T) {
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the file is %v: %v", info, err)
+	}
+}
+
+func TestWhatACrashHasLeftIsRemoved(t *testing.T) {
+	folder := t.TempDir()
+	path, own := filepath.Join(folder, "key"), filepath.Join(folder, ".key20260131")
+	crashed, err := renameio.NewPendingFile(path, renameio.WithTempDir(folder))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(crashed.Close(), os.WriteFile(own, nil, 0o600), Replace(path, []byte("new"))); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(crashed.Name()); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the unfinished file stays: %v", err)
+	}
+	if _, err := os.Stat(own); err != nil {
+		t.Errorf("the user's own copy: %v", err)
 	}
 }
 
