@@ -3,6 +3,7 @@ package userfile
 import (
 	"bufio"
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -57,13 +58,25 @@ func Text(raw []byte) ([]byte, error) {
 	return text, nil
 }
 
+// ExplainJSON rewords a syntax error about a character beyond ASCII. Package json shows only its first byte, such as 'â' for a quote.
+func ExplainJSON(err error) error {
+	wrong, ok := errors.AsType[*json.SyntaxError](err)
+	if !ok || !strings.ContainsFunc(wrong.Error(), func(r rune) bool { return r >= utf8.RuneSelf }) {
+		return err
+	}
+	return errors.New(`it has typographic quotes, a non-breaking or invisible space, or other text that is not between straight quotes (")`)
+}
+
 // zeroWidth are spaces that nobody sees, and that TrimSpace leaves.
 const zeroWidth = "\u200b\u2060"
 
-// Secret is like Text for a token or a key, and removes the spaces around it. No parser would notice an invisible character there.
+// Secret is like Text for a token or a key, and removes the spaces around it. No parser would notice what was pasted with it.
 func Secret(raw []byte) ([]byte, error) {
 	text, err := Text(raw)
 	text = bytes.TrimSpace(text)
+	if bytes.HasPrefix(text, []byte("```")) {
+		return nil, errors.New("``` marks code in Markdown and doesn't belong in the file: delete it")
+	}
 	if len(bytes.Trim(text, zeroWidth)) < len(text) {
 		return nil, errors.New("it begins or ends with an invisible space, which web pages insert: delete that")
 	}

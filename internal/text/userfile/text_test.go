@@ -85,6 +85,15 @@ func TestValuesThatOnlyLookPasted(t *testing.T) {
 	}
 }
 
+func TestPastedValuesWithPunctuation(t *testing.T) {
+	for _, value := range []string{"“it’s”", "‘it’s’", "a,\u00a0b"} {
+		var into struct{ Note string }
+		if err := Strictly([]byte("note: "+value), &into); err == nil || !strings.Contains(err.Error(), "line 1: it has typographic quotes") {
+			t.Errorf("%q is read as %q: %v", value, into.Note, err)
+		}
+	}
+}
+
 // TestSecretsAreNeverChanged: "" means that the file is refused.
 func TestSecretsAreNeverChanged(t *testing.T) {
 	wide := string(utf16Of("pä\r\n", binary.LittleEndian))
@@ -96,6 +105,7 @@ func TestSecretsAreNeverChanged(t *testing.T) {
 		{"\ufeffp\xe4", "p\xe4", ""},
 		{"p\ufffd", "p\ufffd", "p\ufffd"},
 		{"p\u200b\n", "p\u200b\n", ""},
+		{"```\np\n```", "```\np\n```", ""},
 		{"p", "p", "p"},
 	} {
 		if got, err := Decode([]byte(c.raw)); string(got) != c.password || (err != nil) != (c.password == "") {

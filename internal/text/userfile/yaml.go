@@ -5,9 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // LineError is a fault in a line of YAML. Unlike the errors of the parser, it never repeats the file's text, which may be secret.
@@ -40,7 +41,7 @@ func Documents(raw []byte) (all []*yaml.Node, _ error) {
 
 const oddSpace = "[\u00a0\u2007\u202f" + zeroWidth + "]"
 
-var pasted = regexp.MustCompile(`^[“”„‘][^“”’]*[“”’]?$|(^-?|:)` + oddSpace + `|` + oddSpace + `$`)
+var pasted = lazyregexp.New(`^[“”„][^“”]*[“”]?$|^‘([^’]|’\pL)*’?$|(^-?|[:,])` + oddSpace + `|` + oddSpace + `$`)
 
 // refusePasted finds quotes and spaces that YAML takes for a part of the value. A filter or a password would silently be another one.
 func refusePasted(n *yaml.Node) error {

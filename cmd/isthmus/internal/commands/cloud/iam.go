@@ -376,7 +376,7 @@ func readDocument(path string) (policy.Document, error) {
 	}
 	d, err := policy.Parse(b)
 	if err != nil {
-		return d, fmt.Errorf("%s: %w", path, err)
+		return d, fmt.Errorf("%s: %w", path, userfile.ExplainJSON(err))
 	}
 	return d, nil
 }

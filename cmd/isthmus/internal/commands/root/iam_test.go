@@ -98,6 +98,12 @@ func TestSimulate(t *testing.T) {
 	if code, _, stderr := command(t, strings.Fields(put+" --expect allow")...); code != 1 || !strings.Contains(stderr, "implicit deny") {
 		t.Errorf("code %d: %s", code, stderr)
 	}
+	if err := os.WriteFile(produce, []byte(`{"Version": “2012-10-17”}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if code, _, stderr := command(t, strings.Fields(put)...); code != 1 || !strings.Contains(stderr, "typographic quotes") {
+		t.Errorf("a pasted policy: code %d: %s", code, stderr)
+	}
 }
 
 func TestWhoami(t *testing.T) {
