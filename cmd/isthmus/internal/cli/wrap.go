@@ -37,7 +37,7 @@ const quoted = `'(?:'\\''|[^'])*'`
 // aroundCommand splits a text into what precedes its first command, the command with the rest of its clause, and what follows.
 // Punctuation in quotes or before a flag doesn't end the clause.
 var aroundCommand = lazyregexp.New(`^(|.*? )` +
-	`(\(?(?:` + play.Variable + `=\S+|isthmus|aws|az|echo|export|gcloud|openssl|terraform|unset) (?:` + quoted + `)?` +
+	`(\(?(?:` + play.Variable + `=\S+|isthmus|aws|az|echo|export|gcloud|jq|mlr|openssl|terraform|unset) (?:` + quoted + `)?` +
 	`(?:[ =]` + quoted + `|.)*?(?:[.,;)]|$))( [^-].*|)$`)
 
 // wrap breaks a line between words, and indents the rest. A command gets a line of its own and stays whole, so that it can be pasted.

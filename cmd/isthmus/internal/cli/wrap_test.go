@@ -9,7 +9,11 @@ import (
 func TestWrappingKeepsCommandsWhole(t *testing.T) {
 	t.Parallel()
 	const long = "isthmus invite create acme --topic orders --where 'name=\"Acme, Inc. shows\"' --keep id,total --until 2027-04-02"
-	for _, command := range []string{"isthmus grant list --group acme", "ISTHMUS_PLAY=shop isthmus why orders --group acme", "isthmus grant create --prefix eu. --group a", "aws sts get-caller-identity", `echo 'it'\''s here. And there'`, long} {
+	for _, command := range []string{
+		"mlr --icsv --ojsonl cat FILE | isthmus produce TOPIC", "jq -c '.[]' FILE | isthmus produce TOPIC",
+		"isthmus grant list --group acme", "ISTHMUS_PLAY=shop isthmus why orders --group acme", "isthmus grant create --prefix eu. --group a",
+		"aws sts get-caller-identity", `echo 'it'\''s here. And there'`, long,
+	} {
 		for _, form := range []string{"run: %", "(% shows them) and then some more words follow", "run %. Then some more words follow"} {
 			for n := range 40 {
 				text := "note: " + strings.Repeat("so ", n) + strings.Replace(form, "%", command, 1)
