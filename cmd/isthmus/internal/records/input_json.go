@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/tidwall/pretty"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
@@ -61,12 +62,10 @@ func oneLine(raw json.RawMessage) ([]byte, error) {
 	if !utf8.Valid(raw) {
 		return nil, errors.New("it is not UTF-8: save the file as UTF-8 (--format text writes each line as it is)")
 	}
-	if !bytes.ContainsAny(raw, "\r\n") {
+	if bytes.IndexByte(raw, '\n') < 0 && bytes.IndexByte(raw, '\r') < 0 {
 		return raw, nil
 	}
-	var compact bytes.Buffer
-	err := json.Compact(&compact, raw)
-	return compact.Bytes(), err
+	return pretty.Ugly(raw), nil // json.Compact would check the syntax again, which takes a third of the time
 }
 
 // jsonValues reads the values of an input one by one.
@@ -101,8 +100,8 @@ func (v *jsonValues) next() (json.RawMessage, int64, error) {
 }
 
 // errAfterArray refuses to guess whether several arrays are records or lists of records.
-var errAfterArray = errors.New("more follows the file's array: --format text writes a record for each line, " +
-	"and jq -c '.[]' FILE | isthmus produce TOPIC one for each element of several arrays")
+var errAfterArray = errors.New("more follows the file's array: --format text writes a record for each line. " +
+	"For a record for each element of several arrays, run: jq -c '.[]' FILE | isthmus produce TOPIC")
 
 // passBrackets reads the beginning and the end of the array that holds the values.
 func (v *jsonValues) passBrackets() error {
@@ -139,7 +138,7 @@ func (v *jsonValues) fault(err error) (json.RawMessage, int64, error) {
 		if wrong, ok := errors.AsType[*json.SyntaxError](again); ok && wrong.Error() == err.Error() {
 			at = wrong.Offset - 1
 		}
-		err = fmt.Errorf("it is not JSON: %w (%s)", err, v.instead)
+		err = fmt.Errorf("it is not JSON: %w (%s)", userfile.ExplainJSON(err), v.instead)
 	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.EOF) && v.inArray:
 		err = errors.New("the input ends inside a JSON value")
 	case errors.As(err, new(tooLarge)):

@@ -95,6 +95,8 @@ func TestInput(t *testing.T) {
 		{"a bracket too many", file, "[1]\n]", `1 null="1"`, "2: it is not JSON"},
 		{"dates", file, "2026-12-31\n", `1 null="2026"`, "1: it is not JSON"},
 		{"JSON in another encoding", file, "[\"\xfc\"]", "", "1: it is not UTF-8"},
+		{"typographic quotes", file, "[\n“a”]", "", "2: it is not JSON: it has typographic quotes"},
+		{"a non-breaking space", file, "[1,\u00a02]", `1 null="1"`, "a non-breaking"},
 		{"an element that is too large", file, `["0123456789"]`, "", "1: the record is larger"},
 		{"an array of records", Input{Format: "json", FormatGiven: true, File: "a.json"}, `[{"key":"k","value":"v"}]`, `1 "k"="v"`, ""},
 		{"a JSON file as text", Input{Format: "text", FormatGiven: true, File: "a.json"}, "[1]\n[2]", `1 null="[1]"|2 null="[2]"`, ""},

@@ -241,6 +241,44 @@ func TestAJSONFileWithAFaultWritesNothing(t *testing.T) {
 	k.expect(whole("one"), "{\"id\":3}\n{\"id\": 4}\n")
 }
 
+func TestARecordThatIsTooLargeOnlyInItsBatch(t *testing.T) {
+	t.Parallel()
+	k := startKafka(t)
+	limit := "1000"
+	_, err := kadm.NewClient(k.client()).AlterTopicConfigs(k.context(), []kadm.AlterConfig{{Name: "max.message.bytes", Value: &limit}}, "one")
+	k.must(err)
+	p := Produce{Topic: "one", Partition: AnyPartition, Input: Input{File: "a.json"}, Headers: []kgo.RecordHeader{{Key: "a", Value: []byte("b")}}}
+	largest := strings.Repeat("7", 922)
+	if err := k.produce(p, "[1,"+largest+"7,3]"); err == nil || !strings.Contains(err.Error(), "record 2, line 1: the record is too large") {
+		t.Errorf("one byte too many: %v", err)
+	}
+	k.must(k.produce(p, largest))
+	k.expect(whole("one"), largest+"\n")
+}
+
+func TestARefusalCreatesNoTopic(t *testing.T) {
+	t.Parallel()
+	k := startKafka(t, kfake.AllowAutoTopicCreation(), kfake.DefaultNumPartitions(2), kfake.BrokerConfigs(map[string]string{"num.partitions": "2"}))
+	for _, c := range []struct {
+		partition  int32
+		file, want string
+	}{
+		{AnyPartition, "[1,]", "it is not JSON"},
+		{AnyPartition, `[1,"` + strings.Repeat("b", 2<<20) + `"]`, "isthmus topic create fresh --config"},
+		{2, "[1]", "no partition 2"},
+	} {
+		err := k.produce(Produce{Topic: "fresh", Partition: c.partition, Create: true, Input: Input{File: "a.json"}}, c.file)
+		if err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%v, want %s", err, c.want)
+		}
+		if names, err := kadm.NewClient(k.client()).ListTopics(k.context()); err != nil || names.Has("fresh") {
+			t.Fatalf("after %s, the topics are %v: %v", c.want, names.Names(), err)
+		}
+	}
+	k.must(k.produce(Produce{Topic: "fresh", Partition: 1, Create: true, Input: Input{File: "a.json"}}, "[1,2]"))
+	k.expect(whole("fresh"), "1\n2\n")
+}
+
 func TestProduceFaults(t *testing.T) {
 	t.Parallel()
 	k := startKafka(t)

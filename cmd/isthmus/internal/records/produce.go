@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -64,35 +65,18 @@ func (p *Produce) Run(ctx context.Context, in io.Reader) error {
 		return err
 	}
 	defer admin.Close()
-	topics, err := describe(ctx, admin, producing, p.Topic)
-	if errors.As(err, new(unknownTopic)) {
-		if p.Create {
-			topics, err = create(ctx, admin, p.Topic)
-		} else {
-			err = fmt.Errorf("%w\nisthmus topic create %s creates it, and so does --create if the cluster allows it", err, p.Topic)
-		}
-	}
+	w, err := p.begin(ctx, admin, in)
 	if err != nil {
 		return err
 	}
-	if p.Partition != anyPartition {
-		if err := checkPartitions(topics[p.Topic], p.Partition); err != nil {
-			return err
-		}
-	}
-	encoders, err := p.encoders(ctx)
-	if err != nil {
-		return err
-	}
-	most := batchLimit(ctx, admin, p.Topic)
 	wait := linger
 	if p.Interactive {
 		wait = 0
 	}
 	client, err := brokers.Connect(ctx, p.Brokers, kgo.ClientID("isthmus-produce"),
 		kgo.RecordPartitioner(partitioner{kgo.StickyKeyPartitioner(nil)}), kgo.ProducerBatchCompression(Codecs[p.Compression]),
-		kgo.ProducerLinger(wait), kgo.ProducerBatchMaxBytes(int32(most)), kgo.BrokerMaxWriteBytes(int32(max(100<<20, 2*most))),
-		kgo.MaxBufferedBytes(max(maxPending, 2*most)), kgo.MaxBufferedRecords(maxRecords),
+		kgo.ProducerLinger(wait), kgo.ProducerBatchMaxBytes(int32(w.most)), kgo.BrokerMaxWriteBytes(int32(max(100<<20, 2*w.most))),
+		kgo.MaxBufferedBytes(max(maxPending, 2*w.most)), kgo.MaxBufferedRecords(maxRecords),
 		// The process ends after a failure and sends nothing again, so giving up is safe. franz-go's own timeout counts from a
 		// record's timestamp, which may be old.
 		kgo.AllowIdempotentProduceCancellation())
@@ -100,18 +84,57 @@ func (p *Produce) Run(ctx context.Context, in io.Reader) error {
 		return err
 	}
 	defer client.Close()
-	w := &writing{Produce: p, client: client, partitions: int32(len(topics[p.Topic].Partitions)), most: most, encoding: encoders, failed: make(chan struct{})}
-	if file, ok := in.(io.ReadSeeker); ok && p.Input.isJSONFile() {
-		if err := w.check(ctx, file); err != nil {
-			return fmt.Errorf("%w\nnothing was written", err)
-		}
-	}
+	w.client = client
 	return w.run(ctx, in)
 }
 
-// check reads a whole file without writing, and rewinds it. Records can't be taken back, and unlike lines, the rest of an array is hard
-// to send alone.
-func (w *writing) check(ctx context.Context, file io.ReadSeeker) error {
+// begin refuses what it can before anything changes, and then creates the topic if necessary.
+func (p *Produce) begin(ctx context.Context, admin *brokers.Client, in io.Reader) (*writing, error) {
+	topics, err := describe(ctx, admin, producing, p.Topic)
+	w := &writing{Produce: p, missing: errors.As(err, new(unknownTopic)), failed: make(chan struct{})}
+	switch {
+	case w.missing && !p.Create:
+		return nil, fmt.Errorf("%w\nisthmus topic create %s creates it, and so does --create if the cluster allows it", err, p.Topic)
+	case err != nil && !w.missing:
+		return nil, err
+	}
+	if w.encoding, err = p.encoders(ctx); err != nil {
+		return nil, err
+	}
+	if w.missing {
+		w.limits = newTopicLimits(ctx, admin)
+		if err := w.check(ctx, in); err != nil {
+			return nil, fmt.Errorf("%w\ntopic %s was not created", err, p.Topic)
+		}
+		if topics, err = create(ctx, admin, p.Topic); err != nil {
+			return nil, err
+		}
+		w.missing = false
+	}
+	actual := limits{int32(len(topics[p.Topic].Partitions)), batchLimit(ctx, admin, p.Topic)}
+	if actual == w.limits { // the input has passed them already
+		return w, nil
+	}
+	w.limits = actual
+	return w, w.check(ctx, in)
+}
+
+// check finds the faults that show before the first record is sent.
+func (w *writing) check(ctx context.Context, in io.Reader) error {
+	if w.Partition >= w.partitions {
+		return fmt.Errorf("topic %s has no partition %d: its last one is %d", w.Topic, w.Partition, w.partitions-1)
+	}
+	if file, ok := in.(io.ReadSeeker); ok && w.Input.isJSONFile() {
+		if err := w.checkFile(ctx, file); err != nil {
+			return fmt.Errorf("%w\nnothing was written", err)
+		}
+	}
+	return nil
+}
+
+// checkFile reads a whole file without writing, and rewinds it. Records can't be taken back, and unlike lines, the rest of an array is
+// hard to send alone.
+func (w *writing) checkFile(ctx context.Context, file io.ReadSeeker) error {
 	next, err := w.Input.open(file, w.most)
 	if err != nil {
 		return err
@@ -132,10 +155,10 @@ func (w *writing) check(ctx context.Context, file io.ReadSeeker) error {
 // writing is one run of Produce.
 type writing struct {
 	*Produce
-	client     *brokers.Client
-	partitions int32
-	most       int
-	encoding   []encoder
+	limits
+	missing  bool // the topic is not created yet
+	client   *brokers.Client
+	encoding []encoder
 
 	pending  sync.WaitGroup // records without a result
 	mu       sync.Mutex
@@ -255,6 +278,9 @@ func (w *writing) prepare(i item) error {
 	if i.err == nil {
 		i.err = w.complete(i.record)
 	}
+	if i.err == nil && batchSize(i.record) > w.most {
+		i.err = tooLarge{w.most}
+	}
 	if i.err == nil {
 		return nil
 	}
@@ -262,6 +288,17 @@ func (w *writing) prepare(i item) error {
 		i.err = w.tooLarge()
 	}
 	return fmt.Errorf("%s: %w", w.at(i.origin), i.err)
+}
+
+// batchSize returns the size of a batch with only this record. franz-go refuses a larger one too, but only after it has taken others.
+func batchSize(r *kgo.Record) int {
+	const batchHeader, attributesAndDeltas = 65, 3
+	withLength := func(n int) int { return kbin.VarintLen(int32(n)) + n }
+	size := attributesAndDeltas + withLength(len(r.Key)) + withLength(len(r.Value)) + kbin.VarintLen(int32(len(r.Headers)))
+	for _, h := range r.Headers {
+		size += withLength(len(h.Key)) + withLength(len(h.Value))
+	}
+	return batchHeader + withLength(size)
 }
 
 // complete applies the options that affect every record.
@@ -293,8 +330,12 @@ func (w *writing) complete(r *kgo.Record) error {
 }
 
 func (w *writing) tooLarge() error {
-	return fmt.Errorf("the record is too large: topic %s takes %s at once. Split it, or raise the topic's max.message.bytes (isthmus topic alter %s --config max.message.bytes=10MiB)",
-		w.Topic, units.Bytes(w.most), w.Topic)
+	verb := "alter"
+	if w.missing {
+		verb = "create"
+	}
+	return fmt.Errorf("the record is too large: topic %s takes %s at once. Split it, or raise the topic's max.message.bytes "+
+		"(isthmus topic %s %s --config max.message.bytes=10MiB)", w.Topic, units.Bytes(w.most), verb, w.Topic)
 }
 
 // done handles the result of a record. franz-go calls it for one record at a time.

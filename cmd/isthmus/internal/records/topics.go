@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -186,19 +187,52 @@ func create(ctx context.Context, client *brokers.Client, name string) (kadm.Topi
 	}
 }
 
+// limits say which records a topic accepts.
+type limits struct {
+	partitions int32
+	most       int // bytes in a batch
+}
+
+const usualBatch, largestBatch = 1_000_012, 256 << 20
+
 // batchLimit returns the size of the largest batch that a topic accepts. If the cluster does not report it, Kafka's default applies.
 func batchLimit(ctx context.Context, client *brokers.Client, name string) int {
-	const usual, most = 1_000_012, 256 << 20
 	configs, err := kadm.NewClient(client.Client).DescribeTopicConfigs(ctx, name)
-	if err != nil || len(configs) != 1 || configs[0].Err != nil {
-		return usual
+	if err != nil {
+		return usualBatch
+	}
+	return min(numberIn(configs, "max.message.bytes", usualBatch), largestBatch)
+}
+
+// newTopicLimits returns the limits that a topic gets if the cluster creates it. If brokers don't report them, any partition may exist.
+func newTopicLimits(ctx context.Context, client *brokers.Client) limits {
+	assumed := limits{math.MaxInt32, usualBatch}
+	admin := kadm.NewClient(client.Client)
+	cluster, err := admin.BrokerMetadata(ctx)
+	if err != nil || len(cluster.Brokers) == 0 {
+		return assumed
+	}
+	configs, err := admin.DescribeBrokerConfigs(ctx, cluster.Brokers[0].NodeID)
+	if err != nil {
+		return assumed
+	}
+	return limits{
+		partitions: int32(numberIn(configs, "num.partitions", math.MaxInt32)),
+		most:       min(numberIn(configs, "message.max.bytes", usualBatch), largestBatch),
+	}
+}
+
+// numberIn returns a positive number from the configs of one topic or broker.
+func numberIn(configs kadm.ResourceConfigs, key string, otherwise int) int {
+	if len(configs) != 1 || configs[0].Err != nil {
+		return otherwise
 	}
 	for _, c := range configs[0].Configs {
-		if c.Key == "max.message.bytes" && c.Value != nil {
+		if c.Key == key && c.Value != nil {
 			if n, err := units.ParseBytes(*c.Value); err == nil && n > 0 {
-				return int(min(n, most))
+				return int(min(n, math.MaxInt32))
 			}
 		}
 	}
-	return usual
+	return otherwise
 }
