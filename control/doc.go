@@ -12,7 +12,7 @@
 //     package to the rest of the state.
 //   - base has what both packages need: the codec of snapshots, names, the clock, the schedule, limits and refusals.
 //
-// The files aliases_* re-export names of both packages. docs/architecture/adding-state.md shows how to add a kind of state.
+// docs/architecture/adding-state.md shows how to add a kind of state.
 //
 // # Terms
 //

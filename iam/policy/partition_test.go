@@ -40,9 +40,10 @@ func TestPartitionFollowsTheRegion(t *testing.T) {
 // TestTrustAsksSTSForWhatItKnows: a condition on a key that STS does not set would let nobody in.
 func TestTrustAsksSTSForWhatItKnows(t *testing.T) {
 	d, err := policy.Trust(policy.TrustSpec{
-		Principals: []string{"arn:aws:iam::222222222222:role/isthmus-agent-prod"}, ExternalID: "main/prod", Group: "prod", NetworkAccounts: []string{"222222222222"},
+		Principals: []string{"arn:aws:iam::222222222222:role/isthmus-agent-prod"}, ExternalID: "main/prod", Group: "prod",
+		SourceVPCEs: []string{"vpce-0123456789abcdef0"},
 	})
-	if err != nil || strings.Contains(d.JSON(), "aws:VpceAccount") {
+	if err != nil || !strings.Contains(d.JSON(), "aws:SourceVpce") || strings.Contains(d.JSON(), "aws:VpceAccount") {
 		t.Errorf("%v: %s", err, d.JSON())
 	}
 }

@@ -26,7 +26,7 @@ type TrustSpec struct {
 	ExternalID       string   // CLUSTER/GROUP; only for Principals, as are OrgID and AllowSessionTags
 	Group            string   // session names must begin with it
 	OrgID            string   // organization to which the principals must belong; empty: any
-	SourceVPCEs      []string // VPC endpoints for STS that requests must use; none: no restriction
+	SourceVPCEs      []string // VPC endpoints for STS that requests must use; none: no restriction. STS doesn't support aws:VpceAccount
 	AllowSessionTags bool     // sessions may have any tags but those of isthmus
 	AllowPodTags     bool     // sessions may have the tags that EKS Pod Identity passes on
 
@@ -38,12 +38,6 @@ type TrustSpec struct {
 	AzureAudience   string   // of their tokens
 	Account         string   // of the role; Azure's tokens need an identity provider for the tenant there
 	Partition       string   // of the role; empty: aws
-
-	// NetworkAccounts has no effect.
-	//
-	// Deprecated: STS doesn't support aws:VpceAccount, so a condition on it would refuse everybody. Use SourceVPCEs.
-	// BucketSpec.NetworkAccounts works, because S3 supports the key.
-	NetworkAccounts []string
 
 	// WithoutExternalID trusts the principals for every cluster and group. Use it only for servers that don't support
 	// sts:ExternalId.
