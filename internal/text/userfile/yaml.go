@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
-
-	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // LineError is a fault in a line of YAML. Unlike the errors of the parser, it never repeats the file's text, which may be secret.
@@ -41,11 +41,13 @@ func Documents(raw []byte) (all []*yaml.Node, _ error) {
 
 const oddSpace = "[\u00a0\u2007\u202f" + zeroWidth + "]"
 
-var pasted = lazyregexp.New(`^[“”„][^“”]*[“”]?$|^‘([^’]|’\pL)*’?$|(^-?|[:,])` + oddSpace + `|` + oddSpace + `$`)
+var pasted = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^[“”„][^“”]*[“”]?$|^‘([^’]|’\pL)*’?$|(^-?|[:,])` + oddSpace + `|` + oddSpace + `$`)
+})
 
 // refusePasted finds quotes and spaces that YAML takes for a part of the value. A filter or a password would silently be another one.
 func refusePasted(n *yaml.Node) error {
-	if n.Kind == yaml.ScalarNode && n.Style == 0 && pasted.MatchString(n.Value) {
+	if n.Kind == yaml.ScalarNode && n.Style == 0 && pasted().MatchString(n.Value) {
 		return LineError{n.Line, "it has typographic quotes, or a non-breaking or invisible space: " +
 			`type it again, or put " around a value that really has them`}
 	}

@@ -1,14 +1,15 @@
 package cli
 
 import (
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/mitchellh/go-wordwrap"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
-	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 )
 
 // columns is the width of sentences on a terminal.
@@ -36,9 +37,11 @@ const quoted = `'(?:'\\''|[^'])*'`
 
 // aroundCommand splits a text into what precedes its first command, the command with the rest of its clause, and what follows.
 // Punctuation in quotes or before a flag doesn't end the clause.
-var aroundCommand = lazyregexp.New(`^(|.*? )` +
-	`(\(?(?:` + play.Variable + `=\S+|isthmus|aws|az|echo|export|gcloud|jq|mlr|openssl|terraform|unset) (?:` + quoted + `)?` +
-	`(?:[ =]` + quoted + `|.)*?(?:[.,;)]|$))( [^-].*|)$`)
+var aroundCommand = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(|.*? )` +
+		`(\(?(?:` + play.Variable + `=\S+|isthmus|aws|az|echo|export|gcloud|jq|mlr|openssl|terraform|unset) (?:` + quoted + `)?` +
+		`(?:[ =]` + quoted + `|.)*?(?:[.,;)]|$))( [^-].*|)$`)
+})
 
 // wrap breaks a line between words, and indents the rest. A command gets a line of its own and stays whole, so that it can be pasted.
 func wrap(line string) string {
@@ -51,7 +54,7 @@ func wrap(line string) string {
 	var lines []string
 	for text != "" {
 		prose, command, rest := text, "", ""
-		if parts := aroundCommand.FindStringSubmatch(text); parts != nil {
+		if parts := aroundCommand().FindStringSubmatch(text); parts != nil {
 			prose, command, rest = parts[1], parts[2], parts[3]
 		}
 		lines = append(lines, strings.Split(wordwrap.WrapString(strings.TrimSpace(prose), width), "\n")...)
