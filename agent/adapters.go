@@ -75,7 +75,7 @@ func (s taskSource) Lease(ctx context.Context, memory int64, skip []string) (job
 		kind = jobs.LogCompaction
 	}
 	t.Output.Group, t.Output.ID.Incarnation = s.group, s.incarnation()
-	out := jobs.Task{Number: t.Number, Kind: kind, Share: t.Share, Keys: t.Keys, Claim: t.Claim, Output: t.Output}
+	out := jobs.Task{Number: t.Number, Kind: kind, Share: t.Share, Keys: t.Keys, Claim: t.Claim, Output: t.Output, Encrypt: t.Encrypt}
 	for _, r := range t.Runs {
 		out.Runs = append(out.Runs, jobs.Run(r))
 	}

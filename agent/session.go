@@ -96,7 +96,7 @@ func (a *Agent) loggedIn(life context.Context, g client.Grant) {
 	if a.group != nil {
 		a.waitsFor("")
 		a.setUnreachable(life, loginPart, false)
-		a.stores.setShares(g.Shares)
+		a.stores.beginSession(g.Shares)
 		a.changeKeys(life, g.Keys)
 		a.setQuota(g.Quota, g.Agents)
 		a.membership.BeatNow() // ACLs may have changed while the agent had no session

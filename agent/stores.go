@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -51,12 +52,13 @@ type stores struct {
 	credMetrics *creds.Metrics
 	current     atomic.Pointer[[]client.Share]
 
-	mu       sync.Mutex
-	shares   map[string]client.Share
-	opened   map[shareRole]*openedStore
-	unopened map[shareRole]bool // the last attempt has failed
-	refused  map[shareRole]refusal
-	retired  []*openedStore // replaced, because the share's settings have changed; still in use, so closed at the end
+	mu        sync.Mutex
+	shares    map[string]client.Share
+	encrypted map[string]bool // also of shares whose grant has ended in this session, because their stores stay open
+	opened    map[shareRole]*openedStore
+	unopened  map[shareRole]bool // the last attempt has failed
+	refused   map[shareRole]refusal
+	retired   []*openedStore // replaced, because the share's settings have changed; still in use, so closed at the end
 }
 
 type shareRole struct{ share, role string }
@@ -81,7 +83,7 @@ func newStores(deps storesDeps, shares []client.Share) (*stores, error) {
 		return nil, err
 	}
 	s := &stores{storesDeps: deps, metrics: metrics, credMetrics: credMetrics, shares: map[string]client.Share{}, opened: map[shareRole]*openedStore{}}
-	s.unopened, s.refused = map[shareRole]bool{}, map[shareRole]refusal{}
+	s.unopened, s.refused, s.encrypted = map[shareRole]bool{}, map[shareRole]refusal{}, map[string]bool{}
 	s.setShares(shares)
 	return s, nil
 }
@@ -104,7 +106,7 @@ func (s *stores) setShares(shares []client.Share) {
 	s.current.Store(&shares)
 	clear(s.shares)
 	for _, share := range shares {
-		s.shares[share.Name] = share
+		s.shares[share.Name], s.encrypted[share.Name] = share, share.Encrypted
 	}
 	for key := range s.unopened { // its settings may have changed, so the next request decides
 		s.Failing(key.share, key.role, "")
@@ -127,6 +129,15 @@ func (s *stores) setShares(shares []client.Share) {
 			s.retire(key)
 		}
 	}
+}
+
+// beginSession is setShares after a login. A restore may have brought back a control plane of version 0.6, which would drop the secret
+// of an encrypted segment and acknowledge its records. So nothing is remembered from earlier sessions.
+func (s *stores) beginSession(shares []client.Share) {
+	s.setShares(shares)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.encrypted, func(share string, _ bool) bool { return !s.shares[share].Encrypted })
 }
 
 // granted returns the shares that are granted. It takes no lock, so the functions of storesDeps may call it.
@@ -257,7 +268,13 @@ func (s *stores) provider(ctx context.Context, share client.Share, role client.S
 }
 
 // putOnly hides all methods of a store but those that the role produce needs.
-type putOnly struct{ objstore.Putter }
+type putOnly struct {
+	objstore.Putter
+	encrypted bool
+}
+
+// Encrypted implements produce.Uploader.
+func (p putOnly) Encrypted() bool { return p.encrypted }
 
 // getOnly hides all methods of a store but those that the role fetch needs.
 type getOnly struct{ objstore.Getter }
@@ -268,7 +285,9 @@ func (s *stores) putter(ctx context.Context, share string) (produce.Uploader, er
 	if err != nil {
 		return nil, err
 	}
-	return putOnly{o.access}, nil
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return putOnly{o.access, s.encrypted[share]}, nil
 }
 
 // getter returns the bucket of a share, for objects to be read there.

@@ -1,6 +1,8 @@
 package control
 
 import (
+	"slices"
+
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
@@ -21,14 +23,16 @@ func (s *State) AllowPartition(who access.Caller, kind access.CallKind, p topic.
 	case p.Topic == offsetsTopicID():
 		call.Topic = OffsetsTopic
 	}
-	return s.Allow(who, call)
+	return s.allowIn(who, call)
 }
 
 // Agents returns how many agents of a group are logged in. These agents share the group's quota.
 func (s *State) Agents(group string) int32 { return int32(s.budgets.used(group, agentsBudget)) }
 
 // SharesOf returns the shares that a session's group may use now. Each share lists only that group's IAM roles.
-func (s *State) SharesOf(x Session) []*controlpb.Share { return s.access.SharesFor(x.Caller()) }
+func (s *State) SharesOf(x Session) []*controlpb.Share {
+	return slices.DeleteFunc(s.access.SharesFor(x.Caller()), func(sh *controlpb.Share) bool { return s.TooOldFor(x.ID, sh.GetName()) })
+}
 
 // TableRoles returns the AWS IAM roles for reading tables, for each share in which a session may run tasks. Each role comes with the grants
 // that are valid at the state time now.

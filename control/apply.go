@@ -109,6 +109,8 @@ func (s *State) Apply(c *controlpb.Command) Result {
 		s.changeMirrors(op.Mirrors, c.GetBy(), &r)
 	case *controlpb.Command_AccessFile:
 		r.setStatus(s.access.ApplyAccessFile(op.AccessFile))
+	case *controlpb.Command_Encrypt:
+		s.access.EncryptIfDue(op.Encrypt.GetShare())
 	default:
 		r.Code = kafka.InvalidRequest
 	}

@@ -23,8 +23,8 @@ const maxKeptRows = 64 * segment.MaxRows
 //  2. If the commit's sequence is not above the last sequence, repeat the stored answer, or answer Gone if there is none. This comes
 //     before the check of the session: otherwise a batch that was placed could get an error.
 //  3. Refuse a commit of an ended session.
-//  4. Refuse a caller that may not write, an invalid manifest and an unknown share. Only a broken or hostile agent sends these, so the
-//     sequence is not used up.
+//  4. Refuse a caller that may not write, an invalid manifest or secret, and an unknown share. Only a broken or hostile agent sends
+//     these, so the sequence is not used up.
 //  5. Answer OutOfOrder unless the field After is the last sequence and the field Abandoned lists every sequence in between. Also answer
 //     OutOfOrder if too many answers are stored: the agent sends the commit again later, and acknowledges more of them.
 //  6. Place or refuse each row. A row whose topic the group may not write gets TopicAuthorizationFailed, which is final (I11). The session
@@ -71,8 +71,9 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 	spans, wellSpanned := spansByRow(c.GetSpans(), m.Rows)
 	mirrored := mirrorRows{spans: spans, only: !commits && s.access.Copier(new(s.callerOf(x)))}
 	commits, wellNoted = commits || mirrored.only, wellNoted && wellSpanned
+	secret, secretFits := s.takesSecret(c.GetShare(), c.GetSecret())
 	switch {
-	case !exists, err != nil, !commits, !wellNoted:
+	case !exists, err != nil, !commits, !wellNoted, !secretFits:
 		reply.Outcome = segment.Unauthorized
 		return reply, nil
 	case !follows(c, l.last), len(l.answers) >= s.limits.MaxUnanswered, l.rows+len(m.Rows) > maxKeptRows, !s.roomForAnswers(x.group, len(m.Rows)):
@@ -82,7 +83,7 @@ func (s *State) commit(c *controlpb.CommitRequest) (segment.Reply, []segment.Eve
 	var events []segment.Event
 	if !empty {
 		pl := placement{state: s, commit: c, session: x, binding: mine, incarnation: s.limits.Meta.Incarnation, share: sh.NameID, group: x.group, size: m.Size}
-		pl.mirrored = mirrored
+		pl.mirrored, pl.secret = mirrored, secret
 		pl.useBudgets()
 		if notes != nil && s.rules >= base.SchemaRules {
 			pl.notes, pl.schemas = notes, s.SchemasFor(s.schemaCallerOf(x), "", unpaced)

@@ -17,6 +17,7 @@ import (
 // Rows are sorted by partition. Adjacent rows of a partition become one index entry, up to MaxExtentBytes.
 // A refused row leaves a hole in the bytes and therefore splits the entry, but offsets stay dense.
 type placement struct {
+	secret      segment.Secret
 	state       *State
 	commit      *controlpb.CommitRequest
 	session     *session
@@ -225,7 +226,7 @@ func (pl *placement) add(r *segment.Row, end int64) {
 func (pl *placement) segment() segmentEntry {
 	return segmentEntry{
 		nonce: segment.Nonce(pl.commit.GetNonce()), share: pl.share, group: pl.group,
-		incarnation: pl.incarnation, size: pl.size, next: cow.None,
+		incarnation: pl.incarnation, size: pl.size, next: cow.None, secret: pl.secret,
 		session: pl.commit.GetSession(), sequence: pl.commit.GetSequence(),
 	}
 }

@@ -68,15 +68,17 @@ func (s *State) outputs(l *lease, c *controlpb.FinishTaskCommand) *outputs {
 	return o
 }
 
-// entry builds the segment table's entry for a compaction's output object i. ok is false if the worker's session or the nonce is invalid.
+// entry builds the segment table's entry for a compaction's output object i. ok is false if the worker's session, the nonce or the secret is
+// invalid.
 func (o *outputs) entry(i int) (g segmentEntry, ok bool) {
 	x, known := o.s.sessions.byID.Get(o.l.session)
-	if !known || len(o.objects[i].GetNonce()) != len(segment.Nonce{}) {
+	secret, secretFits := o.s.takesSecret(o.s.names.ByID[o.l.share], o.objects[i].GetSecret())
+	if !known || !secretFits || len(o.objects[i].GetNonce()) != len(segment.Nonce{}) {
 		return g, false
 	}
 	return segmentEntry{
 		nonce: segment.Nonce(o.objects[i].GetNonce()), share: o.l.share, group: x.group, incarnation: o.s.limits.Meta.Incarnation,
-		size: o.objects[i].GetSize(), next: cow.None, session: o.l.session, sequence: o.l.number,
+		size: o.objects[i].GetSize(), next: cow.None, session: o.l.session, sequence: o.l.number, secret: secret,
 	}, true
 }
 

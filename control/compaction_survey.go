@@ -27,12 +27,16 @@ type survey struct {
 	trimmed, bystanders []compact.Run
 	erased              map[uint32]bool // those objects, by position in the segment table
 
+	// awaited are plain entries that a group may read, but gets only once they are encrypted. Other plain entries count as bystanders.
+	awaited []compact.Run
+
 	entries entryReader
 }
 
 // look searches the index for work for compactions. It passes counts of the entries that it has read to visited, which may pause it.
 func (v *survey) look(s *State, visited func(int)) {
 	v.erasures(s, visited)
+	v.plainEntries(s, visited)
 	for _, t := range base.Each(&s.topics.byName, "") {
 		visited(1)
 		if t.topic.Share != v.share {

@@ -184,7 +184,10 @@ func (c *Compactions) plan(peek func(func(*State)), share string, now, memory in
 	planned.next = now + surveyEvery
 	planned.fresh, planned.merged = compact.Choose(&c.config, v.runs, now, memory)
 	planned.logs = compact.ChooseLogs(&c.config, v.logs, now)
-	planned.erasures = append(compact.ChooseErasures(&c.config, v.trimmed, now), compact.ChooseErasures(&c.config, v.bystanders, now)...)
+	planned.erasures = nil
+	for _, runs := range [][]compact.Run{v.trimmed, v.awaited, v.bystanders} {
+		planned.erasures = append(planned.erasures, compact.ChooseErasures(&c.config, runs, now)...)
+	}
 	return planned
 }
 

@@ -62,7 +62,7 @@ func (p *partition) latest(r blockReader) (found extent, some bool) {
 	return found, some
 }
 
-// location converts an index entry to the form that agents read.
+// location converts an index entry to the form that agents read, but with its object's secret; see Reach.
 func (ix *recordIndex) location(p *partition, e *extent) segment.Location {
 	l := segment.Location{
 		Partition:    topic.Partition{Topic: p.topic, Index: p.index},
@@ -76,7 +76,7 @@ func (ix *recordIndex) location(p *partition, e *extent) segment.Location {
 	}
 	if e.segment != cow.None {
 		g := ix.segments.at(e.segment)
-		l.Object, l.Size, l.Stamped = ix.object(g), g.size, g.compacted()
+		l.Object, l.Size, l.Stamped, l.Encryption = ix.object(g), g.size, g.compacted(), g.secret.Encryption()
 	} else if l.Marker = e.marker(); l.Marker.Kind != segment.NoMarker {
 		l.Position, l.MaxTimestamp = 0, e.committed
 	} else {

@@ -17,7 +17,8 @@ type segmentEntry struct {
 	damaged     bool // all entries of the segment are quarantined, see recordIndex.isQuarantined
 	session     uint64
 	sequence    uint64
-	live        int64 // bytes that index entries refer to; at 0 the slot is freed
+	secret      segment.Secret // zero: the object is plain
+	live        int64          // bytes that index entries refer to; at 0 the slot is freed
 }
 
 // compacted reports whether a worker has written the object in a compaction.
@@ -37,8 +38,9 @@ type segmentTable struct {
 	faults   map[faultKey]int64       // how many objects have each kind of fault; counted from the field findings, so not in snapshots
 }
 
-// shareUsage is how much is stored in a share. damaged counts the objects in which a compaction has found damage.
-type shareUsage struct{ bytes, objects, damaged int64 }
+// shareUsage is how much is stored in a share. damaged counts the objects in which a compaction has found damage, and plain those that
+// are not encrypted.
+type shareUsage struct{ bytes, objects, damaged, plain int64 }
 
 // count adds an object to its share's usage (sign 1), or subtracts it (sign -1).
 func (t *segmentTable) count(g *segmentEntry, sign int64) {
@@ -47,6 +49,9 @@ func (t *segmentTable) count(g *segmentEntry, sign int64) {
 	}
 	t.usage[g.share].bytes += sign * int64(g.size)
 	t.usage[g.share].objects += sign
+	if g.secret.IsZero() {
+		t.usage[g.share].plain += sign
+	}
 	if g.damaged {
 		t.countDamaged(g, sign)
 	}

@@ -38,6 +38,11 @@ func (sn *Snapshot) writeSegments(e *base.Encoder) {
 		e.Uint(uint64(g.size))
 		e.Uint(g.session)
 		e.Uint(g.sequence)
+		if e.Version >= 20 {
+			if e.Bool(!g.secret.IsZero()); !g.secret.IsZero() {
+				e.Raw(g.secret[:])
+			}
+		}
 	}
 	e.Uint(uint64(sn.dead.count))
 	for o := range sn.dead.all() {
@@ -71,6 +76,9 @@ func (s *State) readSegments(d *base.Decoder) (committed []int64) {
 			g.incarnation, g.size = d.Uint32("incarnation"), d.Uint32("size")
 			g.session, g.sequence = d.Uint(), d.Uint()
 			g.next = cow.None
+			if d.Version >= 20 && d.Bool() {
+				d.Raw(g.secret[:])
+			}
 		}
 		if d.Version < 5 {
 			at := int64(0)

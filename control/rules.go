@@ -93,4 +93,6 @@ package control
 //	18 Snapshots have version 20.
 //	   After a restore that may lack changes, groups and people are suspended until an operator resumes them.
 //	   The end of a transaction ends the wait for its refused batches.
+//	   A share switches to encrypted segments when its agents can read them, and the segment table keeps their secrets.
+//	   Until then, no further group gets a grant to read a part of it.
 const Rules = 18

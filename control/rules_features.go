@@ -33,6 +33,7 @@ type versions struct {
 //	3  ACLs and client quotas
 //	4  commits name the schemas of their records, and values are checked against contracts
 //	5  mirrors: locations with fewer records than offsets, in segments that are not compacted
+//	6  encrypted segments. Each share needs that separately, see access.EncryptionLevel
 const FeatureLevel = controlpb.FeatureLevel
 
 // compactedLevel is the feature level that agents need to read compacted segments.
@@ -146,6 +147,9 @@ func (s *State) raiseRules(rules uint32) {
 		s.keepTimeouts()
 	}
 	s.access.RulesRaised(before)
+	if before < base.EncryptionRules && s.rules >= base.EncryptionRules {
+		s.beginEncryption()
+	}
 	if before < base.SchemaRules {
 		s.reviewBudget(schemaBudget)
 	}

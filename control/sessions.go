@@ -157,6 +157,7 @@ func (s *State) login(c *controlpb.LoginCommand, r *Result) {
 	x := s.sessions.openSession(c, group, n.id, s.clock.StateTime, s.gen)
 	s.sessions.setNode(key, node{id: n.id, session: x.id})
 	s.access.SetFirstKey(q.GetGroup(), c.GetGossipKey())
+	s.access.NoteLogin(q.GetGroup(), x.level)
 	r.Login = s.loginResponse(x)
 	s.access.Record(&controlpb.AuditEvent{
 		Kind: access.AuditLogin, Identity: x.identity, Binding: x.binding, Group: q.GetGroup(), Agent: x.agent,
@@ -233,7 +234,7 @@ func (s *State) loginResponse(x *session) *controlpb.LoginResponse {
 		Quota:       s.Quota(group),
 		Agents:      s.Agents(group),
 	}
-	res.UnaskedShares = s.UnaskedShares(group, res.GetShares())
+	res.UnaskedShares, res.EncryptedShares = s.UnaskedShares(group, res.GetShares()), s.EncryptedAmong(res.GetShares())
 	return res
 }
 
@@ -247,6 +248,7 @@ func (s *State) endSession(id uint64) {
 	x.ended, x.endedAt = true, s.clock.StateTime
 	s.budgets.usageOf(x.group).add(agentsBudget, -1)
 	s.sessions.removeActive(x)
+	s.access.NoteAgent(s.names.ByID[x.group], x.level)
 	s.endLeases(func(l *lease) bool { return l.session == id })
 	s.schedule.Set(x.timer(s.limits.AnswersKept))
 	key := nodeKey(s.names.ByID[x.group], x.agent)

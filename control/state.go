@@ -28,11 +28,11 @@ import (
 type State struct {
 	_ [0]sync.Mutex // makes go vet report copies
 
-	limits   base.Limits            // internal/base/limits.go
+	limits   base.Limits            // base/limits.go
 	rules    uint32                 // rules.go: see Rules
 	versions versions               // rules_features.go
 	gen      uint64                 // snapshot.go: rises with every snapshot
-	clock    base.Clock             // internal/base/clock.go
+	clock    base.Clock             // base/clock.go
 	schedule cow.Sorted[base.Timer] // apply_schedule.go
 
 	// Scratch memory for commits. It holds no replicated data.
@@ -47,7 +47,7 @@ type State struct {
 	*readerOfAccess // embeds the read-only methods of the field access
 
 	// The names of groups and shares, the agents' sessions, and the resources that they use.
-	names    *base.Names  // internal/base/names.go
+	names    *base.Names  // base/names.go
 	budgets  *budgets     // budgets_usage.go
 	sessions sessionTable // sessions.go
 	meter    meterTable   // meter.go
@@ -121,7 +121,7 @@ func (s *State) parts() []base.Part {
 	a := s.access.Parts()
 	return []base.Part{
 		a.Users, a.ACLs, a.Sharing, a.Invitations, &s.tables, a.TableLogins, &s.configs, shareGroupsPart{s}, a.Labels, &s.schemas, mirrorsPart{s}, a.File, a.Revocations, a.Guests,
-		followedPart{s}, a.Suspension,
+		followedPart{s}, a.Suspension, a.Encryption,
 	}
 }
 

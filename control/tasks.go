@@ -101,7 +101,11 @@ func (s *State) eachShareOf(session uint64, skip []string, f func(name string, s
 // eachShareFor calls f for the shares in which a session may do the tasks of a worker, sorted by name.
 func (s *State) eachShareFor(x *session, f func(name string, sh access.Share)) {
 	worker := s.sessions.export(x)
-	s.access.EachShareForJobs(worker.Caller(), f)
+	s.access.EachShareForJobs(worker.Caller(), func(name string, sh access.Share) {
+		if !s.TooOldFor(x.id, name) {
+			f(name, sh)
+		}
+	})
 }
 
 // nextDue returns when a share's oldest garbage object may be deleted. It ignores the objects that a task is already deleting.
@@ -145,7 +149,7 @@ func (s *State) leaseTask(c *controlpb.LeaseTaskCommand, r *Result) {
 		return
 	}
 	worker := s.sessions.export(x)
-	if d := s.Allow(worker.Caller(), access.Call{Kind: access.CallJobs, Share: c.GetShare()}); !d.Allowed {
+	if d := s.allowIn(worker.Caller(), access.Call{Kind: access.CallJobs, Share: c.GetShare()}); !d.Allowed {
 		r.setStatus(base.Status{Code: d.Code, Reason: d.Reason})
 		return
 	}

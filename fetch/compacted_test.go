@@ -18,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/segment/segmenttest"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 	"github.com/isthmusdata/isthmus/internal/wire/wiretest"
@@ -75,11 +76,13 @@ func (w *fixture) storeStamped(loc *segment.Location, batches []record.Batch) {
 	}
 	data := bytes.Join(asBytes(batches), nil)
 	loc.Length = uint32(len(data))
-	out := segment.NewCompacted(cluster, "s1", loc.Object.ID)
+	secret := segmenttest.Secret(loc.Object.ID)
+	out := segment.NewCompacted(cluster, "s1", loc.Object.ID, secret)
 	if err := out.Add(data, loc); err != nil {
 		w.t.Fatal(err)
 	}
 	loc.Position = out.End().Position
+	segmenttest.GiveKey(loc, secret)
 	out.Finish()
 	loc.Size = uint32(out.Size())
 	w.objects[segment.Key(cluster, loc.Object)] = bytes.Join(out.Take(), nil)

@@ -90,7 +90,7 @@ func (c replay) store(w *fixture) (size int) {
 func (w *fixture) appendExtents(partitions []topic.Partition, batches []record.Batch) {
 	w.sequence++
 	object := segment.Object{Share: "s1", Group: "prod", ID: segment.ID{Incarnation: w.incarnation, Session: 8, Sequence: segment.FirstTask + w.sequence}}
-	data, out := bytes.Join(asBytes(batches), nil), segment.NewCompacted(cluster, "s1", object.ID)
+	data, out := bytes.Join(asBytes(batches), nil), segment.NewCompacted(cluster, "s1", object.ID, segment.Secret{})
 	for _, p := range partitions {
 		l := w.logs[p]
 		loc := segment.Location{Partition: p, Base: l.high, Records: uint32(len(batches)), Length: uint32(len(data))}

@@ -19,6 +19,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/segment/segmenttest"
 	"github.com/isthmusdata/isthmus/internal/topic"
 	"github.com/isthmusdata/isthmus/internal/wire"
 )
@@ -138,14 +139,16 @@ func (w *fixture) produce(frames ...frame) string {
 		w.t.Fatal(err)
 	}
 	key := segment.Key(cluster, o)
-	w.objects[key] = bytes.Join(sealed.Body, nil)
+	plain, secret := bytes.Join(sealed.Body, nil), segmenttest.Secret(o.ID)
+	w.objects[key] = segmenttest.Object(&sealed, secret)
 	events := map[topic.Partition]*segment.Event{}
 	var order []*segment.Event
 	for _, row := range sealed.Manifest.Rows {
 		l := w.logs[row.Partition]
 		loc := segment.Location{Partition: row.Partition, Base: l.high, Records: row.Records, Object: o, Size: sealed.Manifest.Size,
 			Position: row.Position, Length: row.Length, MaxTimestamp: row.MaxTimestamp}
-		w.place(l, &loc, w.objects[key][row.Position:row.Position+row.Length])
+		segmenttest.GiveKey(&loc, secret)
+		w.place(l, &loc, plain[row.Position:row.Position+row.Length])
 		ev := events[row.Partition]
 		if ev == nil {
 			ev = &segment.Event{Partition: row.Partition}

@@ -18,6 +18,7 @@ type compaction struct {
 	reader
 	task     *Task
 	object   segment.Object // being written
+	secret   segment.Secret // of that object
 	out      *segment.Compacted
 	open     Range              // of the extent that is being written; without an epoch: none
 	upload   objstore.Multipart // nil until the first part is stored
@@ -66,7 +67,12 @@ func (c *compaction) begin() error {
 	if err := c.w.deps.Nonce(c.object.Nonce[:]); err != nil {
 		return fmt.Errorf("make a key: %w", err)
 	}
-	c.out = segment.NewCompacted(c.w.deps.Cluster, c.task.Share, c.object.ID)
+	if c.task.Encrypt { // the objects of a task have the same id and positions, so each needs its own
+		if err := c.w.deps.Nonce(c.secret[:]); err != nil {
+			return fmt.Errorf("make a secret: %w", err)
+		}
+	}
+	c.out = segment.NewCompacted(c.w.deps.Cluster, c.task.Share, c.object.ID, c.secret)
 	return nil
 }
 
@@ -308,6 +314,6 @@ func (c *compaction) finish(ctx context.Context) error {
 		return err
 	}
 	c.w.m.compacted.Add(float64(size))
-	c.Outputs = append(c.Outputs, Output{c.object, uint32(size)})
+	c.Outputs = append(c.Outputs, Output{c.object, uint32(size), c.secret})
 	return nil
 }

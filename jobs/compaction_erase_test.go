@@ -9,6 +9,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/segment/segmenttest"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -35,6 +36,7 @@ func TestCompactionLeavesOutDeletedRecords(t *testing.T) {
 			}
 			l := x.Location
 			l.Object, l.Size, l.Stamped = b.results[0].Outputs[0].Object, uint32(len(data)), true
+			segmenttest.GiveKey(&l, b.results[0].Outputs[0].Secret)
 			var got, want []topic.Offset
 			eachBatch(&input{Location: &l, data: data[l.Position : l.Position+l.Length]}, func(batch record.Batch, base topic.Offset) {
 				for r, err := range record.Records(batch, maxInflated) {

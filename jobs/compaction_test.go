@@ -14,13 +14,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/segment/segmenttest"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // written stores small segments, each with a batch of every partition, and returns a task that compacts them.
 func (b *fixture) written(segments, partitions, size int) Task {
 	b.t.Helper()
-	t := Task{Number: segment.FirstTask + 9, Kind: Compaction, Share: "default", Runs: make([]Run, partitions),
+	t := Task{Number: segment.FirstTask + 9, Kind: Compaction, Share: "default", Runs: make([]Run, partitions), Encrypt: true,
 		Output: segment.Object{Share: "default", Group: "maintenance", ID: segment.ID{Incarnation: 1, Session: 5, Sequence: segment.FirstTask + 9}}}
 	for i := range segments {
 		o := segment.Object{Share: "default", Group: "prod", ID: segment.ID{Incarnation: 1, Session: 2, Sequence: uint64(i + 1)}}
@@ -32,16 +33,32 @@ func (b *fixture) written(segments, partitions, size int) Task {
 		if err != nil {
 			b.t.Fatal(err)
 		}
-		if err := b.stores["default"].PutNew(b.t.Context(), segment.Key("main", o), sealed.Body, sealed.CRC); err != nil {
+		if err := b.storeSegment(o, &sealed); err != nil {
 			b.t.Fatal(err)
 		}
 		for p, row := range sealed.Manifest.Rows {
 			t.Runs[p].Partition = row.Partition
 			t.Runs[p].Locations = append(t.Runs[p].Locations, segment.Location{Partition: row.Partition, Base: topic.Offset(100 + 2*i), Records: row.Records, Epoch: 1,
 				Object: o, Size: sealed.Manifest.Size, Position: row.Position, Length: row.Length, MaxTimestamp: row.MaxTimestamp})
+			segmenttest.GiveKey(&t.Runs[p].Locations[i], segmenttest.Secret(o.ID))
 		}
 	}
 	return t
+}
+
+// storeSegment stores a segment with its segmenttest.Secret.
+func (b *fixture) storeSegment(o segment.Object, sealed *segment.Sealed) error {
+	body := [][]byte{segmenttest.Object(sealed, segmenttest.Secret(o.ID))}
+	return b.stores["default"].PutNew(b.t.Context(), segment.Key("main", o), body, objstore.Sum(body))
+}
+
+// bytesOf returns the decrypted bytes of a location.
+func (b *fixture) bytesOf(l *segment.Location) ([]byte, error) {
+	data, err := b.stores["default"].Store.GetRange(b.t.Context(), segment.Key("main", l.Object), int64(l.Position), int64(l.Length))
+	if err != nil {
+		return nil, err
+	}
+	return data, l.Encryption.Apply(data, int64(l.Position))
 }
 
 // merged returns the object that a compaction has stored, after checking it.
@@ -55,6 +72,12 @@ func (b *fixture) stored(o Output) []byte {
 	data, err := b.stores["default"].Store.GetRange(b.t.Context(), segment.Key("main", o.Object), 0, -1)
 	if err != nil {
 		b.t.Fatalf("%v: %s", err, b.log)
+	}
+	if err := segment.Verify(bytes.NewReader(data), int64(len(data))); err != nil {
+		b.t.Fatal(err)
+	}
+	if data, err = segment.Decrypt(data, o.Secret); err != nil {
+		b.t.Fatal(err)
 	}
 	if err := segment.Verify(bytes.NewReader(data), int64(len(data))); err != nil || uint32(len(data)) != o.Size {
 		b.t.Fatalf("%d bytes, reported %d: %v", len(data), o.Size, err)
@@ -75,7 +98,7 @@ func (b *fixture) check(data []byte, x *Range, inputs []segment.Location) {
 	rest := data[x.Position : x.Position+x.Length]
 	for i := range inputs {
 		l := &inputs[i]
-		want, err := b.stores["default"].Store.GetRange(b.t.Context(), segment.Key("main", l.Object), int64(l.Position), int64(l.Length))
+		want, err := b.bytesOf(l)
 		if err != nil {
 			b.t.Fatal(err)
 		}

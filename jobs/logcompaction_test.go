@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/segment/segmenttest"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -69,7 +70,7 @@ func (l *keptLog) append(t tester, batches ...recordtest.Options) {
 	}
 	sealed, err := builder.Finish(o.ID)
 	if err == nil {
-		err = l.b.stores["default"].PutNew(t.Context(), segment.Key("main", o), sealed.Body, sealed.CRC)
+		err = l.b.storeSegment(o, &sealed)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -81,6 +82,7 @@ func (l *keptLog) append(t tester, batches ...recordtest.Options) {
 	empty := uint32(l.gap) * uint32(len(batches))
 	l.locations = append(l.locations, segment.Location{Base: l.end, Records: uint32(next-l.end) - empty, Empty: empty, Epoch: 1, Object: o, Size: sealed.Manifest.Size,
 		Position: row.Position, Length: row.Length, MaxTimestamp: row.MaxTimestamp})
+	segmenttest.GiveKey(&l.locations[len(l.locations)-1], segmenttest.Secret(o.ID))
 	if l.end = next; l.gap > 0 {
 		l.locations = append(l.locations, segment.Location{Base: l.end, Empty: uint32(l.gap), Epoch: 1})
 		l.end += topic.Offset(l.gap)
@@ -119,6 +121,7 @@ func (l *keptLog) apply(t tester, c *Compacted) {
 		by.Stamped = true
 		if x.Length > 0 {
 			by.Object, by.Size = c.Outputs[x.Output].Object, c.Outputs[x.Output].Size
+			segmenttest.GiveKey(&by, c.Outputs[x.Output].Secret)
 		}
 		l.locations = slices.Replace(l.locations, from, to, by)
 	}
@@ -136,7 +139,7 @@ func (l *keptLog) read(t *rapid.T, clean topic.Offset) (got []kept) {
 			continue
 		}
 		var err error
-		if in.data, err = l.b.stores["default"].Store.GetRange(t.Context(), segment.Key("main", in.Object), int64(in.Position), int64(in.Length)); err == nil {
+		if in.data, err = l.b.bytesOf(in.Location); err == nil {
 			err = segment.VerifyRange(in.data, in.Location)
 		}
 		if err != nil {
@@ -220,7 +223,7 @@ func TestKeepsTheLatest(t *testing.T) {
 			if rapid.Bool().Draw(t, "tombstones are old") {
 				run.Tombstones = tombstones
 			}
-			got, err := b.worker.compact(t.Context(), b.stores["default"], Task{Number: number, Kind: LogCompaction, Share: "default", Runs: []Run{run},
+			got, err := b.worker.compact(t.Context(), b.stores["default"], Task{Number: number, Encrypt: true, Kind: LogCompaction, Share: "default", Runs: []Run{run},
 				Output: segment.Object{Share: "default", Group: "maintenance", ID: segment.ID{Incarnation: 1, Session: 5, Sequence: number}}})
 			if err != nil || len(got.Partitions) != 1 || len(got.Damaged) > 0 {
 				t.Fatalf("%+v, %v", got, err)
@@ -264,7 +267,7 @@ func TestReadsLongExtentsInPieces(t *testing.T) {
 			}
 			*l.segments++
 			number := segment.FirstTask + *l.segments
-			got, err := b.worker.compact(t.Context(), b.stores["default"], Task{Number: number, Kind: LogCompaction, Share: "default",
+			got, err := b.worker.compact(t.Context(), b.stores["default"], Task{Number: number, Encrypt: true, Kind: LogCompaction, Share: "default",
 				Runs:   []Run{{Locations: slices.Clone(l.locations), Dirty: clean}},
 				Output: segment.Object{Share: "default", Group: "maintenance", ID: segment.ID{Incarnation: 1, Session: 5, Sequence: number}}})
 			if err != nil || len(got.Damaged) > 0 {
@@ -291,7 +294,7 @@ func TestDamagedMarks(t *testing.T) {
 		compact := func() Compacted {
 			*l.segments++
 			number := segment.FirstTask + *l.segments
-			got, err := b.worker.compact(t.Context(), b.stores["default"], Task{Number: number, Kind: LogCompaction, Share: "default",
+			got, err := b.worker.compact(t.Context(), b.stores["default"], Task{Number: number, Encrypt: true, Kind: LogCompaction, Share: "default",
 				Runs:   []Run{{Locations: slices.Clone(l.locations)}},
 				Output: segment.Object{Share: "default", Group: "maintenance", ID: segment.ID{Incarnation: 1, Session: 5, Sequence: number}}})
 			if err != nil {

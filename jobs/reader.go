@@ -111,7 +111,8 @@ func (r *reader) read(ctx context.Context, part []input, buffer []byte) (ready c
 		if n := len(requests); n > 0 {
 			first, last := requests[n-1][0], requests[n-1][len(requests[n-1])-1]
 			end := int64(last.Position) + int64(last.Length)
-			if last.Object == in.Object && int64(in.Position) <= end+joinGap && int64(in.Position)+int64(in.Length)-int64(first.Position) <= maxJoinedBytes {
+			follows := last.Object == in.Object && int64(in.Position) >= end // shared bytes would be decrypted twice
+			if follows && int64(in.Position) <= end+joinGap && int64(in.Position)+int64(in.Length)-int64(first.Position) <= maxJoinedBytes {
 				requests[n-1] = append(requests[n-1], in)
 				continue
 			}
@@ -138,7 +139,7 @@ func span(inputs []*input) (from, to int64) {
 	return int64(inputs[0].Position), int64(last.Position) + int64(last.Length)
 }
 
-// get reads adjacent inputs of an object with one request.
+// get reads adjacent inputs of an object with one request, and decrypts them.
 func (r *reader) get(ctx context.Context, inputs []*input) {
 	first := inputs[0]
 	from, to := span(inputs)
@@ -154,6 +155,7 @@ func (r *reader) get(ctx context.Context, inputs []*input) {
 		if in.err = err; err == nil {
 			at := int64(in.Position) - from
 			in.data = b[at : at+int64(in.Length) : at+int64(in.Length)]
+			in.err = in.Encryption.Apply(in.data, int64(in.Position))
 		}
 	}
 }
@@ -213,7 +215,9 @@ func (r *reader) pieces(ctx context.Context, l *segment.Location, size uint32) (
 	}
 	var marks []segment.Mark
 	position, length := segment.MarksAt(l)
-	in := input{Location: &segment.Location{Partition: l.Partition, Base: l.Base, Object: l.Object, Position: uint32(position), Length: uint32(length)}}
+	in := input{Location: &segment.Location{
+		Partition: l.Partition, Base: l.Base, Object: l.Object, Position: uint32(position), Length: uint32(length), Encryption: l.Encryption,
+	}}
 	r.get(ctx, []*input{&in})
 	sound, err = r.check(ctx, &in, func() (err error) { marks, err = segment.ParseMarks(in.data, l); return err })
 	if !sound {

@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/record/recordtest"
 	"github.com/isthmusdata/isthmus/internal/segment"
+	"github.com/isthmusdata/isthmus/internal/segment/segmenttest"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/table/iceberg"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -42,7 +43,7 @@ func (b *fixture) place(batch record.Batch, tables ...*table.Work) string {
 	}
 	sealed, err := builder.Finish(o.ID)
 	if err == nil {
-		err = b.stores["default"].PutNew(b.t.Context(), segment.Key("main", o), sealed.Body, sealed.CRC)
+		err = b.storeSegment(o, &sealed)
 	}
 	if err != nil {
 		b.t.Fatal(err)
@@ -53,6 +54,7 @@ func (b *fixture) place(batch record.Batch, tables ...*table.Work) string {
 			Partition: row.Partition, Base: plan.LastStable, Records: row.Records, Object: o, Size: sealed.Manifest.Size, Position: row.Position, Length: row.Length,
 			Empty: uint32(batch.LastOffsetDelta()+1) - row.Records,
 		})
+		segmenttest.GiveKey(&plan.Locations[len(plan.Locations)-1], segmenttest.Secret(o.ID))
 		plan.LastStable += topic.Offset(batch.LastOffsetDelta() + 1)
 	}
 	return segment.Key("main", o)

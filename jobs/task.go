@@ -26,8 +26,9 @@ type Task struct {
 	Keys   []string // of a deletion: the objects to delete
 	Claim  bool     // the share's prefix has no marker yet
 	// Compaction only: what to merge, and the object to store, which has no nonce yet.
-	Runs   []Run
-	Output segment.Object
+	Runs    []Run
+	Output  segment.Object
+	Encrypt bool
 }
 
 // Run is a list of locations of one partition. In a compaction, they are consecutive and become one extent. In a log
@@ -63,7 +64,8 @@ type Compacted struct {
 // Output is an object that was stored.
 type Output struct {
 	segment.Object
-	Size uint32
+	Size   uint32
+	Secret segment.Secret
 }
 
 // Range replaces consecutive locations by one extent of an output.

@@ -49,3 +49,5 @@ func BenchmarkServe(b *testing.B) {
 		})
 	}
 }
+
+func (nowhere) Encrypted() bool { return true }

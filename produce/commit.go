@@ -38,7 +38,7 @@ func (w *Writer) send(s *share, before []*sealedSegment, g *sealedSegment) {
 		w.setState(b, named)
 	}
 	if g.state == stored {
-		c.Nonce, c.Losers = g.winner, g.losers()
+		c.Nonce, c.Losers, c.Secret = g.winner, g.losers(), g.secrecy.secret
 		c.Manifest, g.placement, _ = g.manifest() // leaveOutOrphans has checked that the manifest is within its limits
 		c.Schemas, c.Spans = g.schemas(len(c.Manifest.Rows)), g.spans()
 	}

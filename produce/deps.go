@@ -74,6 +74,8 @@ type Peers interface {
 // returns nil, every reader can read the object. It does not read body after it has returned.
 type Uploader interface {
 	PutNew(ctx context.Context, key string, body [][]byte, crc32c uint32) error
+	// Encrypted reports whether new segments of the share must be encrypted.
+	Encrypted() bool
 }
 
 // Sequencer is what produce needs from the control plane. The runner repeats each call until it succeeds. An error that wraps

@@ -61,6 +61,8 @@ type Put struct {
 	Object  segment.Object
 	Sealed  *segment.Sealed
 	Hedge   bool
+
+	secrecy *secrecy
 }
 
 // PutResult is the result of one try to store a segment.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,7 +28,10 @@ type bucket struct {
 	took    time.Duration
 	fault   func(put int, key string) (before, after error)
 	puts    int
+	plain   atomic.Bool // its share is not encrypted
 }
+
+func (b *bucket) Encrypted() bool { return !b.plain.Load() }
 
 func (b *bucket) PutNew(ctx context.Context, key string, body [][]byte, _ uint32) error {
 	select {

@@ -41,7 +41,8 @@ type Runner struct {
 	released []claim   // memory that the writer has released, and that still counts as used until freeReleased runs
 	draining []chan struct{}
 
-	tasks sync.WaitGroup
+	tasks       sync.WaitGroup
+	ciphertexts ciphertexts
 }
 
 // NewRunner returns a runner; Run starts it.

@@ -56,7 +56,19 @@ func (r *Runner) putOnce(ctx context.Context, p *Put) error {
 		return fmt.Errorf("open the store of share %s: %w: %w", p.Object.Share, objstore.ErrUnavailable, err)
 	}
 	key := segment.Key(p.Cluster, p.Object)
-	if err := u.PutNew(ctx, key, p.Sealed.Body, p.Sealed.CRC); err != nil {
+	send := func(body [][]byte, crc uint32) error { return u.PutNew(ctx, key, body, crc) }
+	secret := p.Secret(func() segment.Secret {
+		if u.Encrypted() {
+			return segment.NewSecret()
+		}
+		return segment.Secret{}
+	})
+	if secret.IsZero() {
+		err = send(p.Sealed.Body, p.Sealed.CRC)
+	} else {
+		err = r.encrypted(p, secret, send)
+	}
+	if err != nil {
 		return fmt.Errorf("upload segment %s of share %s (%d bytes): %w", p.Object.ID, p.Object.Share, p.Sealed.Size, err)
 	}
 	return nil
@@ -77,7 +89,7 @@ func classify(err error) PutResult {
 		return PutRetry
 	case errors.Is(err, objstore.ErrDenied), errors.Is(err, objstore.ErrNoBucket):
 		return PutDenied
-	case errors.Is(err, objstore.ErrInvalid):
+	case errors.Is(err, objstore.ErrInvalid), errors.Is(err, segment.ErrChanged):
 		return PutInvalid
 	default:
 		return PutUnknown

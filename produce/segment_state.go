@@ -33,6 +33,7 @@ type sealedSegment struct {
 	state    segState
 	batches  []*Batch
 	sealed   *segment.Sealed
+	secrecy  secrecy
 	tags     tagset.Rows
 	size     int // bytes
 	left     int // the batches that are still part of the segment, and have no answer yet

@@ -45,7 +45,8 @@ func (w *Writer) try(a *attempt) {
 }
 
 func (w *Writer) put(a *attempt) *Put {
-	return &Put{Cluster: w.session.Cluster, Object: a.seg.object(w.session.Group, a.nonce), Sealed: a.seg.sealed, Hedge: a.hedge}
+	g := a.seg
+	return &Put{Cluster: w.session.Cluster, Object: g.object(w.session.Group, a.nonce), Sealed: g.sealed, Hedge: a.hedge, secrecy: &g.secrecy}
 }
 
 // PutDone handles the result of an upload.

@@ -88,6 +88,10 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) base.Status {
 			s.suspension.resumePeople()
 			return base.Status{}
 		}
+	case *controlpb.WallChange_EncryptShare:
+		if s.rules() >= base.EncryptionRules {
+			return s.encryptNow(ch.EncryptShare)
+		}
 	case *controlpb.WallChange_EnforceGrants:
 		if ch.EnforceGrants {
 			s.config.enforcement = enforced
@@ -158,7 +162,8 @@ func (ac *accessConfig) shareOf(c *controlpb.WallChange, rules uint32) string {
 	if rules < base.PeopleRules {
 		return ""
 	}
-	return cmp.Or(ac.grantNamed(c.GetRemoveGrant()).GetShare(), c.GetPutGrant().GetShare(), c.GetPutShare().GetName(), c.GetRemoveShare(), markedRole(c).GetShare())
+	return cmp.Or(ac.grantNamed(c.GetRemoveGrant()).GetShare(), c.GetPutGrant().GetShare(), c.GetPutShare().GetName(), c.GetRemoveShare(),
+		c.GetEncryptShare(), markedRole(c).GetShare())
 }
 
 // describeChange describes a change for the audit. Its text is part of the replicated state and must not
@@ -177,6 +182,8 @@ func describeChange(c *controlpb.WallChange) string {
 		return fmt.Sprintf("put a join token of group %s with roles %v until %s", ch.PutJoinToken.GetGroup(), ch.PutJoinToken.GetRoles(), base.FormatTime(ch.PutJoinToken.GetUntil()))
 	case *controlpb.WallChange_RemoveShare:
 		return "remove share " + ch.RemoveShare
+	case *controlpb.WallChange_EncryptShare:
+		return "encrypt share " + ch.EncryptShare
 	case *controlpb.WallChange_RemoveGroup:
 		return "remove group " + ch.RemoveGroup
 	case *controlpb.WallChange_RemoveGrant:
@@ -257,6 +264,10 @@ func DescribeBinding(b *controlpb.Binding) string {
 // must not enter the log, because that node would stop there.
 func (s *Reader) CheckChange(c *controlpb.WallChange) error {
 	switch c.GetChange().(type) {
+	case *controlpb.WallChange_EncryptShare:
+		if s.rules() < base.EncryptionRules {
+			return errors.New("encryption " + base.NeedsUpgrade)
+		}
 	case *controlpb.WallChange_ResumeGroup, *controlpb.WallChange_ResumePeople:
 		if s.rules() < base.SuspensionRules {
 			return errors.New("resuming " + base.NeedsUpgrade)

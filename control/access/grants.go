@@ -55,12 +55,14 @@ func (s *State) storeGrant(in *controlpb.Grant, unasked bool) {
 		s.expireInvitation(in.GetName()) // the invitation ended with its grant, and must not work again when the grant is renewed
 	}
 	g := &grant{pb: normalGrant(in), unasked: unasked, id: s.idOfGrant(in)}
+	s.beforeGrant(in)
 	s.config.dropOffer(g.name())
 	s.config.setGrant(g)
 	s.grantPut(have, g)
 	if s.config.enforcement == withFirstGrant {
 		s.config.enforcement = enforced
 	}
+	s.encryptIfEmpty(in.GetShare())
 }
 
 // roomForGrant checks a grant and the cluster's limits, and adds the group's name to base.Names, the limited table that numbers names. If
@@ -81,7 +83,7 @@ func (s *State) checkRoomForGrant(in *controlpb.Grant) base.Status {
 	if why := s.config.checkGrant(in, s.clock.Now(), s.rules()); why.Code != 0 {
 		return why
 	}
-	if why := cmp.Or(s.guardGrant(in), s.onlyReads(in.GetGroup(), in.GetAccess() == controlpb.RoleFetch)); why.Code != 0 {
+	if why := cmp.Or(s.guardGrant(in), s.onlyReads(in.GetGroup(), in.GetAccess() == controlpb.RoleFetch), s.checkEncrypted(in)); why.Code != 0 {
 		return why
 	}
 	if n := s.config.grants.Len() + s.config.offers.Len(); s.config.grantNamed(in.GetName()) == nil && n >= s.limits.MaxGrants {

@@ -20,6 +20,8 @@ type Lookups interface {
 	Topics() iter.Seq[*topic.Topic]
 	// HasDeletedTopics reports whether a share has deleted topics that can still be restored.
 	HasDeletedTopics(share string) bool
+	// IsEmpty reports whether the index has no object of a share.
+	IsEmpty(share string) bool
 	HasTable(id topic.ID) bool
 	// Mirror returns the mirror with a topic's name, or nil if the topic is not a mirror. MirrorsFrom lists, for each wanted share, the
 	// mirrors that have records of that share, sorted by name and without their readers.

@@ -294,7 +294,7 @@ func (s *Reader) checkInvitedGrant(in *controlpb.Grant) base.Status {
 	case access != controlpb.RoleFetch && access != controlpb.RoleProduce && access != controlpb.AccessTable:
 		return base.Refuse(kafka.InvalidRequest, "access %.32q: an invitation is to fetch or to produce, or for the access table", access)
 	}
-	if why := s.config.checkGrant(in, s.clock.Now(), s.rules()); why.Code != 0 {
+	if why := cmp.Or(s.config.checkGrant(in, s.clock.Now(), s.rules()), s.checkEncrypted(in)); why.Code != 0 {
 		return why
 	}
 	g := s.config.grantNamed(in.GetName())

@@ -205,6 +205,7 @@ func (s *State) removeShare(name string) base.Status {
 		return base.Refuse(kafka.PolicyViolation, "share %q is still used by %s", name, &used)
 	}
 	s.config.shares.Delete(name)
+	s.encryption.shares.Delete(name)
 	s.effects.DropTopicsOf(name)
 	s.forgetShare(name)
 	if s.rules() >= base.ConsentRules {

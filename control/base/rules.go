@@ -71,6 +71,7 @@ const (
 	FailoverRules      = 17 // failovers, the ends of sources, and followed offsets and patterns
 
 	SuspensionRules = 18 // groups and people wait after a restore, and snapshots of version 20
+	EncryptionRules = 18 // shares switch to encrypted segments, whose secrets the index keeps
 	AbortedGapRules = 18 // a transaction doesn't wait for a batch of an earlier one
 )
 

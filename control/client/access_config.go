@@ -51,6 +51,8 @@ type Share struct {
 	Roles   []ShareRole `json:"roles,omitempty"`
 	// Unasked is set for an agent whose group has not accepted its grants in the share. Faults there must not affect the agent.
 	Unasked bool `json:"-"`
+	// Encrypted is set for an agent that must encrypt its segments of the share.
+	Encrypted bool `json:"-"`
 }
 
 // ShareRole is the IAM role with which agents of a group access a share, for one of their roles.
@@ -226,10 +228,10 @@ func bindingsOf(in []*controlpb.Binding) (out []Binding) {
 }
 
 // agentShares is shares for an agent.
-func agentShares(in []*controlpb.Share, unasked []string) []Share {
+func agentShares(in []*controlpb.Share, unasked, encrypted []string) []Share {
 	out := shares(in)
 	for i := range out {
-		out[i].Unasked = slices.Contains(unasked, out[i].Name)
+		out[i].Unasked, out[i].Encrypted = slices.Contains(unasked, out[i].Name), slices.Contains(encrypted, out[i].Name)
 	}
 	return out
 }

@@ -57,7 +57,7 @@ func (s *CommitStream) waits() time.Duration {
 func (s *CommitStream) Send(c *segment.Commit) error {
 	m := &controlpb.CommitRequest{
 		Session: c.Session, Share: c.Share, Sequence: c.Sequence, After: c.After, Abandoned: c.Abandoned,
-		Nonce: c.Nonce[:], Acked: c.Acked, Spans: c.Spans, Schemas: c.Schemas,
+		Nonce: c.Nonce[:], Acked: c.Acked, Spans: c.Spans, Schemas: c.Schemas, Secret: c.Secret.Bytes(),
 	}
 	for _, loser := range c.Losers {
 		m.Losers = append(m.Losers, append([]byte(nil), loser[:]...))

@@ -25,7 +25,8 @@ func partitions(ps []topic.Partition) []*controlpb.Partition {
 // object is an object in an answer, to which locations refer by index.
 type object struct {
 	segment.Object
-	size uint32
+	size      uint32
+	encrypted bool
 }
 
 func objects(in []*controlpb.Object) ([]object, error) {
@@ -37,7 +38,7 @@ func objects(in []*controlpb.Object) ([]object, error) {
 		out[i] = object{segment.Object{
 			Share: o.GetShare(), Group: o.GetGroup(), Nonce: segment.Nonce(o.GetNonce()),
 			ID: segment.ID{Incarnation: o.GetIncarnation(), Session: o.GetSession(), Sequence: o.GetSequence()},
-		}, o.GetSize()}
+		}, o.GetSize(), o.GetEncrypted()}
 	}
 	return out, nil
 }
@@ -61,6 +62,9 @@ func locations(p topic.Partition, extents []*controlpb.Extent, objects []object)
 		out[i] = segment.Location{
 			Partition: p, Base: topic.Offset(e.GetBase()), Records: e.GetRecords(), Empty: e.GetEmpty(), Epoch: e.GetEpoch(), Object: in.Object, Size: in.size,
 			Position: e.GetPosition(), Length: e.GetLength(), MaxTimestamp: e.GetMaxTimestamp(), Stamped: e.GetStamped(),
+		}
+		if in.encrypted {
+			out[i].Encryption = segment.EncryptedWith(e.GetKey())
 		}
 		if m := e.GetMarker(); m != nil {
 			out[i].Marker = segment.Marker{Kind: segment.Aborted, Producer: m.GetProducer(), Epoch: int16(m.GetEpoch())}

@@ -162,7 +162,7 @@ func appendEntries(kept []Entry, part *controlpb.EntriesResponse, keep func(*Ent
 func (c *Client) Skip(ctx context.Context, share string, entries []segment.Location, verified bool) (map[topic.ID]int64, error) {
 	records := map[topic.ID]int64{}
 	for part := range slices.Chunk(entries, skipsAtOnce) {
-		got, err := c.skip(ctx, &controlpb.SkipRequest{Share: share, Entries: indexEntries(part), Verified: verified})
+		got, err := c.skip(ctx, &controlpb.SkipRequest{FeatureLevel: controlpb.FeatureLevel, Share: share, Entries: indexEntries(part), Verified: verified})
 		for _, t := range got.GetSkipped() {
 			var id topic.ID
 			copy(id[:], t.GetTopicId())
@@ -178,7 +178,7 @@ func (c *Client) Skip(ctx context.Context, share string, entries []segment.Locat
 // ForgetFaults marks entries as readable, regardless of what agents have found. It needs admin.
 func (c *Client) ForgetFaults(ctx context.Context, share string, entries []segment.Location) error {
 	for part := range slices.Chunk(entries, skipsAtOnce) {
-		if _, err := c.skip(ctx, &controlpb.SkipRequest{Share: share, Readable: indexEntries(part)}); err != nil {
+		if _, err := c.skip(ctx, &controlpb.SkipRequest{FeatureLevel: controlpb.FeatureLevel, Share: share, Readable: indexEntries(part)}); err != nil {
 			return fmt.Errorf("mark records of share %s as readable: %w", share, err)
 		}
 	}

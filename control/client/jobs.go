@@ -20,8 +20,9 @@ type Task struct {
 	Keys   []string // of a deletion
 	Claim  bool     // the share's prefix has no owner marker yet
 	// For a compaction: what to merge, and the object to store. It has neither a group nor a nonce yet.
-	Runs   []CompactionRun
-	Output segment.Object
+	Runs    []CompactionRun
+	Output  segment.Object
+	Encrypt bool
 }
 
 // CompactionRun holds locations of one partition. In a compaction, they are consecutive and are merged into one. In a log compaction, they
@@ -54,7 +55,8 @@ type TaskResult struct {
 // CompactedObject is an object that was stored.
 type CompactedObject struct {
 	segment.Object
-	Size uint32
+	Size   uint32
+	Secret segment.Secret
 }
 
 // CompactedRange replaces consecutive locations by one, whose records are in an output.
@@ -87,7 +89,7 @@ func (c *Client) LeaseTask(ctx context.Context, memory int64, skip []string) (t 
 	if err != nil {
 		return t, fmt.Errorf("ask for a task: %w", err)
 	}
-	t = Task{Number: got.GetTask(), Kind: got.GetKind(), Share: got.GetShare(), Keys: got.GetKeys(), Claim: got.GetClaim()}
+	t = Task{Number: got.GetTask(), Kind: got.GetKind(), Share: got.GetShare(), Keys: got.GetKeys(), Claim: got.GetClaim(), Encrypt: got.GetEncrypt()}
 	t.Output = segment.Object{Share: t.Share, ID: segment.ID{Session: session, Sequence: t.Number}}
 	objects, err := objects(got.GetObjects())
 	if err != nil {
@@ -124,7 +126,7 @@ func (c *Client) ReportObjects(ctx context.Context, task uint64, keys []string, 
 func (c *Client) FinishTask(ctx context.Context, r TaskResult) (over bool, refused int, err error) {
 	ask := &controlpb.FinishRequest{Task: r.Task, Failed: r.Failed, Left: r.Left, Claimed: r.Claimed}
 	for i := range r.Outputs {
-		o := &controlpb.CompactedObject{Nonce: r.Outputs[i].Nonce[:], Size: r.Outputs[i].Size}
+		o := &controlpb.CompactedObject{Nonce: r.Outputs[i].Nonce[:], Size: r.Outputs[i].Size, Secret: r.Outputs[i].Secret.Bytes()}
 		if i == 0 {
 			ask.Output = o
 		} else {

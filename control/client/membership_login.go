@@ -90,7 +90,8 @@ func (c *Client) Login(ctx context.Context, r LoginRequest) (Grant, error) {
 		Session: got.GetSession(), Incarnation: got.GetIncarnation(), Cluster: got.GetCluster(), ClusterID: got.GetClusterId(),
 		NodeID: got.GetNodeId(), Lease: time.Duration(got.GetLeaseMs()) * time.Millisecond,
 		Heartbeat: time.Duration(got.GetHeartbeatMs()) * time.Millisecond, GossipKey: got.GetGossipKey(), Seeds: got.GetSeeds(),
-		Shares: agentShares(got.GetShares(), got.GetUnaskedShares()), Quota: quotaOf(got.GetQuota()), Agents: got.GetAgents(),
+		Shares: agentShares(got.GetShares(), got.GetUnaskedShares(), got.GetEncryptedShares()),
+		Quota:  quotaOf(got.GetQuota()), Agents: got.GetAgents(),
 	}
 	if keys := keysOf(got.GetKeys()); keys != nil {
 		g.Keys = *keys
@@ -138,7 +139,8 @@ func (c *Client) heartbeat(ctx context.Context, request *controlpb.HeartbeatRequ
 	c.learnFeatures(got)
 	c.m.ends.grants.Store(new(got.GetEndingGrants()))
 	return Beat{
-		Ended: got.GetEnded(), Seeds: got.GetSeeds(), Shares: agentShares(got.GetShares(), got.GetUnaskedShares()), Quota: quotaOf(got.GetQuota()),
+		Ended: got.GetEnded(), Seeds: got.GetSeeds(), Shares: agentShares(got.GetShares(), got.GetUnaskedShares(), got.GetEncryptedShares()),
+		Quota:  quotaOf(got.GetQuota()),
 		Agents: got.GetAgents(), Walls: got.GetWalls(), Keys: keysOf(got.GetKeys()), GrantsIgnored: got.GetGrantsIgnored(),
 		LoginVersion: got.GetUsers().GetVersion(), rules: got.GetAcls().GetRules(), topics: got.GetTopics(), parts: partsOf(request.GetQuotaWants(), got.GetQuotaParts()),
 		authorities: got.GetUsers().GetAuthorities(),

@@ -140,19 +140,21 @@ func (Fault) EnumDescriptor() ([]byte, []int) {
 }
 
 type CommitRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	Share         string                 `protobuf:"bytes,2,opt,name=share,proto3" json:"share,omitempty"`
-	Sequence      uint64                 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	After         uint64                 `protobuf:"varint,4,opt,name=after,proto3" json:"after,omitempty"`
-	Abandoned     []uint64               `protobuf:"varint,5,rep,packed,name=abandoned,proto3" json:"abandoned,omitempty"`
-	Nonce         []byte                 `protobuf:"bytes,6,opt,name=nonce,proto3" json:"nonce,omitempty"`   // 12 bytes
-	Losers        [][]byte               `protobuf:"bytes,7,rep,name=losers,proto3" json:"losers,omitempty"` // 12 bytes each
-	Acked         uint64                 `protobuf:"varint,8,opt,name=acked,proto3" json:"acked,omitempty"`
-	Manifest      []byte                 `protobuf:"bytes,9,opt,name=manifest,proto3" json:"manifest,omitempty"` // segment.Manifest in its own encoding; empty: abandon or acknowledge only
-	Order         []byte                 `protobuf:"bytes,10,opt,name=order,proto3" json:"order,omitempty"`      // a bit for each row, see segment.EncodeOrder; empty: the agent doesn't say. Logged since rules 10
-	Schemas       []*schemapb.Noted      `protobuf:"bytes,11,rep,name=schemas,proto3" json:"schemas,omitempty"`  // sent and logged since rules 10
-	Spans         []*mirrorpb.Span       `protobuf:"bytes,12,rep,name=spans,proto3" json:"spans,omitempty"`      // of the rows of mirrors; since rules 10
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Session   uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Share     string                 `protobuf:"bytes,2,opt,name=share,proto3" json:"share,omitempty"`
+	Sequence  uint64                 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	After     uint64                 `protobuf:"varint,4,opt,name=after,proto3" json:"after,omitempty"`
+	Abandoned []uint64               `protobuf:"varint,5,rep,packed,name=abandoned,proto3" json:"abandoned,omitempty"`
+	Nonce     []byte                 `protobuf:"bytes,6,opt,name=nonce,proto3" json:"nonce,omitempty"`   // 12 bytes
+	Losers    [][]byte               `protobuf:"bytes,7,rep,name=losers,proto3" json:"losers,omitempty"` // 12 bytes each
+	Acked     uint64                 `protobuf:"varint,8,opt,name=acked,proto3" json:"acked,omitempty"`
+	Manifest  []byte                 `protobuf:"bytes,9,opt,name=manifest,proto3" json:"manifest,omitempty"` // segment.Manifest in its own encoding; empty: abandon or acknowledge only
+	Order     []byte                 `protobuf:"bytes,10,opt,name=order,proto3" json:"order,omitempty"`      // a bit for each row, see segment.EncodeOrder; empty: the agent doesn't say. Logged since rules 10
+	Schemas   []*schemapb.Noted      `protobuf:"bytes,11,rep,name=schemas,proto3" json:"schemas,omitempty"`  // sent and logged since rules 10
+	Spans     []*mirrorpb.Span       `protobuf:"bytes,12,rep,name=spans,proto3" json:"spans,omitempty"`      // of the rows of mirrors; since rules 10
+	// Of an encrypted object: 32 bytes. It must not have debug_redact, which would erase it from the journal. Since rules 18.
+	Secret        []byte `protobuf:"bytes,13,opt,name=secret,proto3" json:"secret,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -267,6 +269,13 @@ func (x *CommitRequest) GetSchemas() []*schemapb.Noted {
 func (x *CommitRequest) GetSpans() []*mirrorpb.Span {
 	if x != nil {
 		return x.Spans
+	}
+	return nil
+}
+
+func (x *CommitRequest) GetSecret() []byte {
+	if x != nil {
+		return x.Secret
 	}
 	return nil
 }
@@ -581,6 +590,7 @@ type Object struct {
 	Sequence      uint64                 `protobuf:"varint,5,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	Nonce         []byte                 `protobuf:"bytes,6,opt,name=nonce,proto3" json:"nonce,omitempty"`
 	Size          uint32                 `protobuf:"varint,7,opt,name=size,proto3" json:"size,omitempty"`
+	Encrypted     bool                   `protobuf:"varint,8,opt,name=encrypted,proto3" json:"encrypted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -664,6 +674,13 @@ func (x *Object) GetSize() uint32 {
 	return 0
 }
 
+func (x *Object) GetEncrypted() bool {
+	if x != nil {
+		return x.Encrypted
+	}
+	return false
+}
+
 // Extent is one index entry: where consecutive records of a partition are in an object.
 type Extent struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -677,6 +694,7 @@ type Extent struct {
 	Empty         uint32                 `protobuf:"varint,8,opt,name=empty,proto3" json:"empty,omitempty"`   // offsets of its range that have no record
 	Epoch         uint32                 `protobuf:"varint,9,opt,name=epoch,proto3" json:"epoch,omitempty"`   // leader epoch of its records; 0: the incarnation of the object
 	Marker        *Marker                `protobuf:"bytes,10,opt,name=marker,proto3" json:"marker,omitempty"` // it has no records, and is the end of a transaction
+	Key           []byte                 `protobuf:"bytes,11,opt,name=key,proto3" json:"key,omitempty"`       // the read key, if its object is encrypted and the caller may read it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -777,6 +795,13 @@ func (x *Extent) GetEpoch() uint32 {
 func (x *Extent) GetMarker() *Marker {
 	if x != nil {
 		return x.Marker
+	}
+	return nil
+}
+
+func (x *Extent) GetKey() []byte {
+	if x != nil {
+		return x.Key
 	}
 	return nil
 }
@@ -2157,25 +2182,26 @@ func (x *LoginRequest) GetListeners() []*ListenerReport {
 }
 
 type LoginResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	Incarnation   uint32                 `protobuf:"varint,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
-	Cluster       string                 `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                      // name: the first part of every key
-	ClusterId     string                 `protobuf:"bytes,4,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"` // what Metadata shows
-	NodeId        int32                  `protobuf:"varint,5,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`         // the same for every session of this agent
-	LeaseMs       int64                  `protobuf:"varint,6,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"`
-	HeartbeatMs   int64                  `protobuf:"varint,7,opt,name=heartbeat_ms,json=heartbeatMs,proto3" json:"heartbeat_ms,omitempty"`
-	GossipKey     []byte                 `protobuf:"bytes,8,opt,name=gossip_key,json=gossipKey,proto3" json:"gossip_key,omitempty"` // 32 bytes; the primary key of the agent's group
-	Seeds         []string               `protobuf:"bytes,9,rep,name=seeds,proto3" json:"seeds,omitempty"`                          // gossip addresses of the active agents in the agent's group
-	Shares        []*Share               `protobuf:"bytes,10,rep,name=shares,proto3" json:"shares,omitempty"`                       // those granted to the group, with the roles of this group only
-	Keys          *GossipKeys            `protobuf:"bytes,11,opt,name=keys,proto3" json:"keys,omitempty"`
-	Quota         *Quota                 `protobuf:"bytes,12,opt,name=quota,proto3" json:"quota,omitempty"`                                      // of the agent's group; absent: none
-	Agents        int32                  `protobuf:"varint,13,opt,name=agents,proto3" json:"agents,omitempty"`                                   // the group's active agents, which share the quota
-	ControlNodes  *ControlNodes          `protobuf:"bytes,14,opt,name=control_nodes,json=controlNodes,proto3" json:"control_nodes,omitempty"`    // absent: the answering node has an older version
-	Rules         uint32                 `protobuf:"varint,15,opt,name=rules,proto3" json:"rules,omitempty"`                                     // in effect, see control.Rules; 0: below 9
-	UnaskedShares []string               `protobuf:"bytes,16,rep,name=unasked_shares,json=unaskedShares,proto3" json:"unasked_shares,omitempty"` // those of shares whose grants the group has not accepted
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Session         uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Incarnation     uint32                 `protobuf:"varint,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	Cluster         string                 `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                      // name: the first part of every key
+	ClusterId       string                 `protobuf:"bytes,4,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"` // what Metadata shows
+	NodeId          int32                  `protobuf:"varint,5,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`         // the same for every session of this agent
+	LeaseMs         int64                  `protobuf:"varint,6,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"`
+	HeartbeatMs     int64                  `protobuf:"varint,7,opt,name=heartbeat_ms,json=heartbeatMs,proto3" json:"heartbeat_ms,omitempty"`
+	GossipKey       []byte                 `protobuf:"bytes,8,opt,name=gossip_key,json=gossipKey,proto3" json:"gossip_key,omitempty"` // 32 bytes; the primary key of the agent's group
+	Seeds           []string               `protobuf:"bytes,9,rep,name=seeds,proto3" json:"seeds,omitempty"`                          // gossip addresses of the active agents in the agent's group
+	Shares          []*Share               `protobuf:"bytes,10,rep,name=shares,proto3" json:"shares,omitempty"`                       // those granted to the group, with the roles of this group only
+	Keys            *GossipKeys            `protobuf:"bytes,11,opt,name=keys,proto3" json:"keys,omitempty"`
+	Quota           *Quota                 `protobuf:"bytes,12,opt,name=quota,proto3" json:"quota,omitempty"`                                            // of the agent's group; absent: none
+	Agents          int32                  `protobuf:"varint,13,opt,name=agents,proto3" json:"agents,omitempty"`                                         // the group's active agents, which share the quota
+	ControlNodes    *ControlNodes          `protobuf:"bytes,14,opt,name=control_nodes,json=controlNodes,proto3" json:"control_nodes,omitempty"`          // absent: the answering node has an older version
+	Rules           uint32                 `protobuf:"varint,15,opt,name=rules,proto3" json:"rules,omitempty"`                                           // in effect, see control.Rules; 0: below 9
+	UnaskedShares   []string               `protobuf:"bytes,16,rep,name=unasked_shares,json=unaskedShares,proto3" json:"unasked_shares,omitempty"`       // those of shares whose grants the group has not accepted
+	EncryptedShares []string               `protobuf:"bytes,17,rep,name=encrypted_shares,json=encryptedShares,proto3" json:"encrypted_shares,omitempty"` // those of shares whose new segments must be encrypted
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *LoginResponse) Reset() {
@@ -2316,6 +2342,13 @@ func (x *LoginResponse) GetRules() uint32 {
 func (x *LoginResponse) GetUnaskedShares() []string {
 	if x != nil {
 		return x.UnaskedShares
+	}
+	return nil
+}
+
+func (x *LoginResponse) GetEncryptedShares() []string {
+	if x != nil {
+		return x.EncryptedShares
 	}
 	return nil
 }
@@ -3137,6 +3170,7 @@ type WallChange struct {
 	//	*WallChange_ForgetRevocation
 	//	*WallChange_ResumeGroup
 	//	*WallChange_ResumePeople
+	//	*WallChange_EncryptShare
 	Change        isWallChange_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3368,6 +3402,15 @@ func (x *WallChange) GetResumePeople() bool {
 	return false
 }
 
+func (x *WallChange) GetEncryptShare() string {
+	if x != nil {
+		if x, ok := x.Change.(*WallChange_EncryptShare); ok {
+			return x.EncryptShare
+		}
+	}
+	return ""
+}
+
 type isWallChange_Change interface {
 	isWallChange_Change()
 }
@@ -3462,6 +3505,11 @@ type WallChange_ResumePeople struct {
 	ResumePeople bool `protobuf:"varint,21,opt,name=resume_people,json=resumePeople,proto3,oneof"`
 }
 
+type WallChange_EncryptShare struct {
+	// encrypt_share switches a share to encrypted segments, although older agents lose it. From rules 18 on.
+	EncryptShare string `protobuf:"bytes,22,opt,name=encrypt_share,json=encryptShare,proto3,oneof"`
+}
+
 func (*WallChange_PutShare) isWallChange_Change() {}
 
 func (*WallChange_PutGroup) isWallChange_Change() {}
@@ -3503,6 +3551,8 @@ func (*WallChange_ForgetRevocation) isWallChange_Change() {}
 func (*WallChange_ResumeGroup) isWallChange_Change() {}
 
 func (*WallChange_ResumePeople) isWallChange_Change() {}
+
+func (*WallChange_EncryptShare) isWallChange_Change() {}
 
 // ClosedRole says that a bucket role of a share was given a policy that denies everything.
 type ClosedRole struct {
@@ -5739,26 +5789,27 @@ func (x *ShareStored) GetGarbageObjects() int64 {
 }
 
 type HeartbeatResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ended         bool                   `protobuf:"varint,1,opt,name=ended,proto3" json:"ended,omitempty"`
-	Seeds         []string               `protobuf:"bytes,2,rep,name=seeds,proto3" json:"seeds,omitempty"`
-	Keys          *GossipKeys            `protobuf:"bytes,3,opt,name=keys,proto3" json:"keys,omitempty"`   // if the reported epoch is not the latest
-	Quota         *Quota                 `protobuf:"bytes,4,opt,name=quota,proto3" json:"quota,omitempty"` // absent: none
-	Agents        int32                  `protobuf:"varint,5,opt,name=agents,proto3" json:"agents,omitempty"`
-	Shares        []*Share               `protobuf:"bytes,6,rep,name=shares,proto3" json:"shares,omitempty"`                                     // as they are now
-	Walls         uint64                 `protobuf:"varint,7,opt,name=walls,proto3" json:"walls,omitempty"`                                      // increases with every change of the access config
-	ControlNodes  *ControlNodes          `protobuf:"bytes,8,opt,name=control_nodes,json=controlNodes,proto3" json:"control_nodes,omitempty"`     // as in LoginResponse
-	GrantsIgnored bool                   `protobuf:"varint,9,opt,name=grants_ignored,json=grantsIgnored,proto3" json:"grants_ignored,omitempty"` // as in StatusResponse
-	Users         *UsersUpdate           `protobuf:"bytes,10,opt,name=users,proto3" json:"users,omitempty"`
-	Acls          *AclsUpdate            `protobuf:"bytes,11,opt,name=acls,proto3" json:"acls,omitempty"`
-	EndingGrants  []*Grant               `protobuf:"bytes,12,rep,name=ending_grants,json=endingGrants,proto3" json:"ending_grants,omitempty"`    // the first of the group's grants that end within 14 days
-	Rules         uint32                 `protobuf:"varint,13,opt,name=rules,proto3" json:"rules,omitempty"`                                     // as in LoginResponse
-	Subscriptions *MetricsSubscriptions  `protobuf:"bytes,14,opt,name=subscriptions,proto3" json:"subscriptions,omitempty"`                      // absent: the agent has the latest
-	Topics        *TopicsUpdate          `protobuf:"bytes,15,opt,name=topics,proto3" json:"topics,omitempty"`                                    // absent: none has changed
-	QuotaParts    []float64              `protobuf:"fixed64,16,rep,packed,name=quota_parts,json=quotaParts,proto3" json:"quota_parts,omitempty"` // the agent's parts for the first of its quota_wants
-	UnaskedShares []string               `protobuf:"bytes,17,rep,name=unasked_shares,json=unaskedShares,proto3" json:"unasked_shares,omitempty"` // as in LoginResponse
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Ended           bool                   `protobuf:"varint,1,opt,name=ended,proto3" json:"ended,omitempty"`
+	Seeds           []string               `protobuf:"bytes,2,rep,name=seeds,proto3" json:"seeds,omitempty"`
+	Keys            *GossipKeys            `protobuf:"bytes,3,opt,name=keys,proto3" json:"keys,omitempty"`   // if the reported epoch is not the latest
+	Quota           *Quota                 `protobuf:"bytes,4,opt,name=quota,proto3" json:"quota,omitempty"` // absent: none
+	Agents          int32                  `protobuf:"varint,5,opt,name=agents,proto3" json:"agents,omitempty"`
+	Shares          []*Share               `protobuf:"bytes,6,rep,name=shares,proto3" json:"shares,omitempty"`                                     // as they are now
+	Walls           uint64                 `protobuf:"varint,7,opt,name=walls,proto3" json:"walls,omitempty"`                                      // increases with every change of the access config
+	ControlNodes    *ControlNodes          `protobuf:"bytes,8,opt,name=control_nodes,json=controlNodes,proto3" json:"control_nodes,omitempty"`     // as in LoginResponse
+	GrantsIgnored   bool                   `protobuf:"varint,9,opt,name=grants_ignored,json=grantsIgnored,proto3" json:"grants_ignored,omitempty"` // as in StatusResponse
+	Users           *UsersUpdate           `protobuf:"bytes,10,opt,name=users,proto3" json:"users,omitempty"`
+	Acls            *AclsUpdate            `protobuf:"bytes,11,opt,name=acls,proto3" json:"acls,omitempty"`
+	EndingGrants    []*Grant               `protobuf:"bytes,12,rep,name=ending_grants,json=endingGrants,proto3" json:"ending_grants,omitempty"`          // the first of the group's grants that end within 14 days
+	Rules           uint32                 `protobuf:"varint,13,opt,name=rules,proto3" json:"rules,omitempty"`                                           // as in LoginResponse
+	Subscriptions   *MetricsSubscriptions  `protobuf:"bytes,14,opt,name=subscriptions,proto3" json:"subscriptions,omitempty"`                            // absent: the agent has the latest
+	Topics          *TopicsUpdate          `protobuf:"bytes,15,opt,name=topics,proto3" json:"topics,omitempty"`                                          // absent: none has changed
+	QuotaParts      []float64              `protobuf:"fixed64,16,rep,packed,name=quota_parts,json=quotaParts,proto3" json:"quota_parts,omitempty"`       // the agent's parts for the first of its quota_wants
+	UnaskedShares   []string               `protobuf:"bytes,17,rep,name=unasked_shares,json=unaskedShares,proto3" json:"unasked_shares,omitempty"`       // as in LoginResponse
+	EncryptedShares []string               `protobuf:"bytes,18,rep,name=encrypted_shares,json=encryptedShares,proto3" json:"encrypted_shares,omitempty"` // as in LoginResponse
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *HeartbeatResponse) Reset() {
@@ -5906,6 +5957,13 @@ func (x *HeartbeatResponse) GetQuotaParts() []float64 {
 func (x *HeartbeatResponse) GetUnaskedShares() []string {
 	if x != nil {
 		return x.UnaskedShares
+	}
+	return nil
+}
+
+func (x *HeartbeatResponse) GetEncryptedShares() []string {
+	if x != nil {
+		return x.EncryptedShares
 	}
 	return nil
 }
@@ -8569,6 +8627,7 @@ type LeaseResponse struct {
 	Claim         bool                   `protobuf:"varint,5,opt,name=claim,proto3" json:"claim,omitempty"`    // the share's prefix has no marker yet: the worker stores it first
 	Objects       []*Object              `protobuf:"bytes,6,rep,name=objects,proto3" json:"objects,omitempty"` // of a compaction
 	Runs          []*CompactionRun       `protobuf:"bytes,7,rep,name=runs,proto3" json:"runs,omitempty"`
+	Encrypt       bool                   `protobuf:"varint,8,opt,name=encrypt,proto3" json:"encrypt,omitempty"` // the objects that a compaction stores
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8650,6 +8709,13 @@ func (x *LeaseResponse) GetRuns() []*CompactionRun {
 		return x.Runs
 	}
 	return nil
+}
+
+func (x *LeaseResponse) GetEncrypt() bool {
+	if x != nil {
+		return x.Encrypt
+	}
+	return false
 }
 
 // CompactionRun holds locations of one partition. In a compaction, they are consecutive and are merged into one. In a log compaction, they
@@ -9111,6 +9177,7 @@ type CompactedObject struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Nonce         []byte                 `protobuf:"bytes,1,opt,name=nonce,proto3" json:"nonce,omitempty"` // 12 bytes
 	Size          uint32                 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
+	Secret        []byte                 `protobuf:"bytes,3,opt,name=secret,proto3" json:"secret,omitempty"` // as in CommitRequest
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9157,6 +9224,13 @@ func (x *CompactedObject) GetSize() uint32 {
 		return x.Size
 	}
 	return 0
+}
+
+func (x *CompactedObject) GetSecret() []byte {
+	if x != nil {
+		return x.Secret
+	}
+	return nil
 }
 
 // CompactedRange replaces consecutive index entries of a partition by one.
@@ -9818,7 +9892,9 @@ func (*CheckedResponse) Descriptor() ([]byte, []int) {
 type EntriesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Share         string                 `protobuf:"bytes,1,opt,name=share,proto3" json:"share,omitempty"`
-	All           bool                   `protobuf:"varint,2,opt,name=all,proto3" json:"all,omitempty"` // also the entries of which no fault is known
+	All           bool                   `protobuf:"varint,2,opt,name=all,proto3" json:"all,omitempty"`                          // also the entries of which no fault is known
+	Keys          bool                   `protobuf:"varint,3,opt,name=keys,proto3" json:"keys,omitempty"`                        // with their read keys. It needs admin, and the audit records it
+	SecretOf      string                 `protobuf:"bytes,4,opt,name=secret_of,json=secretOf,proto3" json:"secret_of,omitempty"` // in place of entries: the secret of the object with this key. It needs admin, and the audit records it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9867,10 +9943,25 @@ func (x *EntriesRequest) GetAll() bool {
 	return false
 }
 
+func (x *EntriesRequest) GetKeys() bool {
+	if x != nil {
+		return x.Keys
+	}
+	return false
+}
+
+func (x *EntriesRequest) GetSecretOf() string {
+	if x != nil {
+		return x.SecretOf
+	}
+	return ""
+}
+
 type EntriesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Objects       []*Object              `protobuf:"bytes,1,rep,name=objects,proto3" json:"objects,omitempty"`
 	Runs          []*EntryRun            `protobuf:"bytes,2,rep,name=runs,proto3" json:"runs,omitempty"`
+	Secret        []byte                 `protobuf:"bytes,3,opt,name=secret,proto3" json:"secret,omitempty"` // empty: the index has no such object, or it is plain
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9915,6 +10006,13 @@ func (x *EntriesResponse) GetObjects() []*Object {
 func (x *EntriesResponse) GetRuns() []*EntryRun {
 	if x != nil {
 		return x.Runs
+	}
+	return nil
+}
+
+func (x *EntriesResponse) GetSecret() []byte {
+	if x != nil {
+		return x.Secret
 	}
 	return nil
 }
@@ -10015,9 +10113,10 @@ func (x *EntryRun) GetReporter() string {
 type SkipRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Share         string                 `protobuf:"bytes,1,opt,name=share,proto3" json:"share,omitempty"`
-	Entries       []*IndexEntry          `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`    // in the order of their partitions and offsets
-	Readable      []*IndexEntry          `protobuf:"bytes,3,rep,name=readable,proto3" json:"readable,omitempty"`  // whose faults are forgotten
-	Verified      bool                   `protobuf:"varint,4,opt,name=verified,proto3" json:"verified,omitempty"` // the caller has checked the bucket; for the audit
+	Entries       []*IndexEntry          `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`                                // in the order of their partitions and offsets
+	Readable      []*IndexEntry          `protobuf:"bytes,3,rep,name=readable,proto3" json:"readable,omitempty"`                              // whose faults are forgotten
+	Verified      bool                   `protobuf:"varint,4,opt,name=verified,proto3" json:"verified,omitempty"`                             // the caller has checked the bucket; for the audit
+	FeatureLevel  uint32                 `protobuf:"varint,5,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // of the command
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10078,6 +10177,13 @@ func (x *SkipRequest) GetVerified() bool {
 		return x.Verified
 	}
 	return false
+}
+
+func (x *SkipRequest) GetFeatureLevel() uint32 {
+	if x != nil {
+		return x.FeatureLevel
+	}
+	return 0
 }
 
 type SkipResponse struct {
@@ -10577,7 +10683,7 @@ var File_control_controlpb_control_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_control_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a\x1econtrol/controlpb/expiry.proto\x1a\"control/controlpb/suspension.proto\x1a\x1dcontrol/controlpb/users.proto\x1a(internal/mirroring/mirrorpb/mirror.proto\x1a%internal/schema/schemapb/schema.proto\"\xe8\x02\n" +
+	"\x1fcontrol/controlpb/control.proto\x12\x12isthmus.control.v1\x1a\x1econtrol/controlpb/access.proto\x1a\x1ccontrol/controlpb/acls.proto\x1a\x1fcontrol/controlpb/budgets.proto\x1a\x1fcontrol/controlpb/configs.proto\x1a\x1econtrol/controlpb/expiry.proto\x1a\"control/controlpb/suspension.proto\x1a\x1dcontrol/controlpb/users.proto\x1a(internal/mirroring/mirrorpb/mirror.proto\x1a%internal/schema/schemapb/schema.proto\"\x80\x03\n" +
 	"\rCommitRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x1a\n" +
@@ -10591,7 +10697,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05order\x18\n" +
 	" \x01(\fR\x05order\x122\n" +
 	"\aschemas\x18\v \x03(\v2\x18.isthmus.schema.v1.NotedR\aschemas\x12-\n" +
-	"\x05spans\x18\f \x03(\v2\x17.isthmus.mirror.v1.SpanR\x05spans\"\xa4\x01\n" +
+	"\x05spans\x18\f \x03(\v2\x17.isthmus.mirror.v1.SpanR\x05spans\x12\x16\n" +
+	"\x06secret\x18\r \x01(\fR\x06secret\"\xa4\x01\n" +
 	"\x0eCommitResponse\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x1a\n" +
@@ -10612,7 +10719,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06errors\x18\x02 \x03(\x05R\x06errors\"<\n" +
 	"\tPartition\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x05R\x05index\"\xb6\x01\n" +
+	"\x05index\x18\x02 \x01(\x05R\x05index\"\xd4\x01\n" +
 	"\x06Object\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12 \n" +
@@ -10620,7 +10727,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\asession\x18\x04 \x01(\x04R\asession\x12\x1a\n" +
 	"\bsequence\x18\x05 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05nonce\x18\x06 \x01(\fR\x05nonce\x12\x12\n" +
-	"\x04size\x18\a \x01(\rR\x04size\"\xa1\x02\n" +
+	"\x04size\x18\a \x01(\rR\x04size\x12\x1c\n" +
+	"\tencrypted\x18\b \x01(\bR\tencrypted\"\xb3\x02\n" +
 	"\x06Extent\x12\x12\n" +
 	"\x04base\x18\x01 \x01(\x03R\x04base\x12\x18\n" +
 	"\arecords\x18\x02 \x01(\rR\arecords\x12\x16\n" +
@@ -10632,7 +10740,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05empty\x18\b \x01(\rR\x05empty\x12\x14\n" +
 	"\x05epoch\x18\t \x01(\rR\x05epoch\x122\n" +
 	"\x06marker\x18\n" +
-	" \x01(\v2\x1a.isthmus.control.v1.MarkerR\x06marker\"X\n" +
+	" \x01(\v2\x1a.isthmus.control.v1.MarkerR\x06marker\x12\x10\n" +
+	"\x03key\x18\v \x01(\fR\x03key\"X\n" +
 	"\x06Marker\x12\x1a\n" +
 	"\bproducer\x18\x01 \x01(\x03R\bproducer\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x05R\x05epoch\x12\x1c\n" +
@@ -10755,7 +10864,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\aversion\x18\b \x01(\tR\aversion\x12#\n" +
 	"\rfeature_level\x18\t \x01(\rR\ffeatureLevel\x12@\n" +
 	"\tlisteners\x18\n" +
-	" \x03(\v2\".isthmus.control.v1.ListenerReportR\tlisteners\"\xc4\x04\n" +
+	" \x03(\v2\".isthmus.control.v1.ListenerReportR\tlisteners\"\xef\x04\n" +
 	"\rLoginResponse\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\rR\vincarnation\x12\x18\n" +
@@ -10775,7 +10884,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06agents\x18\r \x01(\x05R\x06agents\x12E\n" +
 	"\rcontrol_nodes\x18\x0e \x01(\v2 .isthmus.control.v1.ControlNodesR\fcontrolNodes\x12\x14\n" +
 	"\x05rules\x18\x0f \x01(\rR\x05rules\x12%\n" +
-	"\x0eunasked_shares\x18\x10 \x03(\tR\runaskedShares\"F\n" +
+	"\x0eunasked_shares\x18\x10 \x03(\tR\runaskedShares\x12)\n" +
+	"\x10encrypted_shares\x18\x11 \x03(\tR\x0fencryptedShares\"F\n" +
 	"\fControlNodes\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\x12\x18\n" +
 	"\apartial\x18\x02 \x01(\bR\apartial\"c\n" +
@@ -10849,7 +10959,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06issuer\x18\x04 \x01(\tR\x06issuer\x12\x18\n" +
 	"\asubject\x18\x05 \x01(\tR\asubject\x12\x10\n" +
 	"\x03uri\x18\x06 \x01(\tR\x03uri\x12\x14\n" +
-	"\x05claim\x18\a \x01(\tR\x05claim\"\xb2\b\n" +
+	"\x05claim\x18\a \x01(\tR\x05claim\"\xd9\b\n" +
 	"\n" +
 	"WallChange\x128\n" +
 	"\tput_share\x18\x01 \x01(\v2\x19.isthmus.control.v1.ShareH\x00R\bputShare\x12=\n" +
@@ -10876,7 +10986,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\topen_role\x18\x12 \x01(\v2\x1e.isthmus.control.v1.ClosedRoleH\x00R\bopenRole\x12-\n" +
 	"\x11forget_revocation\x18\x13 \x01(\tH\x00R\x10forgetRevocation\x12#\n" +
 	"\fresume_group\x18\x14 \x01(\tH\x00R\vresumeGroup\x12%\n" +
-	"\rresume_people\x18\x15 \x01(\bH\x00R\fresumePeopleB\b\n" +
+	"\rresume_people\x18\x15 \x01(\bH\x00R\fresumePeople\x12%\n" +
+	"\rencrypt_share\x18\x16 \x01(\tH\x00R\fencryptShareB\b\n" +
 	"\x06change\"w\n" +
 	"\n" +
 	"ClosedRole\x12\x14\n" +
@@ -11070,7 +11181,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
 	"\aobjects\x18\x03 \x01(\x03R\aobjects\x12#\n" +
 	"\rgarbage_bytes\x18\x04 \x01(\x03R\fgarbageBytes\x12'\n" +
-	"\x0fgarbage_objects\x18\x05 \x01(\x03R\x0egarbageObjects\"\x86\x06\n" +
+	"\x0fgarbage_objects\x18\x05 \x01(\x03R\x0egarbageObjects\"\xb1\x06\n" +
 	"\x11HeartbeatResponse\x12\x14\n" +
 	"\x05ended\x18\x01 \x01(\bR\x05ended\x12\x14\n" +
 	"\x05seeds\x18\x02 \x03(\tR\x05seeds\x122\n" +
@@ -11090,7 +11201,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06topics\x18\x0f \x01(\v2 .isthmus.control.v1.TopicsUpdateR\x06topics\x12\x1f\n" +
 	"\vquota_parts\x18\x10 \x03(\x01R\n" +
 	"quotaParts\x12%\n" +
-	"\x0eunasked_shares\x18\x11 \x03(\tR\runaskedShares\"-\n" +
+	"\x0eunasked_shares\x18\x11 \x03(\tR\runaskedShares\x12)\n" +
+	"\x10encrypted_shares\x18\x12 \x03(\tR\x0fencryptedShares\"-\n" +
 	"\x11EndSessionRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"\x14\n" +
 	"\x12EndSessionResponse\"X\n" +
@@ -11303,7 +11415,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x04skip\x18\x02 \x03(\tR\x04skip\x12\x16\n" +
 	"\x06memory\x18\x03 \x01(\x03R\x06memory\x12'\n" +
 	"\x0flog_compactions\x18\x04 \x01(\bR\x0elogCompactions\x12\x16\n" +
-	"\x06erases\x18\x05 \x01(\bR\x06erases\"\x82\x02\n" +
+	"\x06erases\x18\x05 \x01(\bR\x06erases\"\x9c\x02\n" +
 	"\rLeaseResponse\x12\x12\n" +
 	"\x04task\x18\x01 \x01(\x04R\x04task\x120\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x1c.isthmus.control.v1.TaskKindR\x04kind\x12\x14\n" +
@@ -11311,7 +11423,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x04keys\x18\x04 \x03(\tR\x04keys\x12\x14\n" +
 	"\x05claim\x18\x05 \x01(\bR\x05claim\x124\n" +
 	"\aobjects\x18\x06 \x03(\v2\x1a.isthmus.control.v1.ObjectR\aobjects\x125\n" +
-	"\x04runs\x18\a \x03(\v2!.isthmus.control.v1.CompactionRunR\x04runs\"\x90\x02\n" +
+	"\x04runs\x18\a \x03(\v2!.isthmus.control.v1.CompactionRunR\x04runs\x12\x18\n" +
+	"\aencrypt\x18\b \x01(\bR\aencrypt\"\x90\x02\n" +
 	"\rCompactionRun\x12;\n" +
 	"\tpartition\x18\x01 \x01(\v2\x1d.isthmus.control.v1.PartitionR\tpartition\x124\n" +
 	"\aextents\x18\x02 \x03(\v2\x1a.isthmus.control.v1.ExtentR\aextents\x12\x14\n" +
@@ -11353,10 +11466,11 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\aremoved\x18\x03 \x01(\x03R\aremoved\x12\x1e\n" +
 	"\n" +
 	"tombstones\x18\x04 \x01(\bR\n" +
-	"tombstones\";\n" +
+	"tombstones\"S\n" +
 	"\x0fCompactedObject\x12\x14\n" +
 	"\x05nonce\x18\x01 \x01(\fR\x05nonce\x12\x12\n" +
-	"\x04size\x18\x02 \x01(\rR\x04size\"\xb0\x02\n" +
+	"\x04size\x18\x02 \x01(\rR\x04size\x12\x16\n" +
+	"\x06secret\x18\x03 \x01(\fR\x06secret\"\xb0\x02\n" +
 	"\x0eCompactedRange\x12;\n" +
 	"\tpartition\x18\x01 \x01(\v2\x1d.isthmus.control.v1.PartitionR\tpartition\x12\x12\n" +
 	"\x04base\x18\x02 \x01(\x03R\x04base\x12\x18\n" +
@@ -11401,13 +11515,16 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x04slot\x18\x01 \x01(\rR\x04slot\x12\x14\n" +
 	"\x05nonce\x18\x02 \x01(\fR\x05nonce\x12/\n" +
 	"\x05fault\x18\x03 \x01(\x0e2\x19.isthmus.control.v1.FaultR\x05fault\"\x11\n" +
-	"\x0fCheckedResponse\"8\n" +
+	"\x0fCheckedResponse\"i\n" +
 	"\x0eEntriesRequest\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x10\n" +
-	"\x03all\x18\x02 \x01(\bR\x03all\"y\n" +
+	"\x03all\x18\x02 \x01(\bR\x03all\x12\x12\n" +
+	"\x04keys\x18\x03 \x01(\bR\x04keys\x12\x1b\n" +
+	"\tsecret_of\x18\x04 \x01(\tR\bsecretOf\"\x91\x01\n" +
 	"\x0fEntriesResponse\x124\n" +
 	"\aobjects\x18\x01 \x03(\v2\x1a.isthmus.control.v1.ObjectR\aobjects\x120\n" +
-	"\x04runs\x18\x02 \x03(\v2\x1c.isthmus.control.v1.EntryRunR\x04runs\"\x92\x02\n" +
+	"\x04runs\x18\x02 \x03(\v2\x1c.isthmus.control.v1.EntryRunR\x04runs\x12\x16\n" +
+	"\x06secret\x18\x03 \x01(\fR\x06secret\"\x92\x02\n" +
 	"\bEntryRun\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x18\n" +
 	"\adeleted\x18\x02 \x01(\bR\adeleted\x12;\n" +
@@ -11415,12 +11532,13 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\aextents\x18\x04 \x03(\v2\x1a.isthmus.control.v1.ExtentR\aextents\x12/\n" +
 	"\x05fault\x18\x05 \x01(\x0e2\x19.isthmus.control.v1.FaultR\x05fault\x12\x16\n" +
 	"\x06finder\x18\x06 \x01(\tR\x06finder\x12\x1a\n" +
-	"\breporter\x18\a \x01(\tR\breporter\"\xb5\x01\n" +
+	"\breporter\x18\a \x01(\tR\breporter\"\xda\x01\n" +
 	"\vSkipRequest\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x128\n" +
 	"\aentries\x18\x02 \x03(\v2\x1e.isthmus.control.v1.IndexEntryR\aentries\x12:\n" +
 	"\breadable\x18\x03 \x03(\v2\x1e.isthmus.control.v1.IndexEntryR\breadable\x12\x1a\n" +
-	"\bverified\x18\x04 \x01(\bR\bverified\"z\n" +
+	"\bverified\x18\x04 \x01(\bR\bverified\x12#\n" +
+	"\rfeature_level\x18\x05 \x01(\rR\ffeatureLevel\"z\n" +
 	"\fSkipResponse\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12<\n" +
@@ -11969,6 +12087,7 @@ func file_control_controlpb_control_proto_init() {
 		(*WallChange_ForgetRevocation)(nil),
 		(*WallChange_ResumeGroup)(nil),
 		(*WallChange_ResumePeople)(nil),
+		(*WallChange_EncryptShare)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -28,7 +28,7 @@ const CallHeader = "isthmus-call-bin"
 
 // FeatureLevel is the level that agents of this version announce when they log in: which locations they can read, and which
 // rules they apply. Package control describes the levels.
-const FeatureLevel = 5
+const FeatureLevel = 6
 
 // OldestRules are the rules of version 0.6, the oldest control node that works together with this version; see control.Rules.
 const OldestRules = 17

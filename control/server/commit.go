@@ -124,6 +124,9 @@ func (s *service) receiveCommits(ctx context.Context, stream grpc.BidiStreamingS
 		if size := proto.Size(r); size > maxCommitBytes {
 			return fmt.Errorf("%w: a commit of %d bytes, at most %d are allowed", errInvalid, size, maxCommitBytes)
 		}
+		if err := s.checkSecret(r.GetSecret()); err != nil {
+			return err
+		}
 		if err := s.awaitRows(ctx, who.Group, rows.Load(), r); err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package server
 import (
 	"fmt"
 
+	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -19,6 +20,13 @@ func partitionOf(p *controlpb.Partition) (topic.Partition, error) {
 type objects struct {
 	list []*controlpb.Object
 	at   map[segment.Object]uint32
+	keys map[keyID][]byte
+}
+
+// keyID identifies a read key in a message. Only the extents of a compacted segment each have their own.
+type keyID struct {
+	object, position uint32
+	topic            topic.ID
 }
 
 func (o *objects) place(l *segment.Location) uint32 {
@@ -33,29 +41,48 @@ func (o *objects) place(l *segment.Location) uint32 {
 	o.list = append(o.list, &controlpb.Object{
 		Share: l.Object.Share, Group: l.Object.Group, Incarnation: l.Object.ID.Incarnation,
 		Session: l.Object.ID.Session, Sequence: l.Object.ID.Sequence,
-		Nonce: append([]byte(nil), l.Object.Nonce[:]...), Size: l.Size,
+		Nonce: append([]byte(nil), l.Object.Nonce[:]...), Size: l.Size, Encrypted: l.Encryption.Encrypted(),
 	})
 	return at
 }
 
+// key returns the read key that the caller gets with a location in the message's object at, or nil.
+func (o *objects) key(at uint32, l *segment.Location, reach control.Reach) []byte {
+	if !l.Encryption.Encrypted() || !reach.GetsKeys() {
+		return nil
+	}
+	id := keyID{object: at, topic: l.Partition.Topic}
+	if l.Object.ID.Compacted() {
+		id.position = l.Position
+	}
+	if o.keys[id] == nil {
+		if o.keys == nil {
+			o.keys = map[keyID][]byte{}
+		}
+		o.keys[id] = reach.Key(l).Key()
+	}
+	return o.keys[id]
+}
+
 // extents encodes locations. A message has thousands, so they are allocated as one array.
-func (o *objects) extents(ls []segment.Location) []*controlpb.Extent {
+func (o *objects) extents(ls []segment.Location, reach control.Reach) []*controlpb.Extent {
 	if len(ls) == 0 {
 		return nil
 	}
 	out, all := make([]*controlpb.Extent, len(ls)), make([]controlpb.Extent, len(ls))
 	for i := range ls {
-		o.extent(&all[i], &ls[i])
+		o.extent(&all[i], &ls[i], reach)
 		out[i] = &all[i]
 	}
 	return out
 }
 
-func (o *objects) extent(x *controlpb.Extent, l *segment.Location) {
+func (o *objects) extent(x *controlpb.Extent, l *segment.Location, reach control.Reach) {
 	x.Base, x.Records, x.Empty, x.Position, x.Length = int64(l.Base), l.Records, l.Empty, l.Position, l.Length
 	x.MaxTimestamp, x.Stamped = l.MaxTimestamp, l.Stamped
 	if l.Length > 0 {
 		x.Object = o.place(l)
+		x.Key = o.key(x.GetObject(), l, reach)
 	}
 	if l.Epoch != l.Object.ID.Incarnation {
 		x.Epoch = l.Epoch
@@ -72,7 +99,7 @@ func encodeAborted(all []segment.AbortedTransaction) (out []*controlpb.AbortedTr
 	return out
 }
 
-func encodeEvents(events []segment.Event) *controlpb.WatchResponse {
+func encodeEvents(events []segment.Event, reaches map[topic.ID]control.Reach) *controlpb.WatchResponse {
 	var o objects
 	locations := 0
 	for i := range events {
@@ -88,8 +115,9 @@ func encodeEvents(events []segment.Event) *controlpb.WatchResponse {
 		out.LogStart, out.HighWatermark, out.Undecided, out.Aborted = int64(e.LogStart), int64(e.HighWatermark), e.Undecided, encodeAborted(e.Aborted)
 		if n := len(e.Locations); n > 0 {
 			out.Extents = places[:n:n]
+			reach := reaches[e.Partition.Topic]
 			for j := range e.Locations {
-				o.extent(&extents[j], &e.Locations[j])
+				o.extent(&extents[j], &e.Locations[j], reach)
 				places[j] = &extents[j]
 			}
 			extents, places = extents[n:], places[n:]

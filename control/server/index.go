@@ -32,16 +32,16 @@ func (s *service) Plan(ctx context.Context, r *controlpb.PlanRequest) (*controlp
 	var o objects
 	answer := &controlpb.PlanResponse{Partitions: make([]*controlpb.PartitionPlan, 0, len(queries))}
 	left, given := s.config.PlanLocations, map[topic.Partition]int{}
-	plans := make([]segment.PartitionPlan, 0, readPart)
+	plans, reaches := make([]segment.PartitionPlan, 0, readPart), make([]control.Reach, 0, readPart)
 	for len(queries) > 0 {
-		plans = plans[:0]
+		plans, reaches = plans[:0], reaches[:0]
 		err := s.turn(ctx, len(answer.Partitions) == 0, func(st *control.State) {
 			for found := 0; len(queries) > 0 && len(plans) < readPart && found < locationPart; queries = queries[1:] {
 				// A call that repeats a partition gets MaxPlanLocations for it in all, and then one each time.
 				q := queries[0]
-				plan := s.plan(st, who, q, max(min(left, control.MaxPlanLocations-given[q.Partition]), 1))
+				plan, reach := s.plan(st, who, q, max(min(left, control.MaxPlanLocations-given[q.Partition]), 1))
 				given[q.Partition] += len(plan.Locations)
-				plans = append(plans, plan)
+				plans, reaches = append(plans, plan), append(reaches, reach)
 				found += len(plan.Locations) + len(plan.Aborted)
 				left -= len(plan.Locations)
 			}
@@ -49,8 +49,8 @@ func (s *service) Plan(ctx context.Context, r *controlpb.PlanRequest) (*controlp
 		if err != nil {
 			return nil, err
 		}
-		for _, plan := range plans {
-			answer.Partitions = append(answer.Partitions, encodePlan(&o, plan))
+		for i, plan := range plans {
+			answer.Partitions = append(answer.Partitions, encodePlan(&o, plan, reaches[i]))
 		}
 	}
 	answer.Objects = s.objectsFor(who, o.list)
@@ -59,18 +59,19 @@ func (s *service) Plan(ctx context.Context, r *controlpb.PlanRequest) (*controlp
 
 // plan returns at most limit locations of a partition, but at least one if there are records. The reader asks
 // again for the rest.
-func (s *service) plan(st *control.State, who access.Caller, q segment.PlanQuery, limit int) segment.PartitionPlan {
-	if d := st.AllowPartition(who, access.CallPlan, q.Partition); !d.Allowed {
-		s.countReadDenied(st, who, "Plan", q.Partition, d)
-		return segment.PartitionPlan{Code: d.Code}
+func (s *service) plan(st *control.State, who access.Caller, q segment.PlanQuery, limit int) (segment.PartitionPlan, control.Reach) {
+	reach := st.ReachOf(who, access.CallPlan, q.Partition)
+	if !reach.Allowed {
+		s.countReadDenied(st, who, "Plan", q.Partition, reach.Decision)
+		return segment.PartitionPlan{Code: reach.Code}, reach
 	}
-	return st.PlanSome(q.Partition, q.Offset, q.MaxBytes, limit)
+	return reach.Plan(st.PlanSome(q.Partition, q.Offset, q.MaxBytes, limit)), reach
 }
 
-func encodePlan(o *objects, p segment.PartitionPlan) *controlpb.PartitionPlan {
+func encodePlan(o *objects, p segment.PartitionPlan, reach control.Reach) *controlpb.PartitionPlan {
 	return &controlpb.PartitionPlan{
 		Error: int32(p.Code), LogStart: int64(p.LogStart), HighWatermark: int64(p.HighWatermark),
-		LastStable: int64(p.LastStable), Extents: o.extents(p.Locations), Aborted: encodeAborted(p.Aborted),
+		LastStable: int64(p.LastStable), Extents: o.extents(p.Locations, reach), Aborted: encodeAborted(p.Aborted),
 	}
 }
 
@@ -91,31 +92,43 @@ func (s *service) ListOffsets(ctx context.Context, r *controlpb.ListOffsetsReque
 	var o objects
 	answer := &controlpb.ListOffsetsResponse{Partitions: make([]*controlpb.OffsetFound, 0, len(queries))}
 	for part := range slices.Chunk(queries, readPart) {
+		found, reaches := make([]segment.OffsetFound, len(part)), make([]control.Reach, len(part))
 		err := s.turn(ctx, len(answer.Partitions) == 0, func(st *control.State) {
-			for _, q := range part {
-				found := segment.OffsetFound{Offset: topic.NoOffset, Timestamp: -1}
-				if d := st.AllowPartition(who, access.CallListOffsets, q.Partition); d.Allowed {
-					found = st.FindOffset(q)
-				} else {
-					found.Code = d.Code
-					s.countReadDenied(st, who, "ListOffsets", q.Partition, d)
-				}
-				answer.Partitions = append(answer.Partitions, encodeFound(&o, found))
+			for i, q := range part {
+				found[i], reaches[i] = s.findOffset(st, who, q)
 			}
 		})
 		if err != nil {
 			return nil, err
+		}
+		for i := range part {
+			answer.Partitions = append(answer.Partitions, encodeFound(&o, found[i], reaches[i]))
 		}
 	}
 	answer.Objects = s.objectsFor(who, o.list)
 	return answer, nil
 }
 
-func encodeFound(o *objects, f segment.OffsetFound) *controlpb.OffsetFound {
+// findOffset answers whoever may see a topic. An agent gets the location of the record only if it may read it.
+func (s *service) findOffset(st *control.State, who access.Caller, q segment.OffsetQuery) (segment.OffsetFound, control.Reach) {
+	d := st.AllowPartition(who, access.CallListOffsets, q.Partition)
+	if !d.Allowed {
+		s.countReadDenied(st, who, "ListOffsets", q.Partition, d)
+		return segment.OffsetFound{Code: d.Code, Offset: topic.NoOffset, Timestamp: -1}, control.Reach{}
+	}
+	found := st.FindOffset(q)
+	if found.In == nil || who.Group == "" {
+		return found, control.Reach{}
+	}
+	reach := st.ReachOf(who, access.CallPlan, q.Partition)
+	return reach.Found(found), reach
+}
+
+func encodeFound(o *objects, f segment.OffsetFound, reach control.Reach) *controlpb.OffsetFound {
 	m := &controlpb.OffsetFound{Error: int32(f.Code), Offset: int64(f.Offset), Timestamp: f.Timestamp, Until: int64(f.Until)}
 	if f.In != nil {
 		m.Extent = &controlpb.Extent{}
-		o.extent(m.Extent, f.In)
+		o.extent(m.Extent, f.In, reach)
 	}
 	return m
 }

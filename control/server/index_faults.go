@@ -108,8 +108,18 @@ func (s *service) Unreadable(ctx context.Context, r *controlpb.UnreadableRequest
 
 // Entries lists index entries of a share.
 func (s *service) Entries(r *controlpb.EntriesRequest, stream grpc.ServerStreamingServer[controlpb.EntriesResponse]) error {
-	if _, err := s.authorizeCall(stream.Context(), access.Call{Kind: access.CallMeter, Share: r.GetShare()}, 0); err != nil {
+	who, err := s.authorizeCall(stream.Context(), access.Call{Kind: access.CallMeter, Share: r.GetShare()}, 0)
+	if err != nil {
 		return err
+	}
+	if r.GetSecretOf() != "" {
+		return s.sendSecret(who, r, stream)
+	}
+	var reach control.Reach
+	if r.GetKeys() {
+		if reach, err = s.reachOfAdmin(stream.Context(), who, r.GetShare(), "get the keys of the records in share "+r.GetShare()); err != nil {
+			return err
+		}
 	}
 	var list *control.EntryList
 	s.read(func(st *control.State, visited func(int)) { list = st.ListEntries(r.GetShare(), visited) })
@@ -123,14 +133,14 @@ func (s *service) Entries(r *controlpb.EntriesRequest, stream grpc.ServerStreami
 		if len(entries) == 0 {
 			continue
 		}
-		if err := stream.Send(encodeEntries(entries)); err != nil {
+		if err := stream.Send(encodeEntries(entries, reach)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func encodeEntries(entries []control.Entry) *controlpb.EntriesResponse {
+func encodeEntries(entries []control.Entry, reach control.Reach) *controlpb.EntriesResponse {
 	part := &controlpb.EntriesResponse{}
 	var o objects
 	var run *controlpb.EntryRun
@@ -144,7 +154,7 @@ func encodeEntries(entries []control.Entry) *controlpb.EntriesResponse {
 			part.Runs = append(part.Runs, run)
 		}
 		x := &controlpb.Extent{}
-		o.extent(x, &e.Location)
+		o.extent(x, &e.Location, reach)
 		run.Extents = append(run.Extents, x)
 	}
 	part.Objects = o.list
@@ -155,6 +165,9 @@ func encodeEntries(entries []control.Entry) *controlpb.EntriesResponse {
 func (s *service) Skip(ctx context.Context, r *controlpb.SkipRequest) (*controlpb.SkipResponse, error) {
 	who, err := s.authorizeRead(ctx, access.CallChange, 0, len(r.GetEntries())+len(r.GetReadable()), control.MaxSkips)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.checkSkipper(r); err != nil {
 		return nil, err
 	}
 	answer := &controlpb.SkipResponse{}

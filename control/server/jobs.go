@@ -28,11 +28,12 @@ const (
 
 // Lease gives a worker a task. It writes to the log only if there is one.
 func (s *service) Lease(ctx context.Context, r *controlpb.LeaseRequest) (*controlpb.LeaseResponse, error) {
-	if _, err := s.authorizeRead(ctx, access.CallJobs, r.GetSession(), len(r.GetSkip()), maxReportedKeys); err != nil {
+	who, err := s.authorizeRead(ctx, access.CallJobs, r.GetSession(), len(r.GetSkip()), maxReportedKeys)
+	if err != nil {
 		return nil, err
 	}
 	if r.GetMemory() > 0 {
-		return s.leaseCompaction(ctx, r)
+		return s.leaseCompaction(ctx, who, r)
 	}
 	var due control.TaskDue
 	some := false
@@ -72,7 +73,7 @@ func (s *service) leaseTask(ctx context.Context, session uint64, due control.Tas
 
 // leaseCompaction gives a worker segments to merge. It holds no lock while the lease is logged, because a diskless log would then start
 // only about six compactions a second.
-func (s *service) leaseCompaction(ctx context.Context, r *controlpb.LeaseRequest) (*controlpb.LeaseResponse, error) {
+func (s *service) leaseCompaction(ctx context.Context, who access.Caller, r *controlpb.LeaseRequest) (*controlpb.LeaseResponse, error) {
 	share, chosen, runs, logged := s.chooseCompaction(r)
 	if share == "" {
 		return &controlpb.LeaseResponse{}, nil
@@ -83,10 +84,15 @@ func (s *service) leaseCompaction(ctx context.Context, r *controlpb.LeaseRequest
 		return &controlpb.LeaseResponse{}, err
 	}
 	answer := &controlpb.LeaseResponse{Task: t.Number, Kind: t.Kind, Share: t.Share, Claim: t.Claim}
+	var reach control.Reach
+	s.node.Peek(func(st *control.State) { reach, answer.Encrypt = st.ReachOfTask(who, share), st.Encrypted(share) })
+	if !reach.Allowed {
+		return nil, refuse(who, reach.Decision)
+	}
 	var o objects
 	for _, run := range runs {
 		answer.Runs = append(answer.Runs, &controlpb.CompactionRun{
-			Partition: &controlpb.Partition{TopicId: run.Partition.Topic[:], Index: run.Partition.Index}, Extents: o.extents(run.Locations),
+			Partition: &controlpb.Partition{TopicId: run.Partition.Topic[:], Index: run.Partition.Index}, Extents: o.extents(run.Locations, reach),
 			Dirty: int64(run.Dirty), Tombstones: int64(run.Tombstones), Aborted: encodeAborted(run.Aborted), Start: int64(run.Start),
 		})
 	}
@@ -178,6 +184,11 @@ func (s *service) Finish(ctx context.Context, r *controlpb.FinishRequest) (*cont
 		}
 	})
 	c := finishCommand(r)
+	for _, o := range append([]*controlpb.CompactedObject{c.GetOutput()}, c.GetMoreOutputs()...) {
+		if err := s.checkSecret(o.GetSecret()); err != nil {
+			return nil, err
+		}
+	}
 	entries := 1 + len(c.GetLeft()) + len(c.GetRanges()) + len(c.GetDamaged()) + len(c.GetMoreOutputs()) + len(c.GetPartitions())
 	if size := proto.Size(c); size > entries*finishedEntryBytes {
 		return nil, fmt.Errorf("%w: a result of %d bytes with %d entries: an id or a nonce is too long", errInvalid, size, entries)

@@ -113,6 +113,8 @@ type service struct {
 	certificates       *expiry.Watch
 	certificateReports certificateReports
 
+	takesSecrets atomic.Bool // see checkSecret
+
 	tableRoles  tableRoleChecks
 	uncompacted uncompacted
 

@@ -113,7 +113,7 @@ func TestALeaseDoesNotWaitForAnother(t *testing.T) {
 	log := &slowLog{controlLog: b.node.service.node.controlLog, ahead: time.Hour}
 	s := &service{node: node{log}, compactions: control.NewCompactions(b.config.Compaction)}
 	lease := func(worker string) []*controlpb.CompactionRun {
-		answer, err := s.leaseCompaction(t.Context(), &controlpb.LeaseRequest{Session: b.agent(worker, controlpb.RoleJobs).grant.Session, Memory: maxMerged})
+		answer, err := b.leaseCompaction(s, b.agent(worker, controlpb.RoleJobs).grant.Session)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -137,6 +137,12 @@ func TestALeaseDoesNotWaitForAnother(t *testing.T) {
 	}
 }
 
+func (b *testbed) leaseCompaction(s *service, session uint64) (*controlpb.LeaseResponse, error) {
+	var worker control.Session
+	b.node.Peek(func(st *control.State) { worker, _ = st.Session(session) })
+	return s.leaseCompaction(b.t.Context(), worker.Caller(), &controlpb.LeaseRequest{Session: session, Memory: maxMerged})
+}
+
 // TestAFailedLeaseFreesItsRecords: otherwise nobody would merge their partitions until the next election.
 func TestAFailedLeaseFreesItsRecords(t *testing.T) {
 	t.Parallel()
@@ -145,13 +151,13 @@ func TestAFailedLeaseFreesItsRecords(t *testing.T) {
 	b.writeSmall(t, "a")
 	log := &slowLog{controlLog: b.node.service.node.controlLog, during: func() {}, ahead: time.Hour, fault: context.Canceled}
 	s := &service{node: node{log}, compactions: control.NewCompactions(b.config.Compaction)}
-	r := &controlpb.LeaseRequest{Session: b.agent("worker", controlpb.RoleJobs).grant.Session, Memory: maxMerged}
-	if _, err := s.leaseCompaction(t.Context(), r); !errors.Is(err, log.fault) {
+	session := b.agent("worker", controlpb.RoleJobs).grant.Session
+	if _, err := b.leaseCompaction(s, session); !errors.Is(err, log.fault) {
 		t.Fatal(err)
 	}
 	for _, want := range []int{1, 0} { // then the task is running
 		log.fault, log.ahead = nil, log.ahead+time.Hour
-		if answer, err := s.leaseCompaction(t.Context(), r); err != nil || len(answer.GetRuns()) != want {
+		if answer, err := b.leaseCompaction(s, session); err != nil || len(answer.GetRuns()) != want {
 			t.Fatalf("%v, %v; want %d runs", answer, err, want)
 		}
 	}

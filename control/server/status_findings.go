@@ -32,6 +32,7 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 	brokenMirrors, otherMirrors, delayedMirrors := s.mirrorWarnings(st, access.Rights{Admin: true}, visited)
 	brokenStandby, otherStandby := s.standbyWarnings(st, access.Rights{Admin: true}, visited)
 	expiredCertificates, dueCertificates := s.certificateWarnings(st, access.Rights{Admin: true}, visited)
+	shutOut, heldBack := st.EncryptionWarnings(visited)
 	return append([]findings{
 		{"journal", true, s.journalWarnings()},
 		{"suspended", true, st.SuspensionWarnings()},
@@ -63,6 +64,8 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 		{"long_transaction", false, st.TransactionWarnings(s.node.Now())},
 		{"notice_webhook", false, s.notices.warnings()},
 		{"anonymous_clients", false, s.anonymousWarnings()},
+		{"old_agents", true, shutOut},
+		{"old_agents", false, heldBack},
 		rulesFindings(st),
 	}, garbageFindings(st, s.node.Now())...)
 }

@@ -77,7 +77,8 @@ func (s *tablesService) ListTables(ctx context.Context, r *controlpb.ListTablesR
 
 // LeaseTables gives a worker the due tables of a share. It writes to the log only if there are any.
 func (s *tablesService) LeaseTables(ctx context.Context, r *controlpb.LeaseTablesRequest) (*controlpb.LeaseTablesResponse, error) {
-	if _, err := s.authorizeRead(ctx, access.CallJobs, r.GetSession(), 0, 0); err != nil {
+	who, err := s.authorizeRead(ctx, access.CallJobs, r.GetSession(), 0, 0)
+	if err != nil {
 		return nil, err
 	}
 	var share string
@@ -89,7 +90,15 @@ func (s *tablesService) LeaseTables(ctx context.Context, r *controlpb.LeaseTable
 		return nil, err
 	}
 	var task table.Task
-	if s.node.Peek(func(st *control.State) { task, err = st.TablesTask(r.GetSession(), leased.Number, r.GetVersion()) }); err != nil {
+	var reach control.Reach
+	s.node.Peek(func(st *control.State) {
+		reach = st.ReachOfTask(who, share)
+		task, err = st.TablesTask(r.GetSession(), leased.Number, r.GetVersion())
+	})
+	if !reach.Allowed {
+		return nil, refuse(who, reach.Decision)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("tables of share %q: %w", share, err)
 	}
 	if slices.ContainsFunc(task.Tables, func(w table.Work) bool { return w.Purge || len(w.Delete) > 0 }) {
@@ -98,10 +107,10 @@ func (s *tablesService) LeaseTables(ctx context.Context, r *controlpb.LeaseTable
 			return nil, err
 		}
 	}
-	return encodeTablesTask(&task), nil
+	return encodeTablesTask(&task, reach), nil
 }
 
-func encodeTablesTask(task *table.Task) *controlpb.LeaseTablesResponse {
+func encodeTablesTask(task *table.Task, reach control.Reach) *controlpb.LeaseTablesResponse {
 	answer := &controlpb.LeaseTablesResponse{Task: task.Number, Share: task.Share, Time: task.Time}
 	var o objects
 	for i := range task.Tables {
@@ -112,7 +121,7 @@ func encodeTablesTask(task *table.Task) *controlpb.LeaseTablesResponse {
 			Maintain: w.Maintain, Sweep: w.Sweep, Purge: w.Purge, WithoutRegistry: w.WithoutRegistry, Delete: w.Delete,
 		}
 		for _, plan := range w.Plans {
-			x.Plans = append(x.Plans, encodePlan(&o, plan))
+			x.Plans = append(x.Plans, encodePlan(&o, plan, reach))
 		}
 		answer.Tables = append(answer.Tables, x)
 	}

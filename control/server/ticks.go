@@ -27,6 +27,9 @@ func (s *service) runTicks(ctx context.Context) {
 			return
 		case <-look.C:
 			s.warn()
+			if err := s.encryptShares(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, raft.ErrNotLeader) {
+				s.log.Warn("cannot switch a share to encryption, trying again", "error", err)
+			}
 			continue
 		case <-tick.C:
 		}

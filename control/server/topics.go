@@ -164,10 +164,12 @@ func (as reader) all(visited func(int)) (found []topic.Found) {
 	return found
 }
 
-// visible returns a topic as the caller may see it. A topic without a grant does not exist for the caller and gets the code hidden.
+// visible returns a topic as the caller may see it. A topic without a grant does not exist for the caller and gets the code hidden. Nor
+// does an encrypted one for an agent that can't decrypt.
 // Only a caller that has seen a topic knows its id, so a call by id gets a denial, which explains why the topic has disappeared.
 func (as reader) visible(t topic.Topic, hidden int16) topic.Found {
-	if as.st.Allow(as.Caller, access.Call{Kind: access.CallTopics, Topic: t.Name, Share: t.Share}).Allowed {
+	allowed := as.st.Allow(as.Caller, access.Call{Kind: access.CallTopics, Topic: t.Name, Share: t.Share}).Allowed
+	if allowed && (t.Internal || !as.st.TooOldFor(as.Session, t.Share)) {
 		known := as.st.WithSchemas(t)
 		if slices.Contains(as.Roles, controlpb.RoleProduce) { // otherwise the agent would upload records that nobody places
 			known.Unwritable = cmp.Or(as.st.ReadOnly(&t), as.st.Allow(as.Caller, access.Call{Kind: access.CallCommit, Topic: t.Name, Share: t.Share}).Reason)

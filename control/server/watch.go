@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/hub"
+	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
@@ -55,7 +56,7 @@ func (s *service) Watch(stream grpc.BidiStreamingServer[controlpb.WatchRequest, 
 	err = s.runStream(stream.Context(), t,
 		recheck{func(st *control.State) error { return mayWatch(st, who) }, func() { s.reviewWatch(w, who) }},
 		func(ctx context.Context) error { return s.receiveWatch(ctx, stream, w, who, first) },
-		func(ctx context.Context) error { return sendWatch(ctx, stream, w) })
+		func(ctx context.Context) error { return s.sendWatch(ctx, stream, w, who) })
 	if errors.Is(err, io.EOF) {
 		return nil // the agent has closed the stream
 	}
@@ -143,7 +144,33 @@ func (s *service) addWatch(ctx context.Context, w *hub.Watch, who access.Caller,
 	return nil
 }
 
-func sendWatch(ctx context.Context, stream grpc.BidiStreamingServer[controlpb.WatchRequest, controlpb.WatchResponse], w *hub.Watch) error {
+// disclose returns events as the watcher may get them now. reviewWatch runs beside the sender, so records that were committed after the
+// end of a grant could overtake it.
+func (s *service) disclose(who access.Caller, events []segment.Event) ([]segment.Event, map[topic.ID]control.Reach) {
+	reaches := map[topic.ID]control.Reach{}
+	var asked []topic.Partition // one of each topic with locations
+	for i := range events {
+		p := events[i].Partition
+		if _, known := reaches[p.Topic]; !known && len(events[i].Locations) > 0 {
+			reaches[p.Topic], asked = control.Reach{}, append(asked, p)
+		}
+	}
+	for part := range slices.Chunk(asked, readPart) {
+		s.node.Peek(func(st *control.State) {
+			for _, p := range part {
+				reaches[p.Topic] = st.ReachOf(who, access.CallWatch, p)
+			}
+		})
+	}
+	for i := range events {
+		if len(events[i].Locations) > 0 {
+			events[i] = reaches[events[i].Partition.Topic].Event(events[i])
+		}
+	}
+	return events, reaches
+}
+
+func (s *service) sendWatch(ctx context.Context, stream grpc.BidiStreamingServer[controlpb.WatchRequest, controlpb.WatchResponse], w *hub.Watch, who access.Caller) error {
 	opened := time.Now()
 	published := opened // when the oldest event in the queue was published, or earlier
 	for {
@@ -164,7 +191,7 @@ func sendWatch(ctx context.Context, stream grpc.BidiStreamingServer[controlpb.Wa
 		if len(events) == 0 {
 			continue
 		}
-		m := encodeEvents(events)
+		m := encodeEvents(s.disclose(who, events))
 		m.PublishedMs = published.Sub(opened).Milliseconds()
 		if len(w.Wake()) == 0 {
 			published = time.Now()

@@ -1,6 +1,9 @@
 package chunk
 
-import "math/bits"
+import (
+	"math/bits"
+	"sync"
+)
 
 // buffer is the memory of one read from the bucket. refs counts its users: the load that fills it, and each entry whose
 // bytes are part of it. When the last user releases it, another read may overwrite it.
@@ -8,6 +11,9 @@ type buffer struct {
 	bytes   []byte
 	refs    int
 	foreign bool // a store or a peer transport allocated it, so it isn't kept
+
+	mu        sync.Mutex
+	decrypted []keyedSpan // by position in the object, without overlaps; see decrypt.go
 }
 
 // buffers keeps a few unused buffers for later reads. Reading into new memory costs twice as much as reading into used
@@ -39,7 +45,7 @@ func (b *buffers) take(size int64) *buffer {
 		if n := int64(len(f.bytes)); n >= size && n-n/4 <= size {
 			b.free = append(b.free[:i], b.free[i+1:]...)
 			b.kept -= n
-			f.refs = 1
+			f.refs, f.decrypted = 1, nil
 			return f
 		}
 	}

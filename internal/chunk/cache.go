@@ -16,9 +16,10 @@ type entry struct {
 	span
 	whole   int64 // size of the object, according to the caller that created the entry
 	class   Class
-	peer    string        // the agent it is read from; empty: the bucket
-	filled  chan struct{} // closed when data or err is set
-	done    bool          // filled is closed
+	peer    string             // the agent it is read from; empty: the bucket
+	key     segment.Encryption // with which that agent decrypts it
+	filled  chan struct{}      // closed when data or err is set
+	done    bool               // filled is closed
 	data    []byte
 	buffer  *buffer // the memory that data is part of; nil: data is not shared
 	err     error
@@ -38,6 +39,7 @@ type checked struct {
 	base    topic.Offset
 	records uint32
 	empty   uint32 // offsets without a record
+	key     segment.Encryption
 }
 
 // cache holds entries within two bounds for each class. Unused entries take at most CacheBytes; the least recently

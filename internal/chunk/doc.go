@@ -8,6 +8,8 @@
 //   - Await returns only verified bytes, whether they come from the bucket or a peer. The batches must fill their
 //     location exactly, with valid CRCs and the expected records and offsets. Checksums detect damage, but not forgery
 //     by a peer.
+//   - Each range of an encrypted object is decrypted once, when it is first wanted, and only for a read with its key. A read
+//     without the key fails with segment.ErrNoKey, which is no fault of the object.
 //   - Config limits memory, GETs, hedges and connections. Hedges reserve no memory, so they can exceed the limit by a
 //     tenth of the GETs.
 //   - The classes Tail and Cold each have their own memory, GETs and cache, so readers of history can't evict the tail.

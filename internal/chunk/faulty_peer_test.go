@@ -72,7 +72,7 @@ func TestWrongSizeFromAPeerFailsOnlyItsRead(t *testing.T) {
 	b := gated{newBucket(), make(chan struct{})}
 	l := b.put(t, 1, 1000)
 	r := b.reader(t, func(_ *Config, d *Deps) { d.Stores = func(string) (Getter, error) { return b, nil } })
-	peers, own := &Read{Location: locationOf(l.Object, l.Size+1, spanOf(&l)), forPeer: true}, &Read{Location: l}
+	peers, own := &Read{Location: locationOf(l.Object, l.Size+1, keyedSpan{span: spanOf(&l)}), forPeer: true}, &Read{Location: l}
 	r.Acquire(t.Context(), []*Read{peers})
 	r.Acquire(t.Context(), []*Read{own})
 	defer r.Release(peers, own)

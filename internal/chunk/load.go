@@ -48,6 +48,8 @@ func (r *Reader) lookUp(reads []*Read) {
 			read.err = errNoBytes
 		case !insideObject(l):
 			read.err = fmt.Errorf("%w: location %d+%d in an object of %d bytes", segment.ErrFormat, l.Position, l.Length, l.Size)
+		case l.Encryption.Check() != nil:
+			read.err = fmt.Errorf("read %s at %d: %w", l.Partition, l.Base, segment.ErrNoKey)
 		case read.ahead:
 			if r.aheads.renew(now, read) {
 				read.err = errPresent
@@ -157,7 +159,7 @@ func (r *Reader) reserve(reads []*Read, loads []*load) (full bool, freed <-chan 
 	}
 	enough := true
 	for _, l := range loads {
-		var spans []span
+		var spans []keyedSpan
 		window := r.window(l.object.Share)
 		if enough {
 			spans = r.spans(l)
@@ -168,18 +170,18 @@ func (r *Reader) reserve(reads []*Read, loads []*load) (full bool, freed <-chan 
 			onWanted = sync.OnceFunc(func() { close(l.wanted) })
 		}
 		for _, s := range spans {
-			if !enough || r.cache.contains(l.object, s) || (l.reads[0].ahead && !window.open()) {
+			if !enough || r.cache.contains(l.object, s.span) || (l.reads[0].ahead && !window.open()) {
 				continue
 			}
-			e := r.cache.add(l.object, s, l.class, l.peer, l.reads[0].ahead)
+			e := r.cache.add(l.object, s.span, l.class, l.peer, l.reads[0].ahead)
 			for e == nil && r.giveUpLast(reads, l.reads[0]) {
-				e = r.cache.add(l.object, s, l.class, l.peer, false)
+				e = r.cache.add(l.object, s.span, l.class, l.peer, false)
 			}
 			if e == nil {
 				enough = false
 				continue
 			}
-			e.whole, e.onWanted = l.size, onWanted
+			e.whole, e.key, e.onWanted = l.size, s.key, onWanted
 			if e.class == Cold {
 				window.loading += e.size()
 			}
@@ -223,21 +225,27 @@ func (r *Reader) giveUpLast(reads []*Read, first *Read) bool {
 	return false
 }
 
-// spans lists the ranges that a load reads: from a peer exactly those wanted, and from the bucket what demand decides.
-func (r *Reader) spans(l *load) []span {
+// spans lists the ranges that a load reads: from a peer exactly those wanted, with their keys, and from the bucket what demand decides.
+func (r *Reader) spans(l *load) (all []keyedSpan) {
+	if l.peer != "" {
+		return keyedSpans(l.reads)
+	}
+	for _, s := range r.spansInBucket(l) {
+		all = append(all, keyedSpan{span: s})
+	}
+	return all
+}
+
+func (r *Reader) spansInBucket(l *load) []span {
 	var wanted []span
 	for _, read := range l.reads {
 		wanted = append(wanted, spanOf(&read.Location))
 	}
-	switch {
-	case l.peer != "":
-		return bridge(wanted, 0)
-	case l.object.ID.Compacted():
+	if l.object.ID.Compacted() {
 		return distinct(wanted) // all readers want the same pieces
-	default:
-		throttled := r.queues[l.object.Share] != nil && r.queues[l.object.Share].rate.Limited()
-		return r.cache.missing(l.object, r.demand.miss(l, wanted, r.cache.room(l.class), throttled), wanted)
 	}
+	throttled := r.queues[l.object.Share] != nil && r.queues[l.object.Share].rate.Limited()
+	return r.cache.missing(l.object, r.demand.miss(l, wanted, r.cache.room(l.class), throttled), wanted)
 }
 
 // run fills the entries of a load: from the chunk's owner, or from the bucket if there is no owner or it does not
@@ -284,23 +292,18 @@ func (r *Reader) loadRange(ctx context.Context, l *load, s span, entries []*entr
 	// An entry keeps its whole buffer in memory, but the cache counts only the entry's bytes.
 	sparse := err == nil && bytesOf(entries) < s.size()-s.size()/4
 	for _, e := range entries {
-		if err == nil {
-			e.sound = l.verify(e.span, b.bytes[e.from-s.from:e.to-s.from])
-		}
-		if sparse {
-			r.fillWithCopy(e, b.bytes[e.from-s.from:e.to-s.from])
-		} else {
+		switch {
+		case err != nil:
 			r.fill(e, b, s.from, err)
+		case sparse:
+			own := r.newBuffer(e.size())
+			copy(own.bytes, b.bytes[e.from-s.from:e.to-s.from])
+			r.fillVerified(l, e, own, e.from)
+			r.releaseBuffer(own)
+		default:
+			r.fillVerified(l, e, b, s.from)
 		}
 	}
-}
-
-// fillWithCopy gives an entry a buffer of its own.
-func (r *Reader) fillWithCopy(e *entry, data []byte) {
-	b := r.newBuffer(e.size())
-	defer r.releaseBuffer(b)
-	copy(b.bytes, data)
-	r.fill(e, b, e.from, nil)
 }
 
 // bytes returns the size of all entries.
@@ -322,17 +325,17 @@ func (l *load) maxJoinedBytes() int64 {
 	return math.MaxInt64
 }
 
-// verify checks the locations in a range that was just read, while its bytes are in the processor's cache. Those that are
-// damaged are checked again when they are used.
-func (l *load) verify(s span, b []byte) map[checked]bool {
-	sound := map[checked]bool{}
+// fillVerified is fill for bytes that were just read. It first decrypts and checks the locations in them, while they are in the
+// processor's cache. Those that are damaged are checked again when they are used.
+func (r *Reader) fillVerified(l *load, e *entry, b *buffer, from int64) {
+	e.sound = map[checked]bool{}
 	for _, read := range l.reads {
 		at := spanOf(&read.Location)
-		if s.contains(at) && read.verify(b[at.from-s.from:at.to-s.from]) == nil {
-			sound[read.checked()] = true
+		if e.contains(at) && b.open(read, b.bytes[at.from-from:at.to-from]) == nil {
+			e.sound[read.checked()] = true
 		}
 	}
-	return sound
+	r.fill(e, b, from, nil)
 }
 
 // loadFromPeer asks the chunk's owner, and reports whether it answered.
@@ -352,6 +355,11 @@ func (r *Reader) loadFromPeer(ctx context.Context, l *load) bool {
 	r.metrics.peerSeconds.Observe((r.sched.Now() - start).Seconds())
 	r.metrics.peerBytes.Add(float64(len(data)))
 	b, at := r.bufferOf(data, lent), int64(0)
+	for _, e := range l.entries { // before any reader gets the buffer
+		if e.key.Encrypted() {
+			b.noteDecrypted(keyedSpan{e.span, e.key})
+		}
+	}
 	for _, e := range l.entries { // their bytes follow each other in data
 		r.fill(e, b, e.from-at, nil)
 		at += e.size()

@@ -24,7 +24,7 @@ func readCompacted(t *testing.T, batches, size int, wanted ...span) *Reader {
 	b.objects[segment.Key(testCluster, o)] = body
 	var reads []*Read
 	for _, s := range wanted {
-		reads = append(reads, &Read{Location: locationOf(o, uint32(len(body)), span{starts[s.from], starts[s.to]}), Class: Cold, forPeer: true})
+		reads = append(reads, &Read{Location: locationOf(o, uint32(len(body)), keyedSpan{span: span{starts[s.from], starts[s.to]}}), Class: Cold, forPeer: true})
 	}
 	r := b.reader(t)
 	r.Acquire(t.Context(), reads)

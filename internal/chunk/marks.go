@@ -54,6 +54,9 @@ func (r *Reader) Long(l *segment.Location, piece int64) bool {
 
 // Marks returns the marks of a location in a compacted segment.
 func (r *Reader) Marks(ctx context.Context, l *segment.Location) ([]segment.Mark, error) {
+	if err := l.Encryption.Check(); err != nil {
+		return nil, fmt.Errorf("read the marks of %s at %d: %w", l.Partition, l.Base, err)
+	}
 	id := extentID{l.Object, l.Position}
 	r.mu.Lock()
 	marks, ok := r.marks.extents.Get(id)
@@ -69,6 +72,9 @@ func (r *Reader) Marks(ctx context.Context, l *segment.Location) ([]segment.Mark
 	defer cancel()
 	b, err := r.get(ctx, &load{object: l.Object, size: int64(l.Size), key: segment.Key(r.cluster, l.Object), class: Cold}, span{position, position + length})
 	defer r.releaseBuffer(b)
+	if err == nil {
+		err = l.Encryption.Apply(b.bytes[:length], position)
+	}
 	if err == nil {
 		marks, err = segment.ParseMarks(b.bytes[:length], l)
 	}

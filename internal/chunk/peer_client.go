@@ -54,7 +54,7 @@ func (c *peerClient) get(ctx context.Context, l *load) ([]byte, error) {
 	q := peerRequest{class: l.class, wait: c.cfg.PeerTimeout, object: l.object, size: uint32(l.size)}
 	want := l.bytes()
 	for _, e := range l.entries {
-		q.spans = append(q.spans, e.span)
+		q.spans = append(q.spans, keyedSpan{e.span, e.key})
 	}
 	if want > peerMaxBytes {
 		return nil, fmt.Errorf("ask peer %s for %d bytes: at most %d", l.peer, want, peerMaxBytes)

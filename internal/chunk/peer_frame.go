@@ -16,20 +16,21 @@ import (
 // connection carries one request at a time.
 //
 //	request    u32 length of what follows
-//	           u8  version: 1
+//	           u8  version: 1 for a plain object, 2 for an encrypted one
 //	           u8  class: 0 tail, 1 cold
 //	           u32 milliseconds that the client waits
 //	           u32 incarnation, u64 session, u64 sequence, 12 bytes nonce
 //	           u32 size of the object
 //	           u8  length, share; u8 length, group
-//	           u16 count, then for each range: u32 position, u32 length (whole batches)
+//	           u16 count, then for each range: u32 position, u32 length (whole batches), and in version 2 its read key
 //
 //	answer     u8  version: 1
 //	           u8  status: 0 ok, else the reason of a refusal
-//	           u32 length of what follows: the ranges without gaps, or the text of the refusal
+//	           u32 length of what follows: the decrypted ranges without gaps, or the text of the refusal
 const (
 	peerVersion    = 1
-	peerMaxRequest = 16 << 10
+	peerKeyVersion = 2
+	peerMaxRequest = 48 << 10
 	peerMaxSpans   = 1024
 	peerMaxBytes   = objstore.MaxWhole // of all ranges of a request
 	peerMaxText    = 1 << 10
@@ -55,7 +56,7 @@ type peerRequest struct {
 	wait   time.Duration
 	object segment.Object
 	size   uint32
-	spans  []span
+	spans  []keyedSpan // all are plain, or all have a key
 }
 
 // appendPeerRequest encodes q, including its length.
@@ -64,7 +65,11 @@ func appendPeerRequest(dst []byte, q *peerRequest) ([]byte, error) {
 		return nil, fmt.Errorf("ask peer for %d ranges: at most %d", len(q.spans), peerMaxSpans)
 	}
 	start := len(dst)
-	dst = append(dst, 0, 0, 0, 0, peerVersion, byte(q.class))
+	version := byte(peerVersion)
+	if q.spans[0].key.Encrypted() {
+		version = peerKeyVersion
+	}
+	dst = append(dst, 0, 0, 0, 0, version, byte(q.class))
 	dst = binary.BigEndian.AppendUint32(dst, uint32(max(0, min(q.wait.Milliseconds(), peerMaxWait))))
 	dst = binary.BigEndian.AppendUint32(dst, q.object.ID.Incarnation)
 	dst = binary.BigEndian.AppendUint64(dst, q.object.ID.Session)
@@ -81,6 +86,7 @@ func appendPeerRequest(dst []byte, q *peerRequest) ([]byte, error) {
 	for _, s := range q.spans {
 		dst = binary.BigEndian.AppendUint32(dst, uint32(s.from))
 		dst = binary.BigEndian.AppendUint32(dst, uint32(s.size()))
+		dst = append(dst, s.key.Key()...)
 	}
 	binary.BigEndian.PutUint32(dst[start:], uint32(len(dst)-start-4))
 	return dst, nil
@@ -111,8 +117,12 @@ func parsePeerRequest(b []byte) (peerRequest, error) {
 	if len(b) < peerFixed {
 		return bad("%d bytes", len(b))
 	}
-	if b[0] != peerVersion || b[1] >= classes {
+	if (b[0] != peerVersion && b[0] != peerKeyVersion) || b[1] >= classes {
 		return bad("version %d, class %d", b[0], b[1])
+	}
+	each := 8 // bytes of a range
+	if b[0] == peerKeyVersion {
+		each += segment.KeySize
 	}
 	wait := binary.BigEndian.Uint32(b[2:])
 	if wait > peerMaxWait {
@@ -141,17 +151,21 @@ func parsePeerRequest(b []byte) (peerRequest, error) {
 	}
 	n := int(binary.BigEndian.Uint16(b))
 	b = b[2:]
-	if n == 0 || n > peerMaxSpans || len(b) != 8*n {
+	if n == 0 || n > peerMaxSpans || len(b) != each*n {
 		return bad("%d ranges in %d bytes", n, len(b))
 	}
-	q.spans = make([]span, n)
+	q.spans = make([]keyedSpan, n)
 	total := int64(0)
 	for i := range q.spans {
-		from, length := int64(binary.BigEndian.Uint32(b[8*i:])), int64(binary.BigEndian.Uint32(b[8*i+4:]))
+		one := b[each*i:][:each]
+		from, length := int64(binary.BigEndian.Uint32(one)), int64(binary.BigEndian.Uint32(one[4:]))
 		if length == 0 || from+length > int64(q.size) {
 			return bad("range %d+%d in %d bytes", from, length, q.size)
 		}
-		q.spans[i] = span{from, from + length}
+		q.spans[i].span = span{from, from + length}
+		if key := one[8:]; len(key) > 0 {
+			q.spans[i].key = segment.EncryptedWith(key)
+		}
 		if total += length; total > peerMaxBytes {
 			return bad("ranges of more than %d bytes", peerMaxBytes)
 		}

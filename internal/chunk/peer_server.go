@@ -233,6 +233,8 @@ func refusePeer(w io.Writer, status uint8, why error) error {
 }
 
 // locationOf builds a location from a range alone.
-func locationOf(o segment.Object, size uint32, s span) segment.Location {
-	return segment.Location{Object: o, Size: size, Position: uint32(s.from), Length: uint32(s.size()), Records: 1, Base: topic.NoOffset}
+func locationOf(o segment.Object, size uint32, s keyedSpan) segment.Location {
+	return segment.Location{
+		Object: o, Size: size, Position: uint32(s.from), Length: uint32(s.size()), Records: 1, Base: topic.NoOffset, Encryption: s.key,
+	}
 }

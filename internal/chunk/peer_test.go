@@ -6,9 +6,9 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"io"
 	"net"
+	"reflect"
 	"testing"
 	"time"
 
@@ -201,16 +201,21 @@ func TestPeerFrames(t *testing.T) {
 		q := peerRequest{class: Class(rapid.IntRange(0, 1).Draw(t, "class")), wait: time.Duration(rapid.IntRange(0, 1e6).Draw(t, "wait")) * time.Millisecond,
 			object: segment.Object{Share: "s-1", Group: "g.2", ID: segment.ID{Incarnation: rapid.Uint32().Draw(t, "i"), Session: rapid.Uint64().Draw(t, "s"), Sequence: rapid.Uint64().Draw(t, "q")}},
 			size:   1 << 20}
+		encrypted := rapid.Bool().Draw(t, "encrypted")
 		for range rapid.IntRange(1, 50).Draw(t, "spans") {
 			from := rapid.Int64Range(0, 1000).Draw(t, "from")
-			q.spans = append(q.spans, span{from, from + rapid.Int64Range(1, 1000).Draw(t, "length")})
+			s := keyedSpan{span: span{from, from + rapid.Int64Range(1, 1000).Draw(t, "length")}}
+			if encrypted {
+				s.key = segment.EncryptedWith(rapid.SliceOfN(rapid.Byte(), segment.KeySize, segment.KeySize).Draw(t, "key"))
+			}
+			q.spans = append(q.spans, s)
 		}
 		b, err := appendPeerRequest(nil, &q)
 		if err != nil {
 			t.Fatal(err)
 		}
 		got, err := readPeerRequest(bytes.NewReader(b))
-		if err != nil || fmt.Sprint(got) != fmt.Sprint(q) {
+		if err != nil || !reflect.DeepEqual(got, q) {
 			t.Fatalf("%v: %+v", err, got)
 		}
 	})
@@ -218,11 +223,15 @@ func TestPeerFrames(t *testing.T) {
 
 // FuzzPeerRequest: no frame panics, and what is accepted is within bounds.
 func FuzzPeerRequest(f *testing.F) {
-	b, err := appendPeerRequest(nil, &peerRequest{object: segment.Object{Share: "s", Group: "g"}, size: 100, spans: []span{{0, 10}, {20, 100}}})
-	if err != nil {
-		f.Fatal(err)
+	var b []byte
+	for _, key := range []segment.Encryption{segment.EncryptedWith(make([]byte, segment.KeySize)), {}} {
+		q := &peerRequest{object: segment.Object{Share: "s", Group: "g"}, size: 100, spans: []keyedSpan{{span{0, 10}, key}, {span{20, 100}, key}}}
+		var err error
+		if b, err = appendPeerRequest(nil, q); err != nil {
+			f.Fatal(err)
+		}
+		f.Add(b)
 	}
-	f.Add(b)
 	f.Add(b[:20])
 	f.Add([]byte{0, 0, 0, 1})
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -233,6 +233,10 @@ func (r *Reader) Await(ctx context.Context, read *Read) ([]byte, error) {
 				r.peers.avoid(suspect, max(faultyPeerPause, r.cfg.PeerCooldown))
 			}
 			return data, nil
+		case errors.Is(err, segment.ErrNoKey):
+			return nil, err
+		case e.err == nil && read.forPeer && read.Location.Encryption.Encrypted(): // a wrong key would look like damage
+			return nil, fmt.Errorf("%w: the peer's key gives no intact batches", segment.ErrNoKey)
 		case e.err != nil && (read.forPeer || e.whole == int64(read.Location.Size)):
 			return nil, err
 		case e.err != nil: // a peer has asked for the object with a wrong size
@@ -267,7 +271,7 @@ func (r *Reader) verified(read *Read) ([]byte, error) {
 	if sound {
 		return data, nil
 	}
-	if err := read.verify(data); err != nil {
+	if err := e.buffer.open(read, data); err != nil {
 		return nil, err
 	}
 	r.mu.Lock()
@@ -281,7 +285,7 @@ func (r *Reader) verified(read *Read) ([]byte, error) {
 
 func (read *Read) checked() checked {
 	l := &read.Location
-	return checked{span: spanOf(l), base: l.Base, records: l.Records, empty: l.Empty}
+	return checked{span: spanOf(l), base: l.Base, records: l.Records, empty: l.Empty, key: l.Encryption}
 }
 
 // verify checks the bytes of the location.

@@ -1,10 +1,12 @@
 package segment
 
 import (
+	"crypto/cipher"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
 	"math"
+	"slices"
 
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/topic"
@@ -154,22 +156,35 @@ type Compacted struct {
 	extents []Extent
 	open    *Extent
 	marker  marker
+
+	secret Secret
+	stream cipher.Stream // of the open extent; nil in a plain segment
+	crc    uint32        // of the bytes so far, in an encrypted segment
 }
 
-// NewCompacted begins a segment. The caller has checked the names with CheckName.
-func NewCompacted(cluster, share string, id ID) *Compacted {
-	c := &Compacted{header: Header{Kind: KindCompacted, Cluster: cluster, Share: share, ID: id}}
+// NewCompacted begins a segment, which is plain if the secret is zero. The caller has checked the names with CheckName.
+func NewCompacted(cluster, share string, id ID, secret Secret) *Compacted {
+	c := &Compacted{header: Header{Kind: KindCompacted, Encrypted: !secret.IsZero(), Cluster: cluster, Share: share, ID: id}, secret: secret}
 	c.write(AppendHeader(nil, c.header))
 	return c
 }
 
+// write appends bytes, and encrypts those of an extent in place.
 func (c *Compacted) write(b []byte) {
+	if c.header.Encrypted {
+		for part := range slices.Chunk(b, pass) {
+			if c.stream != nil {
+				c.stream.XORKeyStream(part, part)
+			}
+			c.crc = crc32.Update(c.crc, castagnoli, part)
+		}
+	}
 	c.body = append(c.body, b)
 	c.size += int64(len(b))
 }
 
-// Add appends the batches of a location to the open extent, and begins one if there is none. It keeps b, and writes offsets
-// and leader epochs into batches that have none. It refuses damaged batches and then adds nothing from the location.
+// Add appends the batches of a location to the open extent, and begins one if there is none. It keeps b, writes offsets
+// and leader epochs into batches that have none, and encrypts them. It refuses damaged batches and then adds nothing from the location.
 func (c *Compacted) Add(b []byte, l *Location) error {
 	if l.Length == 0 {
 		return nil
@@ -183,6 +198,9 @@ func (c *Compacted) Add(b []byte, l *Location) error {
 	if c.open == nil {
 		c.open = &Extent{Partition: l.Partition, Position: uint32(c.size), MaxTimestamp: math.MinInt64}
 		c.marker = marker{}
+		if c.header.Encrypted {
+			c.stream = c.secret.keyOf(KindCompacted, c.open).streamAt(c.size)
+		}
 	}
 	e, base := c.open, l.Base
 	for at := 0; at < len(b); {
@@ -221,6 +239,7 @@ func (c *Compacted) End() (e Extent) {
 		e.CRC = combineCRC(e.CRC, m.CRC, int(next-m.Position))
 	}
 	c.write(appendMarks(nil, c.marker.marks))
+	c.stream = nil
 	c.extents = append(c.extents, e)
 	return e
 }
@@ -246,5 +265,9 @@ func (c *Compacted) footerSize() int {
 func (c *Compacted) Finish() {
 	position := uint32(c.size)
 	footer := AppendFooter(nil, KindCompacted, c.extents)
-	c.write(appendTrailer(footer, position, uint32(len(footer))))
+	tail := appendTrailer(footer, position, uint32(len(footer)))
+	if c.header.Encrypted {
+		encryptTail(tail, c.size, c.secret, c.crc)
+	}
+	c.write(tail)
 }

@@ -16,7 +16,7 @@ var compactedID = ID{Incarnation: 1, Session: 8, Sequence: 1<<48 + 5}
 
 // merge compacts the locations of each partition into one extent, and returns the object and the locations of the extents.
 func merge(t fataler, partitions [][]Location, bytesOf func(*Location) []byte) ([]byte, []Location) {
-	c := NewCompacted(testCluster, testObject.Share, compactedID)
+	c := NewCompacted(testCluster, testObject.Share, compactedID, Secret{})
 	var body [][]byte
 	var out []Location
 	for _, inputs := range partitions {
@@ -131,7 +131,7 @@ func TestCompactedReadsBack(t *testing.T) {
 func TestCompactedKeepsDamageOut(t *testing.T) {
 	b := recordtest.Batch(recordtest.Options{Records: 2})
 	l := Location{Base: 7, Records: 2, Length: uint32(len(b)), Epoch: 1}
-	c := NewCompacted(testCluster, testObject.Share, compactedID)
+	c := NewCompacted(testCluster, testObject.Share, compactedID, Secret{})
 	if err := c.Add(bytes.Clone(b), &l); err != nil {
 		t.Fatal(err)
 	}

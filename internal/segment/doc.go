@@ -3,10 +3,11 @@
 //
 // # Guarantees
 //
-//   - The batches and the id alone determine a segment's bytes, so hedges are identical.
-//   - Batches aren't copied. A body is a list of slices: the header, the bytes from the sockets, and the footer.
+//   - The batches, the id and the secret alone determine a segment's bytes, so hedges are identical.
+//   - Batches are copied only to encrypt them. A plain body is a list of slices: the header, the bytes from the sockets, and
+//     the footer.
 //   - The CRC-32C of each extent and of the whole object is derived from the CRCs of the batches, which were verified
-//     on arrival. The data needn't be read again, and the store refuses the upload if a bit has flipped in memory
+//     on arrival. The data needn't be read again, and the store or Encrypt refuses them if a bit has flipped in memory
 //     since.
 //   - Readers get the bytes that were written, or an error. An intact segment of another cluster, share, incarnation,
 //     session or sequence is an error too.
@@ -15,4 +16,5 @@
 //   - Manifests, answers and keys have exactly one valid encoding, which both ends check.
 //
 // Start reading at segment.go for the types and layout.go for the format. builder.go writes it and reader.go reads it.
+// encryption.go has the keys.
 package segment

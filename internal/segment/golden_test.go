@@ -302,7 +302,7 @@ func FuzzParseLayout(f *testing.F) {
 				}
 			}
 		}
-		if p, n, err := parseTrailer(sealed, 184); err == nil && !bytes.Equal(appendTrailer(nil, p, n), sealed) {
+		if p, n, _, err := parseTrailer(sealed, 184); err == nil && !bytes.Equal(appendTrailer(nil, p, n), sealed) {
 			t.Fatalf("trailer % x is not canonical", sealed)
 		}
 	})

@@ -18,7 +18,7 @@ import (
 const maxFaults = 100
 
 // Verify reads a whole segment and returns all faults, joined, or nil. It keeps only the footer in memory. It doesn't
-// check whether the records in a batch are well formed; record.Checker does.
+// check whether the records in a batch are well formed; record.Checker does. Of an encrypted segment, it checks the sum of all bytes.
 func Verify(r io.ReaderAt, size int64) error {
 	return inspect(r, size, printer{io.Discard})
 }
@@ -95,7 +95,12 @@ func (in *inspector) run() {
 		in.fault(corrupt("%d bytes; a segment has %d to %d", in.size, minSize, int64(MaxSize)))
 		return
 	}
-	first, kind := in.header()
+	first, h := in.header()
+	if h.Encrypted || (first == 0 && in.endsEncrypted()) {
+		in.encrypted(first)
+		return
+	}
+	kind := h.Kind
 	extents, footer, position := in.tail(first, kind)
 	switch {
 	case extents != nil:
@@ -117,19 +122,48 @@ func (in *inspector) run() {
 }
 
 // header prints the header and returns where it ends, or 0 if that is unknown.
-func (in *inspector) header() (end int64, kind uint8) {
+func (in *inspector) header() (end int64, _ Header) {
 	b, err := in.read(0, min(in.size, headerMax))
 	if err != nil {
 		in.fault(err)
-		return 0, 0
+		return 0, Header{}
 	}
 	h, length, err := ParseHeader(b)
 	if err != nil {
 		in.fault(err)
-		return 0, 0
+		return 0, Header{}
 	}
 	in.out.header(h, b[:length], in.size)
-	return int64(length), h.Kind
+	return int64(length), h
+}
+
+// endsEncrypted reports whether the segment has the trailer of version 2.
+func (in *inspector) endsEncrypted() bool {
+	b, err := in.read(in.size-trailerSize, trailerSize)
+	if err != nil {
+		return false // reported by tail
+	}
+	_, _, encrypted, err := parseTrailer(b, in.size)
+	return err == nil && encrypted
+}
+
+// encrypted checks what needs no key: the trailer, and its checksum of all bytes.
+func (in *inspector) encrypted(first int64) {
+	in.out.text(fmt.Sprintf("%d encrypted bytes at %d", in.size-trailerSize-first, first))
+	b, err := in.read(in.size-trailerSize, trailerSize)
+	if err == nil {
+		_, _, _, err = parseTrailer(b, in.size)
+	}
+	if err != nil {
+		in.fault(err)
+		return
+	}
+	in.out.trailer(in.size-trailerSize, b)
+	sum, err := in.sum(0, in.size-4)
+	if says := binary.BigEndian.Uint32(b[trailerSize-4:]); err == nil && sum != says {
+		err = corrupt("CRC-32C of the object is %08x, the trailer says %08x", sum, says)
+	}
+	in.fault(err)
 }
 
 // tail reads the trailer and the footer. They are printed later, in the order of the segment.
@@ -139,7 +173,10 @@ func (in *inspector) tail(first int64, kind uint8) (extents []Extent, footer []b
 		in.fault(err)
 		return nil, nil, 0
 	}
-	position, length, err := parseTrailer(b, in.size)
+	position, length, encrypted, err := parseTrailer(b, in.size)
+	if encrypted {
+		err = corrupt("the trailer is that of an encrypted segment, but not the header")
+	}
 	if err != nil {
 		in.fault(err)
 		return nil, nil, 0
@@ -164,7 +201,7 @@ func (in *inspector) trailer() {
 	if err != nil {
 		return // reported by tail
 	}
-	if _, _, err := parseTrailer(b, in.size); err == nil {
+	if _, _, _, err := parseTrailer(b, in.size); err == nil {
 		in.out.trailer(in.size-trailerSize, b)
 	}
 }

@@ -15,7 +15,7 @@ import (
 //
 //	header    at  size
 //	           0   8    magic "isthmseg"
-//	           8   1    version: 1
+//	           8   1    version: 1, plain; 2, encrypted
 //	           9   1    kind: 0, batches as clients sent them, without offsets; 1, compacted
 //	          10   2    length of the header, with its CRC
 //	          12   4    incarnation
@@ -53,16 +53,20 @@ import (
 //	trailer    0   4    position of the footer
 //	           4   4    length of the footer
 //	           8   8    magic "isthmend"
-//	          16   1    version: 1
+//	          16   1    version
 //	          17   3    zero
-//	          20   4    CRC-32C of the trailer's bytes before this field
+//	          20   4    CRC-32C of the trailer's bytes before this field; in version 2, of the object's bytes before it
+//
+// In version 2, everything between header and trailer is encrypted; see encryption.go.
 //
 // The header has no nonce, so that the hedges of a sequence have the same bytes. It has no group either: the group is
 // in the key, where IAM policies can check it.
 const (
 	headMagic = "isthmseg"
 	tailMagic = "isthmend"
-	version   = 1
+
+	plainVersion     = 1
+	encryptedVersion = 2
 
 	// KindLevel0 is a segment with batches as clients sent them, without offsets and leader epochs.
 	KindLevel0 = 0
@@ -77,6 +81,7 @@ const (
 	compactedExtentSize = extentSize + 16
 	footerMin           = 4 + 4
 	trailerSize         = 24
+	trailerVersion      = 16 // its position in the trailer
 
 	// MaxExtents limits the footer. It is MaxRows, because a partition has at least one row.
 	MaxExtents = MaxRows
@@ -97,10 +102,11 @@ func corrupt(format string, args ...any) error {
 
 // Header is the first part of a segment.
 type Header struct {
-	Kind    uint8
-	Cluster string
-	Share   string
-	ID      ID
+	Kind      uint8
+	Encrypted bool
+	Cluster   string
+	Share     string
+	ID        ID
 }
 
 // Extent describes the contiguous bytes of one partition in a segment.
@@ -132,6 +138,10 @@ func HeaderSize(cluster, share string) int {
 func AppendHeader(dst []byte, h Header) []byte {
 	start := len(dst)
 	dst = append(dst, headMagic...)
+	version := byte(plainVersion)
+	if h.Encrypted {
+		version = encryptedVersion
+	}
 	dst = append(dst, version, h.Kind)
 	dst = binary.BigEndian.AppendUint16(dst, uint16(HeaderSize(h.Cluster, h.Share)))
 	dst = binary.BigEndian.AppendUint32(dst, h.ID.Incarnation)
@@ -149,8 +159,8 @@ func ParseHeader(b []byte) (Header, int, error) {
 		return Header{}, 0, corrupt("header cut off at %d bytes", len(b))
 	case string(b[:len(headMagic)]) != headMagic:
 		return Header{}, 0, corrupt("no segment: it begins with %q", b[:len(headMagic)])
-	case b[8] != version:
-		return Header{}, 0, corrupt("version %d, this program reads %d", b[8], version)
+	case b[8] != plainVersion && b[8] != encryptedVersion:
+		return Header{}, 0, corrupt("version %d, this program reads %d and %d", b[8], plainVersion, encryptedVersion)
 	}
 	length := int(binary.BigEndian.Uint16(b[10:]))
 	if length < headerMin || length > headerMax || length > len(b) {
@@ -159,7 +169,7 @@ func ParseHeader(b []byte) (Header, int, error) {
 	if err := checkCRC("header", b[:length]); err != nil {
 		return Header{}, 0, err
 	}
-	h := Header{Kind: b[9], ID: ID{
+	h := Header{Kind: b[9], Encrypted: b[8] == encryptedVersion, ID: ID{
 		Incarnation: binary.BigEndian.Uint32(b[12:]),
 		Session:     binary.BigEndian.Uint64(b[16:]),
 		Sequence:    binary.BigEndian.Uint64(b[24:]),
@@ -298,30 +308,31 @@ func appendTrailer(dst []byte, position, length uint32) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, position)
 	dst = binary.BigEndian.AppendUint32(dst, length)
 	dst = append(dst, tailMagic...)
-	dst = append(dst, version, 0, 0, 0)
+	dst = append(dst, plainVersion, 0, 0, 0)
 	return appendCRC(dst, start)
 }
 
-// parseTrailer decodes the last bytes of a segment and checks them against its size.
-func parseTrailer(b []byte, size int64) (position, length uint32, err error) {
+// parseTrailer decodes the last bytes of a segment and checks them against its size. It can't check the CRC of an encrypted one.
+func parseTrailer(b []byte, size int64) (position, length uint32, encrypted bool, err error) {
 	switch {
 	case len(b) != trailerSize:
-		return 0, 0, corrupt("trailer of %d bytes", len(b))
+		return 0, 0, false, corrupt("trailer of %d bytes", len(b))
 	case string(b[8:16]) != tailMagic:
-		return 0, 0, corrupt("no trailer: it holds %q", b[8:16])
+		return 0, 0, false, corrupt("no trailer: it holds %q", b[8:16])
 	}
-	if err := checkCRC("trailer", b); err != nil {
-		return 0, 0, err
+	encrypted = b[trailerVersion] == encryptedVersion
+	if err := checkCRC("trailer", b); err != nil && !encrypted {
+		return 0, 0, false, err
 	}
-	if b[16] != version || b[17]|b[18]|b[19] != 0 {
-		return 0, 0, corrupt("trailer version % x, this program reads %d", b[16:20], version)
+	if (b[trailerVersion] != plainVersion && !encrypted) || b[17]|b[18]|b[19] != 0 {
+		return 0, 0, false, corrupt("trailer version % x, this program reads %d and %d", b[16:20], plainVersion, encryptedVersion)
 	}
 	position, length = binary.BigEndian.Uint32(b), binary.BigEndian.Uint32(b[4:])
 	if position < headerMin || length < footerMin || length > uint32(footerSize(KindCompacted, MaxExtents)) ||
 		int64(position)+int64(length)+trailerSize != size {
-		return 0, 0, corrupt("footer at %d of %d bytes in %d", position, length, size)
+		return 0, 0, false, corrupt("footer at %d of %d bytes in %d", position, length, size)
 	}
-	return position, length, nil
+	return position, length, encrypted, nil
 }
 
 // appendCRC appends the checksum of the bytes since start.

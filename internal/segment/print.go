@@ -132,6 +132,10 @@ func (p printer) footer(at int64, b []byte, kind uint8) {
 }
 
 func (p printer) trailer(at int64, b []byte) {
+	covered := "trailer"
+	if b[trailerVersion] == encryptedVersion {
+		covered = "object"
+	}
 	p.text("trailer")
 	p.fields(at, b, []field{
 		{4, fmt.Sprintf("footer at %d", binary.BigEndian.Uint32(b))},
@@ -139,7 +143,7 @@ func (p printer) trailer(at int64, b []byte) {
 		{8, fmt.Sprintf("magic %q", tailMagic)},
 		{1, fmt.Sprintf("version %d", b[16])},
 		{3, "zero"},
-		{4, "CRC-32C of the trailer"},
+		{4, "CRC-32C of the " + covered},
 	})
 }
 

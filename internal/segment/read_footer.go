@@ -5,7 +5,8 @@ import (
 	"io"
 )
 
-// ReadFooter returns the header and the extents of a segment, without reading its records.
+// ReadFooter returns the header and the extents of a segment, without reading its records. Of an encrypted one, it returns
+// only the header.
 func ReadFooter(r io.ReaderAt, size int64) (Footer, error) {
 	in := &inspector{r: r, size: size, out: printer{io.Discard}, buf: make([]byte, 64<<10)}
 	if size < minSize || size > MaxSize {
@@ -16,8 +17,8 @@ func ReadFooter(r io.ReaderAt, size int64) (Footer, error) {
 		return Footer{}, err
 	}
 	h, first, err := ParseHeader(head)
-	if err != nil {
-		return Footer{}, err
+	if err != nil || h.Encrypted {
+		return Footer{Header: h}, err
 	}
 	extents, _, position := in.tail(int64(first), h.Kind)
 	return Footer{Header: h, Extents: extents, Position: position}, errors.Join(in.faults...)

@@ -134,6 +134,8 @@ type Commit struct {
 	Schemas []*schemapb.Noted
 	// Spans say where the rows of mirrors belong.
 	Spans []*mirrorpb.Span
+	// Secret is that of the stored object.
+	Secret Secret
 }
 
 // Empty reports whether the commit has no rows.
@@ -193,6 +195,8 @@ type Location struct {
 	Summed bool
 	// Marker: the location is the end of a transaction, which has no bytes. MaxTimestamp is when it ended.
 	Marker Marker
+	// Encryption says whether the bytes are encrypted, and has their key.
+	Encryption Encryption
 }
 
 // Marker is the end of a transaction in a partition. Readers get it as a control batch.

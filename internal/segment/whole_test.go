@@ -34,7 +34,7 @@ func VerifyWhole(b []byte, cluster string, want Object) (Footer, error) {
 	if err != nil {
 		return Footer{}, err
 	}
-	position, length, err := parseTrailer(b[len(b)-trailerSize:], int64(len(b)))
+	position, length, _, err := parseTrailer(b[len(b)-trailerSize:], int64(len(b)))
 	if err != nil {
 		return Footer{}, err
 	}

@@ -176,7 +176,11 @@ func (l *leader) publish() {
 		r := &l.w.report
 		r.WatchMessages++
 		r.WatchEvents += int64(len(events))
-		r.WatchBytes += int64(proto.Size(server.WatchMessage(events)))
+		reaches := map[topic.ID]control.Reach{}
+		for i := range events {
+			reaches[events[i].Partition.Topic] = l.state.ReachOf(f.caller, access.CallWatch, events[i].Partition)
+		}
+		r.WatchBytes += int64(proto.Size(server.WatchMessage(events, reaches)))
 	}
 }
 

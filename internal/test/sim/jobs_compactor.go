@@ -87,7 +87,7 @@ func (c *compactor) work(n *node, session uint64) {
 
 // merge stores the output. An input may be gone by now, or have no records.
 func (c *compactor) merge(t state.Task, session uint64, x *controlpb.CompactedRange, inputs []segment.Location) {
-	out := segment.NewCompacted(clusterName, t.Share, segment.ID{Incarnation: incarnation, Session: session, Sequence: t.Number})
+	out := segment.NewCompacted(clusterName, t.Share, segment.ID{Incarnation: incarnation, Session: session, Sequence: t.Number}, segment.Secret{})
 	erase := c.w.rng.IntN(4) == 0 && inputs[0].Partition.Topic != compactedID
 	for i := range inputs {
 		l := &inputs[i]
