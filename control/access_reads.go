@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/internal/cow"
 	"github.com/isthmusdata/isthmus/internal/kafka"
@@ -69,6 +70,27 @@ func (s *State) LagsFor(r access.Rights, visited func(int)) (all []GroupLag) {
 			}
 		}
 		all = append(all, sum)
+	}
+	return all
+}
+
+// EncryptionFor returns what a person may know about the encryption of some shares. older adds what each of them waits for.
+func (s *State) EncryptionFor(r access.Rights, shares []*controlpb.Share, older bool, visited func(int)) (all []*controlpb.ShareEncryption) {
+	for _, sh := range shares {
+		share := sh.GetName()
+		e := &controlpb.ShareEncryption{Share: share, Encrypted: s.Encrypted(share)}
+		all = append(all, e)
+		if r.SeesShare(share) {
+			e.PlainObjects = new(s.PlainObjects(share))
+		}
+		if visited(1); !older {
+			continue
+		}
+		e.OlderGroups = base.Those(s.OlderGroups(share), func(group string) bool { return r.SeesUse(group, share) })
+		if at := s.EncryptsAt(share, s.usageOfShare(share).objects == 0); at != base.Never && r.SeesShare(share) {
+			e.EncryptsAt = max(at, s.clock.Now())
+		}
+		visited(100)
 	}
 	return all
 }

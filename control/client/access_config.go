@@ -33,6 +33,17 @@ type AccessConfig struct {
 	ClosedRoles []ClosedRole `json:"-"`
 	// Suspension says who waits for an operator after a restore. It is nil if nobody does, or if the caller doesn't see everything.
 	Suspension *controlpb.Suspension `json:"-"`
+	// Encryption has an entry for each share, by name, unless the control plane has version 0.6.
+	Encryption map[string]ShareEncryption `json:"-"`
+}
+
+// ShareEncryption says how far a share is encrypted.
+type ShareEncryption struct {
+	Encrypted    bool   `json:"encrypted"`               // its new objects are
+	PlainObjects *int64 `json:"plain_objects,omitempty"` // nil: unknown to the caller
+	// Only AccessConfigWithOlderGroups sets these.
+	OlderGroups []string  `json:"older_groups,omitempty"` // their agents can't decrypt: they hold the share back, or have lost it
+	EncryptsAt  time.Time `json:"encrypts_at,omitzero"`   // zero: it has switched, or waits for a group
 }
 
 // Login is a login method.
@@ -184,7 +195,16 @@ func changeError(what string, again retryPolicy, got verdict, err error) error {
 
 // AccessConfig reads shares, groups, grants and bindings from the leader, as far as the caller may see them.
 func (c *Client) AccessConfig(ctx context.Context) (AccessConfig, error) {
-	got, err := controlpb.NewWallsServiceClient(c.conn(always)).Walls(ctx, &controlpb.WallsRequest{})
+	return c.accessConfig(ctx, &controlpb.WallsRequest{})
+}
+
+// AccessConfigWithOlderGroups is AccessConfig with what the encryption of each share waits for.
+func (c *Client) AccessConfigWithOlderGroups(ctx context.Context) (AccessConfig, error) {
+	return c.accessConfig(ctx, &controlpb.WallsRequest{OlderGroups: true})
+}
+
+func (c *Client) accessConfig(ctx context.Context, ask *controlpb.WallsRequest) (AccessConfig, error) {
+	got, err := controlpb.NewWallsServiceClient(c.conn(always)).Walls(ctx, ask)
 	if err != nil {
 		return AccessConfig{}, err
 	}
@@ -211,9 +231,17 @@ func (c *Client) AccessConfig(ctx context.Context) (AccessConfig, error) {
 	for _, g := range got.GetGuests() {
 		w.Guests = append(w.Guests, Guest{g.GetGroup(), g.GetShare(), g.GetAddress()})
 	}
-	w.Bindings = bindingsOf(got.GetBindings())
+	w.Bindings, w.Encryption = bindingsOf(got.GetBindings()), encryptionOf(got.GetEncryption())
 	w.addRevocations(got)
 	return w, nil
+}
+
+func encryptionOf(in []*controlpb.ShareEncryption) map[string]ShareEncryption {
+	out := make(map[string]ShareEncryption, len(in))
+	for _, e := range in {
+		out[e.GetShare()] = ShareEncryption{e.GetEncrypted(), e.PlainObjects, e.GetOlderGroups(), timeOrZero(e.GetEncryptsAt())}
+	}
+	return out
 }
 
 func bindingsOf(in []*controlpb.Binding) (out []Binding) {
@@ -331,6 +359,12 @@ func (s Share) Put() *controlpb.WallChange {
 // RemoveShare removes a share without topics and grants.
 func (c *Client) RemoveShare(ctx context.Context, name string) error {
 	return c.change(ctx, "remove share "+name, onlyIfRefused, &controlpb.WallChange{Change: &controlpb.WallChange_RemoveShare{RemoveShare: name}})
+}
+
+// EncryptShare switches a share to encrypted segments for good, although agents before version 0.7 lose it. It needs admin.
+func (c *Client) EncryptShare(ctx context.Context, name string) error {
+	change := &controlpb.WallChange{Change: &controlpb.WallChange_EncryptShare{EncryptShare: name}}
+	return c.change(ctx, "encrypt share "+name, onceATerm, change)
 }
 
 // PutGroup creates or replaces the description of a group.

@@ -112,11 +112,48 @@ type Entry struct {
 
 // Entries returns the entries of a share for which keep returns true, sorted by partition and offset. Unless all is true, it considers only
 // entries with a fault or a report. It needs admin.
-func (c *Client) Entries(ctx context.Context, share string, all bool, keep func(*Entry) bool) (kept []Entry, err error) {
+func (c *Client) Entries(ctx context.Context, share string, all bool, keep func(*Entry) bool) ([]Entry, error) {
+	return c.entries(ctx, &controlpb.EntriesRequest{Share: share, All: all}, keep)
+}
+
+// EntriesWithKeys is Entries for all entries, each with its read key. The audit records that.
+func (c *Client) EntriesWithKeys(ctx context.Context, share string, keep func(*Entry) bool) ([]Entry, error) {
+	return c.entries(ctx, &controlpb.EntriesRequest{Share: share, All: true, Keys: true}, keep)
+}
+
+// SecretOf returns the secret of an object, or the zero value if the object is plain or not in the index. It needs admin, and the audit
+// records it.
+func (c *Client) SecretOf(ctx context.Context, cluster string, o segment.Object) (segment.Secret, error) {
+	ask := &controlpb.EntriesRequest{Share: o.Share, SecretOf: segment.Key(cluster, o)}
+	var got *controlpb.EntriesResponse
+	err := c.do(ctx, "Entries", always, func(ctx context.Context, n node, trailer *metadata.MD) error {
+		stream, err := controlpb.NewStatusServiceClient(n.conn).Entries(ctx, ask, grpc.Trailer(trailer))
+		for err == nil {
+			var part *controlpb.EntriesResponse
+			if part, err = stream.Recv(); err == nil {
+				got = part
+			}
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		return err
+	})
+	secret, whole := segment.ParseSecret(got.GetSecret())
+	if err == nil && !whole {
+		err = fmt.Errorf("%w: a secret of %d bytes", ErrInternal, len(got.GetSecret()))
+	}
+	if err != nil {
+		return segment.Secret{}, fmt.Errorf("get the secret of object %s: %w", ask.GetSecretOf(), err)
+	}
+	return secret, nil
+}
+
+func (c *Client) entries(ctx context.Context, ask *controlpb.EntriesRequest, keep func(*Entry) bool) (kept []Entry, err error) {
 	var malformed error
 	err = c.do(ctx, "Entries", always, func(ctx context.Context, n node, trailer *metadata.MD) error {
 		kept = nil
-		stream, err := controlpb.NewStatusServiceClient(n.conn).Entries(ctx, &controlpb.EntriesRequest{Share: share, All: all}, grpc.Trailer(trailer))
+		stream, err := controlpb.NewStatusServiceClient(n.conn).Entries(ctx, ask, grpc.Trailer(trailer))
 		for err == nil && malformed == nil {
 			var part *controlpb.EntriesResponse
 			if part, err = stream.Recv(); err == nil {
@@ -129,7 +166,7 @@ func (c *Client) Entries(ctx context.Context, share string, all bool, keep func(
 		return err
 	})
 	if err = errors.Join(err, malformed); err != nil {
-		return nil, fmt.Errorf("list the index entries of share %s: %w", share, err)
+		return nil, fmt.Errorf("list the index entries of share %s: %w", ask.GetShare(), err)
 	}
 	return kept, nil
 }

@@ -4022,6 +4022,7 @@ func (x *ChangeResponse) GetMore() []*ChangeResponse {
 
 type WallsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	OlderGroups   bool                   `protobuf:"varint,1,opt,name=older_groups,json=olderGroups,proto3" json:"older_groups,omitempty"` // fill in ShareEncryption.older_groups and encrypts_at, which takes longer
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4056,6 +4057,13 @@ func (*WallsRequest) Descriptor() ([]byte, []int) {
 	return file_control_controlpb_control_proto_rawDescGZIP(), []int{45}
 }
 
+func (x *WallsRequest) GetOlderGroups() bool {
+	if x != nil {
+		return x.OlderGroups
+	}
+	return false
+}
+
 type WallsResponse struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Shares             []*Share               `protobuf:"bytes,1,rep,name=shares,proto3" json:"shares,omitempty"`
@@ -4072,6 +4080,7 @@ type WallsResponse struct {
 	ClosedRoles        []*ClosedRole          `protobuf:"bytes,12,rep,name=closed_roles,json=closedRoles,proto3" json:"closed_roles,omitempty"`
 	Guests             []*Guest               `protobuf:"bytes,13,rep,name=guests,proto3" json:"guests,omitempty"`
 	Suspension         *Suspension            `protobuf:"bytes,14,opt,name=suspension,proto3" json:"suspension,omitempty"` // only for callers who see everything
+	Encryption         []*ShareEncryption     `protobuf:"bytes,15,rep,name=encryption,proto3" json:"encryption,omitempty"` // one for each of shares; none: the control plane has version 0.6
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -4204,6 +4213,90 @@ func (x *WallsResponse) GetSuspension() *Suspension {
 	return nil
 }
 
+func (x *WallsResponse) GetEncryption() []*ShareEncryption {
+	if x != nil {
+		return x.Encryption
+	}
+	return nil
+}
+
+// ShareEncryption says how far a share is encrypted.
+type ShareEncryption struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Share         string                 `protobuf:"bytes,1,opt,name=share,proto3" json:"share,omitempty"`
+	Encrypted     bool                   `protobuf:"varint,2,opt,name=encrypted,proto3" json:"encrypted,omitempty"`                                 // it has switched
+	PlainObjects  *int64                 `protobuf:"varint,3,opt,name=plain_objects,json=plainObjects,proto3,oneof" json:"plain_objects,omitempty"` // absent: the caller doesn't see all of the share
+	OlderGroups   []string               `protobuf:"bytes,4,rep,name=older_groups,json=olderGroups,proto3" json:"older_groups,omitempty"`           // its groups with agents that can't decrypt, as far as the caller may see them
+	EncryptsAt    int64                  `protobuf:"varint,5,opt,name=encrypts_at,json=encryptsAt,proto3" json:"encrypts_at,omitempty"`             // Unix milliseconds at which it will switch; 0: it has, or it waits for a group, or the caller may not know
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ShareEncryption) Reset() {
+	*x = ShareEncryption{}
+	mi := &file_control_controlpb_control_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ShareEncryption) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ShareEncryption) ProtoMessage() {}
+
+func (x *ShareEncryption) ProtoReflect() protoreflect.Message {
+	mi := &file_control_controlpb_control_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ShareEncryption.ProtoReflect.Descriptor instead.
+func (*ShareEncryption) Descriptor() ([]byte, []int) {
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *ShareEncryption) GetShare() string {
+	if x != nil {
+		return x.Share
+	}
+	return ""
+}
+
+func (x *ShareEncryption) GetEncrypted() bool {
+	if x != nil {
+		return x.Encrypted
+	}
+	return false
+}
+
+func (x *ShareEncryption) GetPlainObjects() int64 {
+	if x != nil && x.PlainObjects != nil {
+		return *x.PlainObjects
+	}
+	return 0
+}
+
+func (x *ShareEncryption) GetOlderGroups() []string {
+	if x != nil {
+		return x.OlderGroups
+	}
+	return nil
+}
+
+func (x *ShareEncryption) GetEncryptsAt() int64 {
+	if x != nil {
+		return x.EncryptsAt
+	}
+	return 0
+}
+
 // Guest marks a group whose agents the owner of a share runs for somebody who has only a password.
 type Guest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4216,7 +4309,7 @@ type Guest struct {
 
 func (x *Guest) Reset() {
 	*x = Guest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[47]
+	mi := &file_control_controlpb_control_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4228,7 +4321,7 @@ func (x *Guest) String() string {
 func (*Guest) ProtoMessage() {}
 
 func (x *Guest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[47]
+	mi := &file_control_controlpb_control_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4241,7 +4334,7 @@ func (x *Guest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Guest.ProtoReflect.Descriptor instead.
 func (*Guest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{47}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Guest) GetGroup() string {
@@ -4275,7 +4368,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_control_controlpb_control_proto_msgTypes[48]
+	mi := &file_control_controlpb_control_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4287,7 +4380,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[48]
+	mi := &file_control_controlpb_control_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4300,7 +4393,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{48}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Login) GetMethod() string {
@@ -4337,7 +4430,7 @@ type AuditRequest struct {
 
 func (x *AuditRequest) Reset() {
 	*x = AuditRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[49]
+	mi := &file_control_controlpb_control_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4349,7 +4442,7 @@ func (x *AuditRequest) String() string {
 func (*AuditRequest) ProtoMessage() {}
 
 func (x *AuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[49]
+	mi := &file_control_controlpb_control_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4362,7 +4455,7 @@ func (x *AuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRequest.ProtoReflect.Descriptor instead.
 func (*AuditRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{49}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *AuditRequest) GetGroup() string {
@@ -4461,7 +4554,7 @@ type AuditResponse struct {
 
 func (x *AuditResponse) Reset() {
 	*x = AuditResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[50]
+	mi := &file_control_controlpb_control_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4473,7 +4566,7 @@ func (x *AuditResponse) String() string {
 func (*AuditResponse) ProtoMessage() {}
 
 func (x *AuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[50]
+	mi := &file_control_controlpb_control_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4486,7 +4579,7 @@ func (x *AuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditResponse.ProtoReflect.Descriptor instead.
 func (*AuditResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{50}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *AuditResponse) GetEvents() []*AuditEvent {
@@ -4539,7 +4632,7 @@ type AuditEvent struct {
 
 func (x *AuditEvent) Reset() {
 	*x = AuditEvent{}
-	mi := &file_control_controlpb_control_proto_msgTypes[51]
+	mi := &file_control_controlpb_control_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4551,7 +4644,7 @@ func (x *AuditEvent) String() string {
 func (*AuditEvent) ProtoMessage() {}
 
 func (x *AuditEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[51]
+	mi := &file_control_controlpb_control_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4564,7 +4657,7 @@ func (x *AuditEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEvent.ProtoReflect.Descriptor instead.
 func (*AuditEvent) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{51}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AuditEvent) GetNumber() uint64 {
@@ -4666,7 +4759,7 @@ type BeginRequest struct {
 
 func (x *BeginRequest) Reset() {
 	*x = BeginRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[52]
+	mi := &file_control_controlpb_control_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4678,7 +4771,7 @@ func (x *BeginRequest) String() string {
 func (*BeginRequest) ProtoMessage() {}
 
 func (x *BeginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[52]
+	mi := &file_control_controlpb_control_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4691,7 +4784,7 @@ func (x *BeginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRequest.ProtoReflect.Descriptor instead.
 func (*BeginRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{52}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{53}
 }
 
 type BeginResponse struct {
@@ -4707,7 +4800,7 @@ type BeginResponse struct {
 
 func (x *BeginResponse) Reset() {
 	*x = BeginResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[53]
+	mi := &file_control_controlpb_control_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4719,7 +4812,7 @@ func (x *BeginResponse) String() string {
 func (*BeginResponse) ProtoMessage() {}
 
 func (x *BeginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[53]
+	mi := &file_control_controlpb_control_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4732,7 +4825,7 @@ func (x *BeginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginResponse.ProtoReflect.Descriptor instead.
 func (*BeginResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{53}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *BeginResponse) GetCluster() string {
@@ -4785,7 +4878,7 @@ type AuthenticateRequest struct {
 
 func (x *AuthenticateRequest) Reset() {
 	*x = AuthenticateRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[54]
+	mi := &file_control_controlpb_control_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4797,7 +4890,7 @@ func (x *AuthenticateRequest) String() string {
 func (*AuthenticateRequest) ProtoMessage() {}
 
 func (x *AuthenticateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[54]
+	mi := &file_control_controlpb_control_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4810,7 +4903,7 @@ func (x *AuthenticateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthenticateRequest.ProtoReflect.Descriptor instead.
 func (*AuthenticateRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{54}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *AuthenticateRequest) GetMethod() string {
@@ -4878,7 +4971,7 @@ type AuthenticateResponse struct {
 
 func (x *AuthenticateResponse) Reset() {
 	*x = AuthenticateResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[55]
+	mi := &file_control_controlpb_control_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4890,7 +4983,7 @@ func (x *AuthenticateResponse) String() string {
 func (*AuthenticateResponse) ProtoMessage() {}
 
 func (x *AuthenticateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[55]
+	mi := &file_control_controlpb_control_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4903,7 +4996,7 @@ func (x *AuthenticateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthenticateResponse.ProtoReflect.Descriptor instead.
 func (*AuthenticateResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{55}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *AuthenticateResponse) GetToken() string {
@@ -4974,7 +5067,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_control_controlpb_control_proto_msgTypes[56]
+	mi := &file_control_controlpb_control_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4986,7 +5079,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[56]
+	mi := &file_control_controlpb_control_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4999,7 +5092,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{56}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Usage) GetTopicId() []byte {
@@ -5043,7 +5136,7 @@ type HeartbeatRequest struct {
 
 func (x *HeartbeatRequest) Reset() {
 	*x = HeartbeatRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[57]
+	mi := &file_control_controlpb_control_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5055,7 +5148,7 @@ func (x *HeartbeatRequest) String() string {
 func (*HeartbeatRequest) ProtoMessage() {}
 
 func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[57]
+	mi := &file_control_controlpb_control_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5068,7 +5161,7 @@ func (x *HeartbeatRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatRequest.ProtoReflect.Descriptor instead.
 func (*HeartbeatRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{57}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *HeartbeatRequest) GetSession() uint64 {
@@ -5166,7 +5259,7 @@ type TopicsVersion struct {
 
 func (x *TopicsVersion) Reset() {
 	*x = TopicsVersion{}
-	mi := &file_control_controlpb_control_proto_msgTypes[58]
+	mi := &file_control_controlpb_control_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5178,7 +5271,7 @@ func (x *TopicsVersion) String() string {
 func (*TopicsVersion) ProtoMessage() {}
 
 func (x *TopicsVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[58]
+	mi := &file_control_controlpb_control_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5191,7 +5284,7 @@ func (x *TopicsVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicsVersion.ProtoReflect.Descriptor instead.
 func (*TopicsVersion) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{58}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *TopicsVersion) GetTerm() uint64 {
@@ -5220,7 +5313,7 @@ type TopicsUpdate struct {
 
 func (x *TopicsUpdate) Reset() {
 	*x = TopicsUpdate{}
-	mi := &file_control_controlpb_control_proto_msgTypes[59]
+	mi := &file_control_controlpb_control_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5232,7 +5325,7 @@ func (x *TopicsUpdate) String() string {
 func (*TopicsUpdate) ProtoMessage() {}
 
 func (x *TopicsUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[59]
+	mi := &file_control_controlpb_control_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5245,7 +5338,7 @@ func (x *TopicsUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicsUpdate.ProtoReflect.Descriptor instead.
 func (*TopicsUpdate) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{59}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *TopicsUpdate) GetVersion() *TopicsVersion {
@@ -5280,7 +5373,7 @@ type QuotaWants struct {
 
 func (x *QuotaWants) Reset() {
 	*x = QuotaWants{}
-	mi := &file_control_controlpb_control_proto_msgTypes[60]
+	mi := &file_control_controlpb_control_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5292,7 +5385,7 @@ func (x *QuotaWants) String() string {
 func (*QuotaWants) ProtoMessage() {}
 
 func (x *QuotaWants) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[60]
+	mi := &file_control_controlpb_control_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5305,7 +5398,7 @@ func (x *QuotaWants) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuotaWants.ProtoReflect.Descriptor instead.
 func (*QuotaWants) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{60}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *QuotaWants) GetAccounts() []uint64 {
@@ -5334,7 +5427,7 @@ type ShareFault struct {
 
 func (x *ShareFault) Reset() {
 	*x = ShareFault{}
-	mi := &file_control_controlpb_control_proto_msgTypes[61]
+	mi := &file_control_controlpb_control_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5346,7 +5439,7 @@ func (x *ShareFault) String() string {
 func (*ShareFault) ProtoMessage() {}
 
 func (x *ShareFault) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[61]
+	mi := &file_control_controlpb_control_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5359,7 +5452,7 @@ func (x *ShareFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareFault.ProtoReflect.Descriptor instead.
 func (*ShareFault) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{61}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ShareFault) GetShare() string {
@@ -5399,7 +5492,7 @@ type HeldProducer struct {
 
 func (x *HeldProducer) Reset() {
 	*x = HeldProducer{}
-	mi := &file_control_controlpb_control_proto_msgTypes[62]
+	mi := &file_control_controlpb_control_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5411,7 +5504,7 @@ func (x *HeldProducer) String() string {
 func (*HeldProducer) ProtoMessage() {}
 
 func (x *HeldProducer) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[62]
+	mi := &file_control_controlpb_control_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5424,7 +5517,7 @@ func (x *HeldProducer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldProducer.ProtoReflect.Descriptor instead.
 func (*HeldProducer) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{62}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *HeldProducer) GetClientId() string {
@@ -5488,7 +5581,7 @@ type ShareMeter struct {
 
 func (x *ShareMeter) Reset() {
 	*x = ShareMeter{}
-	mi := &file_control_controlpb_control_proto_msgTypes[63]
+	mi := &file_control_controlpb_control_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5500,7 +5593,7 @@ func (x *ShareMeter) String() string {
 func (*ShareMeter) ProtoMessage() {}
 
 func (x *ShareMeter) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[63]
+	mi := &file_control_controlpb_control_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5513,7 +5606,7 @@ func (x *ShareMeter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareMeter.ProtoReflect.Descriptor instead.
 func (*ShareMeter) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{63}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ShareMeter) GetShare() string {
@@ -5539,7 +5632,7 @@ type MeterRequest struct {
 
 func (x *MeterRequest) Reset() {
 	*x = MeterRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[64]
+	mi := &file_control_controlpb_control_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5551,7 +5644,7 @@ func (x *MeterRequest) String() string {
 func (*MeterRequest) ProtoMessage() {}
 
 func (x *MeterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[64]
+	mi := &file_control_controlpb_control_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5564,7 +5657,7 @@ func (x *MeterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRequest.ProtoReflect.Descriptor instead.
 func (*MeterRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{64}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *MeterRequest) GetSpanMs() int64 {
@@ -5586,7 +5679,7 @@ type MeterResponse struct {
 
 func (x *MeterResponse) Reset() {
 	*x = MeterResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[65]
+	mi := &file_control_controlpb_control_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5598,7 +5691,7 @@ func (x *MeterResponse) String() string {
 func (*MeterResponse) ProtoMessage() {}
 
 func (x *MeterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[65]
+	mi := &file_control_controlpb_control_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5611,7 +5704,7 @@ func (x *MeterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterResponse.ProtoReflect.Descriptor instead.
 func (*MeterResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{65}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MeterResponse) GetFrom() int64 {
@@ -5655,7 +5748,7 @@ type MeterRow struct {
 
 func (x *MeterRow) Reset() {
 	*x = MeterRow{}
-	mi := &file_control_controlpb_control_proto_msgTypes[66]
+	mi := &file_control_controlpb_control_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5667,7 +5760,7 @@ func (x *MeterRow) String() string {
 func (*MeterRow) ProtoMessage() {}
 
 func (x *MeterRow) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[66]
+	mi := &file_control_controlpb_control_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5680,7 +5773,7 @@ func (x *MeterRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRow.ProtoReflect.Descriptor instead.
 func (*MeterRow) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{66}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MeterRow) GetGroup() string {
@@ -5725,7 +5818,7 @@ type ShareStored struct {
 
 func (x *ShareStored) Reset() {
 	*x = ShareStored{}
-	mi := &file_control_controlpb_control_proto_msgTypes[67]
+	mi := &file_control_controlpb_control_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5737,7 +5830,7 @@ func (x *ShareStored) String() string {
 func (*ShareStored) ProtoMessage() {}
 
 func (x *ShareStored) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[67]
+	mi := &file_control_controlpb_control_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5750,7 +5843,7 @@ func (x *ShareStored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareStored.ProtoReflect.Descriptor instead.
 func (*ShareStored) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{67}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ShareStored) GetShare() string {
@@ -5814,7 +5907,7 @@ type HeartbeatResponse struct {
 
 func (x *HeartbeatResponse) Reset() {
 	*x = HeartbeatResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[68]
+	mi := &file_control_controlpb_control_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5826,7 +5919,7 @@ func (x *HeartbeatResponse) String() string {
 func (*HeartbeatResponse) ProtoMessage() {}
 
 func (x *HeartbeatResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[68]
+	mi := &file_control_controlpb_control_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5839,7 +5932,7 @@ func (x *HeartbeatResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatResponse.ProtoReflect.Descriptor instead.
 func (*HeartbeatResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{68}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *HeartbeatResponse) GetEnded() bool {
@@ -5977,7 +6070,7 @@ type EndSessionRequest struct {
 
 func (x *EndSessionRequest) Reset() {
 	*x = EndSessionRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[69]
+	mi := &file_control_controlpb_control_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5989,7 +6082,7 @@ func (x *EndSessionRequest) String() string {
 func (*EndSessionRequest) ProtoMessage() {}
 
 func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[69]
+	mi := &file_control_controlpb_control_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6002,7 +6095,7 @@ func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{69}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *EndSessionRequest) GetSession() uint64 {
@@ -6020,7 +6113,7 @@ type EndSessionResponse struct {
 
 func (x *EndSessionResponse) Reset() {
 	*x = EndSessionResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[70]
+	mi := &file_control_controlpb_control_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6032,7 +6125,7 @@ func (x *EndSessionResponse) String() string {
 func (*EndSessionResponse) ProtoMessage() {}
 
 func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[70]
+	mi := &file_control_controlpb_control_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6045,7 +6138,7 @@ func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{70}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{71}
 }
 
 type BucketTokenRequest struct {
@@ -6059,7 +6152,7 @@ type BucketTokenRequest struct {
 
 func (x *BucketTokenRequest) Reset() {
 	*x = BucketTokenRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[71]
+	mi := &file_control_controlpb_control_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6071,7 +6164,7 @@ func (x *BucketTokenRequest) String() string {
 func (*BucketTokenRequest) ProtoMessage() {}
 
 func (x *BucketTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[71]
+	mi := &file_control_controlpb_control_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6084,7 +6177,7 @@ func (x *BucketTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTokenRequest.ProtoReflect.Descriptor instead.
 func (*BucketTokenRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{71}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *BucketTokenRequest) GetSession() uint64 {
@@ -6118,7 +6211,7 @@ type BucketTokenResponse struct {
 
 func (x *BucketTokenResponse) Reset() {
 	*x = BucketTokenResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[72]
+	mi := &file_control_controlpb_control_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6130,7 +6223,7 @@ func (x *BucketTokenResponse) String() string {
 func (*BucketTokenResponse) ProtoMessage() {}
 
 func (x *BucketTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[72]
+	mi := &file_control_controlpb_control_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6143,7 +6236,7 @@ func (x *BucketTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTokenResponse.ProtoReflect.Descriptor instead.
 func (*BucketTokenResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{72}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *BucketTokenResponse) GetToken() string {
@@ -6181,7 +6274,7 @@ type CallRequest struct {
 
 func (x *CallRequest) Reset() {
 	*x = CallRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[73]
+	mi := &file_control_controlpb_control_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6193,7 +6286,7 @@ func (x *CallRequest) String() string {
 func (*CallRequest) ProtoMessage() {}
 
 func (x *CallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[73]
+	mi := &file_control_controlpb_control_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6206,7 +6299,7 @@ func (x *CallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
 func (*CallRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{73}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *CallRequest) GetSession() uint64 {
@@ -6315,7 +6408,7 @@ type CallId struct {
 
 func (x *CallId) Reset() {
 	*x = CallId{}
-	mi := &file_control_controlpb_control_proto_msgTypes[74]
+	mi := &file_control_controlpb_control_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6327,7 +6420,7 @@ func (x *CallId) String() string {
 func (*CallId) ProtoMessage() {}
 
 func (x *CallId) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[74]
+	mi := &file_control_controlpb_control_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6340,7 +6433,7 @@ func (x *CallId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallId.ProtoReflect.Descriptor instead.
 func (*CallId) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{74}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CallId) GetCaller() uint64 {
@@ -6389,7 +6482,7 @@ type Moment struct {
 
 func (x *Moment) Reset() {
 	*x = Moment{}
-	mi := &file_control_controlpb_control_proto_msgTypes[75]
+	mi := &file_control_controlpb_control_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6401,7 +6494,7 @@ func (x *Moment) String() string {
 func (*Moment) ProtoMessage() {}
 
 func (x *Moment) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[75]
+	mi := &file_control_controlpb_control_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6414,7 +6507,7 @@ func (x *Moment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Moment.ProtoReflect.Descriptor instead.
 func (*Moment) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{75}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Moment) GetTerm() uint64 {
@@ -6442,7 +6535,7 @@ type CallResponse struct {
 
 func (x *CallResponse) Reset() {
 	*x = CallResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[76]
+	mi := &file_control_controlpb_control_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6454,7 +6547,7 @@ func (x *CallResponse) String() string {
 func (*CallResponse) ProtoMessage() {}
 
 func (x *CallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[76]
+	mi := &file_control_controlpb_control_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6467,7 +6560,7 @@ func (x *CallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
 func (*CallResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{76}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *CallResponse) GetBody() []byte {
@@ -6502,7 +6595,7 @@ type ProducerEpoch struct {
 
 func (x *ProducerEpoch) Reset() {
 	*x = ProducerEpoch{}
-	mi := &file_control_controlpb_control_proto_msgTypes[77]
+	mi := &file_control_controlpb_control_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6514,7 +6607,7 @@ func (x *ProducerEpoch) String() string {
 func (*ProducerEpoch) ProtoMessage() {}
 
 func (x *ProducerEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[77]
+	mi := &file_control_controlpb_control_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6527,7 +6620,7 @@ func (x *ProducerEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerEpoch.ProtoReflect.Descriptor instead.
 func (*ProducerEpoch) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{77}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ProducerEpoch) GetProducerId() int64 {
@@ -6553,7 +6646,7 @@ type CallAllRequest struct {
 
 func (x *CallAllRequest) Reset() {
 	*x = CallAllRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[78]
+	mi := &file_control_controlpb_control_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6565,7 +6658,7 @@ func (x *CallAllRequest) String() string {
 func (*CallAllRequest) ProtoMessage() {}
 
 func (x *CallAllRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[78]
+	mi := &file_control_controlpb_control_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6578,7 +6671,7 @@ func (x *CallAllRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallAllRequest.ProtoReflect.Descriptor instead.
 func (*CallAllRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{78}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *CallAllRequest) GetCalls() []*CallRequest {
@@ -6597,7 +6690,7 @@ type CallAllResponse struct {
 
 func (x *CallAllResponse) Reset() {
 	*x = CallAllResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[79]
+	mi := &file_control_controlpb_control_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6609,7 +6702,7 @@ func (x *CallAllResponse) String() string {
 func (*CallAllResponse) ProtoMessage() {}
 
 func (x *CallAllResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[79]
+	mi := &file_control_controlpb_control_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6622,7 +6715,7 @@ func (x *CallAllResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallAllResponse.ProtoReflect.Descriptor instead.
 func (*CallAllResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{79}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CallAllResponse) GetAnswers() []*CallResponse {
@@ -6640,7 +6733,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[80]
+	mi := &file_control_controlpb_control_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6652,7 +6745,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[80]
+	mi := &file_control_controlpb_control_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6665,7 +6758,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{80}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{81}
 }
 
 type StatusResponse struct {
@@ -6700,7 +6793,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[81]
+	mi := &file_control_controlpb_control_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6712,7 +6805,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[81]
+	mi := &file_control_controlpb_control_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6725,7 +6818,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{81}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -6909,7 +7002,7 @@ type Throughput struct {
 
 func (x *Throughput) Reset() {
 	*x = Throughput{}
-	mi := &file_control_controlpb_control_proto_msgTypes[82]
+	mi := &file_control_controlpb_control_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6921,7 +7014,7 @@ func (x *Throughput) String() string {
 func (*Throughput) ProtoMessage() {}
 
 func (x *Throughput) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[82]
+	mi := &file_control_controlpb_control_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6934,7 +7027,7 @@ func (x *Throughput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Throughput.ProtoReflect.Descriptor instead.
 func (*Throughput) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{82}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Throughput) GetBytesIn() int64 {
@@ -6975,7 +7068,7 @@ type ActivityRequest struct {
 
 func (x *ActivityRequest) Reset() {
 	*x = ActivityRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[83]
+	mi := &file_control_controlpb_control_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6987,7 +7080,7 @@ func (x *ActivityRequest) String() string {
 func (*ActivityRequest) ProtoMessage() {}
 
 func (x *ActivityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[83]
+	mi := &file_control_controlpb_control_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7000,7 +7093,7 @@ func (x *ActivityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityRequest.ProtoReflect.Descriptor instead.
 func (*ActivityRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{83}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ActivityRequest) GetTopics() int32 {
@@ -7028,7 +7121,7 @@ type ActivityResponse struct {
 
 func (x *ActivityResponse) Reset() {
 	*x = ActivityResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[84]
+	mi := &file_control_controlpb_control_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7040,7 +7133,7 @@ func (x *ActivityResponse) String() string {
 func (*ActivityResponse) ProtoMessage() {}
 
 func (x *ActivityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[84]
+	mi := &file_control_controlpb_control_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7053,7 +7146,7 @@ func (x *ActivityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityResponse.ProtoReflect.Descriptor instead.
 func (*ActivityResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{84}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ActivityResponse) GetTopics() []*TopicActivity {
@@ -7090,7 +7183,7 @@ type TopicActivity struct {
 
 func (x *TopicActivity) Reset() {
 	*x = TopicActivity{}
-	mi := &file_control_controlpb_control_proto_msgTypes[85]
+	mi := &file_control_controlpb_control_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7102,7 +7195,7 @@ func (x *TopicActivity) String() string {
 func (*TopicActivity) ProtoMessage() {}
 
 func (x *TopicActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[85]
+	mi := &file_control_controlpb_control_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7115,7 +7208,7 @@ func (x *TopicActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicActivity.ProtoReflect.Descriptor instead.
 func (*TopicActivity) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{85}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *TopicActivity) GetName() string {
@@ -7167,7 +7260,7 @@ type ConsumerGroupLag struct {
 
 func (x *ConsumerGroupLag) Reset() {
 	*x = ConsumerGroupLag{}
-	mi := &file_control_controlpb_control_proto_msgTypes[86]
+	mi := &file_control_controlpb_control_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7179,7 +7272,7 @@ func (x *ConsumerGroupLag) String() string {
 func (*ConsumerGroupLag) ProtoMessage() {}
 
 func (x *ConsumerGroupLag) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[86]
+	mi := &file_control_controlpb_control_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7192,7 +7285,7 @@ func (x *ConsumerGroupLag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumerGroupLag.ProtoReflect.Descriptor instead.
 func (*ConsumerGroupLag) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{86}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ConsumerGroupLag) GetName() string {
@@ -7244,7 +7337,7 @@ type ControlNode struct {
 
 func (x *ControlNode) Reset() {
 	*x = ControlNode{}
-	mi := &file_control_controlpb_control_proto_msgTypes[87]
+	mi := &file_control_controlpb_control_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7256,7 +7349,7 @@ func (x *ControlNode) String() string {
 func (*ControlNode) ProtoMessage() {}
 
 func (x *ControlNode) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[87]
+	mi := &file_control_controlpb_control_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7269,7 +7362,7 @@ func (x *ControlNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlNode.ProtoReflect.Descriptor instead.
 func (*ControlNode) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{87}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ControlNode) GetId() string {
@@ -7320,7 +7413,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[88]
+	mi := &file_control_controlpb_control_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7332,7 +7425,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[88]
+	mi := &file_control_controlpb_control_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7345,7 +7438,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{88}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *JoinRequest) GetNode() string {
@@ -7395,7 +7488,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[89]
+	mi := &file_control_controlpb_control_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7407,7 +7500,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[89]
+	mi := &file_control_controlpb_control_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7420,7 +7513,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{89}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *JoinResponse) GetClusterId() string {
@@ -7469,7 +7562,7 @@ type MeetRequest struct {
 
 func (x *MeetRequest) Reset() {
 	*x = MeetRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[90]
+	mi := &file_control_controlpb_control_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7481,7 +7574,7 @@ func (x *MeetRequest) String() string {
 func (*MeetRequest) ProtoMessage() {}
 
 func (x *MeetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[90]
+	mi := &file_control_controlpb_control_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7494,7 +7587,7 @@ func (x *MeetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetRequest.ProtoReflect.Descriptor instead.
 func (*MeetRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{90}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *MeetRequest) GetRaftId() string {
@@ -7579,7 +7672,7 @@ type MeetResponse struct {
 
 func (x *MeetResponse) Reset() {
 	*x = MeetResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[91]
+	mi := &file_control_controlpb_control_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7591,7 +7684,7 @@ func (x *MeetResponse) String() string {
 func (*MeetResponse) ProtoMessage() {}
 
 func (x *MeetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[91]
+	mi := &file_control_controlpb_control_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7604,7 +7697,7 @@ func (x *MeetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetResponse.ProtoReflect.Descriptor instead.
 func (*MeetResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{91}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *MeetResponse) GetHighest() uint64 {
@@ -7643,7 +7736,7 @@ type TestLinksRequest struct {
 
 func (x *TestLinksRequest) Reset() {
 	*x = TestLinksRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	mi := &file_control_controlpb_control_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7655,7 +7748,7 @@ func (x *TestLinksRequest) String() string {
 func (*TestLinksRequest) ProtoMessage() {}
 
 func (x *TestLinksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[92]
+	mi := &file_control_controlpb_control_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7668,7 +7761,7 @@ func (x *TestLinksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestLinksRequest.ProtoReflect.Descriptor instead.
 func (*TestLinksRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{92}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{93}
 }
 
 type TestLinksResponse struct {
@@ -7682,7 +7775,7 @@ type TestLinksResponse struct {
 
 func (x *TestLinksResponse) Reset() {
 	*x = TestLinksResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	mi := &file_control_controlpb_control_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7694,7 +7787,7 @@ func (x *TestLinksResponse) String() string {
 func (*TestLinksResponse) ProtoMessage() {}
 
 func (x *TestLinksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[93]
+	mi := &file_control_controlpb_control_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7707,7 +7800,7 @@ func (x *TestLinksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestLinksResponse.ProtoReflect.Descriptor instead.
 func (*TestLinksResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{93}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *TestLinksResponse) GetBucket() bool {
@@ -7739,7 +7832,7 @@ type ConfirmRequest struct {
 
 func (x *ConfirmRequest) Reset() {
 	*x = ConfirmRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[94]
+	mi := &file_control_controlpb_control_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7751,7 +7844,7 @@ func (x *ConfirmRequest) String() string {
 func (*ConfirmRequest) ProtoMessage() {}
 
 func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[94]
+	mi := &file_control_controlpb_control_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7764,7 +7857,7 @@ func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{94}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{95}
 }
 
 type ConfirmResponse struct {
@@ -7776,7 +7869,7 @@ type ConfirmResponse struct {
 
 func (x *ConfirmResponse) Reset() {
 	*x = ConfirmResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[95]
+	mi := &file_control_controlpb_control_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7788,7 +7881,7 @@ func (x *ConfirmResponse) String() string {
 func (*ConfirmResponse) ProtoMessage() {}
 
 func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[95]
+	mi := &file_control_controlpb_control_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7801,7 +7894,7 @@ func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{95}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *ConfirmResponse) GetIndex() uint64 {
@@ -7821,7 +7914,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[96]
+	mi := &file_control_controlpb_control_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7833,7 +7926,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[96]
+	mi := &file_control_controlpb_control_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7846,7 +7939,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{96}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *InviteRequest) GetNode() string {
@@ -7873,7 +7966,7 @@ type InviteResponse struct {
 
 func (x *InviteResponse) Reset() {
 	*x = InviteResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[97]
+	mi := &file_control_controlpb_control_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7885,7 +7978,7 @@ func (x *InviteResponse) String() string {
 func (*InviteResponse) ProtoMessage() {}
 
 func (x *InviteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[97]
+	mi := &file_control_controlpb_control_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7898,7 +7991,7 @@ func (x *InviteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteResponse.ProtoReflect.Descriptor instead.
 func (*InviteResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{97}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *InviteResponse) GetToken() string {
@@ -7924,7 +8017,7 @@ type RemoveNodeRequest struct {
 
 func (x *RemoveNodeRequest) Reset() {
 	*x = RemoveNodeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[98]
+	mi := &file_control_controlpb_control_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7936,7 +8029,7 @@ func (x *RemoveNodeRequest) String() string {
 func (*RemoveNodeRequest) ProtoMessage() {}
 
 func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[98]
+	mi := &file_control_controlpb_control_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7949,7 +8042,7 @@ func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{98}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RemoveNodeRequest) GetNode() string {
@@ -7967,7 +8060,7 @@ type RemoveNodeResponse struct {
 
 func (x *RemoveNodeResponse) Reset() {
 	*x = RemoveNodeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[99]
+	mi := &file_control_controlpb_control_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7979,7 +8072,7 @@ func (x *RemoveNodeResponse) String() string {
 func (*RemoveNodeResponse) ProtoMessage() {}
 
 func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[99]
+	mi := &file_control_controlpb_control_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7992,7 +8085,7 @@ func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{99}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{100}
 }
 
 type TransferRequest struct {
@@ -8004,7 +8097,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[100]
+	mi := &file_control_controlpb_control_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8016,7 +8109,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[100]
+	mi := &file_control_controlpb_control_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8029,7 +8122,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{100}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *TransferRequest) GetNode() string {
@@ -8048,7 +8141,7 @@ type TransferResponse struct {
 
 func (x *TransferResponse) Reset() {
 	*x = TransferResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[101]
+	mi := &file_control_controlpb_control_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8060,7 +8153,7 @@ func (x *TransferResponse) String() string {
 func (*TransferResponse) ProtoMessage() {}
 
 func (x *TransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[101]
+	mi := &file_control_controlpb_control_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8073,7 +8166,7 @@ func (x *TransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResponse.ProtoReflect.Descriptor instead.
 func (*TransferResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{101}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *TransferResponse) GetLeader() string {
@@ -8096,7 +8189,7 @@ type ShareGarbage struct {
 
 func (x *ShareGarbage) Reset() {
 	*x = ShareGarbage{}
-	mi := &file_control_controlpb_control_proto_msgTypes[102]
+	mi := &file_control_controlpb_control_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8108,7 +8201,7 @@ func (x *ShareGarbage) String() string {
 func (*ShareGarbage) ProtoMessage() {}
 
 func (x *ShareGarbage) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[102]
+	mi := &file_control_controlpb_control_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8121,7 +8214,7 @@ func (x *ShareGarbage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareGarbage.ProtoReflect.Descriptor instead.
 func (*ShareGarbage) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{102}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ShareGarbage) GetShare() string {
@@ -8161,7 +8254,7 @@ type ObjectsRequest struct {
 
 func (x *ObjectsRequest) Reset() {
 	*x = ObjectsRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[103]
+	mi := &file_control_controlpb_control_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8173,7 +8266,7 @@ func (x *ObjectsRequest) String() string {
 func (*ObjectsRequest) ProtoMessage() {}
 
 func (x *ObjectsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[103]
+	mi := &file_control_controlpb_control_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8186,7 +8279,7 @@ func (x *ObjectsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectsRequest.ProtoReflect.Descriptor instead.
 func (*ObjectsRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{103}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ObjectsRequest) GetShare() string {
@@ -8207,7 +8300,7 @@ type ObjectsResponse struct {
 
 func (x *ObjectsResponse) Reset() {
 	*x = ObjectsResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[104]
+	mi := &file_control_controlpb_control_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8219,7 +8312,7 @@ func (x *ObjectsResponse) String() string {
 func (*ObjectsResponse) ProtoMessage() {}
 
 func (x *ObjectsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[104]
+	mi := &file_control_controlpb_control_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8232,7 +8325,7 @@ func (x *ObjectsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectsResponse.ProtoReflect.Descriptor instead.
 func (*ObjectsResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{104}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ObjectsResponse) GetLive() []string {
@@ -8257,7 +8350,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[105]
+	mi := &file_control_controlpb_control_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8269,7 +8362,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[105]
+	mi := &file_control_controlpb_control_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8282,7 +8375,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{105}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{106}
 }
 
 // BackupResponse has the next part of a backup.
@@ -8295,7 +8388,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[106]
+	mi := &file_control_controlpb_control_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8307,7 +8400,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[106]
+	mi := &file_control_controlpb_control_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8320,7 +8413,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{106}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *BackupResponse) GetData() []byte {
@@ -8339,7 +8432,7 @@ type ConfirmClockRequest struct {
 
 func (x *ConfirmClockRequest) Reset() {
 	*x = ConfirmClockRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[107]
+	mi := &file_control_controlpb_control_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8351,7 +8444,7 @@ func (x *ConfirmClockRequest) String() string {
 func (*ConfirmClockRequest) ProtoMessage() {}
 
 func (x *ConfirmClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[107]
+	mi := &file_control_controlpb_control_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8364,7 +8457,7 @@ func (x *ConfirmClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmClockRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{107}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ConfirmClockRequest) GetSession() uint64 {
@@ -8383,7 +8476,7 @@ type ConfirmClockResponse struct {
 
 func (x *ConfirmClockResponse) Reset() {
 	*x = ConfirmClockResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[108]
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8395,7 +8488,7 @@ func (x *ConfirmClockResponse) String() string {
 func (*ConfirmClockResponse) ProtoMessage() {}
 
 func (x *ConfirmClockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[108]
+	mi := &file_control_controlpb_control_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8408,7 +8501,7 @@ func (x *ConfirmClockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClockResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmClockResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{108}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ConfirmClockResponse) GetTime() int64 {
@@ -8437,7 +8530,7 @@ type AgentStatus struct {
 
 func (x *AgentStatus) Reset() {
 	*x = AgentStatus{}
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8449,7 +8542,7 @@ func (x *AgentStatus) String() string {
 func (*AgentStatus) ProtoMessage() {}
 
 func (x *AgentStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[109]
+	mi := &file_control_controlpb_control_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8462,7 +8555,7 @@ func (x *AgentStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentStatus.ProtoReflect.Descriptor instead.
 func (*AgentStatus) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{109}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *AgentStatus) GetAgent() string {
@@ -8555,7 +8648,7 @@ type LeaseRequest struct {
 
 func (x *LeaseRequest) Reset() {
 	*x = LeaseRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8567,7 +8660,7 @@ func (x *LeaseRequest) String() string {
 func (*LeaseRequest) ProtoMessage() {}
 
 func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[110]
+	mi := &file_control_controlpb_control_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8580,7 +8673,7 @@ func (x *LeaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRequest.ProtoReflect.Descriptor instead.
 func (*LeaseRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{110}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *LeaseRequest) GetSession() uint64 {
@@ -8634,7 +8727,7 @@ type LeaseResponse struct {
 
 func (x *LeaseResponse) Reset() {
 	*x = LeaseResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8646,7 +8739,7 @@ func (x *LeaseResponse) String() string {
 func (*LeaseResponse) ProtoMessage() {}
 
 func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[111]
+	mi := &file_control_controlpb_control_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8659,7 +8752,7 @@ func (x *LeaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseResponse.ProtoReflect.Descriptor instead.
 func (*LeaseResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{111}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *LeaseResponse) GetTask() uint64 {
@@ -8735,7 +8828,7 @@ type CompactionRun struct {
 
 func (x *CompactionRun) Reset() {
 	*x = CompactionRun{}
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8747,7 +8840,7 @@ func (x *CompactionRun) String() string {
 func (*CompactionRun) ProtoMessage() {}
 
 func (x *CompactionRun) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[112]
+	mi := &file_control_controlpb_control_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8760,7 +8853,7 @@ func (x *CompactionRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactionRun.ProtoReflect.Descriptor instead.
 func (*CompactionRun) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{112}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *CompactionRun) GetPartition() *Partition {
@@ -8817,7 +8910,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8829,7 +8922,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[113]
+	mi := &file_control_controlpb_control_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8842,7 +8935,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{113}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -8883,7 +8976,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8895,7 +8988,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[114]
+	mi := &file_control_controlpb_control_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8908,7 +9001,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{114}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *ReportResponse) GetOver() bool {
@@ -8944,7 +9037,7 @@ type FinishRequest struct {
 
 func (x *FinishRequest) Reset() {
 	*x = FinishRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8956,7 +9049,7 @@ func (x *FinishRequest) String() string {
 func (*FinishRequest) ProtoMessage() {}
 
 func (x *FinishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[115]
+	mi := &file_control_controlpb_control_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8969,7 +9062,7 @@ func (x *FinishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishRequest.ProtoReflect.Descriptor instead.
 func (*FinishRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{115}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *FinishRequest) GetSession() uint64 {
@@ -9060,7 +9153,7 @@ type Uncompacted struct {
 
 func (x *Uncompacted) Reset() {
 	*x = Uncompacted{}
-	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9072,7 +9165,7 @@ func (x *Uncompacted) String() string {
 func (*Uncompacted) ProtoMessage() {}
 
 func (x *Uncompacted) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[116]
+	mi := &file_control_controlpb_control_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9085,7 +9178,7 @@ func (x *Uncompacted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Uncompacted.ProtoReflect.Descriptor instead.
 func (*Uncompacted) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{116}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Uncompacted) GetPartition() *Partition {
@@ -9116,7 +9209,7 @@ type CompactedPartition struct {
 
 func (x *CompactedPartition) Reset() {
 	*x = CompactedPartition{}
-	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9128,7 +9221,7 @@ func (x *CompactedPartition) String() string {
 func (*CompactedPartition) ProtoMessage() {}
 
 func (x *CompactedPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[117]
+	mi := &file_control_controlpb_control_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9141,7 +9234,7 @@ func (x *CompactedPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedPartition.ProtoReflect.Descriptor instead.
 func (*CompactedPartition) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{117}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *CompactedPartition) GetPartition() *Partition {
@@ -9184,7 +9277,7 @@ type CompactedObject struct {
 
 func (x *CompactedObject) Reset() {
 	*x = CompactedObject{}
-	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9196,7 +9289,7 @@ func (x *CompactedObject) String() string {
 func (*CompactedObject) ProtoMessage() {}
 
 func (x *CompactedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[118]
+	mi := &file_control_controlpb_control_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9209,7 +9302,7 @@ func (x *CompactedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedObject.ProtoReflect.Descriptor instead.
 func (*CompactedObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{118}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *CompactedObject) GetNonce() []byte {
@@ -9252,7 +9345,7 @@ type CompactedRange struct {
 
 func (x *CompactedRange) Reset() {
 	*x = CompactedRange{}
-	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9264,7 +9357,7 @@ func (x *CompactedRange) String() string {
 func (*CompactedRange) ProtoMessage() {}
 
 func (x *CompactedRange) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[119]
+	mi := &file_control_controlpb_control_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9277,7 +9370,7 @@ func (x *CompactedRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactedRange.ProtoReflect.Descriptor instead.
 func (*CompactedRange) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{119}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *CompactedRange) GetPartition() *Partition {
@@ -9362,7 +9455,7 @@ type DamagedExtent struct {
 
 func (x *DamagedExtent) Reset() {
 	*x = DamagedExtent{}
-	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9374,7 +9467,7 @@ func (x *DamagedExtent) String() string {
 func (*DamagedExtent) ProtoMessage() {}
 
 func (x *DamagedExtent) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[120]
+	mi := &file_control_controlpb_control_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9387,7 +9480,7 @@ func (x *DamagedExtent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedExtent.ProtoReflect.Descriptor instead.
 func (*DamagedExtent) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{120}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *DamagedExtent) GetPartition() *Partition {
@@ -9421,7 +9514,7 @@ type FinishResponse struct {
 
 func (x *FinishResponse) Reset() {
 	*x = FinishResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9433,7 +9526,7 @@ func (x *FinishResponse) String() string {
 func (*FinishResponse) ProtoMessage() {}
 
 func (x *FinishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[121]
+	mi := &file_control_controlpb_control_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9446,7 +9539,7 @@ func (x *FinishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishResponse.ProtoReflect.Descriptor instead.
 func (*FinishResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{121}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *FinishResponse) GetOver() bool {
@@ -9475,7 +9568,7 @@ type IndexEntry struct {
 
 func (x *IndexEntry) Reset() {
 	*x = IndexEntry{}
-	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9487,7 +9580,7 @@ func (x *IndexEntry) String() string {
 func (*IndexEntry) ProtoMessage() {}
 
 func (x *IndexEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[122]
+	mi := &file_control_controlpb_control_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9500,7 +9593,7 @@ func (x *IndexEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexEntry.ProtoReflect.Descriptor instead.
 func (*IndexEntry) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{122}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *IndexEntry) GetPartition() *Partition {
@@ -9535,7 +9628,7 @@ type UnreadableRequest struct {
 
 func (x *UnreadableRequest) Reset() {
 	*x = UnreadableRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[123]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9547,7 +9640,7 @@ func (x *UnreadableRequest) String() string {
 func (*UnreadableRequest) ProtoMessage() {}
 
 func (x *UnreadableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[123]
+	mi := &file_control_controlpb_control_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9560,7 +9653,7 @@ func (x *UnreadableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadableRequest.ProtoReflect.Descriptor instead.
 func (*UnreadableRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{123}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *UnreadableRequest) GetSession() uint64 {
@@ -9592,7 +9685,7 @@ type UnreadableResponse struct {
 
 func (x *UnreadableResponse) Reset() {
 	*x = UnreadableResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[124]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9604,7 +9697,7 @@ func (x *UnreadableResponse) String() string {
 func (*UnreadableResponse) ProtoMessage() {}
 
 func (x *UnreadableResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[124]
+	mi := &file_control_controlpb_control_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9617,7 +9710,7 @@ func (x *UnreadableResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreadableResponse.ProtoReflect.Descriptor instead.
 func (*UnreadableResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{124}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{125}
 }
 
 type UncheckedRequest struct {
@@ -9630,7 +9723,7 @@ type UncheckedRequest struct {
 
 func (x *UncheckedRequest) Reset() {
 	*x = UncheckedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[125]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9642,7 +9735,7 @@ func (x *UncheckedRequest) String() string {
 func (*UncheckedRequest) ProtoMessage() {}
 
 func (x *UncheckedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[125]
+	mi := &file_control_controlpb_control_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9655,7 +9748,7 @@ func (x *UncheckedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncheckedRequest.ProtoReflect.Descriptor instead.
 func (*UncheckedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{125}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *UncheckedRequest) GetSession() uint64 {
@@ -9682,7 +9775,7 @@ type UncheckedResponse struct {
 
 func (x *UncheckedResponse) Reset() {
 	*x = UncheckedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[126]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9694,7 +9787,7 @@ func (x *UncheckedResponse) String() string {
 func (*UncheckedResponse) ProtoMessage() {}
 
 func (x *UncheckedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[126]
+	mi := &file_control_controlpb_control_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9707,7 +9800,7 @@ func (x *UncheckedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncheckedResponse.ProtoReflect.Descriptor instead.
 func (*UncheckedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{126}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *UncheckedResponse) GetObjects() []*Object {
@@ -9736,7 +9829,7 @@ type CheckedRequest struct {
 
 func (x *CheckedRequest) Reset() {
 	*x = CheckedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[127]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9748,7 +9841,7 @@ func (x *CheckedRequest) String() string {
 func (*CheckedRequest) ProtoMessage() {}
 
 func (x *CheckedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[127]
+	mi := &file_control_controlpb_control_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9761,7 +9854,7 @@ func (x *CheckedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedRequest.ProtoReflect.Descriptor instead.
 func (*CheckedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{127}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *CheckedRequest) GetSession() uint64 {
@@ -9804,7 +9897,7 @@ type CheckedObject struct {
 
 func (x *CheckedObject) Reset() {
 	*x = CheckedObject{}
-	mi := &file_control_controlpb_control_proto_msgTypes[128]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9816,7 +9909,7 @@ func (x *CheckedObject) String() string {
 func (*CheckedObject) ProtoMessage() {}
 
 func (x *CheckedObject) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[128]
+	mi := &file_control_controlpb_control_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9829,7 +9922,7 @@ func (x *CheckedObject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedObject.ProtoReflect.Descriptor instead.
 func (*CheckedObject) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{128}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *CheckedObject) GetSlot() uint32 {
@@ -9861,7 +9954,7 @@ type CheckedResponse struct {
 
 func (x *CheckedResponse) Reset() {
 	*x = CheckedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[129]
+	mi := &file_control_controlpb_control_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9873,7 +9966,7 @@ func (x *CheckedResponse) String() string {
 func (*CheckedResponse) ProtoMessage() {}
 
 func (x *CheckedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[129]
+	mi := &file_control_controlpb_control_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9886,7 +9979,7 @@ func (x *CheckedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckedResponse.ProtoReflect.Descriptor instead.
 func (*CheckedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{129}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{130}
 }
 
 type EntriesRequest struct {
@@ -9901,7 +9994,7 @@ type EntriesRequest struct {
 
 func (x *EntriesRequest) Reset() {
 	*x = EntriesRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[130]
+	mi := &file_control_controlpb_control_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9913,7 +10006,7 @@ func (x *EntriesRequest) String() string {
 func (*EntriesRequest) ProtoMessage() {}
 
 func (x *EntriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[130]
+	mi := &file_control_controlpb_control_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9926,7 +10019,7 @@ func (x *EntriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntriesRequest.ProtoReflect.Descriptor instead.
 func (*EntriesRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{130}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *EntriesRequest) GetShare() string {
@@ -9968,7 +10061,7 @@ type EntriesResponse struct {
 
 func (x *EntriesResponse) Reset() {
 	*x = EntriesResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[131]
+	mi := &file_control_controlpb_control_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9980,7 +10073,7 @@ func (x *EntriesResponse) String() string {
 func (*EntriesResponse) ProtoMessage() {}
 
 func (x *EntriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[131]
+	mi := &file_control_controlpb_control_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9993,7 +10086,7 @@ func (x *EntriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntriesResponse.ProtoReflect.Descriptor instead.
 func (*EntriesResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{131}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *EntriesResponse) GetObjects() []*Object {
@@ -10033,7 +10126,7 @@ type EntryRun struct {
 
 func (x *EntryRun) Reset() {
 	*x = EntryRun{}
-	mi := &file_control_controlpb_control_proto_msgTypes[132]
+	mi := &file_control_controlpb_control_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10045,7 +10138,7 @@ func (x *EntryRun) String() string {
 func (*EntryRun) ProtoMessage() {}
 
 func (x *EntryRun) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[132]
+	mi := &file_control_controlpb_control_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10058,7 +10151,7 @@ func (x *EntryRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRun.ProtoReflect.Descriptor instead.
 func (*EntryRun) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{132}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *EntryRun) GetTopic() string {
@@ -10123,7 +10216,7 @@ type SkipRequest struct {
 
 func (x *SkipRequest) Reset() {
 	*x = SkipRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[133]
+	mi := &file_control_controlpb_control_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10135,7 +10228,7 @@ func (x *SkipRequest) String() string {
 func (*SkipRequest) ProtoMessage() {}
 
 func (x *SkipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[133]
+	mi := &file_control_controlpb_control_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10148,7 +10241,7 @@ func (x *SkipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipRequest.ProtoReflect.Descriptor instead.
 func (*SkipRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{133}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *SkipRequest) GetShare() string {
@@ -10197,7 +10290,7 @@ type SkipResponse struct {
 
 func (x *SkipResponse) Reset() {
 	*x = SkipResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[134]
+	mi := &file_control_controlpb_control_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10209,7 +10302,7 @@ func (x *SkipResponse) String() string {
 func (*SkipResponse) ProtoMessage() {}
 
 func (x *SkipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[134]
+	mi := &file_control_controlpb_control_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10222,7 +10315,7 @@ func (x *SkipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkipResponse.ProtoReflect.Descriptor instead.
 func (*SkipResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{134}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *SkipResponse) GetError() int32 {
@@ -10257,7 +10350,7 @@ type SkippedRecords struct {
 
 func (x *SkippedRecords) Reset() {
 	*x = SkippedRecords{}
-	mi := &file_control_controlpb_control_proto_msgTypes[135]
+	mi := &file_control_controlpb_control_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10269,7 +10362,7 @@ func (x *SkippedRecords) String() string {
 func (*SkippedRecords) ProtoMessage() {}
 
 func (x *SkippedRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[135]
+	mi := &file_control_controlpb_control_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10282,7 +10375,7 @@ func (x *SkippedRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SkippedRecords.ProtoReflect.Descriptor instead.
 func (*SkippedRecords) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{135}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *SkippedRecords) GetTopicId() []byte {
@@ -10307,7 +10400,7 @@ type ListDeletedRequest struct {
 
 func (x *ListDeletedRequest) Reset() {
 	*x = ListDeletedRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[136]
+	mi := &file_control_controlpb_control_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10319,7 +10412,7 @@ func (x *ListDeletedRequest) String() string {
 func (*ListDeletedRequest) ProtoMessage() {}
 
 func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[136]
+	mi := &file_control_controlpb_control_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10332,7 +10425,7 @@ func (x *ListDeletedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedRequest.ProtoReflect.Descriptor instead.
 func (*ListDeletedRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{136}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{137}
 }
 
 type ListDeletedResponse struct {
@@ -10344,7 +10437,7 @@ type ListDeletedResponse struct {
 
 func (x *ListDeletedResponse) Reset() {
 	*x = ListDeletedResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[137]
+	mi := &file_control_controlpb_control_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10356,7 +10449,7 @@ func (x *ListDeletedResponse) String() string {
 func (*ListDeletedResponse) ProtoMessage() {}
 
 func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[137]
+	mi := &file_control_controlpb_control_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10369,7 +10462,7 @@ func (x *ListDeletedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeletedResponse.ProtoReflect.Descriptor instead.
 func (*ListDeletedResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{137}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *ListDeletedResponse) GetTopics() []*DeletedTopic {
@@ -10395,7 +10488,7 @@ type DeletedTopic struct {
 
 func (x *DeletedTopic) Reset() {
 	*x = DeletedTopic{}
-	mi := &file_control_controlpb_control_proto_msgTypes[138]
+	mi := &file_control_controlpb_control_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10407,7 +10500,7 @@ func (x *DeletedTopic) String() string {
 func (*DeletedTopic) ProtoMessage() {}
 
 func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[138]
+	mi := &file_control_controlpb_control_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10420,7 +10513,7 @@ func (x *DeletedTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedTopic.ProtoReflect.Descriptor instead.
 func (*DeletedTopic) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{138}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *DeletedTopic) GetName() string {
@@ -10489,7 +10582,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[139]
+	mi := &file_control_controlpb_control_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10501,7 +10594,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[139]
+	mi := &file_control_controlpb_control_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10514,7 +10607,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{139}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *RestoreRequest) GetId() []byte {
@@ -10541,7 +10634,7 @@ type RestoreResponse struct {
 
 func (x *RestoreResponse) Reset() {
 	*x = RestoreResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[140]
+	mi := &file_control_controlpb_control_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10553,7 +10646,7 @@ func (x *RestoreResponse) String() string {
 func (*RestoreResponse) ProtoMessage() {}
 
 func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[140]
+	mi := &file_control_controlpb_control_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10566,7 +10659,7 @@ func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
 func (*RestoreResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{140}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *RestoreResponse) GetError() int32 {
@@ -10592,7 +10685,7 @@ type PurgeRequest struct {
 
 func (x *PurgeRequest) Reset() {
 	*x = PurgeRequest{}
-	mi := &file_control_controlpb_control_proto_msgTypes[141]
+	mi := &file_control_controlpb_control_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10604,7 +10697,7 @@ func (x *PurgeRequest) String() string {
 func (*PurgeRequest) ProtoMessage() {}
 
 func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[141]
+	mi := &file_control_controlpb_control_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10617,7 +10710,7 @@ func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeRequest.ProtoReflect.Descriptor instead.
 func (*PurgeRequest) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{141}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *PurgeRequest) GetId() []byte {
@@ -10637,7 +10730,7 @@ type PurgeResponse struct {
 
 func (x *PurgeResponse) Reset() {
 	*x = PurgeResponse{}
-	mi := &file_control_controlpb_control_proto_msgTypes[142]
+	mi := &file_control_controlpb_control_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10649,7 +10742,7 @@ func (x *PurgeResponse) String() string {
 func (*PurgeResponse) ProtoMessage() {}
 
 func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_control_controlpb_control_proto_msgTypes[142]
+	mi := &file_control_controlpb_control_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10662,7 +10755,7 @@ func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PurgeResponse.ProtoReflect.Descriptor instead.
 func (*PurgeResponse) Descriptor() ([]byte, []int) {
-	return file_control_controlpb_control_proto_rawDescGZIP(), []int{142}
+	return file_control_controlpb_control_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *PurgeResponse) GetError() int32 {
@@ -11027,8 +11120,9 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x0eChangeResponse\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\x05R\x05error\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x126\n" +
-	"\x04more\x18\x03 \x03(\v2\".isthmus.control.v1.ChangeResponseR\x04more\"\x0e\n" +
-	"\fWallsRequest\"\xc4\x05\n" +
+	"\x04more\x18\x03 \x03(\v2\".isthmus.control.v1.ChangeResponseR\x04more\"1\n" +
+	"\fWallsRequest\x12!\n" +
+	"\folder_groups\x18\x01 \x01(\bR\volderGroups\"\x89\x06\n" +
 	"\rWallsResponse\x121\n" +
 	"\x06shares\x18\x01 \x03(\v2\x19.isthmus.control.v1.ShareR\x06shares\x126\n" +
 	"\x06groups\x18\x02 \x03(\v2\x1e.isthmus.control.v1.AgentGroupR\x06groups\x121\n" +
@@ -11048,7 +11142,18 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06guests\x18\r \x03(\v2\x19.isthmus.control.v1.GuestR\x06guests\x12>\n" +
 	"\n" +
 	"suspension\x18\x0e \x01(\v2\x1e.isthmus.control.v1.SuspensionR\n" +
-	"suspension\"M\n" +
+	"suspension\x12C\n" +
+	"\n" +
+	"encryption\x18\x0f \x03(\v2#.isthmus.control.v1.ShareEncryptionR\n" +
+	"encryption\"\xc5\x01\n" +
+	"\x0fShareEncryption\x12\x14\n" +
+	"\x05share\x18\x01 \x01(\tR\x05share\x12\x1c\n" +
+	"\tencrypted\x18\x02 \x01(\bR\tencrypted\x12(\n" +
+	"\rplain_objects\x18\x03 \x01(\x03H\x00R\fplainObjects\x88\x01\x01\x12!\n" +
+	"\folder_groups\x18\x04 \x03(\tR\volderGroups\x12\x1f\n" +
+	"\vencrypts_at\x18\x05 \x01(\x03R\n" +
+	"encryptsAtB\x10\n" +
+	"\x0e_plain_objects\"M\n" +
 	"\x05Guest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x18\n" +
@@ -11653,7 +11758,7 @@ func file_control_controlpb_control_proto_rawDescGZIP() []byte {
 }
 
 var file_control_controlpb_control_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 146)
+var file_control_controlpb_control_proto_msgTypes = make([]protoimpl.MessageInfo, 147)
 var file_control_controlpb_control_proto_goTypes = []any{
 	(TaskKind)(0),                // 0: isthmus.control.v1.TaskKind
 	(Fault)(0),                   // 1: isthmus.control.v1.Fault
@@ -11704,127 +11809,128 @@ var file_control_controlpb_control_proto_goTypes = []any{
 	(*ChangeResponse)(nil),       // 46: isthmus.control.v1.ChangeResponse
 	(*WallsRequest)(nil),         // 47: isthmus.control.v1.WallsRequest
 	(*WallsResponse)(nil),        // 48: isthmus.control.v1.WallsResponse
-	(*Guest)(nil),                // 49: isthmus.control.v1.Guest
-	(*Login)(nil),                // 50: isthmus.control.v1.Login
-	(*AuditRequest)(nil),         // 51: isthmus.control.v1.AuditRequest
-	(*AuditResponse)(nil),        // 52: isthmus.control.v1.AuditResponse
-	(*AuditEvent)(nil),           // 53: isthmus.control.v1.AuditEvent
-	(*BeginRequest)(nil),         // 54: isthmus.control.v1.BeginRequest
-	(*BeginResponse)(nil),        // 55: isthmus.control.v1.BeginResponse
-	(*AuthenticateRequest)(nil),  // 56: isthmus.control.v1.AuthenticateRequest
-	(*AuthenticateResponse)(nil), // 57: isthmus.control.v1.AuthenticateResponse
-	(*Usage)(nil),                // 58: isthmus.control.v1.Usage
-	(*HeartbeatRequest)(nil),     // 59: isthmus.control.v1.HeartbeatRequest
-	(*TopicsVersion)(nil),        // 60: isthmus.control.v1.TopicsVersion
-	(*TopicsUpdate)(nil),         // 61: isthmus.control.v1.TopicsUpdate
-	(*QuotaWants)(nil),           // 62: isthmus.control.v1.QuotaWants
-	(*ShareFault)(nil),           // 63: isthmus.control.v1.ShareFault
-	(*HeldProducer)(nil),         // 64: isthmus.control.v1.HeldProducer
-	(*ShareMeter)(nil),           // 65: isthmus.control.v1.ShareMeter
-	(*MeterRequest)(nil),         // 66: isthmus.control.v1.MeterRequest
-	(*MeterResponse)(nil),        // 67: isthmus.control.v1.MeterResponse
-	(*MeterRow)(nil),             // 68: isthmus.control.v1.MeterRow
-	(*ShareStored)(nil),          // 69: isthmus.control.v1.ShareStored
-	(*HeartbeatResponse)(nil),    // 70: isthmus.control.v1.HeartbeatResponse
-	(*EndSessionRequest)(nil),    // 71: isthmus.control.v1.EndSessionRequest
-	(*EndSessionResponse)(nil),   // 72: isthmus.control.v1.EndSessionResponse
-	(*BucketTokenRequest)(nil),   // 73: isthmus.control.v1.BucketTokenRequest
-	(*BucketTokenResponse)(nil),  // 74: isthmus.control.v1.BucketTokenResponse
-	(*CallRequest)(nil),          // 75: isthmus.control.v1.CallRequest
-	(*CallId)(nil),               // 76: isthmus.control.v1.CallId
-	(*Moment)(nil),               // 77: isthmus.control.v1.Moment
-	(*CallResponse)(nil),         // 78: isthmus.control.v1.CallResponse
-	(*ProducerEpoch)(nil),        // 79: isthmus.control.v1.ProducerEpoch
-	(*CallAllRequest)(nil),       // 80: isthmus.control.v1.CallAllRequest
-	(*CallAllResponse)(nil),      // 81: isthmus.control.v1.CallAllResponse
-	(*StatusRequest)(nil),        // 82: isthmus.control.v1.StatusRequest
-	(*StatusResponse)(nil),       // 83: isthmus.control.v1.StatusResponse
-	(*Throughput)(nil),           // 84: isthmus.control.v1.Throughput
-	(*ActivityRequest)(nil),      // 85: isthmus.control.v1.ActivityRequest
-	(*ActivityResponse)(nil),     // 86: isthmus.control.v1.ActivityResponse
-	(*TopicActivity)(nil),        // 87: isthmus.control.v1.TopicActivity
-	(*ConsumerGroupLag)(nil),     // 88: isthmus.control.v1.ConsumerGroupLag
-	(*ControlNode)(nil),          // 89: isthmus.control.v1.ControlNode
-	(*JoinRequest)(nil),          // 90: isthmus.control.v1.JoinRequest
-	(*JoinResponse)(nil),         // 91: isthmus.control.v1.JoinResponse
-	(*MeetRequest)(nil),          // 92: isthmus.control.v1.MeetRequest
-	(*MeetResponse)(nil),         // 93: isthmus.control.v1.MeetResponse
-	(*TestLinksRequest)(nil),     // 94: isthmus.control.v1.TestLinksRequest
-	(*TestLinksResponse)(nil),    // 95: isthmus.control.v1.TestLinksResponse
-	(*ConfirmRequest)(nil),       // 96: isthmus.control.v1.ConfirmRequest
-	(*ConfirmResponse)(nil),      // 97: isthmus.control.v1.ConfirmResponse
-	(*InviteRequest)(nil),        // 98: isthmus.control.v1.InviteRequest
-	(*InviteResponse)(nil),       // 99: isthmus.control.v1.InviteResponse
-	(*RemoveNodeRequest)(nil),    // 100: isthmus.control.v1.RemoveNodeRequest
-	(*RemoveNodeResponse)(nil),   // 101: isthmus.control.v1.RemoveNodeResponse
-	(*TransferRequest)(nil),      // 102: isthmus.control.v1.TransferRequest
-	(*TransferResponse)(nil),     // 103: isthmus.control.v1.TransferResponse
-	(*ShareGarbage)(nil),         // 104: isthmus.control.v1.ShareGarbage
-	(*ObjectsRequest)(nil),       // 105: isthmus.control.v1.ObjectsRequest
-	(*ObjectsResponse)(nil),      // 106: isthmus.control.v1.ObjectsResponse
-	(*BackupRequest)(nil),        // 107: isthmus.control.v1.BackupRequest
-	(*BackupResponse)(nil),       // 108: isthmus.control.v1.BackupResponse
-	(*ConfirmClockRequest)(nil),  // 109: isthmus.control.v1.ConfirmClockRequest
-	(*ConfirmClockResponse)(nil), // 110: isthmus.control.v1.ConfirmClockResponse
-	(*AgentStatus)(nil),          // 111: isthmus.control.v1.AgentStatus
-	(*LeaseRequest)(nil),         // 112: isthmus.control.v1.LeaseRequest
-	(*LeaseResponse)(nil),        // 113: isthmus.control.v1.LeaseResponse
-	(*CompactionRun)(nil),        // 114: isthmus.control.v1.CompactionRun
-	(*ReportRequest)(nil),        // 115: isthmus.control.v1.ReportRequest
-	(*ReportResponse)(nil),       // 116: isthmus.control.v1.ReportResponse
-	(*FinishRequest)(nil),        // 117: isthmus.control.v1.FinishRequest
-	(*Uncompacted)(nil),          // 118: isthmus.control.v1.Uncompacted
-	(*CompactedPartition)(nil),   // 119: isthmus.control.v1.CompactedPartition
-	(*CompactedObject)(nil),      // 120: isthmus.control.v1.CompactedObject
-	(*CompactedRange)(nil),       // 121: isthmus.control.v1.CompactedRange
-	(*DamagedExtent)(nil),        // 122: isthmus.control.v1.DamagedExtent
-	(*FinishResponse)(nil),       // 123: isthmus.control.v1.FinishResponse
-	(*IndexEntry)(nil),           // 124: isthmus.control.v1.IndexEntry
-	(*UnreadableRequest)(nil),    // 125: isthmus.control.v1.UnreadableRequest
-	(*UnreadableResponse)(nil),   // 126: isthmus.control.v1.UnreadableResponse
-	(*UncheckedRequest)(nil),     // 127: isthmus.control.v1.UncheckedRequest
-	(*UncheckedResponse)(nil),    // 128: isthmus.control.v1.UncheckedResponse
-	(*CheckedRequest)(nil),       // 129: isthmus.control.v1.CheckedRequest
-	(*CheckedObject)(nil),        // 130: isthmus.control.v1.CheckedObject
-	(*CheckedResponse)(nil),      // 131: isthmus.control.v1.CheckedResponse
-	(*EntriesRequest)(nil),       // 132: isthmus.control.v1.EntriesRequest
-	(*EntriesResponse)(nil),      // 133: isthmus.control.v1.EntriesResponse
-	(*EntryRun)(nil),             // 134: isthmus.control.v1.EntryRun
-	(*SkipRequest)(nil),          // 135: isthmus.control.v1.SkipRequest
-	(*SkipResponse)(nil),         // 136: isthmus.control.v1.SkipResponse
-	(*SkippedRecords)(nil),       // 137: isthmus.control.v1.SkippedRecords
-	(*ListDeletedRequest)(nil),   // 138: isthmus.control.v1.ListDeletedRequest
-	(*ListDeletedResponse)(nil),  // 139: isthmus.control.v1.ListDeletedResponse
-	(*DeletedTopic)(nil),         // 140: isthmus.control.v1.DeletedTopic
-	(*RestoreRequest)(nil),       // 141: isthmus.control.v1.RestoreRequest
-	(*RestoreResponse)(nil),      // 142: isthmus.control.v1.RestoreResponse
-	(*PurgeRequest)(nil),         // 143: isthmus.control.v1.PurgeRequest
-	(*PurgeResponse)(nil),        // 144: isthmus.control.v1.PurgeResponse
-	nil,                          // 145: isthmus.control.v1.Topic.ConfigEntry
-	nil,                          // 146: isthmus.control.v1.StatusResponse.StoppedMsEntry
-	nil,                          // 147: isthmus.control.v1.MeetRequest.PlacesEntry
-	(*schemapb.Noted)(nil),       // 148: isthmus.schema.v1.Noted
-	(*mirrorpb.Span)(nil),        // 149: isthmus.mirror.v1.Span
-	(*ListenerReport)(nil),       // 150: isthmus.control.v1.ListenerReport
-	(*Budgets)(nil),              // 151: isthmus.control.v1.Budgets
-	(*Suspension)(nil),           // 152: isthmus.control.v1.Suspension
-	(*UsersReport)(nil),          // 153: isthmus.control.v1.UsersReport
-	(*AclsReport)(nil),           // 154: isthmus.control.v1.AclsReport
-	(*DueCertificate)(nil),       // 155: isthmus.control.v1.DueCertificate
-	(*UsersUpdate)(nil),          // 156: isthmus.control.v1.UsersUpdate
-	(*AclsUpdate)(nil),           // 157: isthmus.control.v1.AclsUpdate
-	(*MetricsSubscriptions)(nil), // 158: isthmus.control.v1.MetricsSubscriptions
-	(*ClientConnection)(nil),     // 159: isthmus.control.v1.ClientConnection
-	(*LoginRefusal)(nil),         // 160: isthmus.control.v1.LoginRefusal
-	(*mirrorpb.Mirror)(nil),      // 161: isthmus.mirror.v1.Mirror
-	(*BudgetsRequest)(nil),       // 162: isthmus.control.v1.BudgetsRequest
-	(*AccessRequest)(nil),        // 163: isthmus.control.v1.AccessRequest
-	(*BudgetsResponse)(nil),      // 164: isthmus.control.v1.BudgetsResponse
-	(*AccessResponse)(nil),       // 165: isthmus.control.v1.AccessResponse
+	(*ShareEncryption)(nil),      // 49: isthmus.control.v1.ShareEncryption
+	(*Guest)(nil),                // 50: isthmus.control.v1.Guest
+	(*Login)(nil),                // 51: isthmus.control.v1.Login
+	(*AuditRequest)(nil),         // 52: isthmus.control.v1.AuditRequest
+	(*AuditResponse)(nil),        // 53: isthmus.control.v1.AuditResponse
+	(*AuditEvent)(nil),           // 54: isthmus.control.v1.AuditEvent
+	(*BeginRequest)(nil),         // 55: isthmus.control.v1.BeginRequest
+	(*BeginResponse)(nil),        // 56: isthmus.control.v1.BeginResponse
+	(*AuthenticateRequest)(nil),  // 57: isthmus.control.v1.AuthenticateRequest
+	(*AuthenticateResponse)(nil), // 58: isthmus.control.v1.AuthenticateResponse
+	(*Usage)(nil),                // 59: isthmus.control.v1.Usage
+	(*HeartbeatRequest)(nil),     // 60: isthmus.control.v1.HeartbeatRequest
+	(*TopicsVersion)(nil),        // 61: isthmus.control.v1.TopicsVersion
+	(*TopicsUpdate)(nil),         // 62: isthmus.control.v1.TopicsUpdate
+	(*QuotaWants)(nil),           // 63: isthmus.control.v1.QuotaWants
+	(*ShareFault)(nil),           // 64: isthmus.control.v1.ShareFault
+	(*HeldProducer)(nil),         // 65: isthmus.control.v1.HeldProducer
+	(*ShareMeter)(nil),           // 66: isthmus.control.v1.ShareMeter
+	(*MeterRequest)(nil),         // 67: isthmus.control.v1.MeterRequest
+	(*MeterResponse)(nil),        // 68: isthmus.control.v1.MeterResponse
+	(*MeterRow)(nil),             // 69: isthmus.control.v1.MeterRow
+	(*ShareStored)(nil),          // 70: isthmus.control.v1.ShareStored
+	(*HeartbeatResponse)(nil),    // 71: isthmus.control.v1.HeartbeatResponse
+	(*EndSessionRequest)(nil),    // 72: isthmus.control.v1.EndSessionRequest
+	(*EndSessionResponse)(nil),   // 73: isthmus.control.v1.EndSessionResponse
+	(*BucketTokenRequest)(nil),   // 74: isthmus.control.v1.BucketTokenRequest
+	(*BucketTokenResponse)(nil),  // 75: isthmus.control.v1.BucketTokenResponse
+	(*CallRequest)(nil),          // 76: isthmus.control.v1.CallRequest
+	(*CallId)(nil),               // 77: isthmus.control.v1.CallId
+	(*Moment)(nil),               // 78: isthmus.control.v1.Moment
+	(*CallResponse)(nil),         // 79: isthmus.control.v1.CallResponse
+	(*ProducerEpoch)(nil),        // 80: isthmus.control.v1.ProducerEpoch
+	(*CallAllRequest)(nil),       // 81: isthmus.control.v1.CallAllRequest
+	(*CallAllResponse)(nil),      // 82: isthmus.control.v1.CallAllResponse
+	(*StatusRequest)(nil),        // 83: isthmus.control.v1.StatusRequest
+	(*StatusResponse)(nil),       // 84: isthmus.control.v1.StatusResponse
+	(*Throughput)(nil),           // 85: isthmus.control.v1.Throughput
+	(*ActivityRequest)(nil),      // 86: isthmus.control.v1.ActivityRequest
+	(*ActivityResponse)(nil),     // 87: isthmus.control.v1.ActivityResponse
+	(*TopicActivity)(nil),        // 88: isthmus.control.v1.TopicActivity
+	(*ConsumerGroupLag)(nil),     // 89: isthmus.control.v1.ConsumerGroupLag
+	(*ControlNode)(nil),          // 90: isthmus.control.v1.ControlNode
+	(*JoinRequest)(nil),          // 91: isthmus.control.v1.JoinRequest
+	(*JoinResponse)(nil),         // 92: isthmus.control.v1.JoinResponse
+	(*MeetRequest)(nil),          // 93: isthmus.control.v1.MeetRequest
+	(*MeetResponse)(nil),         // 94: isthmus.control.v1.MeetResponse
+	(*TestLinksRequest)(nil),     // 95: isthmus.control.v1.TestLinksRequest
+	(*TestLinksResponse)(nil),    // 96: isthmus.control.v1.TestLinksResponse
+	(*ConfirmRequest)(nil),       // 97: isthmus.control.v1.ConfirmRequest
+	(*ConfirmResponse)(nil),      // 98: isthmus.control.v1.ConfirmResponse
+	(*InviteRequest)(nil),        // 99: isthmus.control.v1.InviteRequest
+	(*InviteResponse)(nil),       // 100: isthmus.control.v1.InviteResponse
+	(*RemoveNodeRequest)(nil),    // 101: isthmus.control.v1.RemoveNodeRequest
+	(*RemoveNodeResponse)(nil),   // 102: isthmus.control.v1.RemoveNodeResponse
+	(*TransferRequest)(nil),      // 103: isthmus.control.v1.TransferRequest
+	(*TransferResponse)(nil),     // 104: isthmus.control.v1.TransferResponse
+	(*ShareGarbage)(nil),         // 105: isthmus.control.v1.ShareGarbage
+	(*ObjectsRequest)(nil),       // 106: isthmus.control.v1.ObjectsRequest
+	(*ObjectsResponse)(nil),      // 107: isthmus.control.v1.ObjectsResponse
+	(*BackupRequest)(nil),        // 108: isthmus.control.v1.BackupRequest
+	(*BackupResponse)(nil),       // 109: isthmus.control.v1.BackupResponse
+	(*ConfirmClockRequest)(nil),  // 110: isthmus.control.v1.ConfirmClockRequest
+	(*ConfirmClockResponse)(nil), // 111: isthmus.control.v1.ConfirmClockResponse
+	(*AgentStatus)(nil),          // 112: isthmus.control.v1.AgentStatus
+	(*LeaseRequest)(nil),         // 113: isthmus.control.v1.LeaseRequest
+	(*LeaseResponse)(nil),        // 114: isthmus.control.v1.LeaseResponse
+	(*CompactionRun)(nil),        // 115: isthmus.control.v1.CompactionRun
+	(*ReportRequest)(nil),        // 116: isthmus.control.v1.ReportRequest
+	(*ReportResponse)(nil),       // 117: isthmus.control.v1.ReportResponse
+	(*FinishRequest)(nil),        // 118: isthmus.control.v1.FinishRequest
+	(*Uncompacted)(nil),          // 119: isthmus.control.v1.Uncompacted
+	(*CompactedPartition)(nil),   // 120: isthmus.control.v1.CompactedPartition
+	(*CompactedObject)(nil),      // 121: isthmus.control.v1.CompactedObject
+	(*CompactedRange)(nil),       // 122: isthmus.control.v1.CompactedRange
+	(*DamagedExtent)(nil),        // 123: isthmus.control.v1.DamagedExtent
+	(*FinishResponse)(nil),       // 124: isthmus.control.v1.FinishResponse
+	(*IndexEntry)(nil),           // 125: isthmus.control.v1.IndexEntry
+	(*UnreadableRequest)(nil),    // 126: isthmus.control.v1.UnreadableRequest
+	(*UnreadableResponse)(nil),   // 127: isthmus.control.v1.UnreadableResponse
+	(*UncheckedRequest)(nil),     // 128: isthmus.control.v1.UncheckedRequest
+	(*UncheckedResponse)(nil),    // 129: isthmus.control.v1.UncheckedResponse
+	(*CheckedRequest)(nil),       // 130: isthmus.control.v1.CheckedRequest
+	(*CheckedObject)(nil),        // 131: isthmus.control.v1.CheckedObject
+	(*CheckedResponse)(nil),      // 132: isthmus.control.v1.CheckedResponse
+	(*EntriesRequest)(nil),       // 133: isthmus.control.v1.EntriesRequest
+	(*EntriesResponse)(nil),      // 134: isthmus.control.v1.EntriesResponse
+	(*EntryRun)(nil),             // 135: isthmus.control.v1.EntryRun
+	(*SkipRequest)(nil),          // 136: isthmus.control.v1.SkipRequest
+	(*SkipResponse)(nil),         // 137: isthmus.control.v1.SkipResponse
+	(*SkippedRecords)(nil),       // 138: isthmus.control.v1.SkippedRecords
+	(*ListDeletedRequest)(nil),   // 139: isthmus.control.v1.ListDeletedRequest
+	(*ListDeletedResponse)(nil),  // 140: isthmus.control.v1.ListDeletedResponse
+	(*DeletedTopic)(nil),         // 141: isthmus.control.v1.DeletedTopic
+	(*RestoreRequest)(nil),       // 142: isthmus.control.v1.RestoreRequest
+	(*RestoreResponse)(nil),      // 143: isthmus.control.v1.RestoreResponse
+	(*PurgeRequest)(nil),         // 144: isthmus.control.v1.PurgeRequest
+	(*PurgeResponse)(nil),        // 145: isthmus.control.v1.PurgeResponse
+	nil,                          // 146: isthmus.control.v1.Topic.ConfigEntry
+	nil,                          // 147: isthmus.control.v1.StatusResponse.StoppedMsEntry
+	nil,                          // 148: isthmus.control.v1.MeetRequest.PlacesEntry
+	(*schemapb.Noted)(nil),       // 149: isthmus.schema.v1.Noted
+	(*mirrorpb.Span)(nil),        // 150: isthmus.mirror.v1.Span
+	(*ListenerReport)(nil),       // 151: isthmus.control.v1.ListenerReport
+	(*Budgets)(nil),              // 152: isthmus.control.v1.Budgets
+	(*Suspension)(nil),           // 153: isthmus.control.v1.Suspension
+	(*UsersReport)(nil),          // 154: isthmus.control.v1.UsersReport
+	(*AclsReport)(nil),           // 155: isthmus.control.v1.AclsReport
+	(*DueCertificate)(nil),       // 156: isthmus.control.v1.DueCertificate
+	(*UsersUpdate)(nil),          // 157: isthmus.control.v1.UsersUpdate
+	(*AclsUpdate)(nil),           // 158: isthmus.control.v1.AclsUpdate
+	(*MetricsSubscriptions)(nil), // 159: isthmus.control.v1.MetricsSubscriptions
+	(*ClientConnection)(nil),     // 160: isthmus.control.v1.ClientConnection
+	(*LoginRefusal)(nil),         // 161: isthmus.control.v1.LoginRefusal
+	(*mirrorpb.Mirror)(nil),      // 162: isthmus.mirror.v1.Mirror
+	(*BudgetsRequest)(nil),       // 163: isthmus.control.v1.BudgetsRequest
+	(*AccessRequest)(nil),        // 164: isthmus.control.v1.AccessRequest
+	(*BudgetsResponse)(nil),      // 165: isthmus.control.v1.BudgetsResponse
+	(*AccessResponse)(nil),       // 166: isthmus.control.v1.AccessResponse
 }
 var file_control_controlpb_control_proto_depIdxs = []int32{
-	148, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
-	149, // 1: isthmus.control.v1.CommitRequest.spans:type_name -> isthmus.mirror.v1.Span
+	149, // 0: isthmus.control.v1.CommitRequest.schemas:type_name -> isthmus.schema.v1.Noted
+	150, // 1: isthmus.control.v1.CommitRequest.spans:type_name -> isthmus.mirror.v1.Span
 	5,   // 2: isthmus.control.v1.TransactionsRequest.producers:type_name -> isthmus.control.v1.Producer
 	10,  // 3: isthmus.control.v1.Extent.marker:type_name -> isthmus.control.v1.Marker
 	13,  // 4: isthmus.control.v1.PlanRequest.partitions:type_name -> isthmus.control.v1.PlanPartition
@@ -11847,16 +11953,16 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	9,   // 21: isthmus.control.v1.OffsetFound.extent:type_name -> isthmus.control.v1.Extent
 	24,  // 22: isthmus.control.v1.TopicsRequest.expiring:type_name -> isthmus.control.v1.Retention
 	27,  // 23: isthmus.control.v1.TopicsResponse.topics:type_name -> isthmus.control.v1.Topic
-	145, // 24: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
+	146, // 24: isthmus.control.v1.Topic.config:type_name -> isthmus.control.v1.Topic.ConfigEntry
 	25,  // 25: isthmus.control.v1.Topic.expiring:type_name -> isthmus.control.v1.Expiring
-	150, // 26: isthmus.control.v1.LoginRequest.listeners:type_name -> isthmus.control.v1.ListenerReport
+	151, // 26: isthmus.control.v1.LoginRequest.listeners:type_name -> isthmus.control.v1.ListenerReport
 	32,  // 27: isthmus.control.v1.LoginResponse.shares:type_name -> isthmus.control.v1.Share
 	31,  // 28: isthmus.control.v1.LoginResponse.keys:type_name -> isthmus.control.v1.GossipKeys
 	35,  // 29: isthmus.control.v1.LoginResponse.quota:type_name -> isthmus.control.v1.Quota
 	30,  // 30: isthmus.control.v1.LoginResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
 	33,  // 31: isthmus.control.v1.Share.roles:type_name -> isthmus.control.v1.ShareRole
 	35,  // 32: isthmus.control.v1.AgentGroup.quota:type_name -> isthmus.control.v1.Quota
-	151, // 33: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
+	152, // 33: isthmus.control.v1.AgentGroup.budgets:type_name -> isthmus.control.v1.Budgets
 	38,  // 34: isthmus.control.v1.Binding.match:type_name -> isthmus.control.v1.Match
 	32,  // 35: isthmus.control.v1.WallChange.put_share:type_name -> isthmus.control.v1.Share
 	34,  // 36: isthmus.control.v1.WallChange.put_group:type_name -> isthmus.control.v1.AgentGroup
@@ -11877,179 +11983,180 @@ var file_control_controlpb_control_proto_depIdxs = []int32{
 	34,  // 51: isthmus.control.v1.WallsResponse.groups:type_name -> isthmus.control.v1.AgentGroup
 	36,  // 52: isthmus.control.v1.WallsResponse.grants:type_name -> isthmus.control.v1.Grant
 	37,  // 53: isthmus.control.v1.WallsResponse.bindings:type_name -> isthmus.control.v1.Binding
-	50,  // 54: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
+	51,  // 54: isthmus.control.v1.WallsResponse.logins:type_name -> isthmus.control.v1.Login
 	36,  // 55: isthmus.control.v1.WallsResponse.offers:type_name -> isthmus.control.v1.Grant
 	41,  // 56: isthmus.control.v1.WallsResponse.revocations:type_name -> isthmus.control.v1.Revocation
 	40,  // 57: isthmus.control.v1.WallsResponse.closed_roles:type_name -> isthmus.control.v1.ClosedRole
-	49,  // 58: isthmus.control.v1.WallsResponse.guests:type_name -> isthmus.control.v1.Guest
-	152, // 59: isthmus.control.v1.WallsResponse.suspension:type_name -> isthmus.control.v1.Suspension
-	53,  // 60: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
-	58,  // 61: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
-	65,  // 62: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
-	63,  // 63: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
-	153, // 64: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
-	154, // 65: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
-	60,  // 66: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
-	62,  // 67: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
-	64,  // 68: isthmus.control.v1.HeartbeatRequest.held_producers:type_name -> isthmus.control.v1.HeldProducer
-	155, // 69: isthmus.control.v1.HeartbeatRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
-	60,  // 70: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
-	27,  // 71: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
-	68,  // 72: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
-	69,  // 73: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
-	31,  // 74: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
-	35,  // 75: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
-	32,  // 76: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
-	30,  // 77: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
-	156, // 78: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
-	157, // 79: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
-	36,  // 80: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
-	158, // 81: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
-	61,  // 82: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
-	79,  // 83: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	76,  // 84: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
-	159, // 85: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
-	79,  // 86: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
-	160, // 87: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
-	75,  // 88: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
-	78,  // 89: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
-	111, // 90: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
-	104, // 91: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
-	89,  // 92: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
-	84,  // 93: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
-	146, // 94: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
-	87,  // 95: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
-	88,  // 96: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
-	84,  // 97: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
-	147, // 98: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
-	155, // 99: isthmus.control.v1.MeetRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
-	84,  // 100: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
-	63,  // 101: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
-	64,  // 102: isthmus.control.v1.AgentStatus.held_producers:type_name -> isthmus.control.v1.HeldProducer
-	0,   // 103: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
-	8,   // 104: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
-	114, // 105: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
-	7,   // 106: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 107: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
-	11,  // 108: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
-	120, // 109: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
-	121, // 110: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
-	122, // 111: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
-	120, // 112: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
-	119, // 113: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
-	118, // 114: isthmus.control.v1.FinishRequest.uncompacted:type_name -> isthmus.control.v1.Uncompacted
-	7,   // 115: isthmus.control.v1.Uncompacted.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 116: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 117: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 118: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
-	7,   // 119: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
-	124, // 120: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 121: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 122: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
-	130, // 123: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
-	124, // 124: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
-	1,   // 125: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
-	8,   // 126: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
-	134, // 127: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
-	7,   // 128: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
-	9,   // 129: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
-	1,   // 130: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
-	124, // 131: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
-	124, // 132: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
-	137, // 133: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
-	140, // 134: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
-	161, // 135: isthmus.control.v1.DeletedTopic.mirror:type_name -> isthmus.mirror.v1.Mirror
-	2,   // 136: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
-	4,   // 137: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
-	12,  // 138: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
-	16,  // 139: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
-	19,  // 140: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
-	23,  // 141: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
-	125, // 142: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
-	28,  // 143: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
-	59,  // 144: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
-	71,  // 145: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
-	73,  // 146: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
-	75,  // 147: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
-	80,  // 148: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
-	54,  // 149: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
-	56,  // 150: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
-	44,  // 151: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
-	47,  // 152: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
-	51,  // 153: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
-	162, // 154: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
-	163, // 155: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
-	135, // 156: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
-	112, // 157: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
-	115, // 158: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
-	117, // 159: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
-	127, // 160: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
-	129, // 161: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
-	138, // 162: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
-	141, // 163: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
-	143, // 164: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
-	90,  // 165: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
-	92,  // 166: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
-	96,  // 167: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
-	94,  // 168: isthmus.control.v1.NodesService.TestLinks:input_type -> isthmus.control.v1.TestLinksRequest
-	98,  // 169: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
-	100, // 170: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
-	102, // 171: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
-	82,  // 172: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
-	109, // 173: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
-	66,  // 174: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
-	105, // 175: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
-	132, // 176: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
-	85,  // 177: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
-	107, // 178: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
-	3,   // 179: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
-	6,   // 180: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
-	14,  // 181: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
-	17,  // 182: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
-	21,  // 183: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
-	26,  // 184: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
-	126, // 185: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
-	29,  // 186: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
-	70,  // 187: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
-	72,  // 188: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
-	74,  // 189: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
-	78,  // 190: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
-	81,  // 191: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
-	55,  // 192: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
-	57,  // 193: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
-	46,  // 194: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
-	48,  // 195: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
-	52,  // 196: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
-	164, // 197: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
-	165, // 198: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
-	136, // 199: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
-	113, // 200: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
-	116, // 201: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
-	123, // 202: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
-	128, // 203: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
-	131, // 204: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
-	139, // 205: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
-	142, // 206: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
-	144, // 207: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
-	91,  // 208: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
-	93,  // 209: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
-	97,  // 210: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
-	95,  // 211: isthmus.control.v1.NodesService.TestLinks:output_type -> isthmus.control.v1.TestLinksResponse
-	99,  // 212: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
-	101, // 213: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
-	103, // 214: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
-	83,  // 215: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
-	110, // 216: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
-	67,  // 217: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
-	106, // 218: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
-	133, // 219: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
-	86,  // 220: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
-	108, // 221: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
-	179, // [179:222] is the sub-list for method output_type
-	136, // [136:179] is the sub-list for method input_type
-	136, // [136:136] is the sub-list for extension type_name
-	136, // [136:136] is the sub-list for extension extendee
-	0,   // [0:136] is the sub-list for field type_name
+	50,  // 58: isthmus.control.v1.WallsResponse.guests:type_name -> isthmus.control.v1.Guest
+	153, // 59: isthmus.control.v1.WallsResponse.suspension:type_name -> isthmus.control.v1.Suspension
+	49,  // 60: isthmus.control.v1.WallsResponse.encryption:type_name -> isthmus.control.v1.ShareEncryption
+	54,  // 61: isthmus.control.v1.AuditResponse.events:type_name -> isthmus.control.v1.AuditEvent
+	59,  // 62: isthmus.control.v1.HeartbeatRequest.fetched:type_name -> isthmus.control.v1.Usage
+	66,  // 63: isthmus.control.v1.HeartbeatRequest.metered:type_name -> isthmus.control.v1.ShareMeter
+	64,  // 64: isthmus.control.v1.HeartbeatRequest.faults:type_name -> isthmus.control.v1.ShareFault
+	154, // 65: isthmus.control.v1.HeartbeatRequest.users:type_name -> isthmus.control.v1.UsersReport
+	155, // 66: isthmus.control.v1.HeartbeatRequest.acls:type_name -> isthmus.control.v1.AclsReport
+	61,  // 67: isthmus.control.v1.HeartbeatRequest.topics:type_name -> isthmus.control.v1.TopicsVersion
+	63,  // 68: isthmus.control.v1.HeartbeatRequest.quota_wants:type_name -> isthmus.control.v1.QuotaWants
+	65,  // 69: isthmus.control.v1.HeartbeatRequest.held_producers:type_name -> isthmus.control.v1.HeldProducer
+	156, // 70: isthmus.control.v1.HeartbeatRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
+	61,  // 71: isthmus.control.v1.TopicsUpdate.version:type_name -> isthmus.control.v1.TopicsVersion
+	27,  // 72: isthmus.control.v1.TopicsUpdate.changed:type_name -> isthmus.control.v1.Topic
+	69,  // 73: isthmus.control.v1.MeterResponse.rows:type_name -> isthmus.control.v1.MeterRow
+	70,  // 74: isthmus.control.v1.MeterResponse.stored:type_name -> isthmus.control.v1.ShareStored
+	31,  // 75: isthmus.control.v1.HeartbeatResponse.keys:type_name -> isthmus.control.v1.GossipKeys
+	35,  // 76: isthmus.control.v1.HeartbeatResponse.quota:type_name -> isthmus.control.v1.Quota
+	32,  // 77: isthmus.control.v1.HeartbeatResponse.shares:type_name -> isthmus.control.v1.Share
+	30,  // 78: isthmus.control.v1.HeartbeatResponse.control_nodes:type_name -> isthmus.control.v1.ControlNodes
+	157, // 79: isthmus.control.v1.HeartbeatResponse.users:type_name -> isthmus.control.v1.UsersUpdate
+	158, // 80: isthmus.control.v1.HeartbeatResponse.acls:type_name -> isthmus.control.v1.AclsUpdate
+	36,  // 81: isthmus.control.v1.HeartbeatResponse.ending_grants:type_name -> isthmus.control.v1.Grant
+	159, // 82: isthmus.control.v1.HeartbeatResponse.subscriptions:type_name -> isthmus.control.v1.MetricsSubscriptions
+	62,  // 83: isthmus.control.v1.HeartbeatResponse.topics:type_name -> isthmus.control.v1.TopicsUpdate
+	80,  // 84: isthmus.control.v1.CallRequest.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	77,  // 85: isthmus.control.v1.CallRequest.id:type_name -> isthmus.control.v1.CallId
+	160, // 86: isthmus.control.v1.CallRequest.connection:type_name -> isthmus.control.v1.ClientConnection
+	80,  // 87: isthmus.control.v1.CallResponse.replaces:type_name -> isthmus.control.v1.ProducerEpoch
+	161, // 88: isthmus.control.v1.CallResponse.ticket_refusal:type_name -> isthmus.control.v1.LoginRefusal
+	76,  // 89: isthmus.control.v1.CallAllRequest.calls:type_name -> isthmus.control.v1.CallRequest
+	79,  // 90: isthmus.control.v1.CallAllResponse.answers:type_name -> isthmus.control.v1.CallResponse
+	112, // 91: isthmus.control.v1.StatusResponse.agents:type_name -> isthmus.control.v1.AgentStatus
+	105, // 92: isthmus.control.v1.StatusResponse.garbage:type_name -> isthmus.control.v1.ShareGarbage
+	90,  // 93: isthmus.control.v1.StatusResponse.nodes:type_name -> isthmus.control.v1.ControlNode
+	85,  // 94: isthmus.control.v1.StatusResponse.throughput:type_name -> isthmus.control.v1.Throughput
+	147, // 95: isthmus.control.v1.StatusResponse.stopped_ms:type_name -> isthmus.control.v1.StatusResponse.StoppedMsEntry
+	88,  // 96: isthmus.control.v1.ActivityResponse.topics:type_name -> isthmus.control.v1.TopicActivity
+	89,  // 97: isthmus.control.v1.ActivityResponse.consumer_groups:type_name -> isthmus.control.v1.ConsumerGroupLag
+	85,  // 98: isthmus.control.v1.TopicActivity.throughput:type_name -> isthmus.control.v1.Throughput
+	148, // 99: isthmus.control.v1.MeetRequest.places:type_name -> isthmus.control.v1.MeetRequest.PlacesEntry
+	156, // 100: isthmus.control.v1.MeetRequest.certificates:type_name -> isthmus.control.v1.DueCertificate
+	85,  // 101: isthmus.control.v1.AgentStatus.throughput:type_name -> isthmus.control.v1.Throughput
+	64,  // 102: isthmus.control.v1.AgentStatus.faults:type_name -> isthmus.control.v1.ShareFault
+	65,  // 103: isthmus.control.v1.AgentStatus.held_producers:type_name -> isthmus.control.v1.HeldProducer
+	0,   // 104: isthmus.control.v1.LeaseResponse.kind:type_name -> isthmus.control.v1.TaskKind
+	8,   // 105: isthmus.control.v1.LeaseResponse.objects:type_name -> isthmus.control.v1.Object
+	115, // 106: isthmus.control.v1.LeaseResponse.runs:type_name -> isthmus.control.v1.CompactionRun
+	7,   // 107: isthmus.control.v1.CompactionRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 108: isthmus.control.v1.CompactionRun.extents:type_name -> isthmus.control.v1.Extent
+	11,  // 109: isthmus.control.v1.CompactionRun.aborted:type_name -> isthmus.control.v1.AbortedTransaction
+	121, // 110: isthmus.control.v1.FinishRequest.output:type_name -> isthmus.control.v1.CompactedObject
+	122, // 111: isthmus.control.v1.FinishRequest.ranges:type_name -> isthmus.control.v1.CompactedRange
+	123, // 112: isthmus.control.v1.FinishRequest.damaged:type_name -> isthmus.control.v1.DamagedExtent
+	121, // 113: isthmus.control.v1.FinishRequest.more_outputs:type_name -> isthmus.control.v1.CompactedObject
+	120, // 114: isthmus.control.v1.FinishRequest.partitions:type_name -> isthmus.control.v1.CompactedPartition
+	119, // 115: isthmus.control.v1.FinishRequest.uncompacted:type_name -> isthmus.control.v1.Uncompacted
+	7,   // 116: isthmus.control.v1.Uncompacted.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 117: isthmus.control.v1.CompactedPartition.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 118: isthmus.control.v1.CompactedRange.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 119: isthmus.control.v1.DamagedExtent.partition:type_name -> isthmus.control.v1.Partition
+	7,   // 120: isthmus.control.v1.IndexEntry.partition:type_name -> isthmus.control.v1.Partition
+	125, // 121: isthmus.control.v1.UnreadableRequest.entry:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 122: isthmus.control.v1.UnreadableRequest.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 123: isthmus.control.v1.UncheckedResponse.objects:type_name -> isthmus.control.v1.Object
+	131, // 124: isthmus.control.v1.CheckedRequest.objects:type_name -> isthmus.control.v1.CheckedObject
+	125, // 125: isthmus.control.v1.CheckedRequest.missing:type_name -> isthmus.control.v1.IndexEntry
+	1,   // 126: isthmus.control.v1.CheckedObject.fault:type_name -> isthmus.control.v1.Fault
+	8,   // 127: isthmus.control.v1.EntriesResponse.objects:type_name -> isthmus.control.v1.Object
+	135, // 128: isthmus.control.v1.EntriesResponse.runs:type_name -> isthmus.control.v1.EntryRun
+	7,   // 129: isthmus.control.v1.EntryRun.partition:type_name -> isthmus.control.v1.Partition
+	9,   // 130: isthmus.control.v1.EntryRun.extents:type_name -> isthmus.control.v1.Extent
+	1,   // 131: isthmus.control.v1.EntryRun.fault:type_name -> isthmus.control.v1.Fault
+	125, // 132: isthmus.control.v1.SkipRequest.entries:type_name -> isthmus.control.v1.IndexEntry
+	125, // 133: isthmus.control.v1.SkipRequest.readable:type_name -> isthmus.control.v1.IndexEntry
+	138, // 134: isthmus.control.v1.SkipResponse.skipped:type_name -> isthmus.control.v1.SkippedRecords
+	141, // 135: isthmus.control.v1.ListDeletedResponse.topics:type_name -> isthmus.control.v1.DeletedTopic
+	162, // 136: isthmus.control.v1.DeletedTopic.mirror:type_name -> isthmus.mirror.v1.Mirror
+	2,   // 137: isthmus.control.v1.SequencerService.Commit:input_type -> isthmus.control.v1.CommitRequest
+	4,   // 138: isthmus.control.v1.SequencerService.Transactions:input_type -> isthmus.control.v1.TransactionsRequest
+	12,  // 139: isthmus.control.v1.IndexService.Plan:input_type -> isthmus.control.v1.PlanRequest
+	16,  // 140: isthmus.control.v1.IndexService.Watch:input_type -> isthmus.control.v1.WatchRequest
+	19,  // 141: isthmus.control.v1.IndexService.ListOffsets:input_type -> isthmus.control.v1.ListOffsetsRequest
+	23,  // 142: isthmus.control.v1.IndexService.Topics:input_type -> isthmus.control.v1.TopicsRequest
+	126, // 143: isthmus.control.v1.IndexService.Unreadable:input_type -> isthmus.control.v1.UnreadableRequest
+	28,  // 144: isthmus.control.v1.MembershipService.Login:input_type -> isthmus.control.v1.LoginRequest
+	60,  // 145: isthmus.control.v1.MembershipService.Heartbeat:input_type -> isthmus.control.v1.HeartbeatRequest
+	72,  // 146: isthmus.control.v1.MembershipService.EndSession:input_type -> isthmus.control.v1.EndSessionRequest
+	74,  // 147: isthmus.control.v1.MembershipService.BucketToken:input_type -> isthmus.control.v1.BucketTokenRequest
+	76,  // 148: isthmus.control.v1.TunnelService.Call:input_type -> isthmus.control.v1.CallRequest
+	81,  // 149: isthmus.control.v1.TunnelService.CallAll:input_type -> isthmus.control.v1.CallAllRequest
+	55,  // 150: isthmus.control.v1.AuthService.Begin:input_type -> isthmus.control.v1.BeginRequest
+	57,  // 151: isthmus.control.v1.AuthService.Authenticate:input_type -> isthmus.control.v1.AuthenticateRequest
+	44,  // 152: isthmus.control.v1.WallsService.Change:input_type -> isthmus.control.v1.ChangeRequest
+	47,  // 153: isthmus.control.v1.WallsService.Walls:input_type -> isthmus.control.v1.WallsRequest
+	52,  // 154: isthmus.control.v1.WallsService.Audit:input_type -> isthmus.control.v1.AuditRequest
+	163, // 155: isthmus.control.v1.WallsService.Budgets:input_type -> isthmus.control.v1.BudgetsRequest
+	164, // 156: isthmus.control.v1.WallsService.Access:input_type -> isthmus.control.v1.AccessRequest
+	136, // 157: isthmus.control.v1.WallsService.Skip:input_type -> isthmus.control.v1.SkipRequest
+	113, // 158: isthmus.control.v1.JobsService.Lease:input_type -> isthmus.control.v1.LeaseRequest
+	116, // 159: isthmus.control.v1.JobsService.Report:input_type -> isthmus.control.v1.ReportRequest
+	118, // 160: isthmus.control.v1.JobsService.Finish:input_type -> isthmus.control.v1.FinishRequest
+	128, // 161: isthmus.control.v1.JobsService.Unchecked:input_type -> isthmus.control.v1.UncheckedRequest
+	130, // 162: isthmus.control.v1.JobsService.Checked:input_type -> isthmus.control.v1.CheckedRequest
+	139, // 163: isthmus.control.v1.DeletedTopicsService.ListDeleted:input_type -> isthmus.control.v1.ListDeletedRequest
+	142, // 164: isthmus.control.v1.DeletedTopicsService.Restore:input_type -> isthmus.control.v1.RestoreRequest
+	144, // 165: isthmus.control.v1.DeletedTopicsService.Purge:input_type -> isthmus.control.v1.PurgeRequest
+	91,  // 166: isthmus.control.v1.NodesService.Join:input_type -> isthmus.control.v1.JoinRequest
+	93,  // 167: isthmus.control.v1.NodesService.Meet:input_type -> isthmus.control.v1.MeetRequest
+	97,  // 168: isthmus.control.v1.NodesService.Confirm:input_type -> isthmus.control.v1.ConfirmRequest
+	95,  // 169: isthmus.control.v1.NodesService.TestLinks:input_type -> isthmus.control.v1.TestLinksRequest
+	99,  // 170: isthmus.control.v1.NodesService.Invite:input_type -> isthmus.control.v1.InviteRequest
+	101, // 171: isthmus.control.v1.NodesService.RemoveNode:input_type -> isthmus.control.v1.RemoveNodeRequest
+	103, // 172: isthmus.control.v1.NodesService.Transfer:input_type -> isthmus.control.v1.TransferRequest
+	83,  // 173: isthmus.control.v1.StatusService.Status:input_type -> isthmus.control.v1.StatusRequest
+	110, // 174: isthmus.control.v1.StatusService.ConfirmClock:input_type -> isthmus.control.v1.ConfirmClockRequest
+	67,  // 175: isthmus.control.v1.StatusService.Meter:input_type -> isthmus.control.v1.MeterRequest
+	106, // 176: isthmus.control.v1.StatusService.Objects:input_type -> isthmus.control.v1.ObjectsRequest
+	133, // 177: isthmus.control.v1.StatusService.Entries:input_type -> isthmus.control.v1.EntriesRequest
+	86,  // 178: isthmus.control.v1.StatusService.Activity:input_type -> isthmus.control.v1.ActivityRequest
+	108, // 179: isthmus.control.v1.StatusService.Backup:input_type -> isthmus.control.v1.BackupRequest
+	3,   // 180: isthmus.control.v1.SequencerService.Commit:output_type -> isthmus.control.v1.CommitResponse
+	6,   // 181: isthmus.control.v1.SequencerService.Transactions:output_type -> isthmus.control.v1.TransactionsResponse
+	14,  // 182: isthmus.control.v1.IndexService.Plan:output_type -> isthmus.control.v1.PlanResponse
+	17,  // 183: isthmus.control.v1.IndexService.Watch:output_type -> isthmus.control.v1.WatchResponse
+	21,  // 184: isthmus.control.v1.IndexService.ListOffsets:output_type -> isthmus.control.v1.ListOffsetsResponse
+	26,  // 185: isthmus.control.v1.IndexService.Topics:output_type -> isthmus.control.v1.TopicsResponse
+	127, // 186: isthmus.control.v1.IndexService.Unreadable:output_type -> isthmus.control.v1.UnreadableResponse
+	29,  // 187: isthmus.control.v1.MembershipService.Login:output_type -> isthmus.control.v1.LoginResponse
+	71,  // 188: isthmus.control.v1.MembershipService.Heartbeat:output_type -> isthmus.control.v1.HeartbeatResponse
+	73,  // 189: isthmus.control.v1.MembershipService.EndSession:output_type -> isthmus.control.v1.EndSessionResponse
+	75,  // 190: isthmus.control.v1.MembershipService.BucketToken:output_type -> isthmus.control.v1.BucketTokenResponse
+	79,  // 191: isthmus.control.v1.TunnelService.Call:output_type -> isthmus.control.v1.CallResponse
+	82,  // 192: isthmus.control.v1.TunnelService.CallAll:output_type -> isthmus.control.v1.CallAllResponse
+	56,  // 193: isthmus.control.v1.AuthService.Begin:output_type -> isthmus.control.v1.BeginResponse
+	58,  // 194: isthmus.control.v1.AuthService.Authenticate:output_type -> isthmus.control.v1.AuthenticateResponse
+	46,  // 195: isthmus.control.v1.WallsService.Change:output_type -> isthmus.control.v1.ChangeResponse
+	48,  // 196: isthmus.control.v1.WallsService.Walls:output_type -> isthmus.control.v1.WallsResponse
+	53,  // 197: isthmus.control.v1.WallsService.Audit:output_type -> isthmus.control.v1.AuditResponse
+	165, // 198: isthmus.control.v1.WallsService.Budgets:output_type -> isthmus.control.v1.BudgetsResponse
+	166, // 199: isthmus.control.v1.WallsService.Access:output_type -> isthmus.control.v1.AccessResponse
+	137, // 200: isthmus.control.v1.WallsService.Skip:output_type -> isthmus.control.v1.SkipResponse
+	114, // 201: isthmus.control.v1.JobsService.Lease:output_type -> isthmus.control.v1.LeaseResponse
+	117, // 202: isthmus.control.v1.JobsService.Report:output_type -> isthmus.control.v1.ReportResponse
+	124, // 203: isthmus.control.v1.JobsService.Finish:output_type -> isthmus.control.v1.FinishResponse
+	129, // 204: isthmus.control.v1.JobsService.Unchecked:output_type -> isthmus.control.v1.UncheckedResponse
+	132, // 205: isthmus.control.v1.JobsService.Checked:output_type -> isthmus.control.v1.CheckedResponse
+	140, // 206: isthmus.control.v1.DeletedTopicsService.ListDeleted:output_type -> isthmus.control.v1.ListDeletedResponse
+	143, // 207: isthmus.control.v1.DeletedTopicsService.Restore:output_type -> isthmus.control.v1.RestoreResponse
+	145, // 208: isthmus.control.v1.DeletedTopicsService.Purge:output_type -> isthmus.control.v1.PurgeResponse
+	92,  // 209: isthmus.control.v1.NodesService.Join:output_type -> isthmus.control.v1.JoinResponse
+	94,  // 210: isthmus.control.v1.NodesService.Meet:output_type -> isthmus.control.v1.MeetResponse
+	98,  // 211: isthmus.control.v1.NodesService.Confirm:output_type -> isthmus.control.v1.ConfirmResponse
+	96,  // 212: isthmus.control.v1.NodesService.TestLinks:output_type -> isthmus.control.v1.TestLinksResponse
+	100, // 213: isthmus.control.v1.NodesService.Invite:output_type -> isthmus.control.v1.InviteResponse
+	102, // 214: isthmus.control.v1.NodesService.RemoveNode:output_type -> isthmus.control.v1.RemoveNodeResponse
+	104, // 215: isthmus.control.v1.NodesService.Transfer:output_type -> isthmus.control.v1.TransferResponse
+	84,  // 216: isthmus.control.v1.StatusService.Status:output_type -> isthmus.control.v1.StatusResponse
+	111, // 217: isthmus.control.v1.StatusService.ConfirmClock:output_type -> isthmus.control.v1.ConfirmClockResponse
+	68,  // 218: isthmus.control.v1.StatusService.Meter:output_type -> isthmus.control.v1.MeterResponse
+	107, // 219: isthmus.control.v1.StatusService.Objects:output_type -> isthmus.control.v1.ObjectsResponse
+	134, // 220: isthmus.control.v1.StatusService.Entries:output_type -> isthmus.control.v1.EntriesResponse
+	87,  // 221: isthmus.control.v1.StatusService.Activity:output_type -> isthmus.control.v1.ActivityResponse
+	109, // 222: isthmus.control.v1.StatusService.Backup:output_type -> isthmus.control.v1.BackupResponse
+	180, // [180:223] is the sub-list for method output_type
+	137, // [137:180] is the sub-list for method input_type
+	137, // [137:137] is the sub-list for extension type_name
+	137, // [137:137] is the sub-list for extension extendee
+	0,   // [0:137] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_control_proto_init() }
@@ -12089,13 +12196,14 @@ func file_control_controlpb_control_proto_init() {
 		(*WallChange_ResumePeople)(nil),
 		(*WallChange_EncryptShare)(nil),
 	}
+	file_control_controlpb_control_proto_msgTypes[47].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_control_controlpb_control_proto_rawDesc), len(file_control_controlpb_control_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   146,
+			NumMessages:   147,
 			NumExtensions: 0,
 			NumServices:   10,
 		},

@@ -79,16 +79,22 @@ func identityOf(who access.Caller) string {
 }
 
 // Walls returns the shares, groups, grants and bindings that the caller sees.
-func (s *service) Walls(ctx context.Context, _ *controlpb.WallsRequest) (answer *controlpb.WallsResponse, err error) {
+func (s *service) Walls(ctx context.Context, r *controlpb.WallsRequest) (answer *controlpb.WallsResponse, err error) {
 	_, rights, err := s.authorizePerson(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if !rights.SeesAll() { // and no login methods, whose issuers name other accounts
-		err := s.readFor(ctx, func(st *control.State, visited func(int)) { answer = st.AccessConfigFor(rights, visited) })
+		err := s.readFor(ctx, func(st *control.State, visited func(int)) {
+			answer = st.AccessConfigFor(rights, visited)
+			answer.Encryption = st.EncryptionFor(rights, answer.GetShares(), r.GetOlderGroups(), visited)
+		})
 		return answer, err
 	}
-	s.node.Peek(func(st *control.State) { answer = st.DescribeAccessConfig() })
+	s.read(func(st *control.State, visited func(int)) {
+		answer = st.DescribeAccessConfig()
+		answer.Encryption = st.EncryptionFor(rights, answer.GetShares(), r.GetOlderGroups(), visited)
+	})
 	if s.config.ConsoleIssuer != "" {
 		answer.Logins = append(answer.Logins, &controlpb.Login{Method: access.MethodSSO, Of: []string{s.config.ConsoleIssuer}})
 	}

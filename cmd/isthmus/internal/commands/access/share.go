@@ -25,8 +25,6 @@ var shareObject = object[client.Share]{
 	all:  func(w client.AccessConfig) []client.Share { return w.Shares },
 	name: func(s client.Share) string { return s.Name },
 
-	heading: "SHARE\tBUCKET\tREGION\tROLES",
-	row:     func(s client.Share) []any { return []any{s.Name, s.Bucket, words.OrDash(s.Region), len(s.Roles)} },
 	lines: func(s client.Share) [][]any {
 		rows := [][]any{{"share", s.Name}, {"bucket", s.Bucket}, {"region", words.OrDash(s.Region)}, {"kms key", words.OrDash(s.KMSKey)}, {"account", words.OrDash(s.Account)}}
 		for _, r := range s.Roles {
@@ -43,8 +41,8 @@ var shareObject = object[client.Share]{
 func newShare() *cobra.Command {
 	return cli.Parent("share", "Define the bucket in which a set of topics is stored",
 		"  isthmus share create orders --bucket s3://acme-orders --region eu-west-1\n  isthmus share list",
-		newShareCreate(), shareObject.listCommand(), newShareDescribe(), newShareAlter(), newShareRole(), newShareCanary(), newShareClaim(), newShareCheck(),
-		shareObject.deleteCommand("Delete a share that has neither topics nor grants", "orders"))
+		newShareCreate(), newShareList(), newShareDescribe(), newShareAlter(), newShareRole(), newShareCanary(), newShareClaim(), newShareCheck(),
+		newShareEncrypt(), shareObject.deleteCommand("Delete a share that has neither topics nor grants", "orders"))
 }
 
 // shareFlags holds the flags of a share.
@@ -247,10 +245,40 @@ func setRoles(ctx context.Context, o *cli.Operator, s *client.Share, roles []cli
 	return nil
 }
 
+// shownShare is a share as list and describe print it.
+type shownShare struct {
+	client.Share
+	Encryption client.ShareEncryption `json:"encryption"`
+	Listing    client.Listing         `json:"listing,omitzero"`
+}
+
+func newShareList() *cobra.Command {
+	cmd := &cobra.Command{Use: "list", Short: "List the shares", Example: "  isthmus share list --output json"}
+	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
+		w, err := o.Client.AccessConfigWithOlderGroups(ctx)
+		if err != nil {
+			return err
+		}
+		if w.Open {
+			defer grants.NoteUnenforced(o)
+		}
+		all, rows := make([]shownShare, len(w.Shares)), make([][]any, len(w.Shares))
+		for i, s := range w.Shares {
+			all[i] = shownShare{Share: s, Encryption: w.Encryption[s.Name]}
+			rows[i] = []any{s.Name, s.Bucket, words.OrDash(s.Region), len(s.Roles), describeEncryption(all[i].Encryption)}
+		}
+		return o.Print(all, "SHARE\tBUCKET\tREGION\tROLES\tENCRYPTED", rows)
+	})
+}
+
 func newShareDescribe() *cobra.Command {
 	cmd := &cobra.Command{Use: "describe NAME", Short: "Show everything about one share", Args: cobra.ExactArgs(1), Example: "  isthmus share describe orders"}
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		s, err := shareObject.get(ctx, o, args[0])
+		w, err := o.Client.AccessConfigWithOlderGroups(ctx)
+		if err != nil {
+			return err
+		}
+		s, err := shareObject.find(ctx, o, w, args[0])
 		if err != nil {
 			return err
 		}
@@ -259,9 +287,7 @@ func newShareDescribe() *cobra.Command {
 			return err
 		}
 		defer grants.NoteUnenforced(o)
-		return o.Print(struct {
-			client.Share
-			Listing client.Listing `json:"listing,omitzero"`
-		}{s, l}, "", append(shareObject.lines(s), shares.ListingLines(l)...))
+		e := w.Encryption[s.Name]
+		return o.Print(shownShare{s, e, l}, "", slices.Concat(shareObject.lines(s), [][]any{{"encrypted", describeEncryption(e)}}, shares.ListingLines(l)))
 	})
 }

@@ -7,7 +7,6 @@ import (
 	"io"
 	"path"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -24,24 +23,10 @@ func newSegment() *cobra.Command {
 		Example: "  isthmus segment verify ./bucket/isthmus/data/default/prod/3f/1-2-7-9c0a...",
 	}
 	cmd.AddCommand(
-		cli.Locally(&cobra.Command{
-			Use: "dump FILE|URL", Short: "Print the parts of a segment: header, extents, batches, footer, trailer", Args: cobra.ExactArgs(1),
-			Example: "  isthmus segment dump ./bucket/isthmus/data/default/prod/3f/1-2-7-9c0a...\n" +
-				"  isthmus segment dump 's3://b/main/data/orders/prod/3f/1-2...?region=eu-west-1'",
-		}, func(o *cli.Operator, args []string) error {
-			return withObject(o.Life, args[0], func(r io.ReaderAt, size int64) error {
-				if !o.JSON {
-					return segment.Dump(o.Out, r, size)
-				}
-				f, err := segment.ReadFooter(r, size)
-				if err != nil {
-					return fmt.Errorf("read %s: %w", args[0], err)
-				}
-				return o.Print(describeSegment(args[0], size, f), "", nil)
-			})
-		}),
+		newSegmentDump(),
 		cli.Locally(&cobra.Command{
 			Use: "verify FILE|URL", Short: "Check every length and checksum of a segment", Args: cobra.ExactArgs(1),
+			Long:    "verify checks a segment without a control plane. Of an encrypted one, it checks the checksum of all stored bytes, which needs no key.",
 			Example: "  isthmus segment verify ./bucket/isthmus/data/default/prod/3f/1-2-7-9c0a...",
 		}, func(o *cli.Operator, args []string) error {
 			return withObject(o.Life, args[0], func(r io.ReaderAt, size int64) error {
@@ -54,28 +39,6 @@ func newSegment() *cobra.Command {
 		newSegmentSkip(),
 	)
 	return cmd
-}
-
-// segmentExtent is the part of a segment that belongs to one partition.
-type segmentExtent struct {
-	TopicID      string    `json:"topic_id"`
-	Partition    int32     `json:"partition"`
-	Position     uint32    `json:"position"`
-	Bytes        uint32    `json:"bytes"`
-	Records      uint64    `json:"records"`
-	MaxTimestamp time.Time `json:"max_timestamp"`
-}
-
-// describeSegment returns what dump prints as JSON.
-func describeSegment(object string, size int64, f segment.Footer) any {
-	extents := make([]segmentExtent, len(f.Extents))
-	for i, e := range f.Extents {
-		extents[i] = segmentExtent{e.Partition.Topic.String(), e.Partition.Index, e.Position, e.Length, e.Records, time.UnixMilli(e.MaxTimestamp).UTC()}
-	}
-	return map[string]any{
-		"object": object, "bytes": size, "cluster": f.Header.Cluster, "share": f.Header.Share, "id": f.Header.ID.String(),
-		"compacted": f.Header.Kind != segment.KindLevel0, "extents": extents,
-	}
 }
 
 // withObject opens a file, or an object by its URL, and passes it to read.

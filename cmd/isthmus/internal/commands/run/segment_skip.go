@@ -33,7 +33,8 @@ func newSegmentSkip() *cobra.Command {
 Their offsets remain, and consumers continue after them. If the bucket keeps versions, restore the objects instead.
 
 skip does not trust agents: it lists the share's bucket with your credentials, and reads what agents have reported as damaged. If it is
-intact, isthmus status drops the report. On a terminal, skip shows what it has found and asks first.`,
+intact, isthmus status drops the report. To read records, skip gets their keys from the control plane, which the audit records. On a
+terminal, skip shows what it has found and asks first.`,
 		Example: "  isthmus segment skip orders --dry-run\n  isthmus segment skip orders\n  isthmus segment skip orders --group prod --read-all",
 	}
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "only show what would be skipped")
@@ -109,6 +110,9 @@ func findUnreadable(ctx context.Context, o *cli.Operator, share string, f *skipF
 		v := verifier{client: o.Client, store: store, cluster: status.Cluster, share: s.Name, chosen: chosen, readAll: f.readAll}
 		found, err = v.verify(ctx, reported)
 		err = errors.Join(err, store.Close())
+	}
+	if errors.Is(err, segment.ErrNoKey) || errors.Is(err, client.ErrDenied) { // other credentials for the bucket would not help
+		return found, fmt.Errorf("nothing was changed: %w", err)
 	}
 	if err != nil {
 		return found, fmt.Errorf("nothing was changed: %w (skip needs credentials that can list and read the bucket; without them, see --trust-workers)", err)

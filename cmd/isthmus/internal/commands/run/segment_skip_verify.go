@@ -46,7 +46,7 @@ func (v *verifier) verify(ctx context.Context, reported []client.Entry) (found u
 		return found, err
 	}
 	read := func(e *client.Entry) bool { return v.readAll || suspects[e.Object] }
-	entries, err := v.client.Entries(ctx, v.share, true, func(e *client.Entry) bool {
+	entries, err := v.entries(ctx, v.readAll || len(suspects) > 0, func(e *client.Entry) bool {
 		return v.chosen(e) && (read(e) || e.Fault != segment.NoFault || v.listed(&e.Location) != segment.NoFault)
 	})
 	if err != nil {
@@ -98,6 +98,14 @@ func (v *verifier) verify(ctx context.Context, reported []client.Entry) (found u
 	return found, nil
 }
 
+// entries returns entries of the index. It asks for keys only if records will be read, because the audit records that.
+func (v *verifier) entries(ctx context.Context, keys bool, keep func(*client.Entry) bool) ([]client.Entry, error) {
+	if keys {
+		return v.client.EntriesWithKeys(ctx, v.share, keep)
+	}
+	return v.client.Entries(ctx, v.share, true, keep)
+}
+
 func (v *verifier) list(ctx context.Context) error {
 	v.sizes = map[string]int64{}
 	return shares.EachObject(ctx, v.store, v.cluster, v.share, nil, func(o objstore.Info) { v.sizes[o.Key] = o.Size })
@@ -112,7 +120,7 @@ func (v *verifier) listed(l *segment.Location) segment.Fault {
 	return segment.FaultOfSize(size, l.Size)
 }
 
-// read reads a location, and runs the same checks as agents do.
+// read reads a location, and runs the same checks as agents do. A missing key is an error, and never a fault of the object.
 func (v *verifier) read(ctx context.Context, l *segment.Location) (segment.Fault, error) {
 	for range damagedReads {
 		switch err := v.readOnce(ctx, l); {
@@ -129,7 +137,14 @@ func (v *verifier) read(ctx context.Context, l *segment.Location) (segment.Fault
 
 func (v *verifier) readOnce(ctx context.Context, l *segment.Location) error {
 	key := segment.Key(v.cluster, l.Object)
-	b, err := v.store.GetRange(ctx, key, int64(l.Position), int64(l.Length))
+	decrypted := func(position, length int64) ([]byte, error) {
+		b, err := v.store.GetRange(ctx, key, position, length)
+		if err != nil {
+			return nil, err
+		}
+		return b, l.Encryption.Apply(b, position)
+	}
+	b, err := decrypted(int64(l.Position), int64(l.Length))
 	if err != nil {
 		return err
 	}
@@ -141,7 +156,7 @@ func (v *verifier) readOnce(ctx context.Context, l *segment.Location) error {
 		if length <= 0 {
 			return fmt.Errorf("%w: no marks", segment.ErrFormat)
 		}
-		if b, err = v.store.GetRange(ctx, key, position, length); err != nil {
+		if b, err = decrypted(position, length); err != nil {
 			return err
 		}
 		if _, err := segment.ParseMarks(b, l); err != nil {
