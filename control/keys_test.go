@@ -251,6 +251,7 @@ func TestI20ANewPartnerGetsNoNameOfAPlainObject(t *testing.T) {
 
 	w.must(changeOf(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: "late-fetchorders"}}))
 	w.must(&controlpb.Command{Op: &controlpb.Command_EndSession{EndSession: &controlpb.EndSessionRequest{Session: late.Session}}})
+	w.must(changeOf(&controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "late"}}}))
 	w.must(changeOf(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "late"}}))
 	w.must(grantOf("late", controlpb.RoleFetch, "orders"))
 	w.expect("a new group with an earlier reader's name", w.gets(w.login("late", controlpb.RoleFetch, FeatureLevel), orders, 0), "code 56")
