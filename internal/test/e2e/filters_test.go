@@ -26,6 +26,7 @@ import (
 
 	batch "github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/schema"
+	"github.com/isthmusdata/isthmus/internal/segment/segmenttest"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
 )
 
@@ -107,12 +108,15 @@ SELECT id FROM orders`, brokers(c.analytics)))
 	for _, p := range processes {
 		said.WriteString(p.output())
 	}
-	partner := stored(t, filepath.Join(dir, "partner"))
+	secrets, err := segmenttest.InFolder(filepath.Join(dir, "own"), "isthmus")
+	succeeds(t, err)
+	partner := stored(t, filepath.Join(dir, "partner"), secrets)
 	if !strings.Contains(partner["batches"], shown) || !strings.Contains(partner["rows"], shown) || !strings.Contains(signals.String(), "produce orders") ||
-		!strings.Contains(stored(t, filepath.Join(dir, "own"))["batches"], planted) {
+		!strings.Contains(stored(t, filepath.Join(dir, "own"), secrets)["batches"], planted) {
 		t.Error("the search misses what must be there")
 	}
-	partner["logs, metrics and messages"], partner["OTLP"], partner["control plane"] = said.String(), signals.String(), stored(t, filepath.Join(c.dir, "control"))["files"]
+	partner["logs, metrics and messages"], partner["OTLP"] = said.String(), signals.String()
+	partner["control plane"] = stored(t, filepath.Join(c.dir, "control"), secrets)["files"]
 	for where, text := range partner {
 		if at := strings.Index(text, planted); at >= 0 {
 			t.Errorf("%s: %q", where, text[max(at-200, 0):min(at+100, len(text))])
@@ -160,14 +164,20 @@ func plant(t *testing.T, c *cluster) {
 	succeeds(t, producer.Flush(t.Context()))
 }
 
-// stored returns the files in a folder: as they are, the batches that begin anywhere in them, and the rows of Parquet files.
-func stored(t *testing.T, dir string) map[string]string {
+// stored returns the files in a folder, decrypted: whole, the batches that begin anywhere in them, and the rows of Parquet files.
+func stored(t *testing.T, dir string, secrets *segmenttest.Secrets) map[string]string {
 	found := map[string]string{}
 	succeeds(t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			return err
 		}
 		data, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		if data, err = secrets.Decrypt(data); errors.Is(err, segmenttest.ErrUncommitted) {
+			return nil // nobody can read it, such as the output of a task that its worker's stop has interrupted
+		}
 		found["files"] += path + string(data)
 		for at := range data {
 			if b, _, err := batch.Split(data[at:]); err == nil && batch.CheckCRC(b) == nil {

@@ -111,4 +111,13 @@ func revokeAndRestore(t *testing.T, from string) {
 		t.Errorf("after the second revocation:\n%s", waiting)
 	}
 	getsNothing()
+
+	// What the restore has found is enough to decrypt the record.
+	c.isthmus("grant", "create", "--group", "auditors", "--access", "fetch")
+	auditor := c.startAgent("auditors", "fetch")
+	ready(t, "agent", auditor.http)
+	if got := readAll(t, []*agent{auditor}, "events"); len(got) != 1 || string(got[0].Value) != "secret" {
+		t.Errorf("a group with a grant reads %v", got)
+	}
+	c.isEncrypted("default")
 }

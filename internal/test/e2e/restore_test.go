@@ -210,6 +210,7 @@ func TestRestoreUnderLoad(t *testing.T) {
 	if now := committed(); now < before {
 		t.Errorf("the group's offsets were %d and are %d", before, now)
 	}
+	c.isEncrypted("default")
 	if grants := c.isthmus("grant", "list"); !strings.Contains(grants, "later-fetch-default") {
 		t.Errorf("the grant is gone:\n%s", grants)
 	}
@@ -249,6 +250,7 @@ func TestMoveToAnotherRegion(t *testing.T) {
 	if got := readAll(t, c.analytics, "events"); len(got) != len(records) {
 		t.Errorf("%d of %d records are there", len(got), len(records))
 	}
+	c.isEncrypted("default")
 }
 
 // TestRestoreABackup follows the runbook. Objects that were deleted since the backup must not stop consumers.
@@ -301,4 +303,5 @@ func TestRestoreABackup(t *testing.T) {
 	if want := "[0 old 0 2 old 2]"; fmt.Sprint(got) != want {
 		t.Errorf("read %v, want %s", got, want)
 	}
+	c.isEncrypted("default")
 }

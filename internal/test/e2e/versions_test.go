@@ -120,10 +120,7 @@ func (c *cluster) upgradeUnderLoad(nodes []*controlNode, program string) {
 	var load progress
 	upgraded := make(chan struct{})
 	replace := func(p *process, what, http string) {
-		p.terminate()
-		p.name = program
-		p.start()
-		ready(t, what, http)
+		upgrade(p, program, http)
 		load.continues(t, "after the upgrade of "+what)
 	}
 	underLoad(t, c, time.Hour, func() {

@@ -40,8 +40,8 @@ func TestOperatorsSeeTheClusterAndItsObjects(t *testing.T) {
 		t.Errorf("status:\n%s", table)
 	}
 	file := l.anObject()
-	code, dump, stderr := command(t, "segment", "dump", file)
-	if code != 0 || !strings.Contains(dump, "isthmus") || !strings.Contains(dump, "default") {
+	code, dump, stderr := command(t, "segment", "dump", file, "--control", l.controlAddr())
+	if code != 0 || !strings.Contains(dump, "share default of cluster isthmus") || !strings.Contains(dump, "zstd") || stderr != "" {
 		t.Errorf("dump: code %d, %s\n%s", code, stderr, dump)
 	}
 	key := strings.TrimPrefix(file, filepath.Join(l.dir, "bucket")+"/")
@@ -101,7 +101,7 @@ func TestACommandSaysWhatItWaitsFor(t *testing.T) {
 	}
 }
 
-// TestSegmentsAndCertificatesAsJSON: commands that work without a control plane print JSON, too.
+// TestSegmentsAndCertificatesAsJSON: commands that read files print JSON, too.
 func TestSegmentsAndCertificatesAsJSON(t *testing.T) {
 	t.Parallel()
 	l := startSmallCluster(t)
@@ -116,8 +116,8 @@ func TestSegmentsAndCertificatesAsJSON(t *testing.T) {
 	var verified struct{ Sound bool }
 	var admin struct{ Certificate, Pin string }
 	for line, into := range map[string]any{
-		"segment dump " + object:   &dumped,
-		"segment verify " + object: &verified,
+		"segment dump " + object + " --control " + l.controlAddr():                                   &dumped,
+		"segment verify " + object:                                                                   &verified,
 		"control admin-cert --data-dir " + filepath.Join(l.dir, "control") + " --out " + t.TempDir(): &admin,
 		"cost prices": new(map[string]any),
 	} {

@@ -215,7 +215,10 @@ func (m intent) expected() (must, may map[readPath][]string) {
 		t, has := m.terms[topic]
 		atBucket := readPath{source: topic, by: byBucket}
 		if has && t.end != ended {
-			must[readPath{topic, t.copied, byAgents}], must[atBucket] = t.marks, t.marks
+			must[readPath{topic, t.copied, byAgents}] = t.marks
+			if t.copied {
+				must[atBucket] = t.marks
+			}
 			if t.table {
 				must[readPath{topic, t.copied, byTable}] = t.marks
 			}
@@ -227,11 +230,8 @@ func (m intent) expected() (must, may map[readPath][]string) {
 	}
 	maps.Copy(may, must)
 	for _, topic := range intentSources {
-		atBucket := readPath{source: topic, by: byBucket}
-		if m.has(isDirect) {
-			may[atBucket] = cut{}.pass(topic, m.records)
-		} else if len(m.terms) > 0 {
-			may[atBucket] = m.everCopied
+		if len(m.terms) > 0 {
+			may[readPath{source: topic, by: byBucket}] = m.everCopied
 		}
 	}
 	return must, may

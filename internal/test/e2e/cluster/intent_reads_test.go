@@ -202,7 +202,8 @@ func isDenied(err error) bool {
 	return errors.Is(err, objstore.ErrDenied) || (err != nil && strings.Contains(err.Error(), "AccessDenied"))
 }
 
-// readSegments returns the marks in all objects of a share, if the partner's role reads the newest. A role opens a share as a whole.
+// readSegments returns the marks in all objects of a share, if the partner's role reads the newest. It decrypts the
+// partner's copies, which must not even store what a filter withholds. In the owner's share, the role must find nothing.
 func (p *markReader) readSegments(accounts map[string]playedAccount, a attempt) (marks []string, err error) {
 	keys, err := p.list(accounts["shop"], "playground/data/"+a.topic.share+"/")
 	keys = slices.DeleteFunc(keys, func(key string) bool { return strings.Contains(key, "/.") }) // checks of roles write these
@@ -220,6 +221,13 @@ func (p *markReader) readSegments(accounts map[string]playedAccount, a attempt) 
 			data, err := p.download(as, key)
 			if err != nil {
 				return nil, err
+			}
+			if a.topic.share != "default" {
+				if data, err = p.decrypt(accounts["shop"].admin(), data); err != nil {
+					return nil, err
+				} else if data == nil { // its commit may still come
+					continue
+				}
 			}
 			p.segments[key] = marksIn(string(data))
 		}

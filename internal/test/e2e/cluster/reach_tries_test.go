@@ -27,6 +27,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/isthmusdata/isthmus/internal/segment/segmenttest"
 )
 
 // This file finds out what the partners really get. It asks no command of isthmus.
@@ -111,6 +113,8 @@ type prober struct {
 	guest   playedAccount
 	newest  map[string]int64   // offset, by source. A mirror has the same offsets
 	objects map[attempt]string // key of an object with records of the attempt's topic
+	secrets segmenttest.Secrets
+	journal map[string]bool // keys of the parts from which secrets were collected
 }
 
 func newProber(d *desk) *prober {
@@ -118,7 +122,7 @@ func newProber(d *desk) *prober {
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	p := &prober{t: d.t, address: string(address), newest: map[string]int64{}, objects: map[attempt]string{}}
+	p := &prober{t: d.t, address: string(address), newest: map[string]int64{}, objects: map[attempt]string{}, journal: map[string]bool{}}
 	if p.writer, err = kgo.NewClient(kgo.SeedBrokers(p.accounts()["shop"].Kafka), kgo.ProducerBatchCompression(kgo.NoCompression())); err != nil {
 		d.t.Fatal(err)
 	}
@@ -227,6 +231,9 @@ func (p *prober) readObject(accounts map[string]playedAccount, a attempt) ([]byt
 	if err != nil { // a worker may have replaced the object
 		delete(p.objects, a)
 	}
+	if !bytes.Contains(data, []byte(markOf(a.topic.source))) { // ciphertext gives it nothing
+		return nil, err
+	}
 	return data, err
 }
 
@@ -259,11 +266,45 @@ func (p *prober) objectOf(owner aws.Config, a attempt) (string, error) {
 		if !strings.HasSuffix(*object.Key, suffix) {
 			continue
 		}
-		if data, err := p.download(owner, *object.Key); err != nil || bytes.Contains(data, []byte(markOf(a.topic.source))) {
+		data, err := p.download(owner, *object.Key)
+		if err == nil {
+			data, err = p.decrypt(owner, data)
+		}
+		if err != nil || bytes.Contains(data, []byte(markOf(a.topic.source))) {
 			return *object.Key, err
 		}
 	}
 	return "", fmt.Errorf("no object in %s has a record", prefix)
+}
+
+// decrypt returns the plaintext of an object with the secrets in the owner's journal, or nothing if the object has no commit.
+func (p *prober) decrypt(owner aws.Config, object []byte) ([]byte, error) {
+	if plain, err := p.secrets.Decrypt(object); !errors.Is(err, segmenttest.ErrUncommitted) {
+		return plain, err
+	}
+	ask := &s3.ListObjectsV2Input{Bucket: aws.String(playedBucket), Prefix: aws.String("playground/meta/1/journal/log/")}
+	for pages := s3.NewListObjectsV2Paginator(s3.NewFromConfig(owner), ask); pages.HasMorePages(); {
+		page, err := pages.NextPage(p.t.Context())
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range page.Contents {
+			if p.journal[*o.Key] {
+				continue
+			}
+			part, err := p.download(owner, *o.Key)
+			if err != nil {
+				return nil, err
+			}
+			p.secrets.Collect(part)
+			p.journal[*o.Key] = true
+		}
+	}
+	plain, err := p.secrets.Decrypt(object)
+	if errors.Is(err, segmenttest.ErrUncommitted) {
+		return nil, nil
+	}
+	return plain, err
 }
 
 func (p *prober) download(as aws.Config, key string) ([]byte, error) {

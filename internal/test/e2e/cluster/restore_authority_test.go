@@ -62,10 +62,7 @@ func TestRestoreWithoutTheSecretsKey(t *testing.T) {
 		pin = r.Pin
 	}
 	l = passwordsAfterRestore(t, l, "")
-	l.addAgent("analytics-1", "analytics", rolesOf("fetch"))
-	if last := l.read("events", 3)[2]; string(last.Value) != "c" || last.Offset != 2 {
-		t.Errorf("the last record is %q at offset %d", last.Value, last.Offset)
-	}
+	l.readsEncrypted("events", "a", "b", "c")
 	if offset, _ := committedOffset(l.dial("analytics-1"), "reader", "events"); offset != 2 {
 		t.Errorf("the consumer group is at offset %d", offset)
 	}

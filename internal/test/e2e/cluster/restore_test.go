@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -61,7 +62,22 @@ func restoreAuthority(t *testing.T, withKey, fromBackup bool) {
 		t.Errorf("%+v, the pin was %s", report, pin)
 	}
 	if withKey {
-		passwordsAfterRestore(t, l, key)
+		l = passwordsAfterRestore(t, l, key)
+	} else {
+		l = startControlOn(t, t.TempDir(), l.bucket, func(c *controlConfig) { c.SecretsKey, c.Raft.Dir = "", filepath.Join(l.dir, "restored") })
+	}
+	l.readsEncrypted("events", "a", "b")
+}
+
+// readsEncrypted expects that a new agent reads these values from a topic, and that no object of the default share is plain.
+func (l *testCluster) readsEncrypted(topic string, want ...string) {
+	l.t.Helper()
+	l.addAgent("analytics-1", "analytics", rolesOf("fetch"))
+	if got := values(l.read(topic, len(want))); !slices.Equal(got, want) {
+		l.t.Errorf("read %q, want %q", got, want)
+	}
+	if e := l.encryption("default"); !e.Encrypted || e.PlainObjects == nil || *e.PlainObjects != 0 {
+		l.t.Errorf("the share is not wholly encrypted: %s", l.operate("share", "list"))
 	}
 }
 
