@@ -137,3 +137,11 @@ func TestTasksAreBounded(t *testing.T) {
 		t.Errorf("%d tasks, the last until %d, wanted %d", len(fresh), fresh[len(fresh)-1].Until, maxTasks)
 	}
 }
+
+func TestAnEntryMovesOnce(t *testing.T) {
+	c := Default()
+	tasks := ChooseErasures(&c, []Run{run(0, 1, 100, 6), run(1, 1, 100, 6), run(0, 1, 100, 6)}, now)
+	if len(tasks) != 1 || len(tasks[0].Runs) != 2 {
+		t.Errorf("got %+v, want one task with each of the two entries once", tasks)
+	}
+}

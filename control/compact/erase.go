@@ -1,6 +1,9 @@
 package compact
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // longestEraseWait is the most that EraseWait returns, in units of Config.Wait.
 const longestEraseWait = 12
@@ -14,6 +17,8 @@ func (c *Config) EraseWait(live int64) time.Duration {
 // ChooseErasures divides runs into tasks that move them out of objects with deleted records.
 func ChooseErasures(c *Config, runs []Run, now int64) (tasks []Task) {
 	sortRuns(runs)
+	// An entry may have two reasons to move, such as an object that is both plain and mostly garbage.
+	runs = slices.CompactFunc(runs, func(a, b Run) bool { return a.Partition == b.Partition && a.Base == b.Base })
 	bytes := int64(0)
 	for _, r := range runs {
 		if n := len(tasks); n == 0 || bytes+r.Bytes > c.TaskBytes || len(tasks[n-1].Runs) == c.TaskRuns {

@@ -254,3 +254,23 @@ func TestPiecesAfterTheEnd(t *testing.T) {
 		t.Errorf("pieces %+v, wanted the last one", got)
 	}
 }
+
+// The control plane lists the topics of many tasks by name, so their ids may come in any order.
+func TestCompactedTopicsInAnyOrder(t *testing.T) {
+	secret, batch := Secret{1}, sharedBatch(1, 10, 0)
+	c := NewCompacted(testCluster, testObject.Share, compactedID, secret)
+	for _, id := range []topic.ID{{2}, {1}} {
+		if err := c.Add(bytes.Clone(batch), &Location{Partition: topic.Partition{Topic: id}, Records: 1, Length: uint32(len(batch))}); err != nil {
+			t.Fatal(err)
+		}
+		c.End()
+	}
+	c.Finish()
+	plain, err := Decrypt(bytes.Join(c.Take(), nil), secret)
+	if err == nil {
+		err = Verify(bytes.NewReader(plain), int64(len(plain)))
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}

@@ -280,10 +280,14 @@ func ParseFooter(b []byte, kind uint8, first, position uint32) ([]Extent, error)
 	return extents, nil
 }
 
-// before reports whether an extent may come before another one.
+// before reports whether an extent may come before another one. Workers write topics in the order of their task, which often
+// follows their names.
 func (e *Extent) before(next *Extent, kind uint8) bool {
 	c := e.Partition.Compare(next.Partition)
-	return c < 0 || (c == 0 && kind == KindCompacted && e.End <= next.Base)
+	if kind == KindCompacted {
+		return c != 0 || e.End <= next.Base
+	}
+	return c < 0
 }
 
 func parseExtent(b []byte, kind uint8) Extent {
