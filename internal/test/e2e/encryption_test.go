@@ -53,7 +53,7 @@ func TestUpgradeToEncryption(t *testing.T) {
 	c.control = start(t, nil, old, "control", "--data-dir", filepath.Join(c.dir, "control"), "--bucket", "file://"+filepath.Join(c.dir, "bucket"),
 		"--listen", c.address, "--http", c.controlHTTP)
 	ready(t, "control plane", c.controlHTTP)
-	for _, grant := range []string{"prod produce --create", "analytics fetch", "late produce", "late fetch", "late jobs"} {
+	for _, grant := range []string{"prod produce --create-topics", "analytics fetch", "late produce", "late fetch", "late jobs"} {
 		words := strings.Fields(grant)
 		c.isthmus(append([]string{"grant", "create", "--group", words[0], "--access"}, words[1:]...)...)
 	}

@@ -32,7 +32,7 @@ func (l *testCluster) encryption(share string) client.ShareEncryption {
 func TestNoObjectHasRecordsInTheClear(t *testing.T) {
 	t.Parallel()
 	const direct, relayed = "stored-by-its-own-agent", "stored-by-another-agent"
-	l := startControl(t, func(c *controlConfig) { c.Compaction.Settle = time.Second })
+	l := startControl(t, func(c *controlConfig) { c.Compaction.Wait = time.Second })
 	usual := func(c *agent.Config) { c.Produce.FlushInterval = 200 * time.Millisecond }
 	l.addAgent("prod-1", "prod", rolesOf("produce"), usual)
 	l.addAgent("prod-2", "prod", rolesOf("produce"), usual)
