@@ -69,12 +69,22 @@ func (w *World) initialAccess() (commands []*controlpb.Command) {
 	return commands
 }
 
-// reader is the identity of the fetching agents for access control.
-func (w *World) reader() access.Caller {
-	who := access.Caller{Session: 1 << 40, Agent: "fetcher", Group: readers, Roles: []string{controlpb.RoleFetch}, Open: !w.closed}
-	if w.closed {
-		who.Binding = readers
-	}
+// fetchingAgent is the name under which the fetching agents have their session. They share one, which never lapses.
+const fetchingAgent = "fetcher"
+
+// readerLogin returns the command that begins that session.
+func (w *World) readerLogin() *controlpb.Command {
+	return w.loginCommand(fetchingAgent, readers, []string{controlpb.RoleFetch})
+}
+
+// readerIn returns the identity of the fetching agents for access control. Theirs is the first session.
+func readerIn(s *state.State) (who access.Caller) {
+	s.EachSession(func(x state.Session) bool {
+		if x.Agent == fetchingAgent {
+			who = x.Caller()
+		}
+		return who.Session == 0
+	})
 	return who
 }
 
@@ -202,8 +212,8 @@ func (t *tenant) commit() {
 		t.w.violated("seal a segment of a tenant: %v", err)
 		return
 	}
-	c.Manifest = sealed.Manifest
-	t.w.bucket.store(segment.Key(clusterName, segment.Object{Share: share, Group: tenants, ID: id, Nonce: c.Nonce}), slices.Concat(sealed.Body...))
+	c.Manifest, c.Secret = sealed.Manifest, t.w.secretFor(t.control.state, share)
+	t.w.bucket.store(segment.Key(clusterName, segment.Object{Share: share, Group: tenants, ID: id, Nonce: c.Nonce}), t.w.objectOf(&sealed, c.Nonce, c.Secret))
 	life := t.life
 	t.control.order(c, func(r segment.Reply) {
 		if t.life != life {

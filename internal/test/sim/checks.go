@@ -207,12 +207,16 @@ func (k *checks) location(l segment.Location) {
 		k.w.violated("I3: %s is placed up to byte %d, and its object has %d", l.Object.ID, l.Position+l.Length, len(object))
 		return
 	}
+	if l.Encryption != k.w.secrets.of[l.Object.Nonce].Encryption() {
+		k.w.violated("I20: %s is placed with another secret than it was stored with", l.Object.ID)
+		return
+	}
 	if l.Partition.Topic == compactedID {
-		k.w.compacted.placed(object[l.Position : l.Position+l.Length])
+		k.w.compacted.placed(k.w.bytesAt(object, &l))
 		return
 	}
 	base := l.Base
-	for rest := object[l.Position : l.Position+l.Length]; len(rest) > 0; {
+	for rest := k.w.bytesAt(object, &l); len(rest) > 0; {
 		b, more, err := record.Split(rest)
 		if err == nil {
 			err = record.Verify(b)
@@ -380,7 +384,7 @@ func (k *checks) readBack(p topic.Partition, found map[batchID]int) {
 				}
 			}
 			object, base := k.w.bucket.objects[segment.Key(clusterName, l.Object)], l.Base
-			for rest := object[l.Position : l.Position+l.Length]; len(rest) > 0; {
+			for rest := k.w.bytesAt(object, &l); len(rest) > 0; {
 				b, more, err := record.Split(rest)
 				if err != nil {
 					k.w.violated("I9: bytes of %s: %v", l.Object.ID, err)

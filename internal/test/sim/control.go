@@ -111,7 +111,8 @@ func newControlPlane(w *World, nodes, partitions int) *controlPlane {
 		}...)
 	}
 	begin = append(begin, createCompacted(), elect(w.rules))
-	for _, c := range append(begin, w.initialAccess()...) {
+	begin = append(begin, w.initialAccess()...)
+	for _, c := range append(begin, w.readerLogin()) {
 		c.Time = epoch
 		p.log = append(p.log, entry{encoded: encode(c)})
 	}

@@ -311,15 +311,19 @@ func (n *node) tryLogin(agent, group string, roles []string, done func(session u
 	n.loginOr(agent, group, roles, func(state.Result) { n.w.saw("login refused") }, done)
 }
 
-func (n *node) loginOr(agent, group string, roles []string, refused func(state.Result), done func(session uint64)) {
+func (w *World) loginCommand(agent, group string, roles []string) *controlpb.Command {
 	c := &controlpb.LoginCommand{
 		Request:   &controlpb.LoginRequest{Agent: agent, Group: group, Roles: roles, FeatureLevel: state.FeatureLevel},
 		GossipKey: make([]byte, 32),
 	}
-	if n.w.closed {
+	if w.closed {
 		c.Identity, c.Binding = "spiffe://sim/"+group, group
 	}
-	n.propose(&controlpb.Command{Op: &controlpb.Command_Login{Login: c}}, func(r state.Result) {
+	return &controlpb.Command{Op: &controlpb.Command_Login{Login: c}}
+}
+
+func (n *node) loginOr(agent, group string, roles []string, refused func(state.Result), done func(session uint64)) {
+	n.propose(n.w.loginCommand(agent, group, roles), func(r state.Result) {
 		if r.Login == nil {
 			refused(r)
 			return
@@ -359,6 +363,7 @@ func (n *node) watchLeases(term uint64) {
 		if n.leads != term {
 			return
 		}
+		delete(n.leases, readerIn(n.state).Session)
 		var lapsed []uint64
 		for session, until := range n.leases {
 			if n.w.now >= until {
@@ -403,7 +408,7 @@ func (n *node) order(c *segment.Commit, done func(segment.Reply)) {
 func commitCommand(c *segment.Commit) *controlpb.Command {
 	r := &controlpb.CommitRequest{
 		Session: c.Session, Share: c.Share, Sequence: c.Sequence, After: c.After, Abandoned: c.Abandoned,
-		Nonce: c.Nonce[:], Acked: c.Acked, Schemas: c.Schemas, Spans: c.Spans,
+		Nonce: c.Nonce[:], Acked: c.Acked, Schemas: c.Schemas, Spans: c.Spans, Secret: c.Secret.Bytes(),
 	}
 	for _, l := range c.Losers {
 		r.Losers = append(r.Losers, slices.Clone(l[:]))

@@ -3,8 +3,8 @@
 //
 // A seed always gives the same run, because all random choices come from one source and all events from one queue. Code
 // that waits through package sched runs one task at a time, and the seed chooses the next one. The report of a
-// violation has the seed and the events that led to it. Elections, restores, transactions, tables, schemas, mirrors and deployments have smaller
-// simulations of their own, and so has a hostile account: see package isolation.
+// violation has the seed and the events that led to it. Elections, restores, transactions, tables, schemas, mirrors, keys and deployments have
+// smaller simulations of their own, and so has a hostile account: see package isolation.
 //
 // # Checks
 //
@@ -21,6 +21,8 @@
 //   - Every fetch response matches what was placed, byte for byte. Without faults, watches alone wake every consumer.
 //   - State time never goes back or outruns real time, and nothing expires while it isn't trusted.
 //   - Nothing is placed without a grant, and nothing is denied that has one.
+//   - No secret encrypts two contents, and no agent calls intact bytes corrupt. A share switches to encryption by itself only when all
+//     its groups can decrypt. After that, a new partner gets no name of a plain object, and an older agent no encrypted location.
 //   - A task's result counts only during its lease, and the log start offset never decreases. In the end, the bucket
 //     holds exactly the objects of the index, the deletion queue and the owner markers.
 //   - A trim moves each of its partitions to that partition's offset, even if others are refused. The records leave the
@@ -45,6 +47,7 @@
 //     and between. In the trace, it names batches as c1/b27, sessions as "session 3" and segments as 1-3-27. The report
 //     of a violation includes all lines with the names that the violation mentions.
 //   - A fault is a case in faults.go.
+//   - A check reads objects with bytesAt or decrypted, because a search finds nothing in ciphertext.
 //   - A check calls violated. The first violation ends the run.
 //   - A mutant is an entry in a mutants_*.go file. It has a name, the guarantee that it breaks, a file, a function, a
 //     text that occurs exactly once in that function, its replacement, and the number of seeds that must catch it.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
+	"log/slog"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -49,6 +50,7 @@ func (f *fetcher) start() {
 	h, err := fetch.New(f.r.config, fetch.Deps{
 		Cluster: clusterName, Incarnation: func() uint32 { return incarnation },
 		Index: f, Topics: f, Stores: f.store, Owners: f, Peers: f, Sched: f.scheduler, Poison: true,
+		Log: slog.New(damageReports{slog.DiscardHandler, f.checks}),
 	})
 	if err != nil {
 		f.w.violated("%s: %v", f.name, err)
@@ -136,7 +138,8 @@ func (f *fetcher) Plan(ctx context.Context, queries []segment.PlanQuery) ([]segm
 	var plans []segment.PartitionPlan
 	err := f.ask(ctx, func(n *node) {
 		for _, q := range queries {
-			plans = append(plans, n.state.Plan(q.Partition, q.Offset, min(q.MaxBytes, f.r.planned)))
+			q.MaxBytes = min(q.MaxBytes, f.r.planned)
+			plans = append(plans, planFor(n.state, readerIn(n.state), q))
 		}
 	})
 	if err != nil {
@@ -153,7 +156,7 @@ func (f *fetcher) ListOffsets(ctx context.Context, queries []segment.OffsetQuery
 	var found []segment.OffsetFound
 	err := f.ask(ctx, func(n *node) {
 		for _, q := range queries {
-			found = append(found, n.state.FindOffset(q))
+			found = append(found, foundFor(n.state, readerIn(n.state), q))
 		}
 	})
 	return found, err

@@ -2,7 +2,9 @@ package sim
 
 import (
 	"bytes"
+	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sort"
 	"time"
@@ -25,12 +27,36 @@ type fetchChecks struct {
 	informed map[topic.Partition]bool         // a confirmed read has returned the ends
 	removed  map[topic.Partition]bool         // a confirmed read has reported that the partition is gone
 	learned  map[segment.Object]time.Duration // when the agent last learned that the object holds records
+	spoilt   map[string]bool                  // objects whose bytes the bucket has damaged for this agent
 	askers   []*fetchChecks                   // the checks of other agents that have asked this one for objects that they learned of
 }
 
 func newFetchChecks(f *fetcher) *fetchChecks {
 	return &fetchChecks{f: f, told: map[topic.Partition]ends{}, informed: map[topic.Partition]bool{},
-		removed: map[topic.Partition]bool{}, learned: map[segment.Object]time.Duration{}}
+		removed: map[topic.Partition]bool{}, learned: map[segment.Object]time.Duration{}, spoilt: map[string]bool{}}
+}
+
+// damageReports reads an agent's log. An agent hides a mistake in decrypting by reading the bytes again, so no response would show it.
+type damageReports struct {
+	slog.Handler
+	checks *fetchChecks
+}
+
+// Enabled implements slog.Handler.
+func (damageReports) Enabled(_ context.Context, level slog.Level) bool {
+	return level >= slog.LevelError
+}
+
+// Handle implements slog.Handler.
+func (d damageReports) Handle(_ context.Context, r slog.Record) error {
+	said := map[string]string{}
+	for a := range r.Attrs {
+		said[a.Key] = a.Value.String()
+	}
+	if k := d.checks; said["from"] == "bucket" && !k.spoilt[said["key"]] {
+		k.f.w.violated("I9: %s calls intact bytes of %s corrupt: %s", k.f.name, said["key"], said["error"])
+	}
+	return nil
 }
 
 // planned records locations from the leader's plan.

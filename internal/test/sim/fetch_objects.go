@@ -62,6 +62,7 @@ func (s shareReader) GetRange(ctx context.Context, key string, position, length 
 			data = objstore.Room(ctx, length)
 			copy(data, body[position:])
 			data = corrupt(w, data, spoilt)
+			f.checks.spoilt[key] = f.checks.spoilt[key] || spoilt
 		}
 		came <- struct{}{}
 	})

@@ -49,13 +49,8 @@ func (k *jobsAgent) start() {
 	c.Memory = int64(300+k.w.rng.IntN(700)) * int64(1+9*k.w.rng.IntN(2))
 	worker, err := jobs.New(c, jobs.Deps{
 		Cluster: clusterName, ClusterID: "sim-cluster", Control: k.source, Log: slog.New(slog.DiscardHandler), Sched: k.scheduler,
-		Stores: func(_ context.Context, share string) (jobs.Store, error) { return jobsStore{k, share}, nil },
-		Nonce: func(b []byte) error {
-			for i := range b {
-				b[i] = byte(k.w.rng.Uint32())
-			}
-			return nil
-		},
+		Stores:    func(_ context.Context, share string) (jobs.Store, error) { return jobsStore{k, share}, nil },
+		Nonce:     k.w.workerRandom(),
 		WallClock: func() time.Time { return time.UnixMilli(k.w.unix()) },
 	})
 	if err != nil {
@@ -207,7 +202,7 @@ func (k *jobsAgent) leaseCompaction(ctx context.Context, memory int64, skip []st
 				if current {
 					k.w.garbage.chosen[r.Task.Number] = seen
 				}
-				t = compactionTask(session, jobsGroup, r.Task.Number, share, chosen.Log, runs)
+				t = compactionTask(n.state, session, r.Task.Number, share, chosen.Log, runs)
 			}
 			done()
 		})
@@ -277,7 +272,7 @@ func (k *jobsAgent) Finish(ctx context.Context, r jobs.Result) (over bool, refus
 func finishCommand(session uint64, r *jobs.Result) *controlpb.FinishTaskCommand {
 	finish := &controlpb.FinishTaskCommand{Session: session, Task: r.Task, Failed: r.Failed, Left: r.Left, Claimed: r.Claimed}
 	for i := range r.Outputs {
-		o := &controlpb.CompactedObject{Nonce: r.Outputs[i].Nonce[:], Size: r.Outputs[i].Size}
+		o := &controlpb.CompactedObject{Nonce: r.Outputs[i].Nonce[:], Size: r.Outputs[i].Size, Secret: r.Outputs[i].Secret.Bytes()}
 		if i == 0 {
 			finish.Output = o
 		} else {

@@ -243,7 +243,7 @@ func (g *garbage) compacted(s *state.State, x *controlpb.CompactedRange) {
 			g.w.violated("I3: %s is in the index after a compaction, and is not stored", key)
 			return
 		}
-		for rest := object[l[0].Position : l[0].Position+l[0].Length]; len(rest) > 0; {
+		for rest := g.w.bytesAt(object, &l[0]); len(rest) > 0; {
 			b, more, err := record.Split(rest)
 			if err != nil {
 				g.w.violated("I3: bytes of %s: %v", key, err)

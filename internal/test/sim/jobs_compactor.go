@@ -71,7 +71,8 @@ func (c *compactor) work(n *node, session uint64) {
 			return
 		}
 		inputs := n.state.Plan(p, start+topic.Offset(c.w.rng.Int64N(int64(end-start))), 1<<20).Locations
-		inputs = inputs[:min(len(inputs), 1+c.w.rng.IntN(8))]
+		inputs = withKeys(reachOfWorker(n.state, session, share), inputs[:min(len(inputs), 1+c.w.rng.IntN(8))])
+		secret := c.w.secretFor(n.state, share)
 		first, last := &inputs[0], &inputs[len(inputs)-1]
 		offsets := uint32(last.End() - first.Base)
 		var sum segment.Inputs
@@ -81,13 +82,13 @@ func (c *compactor) work(n *node, session uint64) {
 		x := &controlpb.CompactedRange{
 			Partition: &controlpb.Partition{TopicId: p.Topic[:], Index: p.Index}, Base: int64(first.Base), Offsets: offsets, Inputs: uint64(sum),
 		}
-		c.w.after(c.w.between(10*time.Millisecond, 2*time.Second), "compaction read", func() { c.merge(r.Task, session, x, inputs) })
+		c.w.after(c.w.between(10*time.Millisecond, 2*time.Second), "compaction read", func() { c.merge(r.Task, session, x, inputs, secret) })
 	})
 }
 
 // merge stores the output. An input may be gone by now, or have no records.
-func (c *compactor) merge(t state.Task, session uint64, x *controlpb.CompactedRange, inputs []segment.Location) {
-	out := segment.NewCompacted(clusterName, t.Share, segment.ID{Incarnation: incarnation, Session: session, Sequence: t.Number}, segment.Secret{})
+func (c *compactor) merge(t state.Task, session uint64, x *controlpb.CompactedRange, inputs []segment.Location, secret segment.Secret) {
+	out := segment.NewCompacted(clusterName, t.Share, segment.ID{Incarnation: incarnation, Session: session, Sequence: t.Number}, secret)
 	erase := c.w.rng.IntN(4) == 0 && inputs[0].Partition.Topic != compactedID
 	for i := range inputs {
 		l := &inputs[i]
@@ -98,7 +99,7 @@ func (c *compactor) merge(t state.Task, session uint64, x *controlpb.CompactedRa
 		if l.Length == 0 || erase {
 			continue
 		}
-		if err := out.Add(bytes.Clone(object[l.Position:l.Position+l.Length]), l); err != nil {
+		if err := out.Add(c.w.bytesAt(object, l), l); err != nil {
 			c.w.violated("I8: %s can't be compacted: %v", l.Object.ID, err)
 			return
 		}
@@ -113,9 +114,9 @@ func (c *compactor) merge(t state.Task, session uint64, x *controlpb.CompactedRa
 	for i := range o.Nonce {
 		o.Nonce[i] = byte(c.w.rng.Uint32())
 	}
-	finish := &controlpb.FinishTaskCommand{
-		Session: session, Task: t.Number, Output: &controlpb.CompactedObject{Nonce: o.Nonce[:], Size: uint32(len(body))}, Ranges: []*controlpb.CompactedRange{x},
-	}
+	c.w.noteContents(o.Nonce, secret, body)
+	output := &controlpb.CompactedObject{Nonce: o.Nonce[:], Size: uint32(len(body)), Secret: secret.Bytes()}
+	finish := &controlpb.FinishTaskCommand{Session: session, Task: t.Number, Output: output, Ranges: []*controlpb.CompactedRange{x}}
 	c.w.after(c.w.between(10*time.Millisecond, 500*time.Millisecond), "compaction stored", func() {
 		if x.Length > 0 {
 			c.w.bucket.store(segment.Key(clusterName, o), body)

@@ -59,11 +59,12 @@ func (e *erasure) check(s *state.State) {
 // lacks checks that an object has no batch of a partition that begins with a deleted record.
 func (e *erasure) lacks(o segment.Object, p topic.Partition) bool {
 	key := segment.Key(clusterName, o)
+	object := e.w.decrypted(o, e.w.bucket.objects[key])
 	for _, l := range e.w.checks.log[p] {
 		if l.base >= e.before[p] {
 			break
 		}
-		if bytes.Contains(e.w.bucket.objects[key], l.bytes[record.HeaderSize:]) {
+		if bytes.Contains(object, l.bytes[record.HeaderSize:]) {
 			e.w.violated("erasure: the records of %s before %d are said to be erased, but %s has %s, placed at %d", p, e.before[p], key, l.copy, l.base)
 			return false
 		}

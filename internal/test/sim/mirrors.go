@@ -1,9 +1,9 @@
 package sim
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
@@ -280,9 +280,12 @@ func (m *mirrors) commit(x *mirrorSession, p topic.Partition, batches []record.B
 		b.Add(p, batches...)
 	}
 	sealed, err := b.Finish(o.ID)
-	m.objects[segment.Key(clusterName, o)] = slices.Concat(sealed.Body...)
+	secret := m.w.secretFor(m.state, o.Share)
+	binary.BigEndian.PutUint64(o.Nonce[:], m.w.secrets.drawn) // the checks find an object's secret by its nonce
+	m.objects[segment.Key(clusterName, o)] = m.w.objectOf(&sealed, o.Nonce, secret)
 	reply := m.apply(commitCommand(&segment.Commit{
 		Session: x.id, Share: o.Share, Sequence: o.ID.Sequence, After: x.last, Acked: x.last, Manifest: sealed.Manifest, Spans: spans,
+		Nonce: o.Nonce, Secret: secret,
 	})).Reply
 	if x.last++; err != nil || len(reply.Answers) != 1 {
 		m.w.violated("a row with the spans %v gets %+v (%v)", spans, reply, err)

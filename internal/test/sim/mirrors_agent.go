@@ -244,7 +244,7 @@ func (k *mirrorWorker) Lease(_ context.Context, memory int64, _ []string) (jobs.
 		return jobs.Task{}, nil
 	}
 	k.planned.Started(number, chosen)
-	k.task = compactionTask(k.session, groupName, number, share, false, runs)
+	k.task = compactionTask(m.state, k.session, number, share, false, runs)
 	k.task.Output.ID.Incarnation = m.limits.Meta.Incarnation
 	return k.task, nil
 }

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"bytes"
 	"math"
 	"slices"
 	"sort"
@@ -91,7 +90,7 @@ func (m *mirrors) read(p topic.Partition) mirrorLog {
 		if l.Length == 0 {
 			continue
 		}
-		data := bytes.Clone(m.objects[segment.Key(clusterName, l.Object)][l.Position:][:l.Length])
+		data := m.w.bytesAt(m.objects[segment.Key(clusterName, l.Object)], &l)
 		if err := segment.VerifyRange(data, &l); err != nil {
 			m.w.violated("I8: %v", err)
 			break

@@ -199,7 +199,7 @@ func (f *mirrorFilter) check(mirror *mirrorLog, at *mirrorpb.Position, source []
 		if l.Length == 0 {
 			continue
 		}
-		object := m.objects[segment.Key(clusterName, l.Object)]
+		object := w.decrypted(l.Object, m.objects[segment.Key(clusterName, l.Object)])
 		if bytes.Contains(object, []byte(planted)) {
 			w.violated("I17: the object at offset %d has a part that no filter names", l.Base)
 		}

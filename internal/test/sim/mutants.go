@@ -31,7 +31,8 @@ func Mutants() []Mutant {
 		playedIn(runIsolation, isolationMutants), trimMutants, playedIn(runSchemas, schemaMutants), playedIn(runMirrors, mirrorMutants),
 		playedIn(runMirrors, filterMutants), playedIn(runFailover, failoverMutants),
 		playedIn(runAliases, aliasMutants), playedIn(runAliasesOfOneAgent, aliasOrderMutants),
-		playedIn(runDeployments, drainingMutants), playedIn(runBacklog, backlogMutants), playedIn(runLinks, linkMutants))
+		playedIn(runDeployments, drainingMutants), playedIn(runBacklog, backlogMutants), playedIn(runLinks, linkMutants),
+		decryptionMutants, playedIn(runKeys, keyMutants))
 }
 
 func playedIn(world func(seed uint64) Outcome, mutants []Mutant) []Mutant {

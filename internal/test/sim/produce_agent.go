@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"bytes"
 	"fmt"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
@@ -296,6 +295,7 @@ func contents(c *segment.Commit) string {
 // upload makes one attempt. After the attempt times out its outcome is unknown, and the object may still be stored.
 func (a *agent) upload(p *produce.Put) {
 	key := segment.Key(clusterName, p.Object)
+	secret := p.Secret(func() segment.Secret { return a.w.secretFor(a.w.control.latestState(), p.Object.Share) })
 	told := false
 	tell := func(r produce.PutResult) {
 		if !told {
@@ -313,7 +313,7 @@ func (a *agent) upload(p *produce.Put) {
 	if first := !a.checks.tried[p.Object.Nonce]; first && a.w.chance(0.004) {
 		a.w.bucket.plant(key, p.Object.Nonce, alive)
 	} else {
-		a.w.bucket.put(p.Object.Share, key, bytes.Join(p.Sealed.Body, nil), alive)
+		a.w.bucket.put(p.Object.Share, key, a.w.objectOf(p.Sealed, p.Object.Nonce, secret), alive)
 	}
 	a.checks.tried[p.Object.Nonce] = true
 	a.later(produce.Default().AttemptTimeout, "attempt times out", func() { tell(produce.PutUnknown) })

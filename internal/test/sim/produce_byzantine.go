@@ -5,7 +5,6 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
-	"slices"
 	"time"
 )
 
@@ -114,9 +113,9 @@ func (l *byzantineAgent) commit() {
 		l.w.violated("seal a segment of the byzantine agent: %v", err)
 		return
 	}
-	c.Manifest = sealed.Manifest
+	c.Manifest, c.Secret = sealed.Manifest, l.w.secretFor(l.control.state, share)
 	object := segment.Object{Share: share, Group: byzantineGroup, ID: id, Nonce: c.Nonce}
-	l.w.bucket.store(segment.Key(clusterName, object), slices.Concat(sealed.Body...))
+	l.w.bucket.store(segment.Key(clusterName, object), l.w.objectOf(&sealed, c.Nonce, c.Secret))
 	l.control.order(c, func(r segment.Reply) {
 		if l.session == c.Session {
 			l.last[share] = r.Last

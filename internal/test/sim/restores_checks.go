@@ -81,7 +81,7 @@ func (r *restores) longest(lost []acked) (most time.Duration) {
 	return most
 }
 
-// checkOnce checks that no batch is in the log twice.
+// checkOnce checks that no batch is in the log twice, and that the index has the secret of each.
 func (r *restores) checkOnce(st *state.State) {
 	placed := map[int]bool{}
 	for i := range int32(2) {
@@ -89,6 +89,11 @@ func (r *restores) checkOnce(st *state.State) {
 		at, end, _ := st.Ends(p)
 		for at < end {
 			l := st.Plan(p, at, 1).Locations[0]
+			if l.Encryption != r.w.secrets.of[l.Object.Nonce].Encryption() {
+				r.w.violated("I20: the index lacks the secret of %s", l.Object.ID)
+			} else if l.Encryption.Encrypted() {
+				r.w.saw("secret restored")
+			}
 			if batch, there := r.data[l.Object]; there && placed[batch] {
 				r.w.violated("I5: batch %d is in the log twice", batch)
 				return

@@ -80,7 +80,8 @@ func (c *restoreAgent) ready() bool {
 	}
 	if c.at.up && c.session == 0 {
 		c.ask(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-			Request: &controlpb.LoginRequest{Agent: c.name, Group: groupName, Roles: []string{controlpb.RoleProduce}}, GossipKey: make([]byte, 32),
+			Request:   &controlpb.LoginRequest{Agent: c.name, Group: groupName, Roles: []string{controlpb.RoleProduce}, FeatureLevel: state.FeatureLevel},
+			GossipKey: make([]byte, 32),
 		}}}, func(r state.Result) {
 			if r.Login != nil {
 				c.session, c.incarnation, c.sequence = r.Login.GetSession(), r.Login.GetIncarnation(), 0
@@ -127,9 +128,11 @@ func (c *restoreAgent) put(number int, row *segment.Row) segment.Object {
 	row.Producer.Last, row.Producer.Order = row.Producer.First+1, segment.Lowest // it has one batch in flight
 	m := segment.Manifest{Size: 1000, Rows: []segment.Row{*row}}
 	c.r.manifests[number], c.r.data[o] = m, number
+	secret := w.secretFor(c.at.state, o.Share)
+	w.noteSecret(o.Nonce, secret)
 	c.commit = &controlpb.CommitRequest{
 		Session: c.session, Share: o.Share, Sequence: o.ID.Sequence, After: c.sequence, Acked: c.sequence, Nonce: o.Nonce[:], Manifest: segment.AppendManifest(nil, &m),
-		Order: segment.EncodeOrder(m.Rows),
+		Order: segment.EncodeOrder(m.Rows), Secret: secret.Bytes(),
 	}
 	return o
 }

@@ -33,6 +33,10 @@ var requiredEvents = []struct {
 	}},
 	{400, []string{"partitions trimmed together", "trimmed after a refused partition", "schemas restored", "schemas don't fit", "more tags than a commit takes"}},
 	{400, []string{"mirror missed offsets", "mirror stopped", "promoted", "late records", "position imported", "Kafka rewound", "tombstone removed"}},
+	{100, []string{
+		"share with plain objects switched", "grant waits for encryption", "partner waits for a rewrite", "older agent shut out",
+		"key of a merged extent", "encrypted share restored", "secret restored",
+	}},
 	{100, []string{"read while the journal stalls"}},
 	{100, []string{"gap estimated", "rows in flight at a failover", "copy refused"}},
 	{200, []string{"alias changed in flight", "alias closed in flight"}},

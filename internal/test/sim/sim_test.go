@@ -52,6 +52,8 @@ func TestI16Failover(t *testing.T) {
 	check(t, Series{Seeds: 2 * *seeds, First: *first, Scenario: runFailover})
 }
 
+func TestI20Keys(t *testing.T) { check(t, Series{Seeds: 4 * *seeds, First: *first, Scenario: runKeys}) }
+
 func TestAliases(t *testing.T) {
 	for _, scenario := range []func(uint64) Outcome{runAliases, runAliasesOfOneAgent} {
 		seen := check(t, Series{Seeds: max(*seeds/2, 1), First: *first, Scenario: scenario}).Seen

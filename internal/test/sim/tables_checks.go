@@ -90,7 +90,7 @@ func (k *tablesChecks) placed(l *segment.Location) {
 		k.log[l.Partition] = append(log, tableRecord{})
 		return
 	}
-	for rest := k.w.bucket.objects[segment.Key(clusterName, l.Object)][l.Position:][:l.Length]; len(rest) > 0; {
+	for rest := k.w.bytesAt(k.w.bucket.objects[segment.Key(clusterName, l.Object)], l); len(rest) > 0; {
 		b, more, err := record.Split(rest)
 		if rest = more; err != nil {
 			k.w.violated("I3: bytes of %s: %v", l.Object.ID, err)

@@ -32,6 +32,13 @@ func (k tablesSource) LeaseTables(ctx context.Context) (table.Task, error) {
 			if task, err = n.state.TablesTask(session, r.Task.Number, table.Version); err != nil {
 				k.w.violated("the work of task %d: %v", r.Task.Number, err)
 			}
+			reach := reachOfWorker(n.state, session, share)
+			for i := range task.Tables {
+				for j := range task.Tables[i].Plans {
+					plan := &task.Tables[i].Plans[j]
+					plan.Locations = withKeys(reach, plan.Locations)
+				}
+			}
 			done()
 		})
 	})

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
@@ -108,8 +107,9 @@ func (t *tablesWriter) commit() {
 		w.violated("seal a segment: %v", err)
 		return
 	}
-	c.Manifest = sealed.Manifest
-	w.bucket.store(segment.Key(clusterName, segment.Object{Share: tableShare, Group: "prod", ID: id, Nonce: c.Nonce}), slices.Concat(sealed.Body...))
+	c.Manifest, c.Secret = sealed.Manifest, w.secretFor(t.control.state, tableShare)
+	object := segment.Object{Share: tableShare, Group: "prod", ID: id, Nonce: c.Nonce}
+	w.bucket.store(segment.Key(clusterName, object), w.objectOf(&sealed, c.Nonce, c.Secret))
 	t.control.order(c, func(r segment.Reply) {
 		switch {
 		case t.session != c.Session:

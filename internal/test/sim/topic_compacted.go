@@ -3,7 +3,6 @@ package sim
 import (
 	"fmt"
 	"maps"
-	"slices"
 	"time"
 
 	state "github.com/isthmusdata/isthmus/control"
@@ -112,8 +111,9 @@ func (t *compactedTopic) commit() {
 		t.w.violated("seal a segment of the compacted topic: %v", err)
 		return
 	}
-	c.Manifest = sealed.Manifest
-	t.w.bucket.store(segment.Key(clusterName, segment.Object{Share: share, Group: byzantineGroup, ID: id, Nonce: c.Nonce}), slices.Concat(sealed.Body...))
+	c.Manifest, c.Secret = sealed.Manifest, t.w.secretFor(t.control.state, share)
+	object := segment.Object{Share: share, Group: byzantineGroup, ID: id, Nonce: c.Nonce}
+	t.w.bucket.store(segment.Key(clusterName, object), t.w.objectOf(&sealed, c.Nonce, c.Secret))
 	life := t.life
 	t.control.order(c, func(r segment.Reply) {
 		switch {
@@ -187,7 +187,7 @@ func (t *compactedTopic) end() {
 
 // readSome reads a few locations from the bucket. If the control node's state is stale, an object may be gone.
 func (t *compactedTopic) readSome(s *state.State, most int) {
-	plan := s.Plan(topic.Partition{Topic: compactedID}, t.next, 1<<20)
+	plan := planFor(s, readerIn(s), segment.PlanQuery{Partition: topic.Partition{Topic: compactedID}, Offset: t.next, MaxBytes: 1 << 20})
 	for i := range min(len(plan.Locations), most) {
 		l := &plan.Locations[i]
 		if l.Length > 0 {
@@ -199,7 +199,7 @@ func (t *compactedTopic) readSome(s *state.State, most int) {
 			if l.Stamped {
 				from = 0
 			}
-			t.each(object[l.Position:l.Position+l.Length], l.Stamped, func(at topic.Offset, p recordtest.Pair) { t.take(from+at, p) })
+			t.each(t.w.bytesAt(object, l), l.Stamped, func(at topic.Offset, p recordtest.Pair) { t.take(from+at, p) })
 		}
 		t.next, t.read = max(t.next, l.End()), t.w.now
 	}

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -295,9 +294,10 @@ func (a *txnAgent) seal() {
 	for i := range c.Nonce {
 		c.Nonce[i] = byte(a.w.rng.Uint32())
 	}
+	c.Secret = a.w.secretFor(a.t.control.state, c.Share)
 	a.t.checks.commits[c.Nonce] = c
 	key := segment.Key(clusterName, segment.Object{Share: c.Share, Group: groupName, ID: id, Nonce: c.Nonce})
-	if a.t.objects[key] = slices.Concat(sealed.Body...); a.t.losses != nil {
+	if a.t.objects[key] = a.w.objectOf(&sealed, c.Nonce, c.Secret); a.t.losses != nil {
 		a.t.losses.forge(key)
 	}
 	if a.commits = append(a.commits, c); len(a.commits) == 1 {

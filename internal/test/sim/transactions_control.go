@@ -305,7 +305,5 @@ func (b txnBackend) Peek(read func(*state.State)) { read(b.c.state) }
 
 // commit commits a segment.
 func (c *txnControl) commit(x *segment.Commit, done func(segment.Reply)) {
-	r := &controlpb.CommitRequest{Session: x.Session, Share: x.Share, Sequence: x.Sequence, After: x.After, Nonce: x.Nonce[:], Acked: x.Acked}
-	r.Manifest, r.Order = segment.AppendManifest(nil, &x.Manifest), segment.EncodeOrder(x.Manifest.Rows)
-	c.propose(&controlpb.Command{Op: &controlpb.Command_Commit{Commit: r}}, func(r state.Result) { done(r.Reply) })
+	c.propose(commitCommand(x), func(r state.Result) { done(r.Reply) })
 }

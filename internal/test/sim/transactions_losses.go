@@ -122,7 +122,7 @@ func (l *losses) faultOf(e *segment.Location) segment.Fault {
 		return segment.Missing
 	case len(body) < int(e.Size):
 		return segment.Short
-	case segment.VerifyRange(body[e.Position:e.Position+e.Length], e) != nil:
+	case segment.VerifyRange(l.w.bytesAt(body, e), e) != nil:
 		return segment.Damaged
 	}
 	return segment.NoFault

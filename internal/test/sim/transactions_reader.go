@@ -177,6 +177,19 @@ func (r *txnReader) ask(ctx context.Context, read func(*state.State)) error {
 	return nil
 }
 
+// borrowedCaller returns the identity of a reader, which uses the session of another agent of its group. Before the first login there
+// are no records, and an operator's identity will do.
+func borrowedCaller(s *state.State) access.Caller {
+	who := access.Caller{Admin: true}
+	s.EachSession(func(x state.Session) bool {
+		if !x.Ended && x.Agent != oldAgent {
+			who = x.Caller()
+		}
+		return who.Session == 0
+	})
+	return who
+}
+
 // Plan implements fetch.Index.
 func (r *txnReader) Plan(ctx context.Context, queries []segment.PlanQuery) (plans []segment.PartitionPlan, err error) {
 	most := int64(1 << 20)
@@ -185,7 +198,8 @@ func (r *txnReader) Plan(ctx context.Context, queries []segment.PlanQuery) (plan
 	}
 	err = r.ask(ctx, func(s *state.State) {
 		for _, q := range queries {
-			plans = append(plans, s.Plan(q.Partition, q.Offset, min(most, q.MaxBytes)))
+			q.MaxBytes = min(most, q.MaxBytes)
+			plans = append(plans, planFor(s, borrowedCaller(s), q))
 		}
 	})
 	if err != nil {
@@ -294,6 +308,8 @@ func (fd *txnWatchStream) pump() {
 	if err != nil || len(events) == 0 {
 		return
 	}
+	s := fd.r.t.control.state
+	disclose(s, borrowedCaller(s), events)
 	takes := w.between(200*time.Microsecond, 5*time.Millisecond)
 	if w.chance(0.05) {
 		takes = w.between(100*time.Millisecond, 3*time.Second)
@@ -326,7 +342,7 @@ func (fd *txnWatchStream) Add(partitions []topic.Partition) error {
 				return
 			}
 			for _, p := range partitions {
-				fd.watch.Join(c.state, access.Caller{Admin: true}, p)
+				fd.watch.Join(c.state, borrowedCaller(c.state), p)
 			}
 			fd.pump()
 		})

@@ -44,12 +44,7 @@ func (k *txnWorker) start(c jobs.Config, control jobs.Control, store jobs.Store)
 	worker, err := jobs.New(c, jobs.Deps{
 		Cluster: clusterName, ClusterID: "sim-cluster", Control: control, Log: quietLog, Sched: k.sched,
 		Stores: func(context.Context, string) (jobs.Store, error) { return store, nil },
-		Nonce: func(b []byte) error {
-			for i := range b {
-				b[i] = byte(k.w.rng.Uint32())
-			}
-			return nil
-		},
+		Nonce:  k.w.workerRandom(),
 	})
 	if err != nil {
 		k.w.violated("start a worker: %v", err)
@@ -99,7 +94,7 @@ func (k *txnWorker) Lease(ctx context.Context, memory int64, _ []string) (t jobs
 		c.propose(&controlpb.Command{Op: &controlpb.Command_LeaseTask{LeaseTask: lease}}, func(r state.Result) {
 			if r.Task.Number > 0 {
 				planned.Started(r.Task.Number, chosen)
-				t = compactionTask(k.session, groupName, r.Task.Number, share, chosen.Log, runs)
+				t = compactionTask(c.state, k.session, r.Task.Number, share, chosen.Log, runs)
 			}
 			done()
 		})
@@ -173,14 +168,20 @@ func (k *txnWorker) Multipart(context.Context, string) (objstore.Multipart, erro
 var _ jobs.Store = (*txnWorker)(nil)
 
 // compactionTask returns the task for a worker that has leased a compaction.
-func compactionTask(session uint64, group string, number uint64, share string, log bool, runs []state.CompactionRun) jobs.Task {
-	t := jobs.Task{Number: number, Kind: jobs.Compaction, Share: share, Output: segment.Object{
-		Share: share, Group: group, ID: segment.ID{Incarnation: incarnation, Session: session, Sequence: number},
+func compactionTask(s *state.State, session, number uint64, share string, log bool, runs []state.CompactionRun) jobs.Task {
+	x, _ := s.Session(session)
+	reach := s.ReachOfTask(x.Caller(), share)
+	if !reach.Allowed {
+		return jobs.Task{}
+	}
+	t := jobs.Task{Number: number, Kind: jobs.Compaction, Share: share, Encrypt: s.Encrypted(share), Output: segment.Object{
+		Share: share, Group: x.Group, ID: segment.ID{Incarnation: incarnation, Session: session, Sequence: number},
 	}}
 	if log {
 		t.Kind = jobs.LogCompaction
 	}
 	for _, run := range runs {
+		run.Locations = withKeys(reach, run.Locations)
 		t.Runs = append(t.Runs, jobs.Run(run))
 	}
 	return t

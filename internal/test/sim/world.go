@@ -52,8 +52,9 @@ type World struct {
 	foreignIDList      []int64        // the same, in order
 	recreated          *recreatedTopic
 	compacted          *compactedTopic
-	skipped            time.Duration  // by all clocks of the day
-	faultsEndedAt      time.Duration  // when the faults ended
+	skipped            time.Duration // by all clocks of the day
+	faultsEndedAt      time.Duration // when the faults ended
+	secrets            secrets
 	seen               map[string]int // how often each event of interest occurred
 }
 
@@ -130,6 +131,9 @@ func Run(seed uint64, o Options) Outcome {
 	}
 	if seed%linksEvery == 1 {
 		others = append(others, runLinks(seed))
+	}
+	if seed%keysEvery == 2 {
+		others = append(others, runKeys(seed))
 	}
 	if seed%backlogEvery == 1 {
 		others = append(others, runBacklog(seed))
