@@ -92,7 +92,7 @@ func (c *caller) readsAll() (text string) {
 		text += fmt.Sprintln(answer)
 	}
 	walls, status := controlpb.NewWallsServiceClient(c.conn), controlpb.NewStatusServiceClient(c.conn)
-	add(walls.Walls(c.ctx(), &controlpb.WallsRequest{}))
+	add(walls.Walls(c.ctx(), &controlpb.WallsRequest{OlderGroups: true}))
 	add(walls.Budgets(c.ctx(), &controlpb.BudgetsRequest{}))
 	add(walls.Access(c.ctx(), &controlpb.AccessRequest{Topic: ownTopic}))
 	add(status.Status(c.ctx(), &controlpb.StatusRequest{}))

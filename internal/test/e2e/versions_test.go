@@ -68,13 +68,17 @@ func TestReleasedVersion(t *testing.T) {
 				"--listen", c.address, "--http", c.controlHTTP)
 			ready(t, "control plane", c.controlHTTP)
 			c.addAgents()
-			underLoad(t, c, 15*time.Second, func() {
+			var load progress
+			restarted := make(chan struct{})
+			underLoad(t, c, time.Hour, func() {
+				defer close(restarted)
+				load.continues(t, "at first")
 				for _, p := range []*process{c.control, c.prod[0].process, c.analytics[0].process} {
-					time.Sleep(2 * time.Second)
 					p.Kill()
 					p.start()
+					load.continues(t, "after a restart of "+p.args[0])
 				}
-			})
+			}, func(b *bench.Config) { b.Watch, b.Until = &load, restarted })
 		})
 	}
 }

@@ -77,6 +77,7 @@ func TestAccessCommandsHaveExamples(t *testing.T) {
 		"share create", "share list", "share describe", "share alter", "share delete", "group create", "group list", "group describe", "group alter",
 		"group delete", "group rotate", "grant create", "grant list", "grant describe", "grant alter", "grant delete", "binding create",
 		"binding list", "binding describe", "binding alter", "binding delete", "binding apply", "session list", "session end", "audit",
+		"share encrypt",
 	} {
 		code, stdout, _ := command(t, append(strings.Fields(line), "--help")...)
 		if code != 0 || !strings.Contains(stdout, "Examples:") || !strings.Contains(stdout, "isthmus "+line) {
