@@ -174,10 +174,11 @@ func (l Layout) BucketARN() string { return "arn:" + l.whole().Partition + ":s3:
 // ObjectARN returns the ARN of an object of the cluster.
 func (l Layout) ObjectARN(below string) string { return l.BucketARN() + "/" + l.Key(below) }
 
-// Keys of special objects. Canary, Pin and Probes are below the cluster's prefix, and Outside is at the bucket's root.
+// Keys of special objects. Canary, Pin, Claim and Probes are below the cluster's prefix, and Outside is at the bucket's root.
 const (
 	Canary  = "_isthmus/canary" // every fetch role may read it; its body names the cluster
 	Pin     = "meta/pin"        // the control plane publishes its pin there
+	Claim   = "meta/cluster"    // the first control node stores it, and only control nodes may read it
 	Probes  = "_preflight/"
 	Outside = "_outside/canary" // no role may read it
 )

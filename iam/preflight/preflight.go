@@ -239,6 +239,9 @@ func (r *runner) run(ctx context.Context) []Check {
 	if o.Role != iam.Jobs {
 		r.mustNot(ctx, "delete an object", r.delete(own)) // if it is allowed, S3 returns 204 even for a missing object
 	}
+	if o.Role != iam.Control { // the journal there has the secrets of all objects
+		r.mustNot(ctx, "get an object of the control plane", r.get(o.Layout.Key(policy.Claim)))
+	}
 	r.mustNot(ctx, "list the whole bucket", r.list(""))
 	r.mustNot(ctx, "put an object outside the cluster's prefix", r.put("_outside/isthmus-preflight-"+rand.Text(), true))
 	if o.Role != iam.Produce {

@@ -47,6 +47,7 @@ func newFixture(t *testing.T, role iam.Role, change func(*policy.Document)) (*st
 	w.Bucket(account, layout.Bucket)
 	w.PutObject(layout.Bucket, layout.Key(policy.Canary), []byte(policy.CanaryBody(layout.Cluster)))
 	w.PutObject(layout.Bucket, policy.Outside, []byte("outside"))
+	w.PutObject(layout.Bucket, layout.Key(policy.Claim), []byte("{}"))
 	server := httptest.NewServer(w)
 	t.Cleanup(server.Close)
 	d, err := policy.Permission(role, layout)
@@ -92,6 +93,7 @@ func TestTooWideIsExcess(t *testing.T) {
 		"produce writes outside":  {iam.Produce, "s3:PutObject", "arn:aws:s3:::bucket/_outside/*", "put an object outside the cluster's prefix"},
 		"fetch writes":            {iam.Fetch, "s3:PutObject", all, "put an object, If-None-Match"},
 		"fetch lists":             {iam.Fetch, "s3:ListBucket", "arn:aws:s3:::bucket", "list the whole bucket"},
+		"fetch reads the secrets": {iam.Fetch, "s3:GetObject", "arn:aws:s3:::bucket/main/meta/*", "get an object of the control plane"},
 		"fetch deletes":           {iam.Fetch, "s3:DeleteObject", all, "delete an object"},
 		"fetch reads outside":     {iam.Fetch, "s3:GetObject", all, "get an object outside the cluster's prefix"},
 		"jobs lists everything":   {iam.Jobs, "s3:ListBucket", "arn:aws:s3:::bucket", "list the whole bucket"},
