@@ -78,7 +78,8 @@ func (s *State) LagsFor(r access.Rights, visited func(int)) (all []GroupLag) {
 func (s *State) EncryptionFor(r access.Rights, shares []*controlpb.Share, older bool, visited func(int)) (all []*controlpb.ShareEncryption) {
 	for _, sh := range shares {
 		share := sh.GetName()
-		e := &controlpb.ShareEncryption{Share: share, Encrypted: s.Encrypted(share)}
+		e := &controlpb.ShareEncryption{Share: share, Encrypted: s.Encrypted(share), BesideMeta: s.BesideMeta(share)}
+		e.PlainReaders = base.Those(s.PlainReaders(share), func(group string) bool { return r.SeesUse(group, share) })
 		all = append(all, e)
 		if r.SeesShare(share) {
 			e.PlainObjects = new(s.PlainObjects(share))

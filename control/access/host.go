@@ -22,6 +22,8 @@ type Lookups interface {
 	HasDeletedTopics(share string) bool
 	// IsEmpty reports whether the index has no object of a share.
 	IsEmpty(share string) bool
+	// PlainObjects returns how many of a share's objects are not encrypted.
+	PlainObjects(share string) int64
 	HasTable(id topic.ID) bool
 	// Mirror returns the mirror with a topic's name, or nil if the topic is not a mirror. MirrorsFrom lists, for each wanted share, the
 	// mirrors that have records of that share, sorted by name and without their readers.

@@ -72,7 +72,7 @@ func (s *State) MayFetch(group string, t *topic.Topic) bool {
 // shareReader is a group that can read some topics of a share.
 type shareReader struct {
 	group  string
-	bucket bool // it can read all objects
+	bucket bool // it can read all topics at the bucket
 	all    bool // it has a grant for all topics, or a role for tables that has outlasted its grants
 }
 
@@ -101,8 +101,9 @@ func (s *Reader) readersOf(share string, now int64) []shareReader {
 		x.group = group
 		all[group] = x
 	}
+	opensAll := s.opensAll(share)
 	for group, x := range all { // only the owner's agents have a guest's role
-		x.bucket = x.bucket && s.Guest(group) == nil
+		x.bucket = x.bucket && s.Guest(group) == nil && opensAll(group)
 		all[group] = x
 	}
 	return slices.SortedFunc(maps.Values(all), func(a, b shareReader) int { return cmp.Compare(a.group, b.group) })

@@ -101,6 +101,7 @@ func (x *reviewer) review(share string) *controlpb.Review {
 	r := &controlpb.Review{
 		Share: share, Listing: s.listingOfShare(share), Bucket: sh.PB.GetBucket(), Topics: x.topics[share], At: s.clock.At(x.v.Now),
 		Unenforced: s.config.needsNoGrant(share), Mirrors: x.mirrors[share], OpenRoles: s.openRoles(sh.PB),
+		Encryption: s.encryptionForReview(share),
 	}
 	for _, m := range r.GetMirrors() {
 		x.readers(m)

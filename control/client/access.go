@@ -22,13 +22,16 @@ type TopicAccess struct {
 	// Groups is sorted by group, then produce, fetch and jobs. If the query names a topic but no group, it lists only the groups that can
 	// reach the share.
 	Groups []GroupAccess
+	// WaitsForEncryption: the query's group gets some records only after a worker has rewritten them.
+	WaitsForEncryption bool
+	TooOld             bool // the share is encrypted, and that group has agents that can't decrypt
 }
 
 // GroupAccess reports whether the agents of a group can use a topic in one role.
 type GroupAccess struct {
 	Group, Role  string
 	Allowed      bool // for at least one identity
-	ReachesShare bool // allowed for some topic of the share, and therefore for its objects in the bucket
+	ReachesShare bool // allowed for some topic of the share
 	Identities   []AccessIdentity
 	Grants       []CoveringGrant // for this role and topic
 	BucketRole   string          // empty: the share names none
@@ -60,7 +63,7 @@ func (c *Client) Access(ctx context.Context, q AccessQuery) (TopicAccess, error)
 	case got.GetUnknownTopic():
 		return TopicAccess{}, fmt.Errorf("ask who has access to %s: %w", q.Topic, topic.ErrUnknown)
 	}
-	answer := TopicAccess{Share: got.GetShare()}
+	answer := TopicAccess{Share: got.GetShare(), WaitsForEncryption: got.GetWaitsForEncryption(), TooOld: got.GetTooOld()}
 	for _, a := range got.GetAccess() {
 		g := GroupAccess{
 			Group: a.GetGroup(), Role: a.GetRole(), Allowed: a.GetAllowed(), ReachesShare: a.GetReachesShare(), BucketRole: a.GetBucketRole(), Agents: a.GetAgents(),

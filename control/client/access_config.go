@@ -35,12 +35,18 @@ type AccessConfig struct {
 	Suspension *controlpb.Suspension `json:"-"`
 	// Encryption has an entry for each share, by name, unless the control plane has version 0.6.
 	Encryption map[string]ShareEncryption `json:"-"`
+	// Encrypts: all control nodes have version 0.7, so shares can be encrypted.
+	Encrypts bool `json:"-"`
 }
 
 // ShareEncryption says how far a share is encrypted.
 type ShareEncryption struct {
 	Encrypted    bool   `json:"encrypted"`               // its new objects are
 	PlainObjects *int64 `json:"plain_objects,omitempty"` // nil: unknown to the caller
+	// PlainReaders may know the names of plain objects, which open all topics. They are sorted.
+	PlainReaders []string `json:"plain_readers,omitempty"`
+	BesideMeta   bool     `json:"beside_meta,omitempty"` // it is in the bucket of meta/, which has the secrets of all objects
+	IssuesTokens bool     `json:"-"`                     // agents without a role get a token from the control plane
 	// Only AccessConfigWithOlderGroups sets these.
 	OlderGroups []string  `json:"older_groups,omitempty"` // their agents can't decrypt: they hold the share back, or have lost it
 	EncryptsAt  time.Time `json:"encrypts_at,omitzero"`   // zero: it has switched, or waits for a group
@@ -231,7 +237,7 @@ func (c *Client) accessConfig(ctx context.Context, ask *controlpb.WallsRequest) 
 	for _, g := range got.GetGuests() {
 		w.Guests = append(w.Guests, Guest{g.GetGroup(), g.GetShare(), g.GetAddress()})
 	}
-	w.Bindings, w.Encryption = bindingsOf(got.GetBindings()), encryptionOf(got.GetEncryption())
+	w.Bindings, w.Encryption, w.Encrypts = bindingsOf(got.GetBindings()), encryptionOf(got.GetEncryption()), got.GetEncrypts()
 	w.addRevocations(got)
 	return w, nil
 }
@@ -239,9 +245,16 @@ func (c *Client) accessConfig(ctx context.Context, ask *controlpb.WallsRequest) 
 func encryptionOf(in []*controlpb.ShareEncryption) map[string]ShareEncryption {
 	out := make(map[string]ShareEncryption, len(in))
 	for _, e := range in {
-		out[e.GetShare()] = ShareEncryption{e.GetEncrypted(), e.PlainObjects, e.GetOlderGroups(), timeOrZero(e.GetEncryptsAt())}
+		out[e.GetShare()] = shareEncryptionOf(e)
 	}
 	return out
+}
+
+func shareEncryptionOf(e *controlpb.ShareEncryption) ShareEncryption {
+	return ShareEncryption{
+		Encrypted: e.GetEncrypted(), PlainObjects: e.PlainObjects, PlainReaders: e.GetPlainReaders(), BesideMeta: e.GetBesideMeta(),
+		IssuesTokens: e.GetIssuesTokens(), OlderGroups: e.GetOlderGroups(), EncryptsAt: timeOrZero(e.GetEncryptsAt()),
+	}
 }
 
 func bindingsOf(in []*controlpb.Binding) (out []Binding) {

@@ -45,6 +45,8 @@ type Review struct {
 	Unenforced bool           `json:"unenforced,omitempty"`
 	Mirrors    []ReviewMirror `json:"mirrors,omitempty"`
 	OpenRoles  []ShareRole    `json:"open_roles,omitempty"` // the share's bucket roles that were not closed
+	// Encryption is nil if the control plane couldn't encrypt.
+	Encryption *ShareEncryption `json:"encryption,omitempty"`
 }
 
 // ReviewMirror is a mirror that has records of a reviewed share.
@@ -125,6 +127,9 @@ func reviewOf(r *controlpb.Review) Review {
 		At: timeOrZero(r.GetAt()), By: r.GetBy(), Previous: timeOrZero(r.GetPrevious()), Due: timeOrZero(r.GetDue()),
 		Lines: []ReviewLine{}, Changes: []ReviewChange{}, Unenforced: r.GetUnenforced(),
 		OpenRoles: shareOf(&controlpb.Share{Roles: r.GetOpenRoles()}).Roles,
+	}
+	if e := r.GetEncryption(); e != nil {
+		review.Encryption = new(shareEncryptionOf(e))
 	}
 	for _, l := range r.GetLines() {
 		record := l.GetRecord()

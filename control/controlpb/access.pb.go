@@ -88,9 +88,11 @@ type AccessResponse struct {
 	Share        string                 `protobuf:"bytes,1,opt,name=share,proto3" json:"share,omitempty"` // of the topic
 	UnknownTopic bool                   `protobuf:"varint,2,opt,name=unknown_topic,json=unknownTopic,proto3" json:"unknown_topic,omitempty"`
 	// By group, then produce, fetch and jobs. With a topic and without a group, only those that reach the share.
-	Access        []*GroupAccess `protobuf:"bytes,3,rep,name=access,proto3" json:"access,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Access             []*GroupAccess `protobuf:"bytes,3,rep,name=access,proto3" json:"access,omitempty"`
+	WaitsForEncryption bool           `protobuf:"varint,4,opt,name=waits_for_encryption,json=waitsForEncryption,proto3" json:"waits_for_encryption,omitempty"` // the named group gets some records of the topic only after a worker has rewritten them
+	TooOld             bool           `protobuf:"varint,5,opt,name=too_old,json=tooOld,proto3" json:"too_old,omitempty"`                                       // the share is encrypted, and the named group has agents that can't decrypt
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *AccessResponse) Reset() {
@@ -144,13 +146,27 @@ func (x *AccessResponse) GetAccess() []*GroupAccess {
 	return nil
 }
 
+func (x *AccessResponse) GetWaitsForEncryption() bool {
+	if x != nil {
+		return x.WaitsForEncryption
+	}
+	return false
+}
+
+func (x *AccessResponse) GetTooOld() bool {
+	if x != nil {
+		return x.TooOld
+	}
+	return false
+}
+
 // GroupAccess reports whether the agents of a group can use a topic in one role.
 type GroupAccess struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	Role          string                 `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`                                      // produce, fetch or jobs
 	Allowed       bool                   `protobuf:"varint,3,opt,name=allowed,proto3" json:"allowed,omitempty"`                               // for at least one identity
-	ReachesShare  bool                   `protobuf:"varint,4,opt,name=reaches_share,json=reachesShare,proto3" json:"reaches_share,omitempty"` // allowed for some topic of the share, and therefore for its objects in the bucket
+	ReachesShare  bool                   `protobuf:"varint,4,opt,name=reaches_share,json=reachesShare,proto3" json:"reaches_share,omitempty"` // allowed for some topic of the share
 	Identities    []*AccessIdentity      `protobuf:"bytes,5,rep,name=identities,proto3" json:"identities,omitempty"`
 	Grants        []*CoveringGrant       `protobuf:"bytes,6,rep,name=grants,proto3" json:"grants,omitempty"`                           // for this role and topic, by name
 	BucketRole    string                 `protobuf:"bytes,7,opt,name=bucket_role,json=bucketRole,proto3" json:"bucket_role,omitempty"` // empty: the share names none
@@ -391,11 +407,13 @@ const file_control_controlpb_access_proto_rawDesc = "" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x1f\n" +
 	"\vas_enforced\x18\x03 \x01(\bR\n" +
-	"asEnforced\"\x84\x01\n" +
+	"asEnforced\"\xcf\x01\n" +
 	"\x0eAccessResponse\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12#\n" +
 	"\runknown_topic\x18\x02 \x01(\bR\funknownTopic\x127\n" +
-	"\x06access\x18\x03 \x03(\v2\x1f.isthmus.control.v1.GroupAccessR\x06access\"\xae\x02\n" +
+	"\x06access\x18\x03 \x03(\v2\x1f.isthmus.control.v1.GroupAccessR\x06access\x120\n" +
+	"\x14waits_for_encryption\x18\x04 \x01(\bR\x12waitsForEncryption\x12\x17\n" +
+	"\atoo_old\x18\x05 \x01(\bR\x06tooOld\"\xae\x02\n" +
 	"\vGroupAccess\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x18\n" +

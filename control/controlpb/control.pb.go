@@ -4081,6 +4081,7 @@ type WallsResponse struct {
 	Guests             []*Guest               `protobuf:"bytes,13,rep,name=guests,proto3" json:"guests,omitempty"`
 	Suspension         *Suspension            `protobuf:"bytes,14,opt,name=suspension,proto3" json:"suspension,omitempty"` // only for callers who see everything
 	Encryption         []*ShareEncryption     `protobuf:"bytes,15,rep,name=encryption,proto3" json:"encryption,omitempty"` // one for each of shares; none: the control plane has version 0.6
+	Encrypts           bool                   `protobuf:"varint,16,opt,name=encrypts,proto3" json:"encrypts,omitempty"`    // its log rules let shares switch
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -4220,6 +4221,13 @@ func (x *WallsResponse) GetEncryption() []*ShareEncryption {
 	return nil
 }
 
+func (x *WallsResponse) GetEncrypts() bool {
+	if x != nil {
+		return x.Encrypts
+	}
+	return false
+}
+
 // ShareEncryption says how far a share is encrypted.
 type ShareEncryption struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4228,6 +4236,9 @@ type ShareEncryption struct {
 	PlainObjects  *int64                 `protobuf:"varint,3,opt,name=plain_objects,json=plainObjects,proto3,oneof" json:"plain_objects,omitempty"` // absent: the caller doesn't see all of the share
 	OlderGroups   []string               `protobuf:"bytes,4,rep,name=older_groups,json=olderGroups,proto3" json:"older_groups,omitempty"`           // its groups with agents that can't decrypt, as far as the caller may see them
 	EncryptsAt    int64                  `protobuf:"varint,5,opt,name=encrypts_at,json=encryptsAt,proto3" json:"encrypts_at,omitempty"`             // Unix milliseconds at which it will switch; 0: it has, or it waits for a group, or the caller may not know
+	PlainReaders  []string               `protobuf:"bytes,6,rep,name=plain_readers,json=plainReaders,proto3" json:"plain_readers,omitempty"`        // groups that may know the names of its plain objects, as far as the caller may see them
+	BesideMeta    bool                   `protobuf:"varint,7,opt,name=beside_meta,json=besideMeta,proto3" json:"beside_meta,omitempty"`             // it is in the bucket of meta/
+	IssuesTokens  bool                   `protobuf:"varint,8,opt,name=issues_tokens,json=issuesTokens,proto3" json:"issues_tokens,omitempty"`       // agents without a role get a token for its bucket from the control plane
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4295,6 +4306,27 @@ func (x *ShareEncryption) GetEncryptsAt() int64 {
 		return x.EncryptsAt
 	}
 	return 0
+}
+
+func (x *ShareEncryption) GetPlainReaders() []string {
+	if x != nil {
+		return x.PlainReaders
+	}
+	return nil
+}
+
+func (x *ShareEncryption) GetBesideMeta() bool {
+	if x != nil {
+		return x.BesideMeta
+	}
+	return false
+}
+
+func (x *ShareEncryption) GetIssuesTokens() bool {
+	if x != nil {
+		return x.IssuesTokens
+	}
+	return false
 }
 
 // Guest marks a group whose agents the owner of a share runs for somebody who has only a password.
@@ -11122,7 +11154,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x126\n" +
 	"\x04more\x18\x03 \x03(\v2\".isthmus.control.v1.ChangeResponseR\x04more\"1\n" +
 	"\fWallsRequest\x12!\n" +
-	"\folder_groups\x18\x01 \x01(\bR\volderGroups\"\x89\x06\n" +
+	"\folder_groups\x18\x01 \x01(\bR\volderGroups\"\xa5\x06\n" +
 	"\rWallsResponse\x121\n" +
 	"\x06shares\x18\x01 \x03(\v2\x19.isthmus.control.v1.ShareR\x06shares\x126\n" +
 	"\x06groups\x18\x02 \x03(\v2\x1e.isthmus.control.v1.AgentGroupR\x06groups\x121\n" +
@@ -11145,14 +11177,19 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"suspension\x12C\n" +
 	"\n" +
 	"encryption\x18\x0f \x03(\v2#.isthmus.control.v1.ShareEncryptionR\n" +
-	"encryption\"\xc5\x01\n" +
+	"encryption\x12\x1a\n" +
+	"\bencrypts\x18\x10 \x01(\bR\bencrypts\"\xb0\x02\n" +
 	"\x0fShareEncryption\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x1c\n" +
 	"\tencrypted\x18\x02 \x01(\bR\tencrypted\x12(\n" +
 	"\rplain_objects\x18\x03 \x01(\x03H\x00R\fplainObjects\x88\x01\x01\x12!\n" +
 	"\folder_groups\x18\x04 \x03(\tR\volderGroups\x12\x1f\n" +
 	"\vencrypts_at\x18\x05 \x01(\x03R\n" +
-	"encryptsAtB\x10\n" +
+	"encryptsAt\x12#\n" +
+	"\rplain_readers\x18\x06 \x03(\tR\fplainReaders\x12\x1f\n" +
+	"\vbeside_meta\x18\a \x01(\bR\n" +
+	"besideMeta\x12#\n" +
+	"\rissues_tokens\x18\b \x01(\bR\fissuesTokensB\x10\n" +
 	"\x0e_plain_objects\"M\n" +
 	"\x05Guest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x14\n" +

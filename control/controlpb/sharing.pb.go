@@ -2173,6 +2173,7 @@ type Review struct {
 	ShareDeleted  bool                   `protobuf:"varint,13,opt,name=share_deleted,json=shareDeleted,proto3" json:"share_deleted,omitempty"` // a share that has its name now is another one
 	Mirrors       []*mirrorpb.Status     `protobuf:"bytes,14,rep,name=mirrors,proto3" json:"mirrors,omitempty"`                                // that have records of its topics; only mirror, topic, share and readers
 	OpenRoles     []*ShareRole           `protobuf:"bytes,15,rep,name=open_roles,json=openRoles,proto3" json:"open_roles,omitempty"`           // its bucket roles that were not closed, without external ids. From rules 13 on
+	Encryption    *ShareEncryption       `protobuf:"bytes,16,opt,name=encryption,proto3" json:"encryption,omitempty"`                          // what decides who reaches it at the bucket. From rules 18 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2308,6 +2309,13 @@ func (x *Review) GetMirrors() []*mirrorpb.Status {
 func (x *Review) GetOpenRoles() []*ShareRole {
 	if x != nil {
 		return x.OpenRoles
+	}
+	return nil
+}
+
+func (x *Review) GetEncryption() *ShareEncryption {
+	if x != nil {
+		return x.Encryption
 	}
 	return nil
 }
@@ -2665,7 +2673,7 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\x05after\x18\x04 \x01(\tR\x05after\"[\n" +
 	"\x0fReviewsResponse\x124\n" +
 	"\areviews\x18\x01 \x03(\v2\x1a.isthmus.control.v1.ReviewR\areviews\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\x95\x04\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\xda\x04\n" +
 	"\x06Review\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x125\n" +
@@ -2685,7 +2693,10 @@ const file_control_controlpb_sharing_proto_rawDesc = "" +
 	"\rshare_deleted\x18\r \x01(\bR\fshareDeleted\x123\n" +
 	"\amirrors\x18\x0e \x03(\v2\x19.isthmus.mirror.v1.StatusR\amirrors\x12<\n" +
 	"\n" +
-	"open_roles\x18\x0f \x03(\v2\x1d.isthmus.control.v1.ShareRoleR\topenRoles\"\x94\x02\n" +
+	"open_roles\x18\x0f \x03(\v2\x1d.isthmus.control.v1.ShareRoleR\topenRoles\x12C\n" +
+	"\n" +
+	"encryption\x18\x10 \x01(\v2#.isthmus.control.v1.ShareEncryptionR\n" +
+	"encryption\"\x94\x02\n" +
 	"\n" +
 	"ReviewLine\x12/\n" +
 	"\x05grant\x18\x01 \x01(\v2\x19.isthmus.control.v1.GrantR\x05grant\x12\x14\n" +
@@ -2758,6 +2769,7 @@ var file_control_controlpb_sharing_proto_goTypes = []any{
 	(*Binding)(nil),               // 31: isthmus.control.v1.Binding
 	(*mirrorpb.Status)(nil),       // 32: isthmus.mirror.v1.Status
 	(*ShareRole)(nil),             // 33: isthmus.control.v1.ShareRole
+	(*ShareEncryption)(nil),       // 34: isthmus.control.v1.ShareEncryption
 }
 var file_control_controlpb_sharing_proto_depIdxs = []int32{
 	1,  // 0: isthmus.control.v1.SharingCommand.change:type_name -> isthmus.control.v1.ChangeSharingRequest
@@ -2789,24 +2801,25 @@ var file_control_controlpb_sharing_proto_depIdxs = []int32{
 	28, // 26: isthmus.control.v1.Review.changes:type_name -> isthmus.control.v1.ReviewChange
 	32, // 27: isthmus.control.v1.Review.mirrors:type_name -> isthmus.mirror.v1.Status
 	33, // 28: isthmus.control.v1.Review.open_roles:type_name -> isthmus.control.v1.ShareRole
-	29, // 29: isthmus.control.v1.ReviewLine.grant:type_name -> isthmus.control.v1.Grant
-	16, // 30: isthmus.control.v1.ReviewLine.record:type_name -> isthmus.control.v1.GrantRecord
-	15, // 31: isthmus.control.v1.ReviewLine.proof:type_name -> isthmus.control.v1.Proof
-	5,  // 32: isthmus.control.v1.SharingService.Find:input_type -> isthmus.control.v1.FindRequest
-	12, // 33: isthmus.control.v1.SharingService.ListRequests:input_type -> isthmus.control.v1.ListRequestsRequest
-	18, // 34: isthmus.control.v1.SharingService.Reminders:input_type -> isthmus.control.v1.RemindersRequest
-	24, // 35: isthmus.control.v1.SharingService.Reviews:input_type -> isthmus.control.v1.ReviewsRequest
-	1,  // 36: isthmus.control.v1.SharingService.ChangeSharing:input_type -> isthmus.control.v1.ChangeSharingRequest
-	6,  // 37: isthmus.control.v1.SharingService.Find:output_type -> isthmus.control.v1.FindResponse
-	13, // 38: isthmus.control.v1.SharingService.ListRequests:output_type -> isthmus.control.v1.ListRequestsResponse
-	19, // 39: isthmus.control.v1.SharingService.Reminders:output_type -> isthmus.control.v1.RemindersResponse
-	25, // 40: isthmus.control.v1.SharingService.Reviews:output_type -> isthmus.control.v1.ReviewsResponse
-	2,  // 41: isthmus.control.v1.SharingService.ChangeSharing:output_type -> isthmus.control.v1.ChangeSharingResponse
-	37, // [37:42] is the sub-list for method output_type
-	32, // [32:37] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	34, // 29: isthmus.control.v1.Review.encryption:type_name -> isthmus.control.v1.ShareEncryption
+	29, // 30: isthmus.control.v1.ReviewLine.grant:type_name -> isthmus.control.v1.Grant
+	16, // 31: isthmus.control.v1.ReviewLine.record:type_name -> isthmus.control.v1.GrantRecord
+	15, // 32: isthmus.control.v1.ReviewLine.proof:type_name -> isthmus.control.v1.Proof
+	5,  // 33: isthmus.control.v1.SharingService.Find:input_type -> isthmus.control.v1.FindRequest
+	12, // 34: isthmus.control.v1.SharingService.ListRequests:input_type -> isthmus.control.v1.ListRequestsRequest
+	18, // 35: isthmus.control.v1.SharingService.Reminders:input_type -> isthmus.control.v1.RemindersRequest
+	24, // 36: isthmus.control.v1.SharingService.Reviews:input_type -> isthmus.control.v1.ReviewsRequest
+	1,  // 37: isthmus.control.v1.SharingService.ChangeSharing:input_type -> isthmus.control.v1.ChangeSharingRequest
+	6,  // 38: isthmus.control.v1.SharingService.Find:output_type -> isthmus.control.v1.FindResponse
+	13, // 39: isthmus.control.v1.SharingService.ListRequests:output_type -> isthmus.control.v1.ListRequestsResponse
+	19, // 40: isthmus.control.v1.SharingService.Reminders:output_type -> isthmus.control.v1.RemindersResponse
+	25, // 41: isthmus.control.v1.SharingService.Reviews:output_type -> isthmus.control.v1.ReviewsResponse
+	2,  // 42: isthmus.control.v1.SharingService.ChangeSharing:output_type -> isthmus.control.v1.ChangeSharingResponse
+	38, // [38:43] is the sub-list for method output_type
+	33, // [33:38] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_sharing_proto_init() }

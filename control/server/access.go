@@ -33,7 +33,14 @@ func (s *service) Access(ctx context.Context, r *controlpb.AccessRequest) (answe
 	if known {
 		waiting = s.tally.Movers(t.ID)
 	}
-	if err := s.readFor(ctx, func(st *control.State, visited func(int)) { answer = st.AccessFor(rights, r, visited) }); err != nil {
+	err = s.readFor(ctx, func(st *control.State, visited func(int)) {
+		answer = st.AccessFor(rights, r, visited)
+		if known && answer.GetShare() != "" && rights.SeesUse(r.GetGroup(), t.Share) {
+			answer.WaitsForEncryption = st.WaitsForEncryption(r.GetGroup(), t, visited)
+			answer.TooOld = st.Encrypted(t.Share) && slices.Contains(st.OlderGroups(t.Share), r.GetGroup())
+		}
+	})
+	if err != nil {
 		return nil, err
 	}
 	for _, a := range answer.GetAccess() {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
+	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
@@ -84,16 +85,23 @@ func (s *service) Walls(ctx context.Context, r *controlpb.WallsRequest) (answer 
 	if err != nil {
 		return nil, err
 	}
+	describeEncryption := func(st *control.State, visited func(int)) {
+		answer.Encrypts = st.Rules() >= base.EncryptionRules
+		answer.Encryption = st.EncryptionFor(rights, answer.GetShares(), r.GetOlderGroups(), visited)
+		for i, sh := range answer.GetShares() {
+			answer.Encryption[i].IssuesTokens = s.issuesTokensFor(access.BucketKind(sh.GetBucket()))
+		}
+	}
 	if !rights.SeesAll() { // and no login methods, whose issuers name other accounts
 		err := s.readFor(ctx, func(st *control.State, visited func(int)) {
 			answer = st.AccessConfigFor(rights, visited)
-			answer.Encryption = st.EncryptionFor(rights, answer.GetShares(), r.GetOlderGroups(), visited)
+			describeEncryption(st, visited)
 		})
 		return answer, err
 	}
 	s.read(func(st *control.State, visited func(int)) {
 		answer = st.DescribeAccessConfig()
-		answer.Encryption = st.EncryptionFor(rights, answer.GetShares(), r.GetOlderGroups(), visited)
+		describeEncryption(st, visited)
 	})
 	if s.config.ConsoleIssuer != "" {
 		answer.Logins = append(answer.Logins, &controlpb.Login{Method: access.MethodSSO, Of: []string{s.config.ConsoleIssuer}})

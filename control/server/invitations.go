@@ -138,7 +138,7 @@ func (s *invitationsService) addressesForOthers() []string {
 	return s.agentsAt
 }
 
-func (s *invitationsService) issuesTokensFor(kind string) bool {
+func (s *service) issuesTokensFor(kind string) bool {
 	return s.bucketTokens != nil && (kind == "gs" || kind == "azblob")
 }
 

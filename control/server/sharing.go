@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/isthmusdata/isthmus/control"
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -71,7 +73,14 @@ func (s *sharingService) ListRequests(ctx context.Context, r *controlpb.ListRequ
 
 // Reviews returns access reviews.
 func (s *sharingService) Reviews(ctx context.Context, r *controlpb.ReviewsRequest) (*controlpb.ReviewsResponse, error) {
-	return answerFor(ctx, s, r, (*control.State).Reviews)
+	answer, err := answerFor(ctx, s, r, (*control.State).Reviews)
+	for i, review := range answer.GetReviews() {
+		if review.GetEncryption() != nil && s.issuesTokensFor(access.BucketKind(review.GetBucket())) {
+			answer.Reviews[i] = proto.CloneOf(review) // a finished one belongs to the state
+			answer.Reviews[i].Encryption.IssuesTokens = true
+		}
+	}
+	return answer, err
 }
 
 // Reminders lists what needs the caller's attention.
