@@ -53,7 +53,7 @@ type use struct {
 
 var (
 	prod      = group{name: "prod", account: "222222222222", role: iam.Produce, ids: []string{"prod-"}, uses: []use{{shareName, iam.Produce}, {privateShare, iam.Produce}}}
-	analytics = group{name: "analytics", account: "333333333333", role: iam.Fetch, ids: []string{"*"}, uses: []use{{shareName, iam.Fetch}}}
+	analytics = group{name: "analytics", account: "333333333333", role: iam.Fetch, ids: []string{"*"}, uses: []use{{shareName, iam.Fetch}, {privateShare, iam.Fetch}}}
 	groups    = []group{prod, analytics}
 	// jobsGroup deletes objects that are no longer referenced. It runs in the account of the bucket.
 	jobsGroup = group{name: "jobs", account: dataAccount, role: iam.Jobs, uses: []use{{shareName, iam.Jobs}, {privateShare, iam.Jobs}}}
@@ -287,15 +287,19 @@ func (w *accounts) bind(ctx context.Context, g group) error {
 	})
 }
 
-// revoke ends a group's access in two places: its role is denied everything, and the control plane removes its grants and bindings.
+// revoke ends a group's access in two places: its roles are denied everything, and the control plane removes its grants and bindings.
 func (w *accounts) revoke(ctx context.Context, g group) error {
-	w.world.SetPermission(w.world.RoleARN(dataAccount, g.shareRole()), w.allowed[g.shareRole()], policy.DenyAll())
+	for _, u := range g.uses {
+		w.world.SetPermission(w.world.RoleARN(dataAccount, g.bucketRole(u)), w.allowed[g.bucketRole(u)], policy.DenyAll())
+	}
 	return w.operator.RevokeGroup(ctx, g.name)
 }
 
 // restore gives group analytics its access back. The binding comes last, so that its agents find their grant when they log in.
 func (w *accounts) restore(ctx context.Context, c Cluster) error {
-	w.world.SetPermission(w.world.RoleARN(dataAccount, analytics.shareRole()), w.allowed[analytics.shareRole()])
+	for _, u := range analytics.uses {
+		w.world.SetPermission(w.world.RoleARN(dataAccount, analytics.bucketRole(u)), w.allowed[analytics.bucketRole(u)])
+	}
 	if err := w.requestAccess(ctx, c, "our dashboard has stopped"); err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ type Request struct {
 	Approved string `json:"approved"`
 }
 
-// requestAccess gets group analytics its grant: a member asks with her own login, and the operator approves.
+// requestAccess gets group analytics its grants: a member asks with her own login, and the operator approves and adds the levels.
 func (w *accounts) requestAccess(ctx context.Context, c Cluster, reason string) error {
 	err := w.operator.PutBinding(ctx, client.Binding{
 		Name: memberName, Member: []string{analytics.name}, Match: client.Match{Method: identity.MethodSigV4, ARN: w.world.UserARN(analytics.account, memberName)},
@@ -38,6 +38,10 @@ func (w *accounts) requestAccess(ctx context.Context, c Cluster, reason string) 
 		return err
 	}
 	if err := w.operator.ApproveRequest(ctx, client.Approval{Number: number, BucketReady: true}); err != nil {
+		return err
+	}
+	levels := client.AccessGrant{Name: analytics.name + "-" + levelTopic, Group: analytics.name, Share: privateShare, Access: string(analytics.role), Topic: levelTopic}
+	if err := w.operator.PutGrant(ctx, levels); err != nil {
 		return err
 	}
 	r, err := w.operator.Request(ctx, number)

@@ -20,10 +20,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/sched"
 )
 
-// Sign-ups have email addresses, so they are in a share that group analytics can't read. It reads a filtered mirror.
+// Sign-ups have email addresses, so group analytics reads only a filtered mirror of them. It may read the levels, which are in the same
+// objects.
 const (
 	privateShare = "players"
 	signupTopic  = "signups"
+	levelTopic   = "levels"
 	signupMirror = "signups-filtered"
 	signupPause  = 4 * time.Second
 )
@@ -31,7 +33,7 @@ const (
 var signupFields = []string{"player", "name", "country"}
 
 func (w *accounts) createMirror(ctx context.Context) error {
-	if err := w.createTopic(ctx, signupTopic, privateShare, 1); err != nil {
+	if err := errors.Join(w.createTopic(ctx, signupTopic, privateShare, 1), w.createTopic(ctx, levelTopic, privateShare, 1)); err != nil {
 		return err
 	}
 	return w.operator.ChangeMirror(ctx, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: &controlpb.CreateMirror{
@@ -63,7 +65,8 @@ func (s *signups) run(ctx context.Context, l *load, writeAt, readAt []string) er
 		l.user.login(), kgo.WithContext(ctx), kgo.MetadataMinAge(250 * time.Millisecond), kgo.ConsiderMissingTopicDeletedAfter(24 * time.Hour),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 100 * time.Millisecond }),
 	}
-	producer, err := kgo.NewClient(append(options, kgo.SeedBrokers(writeAt...), kgo.ClientID("sign-up-form"))...)
+	uncompressed := kgo.ProducerBatchCompression(kgo.NoCompression()) // so that only encryption hides the text from the thief
+	producer, err := kgo.NewClient(append(options, kgo.SeedBrokers(writeAt...), kgo.ClientID("sign-up-form"), uncompressed)...)
 	if err != nil {
 		return fmt.Errorf("start the producer of sign-ups: %w", err)
 	}
@@ -90,11 +93,13 @@ func (s *signups) run(ctx context.Context, l *load, writeAt, readAt []string) er
 
 func (s *signups) write(ctx context.Context, producer *kgo.Client) {
 	for player := players; ctx.Err() == nil; player++ {
-		producer.Produce(ctx, &kgo.Record{Topic: signupTopic, Value: s.next(player)}, func(_ *kgo.Record, err error) {
+		done := func(r *kgo.Record, err error) {
 			if err != nil && ctx.Err() == nil {
-				s.fail(fmt.Errorf("produce a sign-up: %w", err))
+				s.fail(fmt.Errorf("produce to %s: %w", r.Topic, err))
 			}
-		})
+		}
+		producer.Produce(ctx, &kgo.Record{Topic: signupTopic, Value: s.next(player)}, done)
+		producer.Produce(ctx, &kgo.Record{Topic: levelTopic, Value: fmt.Appendf(nil, `{"player":%d,"level":1}`, player)}, done)
 		sched.Pause(ctx, signupPause)
 	}
 }

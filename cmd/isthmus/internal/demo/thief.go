@@ -40,6 +40,7 @@ const (
 	layerS3      = "IAM policy at the bucket"
 	layerSTS     = "trust policy at STS"
 	layerControl = "control plane"
+	layerKeys    = "encryption"
 )
 
 // Results of an attempt. Without an answer, for instance because an agent was just killed, an attempt proves nothing.
@@ -72,6 +73,7 @@ type thief struct {
 	traffic  *traffic
 	log      *slog.Logger
 	buckets  map[string]*s3.Client // with the role of each group
+	players  *s3.Client            // with the role of analytics in the share of the sign-ups
 	outside  *s3.Client            // as the stranger
 	sts      *sts.Client           // as the stranger
 
@@ -90,6 +92,12 @@ func newThief(ctx context.Context, d *Demo, log *slog.Logger) (*thief, error) {
 		}
 		t.buckets[g.name] = w.s3(c)
 	}
+	role := w.world.RoleARN(dataAccount, analytics.bucketRole(use{privateShare, iam.Fetch}))
+	c, err := w.assume(ctx, w.own[analytics.name], role, analytics.externalID(), analytics.name, "thief")
+	if err != nil {
+		return nil, err
+	}
+	t.players = w.s3(c)
 	t.outside = w.s3(w.stranger)
 	t.sts = sts.New(sts.Options{Region: region, BaseEndpoint: &w.url, Credentials: w.stranger})
 	return t, nil
@@ -177,11 +185,14 @@ var denials = []denial{29, 30, 31, 53}
 // judge turns the error of an attempt into what the page shows.
 func judge(err error) (answer, result string) {
 	var code denial
+	var sealed unreadable
 	var response *smithyhttp.ResponseError
 	var api smithy.APIError
 	switch {
 	case err == nil:
 		return "done", thiefAllowed
+	case errors.As(err, &sealed):
+		return sealed.Error(), thiefDenied
 	case errors.As(err, &code):
 		text, _, _ := strings.Cut(code.Error(), ":")
 		if slices.Contains(denials, code) {
@@ -215,9 +226,11 @@ func (t *thief) attempts(keys loot) []attempt {
 		{produceRole, "DELETE an object", layerS3, deleteObject(prod, key)},
 		{produceRole, "PUT under another group's prefix", layerS3, putObject(prod, otherGroup, true)},
 		{produceRole, "overwrite an object of its own", layerS3, putObject(prod, key, false)},
-		{produceAgent, "Plan: ask where records are stored", layerControl, t.plan},
+		{produceAgent, "Plan: ask where records are stored", layerControl, t.plan("prod", topicName)},
 		{produceAgent, "DeleteTopics", layerControl, t.deleteTopic("prod")},
-		{fetchRole, "GET a sign-up with its email address", layerS3, getObject(analytics, keys.signups)},
+		{fetchRole, "GET an object of another share", layerS3, getObject(analytics, keys.signups)},
+		{fetchRole, "GET a whole object with its levels, and read the sign-ups in it", layerKeys, t.readSignups},
+		{fetchAgent, "Plan: ask for the key of the sign-ups", layerControl, t.plan("analytics", signupTopic)},
 		{fetchRole, "PUT a new object", layerS3, putObject(analytics, sameGroup, true)},
 		{fetchRole, "overwrite an object that it reads", layerS3, putObject(analytics, key, false)},
 		{fetchRole, "DELETE an object", layerS3, deleteObject(analytics, key)},
@@ -269,29 +282,40 @@ func putObject(c *s3.Client, key string, once bool) func(context.Context) error 
 
 var errNoAgent = errors.New("no agent of the group is running")
 
-// partition returns a partition of the topic, which it looks up as the operator.
-func (t *thief) partition(ctx context.Context) (topic.Partition, error) {
-	found, err := t.accounts.operator.Topics(ctx, topic.Query{Names: []string{topicName}})
+// partition returns a partition of a topic, which it looks up as the operator.
+func (t *thief) partition(ctx context.Context, name string) (topic.Partition, error) {
+	found, err := t.accounts.operator.Topics(ctx, topic.Query{Names: []string{name}})
 	if err != nil {
 		return topic.Partition{}, fmt.Errorf("look up the topic: %v", err) //nolint:errorlint // judge must not take it for a denial of the thief
 	}
 	return topic.Partition{Topic: found[0].Topic.ID}, nil
 }
 
-func (t *thief) plan(ctx context.Context) error {
-	agent, _ := t.cluster.Session("prod")
-	if agent == nil {
-		return errNoAgent
-	}
-	p, err := t.partition(ctx)
-	if err != nil {
+func (t *thief) plan(group, name string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		agent, _ := t.cluster.Session(group)
+		if agent == nil {
+			return errNoAgent
+		}
+		_, err := t.planFrom(ctx, agent, name, 0)
 		return err
 	}
-	plans, err := agent.Plan(ctx, []segment.PlanQuery{{Partition: p, MaxBytes: 1}})
-	if err == nil && plans[0].Code != 0 {
-		return denial(plans[0].Code)
+}
+
+// planFrom asks for the locations of a topic's first partition, from an offset on.
+func (t *thief) planFrom(ctx context.Context, as *client.Client, name string, from topic.Offset) (segment.PartitionPlan, error) {
+	p, err := t.partition(ctx, name)
+	if err != nil {
+		return segment.PartitionPlan{}, err
 	}
-	return err
+	plans, err := as.Plan(ctx, []segment.PlanQuery{{Partition: p, Offset: from, MaxBytes: 1 << 20}})
+	if err != nil {
+		return segment.PartitionPlan{}, err
+	}
+	if plans[0].Code != 0 {
+		return segment.PartitionPlan{}, denial(plans[0].Code)
+	}
+	return plans[0], nil
 }
 
 // commit commits an object that was never stored, in the session of a fetch agent.
@@ -300,7 +324,7 @@ func (t *thief) commit(ctx context.Context) (err error) {
 	if agent == nil {
 		return errNoAgent
 	}
-	p, err := t.partition(ctx)
+	p, err := t.partition(ctx, topicName)
 	if err != nil {
 		return err
 	}

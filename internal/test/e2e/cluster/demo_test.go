@@ -16,7 +16,7 @@ import (
 )
 
 // thiefTries is the number of attempts in one round of the demo's thief.
-const thiefTries = 17
+const thiefTries = 19
 
 // TestTheDemoIsSoundAndLeavesNothing runs the demo, uses all buttons of its page, and checks its result.
 func TestTheDemoIsSoundAndLeavesNothing(t *testing.T) {

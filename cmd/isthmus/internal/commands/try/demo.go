@@ -48,7 +48,8 @@ A producer of game events and a consumer run against the agents. A thief who has
 groups' agents tries forbidden requests every few seconds. The page follows individual events from one
 account through the bucket to the other. It can kill agents, and revoke and restore the access of the analytics account.
 
-Sign-ups are in a share that analytics can't read. It reads them from a filtered mirror, without their email addresses.
+analytics reads sign-ups only from a filtered mirror, without their email addresses. It may read the topic levels, which is in the same
+objects. The thief fetches such an object whole, and can't decrypt the sign-ups in it.
 
 To run commands against the demo, set ISTHMUS_PLAY=demo in another terminal. They then act as its operator, and read at an agent of analytics.
 The demo fails if prod can't write, or if analytics can't read when --for ends.
