@@ -116,14 +116,6 @@ func TestTheRestBecomesTicksBeforeItIsConfirmed(t *testing.T) {
 	}
 }
 
-func TestAFormWithAMirrorDoesNotSayThatItOpensTheShare(t *testing.T) {
-	s := siteWith(t, orders)
-	for _, form := range filtering[1:] {
-		s.has("admin", form, "topics share objects")
-		s.has("admin", form+"&keep=id", "!topics share objects")
-	}
-}
-
 func TestAnUnfinishedFilterRunsNothing(t *testing.T) {
 	s := siteWith(t, orders)
 	for choice, want := range map[string]string{

@@ -82,14 +82,13 @@ func (v *visit) shareAndTopic(f *form, share field) string {
 
 func accessArgs(access string) []string { return []string{"--access", topic.AccessWord(access)} }
 
-// access adds the field for the kind of access, and says what the chosen one really opens.
+// access adds the field for the kind of access.
 func (f *form) access() {
 	options := []option{{fetch, "Read"}, {produce, "Write"}, {tableAccess, "Query tables"}}
 	if f.guest {
 		f.Fields = append(f.Fields, &field{Kind: fixedField, Name: "access", args: accessArgs, Value: grants.ParseAccess(cmp.Or(f.values.Get("access"), fetch))})
 		return
 	}
-	f.Warnings = []string{wholeShare}
 	x := f.add(field{Kind: radioField, Name: "access", Label: "Access", args: accessArgs, Default: fetch, Options: options})
 	if x.Value = grants.ParseAccess(x.Value); x.Value == tableAccess {
 		f.Warnings = []string{"Query engines read all rows of these tables from the bucket, and nothing else. The group needs no agents."}
@@ -118,11 +117,7 @@ func (f *form) confirm(what, name string) *field {
 	return f.add(field{Kind: confirmField, Name: "confirm", Label: fmt.Sprintf("Type the %s's name to confirm", what), Hint: name, Default: name, Needed: name})
 }
 
-const (
-	untilHint = "A duration such as 30d, or a day such as 2027-03-20."
-	// wholeShare says what an access really opens. It is true for any share that the person may choose.
-	wholeShare = "Agents that may read one topic could read all topics of its share, because topics share objects in the bucket."
-)
+const untilHint = "A duration such as 30d, or a day such as 2027-03-20."
 
 // invitedAccount adds the fields for the account. That of a known group is filled in.
 func (v *visit) invitedAccount(f *form, group string) {

@@ -18,7 +18,7 @@ func (v *visit) mirrorForm(f *form) {
 	f.Title, f.Button, f.words, f.Back = "Create a mirror", "Create the mirror", []string{"mirror", "create"}, "/topics"
 	f.Notes = []string{
 		"A mirror is a read-only copy of a topic, in another share. Who reads it gets nothing of the source's share.",
-		"This also creates what is missing: the share, and grants for the groups that copy and maintain it. The group that copies can read the source's whole share.",
+		"This also creates what is missing: the share, and grants for the groups that copy and maintain it. The group that copies can read all of the source.",
 	}
 	from := f.add(field{Name: "from", Label: "Source", flag: "from", Needed: "TOPIC", Hint: "A topic of this cluster, or one at Kafka, such as prod/orders. A * matches anything."})
 	if source, _ := v.cluster.topic(from.Value); !v.needsOwner(f, source.Share) {
@@ -64,7 +64,6 @@ func (v *visit) offerMirror(f *form, topic string, typed bool) bool {
 		f.add(x)
 	}
 	if chosen {
-		f.Warnings = where(f.Warnings, func(text string) bool { return text != wholeShare })
 		f.add(field{Name: "mirror-share", Label: "Share of the mirror", flag: "mirror-share", Hint: "Leave it empty for the share for-GROUP."})
 	}
 	return chosen

@@ -98,7 +98,7 @@ func (v *visit) newTopicFields(f *form, r partnerRow, name string) {
 }
 
 // refilterFields starts from the present filter. Only a tick at “Keep whole records” without a condition removes it, and the partner
-// keeps its copy even then, because the topic itself would open a whole share.
+// keeps its copy even then, so that its clients need no other topic name.
 func (v *visit) refilterFields(f *form, m mirrortext.Mirror) {
 	if !v.needsOwner(f, m.SourceShare) || !v.needsOwner(f, m.Share) || !f.fits(m.Filter) {
 		return

@@ -39,8 +39,8 @@ func TestFormsOfferAccessToTables(t *testing.T) {
 	s := newSite(t)
 	for _, form := range []string{"/do/invite", "/do/grant", "/do/ask"} {
 		_, body := s.get("admin", link(form, "group", groupName(1), "share", shareName(0), "access", "table"))
-		if !strings.Contains(body, "--access table") || strings.Contains(body, "share objects in the bucket") {
-			t.Errorf("%s doesn't ask for tables, or warns about the whole share", form)
+		if !strings.Contains(body, "--access table") {
+			t.Errorf("%s doesn't ask for tables", form)
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
-// A grant for a topic of another share gives nothing to clients, and still opens its own share's objects to the group's agents. The
-// control plane accepts it, because a refusal would reveal hidden topics. So commands check it, against what the caller may see.
+// A grant for a topic of another share gives nothing to clients. The control plane accepts it, because a refusal would reveal hidden
+// topics. So commands check it, against what the caller may see.
 
 // ShareOf returns the share of a topic. It is empty if there is no such topic, or the caller can neither see nor find it.
 func ShareOf(ctx context.Context, o *cli.Operator, name string) (string, error) {

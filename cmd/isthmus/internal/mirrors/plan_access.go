@@ -50,8 +50,8 @@ func (p *Plan) needToCopy(c *Cluster, m planned) {
 	group := m.GetSettings().GetGroup()
 	if m.sourceShare != "" {
 		p.need(c, group, grants.Fetch, m.sourceShare, m.GetSource())
-		if !c.hasRecords(group, m.sourceShare) {
-			p.note("the agents of group %s can then read the whole share %s, because topics share objects in the bucket", group, m.sourceShare)
+		if w := (reach.Way{Because: c.Reach.Opens(group, m.sourceShare)}); w.Because != "" && !c.hasRecords(group, m.sourceShare, m.source()) {
+			p.note("the agents of group %s can then read the whole share %s, because %s", group, m.sourceShare, w.Reason())
 		}
 	}
 	p.need(c, group, controlpb.RoleProduce, m.GetShare(), m.GetTopic())

@@ -13,10 +13,12 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
-// hasRecords reports whether a group's agents can read a share already.
-func (c *Cluster) hasRecords(group, share string) bool {
-	w, can := c.Reach.AtBucket(group, share)
-	return can && w.Command == "" // a role that has outlasted its grants is no reason to give more
+// hasRecords reports whether a group's agents can read a topic already.
+func (c *Cluster) hasRecords(group, share, name string) bool {
+	_, granted := c.Reach.Longest(client.AccessGrant{Group: group, Share: share, Access: grants.Fetch, Topic: name})
+	w, atBucket := c.Reach.AtBucket(group, share)
+	usable := c.Reach.Obstacle(group, share, grants.Fetch) != reach.Closed
+	return (granted && usable) || c.needsNoGrant(share) || (atBucket && w.Command == "") // a role that has outlasted its grants is no reason to give more
 }
 
 // checkDefaults refuses to open records through a group or share that the user hasn't named. A note would come too late in scripts and
@@ -40,15 +42,15 @@ func (p *Plan) checkDefaults(c *Cluster) error {
 // which brings in topics of its own Kafka.
 func (p *Plan) checkCopier(c *Cluster, m planned) error {
 	group, typed := m.GetSettings().GetGroup(), p.order.Settings.GetGroup() != "" && !p.order.GroupImplied
-	if !c.Open && !typed && m.sourceShare != "" && !c.hasRecords(group, m.sourceShare) && !c.fillsAlone(group, m.sourceShare) {
-		return fmt.Errorf("to copy %s, the agents of group %s would get to read the whole share %s: if they may, give %s %[2]s", m.source(), group, m.sourceShare, p.groupFlag())
+	if !c.Open && !typed && m.sourceShare != "" && !c.hasRecords(group, m.sourceShare, m.source()) && !c.fillsAlone(group, m.sourceShare) {
+		return fmt.Errorf("to copy %s, the agents of group %s would get to read all of it: if they may, give %s %[2]s", m.source(), group, p.groupFlag())
 	}
 	return nil
 }
 
 // otherUse says why the mirrors' share is not their reader's alone, or nothing.
 func (p *Plan) otherUse(c *Cluster) string {
-	if name := p.otherTopic(c); name != "" && !c.hasRecords(p.order.Reader, p.share.Name) {
+	if name := p.otherTopic(c); name != "" && !c.hasRecords(p.order.Reader, p.share.Name, name) {
 		return fmt.Sprintf("has the topic %s, which the agents of group %s could then read too", name, p.order.Reader)
 	}
 	offered := c.Reach.WithGrants(c.Offers...).Map() // a group accepts an offer without asking the owner again
@@ -57,7 +59,7 @@ func (p *Plan) otherUse(c *Cluster) string {
 			continue
 		}
 		for _, group := range offered.Readers(m.GetShare(), m.GetTopic()) {
-			if group != p.order.Reader && group != m.GetSettings().GetGroup() && !c.hasRecords(group, m.sourceShare) {
+			if group != p.order.Reader && group != m.GetSettings().GetGroup() && !c.hasRecords(group, m.sourceShare, m.source()) {
 				return fmt.Sprintf("is read by group %s, which would get %s too", group, m.source())
 			}
 		}
@@ -70,9 +72,9 @@ func (p *Plan) otherUse(c *Cluster) string {
 	return ""
 }
 
-// otherTopic returns the first topic of the mirrors' share that is none of them, and that their reader isn't meant to have, or nothing.
+// otherTopic returns the first topic of the mirrors' share that their reader would reach at the bucket, and isn't meant to have, or nothing.
 func (p *Plan) otherTopic(c *Cluster) string {
-	if _, isGuest := c.Reach.Guest(p.order.Reader); isGuest { // it never reaches the bucket
+	if c.Reach.Opens(p.order.Reader, p.share.Name) == "" {
 		return ""
 	}
 	names := p.Names()
@@ -110,10 +112,11 @@ func (p *Plan) noteReaders(c *Cluster) {
 			p.note("access is not enforced, so every group can read the sources too (isthmus grant enforce changes that)")
 		}
 		for _, w := range after.Ways("", m.GetShare(), m.GetTopic()) {
-			switch source, both := after.AtBucket(w.Group, m.sourceShare); {
+			source := slices.DeleteFunc(after.UnfilteredWays(w.Group, m.sourceShare, m.source()), func(x reach.Way) bool { return x.Mirrored })
+			switch both := len(source) > 0; {
 			case w.Mirrored || w.Group == p.order.Reader || w.Group == m.GetSettings().GetGroup() || (w.Group == maintainer && w.By == reach.Bucket):
 			case both && m.GetSettings().GetFilter() == nil: // a void filter has its own warning
-				p.note("group %s can read both shares, so the mirror hides nothing of %s from it: it reads that share %s", w.Group, m.sourceShare, source)
+				p.note("group %s can read both shares, so the mirror hides nothing of %s from it: it reads that topic %s", w.Group, m.source(), source[0])
 			case !m.exists:
 				p.note("group %s reads share %s, so it gets the mirrored records", w.Group, p.share.Name)
 			}

@@ -17,8 +17,8 @@ import (
 // advisedEnd ends every access that an advised command gives.
 const advisedEnd = " --until 90d"
 
-// Adviser chooses the commands that give or renew access. None gives it without an end, and none opens a share to a group that is
-// meant to get only copies of its topics.
+// Adviser chooses the commands that give or renew access. None gives it without an end, and none gives a group what its copies
+// are meant to withhold.
 type Adviser struct {
 	partners.Facts
 	Rights client.Rights // of the person who gets the advice
@@ -61,13 +61,13 @@ func (a Adviser) OpensTooMuch(g client.AccessGrant) bool {
 		return false
 	}
 	_, open := a.AtBucket(g.Group, g.Share)
-	_, isGuest := a.Guest(g.Group) // its grant opens only what it names
-	if g.Access == controlpb.RoleFetch && !isGuest && !open && a.getsCopies(g) {
+	opensShare := g.Access == controlpb.RoleFetch && a.Opens(g.Group, g.Share) != ""
+	if opensShare && !open && a.getsCopies(g) {
 		return true
 	}
 	for _, x := range partners.Of(a.Facts, g.Group).Topics {
 		fromShare := x.IsCopy() && x.Share == g.Share && x.Grant.Share != g.Share && x.Mirror.Group != g.Group
-		if g.Access == controlpb.RoleFetch && !isGuest && fromShare && (x.Mirror.Filter != nil || !open) {
+		if opensShare && fromShare && (x.Mirror.Filter != nil || !open) {
 			return true
 		}
 	}

@@ -139,8 +139,9 @@ func (c comparison) mirrorsBeyond(m, other *Map, change string, changed map[stri
 }
 
 func (m *Map) hasSource(group string, x mirrortext.Mirror) bool {
-	_, has := m.AtBucket(group, x.SourceShare)
-	return has
+	_, atBucket := m.AtBucket(group, x.SourceShare)
+	_, granted := m.Longest(client.AccessGrant{Group: group, Share: x.SourceShare, Access: controlpb.RoleFetch, Topic: x.Source})
+	return atBucket || granted
 }
 
 // grantBeyond reports whether a group has a grant for just this mirror, and none in the other map. That is a change of its own.
@@ -155,11 +156,11 @@ func (c comparison) atBucket(before, after *Map) (all []Change) {
 	for share, groups := range after.users {
 		for group := range groups {
 			_, had := before.AtBucket(group, share)
-			_, has := after.AtBucket(group, share)
+			w, has := after.AtBucket(group, share)
 			_, whole := after.Longest(client.AccessGrant{Group: group, Share: share, Access: controlpb.RoleFetch})
 			_, maintains := after.last[use{group: group, share: share, access: controlpb.RoleJobs}]
 			if has && !had && !whole && !maintains {
-				all = append(all, changeOf(group, Gains, "read all topics of %s at the bucket, because they share objects", share))
+				all = append(all, changeOf(group, Gains, "read all topics of %s at the bucket, because %s", share, w.Reason()))
 			}
 		}
 	}

@@ -33,7 +33,7 @@ func TestBriefChangesSayWhatOthersGetOnce(t *testing.T) {
 			"group ops gains: get orders in the mirror copy: id", "group ops gains: maintain all topics of out",
 		}},
 		"a reader of the mirror": {copied, shared, []string{
-			"group acme gains: read all topics of out at the bucket, because they share objects", "group acme gains: read the topic copy of out until 2 Apr 2999 (id)",
+			"group acme gains: read all topics of out at the bucket, because some objects are not encrypted", "group acme gains: read the topic copy of out until 2 Apr 2999 (id)",
 		}},
 		"a reader of its share": {copied, copied.WithGrants(grant("lab", "fetch", "out", "")), []string{
 			"group lab gains: get orders in the mirror copy: id", "group lab gains: read all topics of out",

@@ -19,6 +19,8 @@ type Facts struct {
 	// Mirrors have as Readers only the groups whose grants the caller can't see.
 	Mirrors []mirrortext.Mirror
 	Now     time.Time
+
+	newRoles []use // that a change creates, and whose names are not known yet
 }
 
 // Source is the control plane. *client.Client is one.
@@ -39,7 +41,7 @@ func Read(ctx context.Context, from Source) (Facts, error) {
 
 // From returns the facts in answers of the control plane.
 func From(config client.AccessConfig, mirrors []mirrortext.Mirror, now time.Time) Facts {
-	f := Facts{config, slices.Clone(mirrors), now}
+	f := Facts{AccessConfig: config, Mirrors: slices.Clone(mirrors), Now: now}
 	if len(mirrors) == 0 {
 		return f
 	}
@@ -54,6 +56,9 @@ func From(config client.AccessConfig, mirrors []mirrortext.Mirror, now time.Time
 func OfReview(r client.Review) Facts {
 	f := Facts{Now: r.At}
 	f.Shares, f.Unenforced = []client.Share{{Name: r.Share, Bucket: r.Bucket, Roles: slices.Clone(r.OpenRoles)}}, r.Unenforced
+	if r.Encryption != nil {
+		f.Encrypts, f.Encryption = true, map[string]client.ShareEncryption{r.Share: *r.Encryption}
+	}
 	open := map[string]bool{}
 	for _, role := range r.OpenRoles {
 		open[role.ARN] = true
@@ -118,6 +123,12 @@ func (f Facts) WithRole(share string, role client.ShareRole) Facts {
 	s := f.Shares[i]
 	s.Roles = append(slices.DeleteFunc(slices.Clone(s.Roles), func(r client.ShareRole) bool { return r.Group == role.Group && r.Role == role.Role }), role)
 	return f.WithShares(s)
+}
+
+// WithNewRole returns the facts after isthmus has made a role for a group.
+func (f Facts) WithNewRole(share, group, access string) Facts {
+	f.newRoles = append(slices.Clip(f.newRoles), use{group: group, share: share, access: access})
+	return f.WithRole(share, client.ShareRole{Group: group, Role: access})
 }
 
 // WithGuest returns the facts after a guest was invited.

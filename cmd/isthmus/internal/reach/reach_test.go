@@ -124,7 +124,7 @@ func TestARoleOutlastsItsLastGrant(t *testing.T) {
 func TestAGrantForOneTopicSaysThatItOpensTheShare(t *testing.T) {
 	before := Facts{Now: now}
 	for topic, want := range map[string][]string{
-		"orders": {"group acme gains: read all topics of shop at the bucket, because they share objects", "group acme gains: read the topic orders of shop"},
+		"orders": {"group acme gains: read all topics of shop at the bucket, because some objects are not encrypted", "group acme gains: read the topic orders of shop"},
 		"":       {"group acme gains: read all topics of shop"},
 	} {
 		var got []string

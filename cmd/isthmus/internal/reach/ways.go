@@ -21,7 +21,7 @@ import (
 const (
 	Agents = "agents" // Kafka clients, with a grant
 	Table  = "table"  // query engines
-	Bucket = "bucket" // the share's objects, which mix all its topics
+	Bucket = "bucket" // the share's objects, if it can read all topics in them
 	Unseen = "unseen" // one of these, in a share that the caller doesn't see
 )
 
@@ -40,6 +40,7 @@ type Way struct {
 	Mirrored  bool                 `json:"mirror,omitempty"`
 	Filters   []*mirrortext.Filter `json:"filters,omitempty"`   // that the records have passed
 	Maintains bool                 `json:"maintains,omitempty"` // it has the bucket for the role jobs
+	Because   string               `json:"because,omitempty"`   // why the bucket gives it all topics
 	Grant     string               `json:"grant,omitempty"`
 	Until     time.Time            `json:"until,omitzero"` // zero: no end. A role outlasts its grants
 	Role      string               `json:"bucket_role,omitempty"`
@@ -213,7 +214,7 @@ func (m *Map) direct(group, share, name string) (all []Way) {
 	return all
 }
 
-// AtBucket returns how a group can read all objects of a share. A guest can't, because its agents and their role are the owner's.
+// AtBucket returns how a group can read all topics of a share at the bucket. A guest can't, because its agents and their role are the owner's.
 func (m *Map) AtBucket(group, share string) (Way, bool) {
 	if m.guests[group] {
 		return Way{}, false
@@ -221,7 +222,7 @@ func (m *Map) AtBucket(group, share string) (Way, bool) {
 	for _, access := range []string{controlpb.RoleFetch, controlpb.RoleJobs} {
 		u := use{group: group, share: share, access: access}
 		switch g, granted := m.last[u]; {
-		case m.closed[u]:
+		case m.closed[u], access == controlpb.RoleFetch && m.Opens(group, share) == "":
 		case m.roles[u].ARN != "":
 			return m.way(Bucket, u, "", client.AccessGrant{}), true
 		case granted || m.needsNoGrant(share):
@@ -233,7 +234,12 @@ func (m *Map) AtBucket(group, share string) (Way, bool) {
 
 func (m *Map) way(by string, u use, name string, g client.AccessGrant) Way {
 	w := Way{Group: u.group, By: by, Topic: name, Share: u.share, Grant: g.Name, Until: g.Until, Role: m.roles[u].ARN, Obstacle: m.Obstacle(u.group, u.share, u.access)}
-	if w.Maintains = u.access == controlpb.RoleJobs; w.Obstacle == Closed {
+	if w.Maintains = u.access == controlpb.RoleJobs; w.Maintains {
+		w.Because = Works
+	} else if by == Bucket && u.access == controlpb.RoleFetch {
+		w.Because = m.Opens(u.group, u.share)
+	}
+	if w.Obstacle == Closed {
 		w.Command = OpenCommand(u.share, u.group, u.access)
 	} else if m.outlasts(u) {
 		w.Command = CloseCommand(u.share, u.group, u.access)
@@ -260,12 +266,13 @@ func (m *Map) Obstacle(group, share, access string) string {
 }
 
 // outlasts reports whether a role still opens the bucket although its group has no valid grant for that. Workers take the tables from a
-// role at AWS.
+// role at AWS, and a role to read is useless without keys.
 func (m *Map) outlasts(u use) bool {
 	role := m.roles[u].ARN
 	_, granted := m.last[u]
 	byWorkers := u.access == controlpb.AccessTable && strings.HasPrefix(role, "arn:")
-	return role != "" && !m.closed[u] && !granted && !byWorkers && !m.needsNoGrant(u.share)
+	lacksKeys := u.access == controlpb.RoleFetch && m.Encrypts && !slices.Contains(m.Encryption[u.share].PlainReaders, u.group)
+	return role != "" && !m.closed[u] && !granted && !byWorkers && !lacksKeys && !m.needsNoGrant(u.share)
 }
 
 func (m *Map) needsNoGrant(share string) bool { return m.Unenforced && share == topic.DefaultShare }
@@ -308,8 +315,11 @@ func Indirect(ways []Way) []Way {
 // String describes the way, without its group and its command.
 func (w Way) String() string {
 	parts := []string{map[string]string{
-		Agents: "through its agents", Table: "by the table", Bucket: "at the bucket, whose objects mix all topics of share " + w.Share, Unseen: "in share " + w.Share,
+		Agents: "through its agents", Table: "by the table", Bucket: "at the bucket, with all topics of share " + w.Share, Unseen: "in share " + w.Share,
 	}[w.By]}
+	if w.Reason() != "" {
+		parts[0] += " (" + w.Reason() + ")"
+	}
 	if w.Mirrored {
 		parts = slices.Insert(parts, 0, "in the mirror "+w.Topic)
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -204,8 +203,8 @@ func (f *Flags) Decide(cmd *cobra.Command, o *cli.Operator, p *cloudsetup.Plan, 
 }
 
 // Ask asks one question, unless a flag or an earlier answer has. A script answers on standard input. printable offers to print what the command
-// would create at a cloud. The answer is "" for yes, a form to print, or one of choices, which only a person at a terminal gets.
-func (f *Flags) Ask(cmd *cobra.Command, o *cli.Operator, question string, printable bool, choices ...string) (answer string, err error) {
+// would create at a cloud. The answer is "" for yes, or a form to print.
+func (f *Flags) Ask(cmd *cobra.Command, o *cli.Operator, question string, printable bool) (answer string, err error) {
 	switch {
 	case f.Print != "":
 		return f.Print, nil
@@ -217,10 +216,8 @@ func (f *Flags) Ask(cmd *cobra.Command, o *cli.Operator, question string, printa
 		return *f.agreed, nil
 	case f.Yes:
 		return "", nil
-	case !cli.CanAsk(cmd):
-		choices = nil
 	}
-	offered := append([]string{"y/N"}, choices...)
+	offered := []string{"y/N"}
 	if printable && play.Current() == nil {
 		offered = append(offered, "print")
 	}
@@ -245,9 +242,6 @@ func (f *Flags) Ask(cmd *cobra.Command, o *cli.Operator, question string, printa
 			answer = AsShell
 		case AsShell, AsTerraform:
 		default:
-			if i := slices.IndexFunc(choices, func(choice string) bool { return answer == choice || answer == choice[:1] }); i >= 0 {
-				return choices[i], nil
-			}
 			continue
 		}
 		if answer != "" && play.Current() != nil {

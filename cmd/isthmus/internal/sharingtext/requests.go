@@ -18,11 +18,12 @@ func Opens(a client.Ask, shareTopics int32) []string {
 		all = fmt.Sprintf("all %d topics of %s", shareTopics, a.Share)
 	}
 	switch {
-	case a.Access == controlpb.RoleFetch && a.Topic != "":
-		return []string{fmt.Sprintf("Its agents could read %s, also unlisted and future ones: topics share objects in the bucket. Only its clients are limited to %s.",
-			all, words.Topics(a.Share, a.Topic, a.Prefix))}
+	case a.Access == controlpb.RoleFetch && a.Topic != "" && !a.Prefix:
+		return []string{fmt.Sprintf("Its agents could read %s with all its records.", a.Topic)}
+	case a.Access == controlpb.RoleFetch && a.Prefix:
+		return []string{fmt.Sprintf("Its agents could read %s, also unlisted and future ones.", words.Topics(a.Share, a.Topic, a.Prefix))}
 	case a.Access == controlpb.RoleFetch:
-		return []string{fmt.Sprintf("Its agents could read %s, also unlisted and future ones: topics share objects in the bucket.", all)}
+		return []string{fmt.Sprintf("Its agents could read %s, also unlisted and future ones.", all)}
 	case a.Access == controlpb.AccessTable && a.Topic != "" && !a.Prefix:
 		return []string{fmt.Sprintf("Its query engines could read the table of %s with all its rows, and nothing else.", a.Topic)}
 	case a.Access == controlpb.AccessTable:

@@ -134,19 +134,20 @@ func Cautions(r client.Review) []string {
 	for i, text := range all {
 		all[i] = strings.ToUpper(text[:1]) + text[1:]
 	}
-	if text := generalCaution(r); text != "" {
+	if text := generalCaution(r, known); text != "" {
 		all = append(all, text)
 	}
 	return all
 }
 
-func generalCaution(r client.Review) string {
+func generalCaution(r client.Review, known *reach.Map) string {
 	if r.Unenforced {
 		return "Grants are not enforced: every group can read and write this share."
 	}
 	for _, l := range r.Lines {
-		if !l.Ended && l.Grant.Access == controlpb.RoleFetch && l.Grant.Topic != "" && l.Guest == "" {
-			return "Agents with a grant to read some topics could read the whole share: topics share objects in the bucket."
+		w := reach.Way{Because: known.Opens(l.Grant.Group, r.Share)}
+		if !l.Ended && l.Grant.Access == controlpb.RoleFetch && l.Grant.Topic != "" && w.Because != "" {
+			return fmt.Sprintf("A group with a grant to read some topics, such as %s, could read the whole share: %s.", l.Grant.Group, w.Reason())
 		}
 	}
 	for _, l := range r.Lines {

@@ -23,7 +23,7 @@ func contains(t *testing.T, text string, words ...string) {
 
 func TestARequestForOneTopicSaysThatItOpensTheShare(t *testing.T) {
 	r := client.Request{Ask: client.Ask{Group: "lab", Share: "orders", Access: "fetch", Topic: "paid"}, State: "asked", Stage: "asked", Ends: now, ShareTopics: 38}
-	contains(t, strings.Join(Summary(r), "\n"), "lab asks to read the topic paid of orders until 20 Dec 2026.", "could read all 38 topics of orders")
+	contains(t, strings.Join(Summary(r), "\n"), "lab asks to read the topic paid of orders until 20 Dec 2026.", "could read paid with all its records")
 	r.Access, r.Details = "produce", &client.RequestDetails{CreatesTopic: true, OtherWriters: []string{"shop"}}
 	contains(t, strings.Join(ForOwner(r), "\n"), "There is no share orders yet", "creates the topic paid with 1 partition.", "other writers: shop")
 	r.Stage = "bucket ready"

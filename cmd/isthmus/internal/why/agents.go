@@ -149,7 +149,7 @@ func (in *inquiry) bucket() Check {
 	case c.Command == command("doctor"):
 		c.step.Purpose = "With an agent's options, run"
 	case a.OpensTooMuch(in.wanted()):
-		c.advice = "That role would open the whole share, of which it gets only copies."
+		c.advice = "That role would open records of which it gets only copies."
 		return c.with(a.Give(in.wanted()))
 	case in.known.Obstacle(in.Group, in.share, in.Access) == reach.Closed:
 		return c.with(a.ByOwner(in.share, overview.Step{Purpose: "To open it", Command: c.Command}))

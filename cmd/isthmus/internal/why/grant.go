@@ -73,9 +73,9 @@ func (in *inquiry) missingGrant() Check {
 	case asks:
 		c = c.with(overview.Step{Purpose: "To ask for it", Command: in.withTerms("request create --group")})
 		c.Form = &Form{"ask", "Ask for access", in.terms()}
-	case tooMuch: // the console's forms would open the share
+	case tooMuch: // the console's forms would give the topic itself
 		c = c.with(a.Give(in.wanted()))
-		c.advice = "A grant for it would open the whole share at the bucket, of which it gets only copies."
+		c.advice = "A grant for it would open records of which it gets only copies."
 	case ended.Name != "":
 		c = c.with(a.Renew(ended))
 		c.Form = formIf(decides, "renew", "Renew the grant", "grant", ended.Name)

@@ -26,10 +26,7 @@ func (in *inquiry) mirrorInstead() (Check, bool) {
 func (in *inquiry) mirrorCheck(w reach.Way) Check {
 	c := Check{
 		Name: "topic", Result: No, Title: "It has a mirror of this topic instead", Command: command("why %s --group %s", w.Topic, in.Group), mirror: w.Topic,
-		Text: "A grant for this topic would give it all records and fields, and the whole share at the bucket. Let its clients read the mirror.",
-	}
-	if in.isGuest() {
-		c.Text = "A grant for this topic would give it all records and fields. Let its clients read the mirror."
+		Text: "A grant for this topic would give it all records and fields. Let its clients read the mirror.",
 	}
 	name := "the copy " + w.Topic
 	if len(w.Filters) > 0 {

@@ -90,7 +90,7 @@ func (a Answer) Besides() (all []string) {
 
 // Check is one condition. Other accounts choose parts of its texts.
 type Check struct {
-	Name    string `json:"check"` // group, topic, binding, grant, agents, bucket, login, acls or consumer_group
+	Name    string `json:"check"` // group, topic, binding, grant, agents, bucket, encryption, login, acls or consumer_group
 	Result  Result `json:"result"`
 	Title   string `json:"title"`
 	Text    string `json:"text,omitempty"`
@@ -123,6 +123,7 @@ type inquiry struct {
 	known   *reach.Map
 	share   string
 	access  client.GroupAccess // without identities if the person can only find the topic
+	answer  client.TopicAccess
 	waiting []client.Request
 }
 
@@ -148,9 +149,13 @@ func Ask(ctx context.Context, from Source, c Cluster, q Question) (Answer, error
 	if err != nil {
 		return Answer{}, err
 	}
+	encryption, err := in.encryption(ctx, from)
+	if err != nil {
+		return Answer{}, err
+	}
 	ids := in.consumerGroup()
-	a.Checks = slices.Concat([]Check{binding.named("binding"), grant.named("grant"), agents.named("agents"), bucket.named("bucket")}, clients, ids)
-	cause := decisive(binding, grant, agents, bucket, slices.Concat(clients, ids))
+	a.Checks = slices.Concat([]Check{binding.named("binding"), grant.named("grant"), agents.named("agents"), bucket.named("bucket")}, encryption, clients, ids)
+	cause := decisive(binding, grant, agents, bucket, slices.Concat(encryption, clients, ids))
 	if first, found := in.overruling(grant); found {
 		cause = first
 		for i := range a.Checks {
@@ -168,7 +173,7 @@ func Ask(ctx context.Context, from Source, c Cluster, q Question) (Answer, error
 	switch {
 	case has(a.Checks, No):
 		a.Result, can = No, "can't"
-	case agents.Result == Unknown, bucket.Result == Warning, has(ids, Unknown), q.User+q.ConsumerGroup != "" && has(clients, Unknown):
+	case agents.Result == Unknown, bucket.Result == Warning, has(encryption, Warning), has(ids, Unknown), q.User+q.ConsumerGroup != "" && has(clients, Unknown):
 		a.Result, can = Unknown, "may be able to"
 	}
 	a.Summary = fmt.Sprintf("%s %s %s %s", who, can, words.ShortVerb(q.Access), q.Topic)
@@ -219,6 +224,7 @@ func (in *inquiry) read(ctx context.Context, from Source) error {
 	if err != nil && !errors.Is(err, topic.ErrUnknown) {
 		return err
 	}
+	in.answer = answer
 	for _, a := range answer.Groups {
 		if a.Role == in.Access {
 			in.access = a

@@ -85,29 +85,24 @@ func TestThePersonGetsTheDialogue(t *testing.T) {
 	const (
 		invite   = "isthmus invite create analytics --account analytics --topic orders"
 		onlyLine = `    ISTHMUS_PLAY=\w+ isthmus join isthmusinvite1\.\S+\n`
-		offer    = "[y/N/mirror]"
 	)
 	d.types("order 1\n", "produce orders --create", 0)
 	d.onTerminal("no\n", invite+" > file", 1, "will read orders", "[y/N]")
 	d.holds("file", "")
 
-	// Only a person gets the choice, and only if the named topics open others.
+	// Another topic of the share is no reason to warn.
 	d.types("secret\n", "produce salaries --create", 0)
-	d.onTerminal("\n", invite, 1, offer, "can also read salaries", "nothing was changed")
-	d.onTerminal("m\nno\n", invite+" --topic salaries", 1, "[y/N]", "!This creates the topic")
+	d.onTerminal("\n", invite, 1, "[y/N]", "!salaries", "!!", "nothing was changed")
 	d.onTerminal("no\n", invite+" --access write", 1, "[y/N]")
 	d.onTerminal("no\n", "isthmus invite create analytics --account analytics --share default --prefix ord", 1, "[y/N]")
 	d.onTerminal("no\n", `isthmus invite create analytics --account analytics --share default --topic "$UNSET"`, 1, "an empty --topic or --prefix opens all topics")
 	d.onTerminal("", "echo mirror | "+invite, 1, "[y/N]", "no answer came")
 	for _, script := range []string{"echo yes | isthmus invite create ads", "isthmus invite create --yes ads"} {
-		d.onTerminal("", script+" --account ads --topic orders > ads.txt", 0, "can also read salaries", "Send it the", "!"+offer, "!isthmusinvite")
+		d.onTerminal("", script+" --account ads --topic orders > ads.txt", 0, "!salaries", "Send it the", "!isthmusinvite")
 		d.holds("ads.txt", onlyLine)
 	}
-	d.onTerminal("yes\n", "isthmus invite create ads --account ads --topic orders > ads.txt", 0, offer)
-	if said := d.runs("mirror list"); strings.Contains(said, "orders") {
-		t.Errorf("nobody has chosen a mirror:\n%s", said)
-	}
-	d.onTerminal(" Mirror\ny\n", invite+" > file", 0, offer, "This creates the topic orders-for-analytics", "will read a copy of orders")
+	d.onTerminal("yes\n", "isthmus invite create ads --account ads --topic orders > ads.txt", 0, "[y/N]")
+	d.onTerminal("y\n", invite+" --mirror > file", 0, "This creates the topic orders-for-analytics", "will read a copy of orders")
 	d.holds("file", onlyLine)
 	if said := d.runs("grant list --group analytics"); strings.Contains(said, "default") {
 		t.Errorf("the mirror's reader has a grant for the source's share:\n%s", said)
@@ -127,21 +122,15 @@ func TestThePersonGetsTheDialogue(t *testing.T) {
 	d.playing("lab").onTerminal("yes\n", "cat lab.txt | isthmus join", 0, "The bucket lets you in")
 
 	d.playing("lab").runs("request create --topic salaries --share default --reason audit")
-	d.onTerminal("n\n", "isthmus request approve 1 > file", 1, "could read all 2 topics", "[y/N]")
+	d.onTerminal("n\n", "isthmus request approve 1 > file", 1, "could read salaries with all its records", "[y/N]")
 	d.holds("file", "")
 	d.onTerminal("no\n", "isthmus share role default --group lab > file", 1, "this creates", "[y/N]")
 	d.holds("file", "")
 
-	// A mirror's share opens its other mirrors too, but a group's own share needs no further copy.
-	d.onTerminal("y\n", "isthmus invite create analytics --account analytics --topic salaries --mirror --name second", 0, "[y/N]", "!"+offer)
-	d.onTerminal("no\n", invite+"-for-analytics", 1, "[y/N]")
-	d.onTerminal("no\n", "isthmus invite create ads --account ads --topic orders-for-analytics", 1, offer)
-
 	d.onTerminal("n\n", "echo 'topics: [{name: orders, config: {retention.ms: 0}}]' > c.yaml; isthmus apply --delete-records -f c.yaml > file", 1, "~ alter topic orders", "[y/N]")
 }
 
-// TestAMirrorIsOfferedBeforeAFilterIsUndone: the second topic's objects hold the topic that the partner gets filtered.
-func TestAMirrorIsOfferedBeforeAFilterIsUndone(t *testing.T) {
+func TestATopicCanBeAddedBesideAFilter(t *testing.T) {
 	t.Parallel()
 	d := deskWithRealAccount(t)
 	startAccounts(d, "playground --accounts shop,analytics")
@@ -150,11 +139,11 @@ func TestAMirrorIsOfferedBeforeAFilterIsUndone(t *testing.T) {
 	d.runs("topic create prices")
 	const invite = "invite create analytics --account analytics --topic "
 	d.playing("analytics").runs("join --yes " + invitationText.FindString(d.runs(invite+"orders --keep id --yes")))
-	d.onTerminal("n\n", "isthmus "+invite+"prices", 1, "anyway? [y/N/mirror]", "can bypass the filter")
-	d.onTerminal("mirror\ny\n", "isthmus "+invite+"prices --name second", 0, "This creates the topic prices-for-analytics", "Invite analytics? [y/N]")
-	if said := d.runs("grant list --group analytics"); strings.Contains(said, "default") {
-		t.Errorf("the filter is void:\n%s", said)
-	}
+	d.types("price 1\n", "produce prices", 0)
+	d.onTerminal("y\n", "isthmus invite create analytics --topic prices", 0, "!anyway", "!bypass", "!This creates the topic")
+	d.playing("analytics").gets("consume prices -n 1", "price 1")
+	d.types("", "why orders --group analytics", 1, "the filtered copy", "!still gets")
+	d.lacks("", "status", "bypass")
 }
 
 // TestAdviceNamesThePlayground: pasted into another terminal, the advice would otherwise reach a real cluster.

@@ -202,24 +202,24 @@ func TestHintsForAFilteredPartner(t *testing.T) {
 		reads()
 	}
 
-	// Other topics of the share come as copies.
-	shop.pastesHint(shop.hint("why prices --group acme", "it has no grant", "To give it a copy"))
-	reads("prices", "fetch copy 90d")
+	// Other topics of the share need no copies.
+	shop.pastesHint(shop.hint("why prices --group acme", "it has no grant", "To let it in"))
+	reads("prices", "fetch all 90d")
 	shop.endsGrant("acme-fetch-for-acme")
 	shop.pastesHint(shop.hint(why, "its grant expired on", "--topic orders"))
-	reads("prices", "fetch copy 90d")
+	reads("prices", "fetch all 90d")
 	shop.runs("topic create refunds")
 	shop.runs("topic alter refunds --listed")
 	acme.pastesHint(acme.hint("why refunds", "it has no grant", "To ask for it"))
 	acme.pastesHint(acme.hint("why refunds", "its request 2 waits"))
-	shop.pastesHint(shop.hint("why refunds --group acme", "its request 2 waits", "To give it a copy"))
-	reads("prices", "fetch copy 90d", "refunds", "fetch copy 90d")
+	shop.pastesHint(shop.hint("why refunds --group acme", "its request 2 waits", "To approve it"))
+	reads("prices", "fetch all 90d", "refunds", "fetch all 90d")
 
 	// Its agents were bound only to read, so writing takes another line.
 	shop.runs("topic create scores")
 	shop.joinsWith(shop.hint("why scores --group acme --access write", "it has no grant"))
 	shop.says("why scores --group acme --access write", "✓")
-	reads("prices", "fetch copy 90d", "refunds", "fetch copy 90d", "scores", "produce all 90d")
+	reads("prices", "fetch all 90d", "refunds", "fetch all 90d", "scores", "produce all 90d")
 }
 
 func TestHintsForANewPartner(t *testing.T) {
@@ -235,23 +235,17 @@ func TestHintsForANewPartner(t *testing.T) {
 	ads.says("consume orders", "order 1")
 	shop.hasTerms("ads", "orders", direct)
 
-	shop.pastesHint(shop.hint("why prices --group ads", "it has no grant", "It still gets the records at the bucket"))
+	shop.pastesHint(shop.hint("why prices --group ads", "it has no grant"))
 	shop.says("why prices --group ads", "✓")
 	shop.hasTerms("ads", "orders", direct, "prices", direct)
 
-	// A role that has outlasted its grants.
+	// A role to read gives nothing without its grants.
 	for _, g := range decode[[]struct{ Name string }](t, shop.runs("grant list --group ads -o json")) {
 		shop.runs("grant delete " + g.Name)
 	}
-	shop.hasTerms("ads", "role in default", "open")
-	shop.says("why orders --group ads", "It still gets the records at the bucket, until its role is closed")
-	shop.says("access", "open role, no grant")
-	closes := shop.hint("status", "its role still opens the bucket")
-	if help := pastedCommand.FindAllString(shop.says("invite list", "To take it off the list"), -1); len(help) != 2 || help[0] != closes || shop.hint("access") != closes {
-		t.Fatalf("invite list advises %q, and status %q", help, closes)
-	}
-	shop.pastesHint(closes)
 	shop.hasTerms("ads")
+	shop.lacks("", "access orders", "ads")
+	shop.lacks("", "status", "opens the bucket")
 	shop.pastesHint(shop.hint("invite list", "To take it off the list"))
 	shop.lacks("", "invite list", "ads")
 	shop.pastesHint(shop.hint("why orders --group ads", "it has no grant"))
@@ -362,19 +356,6 @@ func TestTheHintOfAQuota(t *testing.T) {
 	shop.runs("group describe acme -o json", `"bytes_out":16384`)
 }
 
-func TestAccessListsWhoReachesADeletedMirror(t *testing.T) {
-	t.Parallel()
-	shop, _ := withFilteredPartner(t)
-	shop.runs("mirror delete orders-for-acme --yes")
-	shop.says("access orders", "acme in the deleted mirror orders-for-acme, at the bucket of share for-acme", "keeps id")
-	shop.lacks("", "access prices", "deleted mirror")
-	shop.runs("topic delete orders-for-acme --now --yes")
-	shop.says("access orders", "acme perhaps in the purged mirror orders-for-acme, at the bucket of share for-acme")
-	shop.runs("grant delete acme-fetch-for-acme")
-	shop.pastesHint(shop.hint("access orders", "purged mirror", "This closes the role"))
-	shop.lacks("", "access orders", "acme")
-}
-
 func TestHintsAfterAPartnersMirrorIsGone(t *testing.T) {
 	t.Parallel()
 	shop, acme := withFilteredPartner(t)
@@ -385,9 +366,8 @@ func TestHintsAfterAPartnersMirrorIsGone(t *testing.T) {
 	shop.says("access", "acme read orders-for-acme - ", "no such topic")
 	shop.endsGrant("acme-fetch-for-acme")
 	shop.pastesHint(pastedCommand.FindString(shop.says("status", "expired on", "To keep it at that")))
-	shop.hasTerms("acme", "role in for-acme", "open")
+	shop.hasTerms("acme")
 
-	// It has never had the share of orders, and no hint opens that now.
-	shop.pastesHint(shop.hint("why prices --group acme", "it has no grant", "To give it a copy of all rows and fields"))
-	shop.hasTerms("acme", "prices", "fetch copy 90d")
+	shop.pastesHint(shop.hint("why prices --group acme", "it has no grant", "To let it in"))
+	shop.hasTerms("acme", "prices", "fetch all 90d")
 }

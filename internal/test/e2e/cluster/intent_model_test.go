@@ -131,7 +131,7 @@ func (m intent) after(x wish) (_ intent, granted bool) {
 	case give:
 		granted = m.give(x)
 		m.joined = m.joined || m.guest
-		return m, granted && !m.revoked && !m.undoesFilter()
+		return m, granted && !m.revoked
 	case inviteAgain:
 		for topic, t := range m.terms {
 			t.end = ended
@@ -194,8 +194,8 @@ func (m intent) has(is func(topicTerm) bool) bool {
 
 func isDirect(t topicTerm) bool { return !t.copied }
 
-// undoesFilter reports whether a topic without a copy opens the share of a filtered one. No share is open to a guest.
-func (m intent) undoesFilter() bool { return !m.guest && m.has(isDirect) && m.has(topicTerm.isFilter) }
+// mixes reports whether a partner who reaches the bucket has a topic without a copy beside a filtered one.
+func (m intent) mixes() bool { return !m.guest && m.has(isDirect) && m.has(topicTerm.isFilter) }
 
 // readPath is a way in which a partner reads a topic, or its copy. At the bucket, the marks don't tell those apart.
 type readPath struct {

@@ -25,7 +25,7 @@ const (
 	shift       = "hide some and show more"
 	dropFilter  = "drop a filter"
 	replace     = "replace direct access by a filter"
-	conflict    = "open the share of a filtered topic"
+	mix         = "have a topic beside a filter"
 	addRevoked  = "add a topic for a revoked partner"
 	renewOne    = "change one end"
 	renewAll    = "change all ends"
@@ -49,25 +49,26 @@ var intentDecks = map[string][]card{
 	"mirrors": {
 		{addFiltered, byScript}, {addFiltered, byScript}, {fixEarly, byCommand}, {joinCluster, byCommand},
 		{dropFilter, unconfirmed(byCommand)}, {addTypo, byScript}, {fixTypo, byCommand}, {addTable, byCommand}, {narrow, byNo},
-		{narrow, unconfirmed(byScript)}, {narrow, byCommand}, {widen, byScript}, {shift, byYes}, {conflict, byCommand},
+		{narrow, unconfirmed(byScript)}, {narrow, byCommand}, {widen, byScript}, {shift, byYes},
 		{renewOne, afterItsEnd}, {revokeAll, byCommand}, {addRevoked, byCommand}, {undoRevoke, byCommand}, {removeOne, byCommand},
+		{mix, byCommand},
 	},
 	"direct access": {
 		{addDirect, byScript}, {joinCluster, byCommand},
-		{addDirect, byScript}, {conflict, byCommand}, {removeOne, byCommand}, {addTable, byCommand}, {renewAll, afterItsEnd},
+		{addDirect, byScript}, {removeOne, byCommand}, {addTable, byCommand}, {renewAll, afterItsEnd},
 		{replace, byNo}, {replace, byCommand}, {addFiltered, withAccount(byYes)}, {removeOne, byCommand}, {widen, byCommand}, {removeOne, byCommand},
 		{addDirect, byCommand}, {removeOne, byNo}, {removeOne, byCommand}, {addCopy, byCommand}, {narrow, byScript},
 	},
 	"files": {
 		{addDirect, byFile}, {joinCluster, byCommand},
 		{replace, byFile}, {addFiltered, byFile}, {narrow, unconfirmed(byFile)}, {narrow, byFile}, {widen, unconfirmed(byFile)}, {widen, byFile},
-		{addTable, byFile}, {renewOne, byFile}, {conflict, byFile}, {narrow, beforeStaleFile}, {revokeAll, beforeStaleFile},
+		{addTable, byFile}, {renewOne, byFile}, {narrow, beforeStaleFile}, {revokeAll, beforeStaleFile},
 		{undoRevoke, byCommand}, {removeOne, byFile}, {removeOne, beforeStaleFile},
 	},
 	"console": {
 		{addDirect, byScript}, {joinCluster, byCommand},
 		{replace, byConsole}, {addTypo, byConsole}, {fixTypo, byConsole}, {narrow, byConsole}, {widen, byConsole}, {addTable, byConsole},
-		{conflict, byConsole}, {renewAll, byConsole}, {removeOne, byConsole}, {revokeAll, byConsole}, {undoRevoke, byCommand},
+		{renewAll, byConsole}, {removeOne, byConsole}, {revokeAll, byConsole}, {undoRevoke, byCommand},
 	},
 	intentGuest: {
 		{addFiltered, byCommand}, {addBeside, byCommand}, {narrow, byCommand}, {rotate, byCommand}, {widen, byCommand}, {replace, byCommand},
@@ -178,13 +179,13 @@ func (m intent) kindOfGiving(x wish) string {
 	case x.table && had && !old.table && m.joined:
 		return addTable
 	case x.table || (old.table && x.end != 0): // would the table's end change too?
-	case next.undoesFilter():
-		return conflict
+	case next.mixes():
+		return mix
 	case old.isFilter() && !x.copied:
 		return dropFilter
 	case m.guest && !had && !x.copied && m.has(topicTerm.isFilter):
 		return addBeside
-	case !m.guest && next.has(isDirect) && next.has(func(t topicTerm) bool { return t.copied }): // does the copy still hide the share?
+	case !m.guest && next.has(isDirect) && next.has(func(t topicTerm) bool { return t.copied }): // the decks leave that out
 	case !had && typo:
 		return addTypo
 	case !had && x.isFilter():

@@ -68,8 +68,8 @@ func TestAnAgentsVariableOpensNoShare(t *testing.T) {
 	shop, _, _ := afterJoining(t, "--keep id")
 	beside := &desk{t, shop.dir, append(slices.Clone(shop.env), "ISTHMUS_GROUP=acme")}
 	beside.runs("mirror alter orders-for-acme --freshness 5s --yes", "ISTHMUS_GROUP is ignored")
-	beside.types("", "mirror alter orders-for-acme --yes", 1, "whole share default", "give --group acme")
-	beside.types("", "mirror create --from orders --share second --yes", 1, "whole share default", "give --group acme")
+	beside.types("", "mirror alter orders-for-acme --yes", 1, "would get to read all of it", "give --group acme")
+	beside.types("", "mirror create --from orders --share second --yes", 1, "would get to read all of it", "give --group acme")
 	beside.runs("access orders", "limited to --group acme, because ISTHMUS_GROUP is set")
 	if said := shop.runs("grant list --group acme"); strings.Contains(said, "default") {
 		t.Errorf("the partner has a grant for the source's share:\n%s", said)
@@ -97,7 +97,7 @@ func TestTheAdviceOfMirrorCommandsWorks(t *testing.T) {
 	}
 
 	said = shop.saysAll("mirror delete orders-for-acme", 0)
-	if !strings.Contains(said, "can be restored until") || !strings.Contains(said, "group acme can still read for-acme at the bucket") {
+	if !strings.Contains(said, "can be restored until") || !strings.Contains(said, "group acme keeps its grant") {
 		t.Error("delete doesn't say what stays")
 	}
 	shop.pastes(said, "revoke", 1)

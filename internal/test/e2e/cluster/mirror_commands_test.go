@@ -68,8 +68,7 @@ func TestThePageAboutMirrors(t *testing.T) {
 	}
 	d.runs("topic describe orders", "to mirror orders-for-lab in share for-lab")
 	d.playing("lab").runs("topic describe orders-for-lab", "of a topic that you may not see")
-	d.types("no\n", "invite create analytics --account analytics --topic orders", 1, "--mirror gives it only")
-	d.runs("grant create --group lab --access read --topic orders", "whole share default", "With --mirror")
+	d.runs("grant create --group lab --access read --topic orders")
 	d.runs("mirror create --from orders --share for-lab", "group lab can read both shares")
 	for line, want := range map[string]string{
 		"mirror create --from ordrs --share x":                       "did you mean orders?",
@@ -86,7 +85,7 @@ func TestThePageAboutMirrors(t *testing.T) {
 	d.types("", "grant create --group lab --access read --prefix eu. --mirror", 2, "--topic")
 	d.types("", "mirror create --from orders --share x --jobs-group a/b", 2, "--jobs-group")
 	d.runs("mirror create --from eu.carts --share for-ads --wait 0")
-	d.types("", "grant create --group ads --access read --topic orders --mirror --yes", 1, "has the topic eu.carts-for-ads")
+	d.runs("grant create --group ads --access read --topic orders --mirror --yes", "reads the mirror orders-for-ads")
 	d.types("", "share describe x", 1, "no share")
 
 	_, submit := playedConsole(d)

@@ -128,15 +128,12 @@ func TestAPlanThatWouldBeDefeatedIsRefused(t *testing.T) {
 	shop.refuses("revoke acme --topic orders", "isthmus revoke acme --share default")
 	shop.runs("revoke acme --share default")
 	shop.runs(change + "orders,refunds")
-	shop.refuses(change+"orders --keep id", "isthmus invite create acme --topic refunds --mirror")
-	shop.runs(change + "refunds --mirror")
 	shop.runs(change+"orders --keep id", "must switch to the topic orders-for-acme")
-	shop.refuses(change+"refunds --widen-filters", "add --mirror")
 	shop.refuses(change+"orders --mirror", "--widen-filters")
 
 	shop.runs("grant create --group ads --access read --topic orders-for-acme")
 	shop.refuses(change+"orders --keep id,total", "group ads reads it too")
-	shop.runs("revoke acme --topic orders", "can still read orders-for-acme at the bucket")
+	shop.runs("revoke acme --topic orders")
 	shop.runs("mirror describe orders-for-acme")
 
 	shop.types("", "invite create acmee --topic orders --yes", 1, "did you mean acme?")
@@ -218,7 +215,7 @@ func TestARemovalTakesOnlyWhatIsThePartners(t *testing.T) {
 	shop.runs("iam revoke --group shop --role fetch --share eu --apply")
 	shop.runs("topic create news --share eu")
 	acme.joins(shop.runs("invite create acme --account acme --yes --topic news"))
-	shop.runs("revoke acme --topic refunds", "can still read archive at the bucket", "nothing to change")
+	shop.runs("revoke acme --topic refunds", "nothing to change")
 	shop.runs("mirror describe archive")
 
 	shop.runs("invite create acme --topic orders --keep id --yes")

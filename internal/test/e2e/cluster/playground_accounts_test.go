@@ -82,7 +82,7 @@ func TestReadmeSharesATopic(t *testing.T) {
 	d.playing("ads").runs("consume orders", "order 1")
 	d.playing("ads").types("x\n", "produce orders", 1, "may not write")
 	const closes = "iam revoke --group ads --role fetch --share default --apply"
-	submit("end", url.Values{"grant": {"ads-fetch-default"}, "confirm": {"ads-fetch-default"}}, "still opens the bucket", "ISTHMUS_PLAY=shop isthmus "+closes)
+	submit("end", url.Values{"grant": {"ads-fetch-default"}, "confirm": {"ads-fetch-default"}}, "group ads loses")
 	d.runs(closes, "bucket, done", "isthmus-playground-default-ads-fetch")
 	d.runs("share describe default", "isthmus-playground-default-shop-table")
 	d.playing("adds").types("", "status", 1, "ads (444444444444)")

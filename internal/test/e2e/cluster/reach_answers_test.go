@@ -227,7 +227,7 @@ func (w *reachWorld) checkAccessJSON(s *reachState, x reachTopic) error {
 		case byTable:
 			faults = append(faults, s.mustSay(a, allowed))
 		case byBucket:
-			faults = append(faults, s.mustName(a, allowed || shareReader))
+			faults = append(faults, s.mustName(a, shareReader))
 		}
 	}
 	var voids []voidFilter
@@ -275,7 +275,7 @@ func (w *reachWorld) checkAccessText(s *reachState, x reachTopic, command asked)
 		case byTable:
 			faults = append(faults, s.mustSay(a, granted))
 		case byBucket:
-			faults = append(faults, s.mustSay(a, granted || besides))
+			faults = append(faults, s.mustSay(a, besides))
 		}
 	}
 	readers := map[string]string{}
@@ -393,7 +393,7 @@ func (w *reachWorld) checkReview(s *reachState, command asked) error {
 		ofShare, _, _ = strings.Cut(ofShare, "\nshare ")
 		granted := slices.ContainsFunc(tableRows(ofShare, "GRANT"), func(row map[string]string) bool {
 			return row["GROUP"] == a.group && row["ACCESS"] == a.access() && !strings.HasPrefix(row["UNTIL"], "expired") &&
-				(a.by == byBucket || row["TOPICS"] == "all" || matchesTopic(row["TOPICS"], a.topic.name))
+				a.by != byBucket && (row["TOPICS"] == "all" || matchesTopic(row["TOPICS"], a.topic.name))
 		})
 		if granted && !s.got.has(a) && w.isClosed(s, a) { // a review is of grants, also of those that give nothing now
 			continue

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/isthmusdata/isthmus/control/client"
@@ -89,7 +88,7 @@ func (w *reachWorld) hasAttempt(group string, meets func(attempt) bool) bool {
 }
 
 func (w *reachWorld) lacksSources(group string) bool {
-	return !w.now.mayGet(attempt{group, w.topics[0], byBucket})
+	return !w.now.hasGrantIn(group, "default", "fetch")
 }
 
 func (w *reachWorld) readsMirror(group string) bool {
@@ -101,7 +100,7 @@ func (w *reachWorld) readsByKafka(group string) bool {
 }
 
 func (w *reachWorld) isLeftover(a attempt) bool {
-	return slices.Contains(w.realLeftovers(w.now), a.role())
+	return w.prober.getsObjects[a.role()] && !w.now.hasGrantIn(a.group, a.topic.share, "fetch")
 }
 
 func (w *reachWorld) hasGrant(group string) bool { return len(w.now.grantsOf(group)) > 0 }

@@ -25,16 +25,15 @@ const firstShuffledSeed = 100
 // States in which a command that looks only at grants gives a wrong answer.
 const (
 	sawVoid     = "a void filter"
-	sawLeftover = "a role that outlasts its grants"
 	sawClosed   = "a grant whose role is closed"
 	sawRevoked  = "a revocation that ends reading"
 	sawUndone   = "an undo that gives reading back"
-	sawBucket   = "a topic that is open only at the bucket"
+	sawBucket   = "a role that gets the objects of a topic without a grant for it"
 	sawTable    = "a table that is read"
 	sawDiffRisk = "a file whose grant meets a missing or closed role"
 )
 
-var neededStates = []string{sawVoid, sawLeftover, sawClosed, sawRevoked, sawUndone, sawBucket, sawTable, sawDiffRisk}
+var neededStates = []string{sawVoid, sawClosed, sawRevoked, sawUndone, sawBucket, sawTable, sawDiffRisk}
 
 // TestAccountsGetWhatWasSaid runs random commands in playgrounds. After each command, both partners try each topic: by Kafka, at the bucket
 // and by its table. In the subtest "answers", they must get what every command and page says. In the others, they must get what the owner
@@ -172,14 +171,13 @@ func (w *reachWorld) noteStates(m reachMove, result moveResult, before *reachSta
 	note := func(state string, is bool) { w.saw[state] = w.saw[state] || is }
 	note(m.name, result.succeeded)
 	note(sawVoid, len(w.realVoids(w.now)) > 0)
-	note(sawLeftover, len(w.realLeftovers(w.now)) > 0)
 	for _, a := range w.attempts() {
 		had, has := before.got.has(a), w.now.got.has(a)
-		onlyAtBucket := a.by == byBucket && has && !w.now.got.has(a.with(byAgents))
+		onlyObjects := a.by == byBucket && w.prober.getsObjects[a.role()] && !w.now.mayGet(a.with(byAgents))
 		note(sawClosed, a.by == byAgents && w.now.hasAgent[a.group] && w.now.obstacle(a) == roleClosed)
 		note(sawRevoked, m.name == "revoke" && a.by == byAgents && had && !has)
 		note(sawUndone, m.name == "revoke --undo" && a.by == byAgents && has && !had)
-		note(sawBucket, onlyAtBucket)
+		note(sawBucket, onlyObjects)
 		note(sawTable, a.by == byTable && has)
 		note(sawDiffRisk, m.name == "apply" && a.by != byTable && !before.mayGet(a) && w.now.obstacle(a) != "")
 	}

@@ -115,6 +115,8 @@ type prober struct {
 	objects map[attempt]string // key of an object with records of the attempt's topic
 	secrets segmenttest.Secrets
 	journal map[string]bool // keys of the parts from which secrets were collected
+	// getsObjects says, by role, whether it got a segment at its last attempt.
+	getsObjects map[string]bool
 }
 
 func newProber(d *desk) *prober {
@@ -123,6 +125,7 @@ func newProber(d *desk) *prober {
 		d.t.Fatal(err)
 	}
 	p := &prober{t: d.t, address: string(address), newest: map[string]int64{}, objects: map[attempt]string{}, journal: map[string]bool{}}
+	p.getsObjects = map[string]bool{}
 	if p.writer, err = kgo.NewClient(kgo.SeedBrokers(p.accounts()["shop"].Kafka), kgo.ProducerBatchCompression(kgo.NoCompression())); err != nil {
 		d.t.Fatal(err)
 	}
@@ -225,6 +228,9 @@ func (p *prober) readObject(accounts map[string]playedAccount, a attempt) ([]byt
 		p.objects[a] = key
 	}
 	data, err := p.download(a.session(accounts), p.objects[a])
+	if a.by == byBucket {
+		p.getsObjects[a.role()] = err == nil
+	}
 	if err != nil && strings.Contains(err.Error(), "AccessDenied") {
 		return nil, nil
 	}

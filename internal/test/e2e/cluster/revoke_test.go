@@ -55,18 +55,16 @@ func TestEveryWayToUndoAFilterAsks(t *testing.T) {
 	shop.onTerminal("yes\n", "isthmus invite create acme --account acme --topic orders --yes", 0, "can bypass the filter", "![y/N]")
 	shop.runs("status -o json", `"kind":"void_filter"`)
 	shop.runs("status", "See: ISTHMUS_PLAY=shop isthmus access orders --group acme")
-	shop.runs("grant delete acme-fetch-default", "still opens the bucket")
-	shop.runs("status -o json", `"kind":"void_filter"`)
+	shop.runs("grant delete acme-fetch-default")
+	if said := shop.runs("status"); strings.Contains(said, "bypass") {
+		t.Errorf("the role gets no keys:\n%s", said)
+	}
 	const closes = "iam revoke --group acme --role fetch --share default --apply"
 	shop.onTerminal("yes\n", "isthmus "+closes, 0, "close the fetch role of group acme in share default")
-	if said := shop.runs("status"); strings.Contains(said, "bypass") {
-		t.Errorf("the role is closed:\n%s", said)
-	}
-	shop.onTerminal("no\n", "isthmus "+closes+" --restore", 1, "can bypass the filter", "nothing was changed")
 	shop.types("", "iam revoke --group acme --share for-acme --apply", 1, "grant delete acme-fetch-for-acme")
 
 	// Another role takes the place of the closed one.
-	shop.runs("grant create --group acme --access read --topic prices")
+	shop.runs("grant create --group acme --access read --topic orders")
 	before = shop.runs("export")
 	for _, line := range []string{
 		"share role default --group acme --bucket-role " + role,
@@ -85,6 +83,7 @@ func TestEveryWayToUndoAFilterAsks(t *testing.T) {
 func TestRestoringAMirrorAsksIfItUndoesAFilter(t *testing.T) {
 	t.Parallel()
 	shop, _ := withFilteredPartner(t)
+	shop.runs("grant create everything --group acme --access read --share for-acme")
 	shop.runs("mirror create whole --from orders --share for-acme --yes", "ISTHMUS_PLAY=shop isthmus invite create")
 	shop.runs("topic delete whole --yes", "ISTHMUS_PLAY=shop isthmus topic undelete whole")
 	for _, line := range []string{"topic undelete whole", "topic undelete whole --as other"} {
@@ -120,11 +119,10 @@ func TestEveryDescriptionOfAMirrorNamesTheSameReaders(t *testing.T) {
 	}
 }
 
-// A group that has only a leftover role at a mirror's bucket is a reader everywhere. No command says that the filter was meant for it.
-func TestAllAgreeOnALeftoverRoleAtAMirror(t *testing.T) {
+func TestALeftoverRoleReadsNoMirror(t *testing.T) {
 	t.Parallel()
 	shop, _ := withFilteredPartner(t)
-	shop.runs("grant delete acme-fetch-for-acme", "still opens the bucket")
+	shop.runs("grant delete acme-fetch-for-acme")
 	shop.runs("invite create acme --account acme --topic orders --yes")
 	for _, line := range []string{"access orders", "access review --share default", "status"} {
 		if said := shop.runs(line); strings.Contains(said, "bypass") {
@@ -132,17 +130,11 @@ func TestAllAgreeOnALeftoverRoleAtAMirror(t *testing.T) {
 		}
 	}
 	lists := []string{"access orders", "access review --share default", "status", "mirror list", "mirror describe orders-for-acme", "topic describe orders"}
-	for _, line := range lists {
-		shop.runs(line+" -o json", `"readers":["acme"]`)
-	}
-
-	// A grant for another topic opens the mirror's objects only while the role is open.
 	shop.runs("topic create news --share for-acme")
-	shop.runs("iam revoke --group acme --role fetch --share for-acme --apply --yes")
 	shop.runs("grant create --group acme --access read --topic news")
 	for _, line := range lists {
 		if said := shop.runs(line + " -o json"); strings.Contains(said, `"readers":["acme"]`) {
-			t.Errorf("%s counts a closed role:\n%s", line, said)
+			t.Errorf("%s counts a group without a grant for the mirror:\n%s", line, said)
 		}
 	}
 }

@@ -82,7 +82,7 @@ func TestPeopleFindAskApproveAndReview(t *testing.T) {
 	lab.fails(1, "request create --topic review --share clicks", "no topic")
 	lab.fails(2, "request create --share clicks --until never", "needs an expiry")
 
-	lab.says("request create --topic views --reason churn_model", "created request 1", "could read all 2 topics of clicks")
+	lab.says("request create --topic views --reason churn_model", "created request 1", "could read views with all its records")
 	ads.says("request create --share clicks", "created request 2")
 	if all := decode[[]client.Request](t, ads.says("request list -o json")); len(all) != 1 || all[0].Number != 2 {
 		t.Errorf("ads sees %+v", all)
@@ -91,7 +91,7 @@ func TestPeopleFindAskApproveAndReview(t *testing.T) {
 	owner.fails(2, "request refuse 2", "--reason")
 	owner.says("request refuse 2 --reason personal_data", "refused request 2")
 	ads.says("request describe 2", "refused", "personal data")
-	owner.says("request approve 1 --until 10d --yes", "churn model", "could read all 2 topics of clicks", "spiffe://lab/agents/*", "grant lab-fetch-clicks")
+	owner.says("request approve 1 --until 10d --yes", "churn model", "could read views with all its records", "spiffe://lab/agents/*", "grant lab-fetch-clicks")
 	lab.says("request describe 1", "[bucket ready]")
 	for _, p := range []sharingPerson{owner, lab} { // status fails, because no agent runs
 		if _, stdout, _ := command(t, p.args("status -o json")...); !strings.Contains(stdout, `"kind":"grant_ends"`) || !strings.Contains(stdout, "isthmus request renew lab-fetch-clicks") {

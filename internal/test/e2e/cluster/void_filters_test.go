@@ -31,6 +31,7 @@ func TestAFilterIsNotUndoneByADetour(t *testing.T) {
 	})
 	acme.types("", "diff -f offer.yaml", 3, "once the group accepts it", "lab can bypass the filter")
 
+	shop.runs("grant create second --group acme --access read --share for-acme --topic second --yes")
 	shop.runs("mirror create second --from orders --share for-acme --keep id --wait 0")
 	counted := docpage.Command{Text: "isthmus mirror alter second --keep id,email --yes 2>&1 | grep -c '" + void + "' | grep -x 1"}
 	if err := shop.check(counted); err != nil {

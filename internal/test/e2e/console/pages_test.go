@@ -146,8 +146,7 @@ func TestPages(t *testing.T) {
 		b.leaves(func() { b.do(chromedp.KeyEvent("placed\r")) })
 		b.enter("main", "orders.placed")
 		b.shows("#readers", "data-platform", "AWS 333333333333")
-		b.shows("#others", "research", "at the bucket", "until that role is closed") // lab has a role there, and no grant
-		b.enter(`#others tr:has([href="/groups/lab"])`, "Details")
+		b.enter(`#outsiders tr:has([href="/groups/lab"])`, "Let it in") // lab has a role there, which is no use without a grant
 		b.shows("h1", "lab can't read orders.placed")
 		b.enter("main", "Let lab in")
 		b.tabTo(`document.querySelector("[name=until]")`)

@@ -110,11 +110,10 @@ func TestAnOwnerChangesWhatPartnersGet(t *testing.T) {
 	reads("orders-for-acme", `{"id":3,"total":7}`)
 }
 
-// TestTheConsoleNamesTheCommandThatClosesARole has a console without cloud credentials.
-func TestTheConsoleNamesTheCommandThatClosesARole(t *testing.T) {
+// TestTheConsoleEndsAccessWithoutCloudCredentials: a role to read needn't be closed, and only a revocation of the group asks for that.
+func TestTheConsoleEndsAccessWithoutCloudCredentials(t *testing.T) {
 	t.Parallel()
 	browser, c := startBrowser(t), startCompany(t, 1)
-	const closes = "isthmus iam revoke --group risk --role fetch --share orders --apply"
 	owner := openTab(t, browser, c.console(t, "olga"))
 	owner.open("/access")
 	if text := owner.text("main"); strings.Contains(text, "clicks") || strings.Contains(text, "Revoke") {
@@ -124,12 +123,9 @@ func TestTheConsoleNamesTheCommandThatClosesARole(t *testing.T) {
 	owner.fill("confirm", "orders")
 	owner.click("form.change", "Preview the change")
 	owner.click("#plan", "Confirm")
-	owner.shows("h1", "Not finished")
-	owner.shows("#unfinished .command", closes)
-	owner.shows("#terms", "no topics", "still opens the bucket of orders")
-	owner.inspect("a role is left to close")
-	owner.click("main", "Continue")
-	owner.shows(rowOf("risk"), closes)
+	owner.shows("h1", "Done")
+	owner.shows("#terms", "no topics")
+	owner.inspect("a topic is removed")
 
 	b := openTab(t, browser, c.console(t, "operator"))
 	b.open("/groups/analytics")
@@ -138,13 +134,12 @@ func TestTheConsoleNamesTheCommandThatClosesARole(t *testing.T) {
 	b.click("form.change", "Revoke")
 	b.shows("h1", "Not finished")
 	b.shows("#unfinished .command", "isthmus revoke analytics")
-	b.shows("#terms", "revoked on", "still opens the bucket of clicks")
+	b.shows("#terms", "revoked on")
 	b.inspect("a revocation is left to finish")
 
 	b.open("/do/partner-topic?group=northwind&topic=clicks.search")
 	b.click("form.change", "Preview the change")
 	b.shows("#plan .added", "clicks.search")
-	b.shows("main", "could read all topics of its share")
 	b.click("#plan", "Confirm")
 	b.shows("#terms", "read clicks.search")
 

@@ -39,7 +39,7 @@ may be up to a minute later than the actual use.
 
 With --group, access also explains why that group has no access. isthmus why checks its agents and users too, and suggests a fix. A client has at most the access of the group whose agents
 it connects to. If groups have users or ACLs, a second table shows which users can write and read the topic, and by which ACL.
-Further tables show its mirrors with their filters, and the groups that get its records without a grant for it: at the bucket, or in a mirror, also a deleted one.
+Further tables show its mirrors with their filters, and the groups that get its records without a grant for it: at the bucket, or in a mirror.
 
 access does not contact the bucket. isthmus doctor checks what a role may do there.
 
@@ -90,9 +90,6 @@ For a topic named review, write isthmus access -- review, with any flags before 
 		}
 		report.Users = append([]client.TopicUser{}, users...)
 		report.addReach(known, q.Group)
-		if err := report.addDeletedMirrors(ctx, o, known, q.Group); err != nil {
-			return err
-		}
 		if err := printAccess(o, report); err != nil {
 			return err
 		}
@@ -109,7 +106,7 @@ type accessReport struct {
 	Topic  string      `json:"topic"`
 	Share  string      `json:"share"`
 	Access []accessRow `json:"access"`
-	// ShareReaders are groups without access to the topic whose agents can read the objects that hold its records.
+	// ShareReaders are groups without access to the topic whose agents can read its records at the bucket.
 	ShareReaders []string `json:"share_readers"`
 	// Users can use the topic through their groups.
 	Users []client.TopicUser `json:"users"`
@@ -121,8 +118,6 @@ type accessReport struct {
 	Reach   []reach.Way  `json:"reach"`
 	Voids   []reach.Void `json:"void_filters,omitempty"`
 	Revoked time.Time    `json:"revoked,omitzero"` // when the group of --group was revoked
-	// DeletedMirrors have had the topic's records, and groups still reach their objects.
-	DeletedMirrors []deletedMirror `json:"deleted_mirrors,omitempty"`
 }
 
 // addReach adds the ways to the topic's records, its mirrors and their void filters: of all groups, or of one.
@@ -296,11 +291,6 @@ func printAccess(o *cli.Operator, r accessReport) error {
 			others = append(others, []any{w.Group, w})
 		}
 	}
-	for _, m := range r.DeletedMirrors {
-		for _, w := range m.Readers {
-			others = append(others, []any{w.Group, m.describe(w)})
-		}
-	}
 	return errors.Join(printTopicUsers(o, r.Users), printIfAny(o, "\nALSO READ BY\tHOW", others), printIfAny(o, "\nMIRROR\tSHARE\tSTATE\tREAD BY\tGETS", mirrors))
 }
 
@@ -325,6 +315,17 @@ func printTopicUsers(o *cli.Operator, users []client.TopicUser) error {
 	return printIfAny(o, "\nGROUP\tUSER\tACCESS\tHOSTS\tWHY", rows)
 }
 
+// noteOwnCredentials names the groups that the report doesn't list as readers, and whose own credentials may open the topic's bucket.
+func noteOwnCredentials(o *cli.Operator, r accessReport, group string, w *reach.Map) {
+	others := slices.DeleteFunc(w.WithoutRoleBesideMeta(), func(g string) bool {
+		listed := slices.ContainsFunc(r.Reach, func(x reach.Way) bool { return x.Group == g && !x.Mirrored })
+		return listed || (group != "" && g != group)
+	})
+	if len(others) > 0 && w.Encryption[r.Share].BesideMeta {
+		o.Note("own credentials for all of the bucket read the keys in meta/, and so this topic too. These groups have no role there: %s", words.Some(others))
+	}
+}
+
 // noteAccess prints notes about access that the rows don't show.
 func noteAccess(o *cli.Operator, r accessReport, q client.AccessQuery, w *reach.Map) {
 	var idle []string
@@ -344,16 +345,13 @@ func noteAccess(o *cli.Operator, r accessReport, q client.AccessQuery, w *reach.
 	for _, v := range r.Voids {
 		notes = append(notes, v.String())
 	}
-	ways := reach.Besides(r.Reach)
-	for _, m := range r.DeletedMirrors {
-		ways = append(ways, m.Readers...)
-	}
-	for _, way := range ways {
+	for _, way := range reach.Besides(r.Reach) {
 		if way.Command != "" && !slices.Contains(notes, way.Advice()) {
 			notes = append(notes, way.Advice())
 		}
 	}
 	o.NoteTexts(notes)
+	noteOwnCredentials(o, r, q.Group, w)
 	if w.Open {
 		grants.NoteUnenforced(o)
 	}

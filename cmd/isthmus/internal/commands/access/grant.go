@@ -99,9 +99,8 @@ With --access table, the group's query engines may read the tables of these topi
 agents get nothing from the grant. isthmus share role then creates its role at the bucket. Engines that use this role without the catalog
 outlast a deleted grant at Google and Azure, and at AWS while no agent with the role jobs reaches IAM. isthmus iam revoke stops them.
 
-Other grants for single topics do not protect against a compromised agent. Each object in the bucket holds records of many topics of a share, so
-such an agent can read all of them. Use separate shares for data that must stay separate. --mirror does that for readers: it copies each
---topic into a share for the group, and creates the roles at the bucket. The flags about clouds are for those roles.`,
+With --mirror, the group reads a copy of each --topic, in a share of its own. That also creates the roles at the
+bucket. The flags about clouds are for those roles.`,
 		Example: `  isthmus grant create --group prod --access write --share orders --create-topics
   isthmus grant create auditors --group audit --access read --share orders --prefix paid- --until 2026-12-31T18:00:00Z
   isthmus grant create --group acme --access read --topic paid --mirror
@@ -155,7 +154,9 @@ such an agent can read all of them. Use separate shares for data that must stay 
 		if err := nameGrants(w, all, args); err != nil {
 			return err
 		}
-		offerMirrors(ctx, o, w, all)
+		if err := checkParts(ctx, o, w, all); err != nil {
+			return err
+		}
 		if err := confirmGrants(ctx, o, cmd, cloud.Yes, w, all); err != nil {
 			return err
 		}

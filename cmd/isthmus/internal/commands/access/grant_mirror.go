@@ -3,15 +3,12 @@ package access
 import (
 	"context"
 	"fmt"
-	"slices"
-	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/dialogue"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -53,19 +50,4 @@ func grantMirrors(ctx context.Context, d dialogue.Dialogue, w client.AccessConfi
 		MoreGrants []client.AccessGrant `json:"more_grants,omitempty"`
 		Created    mirrors.Made         `json:"created"`
 	}{all[0], all[1:], p.Result.Made}, "", nil)
-}
-
-// offerMirrors offers a mirror if a grant for some topics is the first to open a share to the group's agents.
-func offerMirrors(ctx context.Context, o *cli.Operator, w client.AccessConfig, all []client.AccessGrant) {
-	known := reach.From(w, nil, time.Now()).Map()
-	for i, g := range all {
-		_, opened := known.AtBucket(g.Group, g.Share)
-		_, isGuest := w.Guest(g.Group)
-		if g.Topic == "" || isGuest || (opened && !w.Unenforced) || slices.ContainsFunc(all[:i], func(x client.AccessGrant) bool { return x.Share == g.Share }) {
-			continue
-		}
-		for _, offer := range dialogue.OfferMirror(ctx, o, g) {
-			o.Note("this opens the whole share %s to the agents of group %s. %s", g.Share, g.Group, offer)
-		}
-	}
 }

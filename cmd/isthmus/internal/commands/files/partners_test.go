@@ -2,6 +2,7 @@ package files
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -32,6 +33,7 @@ const (
 // startShop returns a cluster that can invite accounts, and its admin.
 func startShop(t *testing.T) *cluster {
 	return startCluster(t, func(config *node.Config, _ *node.Deps) {
+		config.BucketURL = "mem://" + rand.Text() // a partner would need its own credentials for a folder, which open everything
 		config.Admission.STSRegions, config.Admission.STSEndpoint = []string{"eu-west-1"}, "http://127.0.0.1:1"
 	}).as("admin")
 }
@@ -57,6 +59,22 @@ func (c *cluster) settles(flags string, texts ...string) string {
 	c.says("apply "+flags, "nothing to change", "!isthmus join", "!withheld")
 	c.as("viewer").says("diff " + flags)
 	return out
+}
+
+func TestAPartnerWithItsOwnCredentialsGetsNoPart(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, func(config *node.Config, _ *node.Deps) {
+		config.Admission.STSRegions, config.Admission.STSEndpoint = []string{"eu-west-1"}, "http://127.0.0.1:1"
+	}).as("admin")
+	for _, topic := range []string{"{name: orders}", filtered} {
+		c.exits(1, "apply"+c.with(acme("30d", topic)), "acme would use the bucket with its own credentials", "nothing was changed")
+	}
+	elsewhere := "shares: [{name: far, bucket: 'file://" + t.TempDir() + "'}]\ntopics: [{name: orders, share: far}, {name: refunds, share: far}]\n"
+	c.says("apply -f "+c.file("far.yaml", people+elsewhere+"partners:\n"+acme("30d", "{name: orders}")), "Invited acme", "!at the bucket")
+	c.answers("access refunds", "!acme")
+	c.answers("grant create --group lab --access write --share default")
+	c.says("apply -f " + c.file("near.yaml", "topics: [{name: near}]\n"))
+	c.answers("access near", "read the keys in meta/", "have no role there: lab")
 }
 
 func TestAPartnerIsInvitedByAFile(t *testing.T) {
@@ -136,7 +154,7 @@ func TestAPartnersChangesNeedFlags(t *testing.T) {
 	c.exits(1, "apply --widen-filters"+c.with(narrower), "--delete-records", "nothing was changed")
 	c.exits(1, "apply --delete-records"+c.with(wider), "--widen-filters", "nothing was changed")
 	c.exits(1, "apply --delete-records"+c.with(lab("never", "{name: orders}")), "--widen-filters")
-	c.exits(1, "apply"+c.with(lab("never", filtered, "{name: refunds}")), "would get around the filter", "add mirror: true")
+	c.exits(3, "diff"+c.with(lab("never", filtered, "{name: refunds}")), "group lab gains: read the topic refunds", "!filter", "!at the bucket")
 	c.exits(1, "apply --prune"+c.with(), "delete partner topic lab/orders", "--delete-records")
 	if after := c.says("export"); after != before {
 		t.Errorf("before:\n%s\nafter:\n%s", before, after)
@@ -396,12 +414,12 @@ func TestAnOpenRoleFailsApplyAfterAllElse(t *testing.T) {
 	t.Parallel()
 	c := startShop(t)
 	const far = `---
-shares: [{name: far, bucket: 's3://far?endpoint=http://127.0.0.1:1', roles: [{group: lab, role: read, role_arn: 'arn:aws:iam::111111111111:role/lab'}]}]
+shares: [{name: far, bucket: 's3://far?endpoint=http://127.0.0.1:1', roles: [{group: lab, role: write, role_arn: 'arn:aws:iam::111111111111:role/lab'}]}]
 topics: [{name: carts, share: far}]
 `
-	c.settles(c.with(lab("never", "{name: carts}"), far))
+	c.settles(c.with(lab("never", "{name: carts, access: write}"), far))
 	next := "apply --prune" + c.with(acme("1d", "{name: orders}"), far)
-	c.exits(1, next, "partner lab: the role lab/fetch at the bucket of far is still open", "isthmus iam revoke --group lab", "isthmus join ", "!changes were made")
+	c.exits(1, next, "partner lab: the role lab/produce at the bucket of far is still open", "isthmus iam revoke --group lab", "isthmus join ", "!changes were made")
 	c.says("export", "group: acme", "!topic: carts")
 	c.exits(1, next, "still to do: close the role", "is still open", "!isthmus join ")
 }

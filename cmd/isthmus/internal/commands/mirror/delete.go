@@ -117,20 +117,25 @@ func noteRemains(o *cli.Operator, gone []mirrortext.Mirror) {
 	o.NoteTexts(notes)
 }
 
-// remainingReaders names the groups that still reach the objects of a deleted mirror, apart from those that copy or maintain it.
+// remainingReaders names the groups that still reach the objects of a deleted mirror or keep a grant for it, apart from those that copy or maintain it.
 func remainingReaders(known *reach.Map, m mirrortext.Mirror) (notes []string) {
 	for _, w := range known.Ways("", m.Share, m.Topic) {
-		if w.By != reach.Bucket || w.Mirrored || w.Maintains || w.Group == m.Group {
+		if w.Mirrored || w.Maintains || w.Group == m.Group {
+			continue
+		}
+		g, granted := known.Longest(client.AccessGrant{Group: w.Group, Share: m.Share, Access: controlpb.RoleFetch, Topic: m.Topic})
+		namesIt := granted && g.Topic == m.Topic && !g.Prefix
+		if w.By == reach.Agents && namesIt {
+			notes = append(notes, fmt.Sprintf("group %s keeps its grant. This takes the topic away: isthmus revoke %[1]s --topic %s", w.Group, m.Topic))
+		}
+		if w.By != reach.Bucket {
 			continue
 		}
 		text := fmt.Sprintf("group %s can still read %s at the bucket", w.Group, m.Share)
-		g, granted := known.Longest(client.AccessGrant{Group: w.Group, Share: m.Share, Access: controlpb.RoleFetch, Topic: m.Topic})
 		switch {
 		case w.Command != "":
 			text += ". This closes its role: " + w.Command
-		case granted && g.Topic == m.Topic && !g.Prefix:
-			text += fmt.Sprintf(", and keeps its grant. This takes the topic away: isthmus revoke %s --topic %s", w.Group, m.Topic)
-		default:
+		case !namesIt:
 			text += fmt.Sprintf(". This takes the whole share away: isthmus revoke %s --share %s", w.Group, m.Share)
 		}
 		notes = append(notes, text)

@@ -64,7 +64,7 @@ It needs admin rights, or share ownership. For a filter, you must also own the m
 		Example: `  isthmus invite create analytics --account 333333333333 --topic orders --access read --until 90d
   isthmus invite create acme --account 333333333333 --topic paid --where tenant=acme --keep id,total
   isthmus invite create acme --guest acme.streams.example:9093 --topic orders --where tenant=acme --out acme.properties
-  isthmus invite create acme --topic refunds --mirror
+  isthmus invite create acme --topic refunds
   isthmus invite create acme --until 30d
   isthmus invite create lake --account 333333333333 --share orders --access table --topic paid
   isthmus invite create partner --account 0b0f7a5c-3c1e-4d52-9a5e-6d3f0a1b2c3d --share inbox --access write --create-topics`,

@@ -88,8 +88,7 @@ func newRequestCreate() *cobra.Command {
 		Use: "create", Short: "Ask the owner of a share to let a group read it or write to it",
 		Long: `create asks for access in the name of a group of which you are a member. isthmus find shows what there is to read.
 
-An approval to fetch lets the group's agents read the whole share, even if the request names one topic: topics share objects in the bucket.
-The owner may give you a mirror of that topic instead, and the request then has its name.
+An approval opens only the topics that the request names. The owner may give you a mirror of a topic instead, and the request then has its name.
 With --access table, the group's query engines read only the tables that the request names.
 
 To write, name a share for your group alone and a topic. Neither has to exist: the approval creates the topic together with the grant.

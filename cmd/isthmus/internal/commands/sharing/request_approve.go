@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/dialogue"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
@@ -134,11 +135,14 @@ func grantOf(r client.Request) client.AccessGrant {
 
 // confirm says what a request opens, and asks.
 func (a *approval) confirm(ctx context.Context, cmd *cobra.Command, o *cli.Operator, r client.Request) error {
-	lines := sharingtext.ForOwner(r)
-	if r.Topic != "" && !r.Prefix {
-		lines = append(lines, dialogue.OfferMirror(ctx, o, grantOf(r))...)
+	facts, err := reach.Read(ctx, o.Client)
+	if err != nil {
+		return err
 	}
-	for _, line := range lines {
+	if err := facts.Map().CheckPart(grantOf(r)); err != nil {
+		return err
+	}
+	for _, line := range sharingtext.ForOwner(r) {
 		fmt.Fprintln(o.Err, "  "+printable.Line(line))
 	}
 	if err := o.ConfirmGrants(cmd, a.setup.Yes || cli.CanAsk(cmd), grantOf(r)); err != nil { // one question is enough

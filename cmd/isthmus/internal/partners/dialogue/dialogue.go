@@ -12,7 +12,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reconcile"
@@ -81,12 +80,8 @@ func (d Dialogue) Run(w planner.Wish) (*planner.Plan, error) {
 	}
 	if asks || d.MustAnswer || p.NeedsYes {
 		doubtful := len(p.Voids) > 0 || slices.ContainsFunc(tried, func(s planner.Sample) bool { return len(s.Doubts) > 0 })
-		answer, err := d.Cloud.Ask(d.Cmd, d.O, d.question(p, doubtful), p.CreatesRoles(), d.choices(p, w)...)
-		if err != nil {
+		if _, err := d.Cloud.Ask(d.Cmd, d.O, d.question(p, doubtful), p.CreatesRoles()); err != nil {
 			return nil, err
-		}
-		if answer == mirrorChoice {
-			return d.Run(copied(w))
 		}
 	}
 	if printsAndActs {
@@ -161,28 +156,6 @@ func (d Dialogue) question(p *planner.Plan, doubtful bool) string {
 		question += cli.ClusterOf(d.Cmd)
 	}
 	return question + "?"
-}
-
-const mirrorChoice = "mirror"
-
-// choices offers mirrors if grants to read named topics would open other topics of their share.
-func (d Dialogue) choices(p *planner.Plan, w planner.Wish) []string {
-	if len(w.Put) == 0 || p.After.Guest != "" || slices.ContainsFunc(w.Put, func(t planner.Topic) bool { return t.Copy != nil || planner.CheckCopy(t.Grant) != nil }) {
-		return nil
-	}
-	if share := p.Result.Grants[0].Share; share == mirrortext.ShareFor(w.Group) || len(p.OthersIn(share)) == 0 {
-		return nil
-	}
-	return []string{mirrorChoice}
-}
-
-// copied returns a wish with mirrors in place of its topics.
-func copied(w planner.Wish) planner.Wish {
-	w.Put = slices.Clone(w.Put)
-	for i := range w.Put {
-		w.Put[i].Copy = &planner.Copy{}
-	}
-	return w
 }
 
 // noteFirstRecords waits for new filters that no sample has tried. Nothing is copied while a role is only printed.

@@ -13,7 +13,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -94,22 +93,4 @@ func (c *CopyFlags) reachable(ctx context.Context) bool {
 	}
 	conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", c.brokers.Addresses[0])
 	return err == nil && conn.Close() == nil
-}
-
-// OfferMirror returns the sentence that offers a mirror instead of a grant, if that would help and the control plane has mirrors.
-func OfferMirror(ctx context.Context, o *cli.Operator, g client.AccessGrant) []string {
-	if g.Access != grants.Fetch {
-		return nil
-	}
-	listed, err := o.Client.ListMirrors(ctx, g.Topic)
-	apart := func(s *mirrorpb.Status) bool {
-		return s.GetShare() == g.Share && s.GetMirror().GetSource().GetShare() != ""
-	}
-	switch {
-	case err == nil && slices.ContainsFunc(listed.GetMirrors(), apart): // after an error, the offer does no harm
-		return nil
-	case g.Topic == "" || g.Prefix:
-		return []string{"With --topic and --mirror, it gets copies of single topics, in a share of its own."}
-	}
-	return []string{fmt.Sprintf("With --mirror, it gets only a copy of %s, in a share of its own.", g.Topic)}
 }

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -36,8 +37,8 @@ func (p *Plan) checkTerms(context.Context) error {
 		case own && !p.wish.OnlyAdds && v.Way.By == reach.Table && !v.Way.Mirrored:
 			return Defeated{fmt.Errorf("%s would get around its filter by the table of %s. Create a table of its mirror, and give it that: isthmus table create %s", p.wish.Group, v.Source, v.Mirror)}
 		case own && !p.wish.OnlyAdds && !v.Intended():
-			return Defeated{fmt.Errorf("%s would get around the filter of %s, because the share %s has both topics in the same objects. Give it a copy instead: add --mirror",
-				p.wish.Group, v.Source, v.Way.Share)}
+			return Defeated{fmt.Errorf("%s would get around the filter of %s, because it would get that topic %s. Give it a copy instead: add --mirror",
+				p.wish.Group, v.Source, v.Way)}
 		case own && slices.ContainsFunc(p.wanted, func(w wantedGrant) bool { return w.Topic == v.Mirror && w.source != "" }): // checkWanted has said so
 		default:
 			p.warnFirst("%s", describeVoid(v))
@@ -87,7 +88,7 @@ func (p *Plan) checkRemoved(r Removal) error {
 	for _, w := range p.waysTo(t.Share, t.Name, "") {
 		switch {
 		case w.By == reach.Bucket:
-			p.warnFirst("Its agents can still read %s at the bucket, because it has other topics of the share %s.", w.Topic, w.Share)
+			p.warnFirst("Its agents can still read %s at the bucket, because %s.", w.Topic, cmp.Or(w.Reason(), "it reads the share "+w.Share))
 		case w.By != reach.Table || r.Access == "":
 			return Defeated{fmt.Errorf("%s would still get %s %s: remove that first", w.Group, t.Name, w)}
 		}
@@ -100,7 +101,7 @@ func (p *Plan) checkWanted(w wantedGrant) error {
 		return Defeated{fmt.Errorf("%s may %s %s, which includes %s. This revokes all its access there: isthmus revoke %[1]s --share %[5]s",
 			g.Group, reach.Allows(g), partners.Until(g.Until), w.Topic, g.Share)}
 	}
-	if err := p.checkBindings(w); err != nil {
+	if err := cmp.Or(p.checkBindings(w), p.checkPart(w)); err != nil {
 		return err
 	}
 	m, _ := p.next.Reach.Mirror(w.Topic)
@@ -120,6 +121,24 @@ func (p *Plan) checkWanted(w wantedGrant) error {
 	return Defeated{p.explain(ways[0], m.Source)}
 }
 
+// checkPart refuses to give a part of a share to a partner who would reach all of it at the bucket.
+func (p *Plan) checkPart(w wantedGrant) error {
+	if w.Access != grants.Fetch || w.Topic == "" || !w.named || p.wish.Guest != nil {
+		return nil
+	}
+	if err := p.was.Reach.CheckPart(w.AccessGrant); err != nil && w.source == "" {
+		return err
+	}
+	_, had := p.was.Reach.Longest(w.AccessGrant)
+	renews := had && p.was.Reach.Opens(w.Group, w.Share) != ""
+	setsTerms := p.wish.Invite || !p.wish.OnlyAdds
+	if !setsTerms || renews || p.was.Open || p.next.Reach.Opens(w.Group, w.Share) != reach.Meta {
+		return nil
+	}
+	return fmt.Errorf("%s would use the bucket with its own credentials, and so read the keys of all topics in meta/. "+
+		"Give it a role at the bucket, or use a share in another bucket than the control plane's", w.Group)
+}
+
 // explain says what keeps a way to a filtered topic open, and how to end that.
 func (p *Plan) explain(w reach.Way, source string) error {
 	at := slices.IndexFunc(p.next.Grants, func(g client.AccessGrant) bool {
@@ -136,8 +155,8 @@ func (p *Plan) explain(w reach.Way, source string) error {
 		return fmt.Errorf("the filter would hide nothing, because %s may %s. Revoke that first, and then add the topics that it needs: isthmus revoke %[1]s --share %[3]s",
 			w.Group, reach.Allows(g), g.Share)
 	}
-	return fmt.Errorf("the filter would hide nothing, because %s reads %s, whose objects in the bucket hold %s too. Give it a copy of that topic first: isthmus invite create %[1]s --topic %[2]s --mirror",
-		w.Group, g.Topic, source)
+	return fmt.Errorf("the filter would hide nothing, because %s reads %s, and so gets %s at the bucket: %s. Give it a copy of that topic first: isthmus invite create %[1]s --topic %[2]s --mirror",
+		w.Group, g.Topic, source, w.Reason())
 }
 
 // checkBindings refuses a new grant that the partner's agents couldn't use. Only admins and viewers see bindings.

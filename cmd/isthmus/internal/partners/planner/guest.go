@@ -122,7 +122,7 @@ func (p *Plan) invitedGuest(share string) *client.InvitedGuest {
 		}
 	}
 	if who := cmp.Or(g.Agents.ARN, g.Account.ID); who != "" && home != "" && !strings.Contains(who, home) {
-		p.warn("Its agents run outside the bucket's account, and can read the whole share %s there. If that account isn't yours, invite it with --account instead.", share)
+		p.warn("Its agents run outside the bucket's account, and get the keys of its topics in the share %s. If that account isn't yours, invite it with --account instead.", share)
 	}
 	return &g
 }

@@ -59,7 +59,7 @@ func (p *Plan) planCopy(ctx context.Context, g client.AccessGrant, c Copy) (name
 	p.next = p.next.After(plan)
 	m, _ := p.next.Reach.Mirror(name)
 	if m.Group == g.Group {
-		return "", "", fmt.Errorf("group %s would copy its own mirror, and so read the whole share %s: name another with --mirror-group", g.Group, g.Share)
+		return "", "", fmt.Errorf("group %s would copy its own mirror, and so read all of %s: name another with --mirror-group", g.Group, g.Topic)
 	}
 	if err := p.prepare(ctx, plan); err != nil {
 		return "", "", err

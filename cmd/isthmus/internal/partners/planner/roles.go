@@ -76,9 +76,15 @@ func (p *Plan) closeRole(u roleUse) error {
 		}
 		return nil
 	}
+	// A role to read that opens nothing is only tidied up, so a command that can't close it has nothing left to do.
+	_, cannotClose := revocation.Plan(p.next.AccessConfig, group, u.access, u.share)
+	harmless := u.access == grants.Fetch && p.next.Reach.Encrypts && p.next.Reach.Opens(group, u.share) == ""
+	if harmless && (cannotClose != nil || !p.Cloud.Acts(p.O)) {
+		return nil
+	}
 	// Ending access goes as far as it can. A plan that gives a filter must be able to keep its promise.
-	if _, err := revocation.Plan(p.next.AccessConfig, group, u.access, u.share); err != nil && len(p.wanted) > 0 {
-		return Defeated{err}
+	if cannotClose != nil && len(p.wanted) > 0 {
+		return Defeated{cannotClose}
 	}
 	p.assume(p.Facts().WithClosed(client.ClosedRole{Share: u.share, Group: group, Role: u.access, ARN: arn}))
 	p.changeRole(closingRoles, u, false)
@@ -137,8 +143,10 @@ func (p *Plan) needRole(ctx context.Context, u roleUse) error {
 		}
 		if plan != nil && given {
 			p.assume(p.Facts().WithRole(u.share, plan.Role))
-		} else if !named {
+		} else if strings.EqualFold(strings.TrimSpace(p.Cloud.Role), "none") {
 			p.assume(p.Facts().WithRole(u.share, client.ShareRole{Group: group, Role: u.access}))
+		} else if !named || given {
+			p.assume(p.Facts().WithNewRole(u.share, group, u.access))
 		}
 	} else if u.access == grants.Table && arn != "" {
 		p.repairRole(u)

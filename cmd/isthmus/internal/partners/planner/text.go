@@ -13,7 +13,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
-	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
@@ -42,7 +41,7 @@ func (p *Plan) Warnings() []string { return slices.Concat(p.first, p.warnings) }
 
 // Describe says what the partner will get, what is lost, and what is created. samples has one for some of the Mirrors, by name.
 func (p *Plan) Describe(samples map[string]Sample) string {
-	warnings := slices.Concat(p.openings(), p.warnings)
+	warnings := slices.Clone(p.warnings)
 	for _, m := range p.Mirrors {
 		warnings = append(warnings, samples[m.Name].Doubts...)
 	}
@@ -185,37 +184,6 @@ func gets(x partners.Topic) string {
 		return "its table: " + x.Gets()
 	}
 	return x.Gets()
-}
-
-// openings says which topics the partner's agents can read at the bucket after the plan, although no grant names them.
-func (p *Plan) openings() (all []string) {
-	if p.After.Guest != "" {
-		return nil
-	}
-	said := map[string]bool{}
-	for _, w := range p.wanted {
-		_, had := p.was.Reach.AtBucket(w.Group, w.Share)
-		_, isCopy := p.next.Reach.Mirror(w.Topic)
-		if w.Access != grants.Fetch || w.Topic == "" || said[w.Share] || (had && !p.Before.Invited) || !w.changes || w.Share == mirrortext.ShareFor(w.Group) || w.source != "" {
-			continue
-		}
-		others := p.OthersIn(w.Share)
-		if said[w.Share] = true; len(others) > 0 {
-			all = append(all, fmt.Sprintf("Its agents can also read %s at the bucket, because the topics of the share %s are in the same objects. --mirror gives it only a copy.",
-				schemas.Few(others), w.Share))
-		} else if !isCopy {
-			all = append(all, fmt.Sprintf("Its agents can also read every topic that the share %s gets later.", w.Share))
-		}
-	}
-	return all
-}
-
-// OthersIn returns the topics of a share that the partner will have no grant to read.
-func (p *Plan) OthersIn(share string) []string {
-	return slices.DeleteFunc(p.next.TopicsIn(share), func(name string) bool {
-		_, granted := p.next.Reach.Longest(client.AccessGrant{Group: p.wish.Group, Share: share, Access: grants.Fetch, Topic: name})
-		return granted
-	})
 }
 
 func (p *Plan) creates() (lines []string) {

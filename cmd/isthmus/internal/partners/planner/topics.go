@@ -77,7 +77,7 @@ func (p *Plan) put(ctx context.Context, t Topic) error {
 		}
 		want.source, want.Topic, want.Share = g.Topic, name, share
 	case copied >= 0 && strict:
-		if p.Widens, p.DropsFilter = "it gets all of "+g.Topic, true; p.Before.Guest == "" {
+		if p.Widens, p.DropsFilter = "it gets all of "+g.Topic, true; p.was.Reach.Opens(g.Group, g.Share) != "" {
 			p.Widens += ", and the whole share " + g.Share + " at the bucket"
 		}
 	}
