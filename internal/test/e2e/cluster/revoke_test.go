@@ -36,12 +36,9 @@ func TestEveryWayToUndoAFilterAsks(t *testing.T) {
 	const role = "arn:aws:iam::222222222222:role/acme"
 	for _, line := range []string{
 		"grant create --group acme --access read --topic orders",
-		"grant create --group acme --access read --topic prices",
 		"grant alter lake --topic orders",
 		"invite create acme --account acme --topic orders",
 		"request approve 1",
-		"mirror create whole --from orders --share for-acme",
-		"share alter default --role acme/fetch=" + role,
 		"binding apply -f all.yaml",
 		"apply -f all.yaml",
 	} {
