@@ -69,22 +69,15 @@ func (w *World) initialAccess() (commands []*controlpb.Command) {
 	return commands
 }
 
-// fetchingAgent is the name under which the fetching agents have their session. They share one, which never lapses.
-const fetchingAgent = "fetcher"
+// fetchingSession stands for the sessions of the fetching agents, which don't log in.
+const fetchingSession = 1 << 40
 
-// readerLogin returns the command that begins that session.
-func (w *World) readerLogin() *controlpb.Command {
-	return w.loginCommand(fetchingAgent, readers, []string{controlpb.RoleFetch})
-}
-
-// readerIn returns the identity of the fetching agents for access control. Theirs is the first session.
-func readerIn(s *state.State) (who access.Caller) {
-	s.EachSession(func(x state.Session) bool {
-		if x.Agent == fetchingAgent {
-			who = x.Caller()
-		}
-		return who.Session == 0
-	})
+// reader is the identity of the fetching agents for access control.
+func (w *World) reader() access.Caller {
+	who := access.Caller{Session: fetchingSession, Agent: "fetcher", Group: readers, Roles: []string{controlpb.RoleFetch}, Open: !w.closed}
+	if w.closed {
+		who.Binding = readers
+	}
 	return who
 }
 

@@ -111,8 +111,7 @@ func newControlPlane(w *World, nodes, partitions int) *controlPlane {
 		}...)
 	}
 	begin = append(begin, createCompacted(), elect(w.rules))
-	begin = append(begin, w.initialAccess()...)
-	for _, c := range append(begin, w.readerLogin()) {
+	for _, c := range append(begin, w.initialAccess()...) {
 		c.Time = epoch
 		p.log = append(p.log, entry{encoded: encode(c)})
 	}

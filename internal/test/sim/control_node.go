@@ -311,19 +311,15 @@ func (n *node) tryLogin(agent, group string, roles []string, done func(session u
 	n.loginOr(agent, group, roles, func(state.Result) { n.w.saw("login refused") }, done)
 }
 
-func (w *World) loginCommand(agent, group string, roles []string) *controlpb.Command {
+func (n *node) loginOr(agent, group string, roles []string, refused func(state.Result), done func(session uint64)) {
 	c := &controlpb.LoginCommand{
 		Request:   &controlpb.LoginRequest{Agent: agent, Group: group, Roles: roles, FeatureLevel: state.FeatureLevel},
 		GossipKey: make([]byte, 32),
 	}
-	if w.closed {
+	if n.w.closed {
 		c.Identity, c.Binding = "spiffe://sim/"+group, group
 	}
-	return &controlpb.Command{Op: &controlpb.Command_Login{Login: c}}
-}
-
-func (n *node) loginOr(agent, group string, roles []string, refused func(state.Result), done func(session uint64)) {
-	n.propose(n.w.loginCommand(agent, group, roles), func(r state.Result) {
+	n.propose(&controlpb.Command{Op: &controlpb.Command_Login{Login: c}}, func(r state.Result) {
 		if r.Login == nil {
 			refused(r)
 			return
@@ -363,7 +359,6 @@ func (n *node) watchLeases(term uint64) {
 		if n.leads != term {
 			return
 		}
-		delete(n.leases, readerIn(n.state).Session)
 		var lapsed []uint64
 		for session, until := range n.leases {
 			if n.w.now >= until {

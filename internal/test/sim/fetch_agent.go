@@ -139,7 +139,7 @@ func (f *fetcher) Plan(ctx context.Context, queries []segment.PlanQuery) ([]segm
 	err := f.ask(ctx, func(n *node) {
 		for _, q := range queries {
 			q.MaxBytes = min(q.MaxBytes, f.r.planned)
-			plans = append(plans, planFor(n.state, readerIn(n.state), q))
+			plans = append(plans, planFor(n.state, f.w.reader(), q))
 		}
 	})
 	if err != nil {
@@ -156,7 +156,7 @@ func (f *fetcher) ListOffsets(ctx context.Context, queries []segment.OffsetQuery
 	var found []segment.OffsetFound
 	err := f.ask(ctx, func(n *node) {
 		for _, q := range queries {
-			found = append(found, foundFor(n.state, readerIn(n.state), q))
+			found = append(found, foundFor(n.state, f.w.reader(), q))
 		}
 	})
 	return found, err

@@ -122,7 +122,7 @@ func (fd *watchStream) Add(partitions []topic.Partition) error {
 				return
 			}
 			for _, p := range partitions {
-				fd.watch.Join(fd.at.node.state, readerIn(fd.at.node.state), p)
+				fd.watch.Join(fd.at.node.state, fd.f.w.reader(), p)
 			}
 			fd.pump()
 		})
@@ -168,8 +168,8 @@ func (fd *watchStream) pump() {
 	if len(events) == 0 {
 		return
 	}
-	disclose(fd.at.node.state, readerIn(fd.at.node.state), events)
 	w := fd.f.w
+	disclose(fd.at.node.state, w.reader(), events)
 	takes := time.Millisecond
 	if w.now < fd.f.slowUntil {
 		takes = w.between(100*time.Millisecond, 3*time.Second)

@@ -111,10 +111,19 @@ func withKeys(reach state.Reach, locations []segment.Location) []segment.Locatio
 	return locations
 }
 
+// keysFor returns the decision that yields a caller's keys. The state has no session for the fetching agents of the main scenario, so
+// where their grant allows it, they get the same keys as an admin.
+func keysFor(s *state.State, who access.Caller, reach state.Reach) state.Reach {
+	if who.Session == fetchingSession && reach.Allowed {
+		return s.ReachOfAdmin(access.Caller{Admin: true})
+	}
+	return reach
+}
+
 func planFor(s *state.State, who access.Caller, q segment.PlanQuery) segment.PartitionPlan {
 	reach := s.ReachOf(who, access.CallPlan, q.Partition)
 	plan := reach.Plan(s.Plan(q.Partition, q.Offset, q.MaxBytes))
-	plan.Locations = withKeys(reach, plan.Locations)
+	plan.Locations = withKeys(keysFor(s, who, reach), plan.Locations)
 	return plan
 }
 
@@ -125,7 +134,7 @@ func foundFor(s *state.State, who access.Caller, q segment.OffsetQuery) segment.
 	reach := s.ReachOf(who, access.CallPlan, q.Partition)
 	found := reach.Found(s.FindOffset(q))
 	if found.In != nil {
-		found.In = &withKeys(reach, []segment.Location{*found.In})[0]
+		found.In = &withKeys(keysFor(s, who, reach), []segment.Location{*found.In})[0]
 	}
 	return found
 }
@@ -136,7 +145,7 @@ func disclose(s *state.State, who access.Caller, events []segment.Event) {
 		if e := &events[i]; len(e.Locations) > 0 {
 			reach := s.ReachOf(who, access.CallWatch, e.Partition)
 			*e = reach.Event(*e)
-			e.Locations = withKeys(reach, e.Locations)
+			e.Locations = withKeys(keysFor(s, who, reach), e.Locations)
 		}
 	}
 }

@@ -187,7 +187,7 @@ func (t *compactedTopic) end() {
 
 // readSome reads a few locations from the bucket. If the control node's state is stale, an object may be gone.
 func (t *compactedTopic) readSome(s *state.State, most int) {
-	plan := planFor(s, readerIn(s), segment.PlanQuery{Partition: topic.Partition{Topic: compactedID}, Offset: t.next, MaxBytes: 1 << 20})
+	plan := planFor(s, t.w.reader(), segment.PlanQuery{Partition: topic.Partition{Topic: compactedID}, Offset: t.next, MaxBytes: 1 << 20})
 	for i := range min(len(plan.Locations), most) {
 		l := &plan.Locations[i]
 		if l.Length > 0 {
