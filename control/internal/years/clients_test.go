@@ -133,6 +133,7 @@ func (w *world) commit(a *agent, rows []segment.Row) {
 	w.records[o] = m.Size
 	c := &controlpb.CommitRequest{
 		Session: a.session, Share: share, Sequence: a.sequence + 1, After: a.sequence, Acked: a.sequence, Nonce: o.Nonce[:], Manifest: segment.AppendManifest(nil, &m),
+		Secret: w.secret(o),
 	}
 	if a.sequence++; a.sequence%50 == 0 {
 		loser := w.object(a, a.sequence)

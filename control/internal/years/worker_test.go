@@ -84,7 +84,7 @@ func (w *world) compact(task uint64, log bool, runs []control.CompactionRun) {
 	}
 	if size > 0 {
 		o := w.object(w.worker, task)
-		w.records[o], c.Output = size, &controlpb.CompactedObject{Nonce: o.Nonce[:], Size: size}
+		w.records[o], c.Output = size, &controlpb.CompactedObject{Nonce: o.Nonce[:], Size: size, Secret: w.secret(o)}
 	}
 	w.finish(c)
 }

@@ -124,6 +124,16 @@ func (w *world) nonce() (n segment.Nonce) {
 	return n
 }
 
+// secret returns the secret of a new object, which takes room in the journal and in snapshots.
+func (w *world) secret(o segment.Object) []byte {
+	if !w.state.Encrypted(o.Share) {
+		return nil
+	}
+	secret := segment.Secret{1}
+	copy(secret[1:], o.Nonce[:])
+	return secret.Bytes()
+}
+
 func (w *world) check(err error) {
 	if err != nil {
 		w.t.Fatalf("day %d: %v", w.now/day, err)

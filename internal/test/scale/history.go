@@ -318,7 +318,7 @@ func (h *historyRun) commit(writer *historyWriter) error {
 	manifest := segment.Manifest{Size: last.Position + last.Length + 1000, Rows: writer.rows}
 	r := h.apply(placing, &controlpb.Command{Op: &controlpb.Command_Commit{Commit: &controlpb.CommitRequest{
 		Session: writer.session, Share: "default", Sequence: writer.sequence, After: writer.sequence - 1, Acked: writer.sequence - 1,
-		Nonce: nonceOf(writer.sequence), Manifest: segment.AppendManifest(nil, &manifest),
+		Nonce: nonceOf(writer.sequence), Secret: secretOf(writer.sequence), Manifest: segment.AppendManifest(nil, &manifest),
 	}}}, time.Duration(len(writer.rows))*h.w.cfg.PerRow)
 	if r.Reply.Outcome != segment.Answered || slices.ContainsFunc(r.Reply.Answers, func(a segment.Answer) bool { return a.Verdict != segment.Placed }) {
 		return fmt.Errorf("commit %d of session %d is not placed: outcome %d", writer.sequence, writer.session, r.Reply.Outcome)
@@ -337,6 +337,13 @@ func nonceOf(n uint64) []byte {
 	nonce := make([]byte, len(segment.Nonce{}))
 	binary.BigEndian.PutUint64(nonce, n)
 	return nonce
+}
+
+// secretOf returns the secret of an object, which takes room in the log and in snapshots.
+func secretOf(n uint64) []byte {
+	secret := segment.Secret{1}
+	binary.BigEndian.PutUint64(secret[1:], n)
+	return secret.Bytes()
 }
 
 // tick applies retention, and notes the size of the state.
@@ -436,7 +443,8 @@ func (h *historyRun) leaseCompaction(worker uint64, runs []control.CompactionRun
 	if err != nil {
 		return nil, err
 	}
-	finish := &controlpb.FinishTaskCommand{Session: worker, Task: leased.Number, Output: &controlpb.CompactedObject{Nonce: nonceOf(leased.Number)}}
+	output := &controlpb.CompactedObject{Nonce: nonceOf(leased.Number), Secret: secretOf(leased.Number)}
+	finish := &controlpb.FinishTaskCommand{Session: worker, Task: leased.Number, Output: output}
 	size := uint64(100)
 	for _, run := range runs {
 		x := &controlpb.CompactedRange{Partition: &controlpb.Partition{TopicId: run.Partition.Topic[:], Index: run.Partition.Index}, Base: int64(run.Locations[0].Base), Position: uint32(size)}

@@ -206,7 +206,8 @@ func (t *tenant) commit() {
 		return
 	}
 	c.Manifest, c.Secret = sealed.Manifest, t.w.secretFor(t.control.state, share)
-	t.w.bucket.store(segment.Key(clusterName, segment.Object{Share: share, Group: tenants, ID: id, Nonce: c.Nonce}), t.w.objectOf(&sealed, c.Nonce, c.Secret))
+	object := segment.Object{Share: share, Group: tenants, ID: id, Nonce: c.Nonce}
+	t.w.bucket.store(segment.Key(clusterName, object), t.w.objectOf(&sealed, c.Nonce, c.Secret))
 	life := t.life
 	t.control.order(c, func(r segment.Reply) {
 		if t.life != life {

@@ -241,7 +241,8 @@ func (k *keys) write() {
 	for _, i := range w.rng.Perm(len(keysPartitions))[:2+w.rng.IntN(3)] {
 		b.Add(keysPartitions[i], recordtest.Batch(recordtest.Options{Values: []string{fmt.Sprint("record ", k.number())}, Time: w.unix()}))
 	}
-	o := segment.Object{Share: keysShare, Group: g.name, ID: segment.ID{Incarnation: k.limits.Meta.Incarnation, Session: g.who.Session, Sequence: g.last + 1}}
+	id := segment.ID{Incarnation: k.limits.Meta.Incarnation, Session: g.who.Session, Sequence: g.last + 1}
+	o := segment.Object{Share: keysShare, Group: g.name, ID: id}
 	for i := range o.Nonce {
 		o.Nonce[i] = byte(w.rng.Uint32())
 	}

@@ -80,7 +80,9 @@ func (c *restoreAgent) ready() bool {
 	}
 	if c.at.up && c.session == 0 {
 		c.ask(&controlpb.Command{Op: &controlpb.Command_Login{Login: &controlpb.LoginCommand{
-			Request:   &controlpb.LoginRequest{Agent: c.name, Group: groupName, Roles: []string{controlpb.RoleProduce}, FeatureLevel: state.FeatureLevel},
+			Request: &controlpb.LoginRequest{
+				Agent: c.name, Group: groupName, Roles: []string{controlpb.RoleProduce}, FeatureLevel: state.FeatureLevel,
+			},
 			GossipKey: make([]byte, 32),
 		}}}, func(r state.Result) {
 			if r.Login != nil {
