@@ -142,7 +142,7 @@ func TestATopicCanBeAddedBesideAFilter(t *testing.T) {
 	d.types("price 1\n", "produce prices", 0)
 	d.onTerminal("y\n", "isthmus invite create analytics --topic prices", 0, "!anyway", "!bypass", "!This creates the topic")
 	d.playing("analytics").gets("consume prices -n 1", "price 1")
-	d.types("", "why orders --group analytics", 1, "the filtered copy", "!still gets")
+	d.onTerminal("", "isthmus why orders --group analytics", 1, "the filtered copy", "!still gets")
 	d.lacks("", "status", "bypass")
 }
 
