@@ -45,9 +45,11 @@ func TestThePageAboutFilters(t *testing.T) {
 	d.types("", create, 1, "another filter", "you ask for: everything")
 	d.types("", create+filter+" --keep tenant", 1, "another filter")
 	d.types("", "grant create second --group acme --access read --topic orders --mirror --yes", 1, "another filter", "--mirror-share")
+	d.runs("grant create whole --group acme --access read --share for-acme --topic whole --yes")
 	d.runs("mirror create whole --from orders --share for-acme --wait 0",
 		"group acme can bypass the filter of mirror orders-for-acme: it gets all of orders in the mirror whole")
 	d.runs("status", "Group acme can bypass the filter")
+	d.runs("grant delete whole")
 	d.runs("mirror delete whole")
 
 	partner.runs("request create --topic orders")

@@ -33,8 +33,7 @@ func TestMistakesInChangingAPartner(t *testing.T) {
 func TestAVoidFilterAddsNoSecondQuestion(t *testing.T) {
 	t.Parallel()
 	shop, acme := withFilteredPartner(t)
-	shop.runs("topic alter prices --listed")
-	acme.runs("request create --group acme --access read --share default --topic prices")
+	acme.runs("request create --group acme --access read --share default --topic orders")
 	const void = "acme can bypass the filter"
 	shop.onTerminal("y\n", "isthmus request approve 1", 0, void)
 	shop.runs("revoke acme")
