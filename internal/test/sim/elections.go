@@ -2,13 +2,14 @@ package sim
 
 import (
 	"fmt"
-	"github.com/isthmusdata/isthmus/control/base"
-	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"github.com/isthmusdata/isthmus/control/base"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/controlplane/quorum"
 )
 
 // election is a separate scenario: three control nodes with disks, clocks and a network that fails. They elect leaders, replicate the

@@ -3,13 +3,14 @@ package sim
 import (
 	"bytes"
 	"fmt"
+	"slices"
+	"time"
+
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/controlplane/dedup"
 	"github.com/isthmusdata/isthmus/internal/record"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/produce"
-	"slices"
-	"time"
 )
 
 // agent drives a real Writer, as produce.Runner does in a process, but without goroutines.

@@ -2,11 +2,12 @@ package sim
 
 import (
 	"fmt"
+	"slices"
+	"time"
+
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
-	"slices"
-	"time"
 )
 
 // byzantineAgent is an agent that violates the protocol. It names sequences that it should not, omits others, acknowledges responses that it
