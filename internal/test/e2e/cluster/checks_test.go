@@ -4,7 +4,6 @@ package cluster
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -77,7 +76,7 @@ func checksTopics(t *testing.T, admin, owner, member sharingPerson) {
 	} {
 		answer := func(name string) string {
 			code, stdout, stderr := command(t, p.args(strings.ReplaceAll(line, "NAME", name))...)
-			stderr = regexp.MustCompile(`waiting for the control plane.*\n`).ReplaceAllString(stderr, "") // only on a busy machine
+			stderr = waitingNotice.ReplaceAllString(stderr, "")
 			return strings.ReplaceAll(fmt.Sprint(code, stdout, stderr), name, "NAME")
 		}
 		if hidden, absent := answer("hidden"), answer("absent"); hidden != absent {

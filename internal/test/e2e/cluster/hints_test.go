@@ -25,11 +25,14 @@ var (
 	detail = regexp.MustCompile(`arn:|s3://|-fetch-|\bfetch\b|\bproduce\b|January|\d{4}-\d\d-\d\dT`)
 )
 
+// waitingNotice is what commands print only on a busy machine.
+var waitingNotice = regexp.MustCompile(`waiting for the control plane.*\n`)
+
 // says waits until a command says all the words, however its lines are broken, and returns its output.
 func (d *desk) says(line string, words ...string) (said string) {
 	d.t.Helper()
 	eventually.Succeeds(d.t, line, func() error {
-		said = d.lacks("", line)
+		said = waitingNotice.ReplaceAllString(d.lacks("", line), "")
 		for _, word := range words {
 			if !strings.Contains(strings.Join(strings.Fields(said), " "), word) {
 				return fmt.Errorf("it doesn't say %q:\n%s", word, said)
