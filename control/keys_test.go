@@ -184,6 +184,17 @@ func TestAnEmptyShareSwitchesBeforeItsFirstRecord(t *testing.T) {
 	w.expect("when only a group without a grant is older", w.encrypted(), true)
 }
 
+func TestTheOlderAgentOfARemovedGroupHoldsAnOpenShareBack(t *testing.T) {
+	w := &keyed{t: t, s: NewState(base.DefaultLimits()), now: 1e12}
+	w.elect(Rules)
+	w.must(createShare(topic.DefaultShare))
+	w.must(changeOf(&controlpb.WallChange{Change: &controlpb.WallChange_PutGroup{PutGroup: &controlpb.AgentGroup{Name: "late"}}}))
+	w.login("late", controlpb.RoleFetch, olderLevel)
+	w.must(changeOf(&controlpb.WallChange{Change: &controlpb.WallChange_RemoveGroup{RemoveGroup: "late"}}))
+	w.login("prod", controlpb.RoleProduce, FeatureLevel)
+	w.expect("encrypted", w.encrypted(), false)
+}
+
 func TestAShareWithRecordsWaitsADayAfterTheLastOlderAgent(t *testing.T) {
 	w, _, late := upgraded(t)
 	tries := func(after time.Duration) bool {

@@ -71,7 +71,16 @@ func (s *Reader) groupsOf(share string) (groups []string) {
 		}
 	}
 	if s.config.needsNoGrant(share) {
-		groups = append(groups, s.encryption.groups.Keys()...)
+		groups = append(groups, s.groupsWithAgents()...)
+	}
+	return base.Sorted(groups)
+}
+
+// groupsWithAgents returns the groups that have logged in, sorted. In a cluster without bindings, agents outlast their group's removal.
+func (s *Reader) groupsWithAgents() []string {
+	groups := s.encryption.groups.Keys()
+	for x := range s.rest.Agents() {
+		groups = append(groups, x.Group)
 	}
 	return base.Sorted(groups)
 }
@@ -243,7 +252,7 @@ func (s *Reader) EncryptionWarnings(visited func(int)) (lockedOut, heldBack []st
 	if s.rules() < base.EncryptionRules {
 		return nil, nil
 	}
-	for _, group := range s.olderAmong(s.encryption.groups.Keys()) {
+	for _, group := range s.olderAmong(s.groupsWithAgents()) {
 		pr := principal{now: s.clock.Now(), group: group}
 		shares := s.config.grantedShares(&pr)
 		visited(1 + len(shares))

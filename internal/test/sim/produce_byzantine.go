@@ -2,10 +2,11 @@ package sim
 
 import (
 	"fmt"
+	"time"
+
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
-	"time"
 )
 
 // byzantineAgent is an agent that violates the protocol. It names sequences that it should not, omits others, acknowledges responses that it
