@@ -1,12 +1,13 @@
 package sim
 
 import (
+	"time"
+
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/segment"
 	"github.com/isthmusdata/isthmus/internal/topic"
-	"time"
 )
 
 // oracle checks the responses to idempotent batches against the placements that it has seen (I5). Like the state, it sees every

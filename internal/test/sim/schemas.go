@@ -2,13 +2,14 @@ package sim
 
 import (
 	"fmt"
+	"maps"
+	"math/rand/v2"
+	"time"
+
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/schema/schemapb"
 	"github.com/isthmusdata/isthmus/internal/topic"
-	"maps"
-	"math/rand/v2"
-	"time"
 )
 
 // schemas is the scenario for I18 and I19. The agents of two groups write records that name schemas, while these are registered, copied
