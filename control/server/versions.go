@@ -13,7 +13,7 @@ import (
 )
 
 // This file is the only check for processes that are too old to run beside this version. While there is such a control node, a leader
-// logs nothing that it might stop at, and serves only what an operator needs to finish the upgrade. Such agents have no session.
+// starts no periodic work, and serves only what an operator needs to finish the upgrade. Such agents have no session.
 // So the other calls can rely on controlpb.OldestRules and oldestLevel.
 
 // oldestLevel is the lowest feature level with which an agent may log in; see control.FeatureLevel.
