@@ -210,6 +210,7 @@ func TestAShareWithRecordsWaitsADayAfterTheLastOlderAgent(t *testing.T) {
 	w.expect("while that agent is stopped", tries(48*time.Hour), false)
 	_, heldBack := w.s.EncryptionWarnings(func(int) {})
 	w.expect("warning", len(heldBack) == 1 && strings.HasPrefix(heldBack[0], "group late has agents before version 0.7"), true)
+	w.expect("its command", strings.HasSuffix(heldBack[0], "isthmus share encrypt default"), true)
 
 	w.login("late", controlpb.RoleFetch, olderLevel)
 	w.now += time.Hour.Milliseconds()
@@ -233,6 +234,16 @@ func TestI20NoFirstGrantForAPartOfAPlainShare(t *testing.T) {
 	w.expect("after a renewal", w.encrypted(), false)
 	w.must(grantOf("acme", controlpb.RoleFetch, "orders"))
 	w.expect("with a new partner", w.encrypted(), true)
+}
+
+func TestI20AClustersFirstGrantIsNoException(t *testing.T) {
+	w := &keyed{t: t, s: NewState(base.DefaultLimits()), now: 1e12}
+	w.elect(Rules)
+	w.must(createShare(topic.DefaultShare))
+	w.login("late", controlpb.RoleFetch, olderLevel)
+	r := w.apply(grantOf("acme", controlpb.RoleFetch, "orders"))
+	w.expect("a new group is refused", strings.Contains(r.Reason, "would reach all topics"), true)
+	w.must(grantOf("late", controlpb.RoleFetch, "orders"))
 }
 
 func TestI20ANewPartnerGetsNoNameOfAPlainObject(t *testing.T) {

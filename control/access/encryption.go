@@ -220,7 +220,11 @@ func (s *Reader) heldBackBy(in *controlpb.Grant) []string {
 
 // checkEncrypted refuses a group's first grant to read a part of a share that can't switch: the group would reach all of it (I20).
 func (s *Reader) checkEncrypted(in *controlpb.Grant) base.Status {
-	if !s.needsEncryption(in) || s.reads(in.GetGroup(), in.GetShare()) {
+	if !s.needsEncryption(in) {
+		return base.Status{}
+	}
+	// Before a cluster's first grant, any name may read the share default. Only a group that has used that counts.
+	if hasName(s.groupsOf(in.GetShare()), in.GetGroup()) && s.reads(in.GetGroup(), in.GetShare()) {
 		return base.Status{}
 	}
 	older := s.heldBackBy(in)
@@ -262,7 +266,7 @@ func (s *Reader) EncryptionWarnings(visited func(int)) (lockedOut, heldBack []st
 		}
 		if plain := slices.DeleteFunc(shares, s.Encrypted); len(plain) > 0 {
 			heldBack = append(heldBack, fmt.Sprintf("group %s has agents before version 0.7, so new records of the %s are not encrypted: "+
-				"upgrade them, or shut them out with isthmus share encrypt", group, nameShares(plain)))
+				"upgrade them, or shut them out with isthmus share encrypt %s", group, nameShares(plain), plain[0]))
 		}
 	}
 	return lockedOut, heldBack
