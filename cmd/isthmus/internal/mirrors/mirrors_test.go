@@ -145,3 +145,31 @@ func FuzzParseSources(f *testing.F) {
 		}
 	})
 }
+
+func TestAPlanThatOlderAgentsHoldBackIsRefusedBeforeItsFirstStep(t *testing.T) {
+	for name, x := range map[string]struct {
+		older, access, want string // access is that of the group export to the source's share
+		encrypted           bool
+	}{
+		"a first grant to copy":  {older: "late", want: "isthmus grant create --group export --access read --share shop"},
+		"a writer's first grant": {older: "late", access: "produce", want: "isthmus grant create --group export --access read --share shop"},
+		"after that command":     {older: "late", access: "fetch"},
+		"a worker copies":        {older: "late", access: "jobs"},
+		"after the switch":       {older: "late", encrypted: true},
+		"no older agents":        {},
+		"older agents copy":      {older: "export", access: "fetch", want: "--mirror-group"},
+	} {
+		c := &Cluster{}
+		c.Encrypts, c.Encryption = true, map[string]client.ShareEncryption{"shop": {Encrypted: x.encrypted, OlderGroups: strings.Fields(x.older)}}
+		if x.access != "" {
+			c.Grants = []client.AccessGrant{{Name: "has", Group: "export", Access: x.access, Share: "shop"}}
+		}
+		c.Reach = reach.From(c.AccessConfig, nil, time.Now()).Map()
+		p := &Plan{order: Order{Reader: "acme", Share: client.Share{Name: "for-acme"}}, share: client.Share{Name: "for-acme"}}
+		p.add("export", "shop", &controlpb.CreateMirror{Topic: "orders-for-acme", Source: "orders"})
+		p.planAccess(c)
+		if err := p.heldBack(c.AccessConfig); (err == nil) != (x.want == "") || (err != nil && !strings.HasSuffix(err.Error(), x.want)) {
+			t.Errorf("%s: %v, want %q", name, err, x.want)
+		}
+	}
+}

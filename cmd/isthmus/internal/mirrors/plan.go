@@ -149,6 +149,9 @@ func (c *Cluster) Prepare(ctx context.Context, o *cli.Operator, order Order) (*P
 		}
 		p.keepAccess(c, lost)
 	}
+	if err := p.checkEncryption(ctx, o, c); err != nil {
+		return nil, err
+	}
 	p.noteReaders(c)
 	p.noteStarts()
 	return p, p.addReaders(ctx, o, c)

@@ -206,5 +206,5 @@ func PrepareGroup(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status, 
 		}
 		p.needToCopy(c, m)
 	}
-	return p, nil
+	return p, p.checkEncryption(ctx, o, c)
 }
