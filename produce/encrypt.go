@@ -33,8 +33,9 @@ func (c *ciphertexts) take(size int) *[]byte {
 }
 
 // encrypted calls send with the encrypted bytes of a segment, which count against the memory until it returns. The memory may
-// already be full of the batches that wait for this upload, so it doesn't wait for room.
-func (r *Runner) encrypted(p *Put, secret segment.Secret, send func(body [][]byte, crc uint32) error) error {
+// already be full of the batches that wait for this upload, so it doesn't wait for room. The secret is no argument, because
+// stack traces print those.
+func (r *Runner) encrypted(p *Put, send func(body [][]byte, crc uint32) error) error {
 	claims := []claim{{p.Object.Share, int64(p.Sealed.Size)}}
 	r.mu.Lock()
 	r.pending.reserve(claims)
@@ -44,7 +45,7 @@ func (r *Runner) encrypted(p *Put, secret segment.Secret, send func(body [][]byt
 		r.ciphertexts.pool.Put(b)
 		r.post(func(*Writer, Now) { r.released = append(r.released, claims...) })
 	}()
-	crc, err := p.Sealed.Encrypt(*b, secret)
+	crc, err := p.Sealed.Encrypt(*b, p.secrecy.secret)
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,8 @@ package produce
 
 import (
 	"bytes"
+	"fmt"
+	"runtime/debug"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -60,4 +62,28 @@ func TestACommitNamesTheSecretOfItsObject(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestTheSecretIsNoArgumentDuringAnUpload: a crash prints the arguments of running calls.
+func TestTheSecretIsNoArgumentDuringAnUpload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, nil)
+		defer r.stop()
+		var stack []byte
+		r.bucket.fault = func(int, string) (before, after error) {
+			stack = debug.Stack()
+			return nil, nil
+		}
+		c := r.listen()()
+		c.produce(sized(0, 100))
+		c.expect(0)
+		time.Sleep(time.Minute)
+		secret := r.seq.commits[0].Secret
+		if secret.IsZero() || !bytes.Contains(stack, []byte("PutNew")) {
+			t.Fatal("no encrypted segment was uploaded")
+		}
+		if bytes.Contains(stack, fmt.Appendf(nil, "%#x, %#x, %#x", secret[0], secret[1], secret[2])) {
+			t.Errorf("the stack shows the secret:\n%s", stack)
+		}
+	})
 }

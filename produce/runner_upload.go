@@ -66,7 +66,7 @@ func (r *Runner) putOnce(ctx context.Context, p *Put) error {
 	if secret.IsZero() {
 		err = send(p.Sealed.Body, p.Sealed.CRC)
 	} else {
-		err = r.encrypted(p, secret, send)
+		err = r.encrypted(p, send)
 	}
 	if err != nil {
 		return fmt.Errorf("upload segment %s of share %s (%d bytes): %w", p.Object.ID, p.Object.Share, p.Sealed.Size, err)

@@ -96,6 +96,7 @@ func Serve(addr string, gatherer prometheus.Gatherer, ready Ready, warnings Warn
 	})
 	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
 	mux.HandleFunc("GET /debug/pprof/cmdline", commandLine(os.Args))
+	mux.HandleFunc("GET /debug/pprof/goroutine", goroutines)
 	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
