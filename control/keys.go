@@ -48,6 +48,8 @@ func (s *State) reach(who access.Caller, d access.Decision, share string) Reach 
 		return Reach{Decision: d}
 	case who.Group == "": // a person, who has no role at the bucket
 		return Reach{Decision: d, plain: true}
+	case known && x.ended && s.Encrypted(share): // the agent would keep locations without keys in its next session
+		return Reach{Decision: d}
 	}
 	return Reach{Decision: d, keys: known && !x.ended, plain: s.access.MayNamePlain(who.Group, share)}
 }

@@ -362,3 +362,15 @@ func TestEveryCopyOfTheIndexHasItsSecrets(t *testing.T) {
 	w.expect("and the switch", w.encrypted(), true)
 	w.expect("plain objects", w.s.PlainObjects(topic.DefaultShare), 0)
 }
+
+// TestAnEndedSessionGetsNoLocationWithoutItsKey: a watch or a plan may outlast the session. The agent would keep such a location in its next
+// session, and its consumers would wait until the location expires.
+func TestAnEndedSessionGetsNoLocationWithoutItsKey(t *testing.T) {
+	w := newKeyed(t, Rules)
+	w.write(w.login("prod", controlpb.RoleProduce, FeatureLevel), segment.NewSecret())
+	w.must(grantOf("whole", controlpb.RoleFetch, ""))
+	whole := w.login("whole", controlpb.RoleFetch, FeatureLevel)
+	w.expect("in its session", w.gets(whole, orders, 0), "key")
+	w.must(&controlpb.Command{Op: &controlpb.Command_EndSession{EndSession: &controlpb.EndSessionRequest{Session: whole.Session}}})
+	w.expect("afterwards", w.gets(whole, orders, 0), "code 56")
+}
