@@ -182,7 +182,7 @@ func (f *machine) Snapshot() (hraft.FSMSnapshot, error) {
 	return &fsmSnapshot{snapshot: f.state.Snapshot(), machine: f, bytes: f.bytes.Load(), pending: f.pending.Swap(0)}, nil
 }
 
-// copy returns a copy of the state without secrets, for the journal and for backups. The caller must call release.
+// copy returns a copy of the state for the journal and for backups. Its only secrets are those of objects. The caller must call release.
 func (f *machine) copy() (about journal.About, write func(io.Writer) error, release func()) {
 	about, s := f.snapshot()
 	return about, writerOf(s), s.Release

@@ -344,7 +344,7 @@ func secretsIn(ctx context.Context, place journal.Place, have *journal.Contents)
 	return about.Secrets, nil
 }
 
-// Backup writes a copy of the state, from which Restore can rebuild the cluster. It has no secrets except those of
+// Backup writes a copy of the state, from which Restore can rebuild the cluster. It has no secrets except those of objects, and those of
 // Deps.Secrets, which are encrypted.
 func (n *Node) Backup(ctx context.Context, to io.Writer) error {
 	if err := n.Confirm(ctx); err != nil {

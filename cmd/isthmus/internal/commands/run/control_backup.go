@@ -17,8 +17,9 @@ func newControlBackup() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "backup FILE", Short: "Write a copy of the control plane's state to a file", Args: cobra.ExactArgs(1),
 		Long: `backup writes topics, the index, consumer groups, grants and everything else that the control plane knows, but no records.
-isthmus control restore FILE rebuilds the cluster from it. The file contains no secrets, unless the control plane has a --secrets-key:
-then it also has the cluster's authority, encrypted with that key.
+isthmus control restore FILE rebuilds the cluster from it. The file has the secret of each object, unencrypted: whoever has it and can
+read the bucket can read the records. If the control plane has a --secrets-key, the file also has the cluster's authority, encrypted
+with that key.
 
 A backup is for the day when the journal in the bucket is gone: while that is newer, restore refuses the file. It gives back only
 records whose objects still exist, and workers rewrite most objects within hours.`,
