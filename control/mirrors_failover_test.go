@@ -309,9 +309,12 @@ func TestI6NoMirrorIsCreatedUnattendedWhereAPartnerCouldReadIt(t *testing.T) {
 	check(w, "bills", "")
 	oneTopic := func(q *controlpb.InviteAccountRequest) { q.Grant.Topic = "carts" }
 	w.do("", with(invitationOf("a", "acme", "orders", awsAccount(3)), oneTopic))
-	check(w, "bills", refusal) // its role opens the whole bucket
+	check(w, "carts", refusal)
+	check(w, "bills", "") // its role opens the whole bucket, but it gets no key for that topic
 	w.do("", acceptanceOf("a", awsUser(3, "first")))
-	check(w, "bills", refusal)
+	check(w, "carts", refusal)
+	check(w, "", refusal)
+	check(w, "bills", "")
 
 	check(newHosting(t), "bills", refusal)
 	w = newInviting(t)

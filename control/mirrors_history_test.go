@@ -69,8 +69,7 @@ func TestI16TheRetentionThatAMirrorHasCopiedDeletesNothing(t *testing.T) {
 
 func TestI4AMirrorAppliesItsCopiedRetentionUnderEarlierRules(t *testing.T) {
 	for _, raised := range []bool{false, true} {
-		b := newMirrorBed(t)
-		b.rules = 11
+		b := newMirrorBedWith(t, 11)
 		b.ok(b.creation("carts", "carts", "acme"))
 		b.report("carts", &mirrorpb.Progress{SourceConfig: map[string]string{"retention.ms": "1000"}})
 		span := spanOf(0, 0, 10, 10)
