@@ -121,6 +121,8 @@ type AccessGrant struct {
 	// The control plane sets these in an AccessConfig, and Put ignores them.
 	Waits   bool `json:"waits,omitempty"`   // it is an offer
 	Unasked bool `json:"unasked,omitempty"` // an owner lets the group read, and the group has not accepted that
+
+	CopyOf string `json:"copy_of,omitempty"` // the grant for all shares that this one follows; also set by the control plane
 }
 
 // Binding maps an authenticated identity to a group, roles and shares.
@@ -301,6 +303,7 @@ func accessGrantOf(g *controlpb.Grant) AccessGrant {
 	return AccessGrant{
 		Name: g.GetName(), Group: g.GetGroup(), Share: g.GetShare(), Access: g.GetAccess(), Topic: g.GetTopic(),
 		Prefix: g.GetPrefix(), Create: g.GetCreate(), Until: timeOrZero(g.GetUntil()), ConsumerGroup: g.GetConsumerGroup(),
+		CopyOf: g.GetCopyOf(),
 	}
 }
 
@@ -428,6 +431,13 @@ func (c *Client) PutGrant(ctx context.Context, g AccessGrant) error {
 // Put returns the change that creates or replaces the grant.
 func (g AccessGrant) Put() *controlpb.WallChange {
 	return &controlpb.WallChange{Change: &controlpb.WallChange_PutGrant{PutGrant: g.proto()}}
+}
+
+// PutInPlaceOf is Put, and removes other grants or offers of the group in the same step. A filter can be given or ended only so.
+func (g AccessGrant) PutInPlaceOf(names ...string) *controlpb.WallChange {
+	change := g.Put()
+	change.GetPutGrant().Replaces = names
+	return change
 }
 
 // RemoveGrant removes a grant. Plans, watches and commits that need it end at once.

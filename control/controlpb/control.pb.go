@@ -2813,13 +2813,16 @@ type Grant struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	Share         string                 `protobuf:"bytes,3,opt,name=share,proto3" json:"share,omitempty"`
+	Share         string                 `protobuf:"bytes,3,opt,name=share,proto3" json:"share,omitempty"`   // from rules 18 on, * is every present and later share
 	Access        string                 `protobuf:"bytes,4,opt,name=access,proto3" json:"access,omitempty"` // produce, fetch, jobs, or offsets: commit offsets of a consumer group in transactions
 	Topic         string                 `protobuf:"bytes,5,opt,name=topic,proto3" json:"topic,omitempty"`   // only this topic, or with prefix all topics that start with it; empty: the whole share
 	Prefix        bool                   `protobuf:"varint,6,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	Create        bool                   `protobuf:"varint,7,opt,name=create,proto3" json:"create,omitempty"`                                   // metadata requests may create topics that it covers
 	Until         int64                  `protobuf:"varint,8,opt,name=until,proto3" json:"until,omitempty"`                                     // Unix milliseconds; 0: no end
 	ConsumerGroup string                 `protobuf:"bytes,9,opt,name=consumer_group,json=consumerGroup,proto3" json:"consumer_group,omitempty"` // with access offsets: whose offsets; a trailing * matches any suffix
+	// From rules 18 on:
+	Replaces      []string `protobuf:"bytes,10,rep,name=replaces,proto3" json:"replaces,omitempty"`           // grants and offers of the same group that go when this one is put. It is not stored
+	CopyOf        string   `protobuf:"bytes,11,opt,name=copy_of,json=copyOf,proto3" json:"copy_of,omitempty"` // the grant for the share * of which the state has made this one. A put ignores it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2913,6 +2916,20 @@ func (x *Grant) GetUntil() int64 {
 func (x *Grant) GetConsumerGroup() string {
 	if x != nil {
 		return x.ConsumerGroup
+	}
+	return ""
+}
+
+func (x *Grant) GetReplaces() []string {
+	if x != nil {
+		return x.Replaces
+	}
+	return nil
+}
+
+func (x *Grant) GetCopyOf() string {
+	if x != nil {
+		return x.CopyOf
 	}
 	return ""
 }
@@ -11050,7 +11067,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x06 \x01(\x03R\n" +
 	"partitions\x12%\n" +
-	"\x0etransaction_ms\x18\a \x01(\x03R\rtransactionMs\"\xe2\x01\n" +
+	"\x0etransaction_ms\x18\a \x01(\x03R\rtransactionMs\"\x97\x02\n" +
 	"\x05Grant\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x14\n" +
@@ -11060,7 +11077,10 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06prefix\x18\x06 \x01(\bR\x06prefix\x12\x16\n" +
 	"\x06create\x18\a \x01(\bR\x06create\x12\x14\n" +
 	"\x05until\x18\b \x01(\x03R\x05until\x12%\n" +
-	"\x0econsumer_group\x18\t \x01(\tR\rconsumerGroup\"\xc0\x02\n" +
+	"\x0econsumer_group\x18\t \x01(\tR\rconsumerGroup\x12\x1a\n" +
+	"\breplaces\x18\n" +
+	" \x03(\tR\breplaces\x12\x17\n" +
+	"\acopy_of\x18\v \x01(\tR\x06copyOf\"\xc0\x02\n" +
 	"\aBinding\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\x05match\x18\x02 \x01(\v2\x19.isthmus.control.v1.MatchR\x05match\x12\x14\n" +

@@ -290,8 +290,9 @@ type CreateMirror struct {
 	Kafka         string                 `protobuf:"bytes,3,opt,name=kafka,proto3" json:"kafka,omitempty"` // empty: the source is in this cluster
 	Source        string                 `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`
 	Settings      *mirrorpb.Settings     `protobuf:"bytes,5,opt,name=settings,proto3" json:"settings,omitempty"`
-	Seen          *mirrorpb.Answer       `protobuf:"bytes,6,opt,name=seen,proto3" json:"seen,omitempty"`             // of a source at Kafka, with this topic alone
-	Starts        []int64                `protobuf:"varint,7,rep,packed,name=starts,proto3" json:"starts,omitempty"` // by partition, the first offset to copy. Further partitions begin at their log starts. From rules 14 on
+	Seen          *mirrorpb.Answer       `protobuf:"bytes,6,opt,name=seen,proto3" json:"seen,omitempty"`                                // of a source at Kafka, with this topic alone
+	Starts        []int64                `protobuf:"varint,7,rep,packed,name=starts,proto3" json:"starts,omitempty"`                    // by partition, the first offset to copy. Further partitions begin at their log starts. From rules 14 on
+	ForPartner    bool                   `protobuf:"varint,8,opt,name=for_partner,json=forPartner,proto3" json:"for_partner,omitempty"` // from rules 18 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -373,6 +374,13 @@ func (x *CreateMirror) GetStarts() []int64 {
 		return x.Starts
 	}
 	return nil
+}
+
+func (x *CreateMirror) GetForPartner() bool {
+	if x != nil {
+		return x.ForPartner
+	}
+	return false
 }
 
 type AlterMirror struct {
@@ -1311,7 +1319,7 @@ const file_control_controlpb_mirrors_proto_rawDesc = "" +
 	"\x06change\"\x84\x01\n" +
 	"\x11NewerMirrorChange\x128\n" +
 	"\x06create\x18\x01 \x01(\v2 .isthmus.control.v1.CreateMirrorR\x06create\x125\n" +
-	"\x05alter\x18\x02 \x01(\v2\x1f.isthmus.control.v1.AlterMirrorR\x05alter\"\xe8\x01\n" +
+	"\x05alter\x18\x02 \x01(\v2\x1f.isthmus.control.v1.AlterMirrorR\x05alter\"\x89\x02\n" +
 	"\fCreateMirror\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\tR\x05share\x12\x14\n" +
@@ -1319,7 +1327,9 @@ const file_control_controlpb_mirrors_proto_rawDesc = "" +
 	"\x06source\x18\x04 \x01(\tR\x06source\x127\n" +
 	"\bsettings\x18\x05 \x01(\v2\x1b.isthmus.mirror.v1.SettingsR\bsettings\x12-\n" +
 	"\x04seen\x18\x06 \x01(\v2\x19.isthmus.mirror.v1.AnswerR\x04seen\x12\x16\n" +
-	"\x06starts\x18\a \x03(\x03R\x06starts\"\xc4\x01\n" +
+	"\x06starts\x18\a \x03(\x03R\x06starts\x12\x1f\n" +
+	"\vfor_partner\x18\b \x01(\bR\n" +
+	"forPartner\"\xc4\x01\n" +
 	"\vAlterMirror\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x127\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1b.isthmus.mirror.v1.SettingsR\bsettings\x12-\n" +

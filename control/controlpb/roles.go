@@ -14,3 +14,6 @@ const AccessOffsets = "offsets"
 // AccessTable is the access that lets a group's query engines read the tables of topics from the bucket. It gives the group's agents
 // nothing. It is also the name of the share's bucket role that holds the cloud identity of those engines.
 const AccessTable = "table"
+
+// AllShares is the share of a grant that the control plane copies into every present and later share.
+const AllShares = "*"

@@ -139,6 +139,7 @@ type Mirror struct {
 	CleanupChanged int64                  `protobuf:"varint,9,opt,name=cleanup_changed,json=cleanupChanged,proto3" json:"cleanup_changed,omitempty"` // of a mirror of Kafka: when it last got another cleanup.policy or delete.retention.ms
 	KnowsOlder     bool                   `protobuf:"varint,11,opt,name=knows_older,json=knowsOlder,proto3" json:"knows_older,omitempty"`            // from rules 17 on: the positions' older_end covers all changes of the filter
 	FailedOver     bool                   `protobuf:"varint,12,opt,name=failed_over,json=failedOver,proto3" json:"failed_over,omitempty"`            // it was promoted without its source. From rules 17 on
+	ForPartner     bool                   `protobuf:"varint,13,opt,name=for_partner,json=forPartner,proto3" json:"for_partner,omitempty"`            // it pauses while nobody may read it. From rules 18 on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -246,6 +247,13 @@ func (x *Mirror) GetKnowsOlder() bool {
 func (x *Mirror) GetFailedOver() bool {
 	if x != nil {
 		return x.FailedOver
+	}
+	return false
+}
+
+func (x *Mirror) GetForPartner() bool {
+	if x != nil {
+		return x.ForPartner
 	}
 	return false
 }
@@ -2809,7 +2817,7 @@ var File_internal_mirroring_mirrorpb_mirror_proto protoreflect.FileDescriptor
 
 const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\n" +
-	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\x92\x03\n" +
+	"(internal/mirroring/mirrorpb/mirror.proto\x12\x11isthmus.mirror.v1\"\xb3\x03\n" +
 	"\x06Mirror\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x121\n" +
 	"\x06source\x18\x02 \x01(\v2\x19.isthmus.mirror.v1.SourceR\x06source\x127\n" +
@@ -2823,7 +2831,9 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\vknows_older\x18\v \x01(\bR\n" +
 	"knowsOlder\x12\x1f\n" +
 	"\vfailed_over\x18\f \x01(\bR\n" +
-	"failedOverJ\x04\b\n" +
+	"failedOver\x12\x1f\n" +
+	"\vfor_partner\x18\r \x01(\bR\n" +
+	"forPartnerJ\x04\b\n" +
 	"\x10\v\"\x84\x01\n" +
 	"\x06Source\x12\x14\n" +
 	"\x05kafka\x18\x01 \x01(\tR\x05kafka\x12\x14\n" +
