@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -121,6 +122,8 @@ type Agent struct {
 	grantsChanged  chan struct{} // wakes tableRoles
 
 	// Its Kafka clients: apis.go.
+	hostCertificate atomic.Pointer[tls.Certificate] // host.go
+
 	server   *wire.Server
 	rules    clientRules // client_rules.go
 	logins   *logins.Checker
@@ -158,6 +161,7 @@ func Start(ctx context.Context, config Config, deps Deps) (*Agent, error) {
 		a.readSources,     // outside the cluster
 		a.listen,          // on all addresses
 		a.login,           // to the control plane, which names the group's shares
+		a.storeKafkaAuthority, // of a server
 		a.checkRoles,      // the IAM roles must not allow too much
 		a.checkFolders,    // buckets in folders need a suitable file system
 		a.join,            // the gossip of the group

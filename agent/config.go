@@ -27,6 +27,7 @@ type Config struct {
 	Login     login.Config
 	Join      string // join token; empty: none
 	State     string // folder for the identity that a join token gives; empty: only in memory
+	Host      string // for which the join token gives a certificate for Kafka clients; empty: none
 	Group     string
 	Roles     []string // produce, fetch, jobs, mirror
 	Zone      string
@@ -123,6 +124,7 @@ func (c *Config) Validate() error {
 		add(c.checkListeners())
 	}
 	add(c.Login.Check())
+	add(c.checkHost())
 	if c.joins() {
 		if tls, err := c.Login.UsesTLS(); err == nil && !tls {
 			add(errors.New("--join and --state: the agent logs in with a certificate, which needs TLS: add --control-pin or --control-ca"))

@@ -100,6 +100,7 @@ func (l Listener) check(c *Config) error {
 	if tls != (l.TLSKey != "") {
 		add("%s: give both or neither", pair)
 	}
+	tls = tls || c.certified(l)
 	faults = append(faults, usage.PlainText(l.Address, l.option("address"), "give it a certificate with "+pair, c.Insecure || tls))
 	if l.Advertise != "" {
 		if _, _, err := splitAdvertised(l.Advertise); err != nil {

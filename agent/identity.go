@@ -107,7 +107,7 @@ func (a *Agent) readIdentity() error {
 	case err != nil:
 		return err
 	case missing && a.config.Join == "":
-		return usage.Error{Err: fmt.Errorf("--state %s holds no identity yet: join once with --join TOKEN", a.config.State)}
+		return usage.Error{Err: fmt.Errorf("--state %s holds no identity yet: join once with --join CODE", a.config.State)}
 	case missing:
 		return nil
 	case name.Group != a.config.Group:

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,6 +63,8 @@ func (a *Agent) listenForClients(life context.Context) (err error) {
 			}
 			open.settings.TLS = certificate.Config()
 			a.loaded.AddChain(l.option("tls-cert"), certificate.Current)
+		} else if a.config.certified(l) {
+			open.settings.TLS = a.hostTLS()
 		}
 		if open.Listener, err = net.Listen("tcp", l.Address); err != nil {
 			return fmt.Errorf("listen for Kafka clients on %s: %w (choose another address with %s)", l.Address, err, l.option("address"))
@@ -84,12 +87,12 @@ func (a *Agent) advertise(l Listener, bound net.Addr) string {
 		return l.Advertise
 	}
 	address, ok := bound.(*net.TCPAddr)
-	if !ok || !address.IP.IsUnspecified() {
+	if !ok || (!address.IP.IsUnspecified() && !a.config.certified(l)) {
 		return bound.String()
 	}
 	host, _, err := net.SplitHostPort(a.config.Advertise)
 	if err != nil { // there is none
-		host = ownHost(l.TLSCert != "")
+		host = cmp.Or(a.config.Host, ownHost(l.TLSCert != ""))
 	}
 	return net.JoinHostPort(host, strconv.Itoa(address.Port))
 }

@@ -20,6 +20,9 @@ func (a *Agent) useCertificates(auth *client.Auth) {
 			return
 		}
 		a.keys.certified.Store(c.Epoch)
+		if len(c.KafkaChain) > 0 {
+			a.hostCertificate.Store(&tls.Certificate{Certificate: c.KafkaChain, PrivateKey: c.Certificate.PrivateKey})
+		}
 		if a.identity == nil {
 			return
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 // listen opens the listeners. It comes before the login, so that an agent with a port in use never registers.
-func (a *Agent) listen(_, life context.Context) (err error) {
+func (a *Agent) listen(ctx, life context.Context) (err error) {
 	c := &a.config
 	a.waitsFor("waiting for the control plane at " + fmt.Sprint(c.Login.Addresses))
 	if c.HTTP != "" {
@@ -37,6 +37,9 @@ func (a *Agent) listen(_, life context.Context) (err error) {
 	}
 	gossip := agentgroup.Default()
 	gossip.Bind, gossip.Fallback = c.Gossip, machine.Address()
+	if gossip.Advertise, err = c.gossipIP(ctx); err != nil {
+		return err
+	}
 	if a.gossip, err = agentgroup.Listen(gossip, a.log); err != nil {
 		return err
 	}

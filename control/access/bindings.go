@@ -94,10 +94,10 @@ func (s *State) putBinding(in *controlpb.Binding, key []byte) base.Status {
 }
 
 // setBinding and deleteBinding keep accessIndex and the count of operators' bindings up to date. If a binding is replaced by one for the
-// same identity, the agent's certificates stay valid. So setBinding then keeps the record of which certificate was used last.
+// same identity, the agent's certificates stay valid. So setBinding then keeps its host, and the record of the last certificate.
 func (ac *accessConfig) setBinding(b *Binding) {
 	if have, ok := ac.bindings.Get(b.pb.GetName()); ok && proto.Equal(have.pb.GetMatch(), b.pb.GetMatch()) {
-		b.use = have.use
+		b.use, b.pb.Host = have.use, cmp.Or(b.pb.GetHost(), have.pb.GetHost())
 	}
 	ac.deleteBinding(b.pb.GetName())
 	ac.bindings.Set(b.pb.GetName(), b)

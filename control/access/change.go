@@ -179,7 +179,12 @@ func describeChange(c *controlpb.WallChange) string {
 	case *controlpb.WallChange_PutBinding:
 		return "put binding " + DescribeBinding(ch.PutBinding)
 	case *controlpb.WallChange_PutJoinToken:
-		return fmt.Sprintf("put a join token of group %s with roles %v until %s", ch.PutJoinToken.GetGroup(), ch.PutJoinToken.GetRoles(), base.FormatTime(ch.PutJoinToken.GetUntil()))
+		t := ch.PutJoinToken
+		text := fmt.Sprintf("put a join token of group %s with roles %v until %s", t.GetGroup(), t.GetRoles(), base.FormatTime(t.GetUntil()))
+		if t.GetHost() != "" {
+			text += " for the server " + t.GetHost()
+		}
+		return text
 	case *controlpb.WallChange_RemoveShare:
 		return "remove share " + ch.RemoveShare
 	case *controlpb.WallChange_EncryptShare:
@@ -264,6 +269,10 @@ func DescribeBinding(b *controlpb.Binding) string {
 // must not enter the log, because that node would stop there.
 func (s *Reader) CheckChange(c *controlpb.WallChange) error {
 	switch c.GetChange().(type) {
+	case *controlpb.WallChange_PutJoinToken:
+		if c.GetPutJoinToken().GetHost() != "" && s.rules() < base.GuardRules {
+			return errors.New("a code for a server " + base.NeedsUpgrade)
+		}
 	case *controlpb.WallChange_EncryptShare:
 		if s.rules() < base.EncryptionRules {
 			return errors.New("encryption " + base.NeedsUpgrade)

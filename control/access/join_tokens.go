@@ -6,6 +6,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/certs"
 	"github.com/isthmusdata/isthmus/internal/kafka"
 	"github.com/isthmusdata/isthmus/internal/text/limittext"
 )
@@ -33,6 +34,12 @@ func (ac *accessConfig) putJoinToken(in *controlpb.JoinToken, now int64, limits 
 		return base.Refuse(kafka.InvalidRequest, "a join token of group %q would already have expired at %s", t.GetGroup(), base.FormatTime(t.GetUntil()))
 	case t.GetUntil() > now+maxTokenLife:
 		return base.Refuse(kafka.InvalidRequest, "a join token of group %q may be valid for 7 days at most, not until %s", t.GetGroup(), base.FormatTime(t.GetUntil()))
+	}
+	if host := in.GetHost(); host != "" && rules >= base.GuardRules {
+		if err := certs.CheckHost(host); err != nil {
+			return base.Refuse(kafka.InvalidRequest, "a join token of group %q: %v", t.GetGroup(), err)
+		}
+		t.Host = host
 	}
 	if why := ac.checkRoles("a join token", t.GetGroup(), t.GetRoles(), rules); why.Code != 0 {
 		return why
@@ -77,7 +84,7 @@ func (s *State) ConsumeToken(c *controlpb.ConsumeTokenCommand) (*controlpb.Bindi
 	}
 	b := &controlpb.Binding{
 		Name: "join-" + hex.EncodeToString(t.GetHash()[:8]), Match: match, Group: t.GetGroup(), Roles: t.GetRoles(),
-		IdPrefixes: t.GetIdPrefixes(), MaxAgents: 1,
+		IdPrefixes: t.GetIdPrefixes(), MaxAgents: 1, Host: t.GetHost(),
 	}
 	if why := checkMatch("binding "+b.GetName(), match, s.rules()); why.Code != 0 {
 		return nil, why

@@ -137,6 +137,9 @@ func (sn *ConfigSnapshot) Write(e *base.Encoder) {
 		e.Strings(b.pb.GetOwn())
 		e.Strings(b.pb.GetMember())
 		e.Bool(b.pb.GetCatalog())
+		if e.Version >= 20 {
+			e.String(b.pb.GetHost())
+		}
 		return e.Err == nil
 	})
 	e.Uint(uint64(sn.joinTokens.Len()))
@@ -146,6 +149,9 @@ func (sn *ConfigSnapshot) Write(e *base.Encoder) {
 		e.String(t.GetGroup())
 		e.Strings(t.GetRoles())
 		e.Strings(t.GetIdPrefixes())
+		if e.Version >= 20 {
+			e.String(t.GetHost())
+		}
 		return e.Err == nil
 	})
 	e.Uint(uint64(sn.gossip.Len()))
@@ -288,6 +294,9 @@ func (s *State) ReadConfig(d *base.Decoder) {
 	}
 	for range d.Count("join tokens") {
 		t := &controlpb.JoinToken{Hash: d.Bytes("hash"), Until: d.Int(), Group: d.String("group"), Roles: d.Strings("roles"), IdPrefixes: d.Strings("id prefixes")}
+		if d.Version >= 20 {
+			t.Host = d.String("host")
+		}
 		if d.Err != nil {
 			return
 		}
@@ -309,6 +318,9 @@ func readBinding(d *base.Decoder) *Binding {
 	}
 	if d.Version >= 12 {
 		b.pb.Catalog = d.Bool()
+	}
+	if d.Version >= 20 {
+		b.pb.Host = d.String("host")
 	}
 	return b
 }

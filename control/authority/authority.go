@@ -85,6 +85,9 @@ func open(o Options, create bool) (*Authority, error) {
 	return a, nil
 }
 
+// Cluster returns the cluster's name.
+func (a *Authority) Cluster() string { return a.cluster }
+
 // Certificate returns the authority's certificate in DER.
 func (a *Authority) Certificate() []byte { return a.ca.Raw }
 

@@ -7,6 +7,7 @@
 //     and tokens therefore survive a restart.
 //   - Keys leave the node only for other control nodes of the cluster, or encrypted.
 //   - Only the public key of a certificate request is used. The control plane sets everything else.
+//   - A second authority signs what agents present to Kafka clients, so no agent can pass as a control node.
 //   - A token is decoded only after its signature is verified, and is valid for one cluster only.
 //   - A nonce is valid for one proof, for one minute, and only at the leader that issued it.
 //

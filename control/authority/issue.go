@@ -146,6 +146,16 @@ func (a *Authority) issue(name certs.Name, key crypto.PublicKey, subject pkix.Na
 	return der, nil
 }
 
+func addHosts(c *x509.Certificate, hosts ...string) {
+	for _, host := range hosts {
+		if ip := net.ParseIP(host); ip != nil {
+			c.IPAddresses = append(c.IPAddresses, ip)
+		} else {
+			c.DNSNames = append(c.DNSNames, host)
+		}
+	}
+}
+
 // Server is a control node's certificate. It is renewed after half of its life.
 type Server struct {
 	authority *Authority
@@ -180,13 +190,7 @@ func (s *Server) Get() (*tls.Certificate, error) {
 		// Control nodes also use it as a client certificate for each other.
 		c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 		c.NotBefore = now.Add(-serverLife)
-		for _, host := range s.hosts {
-			if ip := net.ParseIP(host); ip != nil {
-				c.IPAddresses = append(c.IPAddresses, ip)
-			} else {
-				c.DNSNames = append(c.DNSNames, host)
-			}
-		}
+		addHosts(c, s.hosts...)
 	})
 	if err != nil {
 		return nil, err

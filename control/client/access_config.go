@@ -37,6 +37,9 @@ type AccessConfig struct {
 	Encryption map[string]ShareEncryption `json:"-"`
 	// Encrypts: all control nodes have version 0.7, so shares can be encrypted.
 	Encrypts bool `json:"-"`
+	// Addresses and Pin say how other machines reach the control plane, as in Invited. They are empty unless the caller sees everything.
+	Addresses []string `json:"-"`
+	Pin       string   `json:"-"`
 }
 
 // ShareEncryption says how far a share is encrypted.
@@ -141,6 +144,8 @@ type Binding struct {
 	Member []string `json:"member,omitempty"` // groups to which the person belongs
 
 	Catalog bool `json:"catalog,omitempty"` // may run the catalog of tables, and do nothing else
+
+	Host string `json:"host,omitempty"` // of a server that has joined with a code. Put ignores it
 }
 
 // Match describes identities. A trailing * in ARN, URI or the Subject of aws-oidc matches any suffix.
@@ -161,6 +166,7 @@ type JoinToken struct {
 	Group      string
 	Roles      []string
 	IDPrefixes []string
+	Host       string // for which the agent gets a certificate for Kafka clients; empty: none
 }
 
 // Refused is the control plane's reason for refusing a change.
@@ -240,6 +246,7 @@ func (c *Client) accessConfig(ctx context.Context, ask *controlpb.WallsRequest) 
 		w.Guests = append(w.Guests, Guest{g.GetGroup(), g.GetShare(), g.GetAddress()})
 	}
 	w.Bindings, w.Encryption, w.Encrypts = bindingsOf(got.GetBindings()), encryptionOf(got.GetEncryption()), got.GetEncrypts()
+	w.Addresses, w.Pin = got.GetAddresses(), got.GetPin()
 	w.addRevocations(got)
 	return w, nil
 }
@@ -264,7 +271,7 @@ func bindingsOf(in []*controlpb.Binding) (out []Binding) {
 		out = append(out, Binding{
 			Name: b.GetName(), Group: b.GetGroup(), Roles: b.GetRoles(), Shares: b.GetShares(), IDPrefixes: b.GetIdPrefixes(),
 			Admin: b.GetAdmin(), MaxAgents: b.GetMaxAgents(), View: b.GetView(), Own: b.GetOwn(), Member: b.GetMember(), Catalog: b.GetCatalog(),
-			Match: matchOf(b.GetMatch()),
+			Match: matchOf(b.GetMatch()), Host: b.GetHost(),
 		})
 	}
 	return out
@@ -466,6 +473,6 @@ func (c *Client) RemoveBinding(ctx context.Context, name string) error {
 // PutJoinToken allows an agent with this token to join.
 func (c *Client) PutJoinToken(ctx context.Context, t JoinToken) error {
 	return c.change(ctx, "put a join token of group "+t.Group, onceATerm, &controlpb.WallChange{Change: &controlpb.WallChange_PutJoinToken{PutJoinToken: &controlpb.JoinToken{
-		Hash: t.Hash, Until: t.Until.UnixMilli(), Group: t.Group, Roles: t.Roles, IdPrefixes: t.IDPrefixes,
+		Hash: t.Hash, Until: t.Until.UnixMilli(), Group: t.Group, Roles: t.Roles, IdPrefixes: t.IDPrefixes, Host: t.Host,
 	}}})
 }

@@ -58,6 +58,8 @@ type Certified struct {
 	Certificate tls.Certificate // with the private key
 	Authority   []byte          // DER
 	Epoch       uint64          // of the group's keys when it was issued
+	// KafkaChain is a certificate of the same key for Kafka clients, and its authority's. It is empty unless the binding has a host.
+	KafkaChain [][]byte
 }
 
 // login is the state of the client's login.
@@ -332,7 +334,7 @@ func (c *Client) authenticate(ctx context.Context, service controlpb.AuthService
 	if len(got.GetCertificate()) > 0 && key != nil {
 		a.Certified(Certified{
 			Certificate: tls.Certificate{Certificate: [][]byte{got.GetCertificate(), got.GetAuthority()}, PrivateKey: key},
-			Authority:   got.GetAuthority(), Epoch: got.GetCertificateEpoch(),
+			Authority:   got.GetAuthority(), Epoch: got.GetCertificateEpoch(), KafkaChain: got.GetKafkaChain(),
 		})
 	}
 	c.m.logins.WithLabelValues(source.Method(), "ok").Inc()

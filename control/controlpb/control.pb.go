@@ -2950,6 +2950,7 @@ type Binding struct {
 	Own           []string `protobuf:"bytes,10,rep,name=own,proto3" json:"own,omitempty"`          // shares about which the person decides
 	Member        []string `protobuf:"bytes,11,rep,name=member,proto3" json:"member,omitempty"`    // groups to which the person belongs
 	Catalog       bool     `protobuf:"varint,12,opt,name=catalog,proto3" json:"catalog,omitempty"` // may run the catalog of tables. A binding that has this has no other right, and no group
+	Host          string   `protobuf:"bytes,13,opt,name=host,proto3" json:"host,omitempty"`        // for which its agent gets a certificate for Kafka clients. Only a join token sets it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3066,6 +3067,13 @@ func (x *Binding) GetCatalog() bool {
 		return x.Catalog
 	}
 	return false
+}
+
+func (x *Binding) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
 }
 
 // Match names identities. A trailing * in arn, subject or uri matches any suffix; nothing else is a pattern.
@@ -3786,6 +3794,7 @@ type JoinToken struct {
 	Group         string                 `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
 	Roles         []string               `protobuf:"bytes,4,rep,name=roles,proto3" json:"roles,omitempty"`
 	IdPrefixes    []string               `protobuf:"bytes,5,rep,name=id_prefixes,json=idPrefixes,proto3" json:"id_prefixes,omitempty"`
+	Host          string                 `protobuf:"bytes,6,opt,name=host,proto3" json:"host,omitempty"` // of the agent's binding; from rules 18 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3853,6 +3862,13 @@ func (x *JoinToken) GetIdPrefixes() []string {
 		return x.IdPrefixes
 	}
 	return nil
+}
+
+func (x *JoinToken) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
 }
 
 type ChangeRequest struct {
@@ -4099,8 +4115,11 @@ type WallsResponse struct {
 	Suspension         *Suspension            `protobuf:"bytes,14,opt,name=suspension,proto3" json:"suspension,omitempty"` // only for callers who see everything
 	Encryption         []*ShareEncryption     `protobuf:"bytes,15,rep,name=encryption,proto3" json:"encryption,omitempty"` // one for each of shares; none: the control plane has version 0.6
 	Encrypts           bool                   `protobuf:"varint,16,opt,name=encrypts,proto3" json:"encrypts,omitempty"`    // its log rules let shares switch
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// How other machines reach the control plane, as in an invitation. Only for callers who see everything.
+	Addresses     []string `protobuf:"bytes,24,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	Pin           string   `protobuf:"bytes,25,opt,name=pin,proto3" json:"pin,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WallsResponse) Reset() {
@@ -4243,6 +4262,20 @@ func (x *WallsResponse) GetEncrypts() bool {
 		return x.Encrypts
 	}
 	return false
+}
+
+func (x *WallsResponse) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
+func (x *WallsResponse) GetPin() string {
+	if x != nil {
+		return x.Pin
+	}
+	return ""
 }
 
 // ShareEncryption says how far a share is encrypted.
@@ -5014,6 +5047,7 @@ type AuthenticateResponse struct {
 	Certificate      []byte                 `protobuf:"bytes,6,opt,name=certificate,proto3" json:"certificate,omitempty"`                                    // DER, for the key of csr
 	Authority        []byte                 `protobuf:"bytes,7,opt,name=authority,proto3" json:"authority,omitempty"`                                        // DER of the cluster's own CA
 	CertificateEpoch uint64                 `protobuf:"varint,8,opt,name=certificate_epoch,json=certificateEpoch,proto3" json:"certificate_epoch,omitempty"` // the group's, see GossipKeys
+	KafkaChain       [][]byte               `protobuf:"bytes,9,rep,name=kafka_chain,json=kafkaChain,proto3" json:"kafka_chain,omitempty"`                    // DER: a certificate for the key of csr and the binding's host, then its authority's
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -5102,6 +5136,13 @@ func (x *AuthenticateResponse) GetCertificateEpoch() uint64 {
 		return x.CertificateEpoch
 	}
 	return 0
+}
+
+func (x *AuthenticateResponse) GetKafkaChain() [][]byte {
+	if x != nil {
+		return x.KafkaChain
+	}
+	return nil
 }
 
 // Usage is what an agent has served of a topic since its last heartbeat.
@@ -11080,7 +11121,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x0econsumer_group\x18\t \x01(\tR\rconsumerGroup\x12\x1a\n" +
 	"\breplaces\x18\n" +
 	" \x03(\tR\breplaces\x12\x17\n" +
-	"\acopy_of\x18\v \x01(\tR\x06copyOf\"\xc0\x02\n" +
+	"\acopy_of\x18\v \x01(\tR\x06copyOf\"\xd4\x02\n" +
 	"\aBinding\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\x05match\x18\x02 \x01(\v2\x19.isthmus.control.v1.MatchR\x05match\x12\x14\n" +
@@ -11096,7 +11137,8 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x03own\x18\n" +
 	" \x03(\tR\x03own\x12\x16\n" +
 	"\x06member\x18\v \x03(\tR\x06member\x12\x18\n" +
-	"\acatalog\x18\f \x01(\bR\acatalog\"\xa8\x01\n" +
+	"\acatalog\x18\f \x01(\bR\acatalog\x12\x12\n" +
+	"\x04host\x18\r \x01(\tR\x04host\"\xa8\x01\n" +
 	"\x05Match\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x10\n" +
 	"\x03arn\x18\x02 \x01(\tR\x03arn\x12\x1b\n" +
@@ -11152,14 +11194,15 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x1d\n" +
 	"\n" +
-	"keep_roles\x18\x03 \x01(\bR\tkeepRoles\"\x82\x01\n" +
+	"keep_roles\x18\x03 \x01(\bR\tkeepRoles\"\x96\x01\n" +
 	"\tJoinToken\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\fR\x04hash\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x14\n" +
 	"\x05group\x18\x03 \x01(\tR\x05group\x12\x14\n" +
 	"\x05roles\x18\x04 \x03(\tR\x05roles\x12\x1f\n" +
 	"\vid_prefixes\x18\x05 \x03(\tR\n" +
-	"idPrefixes\"\xad\x01\n" +
+	"idPrefixes\x12\x12\n" +
+	"\x04host\x18\x06 \x01(\tR\x04host\"\xad\x01\n" +
 	"\rChangeRequest\x126\n" +
 	"\x06change\x18\x01 \x01(\v2\x1e.isthmus.control.v1.WallChangeR\x06change\x122\n" +
 	"\x04more\x18\x02 \x03(\v2\x1e.isthmus.control.v1.WallChangeR\x04more\x120\n" +
@@ -11174,7 +11217,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x126\n" +
 	"\x04more\x18\x03 \x03(\v2\".isthmus.control.v1.ChangeResponseR\x04more\"1\n" +
 	"\fWallsRequest\x12!\n" +
-	"\folder_groups\x18\x01 \x01(\bR\volderGroups\"\xa5\x06\n" +
+	"\folder_groups\x18\x01 \x01(\bR\volderGroups\"\xd5\x06\n" +
 	"\rWallsResponse\x121\n" +
 	"\x06shares\x18\x01 \x03(\v2\x19.isthmus.control.v1.ShareR\x06shares\x126\n" +
 	"\x06groups\x18\x02 \x03(\v2\x1e.isthmus.control.v1.AgentGroupR\x06groups\x121\n" +
@@ -11198,7 +11241,9 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\n" +
 	"encryption\x18\x0f \x03(\v2#.isthmus.control.v1.ShareEncryptionR\n" +
 	"encryption\x12\x1a\n" +
-	"\bencrypts\x18\x10 \x01(\bR\bencrypts\"\xb0\x02\n" +
+	"\bencrypts\x18\x10 \x01(\bR\bencrypts\x12\x1c\n" +
+	"\taddresses\x18\x18 \x03(\tR\taddresses\x12\x10\n" +
+	"\x03pin\x18\x19 \x01(\tR\x03pin\"\xb0\x02\n" +
 	"\x0fShareEncryption\x12\x14\n" +
 	"\x05share\x18\x01 \x01(\tR\x05share\x12\x1c\n" +
 	"\tencrypted\x18\x02 \x01(\bR\tencrypted\x12(\n" +
@@ -11268,7 +11313,7 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05group\x18\x04 \x01(\tR\x05group\x12\x14\n" +
 	"\x05agent\x18\x05 \x01(\tR\x05agent\x12\x14\n" +
 	"\x05roles\x18\x06 \x03(\tR\x05roles\x12\x10\n" +
-	"\x03csr\x18\a \x01(\fR\x03csr\"\x84\x02\n" +
+	"\x03csr\x18\a \x01(\fR\x03csr\"\xa5\x02\n" +
 	"\x14AuthenticateResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x18\n" +
 	"\aexpires\x18\x02 \x01(\x03R\aexpires\x12\x19\n" +
@@ -11277,7 +11322,9 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\abinding\x18\x05 \x01(\tR\abinding\x12 \n" +
 	"\vcertificate\x18\x06 \x01(\fR\vcertificate\x12\x1c\n" +
 	"\tauthority\x18\a \x01(\fR\tauthority\x12+\n" +
-	"\x11certificate_epoch\x18\b \x01(\x04R\x10certificateEpoch\"R\n" +
+	"\x11certificate_epoch\x18\b \x01(\x04R\x10certificateEpoch\x12\x1f\n" +
+	"\vkafka_chain\x18\t \x03(\fR\n" +
+	"kafkaChain\"R\n" +
 	"\x05Usage\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +

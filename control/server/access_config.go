@@ -103,6 +103,7 @@ func (s *service) Walls(ctx context.Context, r *controlpb.WallsRequest) (answer 
 		answer = st.DescribeAccessConfig()
 		describeEncryption(st, visited)
 	})
+	answer.Addresses, answer.Pin = s.addressesForOthers(), s.pinForOthers()
 	if s.config.ConsoleIssuer != "" {
 		answer.Logins = append(answer.Logins, &controlpb.Login{Method: access.MethodSSO, Of: []string{s.config.ConsoleIssuer}})
 	}

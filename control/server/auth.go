@@ -117,6 +117,7 @@ type admission struct {
 	authority.Claims
 	certify    bool   // whether it gets a certificate
 	generation uint64 // of the certificate
+	host       string // for which it also gets a certificate for Kafka clients; empty: none
 }
 
 func validateLogin(r *controlpb.AuthenticateRequest) error {
@@ -259,7 +260,7 @@ func (s *service) renewLogin(ctx context.Context, claims authority.Claims, p ide
 	}
 	claims = withBinding(claims, found)
 	if identity.Match(matchRule(found.GetMatch()), p) {
-		return s.renewJoined(ctx, claims, shown, r)
+		return s.renewJoined(ctx, claims, found.GetHost(), shown, r)
 	}
 	return admission{Claims: claims}, r.spend(claims, loginsOfBinding)
 }
@@ -337,6 +338,11 @@ func (s *service) issueToken(a admission, csr []byte) (*controlpb.AuthenticateRe
 	answer.Certificate, err = s.authority.CertifyAgent(csr, name, facts, answer.CertificateEpoch, life)
 	if err != nil {
 		return nil, fmt.Errorf("%w: certificate of agent %s of group %s: %w", errInvalid, c.Agent, c.Group, err)
+	}
+	if a.host != "" {
+		if answer.KafkaChain, err = s.authority.CertifyHost(csr, a.host); err != nil {
+			return nil, err
+		}
 	}
 	return answer, nil
 }

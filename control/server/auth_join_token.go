@@ -63,11 +63,11 @@ func (s *service) join(ctx context.Context, r *attempt) (admission, error) {
 	s.m.logins.WithLabelValues(methodToken, "ok").Inc()
 	s.log.Info("agent joined with a token", "group", r.GetGroup(), "agent", r.GetAgent(), "binding", results[0].Binding.GetName(), "peer", peerAddress(ctx))
 	claims := authority.Claims{Method: identity.MethodMTLS, Identity: name.String(), Group: r.GetGroup(), Agent: r.GetAgent(), Roles: r.GetRoles()}
-	return admission{Claims: withBinding(claims, results[0].Binding), certify: true}, nil
+	return admission{Claims: withBinding(claims, results[0].Binding), certify: true, host: results[0].Binding.GetHost()}, nil
 }
 
 // renewJoined admits an agent that joined with a token, unless a newer certificate has replaced the one that it presents.
-func (s *service) renewJoined(ctx context.Context, claims authority.Claims, shown *x509.Certificate, r *attempt) (admission, error) {
+func (s *service) renewJoined(ctx context.Context, claims authority.Claims, host string, shown *x509.Certificate, r *attempt) (admission, error) {
 	if err := s.checkGroup(claims.Group); err != nil { // before the log records a renewal that doesn't happen
 		return admission{}, err
 	}
@@ -75,7 +75,7 @@ func (s *service) renewJoined(ctx context.Context, claims authority.Claims, show
 		Binding: claims.Binding, Generation: certs.Generation(shown), Serial: shown.SerialNumber.Bytes(),
 		LoginAgeMs: time.Since(r.began).Milliseconds(), Address: hostOf(ctx),
 	}
-	admitted := admission{Claims: claims, certify: true, generation: use.GetGeneration()}
+	admitted := admission{Claims: claims, certify: true, generation: use.GetGeneration(), host: host}
 	refusal, news := "", false
 	s.node.Peek(func(st *control.State) {
 		refusal, news = st.CheckCertificate(use)

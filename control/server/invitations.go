@@ -83,10 +83,7 @@ func (s *invitationsService) InviteAccount(ctx context.Context, r *controlpb.Inv
 		s.node.Peek(func(st *control.State) { answer.Status = st.Invitation(r.GetGrant().GetName(), s.bucketTokens != nil) })
 	}
 	s.completeFacts(answer.GetBucket())
-	answer.Addresses = s.addressesForOthers()
-	if s.ownCertified {
-		answer.Pin = s.authority.Pin()
-	}
+	answer.Addresses, answer.Pin = s.addressesForOthers(), s.pinForOthers()
 	return answer, nil
 }
 
@@ -127,8 +124,16 @@ func (s *invitationsService) proposeInvitations(ctx context.Context, c *controlp
 	return nil, nil
 }
 
+// pinForOthers returns the pin of the control plane, or "" if its certificate is from elsewhere.
+func (s *service) pinForOthers() string {
+	if !s.ownCertified {
+		return ""
+	}
+	return s.authority.Pin()
+}
+
 // addressesForOthers returns where other accounts may reach the control nodes.
-func (s *invitationsService) addressesForOthers() []string {
+func (s *service) addressesForOthers() []string {
 	if all := s.controlNodes.Load().GetAddresses(); len(all) > 0 {
 		return all
 	}

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
@@ -44,6 +45,7 @@ type Config struct {
 	Addresses []string
 	CA        string // PEM file of the authority that signed the control plane's certificate
 	Pin       string // sha256:HEX of that certificate, or of its authority's
+	Authority string // PEM text in place of CA, from a server's code
 	Plain     bool   // allow plain text beyond loopback
 	Method    string // one of Methods
 	Cert, Key string // PEM files for mtls
@@ -142,7 +144,7 @@ func (l *Config) Source() identity.Source {
 // UsesTLS reports whether the connection uses TLS. It does if an option needs TLS, or if an address is not on loopback and plain text
 // is not allowed.
 func (l *Config) UsesTLS() (bool, error) {
-	if l.CA != "" || l.Pin != "" || l.Cert != "" {
+	if l.CA != "" || l.Pin != "" || l.Authority != "" || l.Cert != "" {
 		return true, nil
 	}
 	for _, address := range l.Addresses {
@@ -171,6 +173,12 @@ func (l *Config) Client(group, agent string, roles []string) (client.Config, err
 	if tlsNeeded {
 		if c.TLS, err = client.TLS(nil, l.Pin); err != nil {
 			return c, usage.Error{Err: err}
+		}
+		if l.Authority != "" {
+			c.TLS.RootCAs = x509.NewCertPool()
+			if !c.TLS.RootCAs.AppendCertsFromPEM([]byte(l.Authority)) {
+				return c, errors.New("the code has no certificate of the control plane's authority: name it with --control-ca")
+			}
 		}
 		if l.CA != "" {
 			authorities, err := OpenAuthorities("--control-ca", l.CA)

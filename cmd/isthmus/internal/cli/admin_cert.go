@@ -13,7 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/controlplane/seal"
 )
 
-// WriteAdmin writes an operator's certificate, its key and the authority to a folder, and returns the control plane's pin.
+// WriteAdmin writes an operator's certificate, its key and both authorities to a folder, and returns the control plane's pin.
 func WriteAdmin(ctx context.Context, dir, secretsKey, out, name string, life time.Duration) (pin string, err error) {
 	a, err := LoadAuthority(ctx, dir, secretsKey)
 	if err != nil {
@@ -28,10 +28,14 @@ func WriteAdminOf(a *authority.Authority, out, name string, life time.Duration) 
 	if err != nil {
 		return "", err
 	}
-	if err := os.MkdirAll(out, 0o700); err != nil {
-		return "", fmt.Errorf("create the folder of --out: %w", err)
+	kafka, err := a.KafkaPEM()
+	if err != nil {
+		return "", err
 	}
-	for file, content := range map[string][]byte{"admin.crt": certificate, "admin.key": key, "ca.crt": a.PEM()} {
+	if err := os.MkdirAll(out, 0o700); err != nil {
+		return "", fmt.Errorf("create the folder of the certificate: %w", err)
+	}
+	for file, content := range map[string][]byte{"admin.crt": certificate, "admin.key": key, "ca.crt": a.PEM(), "kafka-ca.crt": kafka} {
 		if err := os.WriteFile(filepath.Join(out, file), content, 0o600); err != nil {
 			return "", fmt.Errorf("write the certificate: %w", err)
 		}

@@ -62,7 +62,8 @@ func chooseContext(flags *pflag.FlagSet, file optionsFile) (chosen chosenContext
 		name, asked = os.LookupEnv(EnvName(ContextFlag))
 	}
 	_, never := flag.Annotations[OnlyAsked]
-	if (asked && name == "") || (!asked && (never || namesCluster(flags, file))) {
+	another := !asked && namesCluster(flags, file)
+	if (asked && name == "") || (!asked && never) || (another && !lacksAuthority(flags, file)) {
 		return chosen, nil
 	}
 	path, err := contexts.Path()
@@ -86,6 +87,12 @@ func chooseContext(flags *pflag.FlagSet, file optionsFile) (chosen chosenContext
 		return chosen, err
 	}
 	err = checkOptions(name, path, options)
+	if another {
+		if options["brokers"] != nil || options["tls-ca"] == nil {
+			return chosen, nil
+		}
+		return chosenContext{name, path, contexts.Options{"tls-ca": options["tls-ca"]}}, err
+	}
 	if f := flags.Lookup("brokers"); isGiven(f, file) && f.Annotations[AnyCluster] != nil {
 		options = maps.Clone(options)
 		maps.DeleteFunc(options, func(option string, _ contexts.Values) bool {
@@ -100,6 +107,17 @@ func namesCluster(flags *pflag.FlagSet, file optionsFile) bool {
 		flag := flags.Lookup(option)
 		return isGiven(flag, file) && flag.Annotations[AnyCluster] == nil
 	})
+}
+
+// lacksAuthority reports whether a command logs in at brokers, and says nothing about TLS. A context without brokers then lends it its
+// tls-ca, and nothing else: a cluster on plain servers has an address for each server, and one authority for all.
+func lacksAuthority(flags *pflag.FlagSet, file optionsFile) bool {
+	given := func(option string) bool { return isGiven(flags.Lookup(option), file) }
+	if !given("brokers") || !given("sasl-user") || slices.ContainsFunc([]string{"control", "tls", "tls-ca", "tls-cert"}, given) {
+		return false
+	}
+	addresses := flags.Lookup("brokers").Value.String() + os.Getenv(EnvName("brokers"))
+	return !strings.Contains(addresses, "://") // as in SASL_SSL://
 }
 
 func isGiven(f *pflag.Flag, file optionsFile) bool {

@@ -36,6 +36,7 @@ type Line struct {
 	Secret    []byte   `json:"s"`
 	Region    string   `json:"r,omitempty"` // of the bucket, for an account of AWS; empty: not known
 	Plays     string   `json:"g,omitempty"` // the invited account's name, if it is one of a playground
+	Server    *Server  `json:"v,omitempty"` // nil: the line invites an account
 }
 
 // String returns the line without the command. It contains the secret.

@@ -69,8 +69,8 @@ func newContext(options *pflag.FlagSet) *cobra.Command {
 	cmd.Long = `A context is a name for a cluster. It holds the options with which commands connect to it, such as --control, --login and --brokers. Commands
 take them from the context in use, or from the one that --context or ISTHMUS_CONTEXT names. A flag or a variable overrides the context.
 
-The context in use does not apply to a command that names another cluster with --control or --brokers. Contexts never apply to the servers,
-isthmus agent and isthmus control.`
+The context in use does not apply to a command that names another cluster with --control or --brokers. But if it has no --brokers, it
+lends its --tls-ca to a command with --sasl-user and no option for TLS. Contexts never apply to the servers, isthmus agent and isthmus control.`
 	return cmd
 }
 

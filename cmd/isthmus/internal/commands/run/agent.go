@@ -30,8 +30,12 @@ func newAgent() *cobra.Command {
 		Use:   "agent",
 		Short: "Run one agent: it serves Kafka clients and stores no state",
 		Long: `agent logs in to the control plane, joins the agents of its group, and serves Kafka clients in the
-given roles. At login it learns which buckets hold the shares that its group may use.`,
-		Example: `  isthmus agent --control 127.0.0.1:7400 --group prod --roles produce
+given roles. At login it learns which buckets hold the shares that its group may use.
+
+With the code of isthmus invite create --server, it needs only --state. It then serves Kafka at the code's host, with TLS and SCRAM.
+The same command starts it again.`,
+		Example: `  isthmus agent --join CODE --state ./agent
+  isthmus agent --control 127.0.0.1:7400 --group prod --roles produce
   isthmus agent --control 127.0.0.1:7400 --group analytics --roles fetch --kafka 127.0.0.1:9192 --gossip 127.0.0.1:7947 --http 127.0.0.1:7482
   isthmus agent --control 127.0.0.1:7400 --group prod --roles produce --listener name=secure,address=127.0.0.1:9093,logins=scram
   isthmus agent --control 127.0.0.1:7400 --group export --roles mirror --source prod=prod.yaml`,
@@ -52,6 +56,9 @@ given roles. At login it learns which buckets hold the shares that its group may
 		tuneCollector(&config)
 		return runAgent(cmd.Context(), config, *otlp, logger)
 	}, func(cmd *cobra.Command) error {
+		if err := useCode(cmd.Flags(), &config); err != nil {
+			return err
+		}
 		config.FitMemory(cmd.Flags().Changed)
 		if registry.IsURL() { // a file is read at the start
 			config.SchemaRegistry = registry.Text
@@ -107,8 +114,8 @@ func runAgent(ctx context.Context, config agent.Config, otlp telemetry.Config, l
 
 func addAgentFlags(f *pflag.FlagSet, c *agent.Config) {
 	cli.AddLoginFlags(f, &c.Login)
-	f.StringVar(&c.Join, "join", c.Join, "join token, which admits one agent, once; isthmus playground --listen prints one")
-	f.StringVar(&c.State, "state", c.State, "folder that stores the identity from the join token, so that a restart needs no new token; default: only in memory")
+	f.StringVar(&c.Join, "join", c.Join, "code of isthmus invite create --server, or a playground's join token; it admits one agent, once")
+	f.StringVar(&c.State, "state", c.State, "folder that stores the identity from --join, so that a restart needs no new code, and kafka-ca.crt for clients; default: only in memory")
 	f.BoolVar(&c.WaitForBinding, "wait-for-binding", c.WaitForBinding, "if the first login is refused, keep trying instead of exiting")
 	f.StringVar(&c.Group, "group", c.Group, "the agent's group: one for each account, VPC or region")
 	f.Var((*cli.Roles)(&c.Roles), "roles", "what the agent does, one or more of: "+cli.RolesHelp())

@@ -124,7 +124,10 @@ Exit codes: 0 the account has joined, or the command has printed or created what
 }
 
 func (j *joining) run(ctx context.Context, args []string) (err error) {
-	if j.line, err = j.readInvitation(args); err != nil {
+	if j.line, err = j.readInvitation(args); err == nil && j.line.Server != nil {
+		err = errors.New("this code is for a server, which needs no other step: isthmus agent --join CODE --state DIR")
+	}
+	if err != nil {
 		return usage.Error{Err: err}
 	}
 	if err := j.checkPlayground(); err != nil {

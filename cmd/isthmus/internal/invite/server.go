@@ -1,0 +1,57 @@
+package invite
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"net"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/internal/certs"
+	"github.com/isthmusdata/isthmus/internal/text/units"
+)
+
+// Server is the part of a line that admits one agent on a plain server. The line's secret is then a join token.
+type Server struct {
+	Group   string   `json:"g"`
+	Roles   []string `json:"r"`
+	Address string   `json:"h"` // HOST:PORT for Kafka clients
+}
+
+// IsLine reports whether a text is meant to have a line, which may still be damaged.
+func IsLine(text string) bool { return strings.Contains(strings.ToLower(text), prefix) }
+
+// Token returns the join token of a server's line.
+func (l Line) Token() []byte { return hex.AppendEncode(nil, l.Secret) }
+
+// ParseServer reads HOST or HOST:PORT, and returns HOST:PORT.
+func ParseServer(text string) (string, error) {
+	bare, _ := units.KafkaAddresses([]string{units.TidyAddress(text)})
+	address := strings.ToLower(bare[0])
+	if ip := net.ParseIP(strings.Trim(address, "[]")); ip != nil || !strings.Contains(address, ":") {
+		address = net.JoinHostPort(strings.Trim(address, "[]"), "9092")
+	}
+	host, port, err := units.SplitAddress(address)
+	if err != nil {
+		return "", err
+	}
+	host = strings.TrimSuffix(host, ".")
+	return net.JoinHostPort(host, port), certs.CheckHost(host)
+}
+
+// AdmitServer stores a join token for one server, and returns the route with its secret. t has all but the hash and the host.
+func AdmitServer(ctx context.Context, c *client.Client, route Line, address string, t client.JoinToken) (_ Line, err error) {
+	route.Server, route.Secret = &Server{Group: t.Group, Roles: t.Roles, Address: address}, make([]byte, secretSize)
+	if _, err := rand.Read(route.Secret); err != nil {
+		return Line{}, fmt.Errorf("create a secret: %w", err)
+	}
+	hash := sha256.Sum256(route.Token())
+	t.Hash = hash[:]
+	if t.Host, _, err = net.SplitHostPort(address); err != nil {
+		return Line{}, err
+	}
+	return route, c.PutJoinToken(ctx, t)
+}
