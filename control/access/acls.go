@@ -97,6 +97,12 @@ func (s *State) ChangeACLs(c *controlpb.AclsCommand) base.Status {
 // changeClientRules changes the ACLs and client quotas of a group. It applies all of the command or none of it.
 func (s *State) changeClientRules(group string, c *controlpb.AclsCommand) base.Status {
 	old, change := s.acls.of(group), c.GetChange()
+	denies := func(a acl.ACL) bool { return a.Permission == acl.Deny }
+	noMode := old.Policy.Mode == acl.Off && change.Mode == nil
+	if s.rules() >= base.GuardRules && noMode && slices.ContainsFunc(controlpb.DecodeACLs(change.GetCreate()), denies) {
+		return base.Refuse(kafka.PolicyViolation, "the authorizer of group %q is off, so an ACL would deny nothing. "+
+			"Choose a mode first: isthmus acl mode shadow --group %[1]s (in a file: an entry of authorizers)", group)
+	}
 	next, done, why := old.with(change, s.clock.Now())
 	if why.Code != 0 || len(done) == 0 {
 		return why

@@ -15,9 +15,11 @@ func (noAgents) DescribeAgents(func(Agent) bool) string { return "" }
 func (noAgents) ReviewBudgets() {}
 
 // newTestState returns an empty state under rules 10.
-func newTestState() *State {
+func newTestState() *State { return newTestStateWith(10) }
+
+func newTestStateWith(rules uint32) *State {
 	s := New(Host{
-		Limits: new(base.DefaultLimits()), Rules: new(uint32(10)), Clock: &base.Clock{StateTime: 2}, Names: &base.Names{IDs: map[string]uint16{}},
+		Limits: new(base.DefaultLimits()), Rules: &rules, Clock: &base.Clock{StateTime: 2}, Names: &base.Names{IDs: map[string]uint16{}},
 		Schedule: base.NewSchedule(), Lookups: noAgents{}, Effects: noAgents{},
 	})
 	s.audit.separate(s.rules())

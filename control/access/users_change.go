@@ -35,6 +35,7 @@ func (s *State) ChangeUsers(c *controlpb.UsersCommand) base.Status {
 	}
 	var groups []string // the groups of the user, rule or issuer, before or after the change
 	var detail string
+	formerUser, formerSource := s.users.changedBy(c.GetChange())
 	why := base.Refuse(kafka.InvalidRequest, "this control plane does not know this kind of change")
 	switch change := c.GetChange().GetChange().(type) {
 	case *controlpb.UsersChange_User:
@@ -58,6 +59,8 @@ func (s *State) ChangeUsers(c *controlpb.UsersCommand) base.Status {
 	for _, group := range base.Sorted(groups) { // one event per group, because members see only their group's events
 		s.Record(&controlpb.AuditEvent{Kind: AuditChange, Identity: c.GetBy(), Group: group, Share: s.Guest(group).GetShare(), Detail: detail})
 	}
+	s.forgetUser(formerUser, c.GetBy())
+	s.forgetSource(formerSource, c.GetBy())
 	return base.Status{}
 }
 

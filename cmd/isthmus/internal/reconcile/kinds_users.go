@@ -131,6 +131,32 @@ func (x *superUser) remove(s *script) {
 	next.RemoveSuperUsers = append(next.RemoveSuperUsers, x.principal)
 }
 
+// checkACLsStay refuses files that delete a user, an issuer or a rule, and still name its ACLs. Those go with it, and the next apply would
+// leave them for whoever gets the name. state has all changes of the plan.
+func (p *Plan) checkACLsStay(state Copy, lacks map[id]bool) error {
+	deletes := func(c *Change) bool {
+		kind := c.object().id().kind
+		return c.old != nil && (kind == userKind || kind == userIssuerKind || kind == userRuleKind)
+	}
+	if !slices.ContainsFunc(p.Changes, deletes) {
+		return nil
+	}
+	var faults clusterfile.Faults
+	for _, c := range p.named {
+		group, principal, stays := "", "", true
+		switch x := c.wanted.(type) {
+		case *aclObject:
+			group, principal, stays = x.group, x.acl.Principal, state.ClientRules(x.group).Policy.Has(x.acl)
+		case *superUser:
+			group, principal, stays = x.group, x.principal, slices.Contains(state.ClientRules(x.group).Policy.SuperUsers(), x.principal)
+		}
+		if !stays && !lacks[c.wanted.id()] && p.revoked[group] == "" {
+			faults.Add(c.wanted.At().Faultf("", "the files take the user %s from group %s, and its ACLs go with it: remove it here too", cli.UserOf(principal), group))
+		}
+	}
+	return faults.Err()
+}
+
 type clientQuota struct{ clusterfile.ClientQuota }
 
 func (x *clientQuota) id() id {

@@ -52,6 +52,9 @@ func (x *Cluster) copyState() (_ Copy, lacks map[id]bool) {
 		if g, is := s.of[0].(*grant); is && g.Waits {
 			s.command.GetChangeWalls().Own = []string{g.Share}
 		}
+		if c := s.command.GetAcls().GetChange(); c != nil { // ACLs that deny stay when an authorizer is turned off
+			c.Mode = new(c.GetMode())
+		}
 		if state.Apply(s.command).Code != 0 {
 			lacks[s.of[0].id()] = true
 			if isMirror(s.of[0]) { // its grant has ended, or its source is hidden. Other objects need only its topic
@@ -85,6 +88,9 @@ func (p *Plan) rehearse(ctx context.Context, o *cli.Operator) error {
 		}
 	}
 	if err := faults.Err(); err != nil {
+		return err
+	}
+	if err := p.checkACLsStay(state, lacks); err != nil {
 		return err
 	}
 	if err := p.compareAccess(ctx, state); err != nil || p.onlyViews() {

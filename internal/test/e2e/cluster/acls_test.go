@@ -286,7 +286,10 @@ func TestACLCommandsNameWhatIsWrong(t *testing.T) {
 	} {
 		refusal(t, 2, append(strings.Fields(args), "--control", l.controlAddr()), want)
 	}
-	l.operate("acl", "create", "--group", "g", "--user", "a", "--operation", "read", "--topic", "t", "--deny")
+	deny := []string{"acl", "create", "--group", "g", "--user", "a", "--operation", "read", "--topic", "t", "--deny"}
+	refusal(t, 1, append(deny, "--control", l.controlAddr()), "would deny nothing", "acl mode shadow --group g")
+	l.operate("acl", "mode", "shadow", "--group", "g")
+	l.operate(deny...)
 	refusal(t, 1, []string{"acl", "delete", "--group", "g", "--user", "a", "--control", l.controlAddr()}, "need --deny")
 	// Variables are for other commands, and add nothing to an ACL.
 	p := start(t, isthmus([]string{"ISTHMUS_CLUSTER=main", "ISTHMUS_USER=b"}, "acl", "delete", "--group", "g", "--all", "--control", l.controlAddr()))

@@ -258,7 +258,7 @@ func TestDiffReportsEveryWayIn(t *testing.T) {
 shares: [{name: default, listed: false, roles: [{group: lab, role: read}]}]
 topics: [{name: orders}]
 groups: [{name: lab, note: x}]
-user_issuers: [{name: sso, groups: lab, url: 'https://127.0.0.1:1', shared_names: false}]
+user_issuers: [{name: sso, groups: lab, url: 'https://127.0.0.1:1', claims: {sub: ['*']}, shared_names: false}]
 ` + trial + "---\n" + trial
 	c := startCluster(t)
 	c.says("apply -f " + c.file("a.yaml", all))
@@ -302,4 +302,17 @@ func TestExportMarksAGrantThatHasEnded(t *testing.T) {
 		return o.Client.PutGrant(ctx, client.AccessGrant{Name: "trial", Group: "lab", Share: "default", Access: "fetch", Until: past.Add(time.Minute)})
 	})
 	c.says("diff -f " + c.file("b.yaml", c.says("export", `# Left out: grant "trial", because it has expired`, "!name: trial")))
+}
+
+func TestACLsOfFilesNeedAModeAndGoWithTheirUser(t *testing.T) {
+	t.Parallel()
+	const group, ann = "groups: [{name: lab}]\n", "users: [{name: ann, groups: lab}]\n"
+	const shadow, acls = "authorizers: [{group: lab, mode: shadow}]\n", "acls: [{group: lab, user: ann, operation: read, topic: t, deny: true}]\n"
+	c := startCluster(t)
+	c.exits(1, "apply -f "+c.file("a.yaml", group+ann+acls), "would deny nothing")
+	c.says("apply -f " + c.file("a.yaml", group+ann+shadow+acls))
+	c.exits(1, "apply --prune -f "+c.file("a.yaml", group+shadow+acls), "a.yaml:3", "its ACLs go with it")
+	c.says("apply --prune -f " + c.file("a.yaml", group+ann+acls)) // the mode goes, and the ACL stays
+	c.exits(3, "diff --prune -f "+c.file("a.yaml", group), "delete ACL")
+	c.says("apply --prune -f " + c.file("a.yaml", group))
 }

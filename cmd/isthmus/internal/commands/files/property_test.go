@@ -64,11 +64,17 @@ func randomFile(r *rand.Rand, authority []byte, round int) string {
 		}
 		add("bindings", "name: %s, match: {arn: 'arn:aws:iam::012345678901:role/%[1]s%s'}, grant: {group: %[1]s, roles: %[3]s}", g, one("", "*"), one("fetch", "[produce, fetch]"))
 		add("bindings", "name: %s-people, match: {issuer: 'https://127.0.0.1:1', claim: groups=%[1]s}, grant: {member: %[1]s}", g)
-		add("users", "name: ann, groups: %s", g)
-		add("user_issuers", "name: %s, groups: %[1]s, url: 'https://127.0.0.1:1'%s", g, maybe("claims: {roles: [a, b]}"))
+		user := "ann"
+		if !add("users", "name: ann, groups: %s", g) { // a file that deletes a user can't keep its ACLs
+			user = "kim"
+		}
+		add("user_issuers", "name: %s, groups: %[1]s, url: 'https://127.0.0.1:1'%s", g, one(", claims: {roles: [a, b]}", ", claims: {sub: ['*']}"))
 		add("user_rules", "name: %s, groups: %[1]s, authorities: %q%s", g, authority, maybe("pattern: 'CN=(.*)', user: 'c/$1', case: lower"))
-		add("authorizers", "group: %s, mode: %s%s", g, one("off", "shadow"), maybe("super_users: [root]"))
-		add("acls", "group: %s, user: %s, operation: [read, describe], topic: %s%s", g, one("ann", "'*'"), one("'a*'", "b"), maybe("consumer_group: c")+maybe("deny: true", "host: 10.0.0.1"))
+		mode, terms := one("off", "shadow"), []string{"host: 10.0.0.1"}
+		if add("authorizers", "group: %s, mode: %s%s", g, mode, maybe("super_users: [root]")) && mode == "shadow" {
+			terms = append(terms, "deny: true")
+		}
+		add("acls", "group: %s, user: %s, operation: [read, describe], topic: %s%s", g, one(user, "'*'"), one("'a*'", "b"), maybe("consumer_group: c")+maybe(terms...))
 		add("quotas", "group: %s, %s, %s", g, one("user: '*'", "user: ann, client_id: x"), one("bytes_in: 1MiB", "mutations: 0.5, bytes_out: 1234"))
 	}
 	add("users", "name: bob, groups: [%s]", one("x", "x, y", "y"))

@@ -99,7 +99,7 @@ func newACLCreate() *cobra.Command {
 		Long: `create adds an ACL for each user, operation and resource that fit together. An ACL that exists already is no error.
 
 A producer needs write on its topics, and on its transactional id if it has one. A consumer needs read on its topics and its consumer group.
-Both include describe. An ACL that denies wins over all that allow.`,
+Both include describe. An ACL that denies wins over all that allow, and is refused while the authorizer is off.`,
 		Example: `  isthmus acl create --group prod --user shop --operation write --topic 'orders-*'
   isthmus acl create --group prod --user billing --operation read --topic orders --consumer-group prod-billing
   isthmus acl create --group prod --user '*' --operation all --topic salaries --deny

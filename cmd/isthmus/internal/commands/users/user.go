@@ -21,7 +21,7 @@ import (
 
 func newUser() *cobra.Command {
 	cmd := cli.Parent("user", "Manage who may log in as a Kafka client",
-		"  isthmus user create alice --group prod\n  isthmus user issuer create aws --group prod --aws https://ID.tokens.sts.global.api.aws\n  isthmus user rule create corp --group prod --ca ca.crt",
+		"  isthmus user create alice --group prod\n  isthmus user issuer create aws --group prod --aws https://ID.tokens.sts.global.api.aws --allow ROLE\n  isthmus user rule create corp --group prod --ca ca.crt",
 		newUserCreate(), newUserList(), newUserDescribe(), newUserAlter(), newUserPassword(), newUserDelete(), newUserIssuer(), newUserRule(), newUserSubject(),
 		newUserListeners())
 	cmd.Long = `Kafka clients log in with a password, with a token of an issuer, or with a certificate. Each user, issuer and certificate rule names
@@ -289,7 +289,8 @@ func newUserDelete() *cobra.Command {
 	var group string
 	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Delete a user, and end its connections",
-		Long:    "delete removes a user from all of its groups. Its ACLs and quotas stay, and apply to a later user with the same name.",
+		Long: `delete removes a user from all of its groups, with its ACLs and its rights as a super user. Those stay only in a group where an issuer
+or rule with --shared-names can give the name. Its quotas stay.`,
 		Example: "  isthmus user delete alice",
 	}
 	cmd.Flags().StringVar(&group, "group", "", whichUser)
