@@ -74,6 +74,7 @@ func TestAMemberSeesNoOtherGroupsOfALogin(t *testing.T) {
 	t.Parallel()
 	w := newPartners(t)
 	issuer := &controlpb.TokenIssuer{Name: "sso", Groups: []string{"lab", "other", "rival"}, Url: "https://sso.example", Audience: "kafka", NameClaim: "sub"}
+	issuer.Conditions = []*controlpb.ClaimCondition{{Claim: "sub", Values: []string{"*"}}}
 	user := &controlpb.UserChange{Name: "alice", Group: "lab", Create: true, Groups: issuer.GetGroups()}
 	password := &controlpb.NewPassword{Mechanism: 1, Iterations: 4096, Salt: make([]byte, 16), StoredKey: make([]byte, 32), ServerKey: make([]byte, 32)}
 	for _, r := range []*controlpb.ChangeUsersRequest{

@@ -158,9 +158,8 @@ func (p *Provider) personOf(all map[string]any, nonce string) (Person, error) {
 	case !usable(one("sub")):
 		return Person{}, errors.New("names nobody")
 	}
-	// Anybody can type any address at some providers. Those that say nothing about it take addresses from their directory.
-	_, says := all["email_verified"]
-	if !usable(one("email")) || (says && !slices.Equal(claims["email_verified"], []string{"true"})) || !VouchesForEmail(p.issuer, all) {
+	// Anybody can type any address at some providers. Not all of those say so in the token.
+	if !usable(one("email")) || !slices.Equal(claims["email_verified"], []string{"true"}) || !VouchesForEmail(p.issuer, all) {
 		delete(claims, "email")
 		return Person{p.issuer, one("sub"), claims}, nil
 	}

@@ -15,13 +15,14 @@ func TestPersonHas(t *testing.T) {
 		claims, claim, value string
 		has                  bool
 	}{
-		{`"email":"Kim@Example.com"`, "email", "kim@example.COM", true},
-		{`"email":"\u212Aim@example.com"`, "email", "kim@example.com", false}, // the sign for kelvin
+		{`"email":"Kim@Example.com","email_verified":true`, "email", "kim@example.COM", true},
+		{`"email":"kim@example.com"`, "email", "kim@example.com", false},
+		{`"email":"\u212Aim@example.com","email_verified":true`, "email", "kim@example.com", false}, // the sign for kelvin
 		{`"email":"kim@example.com","email_verified":"true"`, "email", "*@example.com", true},
 		{`"email":"kim@example.com","email_verified":false`, "email", "*@example.com", false},
 		{`"email":"kim@example.com","email_verified":null`, "email", "*@example.com", false},
-		{`"email":"kim@notexample.com"`, "email", "*@example.com", false},
-		{`"email":"kim@example.org@example.com"`, "email", "*@example.com", false},
+		{`"email":"kim@notexample.com","email_verified":true`, "email", "*@example.com", false},
+		{`"email":"kim@example.org@example.com","email_verified":true`, "email", "*@example.com", false},
 		{`"groups":["a","b"]`, "groups", "b", true},
 		{`"groups":["a","b"]`, "groups", "B", false},
 		{`"groups":["a","b"]`, "roles", "b", false},

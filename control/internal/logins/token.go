@@ -73,8 +73,9 @@ func nameIn(said identity.BearerClaims, i *controlpb.TokenIssuer, audience strin
 	switch {
 	case len(names) != 1 || names[0] == "":
 		return "", fmt.Errorf("the token needs one name in its claim %s, but has %.200q", from, names)
-	case from == "email" && slices.Contains(claim(said.All, "email_verified"), "false"):
-		return "", fmt.Errorf("the token's email address %.200q is not verified", names[0])
+	case usesEmail(i) && !slices.Equal(claim(said.All, "email_verified"), []string{"true"}):
+		return "", fmt.Errorf("the token's email address %.200q is not verified: it needs the claim email_verified, or the issuer must use another claim",
+			claim(said.All, "email"))
 	case usesEmail(i) && !identity.VouchesForEmail(i.GetUrl(), said.All):
 		return "", fmt.Errorf("the token has no claim hd, so Google doesn't vouch for its address %.200q: use an account that the company manages", claim(said.All, "email"))
 	}
@@ -135,9 +136,6 @@ func matches(pattern, text string) bool {
 	return ok && strings.HasSuffix(text, parts[len(parts)-1])
 }
 
-// sharedIssuers sign tokens with any audience for everybody who has an account there.
-var sharedIssuers = []string{identity.GoogleIssuer, "https://token.actions.githubusercontent.com", "https://gitlab.com"}
-
 // CheckIssuer returns an error for an issuer that can't work, or that would admit strangers.
 func CheckIssuer(i *controlpb.TokenIssuer) error {
 	if err := identity.CheckBearerURLs(i.GetUrl(), i.GetKeysUrl()); err != nil {
@@ -148,15 +146,12 @@ func CheckIssuer(i *controlpb.TokenIssuer) error {
 			return errors.New("a condition needs a claim and a value, such as --claim sub=orders")
 		}
 	}
-	azure := identity.AzureTenant(i.GetUrl()) != ""
 	switch {
-	case azure && i.GetAudience() == "":
+	case identity.AzureTenant(i.GetUrl()) != "" && i.GetAudience() == "":
 		return errors.New("tokens of Azure need the audience of an app that is registered for the cluster: name it with --audience")
-	case len(i.GetConditions()) > 0:
-	case azure:
-		return errors.New("every identity of the tenant can get a token: name those that may log in with --allow")
-	case slices.Contains(sharedIssuers, i.GetUrl()):
-		return fmt.Errorf("anybody can get a token from %s: name those that may log in with --allow or --claim", i.GetUrl())
+	case len(i.GetConditions()) == 0: // AWS, Google, Azure, Kubernetes and GitHub sign any audience for each of their identities
+		return fmt.Errorf("every identity of %s could log in: name those that may with --allow or --claim, or write --allow '*' "+
+			"(in a file: claims: {%s: ['*']})", i.GetUrl(), nameClaim(i))
 	}
 	return nil
 }

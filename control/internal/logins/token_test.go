@@ -98,8 +98,9 @@ func (w *world) sign(key jose.JSONWebKey, changed claims) []byte {
 
 func (w *world) addIssuer(i *controlpb.TokenIssuer) {
 	w.t.Helper()
-	if i.Groups = []string{"prod", "shop"}; CheckIssuer(i) != nil {
-		w.t.Fatal(CheckIssuer(i))
+	i.Groups = []string{"prod", "shop"}
+	if err := CheckIssuer(i); err != nil && len(i.GetConditions()) > 0 { // issuers that version 0.6 stored may have none
+		w.t.Fatal(err)
 	}
 	w.change(&controlpb.UsersChange{Change: &controlpb.UsersChange_PutIssuer{PutIssuer: i}})
 }
@@ -209,7 +210,8 @@ func TestIdentitiesOfClouds(t *testing.T) {
 		expect(t, w.at("prod").bearer(token), want)
 	}
 	for want, i := range map[string]*controlpb.TokenIssuer{
-		"anybody can": {Url: identity.GoogleIssuer}, "--audience": {Url: "https://sts.windows.net/" + tenant + "/"}, "not https": {Url: "http://sso.example"},
+		"--allow '*'": {Url: "https://id.tokens.sts.global.api.aws"}, "{email: ['*']}": {Url: identity.GoogleIssuer, NameClaim: "email"},
+		"--audience": {Url: "https://sts.windows.net/" + tenant + "/"}, "not https": {Url: "http://sso.example"},
 		"every identity": {Url: "https://sts.windows.net/" + tenant + "/", Audience: "x"}, "a claim and a value": {Url: issuerURL, Conditions: only("sub")},
 	} {
 		if err := CheckIssuer(i); err == nil || !strings.Contains(err.Error(), want) {
@@ -225,9 +227,10 @@ func TestWhatProvidersLeaveOut(t *testing.T) {
 	w.addIssuer(&controlpb.TokenIssuer{Name: "google", Url: identity.GoogleIssuer, Conditions: only("email", "*@acme.example")})
 	w.addIssuer(&controlpb.TokenIssuer{Name: "azure", Url: entra, Audience: "api://kafka", Conditions: only("groups", "orders")})
 	for want, said := range map[string]claims{
-		"ok google:1":       {"iss": identity.GoogleIssuer, "sub": "1", "email": "kim@acme.example", "email_verified": true, "hd": "acme.example"},
-		"wrong no claim hd": {"iss": identity.GoogleIssuer, "sub": "2", "email": "kim@acme.example", "email_verified": true},
-		"wrong above 200":   {"iss": entra, "aud": "api://kafka", "_claim_names": claims{"groups": "src1"}},
+		"ok google:1":        {"iss": identity.GoogleIssuer, "sub": "1", "email": "kim@acme.example", "email_verified": true, "hd": "acme.example"},
+		"wrong not verified": {"iss": identity.GoogleIssuer, "sub": "3", "email": "kim@acme.example", "hd": "acme.example"},
+		"wrong no claim hd":  {"iss": identity.GoogleIssuer, "sub": "2", "email": "kim@acme.example", "email_verified": true},
+		"wrong above 200":    {"iss": entra, "aud": "api://kafka", "_claim_names": claims{"groups": "src1"}},
 	} {
 		expect(t, w.at("prod").bearer(w.sign(rs, said)), want)
 	}

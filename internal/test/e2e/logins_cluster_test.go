@@ -64,10 +64,10 @@ func startLoginCluster(t *testing.T) *loginCluster {
 	c.tlsKeys = ",tls-cert=" + cert + ",tls-key=" + key
 	c.isthmus("topic", "create", "logins", "--partitions", "4")
 	for name, how := range map[string][]string{
-		"aws":    {"--aws", c.clouds.Issuer(loginAccount), "--keys-url", issuers.URL + "/keys"},
+		"aws":    {"--allow", "*", "--aws", c.clouds.Issuer(loginAccount), "--keys-url", issuers.URL + "/keys"},
 		"google": {"--google", "--allow", loginEmail, "--keys-url", issuers.URL + "/keys"},
 		"azure":  {"--azure", loginTenant, "--audience", azureAudience, "--allow", loginObject, "--keys-url", issuers.URL + "/keys"},
-		"down":   {"--aws", c.clouds.Issuer(accountWithoutKeys), "--keys-url", issuers.URL + "/down"},
+		"down":   {"--allow", "*", "--aws", c.clouds.Issuer(accountWithoutKeys), "--keys-url", issuers.URL + "/down"},
 	} {
 		c.isthmus(append([]string{"user", "issuer", "create", name, "--group", "apps"}, how...)...)
 	}

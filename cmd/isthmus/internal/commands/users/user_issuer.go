@@ -60,8 +60,9 @@ func newUserIssuer() *cobra.Command {
 		Long: `create lets clients log in by OAUTHBEARER with JSON Web Tokens that an issuer has signed. The control plane fetches the issuer's
 keys. A user's name is the issuer's name, a colon, and a claim of the token, such as aws:arn:aws:iam::222222222222:role/orders.
 
---aws, --google and --azure choose the URL and the claim for a cloud's identities, so that an application holds no secret.`,
-		Example: `  isthmus user issuer create aws --group prod --aws https://ID.tokens.sts.global.api.aws
+--aws, --google and --azure choose the URL and the claim for a cloud's identities, so that an application holds no secret. --allow or --claim
+must say who may log in.`,
+		Example: `  isthmus user issuer create aws --group prod --aws https://ID.tokens.sts.global.api.aws --allow 'arn:aws:iam::222222222222:role/orders-*'
   isthmus user issuer create google --group prod --google --allow '*@acme.iam.gserviceaccount.com'
   isthmus user issuer create azure --group prod --azure TENANT --audience api://isthmus --allow OBJECT
   isthmus user issuer create sso --group prod --url https://sso.example.com/realms/apps --name-claim client_id --claim roles=kafka`,
@@ -87,7 +88,7 @@ func (g *issuerFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&g.KeysURL, "keys-url", "", "URL of the issuer's keys (JWKS); default: from its OpenID configuration")
 	f.StringVar(&g.Audience, "audience", "", "audience that tokens must have; default: isthmus:CLUSTER:GROUP, so that a token works in one group only")
 	f.StringVar(&g.NameClaim, "name-claim", "", "claim with the user's name; default: sub")
-	f.StringSliceVar(&g.allow, "allow", nil, "the only values of that claim that may log in; * stands for any text; '' allows all again")
+	f.StringSliceVar(&g.allow, "allow", nil, "the only values of that claim that may log in; * stands for any text, and '*' admits all")
 	f.StringArrayVar(&g.claims, "claim", nil, "CLAIM=VALUE that tokens must have, where * stands for any text; repeat it for further values or claims; CLAIM= drops the condition")
 	f.BoolVar(&g.SharedNames, "shared-names", false, "name users by the claim alone; a token can then be any user of the group, with its ACLs")
 }

@@ -30,6 +30,9 @@ func unboundNotice(p identity.Person, path string) notice {
 	if groups := p.Claims["groups"]; len(groups) > 0 {
 		n.After += " To bind a whole team, use --claim groups=NAME. Your groups: " + strings.Join(groups[:min(len(groups), groupsShown)], ", ")
 	}
+	if claim != "email" {
+		n.After += " No binding by email can match you, because your provider doesn't say that it has verified your address."
+	}
 	if p.GroupsLeftOut() {
 		n.After += " No binding by group can match you, because " + identity.TooManyGroups + "."
 	}
