@@ -43,6 +43,21 @@ func (s *Reader) ShareFor(who Caller, name string) (share string, d Decision) {
 	return share, d
 }
 
+// RefusesName returns why an agent may not create a topic that a grant of its group lets it create, or "". The reason is in the name alone, so
+// it doesn't reveal whether the topic exists.
+func (s *Reader) RefusesName(who Caller, name string) string {
+	of, d := s.config.grantsOf[who.Group], s.config.allowName(who.Group, name)
+	if of == nil || d.Allowed || who.Admin {
+		return ""
+	}
+	for share := range of.shares {
+		if of.mostSpecific(share, name, s.clock.Now()) != nil {
+			return d.Reason
+		}
+	}
+	return ""
+}
+
 // precedes reports whether g wins over other as the grant that decides the share of a new topic. Both grants must allow creating it.
 func (g *grant) precedes(other *grant) bool {
 	byDefault := func(g *grant) int {

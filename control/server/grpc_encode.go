@@ -139,13 +139,13 @@ func encodeReply(r segment.Reply) *controlpb.CommitResponse {
 }
 
 func encodeTopic(f topic.Found) *controlpb.Topic {
-	t := &controlpb.Topic{Error: int32(f.Code), Name: f.Topic.Name}
+	t := &controlpb.Topic{Error: int32(f.Code), Name: f.Topic.Name, Unwritable: f.Topic.Unwritable}
 	if !f.Topic.ID.IsZero() {
 		t.Id = append([]byte(nil), f.Topic.ID[:]...)
 	}
 	if f.Code == 0 {
 		t.Partitions, t.Share, t.Internal, t.Config = f.Topic.Partitions, f.Topic.Share, f.Topic.Internal, f.Topic.Overrides
-		t.ReplicationFactor, t.Unwritable = f.Topic.ReplicationFactor, f.Topic.Unwritable
+		t.ReplicationFactor = f.Topic.ReplicationFactor
 		t.Contract, t.Registry, t.Mirror = f.Topic.Contract, f.Topic.Registry, f.Topic.Mirror
 	}
 	return t

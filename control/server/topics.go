@@ -116,13 +116,16 @@ func (s *service) describe(ctx context.Context, who access.Caller, r *controlpb.
 		}
 		for _, name := range r.GetNames() {
 			visited(1)
-			t, ok := st.TopicByName(name)
-			if !ok {
-				found = append(found, topic.Found{Topic: topic.Topic{Name: name}, Code: kafka.UnknownTopicOrPartition})
+			f := topic.Found{Topic: topic.Topic{Name: name}, Code: kafka.UnknownTopicOrPartition}
+			if t, ok := st.TopicByName(name); ok {
+				f = as.visible(t, kafka.UnknownTopicOrPartition)
+			} else {
 				missing = append(missing, name)
-				continue
 			}
-			found = append(found, as.visible(t, kafka.UnknownTopicOrPartition))
+			if f.Code != 0 && slices.Contains(who.Roles, controlpb.RoleProduce) {
+				f.Topic.Unwritable = st.RefusesName(who, name)
+			}
+			found = append(found, f)
 		}
 		for _, raw := range r.GetIds() {
 			visited(1)

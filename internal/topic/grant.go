@@ -33,6 +33,22 @@ func Hidden(group, name string) string {
 	return fmt.Sprintf("no topic %s, or group %q has no grant to fetch or produce to it: isthmus access %[1]s --group %[2]s tells an operator which", name, group)
 }
 
+// Unknown is Hidden for the control plane's answer about a name, which may say that the group can't create a topic of that name.
+func Unknown(group, name string, f Found) string {
+	if f.Topic.Unwritable == "" {
+		return Hidden(group, name)
+	}
+	return Hidden(group, name) + cannotCreate + f.Topic.Unwritable
+}
+
+const cannotCreate = ". Writing doesn't create it: "
+
+// RefusedName returns the part of a message from Unknown that says why the group can't create the topic, or "".
+func RefusedName(message string) string {
+	_, reason, _ := strings.Cut(message, cannotCreate)
+	return reason
+}
+
 // IsHidden reports whether a broker's message is from Hidden.
 func IsHidden(name, message string) bool {
 	return strings.HasPrefix(message, "no topic "+name+", or group ")

@@ -18,17 +18,36 @@ func (b *broker) describeConfigs() wire.API {
 	return b.api(kmsg.DescribeConfigs, func(ctx context.Context, r *wire.Request) (kmsg.Response, error) {
 		asked := b.replaceAliases(r)
 		resp := b.call(ctx, r, describeConfigsFailed).(*kmsg.DescribeConfigsResponse)
+		var unknown []*kmsg.DescribeConfigsResponseResource
 		for i := range resp.Resources {
 			res := &resp.Resources[i]
 			if name, replaced := asked[i]; replaced {
 				res.ResourceName = name
 			}
 			if res.ErrorCode == kafka.UnknownTopicOrPartition {
-				res.ErrorMessage = new(topic.Hidden(b.GroupName, res.ResourceName))
+				unknown = append(unknown, res)
 			}
 		}
+		b.explainUnknown(ctx, unknown)
 		return resp, nil
 	})
+}
+
+// explainUnknown sets the messages of unknown topics. For a single one, as a person asks for it, it also finds out whether the group may
+// create that name.
+func (b *broker) explainUnknown(ctx context.Context, unknown []*kmsg.DescribeConfigsResponseResource) {
+	var f topic.Found
+	if len(unknown) == 1 && topic.CheckName(unknown[0].ResourceName) == nil {
+		ctx, cancel := context.WithTimeout(ctx, b.cfg.CallTimeout)
+		defer cancel()
+		found, err := b.Topics.ask(ctx, topic.Query{Names: []string{unknown[0].ResourceName}})
+		if err == nil && found[0].Code != 0 { // the message is true without the answer
+			f = found[0]
+		}
+	}
+	for _, res := range unknown {
+		res.ErrorMessage = new(topic.Unknown(b.GroupName, res.ResourceName, f))
+	}
 }
 
 // replaceAliases puts real broker ids into a DescribeConfigs request. It returns the names that it has replaced, by their positions, which

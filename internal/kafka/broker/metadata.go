@@ -112,7 +112,7 @@ func (b *broker) describe(ctx context.Context, r *wire.Request, client *aclgate.
 		}
 		resp.Topics = append(resp.Topics, v.topic(f))
 		if f.Code == kafka.UnknownTopicOrPartition { // the response has no room for a message
-			r.Refused(f.name, f.Code, topic.Hidden(b.GroupName, f.name))
+			r.Refused(f.name, f.Code, topic.Unknown(b.GroupName, f.name, f.Found))
 		} else if f.Code != 0 {
 			r.Refused(f.name, f.Code, f.reason)
 		}

@@ -45,7 +45,11 @@ func describe(ctx context.Context, client *brokers.Client, role string, names ..
 		if err != nil {
 			return nil, fmt.Errorf("look up all topics: %w", err)
 		}
-		return nil, unknownTopic{name, units.Nearest(name, all.Names()), whyUnknown(ctx, client, name, role)}
+		hidden, err := whyUnknown(ctx, client, name, role)
+		if err != nil {
+			return nil, err
+		}
+		return nil, unknownTopic{name, units.Nearest(name, all.Names()), hidden}
 	}
 	return found, nil
 }
@@ -126,15 +130,27 @@ func (u unknownTopic) Error() string {
 }
 
 // whyUnknown says that access may be missing, or returns "" if the brokers are no agents. Metadata responses have no room for the agents'
-// group, so whyUnknown requests the topic's configs.
-func whyUnknown(ctx context.Context, client *brokers.Client, name, role string) string {
+// group, so whyUnknown requests the topic's configs. For a writer whose group can't create that name, it returns an error instead.
+func whyUnknown(ctx context.Context, client *brokers.Client, name, role string) (string, error) {
+	message := messageAbout(ctx, client, name)
+	if !topic.IsHidden(name, message) {
+		return "", nil
+	}
+	_, rest, _ := strings.Cut(message, `"`)
+	group, _, _ := strings.Cut(rest, `"`)
+	if reason := topic.RefusedName(message); reason != "" && role == producing {
+		return "", fmt.Errorf("there is no topic %s for this client, and %s", name, printable.Line(reason))
+	}
+	return refused(name, printable.Line(group), role, kerr.UnknownTopicOrPartition).Error(), nil
+}
+
+// messageAbout returns the message with which brokers refuse the configs of a topic, or "".
+func messageAbout(ctx context.Context, client *brokers.Client, name string) string {
 	configs, err := kadm.NewClient(client.Client).DescribeTopicConfigs(ctx, name)
-	if err != nil || len(configs) != 1 || !topic.IsHidden(name, configs[0].ErrMessage) {
+	if err != nil || len(configs) != 1 {
 		return ""
 	}
-	_, rest, _ := strings.Cut(configs[0].ErrMessage, `"`)
-	group, _, _ := strings.Cut(rest, `"`)
-	return refused(name, printable.Line(group), role, kerr.UnknownTopicOrPartition).Error()
+	return configs[0].ErrMessage
 }
 
 // checkPartitions returns an error for partitions that a topic does not have.
@@ -175,8 +191,12 @@ func create(ctx context.Context, client *brokers.Client, name string) (kadm.Topi
 			return nil, fmt.Errorf("create topic %s: %w", name, err)
 		}
 		if time.Since(began) > creationTimeout {
-			err := fmt.Errorf("the cluster does not create topic %s automatically: create it first (isthmus topic create %s)", name, name)
-			if hidden := whyUnknown(ctx, client, name, producing); hidden != "" {
+			hidden, err := whyUnknown(ctx, client, name, producing)
+			if err != nil {
+				return nil, err
+			}
+			err = fmt.Errorf("the cluster does not create topic %s automatically: create it first (isthmus topic create %s)", name, name)
+			if hidden != "" {
 				err = fmt.Errorf("%w, or let the group create it (isthmus grant create --create-topics). There is %s", err, hidden)
 			}
 			return nil, err

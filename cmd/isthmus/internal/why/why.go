@@ -131,6 +131,9 @@ type inquiry struct {
 func Ask(ctx context.Context, from Source, c Cluster, q Question) (Answer, error) {
 	in := &inquiry{Cluster: c, Question: q, known: c.Report.Reach()}
 	if err := in.read(ctx, from); err != nil {
+		if a, lacks := in.lacksPrefix(); lacks && errors.Is(err, topic.ErrUnknown) {
+			return a, nil
+		}
 		return Answer{}, err
 	}
 	a := Answer{Question: q, Share: in.share, Result: Yes}
