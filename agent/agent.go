@@ -158,18 +158,18 @@ func Start(ctx context.Context, config Config, deps Deps) (*Agent, error) {
 	}
 	// ctx bounds the start. life lasts until the agent stops.
 	for _, step := range []func(ctx, life context.Context) error{
-		a.readSources,     // outside the cluster
-		a.listen,          // on all addresses
-		a.login,           // to the control plane, which names the group's shares
+		a.readSources,         // outside the cluster
+		a.listen,              // on all addresses
+		a.login,               // to the control plane, which names the group's shares
 		a.storeKafkaAuthority, // of a server
-		a.checkRoles,      // the IAM roles must not allow too much
-		a.checkFolders,    // buckets in folders need a suitable file system
-		a.join,            // the gossip of the group
-		a.buildRoles,      // produce, fetch and jobs
-		a.readClientRules, // what clients may do
-		a.serveSchemas,    // the schema registry
-		a.serve,           // Kafka clients and peers
-		a.startMirrors,    // the role mirror
+		a.checkRoles,          // the IAM roles must not allow too much
+		a.checkFolders,        // buckets in folders need a suitable file system
+		a.join,                // the gossip of the group
+		a.buildRoles,          // produce, fetch and jobs
+		a.readClientRules,     // what clients may do
+		a.serveSchemas,        // the schema registry
+		a.serve,               // Kafka clients and peers
+		a.startMirrors,        // the role mirror
 	} {
 		if err := step(ctx, life); err != nil {
 			a.Kill()

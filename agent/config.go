@@ -44,7 +44,7 @@ type Config struct {
 	Memory    units.Bytes // of the whole agent
 	Cache     units.Bytes // part of Memory for segments that several consumers read
 
-	KafkaLogins      []string   // of LoginWays, for the listener at Kafka; none: its clients don't log in
+	KafkaLogins      []string   // of LoginWays, for the listener at Kafka
 	Listeners        []Listener // further ones. With these, Kafka may be empty
 	PlaintextSecrets bool       // passwords and tokens may come in plain text from other machines
 

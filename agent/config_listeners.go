@@ -24,13 +24,16 @@ type Listener struct {
 	Advertise string // HOST:PORT for clients; empty: as Address, on the host of Config.Advertise if Address has none
 	TLSCert   string // PEM files; empty: plain text
 	TLSKey    string
-	Logins    []string // of LoginWays; none: clients don't log in
+	Logins    []string // of LoginWays; may be empty only on loopback, where it means NoLogins
 }
 
 // LoginWays returns the ways in which clients can log in. scram stands for both of its kinds.
 func LoginWays() []string {
-	return []string{"scram", "scram-sha-512", "scram-sha-256", "plain", "oauthbearer", "certificate"}
+	return []string{"scram", "scram-sha-512", "scram-sha-256", "plain", "oauthbearer", "certificate", NoLogins}
 }
+
+// NoLogins stands in place of the ways to log in at a listener that serves every client.
+const NoLogins = "none"
 
 // maxListeners is what fits into an agent's gossip.
 const maxListeners = 8
@@ -117,11 +120,25 @@ func (l Listener) check(c *Config) error {
 		add("%s: clients can only show certificates with TLS: add %s", l.option("logins"), pair)
 	}
 	exposes := slices.Contains(mechanisms, logins.Plain) || slices.Contains(mechanisms, logins.Bearer)
-	if loopback, err := units.Loopback(l.Address); err == nil && !loopback && !tls && exposes && !c.PlaintextSecrets {
+	loopback, err := units.Loopback(l.Address)
+	reachable := err == nil && !loopback
+	if reachable && len(l.Logins) == 0 {
+		faults = append(faults, l.errServesAll())
+	}
+	if reachable && !tls && exposes && !c.PlaintextSecrets {
 		add("%s: with plain and oauthbearer, passwords and tokens would cross the network readable: add %s, or use scram. "+
 			"If a load balancer or a service mesh encrypts them, add --allow-plaintext-secrets", l.option("logins"), pair)
 	}
 	return errors.Join(faults...)
+}
+
+// errServesAll says what to write for a listener that other machines reach. Version 0.6 served them without being told to.
+func (l Listener) errServesAll() error {
+	const text = "%s %s would serve everybody who reaches it, without a login. Add %s. To keep serving everybody, as before version 0.7, add %s"
+	if l.Name == wire.DefaultListener {
+		return fmt.Errorf(text, "--kafka", l.Address, "--kafka-logins scram", "--kafka-logins none (in a file: kafka-logins: [none], or ISTHMUS_KAFKA_LOGINS=none)")
+	}
+	return fmt.Errorf(text, "--listener "+l.Name+" at", l.Address, "logins=scram to it", "logins=none (in a file: logins: [none])")
 }
 
 // ways returns the listener's SASL mechanisms, and whether clients may log in by certificate.
@@ -136,6 +153,9 @@ func (l Listener) ways() (mechanisms []string, certificates bool, err error) {
 			return nil, false, fmt.Errorf("unknown way to log in %q: choose from %s", way, strings.Join(LoginWays(), ", "))
 		}
 		chosen[strings.ToUpper(way)] = true
+	}
+	if chosen[strings.ToUpper(NoLogins)] && len(chosen) > 1 {
+		return nil, false, errors.New("none can't stand beside a way to log in: for clients without a login, add another --listener")
 	}
 	for _, m := range []string{logins.Scram512, logins.Scram256, logins.Plain, logins.Bearer} {
 		if chosen[m] || (chosen["SCRAM"] && strings.HasPrefix(m, "SCRAM")) {
@@ -185,7 +205,7 @@ func ParseListeners(text string) ([]Listener, error) {
 		if ways, given := v["logins"]; given {
 			// An unset variable in a script must not open the listener to everybody.
 			if l.Logins = strings.Fields(strings.ReplaceAll(ways, ",", " ")); len(l.Logins) == 0 {
-				return nil, fmt.Errorf("listener %s: logins is empty: name a way to log in, or leave the key out", l.Name)
+				return nil, fmt.Errorf("listener %s: logins is empty: name a way to log in, or write logins=none", l.Name)
 			}
 		}
 		if l.Address == "" {

@@ -203,7 +203,7 @@ agentDefaults:
       existingSecret: ""
     # Allow clients to connect in plain text. Required unless there is a certificate.
     insecure: false
-    # How clients must log in: scram, scram-sha-512, scram-sha-256, plain, oauthbearer, certificate. Default: they don't.
+    # How clients must log in: scram, scram-sha-512, scram-sha-256, plain, oauthbearer, certificate. Required; [none] serves everybody.
     logins: []
 
   # More listeners for Kafka clients, by name, each with a service of its own. They have the keys of kafka and take its values,

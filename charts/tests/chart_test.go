@@ -297,7 +297,7 @@ func TestProgramAcceptsTheOptions(t *testing.T) {
 func TestRestoreRunsOneNodeAndRestartsNoAgent(t *testing.T) {
 	const values = `
 controlPlane: {pin: "sha256:0000000000000000000000000000000000000000000000000000000000000000"}
-agents: {prod: {roles: [produce], kafka: {insecure: true}}}
+agents: {prod: {roles: [produce], kafka: {insecure: true, logins: [none]}}}
 control: {enabled: true, replicas: 3, bucket: "s3://b", secretsKey: {existingSecret: s}, restore: %v}`
 	var agents [2]string
 	for i, restore := range []bool{false, true} {
@@ -350,23 +350,23 @@ func TestImageHasTheTagOfThePackage(t *testing.T) {
 func TestWrongValuesGetAReason(t *testing.T) {
 	const agents = "controlPlane: {addresses: [c:7400]}\nagents: "
 	for values, want := range map[string]string{
-		"contrl: {enabled: true}":                                                          "contrl",
-		"control: {enabled: true}":                                                         "control.bucket: name the bucket",
-		"control: {enabled: true, bucket: my-bucket}":                                      "/control/bucket",
-		"control: {enabled: true, bucket: s3://b, replicas: 2}":                            "Choose 1 or 3",
-		"control: {enabled: true, bucket: s3://b, replicas: 3}":                            "openssl rand -base64 32",
-		"control: {enabled: true, bucket: s3://b}":                                         "a restore loses the pin",
-		"control: {resources: {limits: {memory: 4GB}}}":                                    "/control/resources/limits/memory",
-		"agents: {prod: {roles: [produce], kafka: {insecure: true}}}":                      "controlPlane.addresses",
-		agents + "{prod: {}}":                                                              "agents.prod.roles",
-		agents + "{Prod: {roles: [produce]}}":                                              "Prod",
-		agents + "{prod: {roles: [producer]}}":                                             "/agents/prod/roles",
-		agents + "{prod: {roles: [produce]}}":                                              "kafka.tls.existingSecret",
-		agents + "{prod: {roles: [jobs], resources: {limits: {memory: 200Mi}}}}":           "at least 240Mi",
-		agents + "{prod: {roles: [jobs], login: {method: mtls}}}":                          "agents.prod.login.existingSecret",
-		agents + "{prod: {roles: [fetch], kafka: {insecure: true, reach: node-port}}}":     "agents.prod.kafka.nodePort",
-		agents + "{prod: {roles: [fetch], kafka: {insecure: true, reach: load-balancer}}}": "agents.prod.kafka.domain",
-		agents + "{a-group-whose-name-is-much-too-long-for-a-pod: {roles: [jobs]}}":        "choose a shorter name",
+		"contrl: {enabled: true}":                                                                          "contrl",
+		"control: {enabled: true}":                                                                         "control.bucket: name the bucket",
+		"control: {enabled: true, bucket: my-bucket}":                                                      "/control/bucket",
+		"control: {enabled: true, bucket: s3://b, replicas: 2}":                                            "Choose 1 or 3",
+		"control: {enabled: true, bucket: s3://b, replicas: 3}":                                            "openssl rand -base64 32",
+		"control: {enabled: true, bucket: s3://b}":                                                         "a restore loses the pin",
+		"control: {resources: {limits: {memory: 4GB}}}":                                                    "/control/resources/limits/memory",
+		"agents: {prod: {roles: [produce], kafka: {insecure: true, logins: [none]}}}":                      "controlPlane.addresses",
+		agents + "{prod: {}}":                                                                              "agents.prod.roles",
+		agents + "{Prod: {roles: [produce]}}":                                                              "Prod",
+		agents + "{prod: {roles: [producer]}}":                                                             "/agents/prod/roles",
+		agents + "{prod: {roles: [produce]}}":                                                              "kafka.tls.existingSecret",
+		agents + "{prod: {roles: [jobs], resources: {limits: {memory: 200Mi}}}}":                           "at least 240Mi",
+		agents + "{prod: {roles: [jobs], login: {method: mtls}}}":                                          "agents.prod.login.existingSecret",
+		agents + "{prod: {roles: [fetch], kafka: {insecure: true, logins: [none], reach: node-port}}}":     "agents.prod.kafka.nodePort",
+		agents + "{prod: {roles: [fetch], kafka: {insecure: true, logins: [none], reach: load-balancer}}}": "agents.prod.kafka.domain",
+		agents + "{a-group-whose-name-is-much-too-long-for-a-pod: {roles: [jobs]}}":                        "choose a shorter name",
 	} {
 		if _, err := renderText(t, "isthmus", values); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s\n%v\nwant a message with %q", values, err, want)
@@ -399,7 +399,7 @@ func TestMemoryFollowsTheLimit(t *testing.T) {
 
 func TestGroupsOverrideDefaultsWithEmptyValues(t *testing.T) {
 	r, err := renderText(t, "isthmus", `controlPlane: {addresses: [c:7400]}
-agentDefaults: {kafka: {insecure: true}}
+agentDefaults: {kafka: {insecure: true, logins: [none]}}
 agents:
   a: {roles: [fetch], zone: "", replicas: 0, kafka: {insecure: false, tls: {existingSecret: kafka}}}`)
 	if err != nil {

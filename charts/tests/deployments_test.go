@@ -78,7 +78,7 @@ func TestOneAddress(t *testing.T) {
 }
 
 const oneAddress = `controlPlane: {addresses: [c:7400]}
-agentDefaults: {roles: [fetch], kafka: {insecure: true, reach: one-address, sourceRanges: [10.0.0.0/8]}}
+agentDefaults: {roles: [fetch], kafka: {insecure: true, logins: [none], reach: one-address, sourceRanges: [10.0.0.0/8]}}
 agents: `
 
 func TestAgentsWaitOnlyForASharedLoadBalancer(t *testing.T) {
@@ -104,6 +104,7 @@ func TestWrongUsesOfOneAddressGetAReason(t *testing.T) {
 		{"{a: {}, b: {group: a, roles: [produce], kafka: {reach: names}}}", "produce, which agents.b has"},
 		{"{a: {roles: [produce], kafka: {reach: names}, listeners: {out: {port: 9093, reach: one-address}}}}", "agents.a.listeners.out.reach"},
 		{"{a: {kafka: {host: k.example, sourceRanges: [], logins: [scram]}}}", "may be public"},
+		{"{a: {kafka: {host: k.example, sourceRanges: [], tls: {existingSecret: k}}}}", "may be public"},
 		{"{a: {kafka: {host: k.example}}, b: {kafka: {host: k.example}}}", "choose another name"},
 		{`{a: {kafka: {host: "k.example:9092"}}}`, "/agents/a/kafka/host"},
 	} {

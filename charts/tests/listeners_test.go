@@ -33,6 +33,8 @@ func TestListenersTakeTheirOwnValues(t *testing.T) {
 
 func TestWrongListenersGetAReason(t *testing.T) {
 	for listener, want := range map[string]string{
+		"secure: {port: 9093, logins: []}":            "set it to [none]",
+		"secure: {port: 9093, logins: [none, scram]}": "can't stand beside",
 		"secure: {logins: [scram]}":                   "port",
 		"secure: {port: 9092}":                        "both have the port 9092",
 		"default: {port: 9093}":                       "default",
@@ -41,7 +43,7 @@ func TestWrongListenersGetAReason(t *testing.T) {
 		"secure: {port: 9093, logins: [certificate]}": "listeners.secure.tls.existingSecret",
 		"secure: {port: 9093, reach: load-balancer}":  "agents.a.listeners.secure.domain",
 	} {
-		values := "controlPlane: {addresses: [c:7400]}\nagents: {a: {roles: [fetch], kafka: {insecure: true}, listeners: {" + listener + "}}}"
+		values := "controlPlane: {addresses: [c:7400]}\nagents: {a: {roles: [fetch], kafka: {insecure: true, logins: [none]}, listeners: {" + listener + "}}}"
 		if _, err := renderText(t, "isthmus", values); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s\n%v\nwant a message with %q", listener, err, want)
 		}

@@ -245,6 +245,8 @@ module "producers" {
   s3_gateway_endpoint              = { create = !var.production_vpc.has_endpoints, route_table_ids = var.production_vpc.route_table_ids }
   open_endpoints                   = true
   create_client_security_group     = true
+
+  kafka_logins = ["none"] # only the security group decides who connects
 }
 
 module "consumers" {
@@ -275,6 +277,8 @@ module "consumers" {
   s3_gateway_endpoint              = { create = !var.analytics_vpc.has_endpoints, route_table_ids = var.analytics_vpc.route_table_ids }
   open_endpoints                   = true
   create_client_security_group     = true
+
+  kafka_logins = ["none"] # only the security group decides who connects
 }
 
 # Deletes objects that are no longer needed. It shares the VPC's endpoints with the producers.

@@ -84,6 +84,8 @@ module "producers" {
   s3_gateway_endpoint          = { create = local.agents_create_endpoints, route_table_ids = var.production_vpc.route_table_ids }
   open_endpoints               = true
   create_client_security_group = true
+
+  kafka_logins = ["none"] # only the security group decides who connects
 }
 
 # These agents name no zone. Each zone would read the bucket for itself, and every byte that they read crosses regions.
@@ -115,6 +117,8 @@ module "consumers" {
   platform_endpoints           = merge(module.analytics_network.platform_endpoints, { create = !var.analytics_vpc.has_endpoints })
   open_endpoints               = true
   create_client_security_group = true
+
+  kafka_logins = ["none"] # only the security group decides who connects
 }
 
 # Deletes objects that are no longer needed. It shares the VPC's endpoints with the producers.

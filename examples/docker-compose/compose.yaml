@@ -64,6 +64,7 @@ services:
       - --login-cert=/certs/agent.crt
       - --login-key=/certs/agent.key
       - --kafka=0.0.0.0:9092
+      - --kafka-logins=none
       - --advertise=localhost:9092
       - --http=127.0.0.1:7480
       - --insecure
@@ -88,6 +89,7 @@ services:
       - --login-cert=/certs/agent.crt
       - --login-key=/certs/agent.key
       - --kafka=0.0.0.0:9192
+      - --kafka-logins=none
       - --advertise=localhost:9192
       - --http=127.0.0.1:7480
       - --insecure

@@ -73,6 +73,8 @@ module "producers" {
   s3_gateway_endpoint          = { create = local.agents_create_endpoints, route_table_ids = var.production_vpc.route_table_ids }
   open_endpoints               = true
   create_client_security_group = true
+
+  kafka_logins = ["none"] # only the security group decides who connects
 }
 
 module "consumers" {
@@ -102,6 +104,8 @@ module "consumers" {
   s3_gateway_endpoint          = { create = !var.analytics_vpc.has_endpoints, route_table_ids = var.analytics_vpc.route_table_ids }
   open_endpoints               = true
   create_client_security_group = true
+
+  kafka_logins = ["none"] # only the security group decides who connects
 }
 
 # Deletes objects that are no longer needed. It shares the VPC's endpoints with the producers.

@@ -18,7 +18,7 @@
 #tls-cert: /etc/isthmus/agent.crt
 #tls-key: /etc/isthmus/agent.key
 
-# How these clients must log in: scram, plain, oauthbearer, certificate. Without this option they don't.
+# How these clients must log in: scram, plain, oauthbearer, certificate. Beyond loopback it is needed, and none serves everybody.
 #kafka-logins: [scram]
 
 # More addresses for clients, each with its own logins and TLS.

@@ -45,6 +45,8 @@ module "producers" {
 
   tls_secrets = local.tls_secrets.prod
   domain      = try(var.tls.prod.domain, null)
+
+  kafka_logins = ["none"] # only the security group decides who connects
 }
 
 module "consumers" {
@@ -86,6 +88,8 @@ module "consumers" {
 
   tls_secrets = local.tls_secrets.analytics
   domain      = try(var.tls.analytics.domain, null)
+
+  kafka_logins = ["none"] # only the security group decides who connects
 }
 
 # Compacts segments, and deletes objects that are no longer needed.

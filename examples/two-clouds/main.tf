@@ -147,6 +147,8 @@ module "production" {
 
   other_cloud_cidrs           = var.google_cidrs == null ? data.google_netblock_ip_ranges.google[0].cidr_blocks_ipv4 : var.google_cidrs
   other_cloud_security_groups = var.google_cidrs == null ? 3 : 0
+
+  kafka_logins = ["none"] # only the security group decides who connects
 }
 
 # Deletes objects of orders that are no longer needed. It shares the VPC's endpoints with production.
@@ -191,6 +193,7 @@ locals {
       control-pin                  = local.control_pin
       login                        = "google-oidc"
       kafka                        = "0.0.0.0:9092"
+      kafka-logins                 = ["none"]
       gossip                       = "0.0.0.0:7946"
       peer                         = "0.0.0.0:7947"
       insecure                     = true

@@ -7,6 +7,6 @@ agents:
   analytics:
     roles: [fetch]
     replicas: 3
-    kafka: {insecure: true}
+    kafka: {insecure: true, logins: [none]}
     serviceAccount:
       annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::333333333333:role/isthmus-agent-analytics"}

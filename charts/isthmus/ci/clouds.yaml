@@ -11,7 +11,7 @@ control:
 controlPlane:
   pin: sha256:0d0b3ee4d2ad4b1e2b2cbc0a3ad4f8b6a1e2d9a3b7c1f5e8d6c4b2a09f8e7d6c
 agentDefaults:
-  kafka: {insecure: true}
+  kafka: {insecure: true, logins: [none]}
 agents:
   gke:
     roles: [fetch]

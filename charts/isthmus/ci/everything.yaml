@@ -48,7 +48,7 @@ control:
 agentDefaults:
   replicas: 3
   podLabels: {tier: agents}
-  kafka: {tls: {existingSecret: kafka-tls}, serviceAnnotations: {a: b}, sourceRanges: [10.0.0.0/8]}
+  kafka: {tls: {existingSecret: kafka-tls}, logins: [none], serviceAnnotations: {a: b}, sourceRanges: [10.0.0.0/8]}
   autoscaling: {enabled: true, minReplicas: 3, maxReplicas: 4, targetCPU: 50}
   serviceAccount: {annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::222222222222:role/isthmus-agent-prod"}}
   extraEnv: [{name: HTTPS_PROXY, value: "http://proxy:3128"}]
@@ -58,7 +58,7 @@ agents:
   prod-a: {group: prod, zone: eu-west-1a, roles: [produce], options: {flush-interval: 100ms, max-connections: 1000000}, affinity: {podAntiAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: noisy}}}}]}}, kafka: {reach: node-port, nodePort: 30092}}
   prod-b: {group: prod, zone: eu-west-1b, roles: [produce], kafka: {reach: node-port, nodePort: 30093}}
   analytics: {roles: [fetch], credentials: web-identity, kafka: {reach: load-balancer, port: 9094, domain: kafka.example.com}}
-  batch: {roles: [fetch], zone: "", kafka: {reach: pod-ips, logins: [scram, plain]}, listeners: {partners: {port: 9095, reach: load-balancer, domain: partners.example.com, logins: [certificate], tls: {existingSecret: partners-tls}}, mesh: {port: 9096, reach: node-port, nodePort: 30096, logins: [], tls: {existingSecret: ""}, insecure: true}}, login: {method: aws-sigv4}, tolerations: [{operator: Exists}]}
+  batch: {roles: [fetch], zone: "", kafka: {reach: pod-ips, logins: [scram, plain]}, listeners: {partners: {port: 9095, reach: load-balancer, domain: partners.example.com, logins: [certificate], tls: {existingSecret: partners-tls}}, mesh: {port: 9096, reach: node-port, nodePort: 30096, logins: [none], tls: {existingSecret: ""}, insecure: true}}, login: {method: aws-sigv4}, tolerations: [{operator: Exists}]}
   maintenance: {roles: [jobs], replicas: 1, autoscaling: {enabled: false}, priorityClassName: low, serviceAccount: {create: false, name: jobs}, login: {method: mtls, existingSecret: maintenance-login}}
 metrics:
   enabled: true

@@ -4,7 +4,7 @@ controlPlane:
 agents:
   analytics:
     roles: [fetch]
-    kafka: {reach: one-address, insecure: true}
+    kafka: {reach: one-address, insecure: true, logins: [none]}
   partners:
     roles: [fetch]
     kafka:

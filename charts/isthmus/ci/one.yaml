@@ -9,4 +9,4 @@ controlPlane:
 agents:
   all:
     roles: [produce, fetch, jobs]
-    kafka: {insecure: true}
+    kafka: {insecure: true, logins: [none]}

@@ -11,7 +11,7 @@ control:
 controlPlane: {caSecret: lab-ca}
 agentDefaults:
   replicas: 1
-  kafka: {insecure: true}
+  kafka: {insecure: true, logins: [none]}
   extraVolumes: *volume
   extraVolumeMounts: *mount
 agents:

@@ -80,6 +80,12 @@ certificate. */ -}}
 {{- if not (or $k.tls.existingSecret $k.insecure) -}}
 {{- fail (printf "agents.%s: Kafka clients would connect in plain text. Name a certificate with %s.tls.existingSecret, or accept that with %s.insecure=true" $.key $at $at) -}}
 {{- end -}}
+{{- if not (or $k.logins (and (eq $name "default") (get $.agent.options "kafka-logins"))) -}}
+{{- fail (printf "agents.%s: everybody who reaches the port would be served. Set %s.logins to [scram]. To keep serving everybody, as before version 0.7, set it to [none]" $.key $at) -}}
+{{- end -}}
+{{- if and (has "none" $k.logins) (gt (len $k.logins) 1) -}}
+{{- fail (printf "agents.%s.%s.logins: none can't stand beside a way to log in. For clients without a login, add a listener" $.key $at) -}}
+{{- end -}}
 {{- if and (eq $k.reach "node-port") (not $k.nodePort) -}}
 {{- fail (printf "agents.%s.%s.nodePort: reach node-port needs a port from 30000 to 32767" $.key $at) -}}
 {{- end -}}
@@ -118,7 +124,7 @@ certificate. */ -}}
 {{- fail (printf "%s.reach: one-address is not for groups with the role produce, which agents.%s has: a retry may reach another agent, which can reorder the records of a producer without idempotence. Give producers a group of their own" $at $producer) -}}
 {{- end -}}
 {{- if include "isthmus.sharesBalancer" $k -}}
-{{- if not (or $k.sourceRanges (and $k.tls.existingSecret $k.logins)) -}}
+{{- if not (or $k.sourceRanges (and $k.tls.existingSecret (without $k.logins "none"))) -}}
 {{- fail (printf "%s: the load balancer may be public. Set sourceRanges, or both tls.existingSecret and logins" $at) -}}
 {{- end -}}
 {{- if hasKey $hosts $k.host -}}

@@ -421,7 +421,7 @@ func (w *twoAccounts) startAgent(in security.VPC, group, role string, n int, mor
 	a := &agent{kafka: in.At(9092 + 100*n), http: fmt.Sprintf("127.0.0.1:%d", 7481+n)}
 	env := awsEnv(w.keys[group].Session())
 	args := []string{"agent", "--control", w.net.Services.At(controlPort), "--control-ca", w.controlCAFile(), "--group", group, "--roles", role,
-		"--kafka", a.kafka, "--tls-cert", certFile, "--tls-key", keyFile, "--gossip", in.At(7946 + n), "--http", a.http,
+		"--kafka", a.kafka, "--kafka-logins", "none", "--tls-cert", certFile, "--tls-key", keyFile, "--gossip", in.At(7946 + n), "--http", a.http,
 		"--sts-endpoint", "http://" + w.sts.Address()}
 	if role == "produce" {
 		args = append(args, "--allow-excess") // Ceph 16 lets it overwrite, whatever the policy says: the thief's table tries that elsewhere

@@ -3,6 +3,9 @@
 locals {
   listeners = merge(var.kafka_listeners, { default = merge(var.kafka, { logins = var.kafka_logins }) })
 
+  # Workers and mirror agents have no clients, so their port stays closed unless it has logins.
+  serves_clients = length(setintersection(var.roles, ["produce", "fetch"])) + length(var.kafka_logins) > 0
+
   plain_text        = [for name, l in local.listeners : l if l.tls_cert == null && !(name == "default" && local.tls_secrets)]
   plain_text_logins = flatten(local.plain_text[*].logins)
 
@@ -13,7 +16,7 @@ locals {
       control     = [var.control_plane.endpoint]
       login       = var.control_plane.auth_method
       credentials = var.credentials
-      kafka       = "0.0.0.0:${var.kafka.port}"
+      kafka       = "${local.serves_clients ? "0.0.0.0" : "127.0.0.1"}:${var.kafka.port}"
       gossip      = "0.0.0.0:${var.gossip_port}"
       memory      = "${floor(var.memory * 3 / 4)}MiB"
       insecure    = length(local.plain_text) > 0

@@ -143,7 +143,7 @@ resource "aws_lb" "kafka" {
       error_message = "load_balancer is for consumers, so the group needs the role fetch."
     }
     precondition {
-      condition     = !(local.public || local.endpoint_service) || (length(local.plain_text) == 0 && alltrue([for l in values(local.listeners) : length(l.logins) > 0]))
+      condition     = !(local.public || local.endpoint_service) || (length(local.plain_text) == 0 && alltrue([for l in values(local.listeners) : length(setsubtract(l.logins, ["none"])) > 0]))
       error_message = "A load_balancer that is public or has an endpoint_service needs TLS and logins: set tls_secrets and kafka_logins, and tls_cert, tls_key and logins in each of kafka_listeners."
     }
     precondition {

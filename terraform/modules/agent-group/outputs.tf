@@ -92,6 +92,18 @@ output "agent_yaml" {
     error_message = "kafka and each of kafka_listeners need a port of their own."
   }
   precondition {
+    condition     = !local.serves_clients || length(var.kafka_logins) > 0 || contains(keys(var.options), "kafka-logins")
+    error_message = "The agents would serve everybody who reaches their port. Set kafka_logins = [\"scram\"]. To keep serving everybody, as before version 0.7, set kafka_logins = [\"none\"]."
+  }
+  precondition {
+    condition     = alltrue([for l in values(var.kafka_listeners) : length(l.logins) > 0])
+    error_message = "Each of kafka_listeners needs logins, such as logins = [\"scram\"]. To keep serving everybody, as before version 0.7, set logins = [\"none\"]."
+  }
+  precondition {
+    condition     = alltrue([for l in values(local.listeners) : length(l.logins) == 1 || !contains(l.logins, "none")])
+    error_message = "The login none can't stand beside another. For clients without a login, add a listener to kafka_listeners."
+  }
+  precondition {
     condition     = !contains(local.plain_text_logins, "certificate")
     error_message = "The login certificate needs tls_cert and tls_key."
   }

@@ -410,13 +410,13 @@ variable "tls_secrets" {
 }
 
 variable "kafka_logins" {
-  description = "How the clients at the port of kafka must log in: scram, scram-sha-512, scram-sha-256, plain, oauthbearer, certificate. Default: they don't."
+  description = "How the clients at the port of kafka must log in: scram, scram-sha-512, scram-sha-256, plain, oauthbearer, certificate, or none to serve everybody who reaches the port. Needed with the role produce or fetch."
   type        = list(string)
   default     = []
 
   validation {
-    condition     = length(setsubtract(var.kafka_logins, ["scram", "scram-sha-512", "scram-sha-256", "plain", "oauthbearer", "certificate"])) == 0
-    error_message = "kafka_logins are scram, scram-sha-512, scram-sha-256, plain, oauthbearer and certificate."
+    condition     = length(setsubtract(var.kafka_logins, ["scram", "scram-sha-512", "scram-sha-256", "plain", "oauthbearer", "certificate", "none"])) == 0
+    error_message = "kafka_logins are scram, scram-sha-512, scram-sha-256, plain, oauthbearer, certificate and none."
   }
 }
 
@@ -439,8 +439,8 @@ variable "kafka_listeners" {
     error_message = "A listener has a port from 1 to 65535, and both tls_cert and tls_key or neither."
   }
   validation {
-    condition     = length(setsubtract(flatten(values(var.kafka_listeners)[*].logins), ["scram", "scram-sha-512", "scram-sha-256", "plain", "oauthbearer", "certificate"])) == 0
-    error_message = "logins are scram, scram-sha-512, scram-sha-256, plain, oauthbearer and certificate."
+    condition     = length(setsubtract(flatten(values(var.kafka_listeners)[*].logins), ["scram", "scram-sha-512", "scram-sha-256", "plain", "oauthbearer", "certificate", "none"])) == 0
+    error_message = "logins are scram, scram-sha-512, scram-sha-256, plain, oauthbearer, certificate and none."
   }
 }
 

@@ -87,6 +87,9 @@ login-region = %s
 zone = data.aws_region.LABEL.region == %s ? "auto" : ""
 }
 
+# Clients don't log in: every member of the client security group is served.
+kafka_logins = ["none"]
+
 create_client_security_group = true
 client_tasks = true`+moduleSettings(o, offer.Invitation.BucketRole)+`
 }`, s.Modules.AgentGroup, g.Group, RoleName(role), offer.Cluster, g.Access, bucketRole[4], l.Addresses[0],

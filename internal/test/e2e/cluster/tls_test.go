@@ -24,6 +24,7 @@ func TestClientsSpeakTLSWhereTheListenerHasACertificate(t *testing.T) {
 	l := startControlOn(t, t.TempDir(), "mem://"+t.Name())
 	l.addAgent("sealed-1", "sealed", rolesOf("produce", "fetch"), func(c *agent.Config) {
 		c.Kafka, c.Advertise, c.TLSCert, c.TLSKey = "0.0.0.0:0", "", cert, key
+		c.KafkaLogins = []string{agent.NoLogins}
 	})
 	address := net.JoinHostPort("127.0.0.1", port(t, l.running("sealed-1").KafkaAddress()))
 	dialer := &tls.Dialer{Config: &tls.Config{RootCAs: trust, ServerName: "127.0.0.1"}}

@@ -20,6 +20,8 @@ variables {
   roles         = ["produce"]
   vpc_id        = "vpc-0a"
   control_plane = { endpoint = "control.example:443" }
+
+  kafka_logins = ["none"]
 }
 
 run "mirror" {
@@ -381,5 +383,42 @@ run "no_shares_at_s3" {
   assert {
     condition     = output.agent_yaml == run.tokens_of_the_control_plane.agent_yaml
     error_message = "The file for agents is the same as with shares at S3."
+  }
+}
+
+run "no_logins" {
+  command = plan
+
+  variables {
+    platform     = "ec2"
+    kafka_logins = []
+  }
+
+  expect_failures = [output.agent_yaml]
+}
+
+run "a_listener_without_logins" {
+  command = plan
+
+  variables {
+    platform        = "ec2"
+    kafka_listeners = { open = { port = 9093 } }
+  }
+
+  expect_failures = [output.agent_yaml]
+}
+
+run "workers_need_no_logins" {
+  command = plan
+
+  variables {
+    platform     = "ec2"
+    roles        = ["jobs"]
+    kafka_logins = []
+  }
+
+  assert {
+    condition     = yamldecode(output.agent_yaml).kafka == "127.0.0.1:9092"
+    error_message = "A worker without logins listens beyond loopback."
   }
 }

@@ -34,6 +34,8 @@ variables {
   shares = {
     orders = { bucket = "acme-main", region = "eu-west-1", account_id = "111111111111", external_id = "main/prod", role_arns = { produce = "arn:aws:iam::111111111111:role/isthmus-main-orders-prod-produce" } }
   }
+
+  kafka_logins = ["none"]
 }
 
 run "defaults" {

@@ -31,6 +31,8 @@ variables {
       role_arns = { fetch = "arn:aws:iam::111111111111:role/fetch", jobs = "arn:aws:iam::111111111111:role/jobs" }
     }
   }
+
+  kafka_logins = ["none"]
 }
 
 run "workers_reach_iam_by_default" {

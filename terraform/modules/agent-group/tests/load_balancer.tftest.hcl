@@ -144,7 +144,7 @@ run "public_without_tls" {
 run "public_without_logins" {
   command = plan
   variables {
-    kafka_logins = []
+    kafka_logins = ["none"]
   }
   expect_failures = [aws_lb.kafka]
 }
@@ -152,7 +152,7 @@ run "public_without_logins" {
 run "public_with_an_open_listener" {
   command = plan
   variables {
-    kafka_listeners = { open = { port = 9093 } }
+    kafka_listeners = { open = { port = 9093, logins = ["none"] } }
   }
   expect_failures = [aws_lb.kafka]
 }
@@ -169,7 +169,7 @@ run "private_link_without_logins" {
   command = plan
   variables {
     load_balancer = { host = "kafka.example.com", endpoint_service = { allowed_principals = ["arn:aws:iam::333333333333:root"] } }
-    kafka_logins  = []
+    kafka_logins  = ["none"]
   }
   expect_failures = [aws_lb.kafka]
 }
@@ -202,7 +202,7 @@ run "too_many_listeners" {
   command = plan
   variables {
     load_balancer   = { host = "kafka.example.com" }
-    kafka_listeners = { for i in range(5) : "l${i}" => { port = 9100 + i } }
+    kafka_listeners = { for i in range(5) : "l${i}" => { port = 9100 + i, logins = ["none"] } }
   }
   expect_failures = [aws_lb.kafka]
 }
@@ -252,7 +252,7 @@ run "internal" {
   variables {
     load_balancer   = {}
     tls_secrets     = null
-    kafka_listeners = { second = { port = 9093 } }
+    kafka_listeners = { second = { port = 9093, logins = ["none"] } }
   }
 
   assert {

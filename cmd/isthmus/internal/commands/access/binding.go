@@ -24,7 +24,7 @@ var bindingObject = object[client.Binding]{
 
 	heading: "BINDING\tIDENTITY\tGROUP\tROLES\tSHARES\tADMIN\tOTHER RIGHTS",
 	row: func(b client.Binding) []any {
-		return []any{b.Name, bindings.Identity(b.Match), words.OrDash(b.Group), words.List(b.Roles), sharesOf(b), b.Admin, rightsOfBinding(b)}
+		return []any{b.Name, identityOf(b), words.OrDash(b.Group), words.List(b.Roles), sharesOf(b), b.Admin, rightsOfBinding(b)}
 	},
 	lines: func(b client.Binding) [][]any {
 		agents := "the default number of"
@@ -32,12 +32,19 @@ var bindingObject = object[client.Binding]{
 			agents = fmt.Sprint(b.MaxAgents)
 		}
 		return [][]any{
-			{"binding", b.Name}, {"method", b.Match.Method}, {"identity", bindings.Identity(b.Match)}, {"unique id", words.OrDash(b.Match.UniqueID)},
+			{"binding", b.Name}, {"method", b.Match.Method}, {"identity", identityOf(b)}, {"unique id", words.OrDash(b.Match.UniqueID)},
 			{"group", words.OrDash(b.Group)}, {"roles", words.List(b.Roles)}, {"shares", sharesOf(b)}, {"id prefixes", words.List(b.IDPrefixes)},
 			{"admin", b.Admin}, {"agents", agents}, {"other rights", rightsOfBinding(b)},
 		}
 	},
 	remove: func(ctx context.Context, c *client.Client, name string) error { return c.RemoveBinding(ctx, name) },
+}
+
+func identityOf(b client.Binding) string {
+	if b.Host != "" {
+		return "server " + b.Host + ", " + b.Match.URI
+	}
+	return bindings.Identity(b.Match)
 }
 
 func rightsOfBinding(b client.Binding) string {

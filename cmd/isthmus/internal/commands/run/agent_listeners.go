@@ -11,7 +11,7 @@ import (
 )
 
 func addListenerFlags(f *pflag.FlagSet, c *agent.Config) {
-	f.StringSliceVar(&c.KafkaLogins, "kafka-logins", c.KafkaLogins, "ways in which the clients of --kafka must log in: "+strings.Join(agent.LoginWays(), ", ")+"; default: they don't")
+	f.StringSliceVar(&c.KafkaLogins, "kafka-logins", c.KafkaLogins, "ways in which the clients of --kafka must log in: "+strings.Join(agent.LoginWays(), ", ")+"; needed beyond loopback")
 	f.Var((*listeners)(&c.Listeners), "listener", "another address for Kafka clients, as name=NAME,address=HOST:PORT, optionally with advertise=, logins=, tls-cert= and tls-key=; can be repeated")
 	f.BoolVar(&c.PlaintextSecrets, "allow-plaintext-secrets", c.PlaintextSecrets, "allow the logins plain and oauthbearer without TLS where other machines can connect, as behind a load balancer that ends TLS")
 	units.DurationVar(f, &c.Wire.MaxReauth, "connections-max-reauth", c.Wire.MaxReauth, "time after which SASL clients must log in again, as Kafka's connections.max.reauth.ms; 0: only when their token expires")

@@ -73,9 +73,10 @@ func (u *firstUser) keepPassword(dir string) (err error) {
 	return err
 }
 
-// require makes an agent's clients log in. Passwords and tokens cross only loopback in plain text.
+// require makes an agent's clients log in, if there is a user. Passwords and tokens cross only loopback in plain text.
 func (u *firstUser) require(config *agent.Config) {
 	if u.name == "" {
+		config.KafkaLogins = []string{agent.NoLogins}
 		return
 	}
 	config.KafkaLogins = []string{"scram"}
