@@ -179,11 +179,11 @@ func TestI6WhatWasTakenAwayStaysAway(t *testing.T) {
 		},
 		"role": {
 			&controlpb.WallChange{Change: &controlpb.WallChange_RevokeRole{RevokeRole: &controlpb.RevokeRole{Group: "bi", Role: controlpb.RoleFetch}}}, restorationOfGroup("bi", controlpb.RoleFetch),
-			"bi-agents[produce] write", "isthmus iam revoke --group bi --restore --apply --role fetch",
+			"bi-agents[produce] write", "isthmus revoke bi --undo --access fetch",
 		},
 		"group": {
 			&controlpb.WallChange{Change: &controlpb.WallChange_RevokeGroup{RevokeGroup: "bi"}}, restorationOfGroup("bi", ""),
-			"", "isthmus iam revoke --group bi --restore --apply",
+			"", "isthmus revoke bi --undo",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -418,7 +418,7 @@ func TestI6ANewBucketRoleOfARevokedGroupIsReported(t *testing.T) {
 		}
 		w.issue(&controlpb.AccessFile{}) // Terraform deletes the role, and with it the policy that denies everything
 		w.issue(file)
-		if said := w.s.ReopenedRoles(); len(said) != 1 || !strings.Contains(said[0], "isthmus iam revoke --group bi --role fetch --apply") {
+		if said := w.s.ReopenedRoles(); len(said) != 1 || !strings.Contains(said[0], "isthmus revoke bi --access fetch") {
 			t.Fatalf("status says %q", said)
 		}
 		if w.change("", end); len(w.s.ReopenedRoles()) > 0 {

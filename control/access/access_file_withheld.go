@@ -41,7 +41,7 @@ func (f *accessFile) withholds(key string) bool { _, ok := f.withheld.Get(key); 
 
 // revocationOf returns the isthmus command that ends the revocation of a group or of any of the given roles, or "" if none is revoked.
 func (f *accessFile) revocationOf(group string, roles ...string) string {
-	command := "isthmus iam revoke --group " + group + " --restore --apply"
+	command := "isthmus revoke " + group + " --undo"
 	if f.withholds(revokedKey(group, "")) {
 		return command
 	}
@@ -50,7 +50,7 @@ func (f *accessFile) revocationOf(group string, roles ...string) string {
 			role = controlpb.RoleProduce
 		}
 		if f.withholds(revokedKey(group, role)) {
-			return command + " --role " + role
+			return command + " --access " + role
 		}
 	}
 	return ""
@@ -100,7 +100,7 @@ func (f *accessFile) noteRevoked(group, role string) {
 }
 
 // noteNewRoles records when Terraform gives a new bucket role to a group whose access is revoked, so that operators get a warning. The new
-// role may open the bucket again, because it lacks the policy that isthmus iam revoke attaches.
+// role may open the bucket again, because it lacks the policy that isthmus revoke attaches.
 func (f *accessFile) noteNewRoles(before, entry *controlpb.Share) {
 	had := rolesByUse(before)
 	for _, r := range entry.GetRoles() {
@@ -127,7 +127,7 @@ func (s *Reader) ReopenedRoles() (all []string) {
 	for _, key := range s.file.reopenedKeys("group ") {
 		words := strings.Fields(key) // names have no spaces
 		all = append(all, fmt.Sprintf("the group %s was revoked, but Terraform has since given it a new bucket role, which may open the bucket: "+
-			"run isthmus iam revoke --group %[1]s --role %s --apply", strings.Trim(words[1], `"`), words[2]))
+			"run isthmus revoke %[1]s --access %s", strings.Trim(words[1], `"`), words[2]))
 	}
 	return all
 }

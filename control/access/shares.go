@@ -32,6 +32,7 @@ func (sh Share) ID() uint64 { return sh.id }
 const (
 	maxShareRoles = 1024
 	maxRegion     = 64   // bytes
+	maxTablesHash = 64
 	maxExternalID = 1224 // the longest external id that AWS IAM accepts
 )
 
@@ -86,7 +87,11 @@ func (s *State) putShare(in *controlpb.Share) base.Status {
 	}
 	roles := make([]*controlpb.ShareRole, 0, len(in.GetRoles()))
 	for _, r := range in.GetRoles() {
-		roles = append(roles, &controlpb.ShareRole{Group: r.GetGroup(), Role: r.GetRole(), RoleArn: r.GetRoleArn(), ExternalId: r.GetExternalId()})
+		role := &controlpb.ShareRole{Group: r.GetGroup(), Role: r.GetRole(), RoleArn: r.GetRoleArn(), ExternalId: r.GetExternalId()}
+		if s.rules() >= base.GuardRules && r.GetRole() == controlpb.AccessTable {
+			role.Tables = r.GetTables()
+		}
+		roles = append(roles, role)
 	}
 	slices.SortFunc(roles, func(a, b *controlpb.ShareRole) int {
 		return strings.Compare(a.GetGroup()+" "+a.GetRole(), b.GetGroup()+" "+b.GetRole())
@@ -139,6 +144,8 @@ func checkShare(about string, in *controlpb.Share, rules uint32) base.Status {
 			return base.Refuse(kafka.UnsupportedVersion, "%s: Google and Azure roles need the new version on all control nodes: upgrade them first", about)
 		case r.GetRoleArn() != "" && !isRole(r.GetRoleArn()):
 			return base.Refuse(kafka.InvalidRequest, "%s: %.200q is not like arn:aws:iam::ACCOUNT:role/NAME, NAME@PROJECT.iam.gserviceaccount.com or a client id of Azure", about, r.GetRoleArn())
+		case rules >= base.GuardRules && len(r.GetTables()) > maxTablesHash:
+			return base.Refuse(kafka.InvalidRequest, "%s: a hash of tables of %d bytes, at most %d", about, len(r.GetTables()), maxTablesHash)
 		case len(r.GetExternalId()) > maxExternalID:
 			return base.Refuse(kafka.InvalidRequest, "%s: an external id of %d bytes, at most %d", about, len(r.GetExternalId()), maxExternalID)
 		}

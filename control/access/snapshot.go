@@ -37,7 +37,9 @@ func writeShare(e *base.Encoder, sh *controlpb.Share) {
 	e.Strings([]string{sh.GetBucket(), sh.GetRegion(), sh.GetKmsKey(), sh.GetAccount()})
 	e.Uint(uint64(len(sh.GetRoles())))
 	for _, r := range sh.GetRoles() {
-		e.Strings([]string{r.GetGroup(), r.GetRole(), r.GetRoleArn(), r.GetExternalId()})
+		if e.Strings([]string{r.GetGroup(), r.GetRole(), r.GetRoleArn(), r.GetExternalId()}); r.GetRole() == controlpb.AccessTable {
+			e.String(r.GetTables())
+		}
 	}
 }
 
@@ -51,6 +53,9 @@ func readShare(d *base.Decoder) *controlpb.Share {
 	for range d.UpTo(maxShareRoles, "share roles") {
 		r := &controlpb.ShareRole{}
 		d.Texts("share role", &r.Group, &r.Role, &r.RoleArn, &r.ExternalId)
+		if d.Version >= 20 && r.GetRole() == controlpb.AccessTable {
+			r.Tables = d.String("tables of a share role")
+		}
 		if d.Err != nil {
 			break
 		}

@@ -127,7 +127,7 @@ func (s *Reader) TableRoleWarnings() (warnings []string) {
 					return append(warnings, "more roles can read tables without a valid grant: status names them when these are closed")
 				}
 				warnings = append(warnings, fmt.Sprintf("group %s has no valid grant for the tables of share %s, but its engines can read them until the end that the role %s has: "+
-					"close that role (isthmus iam revoke --group %[1]s --role table), then run isthmus share alter %[2]s --remove-role %[1]s/table", r.GetGroup(), name, r.GetRoleArn()))
+					"close that role (isthmus revoke %[1]s --access table), then run isthmus share alter %[2]s --remove-role %[1]s/table", r.GetGroup(), name, r.GetRoleArn()))
 			}
 		}
 	}

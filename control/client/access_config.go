@@ -81,6 +81,7 @@ type ShareRole struct {
 	Role       string `json:"role"`
 	ARN        string `json:"role_arn"` // empty: the agent's own credentials
 	ExternalID string `json:"external_id,omitempty"`
+	Tables     string `json:"-"` // a hash of the grants for which the policy of a table role was last written; empty: unknown
 }
 
 // AgentGroup describes a group of agents.
@@ -297,13 +298,13 @@ func shares(in []*controlpb.Share) []Share {
 func shareOf(s *controlpb.Share) Share {
 	share := Share{Name: s.GetName(), Bucket: s.GetBucket(), Region: s.GetRegion(), KMSKey: s.GetKmsKey(), Account: s.GetAccount()}
 	for _, r := range s.GetRoles() {
-		share.Roles = append(share.Roles, ShareRole{r.GetGroup(), r.GetRole(), r.GetRoleArn(), r.GetExternalId()})
+		share.Roles = append(share.Roles, ShareRole{r.GetGroup(), r.GetRole(), r.GetRoleArn(), r.GetExternalId(), r.GetTables()})
 	}
 	return share
 }
 
 func (r ShareRole) proto() *controlpb.ShareRole {
-	return &controlpb.ShareRole{Group: r.Group, Role: r.Role, RoleArn: r.ARN, ExternalId: r.ExternalID}
+	return &controlpb.ShareRole{Group: r.Group, Role: r.Role, RoleArn: r.ARN, ExternalId: r.ExternalID, Tables: r.Tables}
 }
 
 func accessGrantOf(g *controlpb.Grant) AccessGrant {

@@ -2560,6 +2560,7 @@ type ShareRole struct {
 	Role          string                 `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`                               // produce, fetch or jobs
 	RoleArn       string                 `protobuf:"bytes,3,opt,name=role_arn,json=roleArn,proto3" json:"role_arn,omitempty"`          // of AWS; or a Google service account, or the client id of an application of Azure; empty: the agent's own credentials
 	ExternalId    string                 `protobuf:"bytes,4,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"` // what agents name with the role; at Google the workload identity provider or nothing, at Azure the tenant
+	Tables        string                 `protobuf:"bytes,5,opt,name=tables,proto3" json:"tables,omitempty"`                           // of a role for tables: a hash of the grants for which a command has last written its policy; empty: unknown
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2618,6 +2619,13 @@ func (x *ShareRole) GetRoleArn() string {
 func (x *ShareRole) GetExternalId() string {
 	if x != nil {
 		return x.ExternalId
+	}
+	return ""
+}
+
+func (x *ShareRole) GetTables() string {
+	if x != nil {
+		return x.Tables
 	}
 	return ""
 }
@@ -11083,13 +11091,14 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x06region\x18\x03 \x01(\tR\x06region\x12\x17\n" +
 	"\akms_key\x18\x04 \x01(\tR\x06kmsKey\x12\x18\n" +
 	"\aaccount\x18\x05 \x01(\tR\aaccount\x123\n" +
-	"\x05roles\x18\x06 \x03(\v2\x1d.isthmus.control.v1.ShareRoleR\x05roles\"q\n" +
+	"\x05roles\x18\x06 \x03(\v2\x1d.isthmus.control.v1.ShareRoleR\x05roles\"\x89\x01\n" +
 	"\tShareRole\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x19\n" +
 	"\brole_arn\x18\x03 \x01(\tR\aroleArn\x12\x1f\n" +
 	"\vexternal_id\x18\x04 \x01(\tR\n" +
-	"externalId\"\xef\x01\n" +
+	"externalId\x12\x16\n" +
+	"\x06tables\x18\x05 \x01(\tR\x06tables\"\xef\x01\n" +
 	"\n" +
 	"AgentGroup\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +

@@ -39,6 +39,9 @@ type Operator struct {
 
 	Answered func() // called on the first response, to cancel the note about waiting
 
+	Cmd   *cobra.Command
+	Roles RoleKeeper // nil: the command has not used it yet
+
 	access     accessWatch
 	onTerminal bool // Err is one
 }
@@ -48,7 +51,7 @@ type Operator struct {
 func OperatorOf(cmd *cobra.Command, asJSON bool) *Operator {
 	verbose := cmd.Flags().Lookup("verbose")
 	return &Operator{
-		Out: printable.Writer{To: cmd.OutOrStdout(), JSON: asJSON}, Err: play.Advising(printable.Writer{To: cmd.ErrOrStderr()}), JSON: asJSON, Life: cmd.Context(),
+		Out: printable.Writer{To: cmd.OutOrStdout(), JSON: asJSON}, Err: play.Advising(printable.Writer{To: cmd.ErrOrStderr()}), JSON: asJSON, Life: cmd.Context(), Cmd: cmd,
 		Verbose: verbose != nil && verbose.Value.String() == "true", onTerminal: IsTerminal(cmd.ErrOrStderr()),
 	}
 }

@@ -127,7 +127,7 @@ func (r *awsRole) trustElsewhere(trust *policy.TrustSpec, a agent, f client.Buck
 }
 
 func needsAccount(f client.BucketRoleFacts) *Plan {
-	return waiting("The role's trust needs the id of the bucket's account: name it with isthmus share alter %s --account ID.", f.Share.Name)
+	return lacking("The role needs the id of the bucket's account: name it with isthmus share alter %s --account ID.", f.Share.Name)
 }
 
 // bucketPlan returns the plan for a role that a share names. uses says who may use it.

@@ -88,7 +88,7 @@ func (r awsRole) create(ctx context.Context, o Options) (arn, lacks string, err 
 			_, err = api.PutRolePolicy(ctx, &iam.PutRolePolicyInput{RoleName: &r.name, PolicyName: &p.name, PolicyDocument: &p.text})
 		}
 	}
-	if err != nil && !errors.Is(err, errInUse) && !errors.Is(err, errTrustFull) {
+	if err != nil && !errors.Is(err, ErrInUse) && !errors.Is(err, errTrustFull) {
 		advice := "--print shows commands for somebody who may"
 		if isDenied(err) && strings.Contains(err.Error(), "CreateRole") {
 			advice += "; if your account requires a permissions boundary, a path or tags, give --permissions-boundary, --role-path or --role-tag"
@@ -109,7 +109,8 @@ func tagList(tags map[string]string) (list []types.Tag) {
 }
 
 var (
-	errInUse     = errors.New("exists, and was not created for this")
+	// ErrInUse means that somebody else has created a role with the usual name.
+	ErrInUse     = errors.New("exists, and was not created for this")
 	errTrustFull = errors.New("has no room for more in its trust policy")
 )
 
@@ -145,7 +146,7 @@ func (r *awsRole) putRole(ctx context.Context, api *iamapi.Client) (string, erro
 	arn := aws.ToString(have.Role.Arn)
 	ours := aws.ToString(have.Role.Description) == r.description // its name doesn't tell: people use the same ones
 	if !r.shared && !ours {
-		return "", fmt.Errorf("role %s %w: if it is right, name it with --bucket-role %s", r.name, errInUse, arn)
+		return "", fmt.Errorf("role %s %w: if it is right, name it with --bucket-role %s", r.name, ErrInUse, arn)
 	}
 	if b := have.Role.PermissionsBoundary; r.boundary != "" && (b == nil || aws.ToString(b.PermissionsBoundaryArn) != r.boundary) {
 		if !ours {
@@ -160,7 +161,7 @@ func (r *awsRole) putRole(ctx context.Context, api *iamapi.Client) (string, erro
 
 // keepsBoundary is the error for a role that somebody else has created. Another boundary could end its other uses, or widen them.
 func (r awsRole) keepsBoundary() error {
-	return fmt.Errorf("role %s %w, so it keeps its boundary: set that yourself, or leave out --permissions-boundary", r.name, errInUse)
+	return fmt.Errorf("role %s %w, so it keeps its boundary: set that yourself, or leave out --permissions-boundary", r.name, ErrInUse)
 }
 
 // putTrust updates the trust of a role that exists. have is its policy as IAM returns it.

@@ -66,7 +66,7 @@ func (r *resources) managedIdentity(name, resourceGroup string) {
 // azureBucketRole plans an application in the storage account's tenant, which trusts the agents' tokens.
 func azureBucketRole(f client.BucketRoleFacts, o Options, l policy.Layout, storageAccount string, who []agent) (*Plan, error) {
 	if o.Subscription == "" || o.ResourceGroup == "" {
-		return waiting("The role at the bucket is an application: name the storage account's --subscription and --resource-group."), nil
+		return lacking("The role at the bucket is an application: name the storage account's --subscription and --resource-group."), nil
 	}
 	const member = "00000000-0000-0000-0000-000000000000" // stands for the object id, which only Azure knows
 	permissions, err := cloudpolicy.NewAzure(cloudpolicy.Spec{
@@ -103,7 +103,7 @@ func azureBucketRole(f client.BucketRoleFacts, o Options, l policy.Layout, stora
 		case a.cloud == client.CloudGoogle:
 			issuer, subject = identity.GoogleIssuer, a.id
 		case a.cloud == client.CloudAWS && o.AWSIssuer == "":
-			return waiting("Azure must know the issuer of account %s: its administrator gets it from aws iam enable-outbound-web-identity-federation, and you name it with --aws-issuer.", a.account), nil
+			return lacking("Azure must know the issuer of account %s: its administrator gets it from aws iam enable-outbound-web-identity-federation, and you name it with --aws-issuer.", a.account), nil
 		case a.cloud == client.CloudAWS:
 			issuer = o.AWSIssuer
 		}

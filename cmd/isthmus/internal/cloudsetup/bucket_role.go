@@ -44,6 +44,15 @@ func BucketRole(f client.BucketRoleFacts, o Options) (*Plan, error) {
 	return otherCloudsRole(f, o, spec, who)
 }
 
+// InKnownAccount is BucketRole for a bucket at S3 whose account is unknown. It creates nothing, because any credentials would do.
+func InKnownAccount(f client.BucketRoleFacts, o Options) (*Plan, error) {
+	p, err := BucketRole(f, o)
+	if err == nil && !p.Empty() {
+		p = needsAccount(f)
+	}
+	return p, err
+}
+
 func otherCloudsRole(f client.BucketRoleFacts, o Options, spec open.Spec, who []agent) (*Plan, error) {
 	if spec.Scheme == "gs" {
 		return googleBucketRole(f, o, layoutOf(f, o, spec), who)

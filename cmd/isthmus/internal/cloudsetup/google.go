@@ -58,7 +58,7 @@ func (r *resources) serviceAccount(project, name, description string) {
 // their own, because all providers of a pool can claim its subjects.
 func googleBucketRole(f client.BucketRoleFacts, o Options, l policy.Layout, who []agent) (*Plan, error) {
 	if o.Project == "" {
-		return waiting("The role at the bucket is a service account: name its project with --project."), nil
+		return lacking("The role at the bucket is a service account: name its project with --project."), nil
 	}
 	// A table role also trusts the catalog. Service accounts need no pool, so they may come in addition to one other identity.
 	outside := slices.DeleteFunc(slices.Clone(who), func(a agent) bool { return a.cloud == client.CloudGoogle })
@@ -73,7 +73,7 @@ func googleBucketRole(f client.BucketRoleFacts, o Options, l policy.Layout, who 
 	name := googleRoleName(f, l)
 	email := name + "@" + o.Project + ".iam.gserviceaccount.com"
 	if have := f.Role().ARN; f.Access == string(iam.Table) && have != "" && have != email { // which would keep its access beside a new one
-		return waiting("The share names the service account %s, which isthmus has not created in the project %s: name its --project, "+
+		return lacking("The share names the service account %s, which isthmus has not created in the project %s: name its --project, "+
 			"or give it the permissions that isthmus iam policy --cloud gcp --role table prints.", have, o.Project), nil
 	}
 	permissions, err := cloudpolicy.NewGoogle(cloudpolicy.Spec{Role: iam.Role(f.Access), Layout: l, Tables: f.Tables, Project: o.Project, Member: "serviceAccount:" + email})

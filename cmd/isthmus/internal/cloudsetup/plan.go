@@ -60,6 +60,7 @@ type Plan struct {
 	Summary string   // the same in a few words; only plans for the agents of an invited account have it
 	Note    string   // why there is nothing to create
 	Waits   bool     // the agents' identity is not known yet, or an option is missing. Note says which
+	NeedsOption bool // it Waits for an option
 	Needs   string   // what the agents need in their own account, which this command can't check
 	Lacks   string   // after Apply: what it had to leave out, and how to add that
 
@@ -137,6 +138,13 @@ func waiting(format string, args ...any) *Plan {
 	return &Plan{Note: fmt.Sprintf(format, args...), Waits: true}
 }
 
+// lacking returns a plan that needs an option.
+func lacking(format string, args ...any) *Plan {
+	p := waiting(format, args...)
+	p.NeedsOption = true
+	return p
+}
+
 // byScript makes Apply run the plan's script, which needs a program.
 func (p *Plan) byScript(program string, role client.ShareRole) {
 	p.apply = func(ctx context.Context) (client.ShareRole, error) {
@@ -168,7 +176,7 @@ func RoleCommand(share, group, access string) string {
 	return fmt.Sprintf("isthmus share role %s --group %s --access %s", shell.Quote(share), shell.Quote(group), shell.Quote(topic.AccessWord(access)))
 }
 
-// LooksRevoked reports whether a bucket's refusal may come from isthmus iam revoke, which adds a policy to the role itself.
+// LooksRevoked reports whether a bucket's refusal may come from closing the role, which adds a policy to the role itself.
 func LooksRevoked(refusal string) bool {
 	_, where, denied := strings.Cut(refusal, "with an explicit deny")
 	if !denied || strings.Contains(refusal, "policy must admit the role") { // that of the key or the bucket

@@ -27,13 +27,8 @@ func UsualRoleOf(cluster string, share client.Share, group, access string) (Usua
 	}
 	f := client.BucketRoleFacts{Cluster: cluster, Share: share, Group: group, Access: access}
 	r := UsualRole{
-		Name: bucketRoleName(f), Account: cmp.Or(share.Account, spec.S3.BucketOwner),
+		Name: bucketRoleName(f), Account: AccountOfShare(share),
 		Partition: cmp.Or(policy.PartitionOf(cmp.Or(spec.S3.Region, share.Region)), "aws"),
-	}
-	for _, named := range share.Roles {
-		if part := strings.Split(named.ARN, ":"); len(part) > 5 {
-			r.Account = cmp.Or(r.Account, part[4])
-		}
 	}
 	use := access + " of"
 	if access == string(iam.Table) {
@@ -41,6 +36,27 @@ func UsualRoleOf(cluster string, share client.Share, group, access string) (Usua
 	}
 	r.purposes = [2]string{purpose(f), fmt.Sprintf("isthmus: %s group %s on share %s of cluster %s", use, group, share.Name, cluster)}
 	return r, r.Account != "" || spec.S3.Endpoint == ""
+}
+
+// AccountOfShare returns the AWS account that a share's settings or roles name for its bucket, or "".
+func AccountOfShare(share client.Share) string {
+	spec, err := open.Parse(share.Bucket)
+	if err != nil || spec.Scheme != "s3" {
+		return ""
+	}
+	account := cmp.Or(share.Account, spec.S3.BucketOwner)
+	for _, r := range share.Roles {
+		account = cmp.Or(account, AccountOfRole(r.ARN))
+	}
+	return account
+}
+
+// AccountOfRole returns the account in the ARN of a role, or "".
+func AccountOfRole(role string) string {
+	if part := strings.Split(role, ":"); len(part) > 5 {
+		return part[4]
+	}
+	return ""
 }
 
 // Is reports whether a role with this name is the one that is meant. Hyphens make names ambiguous, so the role may say that it serves

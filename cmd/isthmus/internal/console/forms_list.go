@@ -220,7 +220,7 @@ func (v *visit) endForm(f *form) {
 		f.Warnings = []string{"The group loses this access at once."}
 		if g.Access == tableAccess {
 			f.Warnings = []string{"The catalog refuses at once, and its sessions expire within an hour. The result says what holds for the role at the bucket."}
-		} else if known := v.cluster.Reach(); len(reach.Cautions(known, known.WithoutGrant(g.Name).Map())) > 0 {
+		} else if v.cluster.Reach().WithoutGrant(g.Name).Map().Outlasts(g.Group, g.Share, g.Access) {
 			f.Warnings = []string{"The cluster refuses this access at once. The group's role at the bucket stays usable: the result says how to close it."}
 		}
 		f.confirm("grant", g.Name)

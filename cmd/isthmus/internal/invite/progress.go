@@ -61,7 +61,7 @@ func Progress(i client.Invitation) (text, command string) {
 		if strings.Contains(i.Detail, "policy must admit the role") { // that of the key or the bucket, which that command doesn't change
 			role = ""
 		} else if cloudsetup.LooksRevoked(i.Detail) {
-			role = reach.OpenCommand(g.Share, g.Group, g.Access)
+			role = reach.RolesCommand(g.Group)
 		}
 		if i.Guest != "" {
 			return "its agents' check of the bucket failed: " + i.Detail, role

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
@@ -33,7 +33,8 @@ type Made struct {
 
 // Apply says what the plan creates, asks once on a terminal, and creates it. A new plan continues after a failure.
 func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (made Made, err error) {
-	steps := append(p.Preparation(o, cmd, cloud, &made), p.Creation(o, cloud.Talk(o), &made)...)
+	bucketroles.Of(o).Flags = cloud
+	steps := append(p.Preparation(o, cloud, &made), p.Creation(o, cloud.Talk(o), &made)...)
 	creates := append(p.creates(steps, o.Verbose), p.unattended()...)
 	if len(creates) > 0 {
 		fmt.Fprintf(o.Err, "\n  This creates\n    %s\n\n", strings.Join(creates, "\n    "))
@@ -92,7 +93,7 @@ func (p *Plan) creates(steps []setup.Step, verbose bool) (lines []string) {
 }
 
 // Preparation returns the steps that no reader notices: the share, and the grants and roles of the groups that copy and maintain.
-func (p *Plan) Preparation(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags, made *Made) (steps []setup.Step) {
+func (p *Plan) Preparation(o *cli.Operator, cloud *setup.Flags, made *Made) (steps []setup.Step) {
 	if p.newShare {
 		steps = append(steps, setup.Step{Text: fmt.Sprintf("create the share %s, in %s", p.share.Name, p.share.Bucket), Commands: setup.ChangesAccess(p.share.Put()), Run: func() error {
 			if err := step(o, func(ctx context.Context) error { return o.Client.PutShare(ctx, p.share) }); err != nil {
@@ -105,20 +106,37 @@ func (p *Plan) Preparation(o *cli.Operator, cmd *cobra.Command, cloud *setup.Fla
 	if len(p.Grants()) > 0 {
 		steps = append(steps, p.grantsStep(o, made))
 	}
-	for _, r := range p.roles {
-		text := fmt.Sprintf("create the role %s/%s at the bucket of %s, if the bucket needs one", r.Group, r.Access, r.Share)
-		steps = append(steps, setup.Step{Text: text, Run: func() (err error) {
-			if r.BucketRoleResult, err = setup.BucketRole(o, cmd, cloud.ForWorkers(), r.Share, r.Group, r.Access); errors.Is(err, setup.ErrDeclined) {
-				err = errors.New("it got no yes (in a script, give --yes or --print)")
-			}
-			if err != nil {
-				return fmt.Errorf("share and grants are there, but a role at the bucket is not: %w. Create it with %s, and then try again", err, cloudsetup.RoleCommand(r.Share, r.Group, r.Access))
-			}
-			made.Roles = append(made.Roles, r)
-			return nil
-		}})
+	if len(p.roles) > 0 {
+		steps = append(steps, p.rolesStep(o, cloud, made))
 	}
 	return steps
+}
+
+// rolesStep has the roles matched before the mirrors exist, so that copying can begin at once.
+func (p *Plan) rolesStep(o *cli.Operator, cloud *setup.Flags, made *Made) setup.Step {
+	var lines, groups []string
+	for _, r := range p.roles {
+		lines = append(lines, fmt.Sprintf("create the role %s/%s at the bucket of %s, if the bucket needs one", r.Group, r.Access, r.Share))
+		groups = append(groups, r.Group)
+	}
+	return setup.Step{Text: strings.Join(lines, "\n"), Run: func() error {
+		k := bucketroles.Of(o)
+		k.Flags = cloud
+		for _, r := range p.roles {
+			k.Plan(r.Use(), cloud.ForWorkers())
+		}
+		if cloud.Unattended { // a file's roles are all matched at the end
+			return nil
+		}
+		if err := k.Match(groups...); err != nil {
+			return fmt.Errorf("share and grants are there, but %w\nThen try again", err)
+		}
+		for _, r := range p.roles {
+			r.BucketRoleResult = k.Result(r.Use())
+			made.Roles = append(made.Roles, r)
+		}
+		return nil
+	}}
 }
 
 // grantsStep is one step, because a cluster's first grants must come together, and a group should get all its offers at once.

@@ -286,7 +286,7 @@ func (c *Cluster) producerObstacles(all []Failing) (texts []string) {
 			seen[[2]string{group, m.Share}] = true
 			switch c.Reach.Obstacle(group, m.Share, controlpb.RoleProduce) {
 			case reach.Closed:
-				texts = append(texts, fmt.Sprintf("the role of group %s at the bucket is closed (%s)", group, reach.OpenCommand(m.Share, group, controlpb.RoleProduce)))
+				texts = append(texts, fmt.Sprintf("the role of group %s at the bucket is closed (%s)", group, reach.RolesCommand(group)))
 			case reach.NoRole:
 				texts = append(texts, fmt.Sprintf("group %s has no role at the bucket (%s)", group, cloudsetup.RoleCommand(m.Share, group, controlpb.RoleProduce)))
 			}

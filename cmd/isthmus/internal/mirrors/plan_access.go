@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
@@ -27,6 +28,11 @@ type Role struct {
 	Group  string `json:"group"`
 	Access string `json:"access"`
 	setup.BucketRoleResult
+}
+
+// Use returns what the role is for.
+func (r Role) Use() bucketroles.Use {
+	return bucketroles.Use{Share: r.Share, Group: r.Group, Access: r.Access}
 }
 
 // planAccess plans the grants and bucket roles that are missing.

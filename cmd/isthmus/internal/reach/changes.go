@@ -184,7 +184,7 @@ func (m *Map) LeftoverRoles() (all []Way) {
 			all = append(all, m.way(Bucket, u, "", client.AccessGrant{}))
 		}
 	}
-	slices.SortFunc(all, func(a, b Way) int { return cmp.Compare(a.Command, b.Command) })
+	slices.SortFunc(all, func(a, b Way) int { return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Share, b.Share), cmp.Compare(a.Role, b.Role)) })
 	return all
 }
 
@@ -192,35 +192,6 @@ func (m *Map) LeftoverRoles() (all []Way) {
 func (m *Map) Leftovers() (all []string) {
 	for _, w := range m.LeftoverRoles() {
 		all = append(all, w.Advice())
-	}
-	slices.Sort(all)
-	return all
-}
-
-// Cautions describes the roles that a change leaves open without a grant, or closed with one.
-func Cautions(before, after *Map) []string { return cautions(before, after, Way.Advice) }
-
-// BriefCautions is Cautions without ARNs.
-func BriefCautions(before, after *Map) []string {
-	return cautions(before, after, func(w Way) string {
-		if w.Obstacle == Closed {
-			return w.Advice()
-		}
-		return fmt.Sprintf("a role of group %s has no grant left, but still opens the bucket of %s. This closes it: %s", w.Group, w.Share, w.Command)
-	})
-}
-
-func cautions(before, after *Map, describe func(Way) string) (all []string) {
-	known := before.Leftovers()
-	for _, w := range after.LeftoverRoles() {
-		if _, found := slices.BinarySearch(known, w.Advice()); !found {
-			all = append(all, describe(w))
-		}
-	}
-	for u := range after.last {
-		if _, had := before.last[u]; !had && after.closed[u] {
-			all = append(all, describe(after.way(Bucket, u, "", client.AccessGrant{})))
-		}
 	}
 	slices.Sort(all)
 	return all

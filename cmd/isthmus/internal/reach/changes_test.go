@@ -2,7 +2,6 @@ package reach
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -48,9 +47,5 @@ func TestBriefChangesSayWhatOthersGetOnce(t *testing.T) {
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
-	}
-	said := BriefCautions(shared.Map(), shared.WithoutGrant(reader.Name).Map())
-	if len(said) != 1 || strings.Contains(said[0], arn) || !strings.HasSuffix(said[0], CloseCommand("out", "acme", "fetch")) {
-		t.Errorf("a role without a grant: %q", said)
 	}
 }

@@ -102,10 +102,10 @@ func TestARoleOutlastsItsLastGrant(t *testing.T) {
 	both := Facts{Now: now}.WithShares(withRole("fetch", "arn:a")).WithGrants(one, two)
 	last := both.WithoutGrant(one.Name)
 	none := last.WithoutGrant(two.Name)
-	if said := Cautions(both.Map(), last.Map()); len(said) != 0 {
+	if said := last.Map().Leftovers(); len(said) != 0 {
 		t.Errorf("another grant needs the role: %v", said)
 	}
-	if said := Cautions(last.Map(), none.Map()); len(said) != 1 || !strings.HasSuffix(said[0], CloseCommand("shop", "acme", "fetch")) {
+	if said := none.Map().Leftovers(); len(said) != 1 || !strings.HasSuffix(said[0], RolesCommand("acme")) {
 		t.Errorf("after the last grant: %v", said)
 	}
 	if ways := none.Map().Ways("", "shop", "salaries"); len(ways) != 1 || ways[0].By != Bucket || !ways[0].Until.IsZero() {
@@ -116,7 +116,7 @@ func TestARoleOutlastsItsLastGrant(t *testing.T) {
 	if ways := closed.Map().Ways("", "shop", "orders"); len(ways) != 0 {
 		t.Errorf("the closed role gives %v", ways)
 	}
-	if said := Cautions(closed.Map(), closed.WithGrants(one).Map()); len(said) != 1 || !strings.HasSuffix(said[0], OpenCommand("shop", "acme", "fetch")) {
+	if said := closed.WithGrants(one).Map().Ways("acme", "shop", "orders"); len(said) != 1 || said[0].Command != RolesCommand("acme") {
 		t.Errorf("a grant for a closed role: %v", said)
 	}
 }

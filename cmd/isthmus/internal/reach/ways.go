@@ -239,10 +239,8 @@ func (m *Map) way(by string, u use, name string, g client.AccessGrant) Way {
 	} else if by == Bucket && u.access == controlpb.RoleFetch {
 		w.Because = m.Opens(u.group, u.share)
 	}
-	if w.Obstacle == Closed {
-		w.Command = OpenCommand(u.share, u.group, u.access)
-	} else if m.outlasts(u) {
-		w.Command = CloseCommand(u.share, u.group, u.access)
+	if w.Obstacle == Closed || m.outlasts(u) {
+		w.Command = RolesCommand(u.group)
 	}
 	return w
 }
@@ -265,8 +263,12 @@ func (m *Map) Obstacle(group, share, access string) string {
 	return ""
 }
 
-// outlasts reports whether a role still opens the bucket although its group has no valid grant for that. Workers take the tables from a
+// Outlasts reports whether a role still opens the bucket although its group has no valid grant for that. Workers take the tables from a
 // role at AWS, and a role to read is useless without keys.
+func (m *Map) Outlasts(group, share, access string) bool {
+	return m.outlasts(use{group: group, share: share, access: access})
+}
+
 func (m *Map) outlasts(u use) bool {
 	role := m.roles[u].ARN
 	_, granted := m.last[u]
@@ -346,12 +348,7 @@ func (w Way) Advice() string {
 	return fmt.Sprintf("group %s has no valid grant to use share %s as %s, but that role still opens the bucket. This closes the role: %s", w.Group, w.Share, w.Role, w.Command)
 }
 
-// CloseCommand returns the command that closes a group's role in one share.
-func CloseCommand(share, group, access string) string {
-	return play.Pasted(fmt.Sprintf("isthmus iam revoke --group %s --role %s --share %s --apply", shell.Quote(group), shell.Quote(access), shell.Quote(share)))
-}
-
-// OpenCommand returns the command that opens a group's role in one share again. Neither an invitation nor isthmus share role does.
-func OpenCommand(share, group, access string) string {
-	return play.Pasted(fmt.Sprintf("isthmus iam revoke --group %s --role %s --restore --share %s --apply", shell.Quote(group), shell.Quote(access), shell.Quote(share)))
+// RolesCommand returns the command that creates and opens the roles that a group's grants need, and closes its others.
+func RolesCommand(group string) string {
+	return play.Pasted("isthmus share role --group " + shell.Quote(group))
 }

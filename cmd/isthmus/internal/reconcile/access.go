@@ -49,7 +49,7 @@ func (p *Plan) compareAccess(ctx context.Context, state Copy) error {
 	for _, v := range reach.NewVoids(had, has) {
 		warnings = append(warnings, v.String())
 	}
-	for _, text := range append(warnings, reach.Cautions(had, has)...) {
+	for _, text := range warnings {
 		if !slices.ContainsFunc(p.Warnings, func(said string) bool { return strings.HasSuffix(said, text) }) { // by the planner
 			p.warn(errors.New(text))
 		}

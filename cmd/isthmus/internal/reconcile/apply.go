@@ -8,6 +8,7 @@ import (
 	"maps"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
@@ -20,6 +21,14 @@ import (
 // Apply makes the changes of a plan. If it fails, the changes so far stay, and a new plan has the rest.
 func (p *Plan) Apply(ctx context.Context, o *cli.Operator) error {
 	o.ShowsAccessItself()
+	for _, c := range p.named { // so that another run finishes the roles of the last
+		switch x := c.wanted.(type) {
+		case *grant:
+			bucketroles.Of(o).Name(x.Group)
+		case *partnerTopic:
+			bucketroles.Of(o).Name(x.group)
+		}
+	}
 	done := map[id]bool{}
 	err := p.apply(ctx, o, done)
 	if err == nil {

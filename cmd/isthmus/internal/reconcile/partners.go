@@ -124,8 +124,6 @@ func (p *Plan) changedPartners() (all []*Partner, _ error) {
 		}
 		if partner.changes = append(partner.changes, c); c.Action == Delete {
 			partner.wish.Remove = append(partner.wish.Remove, planner.Removal{Topic: x.name, Access: x.access})
-		} else if was, exists := c.old.(*partnerTopic); !exists || was.hasEnded() || was.Mirror != x.Mirror || p.labels.isChanging(x) {
-			partner.wish.Reopens = true // otherwise somebody has closed the role on purpose
 		}
 	}
 	for _, c := range p.named {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
@@ -44,19 +43,11 @@ func differ(a, b string) bool {
 	return a != b && awsAccount.MatchString(a) && awsAccount.MatchString(b)
 }
 
-func accountOf(role string) string {
-	parsed, err := arn.Parse(role)
-	if err != nil {
-		return ""
-	}
-	return parsed.AccountID
-}
-
 // within returns the part of a revocation that credentials of an account can carry out, and an error for each other role.
 func (r Revocation) within(account string) (Revocation, error) {
 	var faults []error
 	r.Roles = slices.DeleteFunc(slices.Clone(r.Roles), func(role string) bool {
-		if !differ(accountOf(role), account) {
+		if !differ(cloudsetup.AccountOfRole(role), account) {
 			return false
 		}
 		faults = append(faults, fmt.Errorf("role %s is left as it is, because your AWS credentials are of the account %s (set AWS_PROFILE, and run this again)", role, account))
@@ -70,7 +61,7 @@ func (r Revocation) within(account string) (Revocation, error) {
 func unnamedWithin(account string, unnamed []cloudsetup.UsualRole, named []string) (here []cloudsetup.UsualRole, elsewhere []string) {
 	var known []string
 	for _, role := range named {
-		known = append(known, accountOf(role))
+		known = append(known, cloudsetup.AccountOfRole(role))
 	}
 	for _, role := range unnamed {
 		known = append(known, role.Account)

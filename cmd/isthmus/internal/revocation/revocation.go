@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/config"
 	awsiam "github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/iam/types"
+	"github.com/aws/smithy-go"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
@@ -26,7 +27,7 @@ import (
 // revokedPolicy is the name of the inline policy that denies a role everything.
 const revokedPolicy = "IsthmusRevoked"
 
-// Revocation describes what revoking changes at IAM and at the control plane, and how to undo it.
+// Revocation describes what revoking changes at IAM and at the control plane.
 type Revocation struct {
 	Group    string          `json:"group"`
 	Role     string          `json:"role,omitempty"` // empty: all
@@ -35,22 +36,17 @@ type Revocation struct {
 	Deny     policy.Document `json:"policy"`
 	Bindings []string        `json:"bindings"` // bindings that are deleted or lose the role
 	Grants   []string        `json:"grants"`
-	Undo     string          `json:"undo"` // YAML for isthmus binding apply
 	Applied  bool            `json:"applied"`
 
 	// Manual has the commands that close the group's roles at Google and Azure. The user must run them.
 	Manual []string `json:"manual_commands,omitempty"`
-	// Retag has the commands that open those roles and its table roles again, after the grants are restored.
-	Retag []string `json:"undo_commands,omitempty"`
 	// Unchecked has the names of roles that no share names, and of which it is unknown whether they exist.
 	Unchecked []string `json:"unchecked_roles,omitempty"`
 	// Members are the bindings of people who stop being members of the group.
 	Members []string `json:"members,omitempty"`
 
-	Share  string `json:"-"` // the only share whose roles change; empty: all, and the control plane's half too
-	ByHand bool   `json:"-"` // Manual has a role of agents
-	// Mark tells the control plane that a role is closed, or about to be opened. nil: nothing is noted.
-	Mark func(arn string, closed bool) error `json:"-"`
+	// Mark tells the control plane that a role is closed. nil: nothing is noted.
+	Mark func(arn string) `json:"-"`
 }
 
 // LeftByHand returns an error that says how to close the roles at Google and Azure, or nil if there are none.
@@ -61,40 +57,33 @@ func (r *Revocation) LeftByHand() error {
 	return fmt.Errorf("roles at Google and Azure stay open until you run the following. Then take them from their shares, with isthmus share alter --remove-role:\n  %s", strings.Join(r.Manual, "\n  "))
 }
 
-// Marker returns the function for Revocation.Mark. A role that is closed without a mark only looks open, so that failure is just a note.
-func Marker(o *cli.Operator, w client.AccessConfig) func(string, bool) error {
-	return func(arn string, closed bool) error {
-		ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // the next role must not wait for the control plane
-		defer cancel()
-		if !closed {
-			var faults []error
-			for _, c := range w.ClosedRoles {
-				if c.ARN == arn {
-					faults = append(faults, o.Client.MarkRole(ctx, c, false))
-				}
-			}
-			return errors.Join(faults...)
+// markClosed tells the control plane that roles are closed. A role that is closed without a mark only looks open, so a failure is just a note.
+func markClosed(o *cli.Operator, roles []client.ClosedRole) {
+	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // the next role must not wait for the control plane
+	defer cancel()
+	for _, role := range roles {
+		if err := o.Client.MarkRole(ctx, role, true); err != nil {
+			o.Note("the role is closed, but commands will still list it as open: %v", err)
 		}
-		for _, s := range w.Shares {
-			for _, x := range s.Roles {
-				if x.ARN != arn {
-					continue
-				}
-				if err := o.Client.MarkRole(ctx, client.ClosedRole{Share: s.Name, Group: x.Group, Role: x.Role, ARN: arn}, true); err != nil {
-					o.Note("the role is closed, but commands will still list it as open: %v", err)
-				}
-			}
-		}
-		return nil
 	}
 }
 
-// Apply revokes or restores, and adds the unnamed roles to the revocation.
-func (r *Revocation) Apply(ctx context.Context, o *cli.Operator, plane revoker, unnamed []cloudsetup.UsualRole, endpoint string, restore bool) error {
-	var atPlane error
-	if !restore && r.Share == "" { // first, because it is faster, and must not depend on AWS
-		atPlane = r.AtPlane(ctx, plane)
+// Marker returns the function for Revocation.Mark.
+func Marker(o *cli.Operator, w client.AccessConfig) func(string) {
+	return func(arn string) {
+		for _, s := range w.Shares {
+			for _, x := range s.Roles {
+				if x.ARN == arn {
+					markClosed(o, []client.ClosedRole{{Share: s.Name, Group: x.Group, Role: x.Role, ARN: arn}})
+				}
+			}
+		}
 	}
+}
+
+// Apply revokes, and adds the unnamed roles to the revocation.
+func (r *Revocation) Apply(ctx context.Context, o *cli.Operator, plane revoker, unnamed []cloudsetup.UsualRole, endpoint string) error {
+	atPlane := r.AtPlane(ctx, plane) // first, because it is faster, and must not depend on AWS
 	c, err := iamConfig(ctx, partitionsOf(r.Roles, unnamed))
 	if err != nil {
 		return errors.Join(atPlane, err)
@@ -105,16 +94,13 @@ func (r *Revocation) Apply(ctx context.Context, o *cli.Operator, plane revoker, 
 	if len(r.Roles)+len(unnamed) > 0 {
 		account, unknown = callersAccount(ctx, c, endpoint)
 	}
-	if unknown != nil && !restore { // a role of the same name in another account may be the one that gets closed
+	if unknown != nil { // a role of the same name in another account may be the one that gets closed
 		r.Mark = nil
 	}
 	own, foreign := r.within(account)
 	unnamed, elsewhere := unnamedWithin(account, unnamed, r.Roles)
-	api, change := newIAM(c, endpoint), denyRoles
-	if restore {
-		change = removeDenial
-	}
-	err = errors.Join(atPlane, foreign, change(ctx, api, own), r.alsoUnnamed(o, api, unnamed, change))
+	api := newIAM(c, endpoint)
+	err = errors.Join(atPlane, foreign, denyRoles(ctx, api, own), r.alsoUnnamed(o, api, unnamed))
 	if r.Unchecked = append(r.Unchecked, elsewhere...); len(elsewhere) > 0 {
 		o.Note("the group may have roles in another account than %s, which stay as they are: run this again with AWS_PROFILE for that account", account)
 	}
@@ -184,40 +170,35 @@ func denyRoles(ctx context.Context, api *iamapi.Client, r Revocation) error {
 		if err != nil {
 			faults = append(faults, fmt.Errorf("deny %s everything: %w (its sessions keep their access until they expire: try again, or detach its policies)", arn, err))
 		} else if r.Mark != nil {
-			faults = append(faults, r.Mark(arn, true))
+			r.Mark(arn)
 		}
 	}
 	return errors.Join(faults...)
 }
 
-func removeDenial(ctx context.Context, api *iamapi.Client, r Revocation) error {
-	var faults []error
-	for _, arn := range r.Roles {
-		if r.Mark != nil { // first, so that no open role is ever listed as closed
-			if err := r.Mark(arn, false); err != nil {
-				faults = append(faults, err)
-				continue
-			}
-		}
-		_, err := api.DeleteRolePolicy(ctx, &awsiam.DeleteRolePolicyInput{RoleName: aws.String(cloudsetup.RoleName(arn)), PolicyName: aws.String(r.Name)})
-		if err != nil && !errors.As(err, new(*types.NoSuchEntityException)) {
-			faults = append(faults, fmt.Errorf("remove %s from %s: %w", r.Name, arn, err))
-		}
-	}
-	return errors.Join(faults...)
-}
-
-// ChangeRole closes the role with which a group uses one share in one way, or opens it again. The control plane's half stays as it is.
-func ChangeRole(o *cli.Operator, w client.AccessConfig, share, group, access, endpoint string, open bool) error {
-	r, err := Plan(w, group, access, share)
-	switch {
-	case err != nil:
+// ChangeRole closes a role of AWS, or opens it again. marks are the places where shares name it. The caller has checked the account.
+func ChangeRole(o *cli.Operator, marks []client.ClosedRole, endpoint string, open, wasClosed bool) error {
+	r := Revocation{Roles: []string{marks[0].ARN}, Name: revokedPolicy, Deny: policy.DenyAll()}
+	c, err := iamConfig(o.Life, r.Roles)
+	if err != nil {
 		return err
-	case len(r.Manual) > 0 && open:
-		return fmt.Errorf("a role at Google or Azure opens when you run:\n  %s", strings.Join(r.Retag, "\n  "))
-	case len(r.Manual) > 0:
-		return r.LeftByHand()
 	}
-	r.Mark = Marker(o, w)
-	return r.Apply(o.Life, o, o.Client, nil, endpoint, open)
+	if !open {
+		r.Mark = func(string) { markClosed(o, marks) }
+		return denyRoles(o.Life, newIAM(c, endpoint), r)
+	}
+	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout+cli.AWSTimeout)
+	defer cancel()
+	if err := o.Client.MarkRole(ctx, marks[0], false); err != nil { // first, so that no open role is ever listed as closed
+		return err
+	}
+	name := cloudsetup.RoleName(marks[0].ARN)
+	_, err = newIAM(c, endpoint).DeleteRolePolicy(ctx, &awsiam.DeleteRolePolicyInput{RoleName: &name, PolicyName: &r.Name})
+	if err == nil || errors.As(err, new(*types.NoSuchEntityException)) {
+		return nil
+	}
+	if _, refused := errors.AsType[smithy.APIError](err); refused && wasClosed { // the next command must try again
+		markClosed(o, marks)
+	}
+	return fmt.Errorf("remove %s from %s: %w", r.Name, marks[0].ARN, err)
 }

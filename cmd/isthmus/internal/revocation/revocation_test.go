@@ -25,13 +25,9 @@ func TestTableRolesOutsideAWSAreRevokedByHand(t *testing.T) {
 	for name, role := range map[string]string{"a": atAWS, "b": atGoogle} {
 		w.Shares = append(w.Shares, client.Share{Name: name, Roles: []client.ShareRole{{Group: "lake", Role: grants.Table, ARN: role}}})
 	}
-	r, err := Plan(w, "lake", grants.Table, "")
-	if err != nil || strings.Join(r.Roles, " ") != atAWS || len(r.Retag) != 3 || !slices.Contains(r.Retag, "gcloud iam service-accounts enable "+atGoogle) || len(r.Manual) != 1 || !strings.Contains(r.Manual[0], atGoogle) {
+	r, err := Plan(w, "lake", grants.Table)
+	if err != nil || strings.Join(r.Roles, " ") != atAWS || len(r.Manual) != 1 || !strings.Contains(r.Manual[0], atGoogle) {
 		t.Errorf("%+v, %v", r, err)
-	}
-	at := slices.Index(r.Retag, "isthmus share role b --group lake --access table")
-	if at < 0 || !strings.Contains(strings.Join(r.Retag[at:], " "), " enable ") {
-		t.Errorf("the account must get its new permissions before it is enabled: %q", r.Retag)
 	}
 }
 
@@ -45,7 +41,7 @@ type revoked struct {
 }
 
 func (r *revoked) iam() *iamapi.Client {
-	return &iamapi.Client{PutRolePolicy: r.PutRolePolicy, DeleteRolePolicy: r.DeleteRolePolicy}
+	return &iamapi.Client{PutRolePolicy: r.PutRolePolicy}
 }
 
 func (r *revoked) PutRolePolicy(_ context.Context, in *awsiam.PutRolePolicyInput, _ ...func(*awsiam.Options)) (*awsiam.PutRolePolicyOutput, error) {
@@ -54,14 +50,6 @@ func (r *revoked) PutRolePolicy(_ context.Context, in *awsiam.PutRolePolicyInput
 	}
 	r.denied[*in.RoleName+"/"+*in.PolicyName] = *in.PolicyDocument
 	return &awsiam.PutRolePolicyOutput{}, nil
-}
-
-func (r *revoked) DeleteRolePolicy(_ context.Context, in *awsiam.DeleteRolePolicyInput, _ ...func(*awsiam.Options)) (*awsiam.DeleteRolePolicyOutput, error) {
-	if _, there := r.denied[*in.RoleName+"/"+*in.PolicyName]; !there {
-		return nil, &types.NoSuchEntityException{}
-	}
-	delete(r.denied, *in.RoleName+"/"+*in.PolicyName)
-	return &awsiam.DeleteRolePolicyOutput{}, nil
 }
 
 func (r *revoked) RevokeGroup(_ context.Context, name string) error { r.group = name; return r.refusal }
@@ -90,18 +78,13 @@ func revocableAccess() client.AccessConfig {
 func TestRevokeDoesBothHalves(t *testing.T) {
 	t.Parallel()
 	w := revocableAccess()
-	r, err := Plan(w, "ana", "", "")
+	r, err := Plan(w, "ana", "")
 	if err != nil || len(r.Roles) != 2 || !reflect.DeepEqual(r.Bindings, []string{"b"}) || !reflect.DeepEqual(r.Grants, []string{"g"}) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	fake := &revoked{denied: map[string]string{}}
 	if err := revoke(context.Background(), fake, fake.iam(), r); err != nil || fake.group != "ana" || fake.role != "" || fake.denied["ana-fetch/IsthmusRevoked"] != policy.DenyAll().JSON() || len(fake.denied) != 2 {
 		t.Errorf("%+v, %v", fake, err)
-	}
-	for range 2 { // also where it is off already
-		if err := removeDenial(context.Background(), fake.iam(), r); err != nil || len(fake.denied) != 0 {
-			t.Errorf("%+v, %v", fake, err)
-		}
 	}
 	fake.refusal = errors.New("away")
 	if err := revoke(context.Background(), fake, fake.iam(), r); !errors.Is(err, fake.refusal) || len(fake.denied) != 2 {
@@ -111,17 +94,17 @@ func TestRevokeDoesBothHalves(t *testing.T) {
 	if err := revoke(context.Background(), fake, fake.iam(), r); !errors.Is(err, fake.iamDown) || fake.group != "ana" {
 		t.Errorf("IAM away: %+v, %v", fake, err)
 	}
-	one, err := Plan(w, "ana", "jobs", "")
+	one, err := Plan(w, "ana", "jobs")
 	if err != nil || len(one.Roles) != 1 || len(one.Bindings)+len(one.Grants) != 0 {
 		t.Errorf("%+v, %v", one, err)
 	}
 	w.Grants = append(w.Grants, client.AccessGrant{Name: "j", Group: "ana", Share: "s", Access: "jobs"})
 	w.Bindings = append(w.Bindings, client.Binding{Name: "k", Group: "ana", Roles: []string{"jobs"}})
-	if one, err = Plan(w, "ana", "jobs", ""); err != nil || !reflect.DeepEqual(one.Grants, []string{"j"}) || !reflect.DeepEqual(one.Bindings, []string{"k"}) {
+	if one, err = Plan(w, "ana", "jobs"); err != nil || !reflect.DeepEqual(one.Grants, []string{"j"}) || !reflect.DeepEqual(one.Bindings, []string{"k"}) {
 		t.Errorf("%+v, %v", one, err)
 	}
 	w.Shares[0].Roles[2].ARN = w.Shares[0].Roles[0].ARN
-	r, err = Plan(w, "ana", "", "")
+	r, err = Plan(w, "ana", "")
 	if err == nil || !strings.Contains(err.Error(), "prod/produce") || slices.Contains(r.Roles, w.Shares[0].Roles[0].ARN) || len(r.Bindings) != 2 {
 		t.Errorf("production must keep its role, and the rest must be revoked: %+v, %v", r, err)
 	}
@@ -135,24 +118,6 @@ func TestAGroupWithoutGrantsIsRevokedToo(t *testing.T) {
 	}
 	if err := revoke(t.Context(), c, nil, Revocation{Group: "lake", Role: "fetch"}); err != nil || c.role != "fetch" { // or Terraform's next grant would count
 		t.Errorf("revoked the role %q: %v", c.role, err)
-	}
-}
-
-func TestASharedRoleStaysClosedAndTheErrorSaysWhatHelps(t *testing.T) {
-	t.Parallel()
-	for _, arn := range []string{"arn:aws:iam::111111111111:role/lake", "lake@acme.iam.gserviceaccount.com"} {
-		own := client.ShareRole{Group: "lake", Role: grants.Table, ARN: arn}
-		for want, others := range map[string][]client.ShareRole{
-			"leave out --share": {own},
-			"leave out --role":  {{Group: "lake", Role: "fetch", ARN: arn}},
-			"give each group":   {{Group: "ads", Role: grants.Table, ARN: arn}, own},
-		} {
-			w := client.AccessConfig{Shares: []client.Share{{Name: "a", Roles: []client.ShareRole{own}}, {Name: "b", Roles: others}}}
-			r, err := Plan(w, "lake", grants.Table, "a")
-			if err == nil || !strings.Contains(err.Error(), want) || len(r.Roles) > 0 || strings.Contains(strings.Join(r.Retag, " "), "enable") {
-				t.Errorf("%s: want %q: %+v, %v", arn, want, r, err)
-			}
-		}
 	}
 }
 
@@ -178,7 +143,7 @@ func TestI6RevokeFindsRolesThatNoShareNames(t *testing.T) {
 	try := func() (r Revocation, notes string, err error) {
 		var said strings.Builder
 		r = Revocation{Group: "ana", Name: revokedPolicy, Deny: policy.DenyAll()}
-		err = r.alsoUnnamed(&cli.Operator{Life: t.Context(), Err: &said}, api, UnnamedRoles(w, "main", r, ""), denyRoles)
+		err = r.alsoUnnamed(&cli.Operator{Life: t.Context(), Err: &said}, api, UnnamedRoles(w, "main", r))
 		return r, said.String(), err
 	}
 	if r, _, err := try(); err != nil || len(fake.denied) != 2 || !slices.Equal(r.Roles, []string{arn + "isthmus-main-s-ana-produce", arn + "isthmus-main-s-ana-fetch"}) {
@@ -203,7 +168,7 @@ func TestABrokenAWSProfileLeavesTheGroupNoGrants(t *testing.T) {
 	t.Setenv("AWS_PROFILE", "misspelt")
 	var plane revoked
 	r := Revocation{Group: "ana"}
-	if err := r.Apply(t.Context(), &cli.Operator{Life: t.Context(), Answered: func() {}}, &plane, nil, "", false); err == nil || plane.group != "ana" {
+	if err := r.Apply(t.Context(), &cli.Operator{Life: t.Context(), Answered: func() {}}, &plane, nil, ""); err == nil || plane.group != "ana" {
 		t.Errorf("revoked %q: %v", plane.group, err)
 	}
 }

@@ -21,7 +21,7 @@ import (
 
 // UnnamedRoles returns the roles that a group may have at AWS although no share names them. A share can forget a role, and the role
 // still opens the bucket.
-func UnnamedRoles(w client.AccessConfig, cluster string, r Revocation, share string) (all []cloudsetup.UsualRole) {
+func UnnamedRoles(w client.AccessConfig, cluster string, r Revocation) (all []cloudsetup.UsualRole) {
 	named := map[string]bool{}
 	for _, s := range w.Shares {
 		for _, x := range s.Roles {
@@ -31,7 +31,7 @@ func UnnamedRoles(w client.AccessConfig, cluster string, r Revocation, share str
 	for _, s := range w.Shares {
 		for _, access := range []string{controlpb.RoleProduce, grants.Fetch, grants.Jobs, grants.Table} {
 			role, atAWS := cloudsetup.UsualRoleOf(cluster, s, r.Group, access)
-			if atAWS && !named[strings.ToLower(role.Name)] && (r.Role == "" || r.Role == access) && (share == "" || share == s.Name) {
+			if atAWS && !named[strings.ToLower(role.Name)] && (r.Role == "" || r.Role == access) {
 				all = append(all, role)
 			}
 		}
@@ -66,14 +66,14 @@ func findRoles(ctx context.Context, api *iamapi.Client, roles []cloudsetup.Usual
 	return found, unchecked, why
 }
 
-// alsoUnnamed makes a change to those of some roles that exist, and adds them to the revocation. A role that can't be looked up is no
+// alsoUnnamed closes those of some roles that exist, and adds them to the revocation. A role that can't be looked up is no
 // error, because revoking needs no right to read roles.
-func (r *Revocation) alsoUnnamed(o *cli.Operator, api *iamapi.Client, roles []cloudsetup.UsualRole, change func(context.Context, *iamapi.Client, Revocation) error) error {
+func (r *Revocation) alsoUnnamed(o *cli.Operator, api *iamapi.Client, roles []cloudsetup.UsualRole) error {
 	more := *r
 	var why error
 	if more.Roles, r.Unchecked, why = findRoles(o.Life, api, roles); why != nil {
 		o.Note("the group may have other roles at AWS, which stay as they are: run this again with iam:GetRole for the bucket's account (%v)", why)
 	}
 	r.Roles = slices.Concat(r.Roles, more.Roles)
-	return change(o.Life, api, more)
+	return denyRoles(o.Life, api, more)
 }

@@ -12,8 +12,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -25,68 +23,6 @@ type BucketRoleResult struct {
 	Created bool   `json:"created"`
 	Printed string `json:"printed,omitempty"` // commands or Terraform that somebody must still apply
 	Missing string `json:"missing,omitempty"` // why the role can't be created yet
-
-	Named client.ShareRole `json:"-"` // Role with its external id. It is set also if the share has refused to name it
-}
-
-// BucketRole says what a share's role for a group would be, asks, creates or prints it, and names it in the share. The group must have
-// a grant there. With JSON output it prints nothing to standard output.
-func BucketRole(o *cli.Operator, cmd *cobra.Command, flags *Flags, share, group, access string) (result BucketRoleResult, err error) {
-	if err := flags.Check(); err != nil {
-		return result, err
-	}
-	facts, err := o.Client.BucketRoleFacts(o.Life, share, group, access)
-	if o.Answered(); err != nil {
-		return result, err
-	}
-	plan, err := flags.PlanBucketRole(o, cmd, facts)
-	if err != nil {
-		return result, err
-	}
-	role := plan.Role
-	if !flags.Step { // it may replace a closed role
-		if err := o.ConfirmAccess(cmd, flags.Yes, func(f reach.Facts) reach.Facts { return f.WithRole(share, role) }); err != nil {
-			return result, err
-		}
-	}
-	switch {
-	case plan.Waits && flags.Repair:
-		result.Missing = plan.Note
-	case plan.Waits:
-		result.Missing = plan.Note
-		fmt.Fprintf(o.Err, "\n  %s\n  Then run: %s\n", plan.Note, cloudsetup.RoleCommand(share, group, access))
-	case plan.Empty() && flags.Step && !o.Verbose:
-	case plan.Empty():
-		fmt.Fprintf(flags.Talk(o), "\n  %s\n", plan.Note)
-	default:
-		form, err := flags.Decide(cmd, o, plan, "")
-		if err != nil {
-			return result, err
-		}
-		if role, result, err = flags.CarryOut(o, plan, form, facts); err != nil {
-			return result, err
-		}
-		if plan.Needs != "" && play.Current() == nil { // a playground's agents may assume the roles of their groups
-			fmt.Fprintf(o.Err, "\n  %s\n", plan.Needs)
-		}
-	}
-	if result.Role = facts.Role().ARN; role.Group == "" {
-		return result, nil
-	}
-	result.Role, result.Named = role.ARN, role
-	if err := o.Client.PutBucketRole(o.Life, share, role); err != nil {
-		return result, err
-	}
-	if result.Created && access == grants.Table && (!flags.Step || o.Verbose || facts.Role().ARN == "") {
-		fmt.Fprintf(flags.Talk(o), "\n  The role is ready, and %s names it for %s. Its engines read with %s", share, group, role.ARN)
-		if strings.HasPrefix(role.ARN, "arn:") && !strings.EqualFold(flags.ExternalID, "none") {
-			fmt.Fprintf(flags.Talk(o), " and the external id %s", role.ExternalID)
-		}
-		fmt.Fprintln(flags.Talk(o), ".")
-	} else if result.Created && !flags.Step {
-		fmt.Fprintf(flags.Talk(o), "\n  The role is ready, and %s names it for %s. Running agents start to use it by themselves.\n", share, group)
-	}
-	return result, nil
 }
 
 // PlanBucketRole plans the role of a share for a group, or takes the one of --bucket-role.
@@ -114,14 +50,18 @@ func (f *Flags) PlanBucketRole(o *cli.Operator, cmd *cobra.Command, facts client
 	}
 	var others []client.Share
 	if atS3 {
-		ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
-		defer cancel()
-		w, err := o.Client.AccessConfig(ctx)
-		if err != nil {
+		var err error
+		if others, err = f.allShares(o); err != nil {
 			return nil, err
 		}
 		// Otherwise the first role of a share would be made in any account whose credentials are at hand.
-		others, facts.BucketAccount = w.Shares, cmp.Or(facts.BucketAccount, shares.AccountOfBucket(facts.Share, w.Shares))
+		facts.BucketAccount = cmp.Or(facts.BucketAccount, cloudsetup.AccountOfShare(facts.Share))
+		if facts.BucketAccount == "" {
+			facts.BucketAccount = shares.AccountOfBucket(facts.Share, others)
+		}
+	}
+	if atS3 && facts.BucketAccount == "" && f.Unattended && f.Print == "" {
+		return cloudsetup.InKnownAccount(facts, f.Options)
 	}
 	if atS3 && facts.BucketAccount == "" && (len(facts.Agents) > 0 || facts.Access == grants.Table) && f.Print == "" && cli.ConsoleClient(cmd.Context()) == nil {
 		ctx, cancel := context.WithTimeout(cmd.Context(), cli.AWSTimeout)
@@ -171,15 +111,26 @@ func (f *Flags) CarryOut(o *cli.Operator, plan *cloudsetup.Plan, form string, fa
 	return role, BucketRoleResult{Created: true}, nil
 }
 
+// KnowShares saves reading the shares again for each of many roles. nil ends that.
+func (f *Flags) KnowShares(all []client.Share) { f.shares = all }
+
+func (f *Flags) allShares(o *cli.Operator) ([]client.Share, error) {
+	if f.shares != nil {
+		return f.shares, nil
+	}
+	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
+	defer cancel()
+	w, err := o.Client.AccessConfig(ctx)
+	return w.Shares, err
+}
+
 // warnOfKey warns if a new role may lack the bucket's KMS key, because its share names none.
 func (f *Flags) warnOfKey(o *cli.Operator, plan *cloudsetup.Plan, share client.Share) error {
 	if plan.Empty() || share.KMSKey != "" || !strings.HasPrefix(share.Bucket, "s3://") {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
-	defer cancel()
-	w, err := o.Client.AccessConfig(ctx)
-	if note := shares.MissingKey(share, w.Shares); note != "" && note != f.warned {
+	all, err := f.allShares(o)
+	if note := shares.MissingKey(share, all); note != "" && note != f.warned {
 		f.warned = note
 		o.Note("%s", note)
 	}

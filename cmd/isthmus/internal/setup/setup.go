@@ -14,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
@@ -34,6 +35,8 @@ type Flags struct {
 	Print string
 	Role  string // of the bucket
 	Step  bool   // the role is a step of a larger plan, which reports its own success
+	// Unattended: nobody has agreed to the account of this machine's credentials, so the cluster must know that it is the bucket's.
+	Unattended bool
 
 	tags []string // KEY=VALUE
 
@@ -44,6 +47,7 @@ type Flags struct {
 type memory struct {
 	answers *bufio.Reader // the only reader of standard input, so that no answer is lost in a buffer
 	printed cloudsetup.Blocks
+	shares  []client.Share // see KnowShares
 	warned  string  // the last warning of a missing key
 	agreed  *string // the answer to the command's one question: "" or a form
 }
@@ -51,12 +55,10 @@ type memory struct {
 // NewFlags returns the flags of a command that adds none of them itself.
 func NewFlags() *Flags { return &Flags{memory: &memory{}} }
 
-// ForFiles returns the flags of a command that has asked already, and must not use this machine's credentials for a real cloud.
+// ForFiles returns the flags of a command that has asked already, but not about roles.
 func ForFiles() *Flags {
 	f := NewFlags()
-	if f.Yes = true; play.Current() == nil {
-		f.Print = AsShell
-	}
+	f.Yes, f.Unattended = true, true
 	return f
 }
 

@@ -19,13 +19,14 @@ import (
 const keyTimeout = 10 * time.Second
 
 // SameBucket reports whether two shares are in one bucket. At S3, their URLs may differ in prefix and options.
-func SameBucket(a, b client.Share) bool {
-	x, errX := open.Parse(a.Bucket)
-	y, errY := open.Parse(b.Bucket)
-	if errX != nil || errY != nil || x.Scheme != "s3" || y.Scheme != "s3" {
-		return a.Bucket == b.Bucket
+func SameBucket(a, b client.Share) bool { return BucketOf(a) == BucketOf(b) }
+
+// BucketOf returns a text that is equal for the shares of one bucket.
+func BucketOf(s client.Share) string {
+	if spec, err := open.Parse(s.Bucket); err == nil && spec.Scheme == "s3" {
+		return spec.S3.Bucket + " " + spec.S3.Endpoint
 	}
-	return x.S3.Bucket == y.S3.Bucket && x.S3.Endpoint == y.S3.Endpoint
+	return s.Bucket
 }
 
 // AccountOfBucket returns the AWS account that some share names for the bucket of s, or "".

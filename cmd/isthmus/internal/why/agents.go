@@ -170,7 +170,7 @@ func (in *inquiry) bucketState() Check {
 	switch a := in.access; {
 	case obstacle == reach.Closed:
 		return Check{
-			Result: No, Title: "Its role at the bucket is closed", Command: reach.OpenCommand(in.share, in.Group, in.Access),
+			Result: No, Title: "Its role at the bucket is closed", Command: reach.RolesCommand(in.Group),
 			Text: "A revocation has denied the role everything.", advice: "This command, with credentials of the bucket's account, opens the role.",
 			cause: "its role at the bucket is closed.",
 		}
@@ -188,7 +188,7 @@ func (in *inquiry) bucketState() Check {
 		}
 	case faulty && cloudsetup.LooksRevoked(fault.Reason):
 		return Check{
-			Result: No, Title: "The bucket refuses its agents", Detail: fault.Reason, Command: reach.OpenCommand(in.share, in.Group, in.Access),
+			Result: No, Title: "The bucket refuses its agents", Detail: fault.Reason, Command: reach.RolesCommand(in.Group),
 			Text: "A policy denies the request.", advice: "If the group was revoked, this command opens its role again. Otherwise run isthmus doctor with an agent's options.",
 		}
 	case faulty:

@@ -45,14 +45,13 @@ func Pattern(topic string, prefix bool) string {
 // DirectAccess says what deleting a group's grant for tables does to engines that use its role at this bucket without the catalog. It
 // returns "" for a bucket that has no roles.
 func DirectAccess(bucket, group string) string {
-	revoke := "isthmus iam revoke --group " + group + " --role table"
 	switch scheme, _, _ := strings.Cut(bucket, "://"); scheme {
 	case "s3":
-		return "Deleting the grant stops engines that use the role without the catalog only if an agent with the role jobs reaches IAM (isthmus status warns if none does). " +
-			"This stops them in any case: " + revoke + " --apply"
+		return "Engines that use the role of " + group + " without the catalog stop when the grant is deleted with credentials of the bucket's account, " +
+			"or else if an agent with the role jobs reaches IAM (isthmus status warns if none does)."
 	case "gs", "azblob":
-		return "Deleting the grant won't stop engines that use the role without the catalog: they read until the role's expiry, if it has one. " +
-			"This shows how to stop them: " + revoke
+		return "Engines that use the role of " + group + " without the catalog read until the role's expiry, if it has one. " +
+			"Deleting the grant says how to stop them."
 	}
 	return ""
 }

@@ -278,17 +278,8 @@ func (f *reviewFlags) decide(ctx context.Context, o *cli.Operator, all []shareDe
 	return reviews, nil
 }
 
-// noteDecided says what has changed in a share, and what the control plane can't do.
+// noteDecided says how to print a finished review.
 func noteDecided(o *cli.Operator, s shareDecisions, number uint64) {
-	for _, d := range s.decisions {
-		if d.Action != access.ReviewEnd {
-			continue
-		}
-		l := s.review.Lines[slices.IndexFunc(s.review.Lines, func(l client.ReviewLine) bool { return l.Grant.Name == d.Grant })]
-		if l.BucketRole != "" && l.Grant.Access == grants.Table {
-			grants.NoteEnginesLose(o, l.Grant.Group, printable.Line(l.BucketRole))
-		}
-	}
 	if number != 0 {
 		o.Note("finished review %d of share %s: isthmus access review --number %d --output html prints the page to sign", number, s.review.Share, number)
 	}

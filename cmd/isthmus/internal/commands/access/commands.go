@@ -1,5 +1,4 @@
-// Package access has the commands that say which group may use which share: share, group, grant, binding, access, why, revoke, whoami and
-// iam revoke.
+// Package access has the commands that say which group may use which share: share, group, grant, binding, access, why, revoke and whoami.
 package access
 
 import "github.com/spf13/cobra"

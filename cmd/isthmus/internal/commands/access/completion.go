@@ -29,6 +29,7 @@ var Completions = cli.Completions{
 		"review --number":     cli.Freely,
 		"review --output":     cli.OneOf("table", "json", "html"),
 		"review --shorten":    cli.Freely,
+		"revoke --access":     grants.CompleteAccess(revocable),
 		"share --remove-role": cli.Asked(shareRoles),
 		"share --role":        cli.Freely,
 		"share role --access": grants.CompleteAccess(grants.NamedRoles),

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/dialogue"
@@ -37,7 +38,6 @@ var grantObject = object[client.AccessGrant]{
 		}
 	},
 	remove: func(ctx context.Context, c *client.Client, name string) error { return c.RemoveGrant(ctx, name) },
-	gone:   grants.NoteTableAccessEnds,
 }
 
 func newGrant() *cobra.Command {
@@ -96,11 +96,12 @@ if it reads at agents of one group and writes at agents of another, exactly once
 in those of --topic or --prefix.
 
 With --access table, the group's query engines may read the tables of these topics from the bucket. The group needs no agents, and its
-agents get nothing from the grant. isthmus share role then creates its role at the bucket. Engines that use this role without the catalog
-outlast a deleted grant at Google and Azure, and at AWS while no agent with the role jobs reaches IAM. isthmus iam revoke stops them.
+agents get nothing from the grant.
 
-With --mirror, the group reads a copy of each --topic, in a share of its own. That also creates the roles at the
-bucket. The flags about clouds are for those roles.`,
+The group's roles at the bucket are created, opened or rewritten with this machine's credentials, which must be of the bucket's account. If
+that fails, the grant stays, and the command exits with 1. A group that uses the bucket with its own credentials gets no role.
+
+With --mirror, the group reads a copy of each --topic, in a share of its own.`,
 		Example: `  isthmus grant create --group prod --access write --share orders --create-topics
   isthmus grant create auditors --group audit --access read --share orders --prefix paid- --until 2026-12-31T18:00:00Z
   isthmus grant create --group acme --access read --topic paid --mirror
@@ -127,12 +128,11 @@ bucket. The flags about clouds are for those roles.`,
 		if f.Create && access != "produce" {
 			return usage.Error{Err: errors.New("--create-topics needs --access write")}
 		}
-		if !instead.Wanted() && cloud.Print+cloud.Role != "" {
-			return usage.Error{Err: errors.New("--print and --bucket-role need --mirror: without it, isthmus share role creates the role at the bucket")}
-		}
 		if err := cloud.Check(); err != nil {
 			return err
 		}
+		keeper := bucketroles.Of(o)
+		keeper.Flags = cloud
 		g := client.AccessGrant{Group: strings.TrimSpace(f.Group), Access: access}
 		if cmd.Flags().Changed("share") {
 			g.Share = strings.TrimSpace(f.Share)
@@ -163,6 +163,9 @@ bucket. The flags about clouds are for those roles.`,
 		return putGrants(o, w, all, func(old, g client.AccessGrant) error {
 			if old.Name != "" {
 				o.Note("this replaces the grant %s that expired at %s", old.Name, old.Until.Format(time.RFC3339))
+			}
+			if cloud.Role != "" {
+				keeper.Plan(bucketroles.Use{Share: g.Share, Group: g.Group, Access: g.Access}, cloud)
 			}
 			grants.NoteDirectAccess(o, w.Shares, g)
 			return grantObject.done(o, "created", g)

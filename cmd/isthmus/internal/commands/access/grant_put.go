@@ -119,7 +119,6 @@ func putGrants(o *cli.Operator, w client.AccessConfig, all []client.AccessGrant,
 	}
 	have := grants.ByName(w)
 	for _, g := range stored {
-		grants.NoteTableRole(o, w, have[g.Name], g)
 		if err := done(have[g.Name], noteOffers(ctx, o, g)[0]); err != nil {
 			return errors.Join(err, refused)
 		}

@@ -24,8 +24,6 @@ type object[T any] struct {
 	more   func(client.AccessConfig, T) [][]any
 	remove func(context.Context, *client.Client, string) error
 	left   func(T) string // describes what remains after a deletion; may be nil
-	// gone prints notes about a deleted one that depend on the access config before; nil: there are none.
-	gone func(*cli.Operator, client.AccessConfig, T)
 	// implied adds the objects that exist although nobody has created them; may be nil.
 	implied func(context.Context, *cli.Operator, *client.AccessConfig) error
 }
@@ -154,9 +152,6 @@ func (n object[T]) deleteCommand(short, example string) *cobra.Command {
 		}
 		if n.left != nil {
 			o.Note("%s", n.left(x))
-		}
-		if n.gone != nil {
-			n.gone(o, w, x)
 		}
 		return n.done(o, "deleted", x)
 	})

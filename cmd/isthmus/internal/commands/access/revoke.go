@@ -10,18 +10,18 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reconcile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/revocation"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // revokeCommand is one run of isthmus revoke.
@@ -30,7 +30,11 @@ type revokeCommand struct {
 	cloud          *setup.Flags
 	undo           bool
 	topics, shares []string
+	accesses       []string
 }
+
+// revocable are the values of --access.
+var revocable = append(slices.Clone(grants.NamedRoles), controlpb.RoleMirror)
 
 func newRevoke() *cobra.Command {
 	cmd := &cobra.Command{
@@ -39,19 +43,26 @@ func newRevoke() *cobra.Command {
 Its records, users and committed offsets stay. It asks once, on a terminal. You can run it again if a part has failed.
 
 --undo restores the grants, bindings and members, and opens the roles that those grants need. Logins for tables must be created again.
-A guest's old passwords work again.
+A guest's old passwords work again. Until then, or until a new invitation, the group can get no grant or binding.
 
 With --topic or --share, the group keeps its other topics. revoke deletes only those grants, permanently deletes the group's own mirrors
 of them, and closes the roles that no grant needs. isthmus invite create adds a topic again.
 
+With --access, the group keeps its other kinds of access. Without --topic and --share, that deletes those grants in all shares, and takes
+the role from the group's bindings. --undo then restores only what Terraform gives.
+
 It needs admin rights or, with --topic and --share, share ownership. To close roles, it needs AWS credentials with iam:GetRole, iam:PutRolePolicy
-and iam:DeleteRolePolicy in the bucket's account. To revoke one role, or to see the changes first, use isthmus iam revoke.`,
-		Example: "  isthmus revoke analytics --topic refunds\n  isthmus revoke analytics\n  isthmus revoke analytics --undo",
+and iam:DeleteRolePolicy in the bucket's account.`,
+		Example: `  isthmus revoke analytics --topic refunds
+  isthmus revoke analytics --topic churn --access write
+  isthmus revoke analytics
+  isthmus revoke analytics --undo`,
 	}
 	c := &revokeCommand{cmd: cmd, cloud: setup.NewFlags()}
 	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
 		f.StringArrayVar(&c.topics, "topic", nil, "revoke only the access to this topic, and delete the group's own mirror of it; can be repeated")
 		f.StringArrayVar(&c.shares, "share", nil, "revoke only the access to this share; can be repeated")
+		f.StringArrayVar(&c.accesses, "access", nil, "revoke only this access: read, write, table, jobs or mirror; can be repeated")
 	})
 	cli.AddVerboseFlag(cmd, "each grant, binding and role")
 	cmd.Flags().BoolVar(&c.undo, "undo", false, "restore what the group's last revocation removed")
@@ -59,6 +70,10 @@ and iam:DeleteRolePolicy in the bucket's account. To revoke one role, or to see 
 	cmd.Flags().StringVar(&c.cloud.IAMEndpoint, "iam-endpoint", "", "URL of IAM, if it is not AWS's")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		group := strings.TrimSpace(args[0])
+		if err := c.parseAccesses(); err != nil {
+			return err
+		}
+		bucketroles.Of(o).Flags = c.cloud
 		if len(c.topics)+len(c.shares) > 0 {
 			return c.removeTopics(o, group)
 		}
@@ -85,15 +100,44 @@ and iam:DeleteRolePolicy in the bucket's account. To revoke one role, or to see 
 		if c.undo {
 			return c.giveBack(ctx, o, w, group)
 		}
-		return c.revoke(ctx, o, w, group)
+		o.ClosesRolesItself()
+		for _, access := range c.accesses {
+			if err := c.revoke(ctx, o, w, group, access); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 }
 
-func (c *revokeCommand) revoke(ctx context.Context, o *cli.Operator, w client.AccessConfig, group string) error {
+// parseAccesses leaves the accesses by their stored names. Without the flag there is one, which is empty and stands for all.
+func (c *revokeCommand) parseAccesses() error {
+	if len(c.accesses) == 0 {
+		c.accesses = []string{""}
+		return nil
+	}
+	c.accesses = strings.Split(strings.Join(c.accesses, ","), ",")
+	for i, text := range c.accesses {
+		if strings.TrimSpace(text) == "" {
+			return usage.Error{Err: errors.New("--access has an empty value, as from a variable that isn't set")}
+		}
+		access, err := grants.AccessFlag(text, revocable)
+		if err != nil {
+			return err
+		}
+		if c.accesses[i] = access; access == controlpb.RoleMirror && len(c.topics)+len(c.shares) > 0 {
+			return usage.Error{Err: errors.New("--access mirror is a role of the group's agents in all shares: leave out --topic and --share")}
+		}
+	}
+	return nil
+}
+
+// revoke takes all of a group's access, or one kind of it. It closes the roles itself, because that must not depend on any further reading.
+func (c *revokeCommand) revoke(ctx context.Context, o *cli.Operator, w client.AccessConfig, group, access string) error {
 	if w.Open && w.Unenforced {
 		return errors.New("nothing was revoked: this cluster has no bindings and doesn't enforce grants, so the group's agents would go on working. isthmus grant enforce ends that")
 	}
-	r, incomplete := revocation.Plan(w, group, "", "")
+	r, incomplete := revocation.Plan(w, group, access)
 	known, err := o.Groups(ctx, w)
 	if err != nil {
 		return err
@@ -112,26 +156,32 @@ func (c *revokeCommand) revoke(ctx context.Context, o *cli.Operator, w client.Ac
 	if err != nil {
 		return err
 	}
-	terms := termsOf(ctx, o, w, group)
-	fmt.Fprintln(o.Err, describeLoss(ctx, o, terms))
-	if err := o.ConfirmOnTerminal(c.cmd, c.cloud.Yes, "Revoke "+group); err != nil {
+	var terms partners.Terms
+	question, command := "Revoke "+group, "isthmus revoke "+group
+	if access == "" {
+		terms = termsOf(ctx, o, w, group)
+		fmt.Fprintln(o.Err, describeLoss(ctx, o, terms))
+	} else {
+		question, command = fmt.Sprintf("Revoke the %s access of %s", topic.AccessWord(access), group), command+" --access "+topic.AccessWord(access)
+	}
+	if err := o.ConfirmOnTerminal(c.cmd, c.cloud.Yes, question); err != nil {
 		return err
 	}
 	r.Mark = revocation.Marker(o, w)
 	if c.cloud.Acts(o) {
-		err = errors.Join(incomplete, r.Apply(o.Life, o, o.Client, revocation.UnnamedRoles(w, status.Cluster, r, ""), c.cloud.IAMEndpoint, false))
+		err = errors.Join(incomplete, r.Apply(o.Life, o, o.Client, revocation.UnnamedRoles(w, status.Cluster, r), c.cloud.IAMEndpoint))
 	} else if err = errors.Join(incomplete, r.AtPlane(o.Life, o.Client)); len(r.Roles) > 0 {
 		err = errors.Join(err, errors.New("its roles at the bucket are still open, because the console has no credentials of yours for the bucket's account"))
 	}
 	err = errors.Join(err, r.LeftByHand())
 	if r.Applied = err == nil; !r.Applied {
-		err = fmt.Errorf("%w\ngroup %s is not wholly revoked: isthmus revoke %[2]s tries the rest again", err, group)
+		return fmt.Errorf("%w\ngroup %s is not wholly revoked: %s tries the rest again", err, group, command)
 	}
-	if !isRemembered(o, group) { // the long output is then the only way back
-		return errors.Join(err, printRevocation(o, r, false, "tried (the error says what is left)"))
+	if access == controlpb.RoleMirror {
+		o.Note("the role mirror uses the group's grants and bucket roles to read and write, which stay as they are")
 	}
-	if err != nil {
-		return err
+	if access != "" {
+		return o.Print(r, "", summaryOf(fmt.Sprintf("✓ %s has lost its %s access.", group, topic.AccessWord(access)), r, "closed roles"))
 	}
 	if len(r.Roles) == 0 {
 		o.Note("no share names a role of the group: if its agents have credentials of their own for a bucket, revoke that access where you gave it")
@@ -145,13 +195,13 @@ func (c *revokeCommand) revoke(ctx context.Context, o *cli.Operator, w client.Ac
 	return o.Print(r, "", revokedRows(r, terms))
 }
 
-// isRemembered reports whether the cluster is known to have what --undo needs.
-func isRemembered(o *cli.Operator, group string) bool {
-	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout)
-	defer cancel()
-	w, err := o.Client.AccessConfig(ctx)
-	_, found := revocationOf(w, group)
-	return err == nil && found
+// hasTableLogins reports whether a group has logins for tables that the caller may see.
+func hasTableLogins(ctx context.Context, o *cli.Operator, group string) (bool, error) {
+	logins, _, err := o.Client.TableLogins(ctx, group)
+	if errors.Is(err, client.ErrDenied) {
+		return false, nil
+	}
+	return len(logins) > 0, err
 }
 
 func summaryOf(first string, r revocation.Revocation, roles string, last ...string) (rows [][]any) {
@@ -173,141 +223,4 @@ func revocationOf(w client.AccessConfig, group string) (client.Revocation, bool)
 		return client.Revocation{}, false
 	}
 	return w.Revocations[i], true
-}
-
-// giveBack undoes a revocation. The control plane forgets the revocation last, so that a second run can finish the first.
-func (c *revokeCommand) giveBack(ctx context.Context, o *cli.Operator, w client.AccessConfig, group string) error {
-	taken, found := revocationOf(w, group)
-	if !found {
-		return fmt.Errorf("the cluster knows nothing that a revocation has taken from group %s. For a revocation by an earlier version, or of a single role, see --restore in isthmus iam revoke --help", group)
-	}
-	owned, err := grants.TerraformsObjects(ctx, o)
-	if err != nil {
-		return err
-	}
-	back, err := terraformsGrants(ctx, o, func(g client.AccessGrant) bool { return g.Group == group })
-	if err != nil {
-		return err
-	}
-	changes, own := takeBack(o, w, taken, owned)
-	// On a terminal this only warns, because a question follows.
-	err = o.ConfirmAccess(c.cmd, c.cloud.Yes || cli.CanAsk(c.cmd), func(f reach.Facts) reach.Facts {
-		f = f.WithGrants(append(back, own...)...)
-		r, _ := planRestoring(f.AccessConfig, taken) // restore reports the error
-		return f.WithOpened(r.Roles)
-	})
-	if err != nil {
-		return err
-	}
-	if _, isGuest := w.Guest(group); isGuest {
-		o.Note("this makes the guest's old passwords work again. If one has leaked, replace it first: %s", invite.PasswordCommand(group))
-	}
-	if err := o.ConfirmOnTerminal(c.cmd, c.cloud.Yes, fmt.Sprintf("give group %s back the access that it lost on %s,", group, words.ShortDay(taken.At))); err != nil {
-		return err
-	}
-	r, err := c.restore(o, taken, changes)
-	if err != nil {
-		return fmt.Errorf("%w\ngroup %s is not wholly restored: isthmus revoke %[2]s --undo tries the rest again", err, group)
-	}
-	r.Retag = c.restoreTables(o, w, r)
-	for _, command := range r.Retag {
-		o.Note("a role gets its access again when you run: %s", command)
-	}
-	r.Applied, r.Undo = true, ""
-	if !o.Verbose {
-		return o.Print(r, "", [][]any{{"✓ " + group + " has its access back. Its agents log in again by themselves."}})
-	}
-	return o.Print(r, "", summaryOf("restored group "+group+", which now has", r, "open roles"))
-}
-
-// restoreTables gives the group's table roles at AWS their tables again, which workers have taken from them. It returns the commands that
-// are left for the user.
-func (c *revokeCommand) restoreTables(o *cli.Operator, w client.AccessConfig, r revocation.Revocation) []string {
-	left, cloud := r.Retag, c.cloud.AsStep()
-	cloud.Yes = true
-	for _, s := range w.Shares {
-		command := cloudsetup.RoleCommand(s.Name, r.Group, grants.Table)
-		if !slices.Contains(left, command) || !strings.HasPrefix(s.Bucket, "s3://") {
-			continue
-		}
-		if result, err := setup.BucketRole(o, c.cmd, cloud, s.Name, r.Group, grants.Table); err != nil {
-			o.Note("the role for the tables of share %s has none yet: %v", s.Name, err)
-		} else if result.Created {
-			left = slices.DeleteFunc(slices.Clone(left), func(other string) bool { return other == command })
-		}
-	}
-	return left
-}
-
-// restore changes the control plane first, because only the control plane knows which of Terraform's grants come back.
-func (c *revokeCommand) restore(o *cli.Operator, taken client.Revocation, changes []*controlpb.WallChange) (r revocation.Revocation, err error) {
-	ctx, cancel := context.WithTimeout(o.Life, 4*cli.Timeout)
-	defer cancel()
-	refusals, err := o.Client.PutAll(ctx, changes)
-	if err := errors.Join(append(refusals, err, revocation.UnlessNotFound(o.Client.RestoreGroupButRoles(ctx, taken.Group)))...); err != nil {
-		return r, err
-	}
-	w, err := o.Client.AccessConfig(ctx)
-	if err != nil {
-		return r, err
-	}
-	restored := slices.DeleteFunc(slices.Clone(taken.Grants), func(g client.AccessGrant) bool { return !slices.Contains(w.Grants, g) })
-	if err := reconcile.Relabel(ctx, o.Client, restored); err != nil {
-		return r, err
-	}
-	r, incomplete := planRestoring(w, taken)
-	r.Mark = revocation.Marker(o, w)
-	if err := errors.Join(incomplete, r.Apply(ctx, o, o.Client, nil, c.cloud.IAMEndpoint, true)); err != nil {
-		return r, err
-	}
-	return r, o.Client.ForgetRevocation(ctx, taken.Group)
-}
-
-// planRestoring lists the roles that a group's valid grants need, except those that were closed before the revocation.
-func planRestoring(w client.AccessConfig, taken client.Revocation) (revocation.Revocation, error) {
-	w.Shares = slices.Clone(w.Shares)
-	for i, s := range w.Shares {
-		w.Shares[i].Roles = slices.DeleteFunc(slices.Clone(s.Roles), func(x client.ShareRole) bool {
-			needed := slices.ContainsFunc(w.Grants, func(g client.AccessGrant) bool {
-				return g.Group == x.Group && g.Share == s.Name && g.Access == x.Role && !grants.HasEnded(g)
-			})
-			wasClosed := slices.ContainsFunc(w.ClosedRoles, func(c client.ClosedRole) bool { return c.ARN == x.ARN && c.At.Before(taken.At) })
-			return x.Group == taken.Group && (!needed || wasClosed)
-		})
-	}
-	return revocation.Plan(w, taken.Group, "", "")
-}
-
-// takeBack returns the changes that restore a group's bindings and grants, and those grants. What has taken one of the names since stays.
-func takeBack(o *cli.Operator, w client.AccessConfig, taken client.Revocation, owned *controlpb.AccessFile) (changes []*controlpb.WallChange, back []client.AccessGrant) {
-	have := grants.ByName(w)
-	for _, g := range taken.Grants {
-		switch _, exists := have[g.Name]; {
-		case exists || slices.ContainsFunc(owned.GetGrants(), func(x *controlpb.Grant) bool { return x.GetName() == g.Name }):
-			o.Note("there is a grant %s already, which stays as it is", g.Name)
-		case grants.HasEnded(g):
-			o.Note("grant %s has expired, and stays away", g.Name)
-		default:
-			changes, back = append(changes, g.Put()), append(back, g)
-		}
-	}
-	for _, b := range taken.Bindings {
-		now := slices.IndexFunc(w.Bindings, func(x client.Binding) bool { return x.Name == b.Name })
-		hadMore := b.Group == "" && (b.Admin || b.View || len(b.Own) > 0 || len(b.Member) > 1)
-		switch {
-		case slices.ContainsFunc(owned.GetBindings(), func(x *controlpb.Binding) bool { return x.GetName() == b.Name }):
-			o.Note("Terraform now owns binding %s, which stays as Terraform says", b.Name)
-		case now >= 0 && b.Group == "" && w.Bindings[now].Group == "" && w.Bindings[now].Match == b.Match:
-			b = w.Bindings[now]
-			b.Member = append(slices.DeleteFunc(slices.Clone(b.Member), func(group string) bool { return group == taken.Group }), taken.Group)
-			changes = append(changes, b.Put())
-		case now >= 0:
-			o.Note("there is a binding %s already, which stays as it is", b.Name)
-		case hadMore: // the revocation has left that binding, so somebody else has deleted it
-			o.Note("binding %s was deleted since, and stays away", b.Name)
-		default:
-			changes = append(changes, b.Put())
-		}
-	}
-	return changes, back
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // guestsCost follows the end of a guest's access.
@@ -44,7 +45,10 @@ func (c *revokeCommand) removeTopics(o *cli.Operator, group string) error {
 			if i >= len(c.topics) {
 				r = planner.Removal{Share: name}
 			}
-			w.Remove, names = append(w.Remove, r), append(names, name)
+			for _, r.Access = range c.accesses {
+				w.Remove = append(w.Remove, r)
+			}
+			names = append(names, name)
 		}
 	}
 	c.cloud.Yes = c.cloud.Yes || !cli.CanAsk(c.cmd) // as for a whole group
@@ -56,6 +60,13 @@ func (c *revokeCommand) removeTopics(o *cli.Operator, group string) error {
 		return err
 	}
 	text := fmt.Sprintf("✓ %s has lost %s.", group, schemas.Few(names))
+	if c.accesses[0] != "" {
+		var kinds []string
+		for _, access := range c.accesses {
+			kinds = append(kinds, topic.AccessWord(access))
+		}
+		text = fmt.Sprintf("✓ %s has lost its %s access to %s.", group, strings.Join(kinds, " and "), schemas.Few(names))
+	}
 	if len(p.Steps()) == 0 {
 		text = fmt.Sprintf("✓ There is nothing to change for %s.", group)
 	}

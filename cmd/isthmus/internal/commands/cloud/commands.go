@@ -3,7 +3,7 @@ package cloud
 
 import "github.com/spf13/cobra"
 
-// Commands returns the commands of this family. revoke becomes a subcommand of iam.
-func Commands(revoke *cobra.Command) []*cobra.Command {
-	return []*cobra.Command{newIAM(revoke), newDoctor()}
+// Commands returns the commands of this family.
+func Commands() []*cobra.Command {
+	return []*cobra.Command{newIAM(), newDoctor()}
 }

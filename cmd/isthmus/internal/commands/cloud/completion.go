@@ -4,7 +4,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 )
 
 // Completions says what a shell offers for the arguments and flags of this family.
@@ -15,7 +14,6 @@ var Completions = cli.Completions{
 		"iam policy --cloud":     cli.OneOf("aws", "gcp", "azure"),
 		"iam policy --output":    cli.OneOf("json", "hcl", "sh"),
 		"iam policy --role":      cli.OneOf("produce", "fetch", "jobs", "table", "control", "issuer"),
-		"iam revoke --role":      cli.OneOf(grants.NamedRoles...),
 		"iam simulate --context": cli.Freely,
 		"policy":                 cli.AnyFile,
 		"resource-policy":        cli.AnyFile,

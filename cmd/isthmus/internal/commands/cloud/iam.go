@@ -26,12 +26,12 @@ import (
 	"github.com/isthmusdata/isthmus/internal/text/userfile"
 )
 
-func newIAM(revoke *cobra.Command) *cobra.Command {
+func newIAM() *cobra.Command {
 	return cli.Parent("iam", "Print the IAM policies that a cluster needs, and test what they allow",
 		"  isthmus iam policy --role produce --bucket b --cluster c --share s --group g --region eu-west-1\n  isthmus iam trust --principal arn:aws:iam::222222222222:role/isthmus-agent-g --group g --cluster c",
 		newIAMRolePolicy(),
 		newIAMPolicy("session-policy", "Print a session policy that limits a session to one share and role", new(string), &policy.Layout{}, &tableScopeFlags{}, policy.Session, policy.TableSession),
-		newIAMTrust(), newIAMBucketPolicy(), newIAMKeyPolicy(), newIAMSourcePolicy(), newIAMMSKPolicy(), newIAMEndpointPolicy(), newIAMSimulate(), newIAMWhoami(), revoke)
+		newIAMTrust(), newIAMBucketPolicy(), newIAMKeyPolicy(), newIAMSourcePolicy(), newIAMMSKPolicy(), newIAMEndpointPolicy(), newIAMSimulate(), newIAMWhoami())
 }
 
 // printsDocument makes cmd print a policy document.

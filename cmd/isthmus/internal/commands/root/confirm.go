@@ -11,7 +11,7 @@ import (
 )
 
 // destructive are the verbs of commands that destroy something, or can't be undone.
-var destructive = []string{"abort", "delete", "enforce", "remove", "reset", "revoke", "trim"}
+var destructive = []string{"abort", "delete", "enforce", "remove", "reset", "trim"}
 
 // askFirst makes all commands with destructive verbs ask for confirmation, and adds --yes to skip it. They ask only on a terminal, so
 // scripts continue without an answer.
@@ -45,21 +45,6 @@ func question(cmd *cobra.Command, args []string) string {
 	given := func(flag string) bool { return cmd.Flags().Changed(flag) }
 	if given("print-config") || given("dry-run") || (cmd.Name() == "reset" && !given("to")) {
 		return ""
-	}
-	if cmd.Name() == "revoke" {
-		if !given("apply") || given("restore") || !given("group") {
-			return ""
-		}
-		value := func(flag string) string { return cli.FlagValue(cmd.Flags().Lookup(flag)) }
-		switch {
-		case given("share") && given("role"):
-			return "close the " + value("role") + " role of group " + value("group") + " in share " + value("share")
-		case given("share"):
-			return "close the roles of group " + value("group") + " in share " + value("share")
-		case given("role"):
-			return "revoke the " + value("role") + " access of group " + value("group")
-		}
-		return "revoke the access of group " + value("group")
 	}
 	if cmd.Name() == "enforce" {
 		return "enforce grants permanently"

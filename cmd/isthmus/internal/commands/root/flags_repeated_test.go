@@ -56,7 +56,6 @@ func TestARepeatedFlagStillOverrides(t *testing.T) {
 		{"topic create t -p 1 --partitions 2", "partitions: 2", "--partitions is"},
 		{"topic create t -c a=1 -c b=2", "", ""},
 		{"topic create t -c a=1 -c a=2", "", "--config a is"},
-		{"iam revoke --role Read", "role: fetch", ""},
 	} {
 		code, stdout, stderr := command(t, append(strings.Fields(c.line), "--print-config")...)
 		if code != 0 || !strings.Contains(stdout, c.value) || !strings.Contains(stderr, c.warning) || strings.Count(stderr, "\n") != min(len(c.warning), 1) {

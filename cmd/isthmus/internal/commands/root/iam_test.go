@@ -10,7 +10,6 @@ import (
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/policy"
 	"github.com/isthmusdata/isthmus/iam/standin"
-	"github.com/isthmusdata/isthmus/internal/test/faultnet"
 )
 
 // TestIAMPolicyIsPrinted runs the command as it is documented, and holds it against the package.
@@ -47,7 +46,6 @@ func TestIAMPolicyIsPrinted(t *testing.T) {
 
 func TestAWrongPolicyIsRefusedWithWhatToTry(t *testing.T) {
 	t.Parallel()
-	control := " --control " + faultnet.Closed(t)
 	for line, words := range map[string][]string{
 		"iam policy --bucket bkt":                                                  {"--role", "produce, fetch, jobs or control", "--cluster", "--share", "isthmus iam policy --help"},
 		"iam policy --role produce --bucket B_ --cluster c --share s":              {"--bucket", "--group"},
@@ -63,8 +61,6 @@ func TestAWrongPolicyIsRefusedWithWhatToTry(t *testing.T) {
 		"iam simulate --action s3:GetObject":                  {"--policy"},
 		"iam simulate --action s3:GetObject --context x":      {"--context", "KEY=VALUE"},
 		"iam simulate --action s3:GetObject --expect yes":     {"--expect", "allow or deny"},
-		"iam revoke" + control:                                {"--group", "isthmus group list"},
-		"iam revoke --group g --role x" + control:             {"--role"},
 	} {
 		refusal(t, 2, strings.Fields(line), words...)
 	}

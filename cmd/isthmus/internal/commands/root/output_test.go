@@ -49,9 +49,7 @@ func TestQuestionBeforeSomethingIsDestroyed(t *testing.T) {
 	for line, want := range map[string]string{
 		"topic delete orders": "delete topic orders", "topic delete orders --now": "delete topic orders and its records permanently",
 		"control remove 3": "remove control node 3", "consumer-group reset dash --topic orders --to earliest": "reset consumer group dash",
-		"consumer-group reset dash": "", "iam revoke --group etl": "", "iam revoke --group etl --apply": "revoke the access of group etl",
-		"iam revoke --group etl --role fetch --apply": "revoke the fetch access of group etl",
-		"iam revoke --group etl --share shop --apply": "close the roles of group etl in share shop",
+		"consumer-group reset dash": "",
 	} {
 		cmd, rest, err := New().Find(strings.Fields(line))
 		if err == nil {

@@ -81,7 +81,7 @@ func families() []family {
 		{files.Commands(), files.Completions},
 		{users.Commands(), users.Completions},
 		{sharing.Commands(), sharing.Completions},
-		{cloud.Commands(access.IAMRevoke()), cloud.Completions},
+		{cloud.Commands(), cloud.Completions},
 		{run.Commands(runForConsole), run.Completions},
 		{watch.Commands(runForConsole), watch.Completions},
 		{try.Commands(runForConsole), try.Completions},

@@ -116,7 +116,7 @@ func (f *inviteFlags) wish(ctx context.Context, d dialogue.Dialogue, group strin
 	if w.Guest, err = f.guest.parse(flags); err != nil {
 		return w, usage.Error{Err: err}
 	}
-	if w.OnlyAdds, w.Reopens = w.Invite, !w.Invite || d.Asks(); w.Invite {
+	if w.OnlyAdds = w.Invite; w.Invite {
 		if w.Account, err = invite.ParseAccount(f.account); err != nil {
 			return w, usage.Error{Err: fmt.Errorf("--account %w", err)}
 		}

@@ -234,7 +234,7 @@ func (j *joining) checkRefusal() error {
 	}
 	j.sayBucket()
 	if g := j.report.Grant; cloudsetup.LooksRevoked(j.report.Bucket) {
-		j.say("  If the group was revoked, the owner runs: %s\n", play.ForOwner(reach.OpenCommand(g.Share, g.Group, g.Access)))
+		j.say("  If the group was revoked, the owner runs: %s\n", play.ForOwner(reach.RolesCommand(g.Group)))
 	}
 	return errors.New("the account has joined, but the check of the bucket failed")
 }

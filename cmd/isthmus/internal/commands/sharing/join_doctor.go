@@ -138,7 +138,7 @@ func judgeBucket(checks []preflight.Check, facts client.BucketRoleFacts, agents 
 	case strings.HasPrefix(first[preflight.Failed], roleCheck) && strings.HasPrefix(facts.Role().ARN, "arn:"): // Google and Azure say more than STS
 		return client.StageRefused, fmt.Sprintf("refused: role %s doesn't exist, or doesn't trust %s", cloudsetup.RoleName(facts.Role().ARN), cmp.Or(cloudsetup.RoleName(agents), "the agents' identity"))
 	case cloudsetup.LooksRevoked(first[preflight.Failed]): // the cause comes first, because the owner sees only the beginning
-		return client.StageRefused, "refused with an explicit deny, as after isthmus iam revoke: " + first[preflight.Failed]
+		return client.StageRefused, "refused with an explicit deny, as after isthmus revoke: " + first[preflight.Failed]
 	case first[preflight.Failed] != "":
 		return client.StageRefused, "refused: " + first[preflight.Failed]
 	case !preflight.Works(checks):

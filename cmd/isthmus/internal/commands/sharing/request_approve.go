@@ -2,15 +2,14 @@ package sharing
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/dialogue"
@@ -60,6 +59,8 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 	if err := a.setup.Check(); err != nil {
 		return err
 	}
+	keeper := bucketroles.Of(o)
+	keeper.Flags = a.setup
 	talk, waits := a.setup.Talk(o), r.State == access.RequestAsked
 	decision := client.Approval{Number: r.Number, Until: until, Answer: a.note}
 	var made mirrors.Made
@@ -103,15 +104,15 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 		return fmt.Errorf("request %d was approved, and its access has expired or was removed: the group asks again with isthmus request create", r.Number)
 	}
 	fmt.Fprintf(talk, "approved request %d: grant %s, until %s\n", r.Number, r.Grant, words.TimeOrDash(r.Ends))
-	var role setup.BucketRoleResult
-	if !waits || a.setup.Role != "" || a.setup.Print != "" || !hasBucketRole(r) {
-		if role, err = setup.BucketRole(o, cmd, a.setup, r.Share, r.Group, r.Access); err != nil {
-			later := cloudsetup.RoleCommand(r.Share, r.Group, r.Access)
-			if errors.Is(err, setup.ErrDeclined) {
-				return fmt.Errorf("request %d is approved, but without a yes its role at the bucket was not created (%s creates it; in a script, give --yes or --print)", r.Number, later)
-			}
-			return fmt.Errorf("request %d is approved, but its role at the bucket is not ready: %w (%s creates it)", r.Number, err, later)
-		}
+	use, confirms := bucketroles.Use{Share: r.Share, Group: r.Group, Access: r.Access}, !waits || a.setup.Role+a.setup.Print != "" || !hasBucketRole(r)
+	if confirms && !(waits && a.instead.Wanted()) { // otherwise the planner has done it
+		keeper.Plan(use, a.setup)
+	}
+	if err := keeper.Match(r.Group); err != nil {
+		return fmt.Errorf("request %d is approved, but %w", r.Number, err)
+	}
+	role := keeper.Result(use)
+	if confirms {
 		if r, err = approve(o, client.Approval{Number: r.Number, BucketReady: role.Missing == "" && role.Printed == ""}); err != nil {
 			return err
 		}

@@ -205,7 +205,7 @@ func newTableLogout() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "logout GROUP", Short: "Delete a login of SQL engines", Args: cobra.ExactArgs(1),
 		Long: `logout deletes a login. The catalog refuses its secret and its tokens at once. Credentials for the bucket that engines already have last
-up to an hour; isthmus iam revoke invalidates those too.`,
+up to an hour; isthmus revoke GROUP --access table invalidates those too.`,
 		Example: "  isthmus table logout analytics\n  isthmus table logout analytics --name notebooks", ValidArgsFunction: cli.Positional(cli.Asked(cli.AgentGroups)),
 	}
 	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) { f.StringVar(&name, "name", "", "name of the login, if it has one") })

@@ -45,9 +45,6 @@ func (p *Plan) checkTerms(context.Context) error {
 		}
 		p.Voids = append(p.Voids, v.String())
 	}
-	for _, text := range reach.Cautions(before, after) {
-		p.warn("%s", text)
-	}
 	return nil
 }
 

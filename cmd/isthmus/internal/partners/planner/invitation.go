@@ -3,12 +3,14 @@ package planner
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bucketroles"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
@@ -238,14 +240,19 @@ func (p *Plan) invite() error {
 		return err
 	}
 	role, result, err := cloud.CarryOut(p.O, plan, form, draft.Bucket)
-	if err != nil {
+	keeper, use := bucketroles.Of(p.O), bucketroles.Use{Share: g.Share, Group: g.Group, Access: g.Access}
+	switch {
+	case cloud.Unattended && (err != nil || plan.Waits): // a file's changes go on, and the command fails at its end if the role is still missing
+		role = client.ShareRole{}
+		keeper.Plan(use, p.Cloud)
+	case err != nil:
 		return fmt.Errorf("nobody was invited: %w", err)
 	}
-	if result.Created {
-		p.opened[roleUse{g.Share, g.Access}] = role
-	}
+	keeper.Made(use, result)
 	line, invited, err := draft.Create(p.O.Life, p.O.Client, route, role)
-	if err != nil {
+	if err != nil && result.Created {
+		return errors.Join(err, keeper.Orphan(g.Share, role))
+	} else if err != nil {
 		return err
 	}
 	if result.Role = role.ARN; plan.Waits {

@@ -105,7 +105,7 @@ func (p *Plan) prepare(ctx context.Context, plan *mirrors.Plan) error {
 	for _, text := range plan.Notes(p.O.Verbose) {
 		p.warn("%s", text)
 	}
-	p.add(preparing, plan.Preparation(p.O, p.Cmd, p.Cloud, &p.Result.Made)...)
+	p.add(preparing, plan.Preparation(p.O, p.Cloud, &p.Result.Made)...)
 	for _, g := range plan.Grants() {
 		if g.Group == p.wish.Group { // it keeps what it may do before the cluster's first grant
 			p.seen[g.Name] = g

@@ -66,9 +66,6 @@ type Plan struct {
 	where      string                            // it creates them
 	first      []string                          // warnings that defeat the wish
 	warnings   []string
-	repairs    []setup.Step                 // that may change nothing, and so count as no steps
-	opened     map[roleUse]client.ShareRole // that Apply has created or opened
-	undone     []error                      // steps at a cloud that somebody else must make
 	finished   bool
 }
 
@@ -160,7 +157,7 @@ func (x Planner) Plan(ctx context.Context, v View, w Wish) (*Plan, error) {
 	}
 	p := &Plan{
 		Planner: x, wish: w, was: v, next: v.With(v.Reach.Facts), Before: partners.Of(v.Facts(), w.Group), seen: seenGrants(v.AccessConfig, v.Rights, w.Group),
-		touched: map[roleUse]bool{}, opened: map[roleUse]client.ShareRole{}, roleFacts: map[string]client.BucketRoleFacts{},
+		touched: map[roleUse]bool{}, roleFacts: map[string]client.BucketRoleFacts{},
 	}
 	if err := p.checkGuest(); err != nil {
 		return nil, err
@@ -246,13 +243,8 @@ func (p *Plan) readsUnseen() bool {
 // Apply makes the steps. If it fails, the steps so far stay. It also fails, after all other steps, if a role is left to close or to open.
 func (p *Plan) Apply() error {
 	err := setup.Run(p.O, p.Steps())
-	for _, repair := range p.repairs {
-		if err == nil {
-			err = repair.Run()
-		}
-	}
 	p.finished = err == nil
-	return errors.Join(append(p.undone, err, p.closeAgain())...)
+	return errors.Join(err, p.matchRoles())
 }
 
 // Finished reports whether Apply has got through all steps. A role may still be left to close or to open.

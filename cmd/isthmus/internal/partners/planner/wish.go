@@ -34,7 +34,6 @@ type Wish struct {
 
 	// OnlyAdds is for the commands that released versions had. The plan ends no other access to a topic, and only warns of a void filter.
 	OnlyAdds bool
-	Reopens  bool // closed roles that the topics need are opened again
 	// Declared is for files, which repeat all terms each time: a mirror's start counts only while the partner lacks the mirror.
 	Declared bool
 	// Sketch keeps the planner from asking the leader about invitations and roles, for a view that isn't real yet, or a caller who only looks.
@@ -47,7 +46,7 @@ type Wish struct {
 	Name   string // of that invitation; empty: the default
 	// Route says how the account reaches the control plane.
 	Route func(*invite.Draft) (invite.Line, error)
-	// Give, if set, gives the grant for a mirror instead of the planner, which then leaves the partner's role to the caller too.
+	// Give, if set, gives the grant for a mirror instead of the planner.
 	Give func(client.AccessGrant) error
 }
 

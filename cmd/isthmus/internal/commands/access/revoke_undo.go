@@ -1,0 +1,155 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bucketroles"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reconcile"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/revocation"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
+	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
+)
+
+// giveBack undoes a revocation. The control plane forgets the revocation last, so that a second run can finish the first.
+func (c *revokeCommand) giveBack(ctx context.Context, o *cli.Operator, w client.AccessConfig, group string) error {
+	taken, found := revocationOf(w, group)
+	if !found || c.accesses[0] != "" {
+		return c.giveBackTerraforms(ctx, o, group)
+	}
+	owned, err := grants.TerraformsObjects(ctx, o)
+	if err != nil {
+		return err
+	}
+	bindings, back := takeBack(o, w, taken, owned)
+	if _, isGuest := w.Guest(group); isGuest {
+		o.Note("this makes the guest's old passwords work again. If one has leaked, replace it first: %s", invite.PasswordCommand(group))
+	}
+	if err := o.ConfirmOnTerminal(c.cmd, c.cloud.Yes, fmt.Sprintf("give group %s back the access that it lost on %s,", group, words.ShortDay(taken.At))); err != nil {
+		return err
+	}
+	r, away, err := restore(o, taken, bindings, back)
+	if err != nil {
+		return fmt.Errorf("%w\ngroup %s is not wholly restored: isthmus revoke %[2]s --undo tries the rest again", err, group)
+	}
+	if o.Verbose {
+		return o.Print(r, "", summaryOf("restored group "+group+", which now has", r, "open roles"))
+	}
+	except := ""
+	if len(away) > 0 {
+		except = ", except " + words.List(away)
+	}
+	return o.Print(r, "", [][]any{{"✓ " + group + " has its access back" + except + ". Its agents log in again by themselves."}})
+}
+
+// giveBackTerraforms ends a revocation of which the cluster remembers only that it limits what Terraform gives.
+func (c *revokeCommand) giveBackTerraforms(ctx context.Context, o *cli.Operator, group string) error {
+	for _, access := range c.accesses {
+		err := o.Client.RestoreGroup(ctx, group, access)
+		if err != nil && revocation.UnlessNotFound(err) == nil {
+			return fmt.Errorf("the cluster knows nothing that this revocation has taken from group %s: create the grants and bindings again", group)
+		} else if err != nil {
+			return err
+		}
+	}
+	if err := bucketroles.Of(o).Match(group); err != nil {
+		return err
+	}
+	r := revocation.Revocation{Group: group, Applied: true}
+	return o.Print(r, "", [][]any{{"✓ " + group + " has what Terraform gives it again. isthmus status lists what else was taken away."}})
+}
+
+// restore returns what the group has afterwards, and the grants that stay away because they would bypass one of its filters.
+func restore(o *cli.Operator, taken client.Revocation, bindings []*controlpb.WallChange, back []client.AccessGrant) (r revocation.Revocation, away []string, err error) {
+	ctx, cancel := context.WithTimeout(o.Life, 4*cli.Timeout)
+	defer cancel()
+	f, err := reach.Read(ctx, o.Client)
+	if err != nil {
+		return r, nil, err
+	}
+	// Of a filter and a grant that bypasses it, the control plane refuses the later. That must not be the filter.
+	known := f.Map()
+	var filtered, others []client.AccessGrant
+	for _, g := range back {
+		if slices.ContainsFunc(known.Mirrors, func(m mirrortext.Mirror) bool {
+			return m.Filter != nil && m.Share == g.Share && reach.Covers(g, m.Topic)
+		}) {
+			filtered = append(filtered, g)
+		} else {
+			others = append(others, g)
+		}
+	}
+	// This lets the group get grants again, even if some of Terraform's are refused.
+	faults := []error{revocation.UnlessNotFound(o.Client.RestoreGroupButRoles(ctx, taken.Group))}
+	var restored []client.AccessGrant
+	for _, g := range append(filtered, others...) {
+		switch err := o.Client.PutGrant(ctx, g); {
+		case err == nil:
+			restored = append(restored, g)
+		case errors.As(err, new(*client.Refused)) && len(filtered) > 0 && strings.Contains(err.Error(), "filter"):
+			away = append(away, "grant "+g.Name)
+			o.Note("grant %s stays away: %v", g.Name, err)
+		default:
+			faults = append(faults, err)
+		}
+	}
+	refusals, err := o.Client.PutAll(ctx, bindings)
+	faults = append(append(faults, refusals...), err, reconcile.Relabel(ctx, o.Client, restored), bucketroles.Of(o).Match(taken.Group))
+	if err := errors.Join(faults...); err != nil {
+		return r, away, err
+	}
+	w, err := o.Client.AccessConfig(ctx)
+	if err != nil {
+		return r, away, err
+	}
+	r, _ = revocation.Plan(w, taken.Group, "") // only as a list: its error is about closing roles
+	r.Roles = slices.DeleteFunc(r.Roles, func(arn string) bool {
+		return slices.ContainsFunc(w.ClosedRoles, func(c client.ClosedRole) bool { return c.ARN == arn })
+	})
+	r.Applied, r.Manual = true, nil
+	return r, away, o.Client.ForgetRevocation(ctx, taken.Group)
+}
+
+// takeBack returns the bindings and grants of a revocation that come back. What has taken one of the names since stays.
+func takeBack(o *cli.Operator, w client.AccessConfig, taken client.Revocation, owned *controlpb.AccessFile) (bindings []*controlpb.WallChange, back []client.AccessGrant) {
+	have := grants.ByName(w)
+	for _, g := range taken.Grants {
+		switch _, exists := have[g.Name]; {
+		case g.CopyOf != "": // its original brings it back
+		case exists || slices.ContainsFunc(owned.GetGrants(), func(x *controlpb.Grant) bool { return x.GetName() == g.Name }):
+			o.Note("there is a grant %s already, which stays as it is", g.Name)
+		case grants.HasEnded(g):
+			o.Note("grant %s has expired, and stays away", g.Name)
+		default:
+			back = append(back, g)
+		}
+	}
+	for _, b := range taken.Bindings {
+		now := slices.IndexFunc(w.Bindings, func(x client.Binding) bool { return x.Name == b.Name })
+		hadMore := b.Group == "" && (b.Admin || b.View || len(b.Own) > 0 || len(b.Member) > 1)
+		switch {
+		case slices.ContainsFunc(owned.GetBindings(), func(x *controlpb.Binding) bool { return x.GetName() == b.Name }):
+			o.Note("Terraform now owns binding %s, which stays as Terraform says", b.Name)
+		case now >= 0 && b.Group == "" && w.Bindings[now].Group == "" && w.Bindings[now].Match == b.Match:
+			b = w.Bindings[now]
+			b.Member = append(slices.DeleteFunc(slices.Clone(b.Member), func(group string) bool { return group == taken.Group }), taken.Group)
+			bindings = append(bindings, b.Put())
+		case now >= 0:
+			o.Note("there is a binding %s already, which stays as it is", b.Name)
+		case hadMore: // the revocation has left that binding, so somebody else has deleted it
+			o.Note("binding %s was deleted since, and stays away", b.Name)
+		default:
+			bindings = append(bindings, b.Put())
+		}
+	}
+	return bindings, back
+}
