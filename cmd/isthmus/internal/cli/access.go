@@ -4,9 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
-
-	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -25,11 +22,10 @@ var NewRoleKeeper func(*Operator) RoleKeeper
 // accessWatch compares access before and after a command. Every command that changes access thus says how, and sets the roles at the
 // bucket, without code of its own.
 type accessWatch struct {
-	before     *reach.Facts       // nil: the command has changed nothing yet, or unread says why it is unknown
+	before     *reach.Facts // nil: the command has changed nothing yet, or unread says why it is unknown
 	unread     error
 	quiet      bool
 	keepsRoles bool
-	warned     map[[3]string]bool // void filters, by mirror, group and the topic that shows more
 }
 
 // watching runs a command's work, matches the bucket roles to the grants, and then says how all that has changed access.
@@ -85,7 +81,6 @@ func (o *Operator) noteChanges() {
 		notes = append(notes, c.String())
 	}
 	o.NoteTexts(notes)
-	o.NoteVoids(reach.NewVoids(before, after))
 }
 
 // ShowsAccessItself keeps a command that has printed its changes of access from repeating them.
@@ -105,47 +100,4 @@ func (o *Operator) readAccess() (*reach.Facts, error) {
 		return nil, err
 	}
 	return &f, nil
-}
-
-// NoteVoids warns of void filters, and returns the warnings that the command hasn't given before.
-func (o *Operator) NoteVoids(voids []reach.Void) (texts []string) {
-	if o.access.warned == nil {
-		o.access.warned = map[[3]string]bool{}
-	}
-	for _, v := range voids {
-		if !o.Verbose {
-			v.Way.Role, v.Way.Grant = "", ""
-		}
-		if key := [3]string{v.Mirror, v.Way.Group, v.Way.Topic}; !o.access.warned[key] {
-			o.access.warned[key], texts = true, append(texts, printable.Line(v.String()))
-		}
-	}
-	o.NoteTexts(texts)
-	return texts
-}
-
-// UndoesFilter is the error of a console's command that needs a yes. The form asks, and then runs the command again with --yes.
-type UndoesFilter struct{ Warnings []string }
-
-func (e UndoesFilter) Error() string { return "nothing was changed: " + strings.Join(e.Warnings, "; ") }
-
-// ConfirmAccess asks before a change that makes a filter void, because what a reader has got can't be taken back. A script gets only the
-// warning, because released versions didn't ask.
-func (o *Operator) ConfirmAccess(cmd *cobra.Command, yes bool, change func(reach.Facts) reach.Facts) error {
-	ctx, cancel := context.WithTimeout(o.Life, Timeout)
-	defer cancel()
-	f, err := reach.Read(ctx, o.Client)
-	if err != nil {
-		return err
-	}
-	warnings := o.NoteVoids(reach.NewVoids(f.Map(), change(f).Map()))
-	if len(warnings) > 0 && !yes && ConsoleClient(o.Life) != nil {
-		return UndoesFilter{warnings}
-	}
-	return o.ConfirmOnTerminal(cmd, yes || len(warnings) == 0, "undo the filter")
-}
-
-// ConfirmGrants is ConfirmAccess for grants that a command is about to create or replace.
-func (o *Operator) ConfirmGrants(cmd *cobra.Command, yes bool, put ...client.AccessGrant) error {
-	return o.ConfirmAccess(cmd, yes, func(f reach.Facts) reach.Facts { return f.WithGrants(put...) })
 }

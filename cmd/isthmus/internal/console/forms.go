@@ -283,22 +283,13 @@ func (v *visit) submitForm() *page {
 // run runs the command of a form that has no faults.
 func (v *visit) run(f *form) *page {
 	// A command may make several calls. It finishes them even if the browser leaves, and has its own timeout.
-	args, undo := f.Args(), doubt{Label: "Undo the filter", Answer: "undo:" + sumOf(fmt.Sprintf("%q", f.Args()))}
-	if slices.Contains(f.values["sure"], undo.Answer) {
-		args = slices.Insert(args, len(f.words), "--yes")
-	}
 	confirmed := &cli.Confirmed{Sums: f.confirmedPlans()}
-	out, err := v.console.Run(cli.WithConfirmed(context.WithoutCancel(v.ctx), confirmed), v.person.Client, args)
+	out, err := v.console.Run(cli.WithConfirmed(context.WithoutCancel(v.ctx), confirmed), v.person.Client, f.Args())
 	if u, asks := errors.AsType[cli.Unconfirmed](err); asks {
 		f.askAbout(u, out)
 		return f.page(http.StatusOK)
 	}
 	v.console.readings.forget()
-	if voids, asks := errors.AsType[cli.UndoesFilter](err); asks {
-		undo.Text = sentence(strings.Join(first(voids.Warnings, partRows), "; "))
-		f.Doubts = append(f.Doubts, undo)
-		return f.page(http.StatusUnprocessableEntity)
-	}
 	// A command that changes terms keeps the steps that it has made. A revocation has no plan, but says what it will do before its first step.
 	began := confirmed.Matched || (f.group != "" && !f.Planned && out.Notes != "")
 	if err != nil && !began {

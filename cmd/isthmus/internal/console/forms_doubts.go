@@ -12,7 +12,7 @@ import (
 // maxName is the length of the longest name, that of a topic.
 const maxName = 249
 
-// doubt is a name that may be misspelt, or a change that undoes a filter. A command asks only in a terminal, so the form asks instead.
+// doubt is a name that may be misspelt. A command asks only in a terminal, so the form asks instead.
 type doubt struct {
 	Text, Label string
 	Meant, Link string // a similar name, and the form with it; they may be empty

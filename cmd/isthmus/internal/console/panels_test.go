@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"fmt"
 	"html"
 	"net/http"
 	"os"
@@ -11,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -187,28 +185,4 @@ func TestATopicWithoutOutsidersAsksForAGroup(t *testing.T) {
 		w.config.Guests = nil
 	})
 	s.has("admin", address, "!Why not", "Name a group to check it.")
-}
-
-func TestAFormAsksBeforeItUndoesAFilter(t *testing.T) {
-	s := newSite(t)
-	var ran []string
-	s.console.Run = func(_ context.Context, _ *client.Client, args []string) (Output, error) {
-		if !slices.Contains(args, "--yes") {
-			return Output{}, fmt.Errorf("grant: %w", cli.UndoesFilter{Warnings: []string{"group g can bypass the filter of mirror m"}})
-		}
-		ran = args
-		return Output{}, nil
-	}
-	address := link("/do/grant", "group", groupName(1), "share", shareName(1), "until", "30d")
-	_, page := s.post("admin", address)
-	answer := regexp.MustCompile(`name="sure" value="([^"]+)"`).FindStringSubmatch(page)
-	if answer == nil || ran != nil || !strings.Contains(page, "Group g can bypass the filter of mirror m") {
-		t.Fatalf("it ran %q, and shows:\n%s", ran, page)
-	}
-	if s.post("admin", strings.Replace(address, "30d", "never", 1)+"&sure="+answer[1]); ran != nil {
-		t.Errorf("the yes counts for another command: %q", ran)
-	}
-	if s.post("admin", address+"&sure="+answer[1]); ran == nil {
-		t.Error("the yes doesn't count")
-	}
 }

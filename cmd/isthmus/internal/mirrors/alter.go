@@ -9,8 +9,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/internal/mirroring/filter"
 	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
@@ -44,14 +42,6 @@ func PrepareFilters(ctx context.Context, o *cli.Operator, all []*mirrorpb.Status
 		}
 		p.addTrial(c, m, s.GetMirror().GetSource().GetClusterId())
 	}
-	after := c.Reach.Facts
-	after.Mirrors = slices.Clone(after.Mirrors)
-	for i, m := range after.Mirrors {
-		if at := slices.IndexFunc(changes, func(x *controlpb.AlterMirror) bool { return x.GetTopic() == m.Topic }); at >= 0 {
-			after.Mirrors[i].Filter = mirrortext.FilterOf(changes[at].GetSettings().GetFilter())
-		}
-	}
-	o.NoteVoids(reach.NewVoids(c.Reach, after.Map()))
 	return p, nil
 }
 

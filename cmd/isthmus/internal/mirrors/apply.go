@@ -45,9 +45,6 @@ func (p *Plan) Apply(o *cli.Operator, cmd *cobra.Command, cloud *setup.Flags) (m
 		}
 	}
 	p.Note(o)
-	if err := o.ConfirmAccess(cmd, cloud.Yes, p.change); err != nil {
-		return made, err
-	}
 	if err := o.ConfirmOnTerminal(cmd, cloud.Yes || len(creates) == 0, "create this"); err != nil {
 		return made, err
 	}

@@ -115,7 +115,7 @@ func (p *Plan) noteReaders(c *Cluster) {
 			source := slices.DeleteFunc(after.UnfilteredWays(w.Group, m.sourceShare, m.source()), func(x reach.Way) bool { return x.Mirrored })
 			switch both := len(source) > 0; {
 			case w.Mirrored || w.Group == p.order.Reader || w.Group == m.GetSettings().GetGroup() || (w.Group == maintainer && w.By == reach.Bucket):
-			case both && m.GetSettings().GetFilter() == nil: // a void filter has its own warning
+			case both && m.GetSettings().GetFilter() == nil: // the control plane refuses a filter beside it
 				p.note("group %s can read both shares, so the mirror hides nothing of %s from it: it reads that topic %s", w.Group, m.source(), source[0])
 			case !m.exists:
 				p.note("group %s reads share %s, so it gets the mirrored records", w.Group, p.share.Name)

@@ -71,14 +71,25 @@ func (a Adviser) OpensTooMuch(g client.AccessGrant) bool {
 			return true
 		}
 	}
-	var closed []string
-	for _, c := range a.ClosedRoles {
-		if c.Group == g.Group && c.Share == g.Share {
-			closed = append(closed, c.ARN)
+	return a.passesFilter(g)
+}
+
+// passesFilter reports whether a grant leads around a filter of its group. The control plane refuses such a grant.
+func (a Adviser) passesFilter(g client.AccessGrant) bool {
+	ever := a.WithEnded().Map()
+	asked := reach.Facts{Mirrors: a.Mirrors}
+	asked.Encrypts = true
+	alone := asked.WithGrants(client.AccessGrant{Name: "asked", Group: g.Group, Share: g.Share, Access: g.Access, Topic: g.Topic, Prefix: g.Prefix}).Map()
+	for _, m := range a.Mirrors {
+		if m.Filter == nil || m.SourceShare == "" || m.Group == g.Group || !slices.Contains(ever.Readers(m.Share, m.Topic), g.Group) {
+			continue
+		}
+		around := func(w reach.Way) bool { return w.Grant != "" }
+		if slices.ContainsFunc(alone.UnfilteredWays(g.Group, m.SourceShare, m.Source), around) {
+			return true
 		}
 	}
-	valid := client.AccessGrant{Group: g.Group, Share: g.Share, Access: g.Access, Topic: g.Topic, Prefix: g.Prefix}
-	return slices.ContainsFunc(reach.NewVoids(a.Map, a.WithGrants(valid).WithOpened(closed).Map()), func(v reach.Void) bool { return !v.Unchecked })
+	return false
 }
 
 // getsCopies reports whether a group has a share for its mirrors, whose copying agents read a topic, and no grant of its own in that

@@ -74,7 +74,8 @@ func (r *Report) Judge(maxLag time.Duration) {
 	r.judgeShares()
 	r.judgeConsumers(maxLag)
 	r.judgeReminders()
-	r.judgeFilters()
+	r.judgeNewFields()
+	r.judgeLeaks()
 	r.Delays = r.delays()
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return cmp.Compare(b.Severity.rank(), a.Severity.rank()) })
 	r.State = OK

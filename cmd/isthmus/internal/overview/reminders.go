@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
 )
 
@@ -13,7 +12,6 @@ import (
 const (
 	KindGrantEnds    = sharingtext.GrantEnds    // within 14 days
 	KindGrantEnded   = sharingtext.GrantEnded   // in the last 14 days
-	KindVoidFilter   = "void_filter"            // a reader of a filtered mirror can get around the filter
 	KindReviewMissed = sharingtext.ReviewMissed // of the access to a share
 )
 
@@ -26,26 +24,8 @@ func (r *Report) judgeReminders() {
 	}
 }
 
-// maxAccessTexts is how many void filters and leftover roles a report names.
+// maxAccessTexts is how many leftover roles a report names.
 const maxAccessTexts = 5
-
-// judgeFilters warns of void filters, and of new fields that pass.
-func (r *Report) judgeFilters() {
-	r.judgeNewFields()
-	r.judgeLeaks()
-	voids := slices.DeleteFunc(r.Reach().Voids(), reach.Void.Intended)
-	r.voids = voids
-	for _, v := range voids[:min(len(voids), maxAccessTexts)] {
-		if v.Unchecked {
-			r.add(Warning, KindVoidFilter, v.String(), "", v.Source)
-		} else {
-			r.add(Warning, KindVoidFilter, v.String(), "isthmus access "+v.Way.Topic+" --group "+v.Way.Group, v.Mirror, v.Way.Group)
-		}
-	}
-	if more := len(voids) - maxAccessTexts; more > 0 {
-		r.add(Warning, KindVoidFilter, fmt.Sprintf("filters can be bypassed in %d more ways", more), "isthmus access review")
-	}
-}
 
 // Notes returns what is worth knowing, but is no finding. A partner who asks for access must not make the cluster look unhealthy.
 func (r *Report) Notes() (texts []string) {
@@ -78,11 +58,10 @@ func note(text, command string) Remark { return Remark{MarkNote, text, Step{Comm
 
 func (r *Report) openRoleNotes(short bool) (notes []Remark) {
 	for _, w := range r.Reach().LeftoverRoles() {
-		switch {
-		case !short:
-			notes = append(notes, note(w.Advice(), ""))
-		case !slices.ContainsFunc(r.voids, func(v reach.Void) bool { return v.Way.Command == w.Command }): // or a finding has it
+		if short {
 			notes = append(notes, r.Adviser(r.rights).OpenRole(w))
+		} else {
+			notes = append(notes, note(w.Advice(), ""))
 		}
 	}
 	if more := len(notes) - maxAccessTexts; more > 0 {

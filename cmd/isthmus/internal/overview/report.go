@@ -73,7 +73,6 @@ type Report struct {
 
 	invited []client.Invitation // all
 	guests  []hostedGuest
-	voids   []reach.Void // those that nobody has intended
 
 	// Only GatherFor sets these.
 	rights            client.Rights

@@ -66,12 +66,12 @@ func (r *Report) joinedFindings() (found, delays []Remark) {
 	}
 	// These are said anew, in the words of partners' terms.
 	take(&rest, func(f Finding) bool {
-		return f.Kind == KindGrantEnds || f.Kind == KindGrantEnded || (f.Kind == KindVoidFilter && f.Help != "")
+		return f.Kind == KindGrantEnds || f.Kind == KindGrantEnded
 	})
 	for _, f := range joinConsequences(joinMirrors(rest)) {
 		found = append(found, f.remark())
 	}
-	found = slices.Concat(found, r.voidRemarks(), r.endRemarks(r.Reminders.Ended), r.endRemarks(r.Reminders.Ends))
+	found = slices.Concat(found, r.endRemarks(r.Reminders.Ended), r.endRemarks(r.Reminders.Ends))
 	slices.SortStableFunc(found, func(a, b Remark) int { return strings.Compare(b.Mark, a.Mark) }) // MarkNo sorts after MarkCaution
 	return found, delays
 }
@@ -192,33 +192,6 @@ func appendNew(names []string, name string) []string {
 		return names
 	}
 	return append(names, name)
-}
-
-// voidRemarks has one remark for each group and share in which the group gets around filters.
-func (r *Report) voidRemarks() (all []Remark) {
-	checked := slices.DeleteFunc(slices.Clone(r.voids), func(v reach.Void) bool { return v.Unchecked })
-	causes := groupBy(checked, func(v reach.Void) string { return v.Way.Group + " " + v.Way.Share })
-	for _, voids := range causes[:min(len(causes), maxAccessTexts)] {
-		var mirrors, sources []string
-		w := voids[0].Way
-		how := map[string]string{reach.Agents: "directly", reach.Bucket: "at the bucket", reach.Table: "by its table"}[w.By]
-		for _, v := range voids {
-			mirrors, sources = appendNew(mirrors, v.Mirror), appendNew(sources, v.Source)
-			if v.Way.By != w.By || v.Way.Mirrored || how == "" {
-				how = "in share " + w.Share
-			}
-		}
-		x := Remark{Mark: MarkCaution, Step: Step{Command: "isthmus access " + w.Topic + " --group " + w.Group}}
-		x.Text = fmt.Sprintf("Group %s can bypass the filter of %s: it gets more of %s %s.", w.Group, words.Some(mirrors), words.Some(sources), how)
-		if w.Command != "" {
-			x.Step = r.Adviser(r.rights).Close(w)
-		}
-		all = append(all, x)
-	}
-	if more := len(causes) - maxAccessTexts; more > 0 {
-		all = append(all, Remark{MarkCaution, fmt.Sprintf("Filters can be bypassed in %d more ways.", more), Step{Command: "isthmus access review"}})
-	}
-	return all
 }
 
 // endRemarks describes grants that end soon, or have ended. It joins a partner's topics that one command renews.

@@ -94,9 +94,6 @@ func TestFindingsWithOneCauseAreJoined(t *testing.T) {
 			s.access.Grants = append(s.access.Grants, news)
 			s.reminders.Ends = []client.GrantEnd{{Grant: news}, {Grant: s.access.Grants[0]}}
 		},
-		"! Group acme can bypass the filter of orders-for-acme: it gets more of orders at\n  the bucket.\n  To close the role:": func(s *shop) {
-			s.access.Shares[0].Roles = []client.ShareRole{{Group: "acme", Role: "fetch", ARN: "arn:aws:iam::1:role/acme"}}
-		},
 	} {
 		s := newShop("acme", "b", "c")
 		change(s)

@@ -39,13 +39,6 @@ func TestWhatOpensAnEncryptedShareAtTheBucket(t *testing.T) {
 		if w, found := m.AtBucket("acme", "shop"); w.Because != c.want || found != (c.want != "") {
 			t.Errorf("%s: got %v, want the reason %q", name, w, c.want)
 		}
-		void := false
-		for _, v := range m.Voids() {
-			void = void || v.Way.Group == "acme"
-		}
-		if void != (c.want != "") {
-			t.Errorf("%s: the filter is void: %t", name, void)
-		}
 	}
 }
 

@@ -18,17 +18,6 @@ func mirrorAndSource() (f Facts) {
 		client.AccessGrant{Name: "whole", Group: "acme", Access: "fetch", Share: "shop", Topic: "orders"})
 }
 
-func TestOpeningTheRoleOfAGrantUndoesAFilter(t *testing.T) {
-	closed := mirrorAndSource()
-	closed.ClosedRoles = []client.ClosedRole{{Share: "shop", Group: "acme", Role: "fetch", ARN: "arn:a"}}
-	if voids := closed.Map().Voids(); len(voids) != 0 {
-		t.Errorf("while the role is closed: %v", voids)
-	}
-	if voids := NewVoids(closed.Map(), closed.WithOpened([]string{"arn:a"}).Map()); len(voids) != 1 || voids[0].Way.Grant != "whole" {
-		t.Errorf("opening the role: %v", voids)
-	}
-}
-
 func TestRefusedAgentsDoNotHideTheBucket(t *testing.T) {
 	ways := mirrorAndSource().Map().Ways("acme", "shop", "orders")
 	for _, allowed := range []bool{true, false} {

@@ -2,7 +2,6 @@ package reconcile
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -45,15 +44,6 @@ func (p *Plan) compareAccess(ctx context.Context, state Copy) error {
 		had, has = p.partners.view.Reach, sketched
 	}
 	p.Access = append(p.Access, reach.Changes(had, has)...)
-	var warnings []string
-	for _, v := range reach.NewVoids(had, has) {
-		warnings = append(warnings, v.String())
-	}
-	for _, text := range warnings {
-		if !slices.ContainsFunc(p.Warnings, func(said string) bool { return strings.HasSuffix(said, text) }) { // by the planner
-			p.warn(errors.New(text))
-		}
-	}
 	p.compareNewTopics(had, has)
 	p.warnOfIdleMirrors(after, had, has)
 	p.compareACLs(state)

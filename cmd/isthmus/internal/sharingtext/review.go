@@ -128,9 +128,6 @@ func Facts(r client.Review) string {
 func Cautions(r client.Review) []string {
 	known := reach.OfReview(r).Map()
 	all := known.Leftovers()
-	for _, v := range known.Voids() {
-		all = append(all, v.String())
-	}
 	for i, text := range all {
 		all[i] = strings.ToUpper(text[:1]) + text[1:]
 	}

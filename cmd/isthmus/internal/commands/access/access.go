@@ -115,12 +115,11 @@ type accessReport struct {
 	ReadOnly bool                `json:"read_only,omitempty"` // the topic is a mirror
 	Filter   *mirrortext.Filter  `json:"filter,omitempty"`    // of that mirror
 	// Reach has every way in which a group gets the topic's records.
-	Reach   []reach.Way  `json:"reach"`
-	Voids   []reach.Void `json:"void_filters,omitempty"`
-	Revoked time.Time    `json:"revoked,omitzero"` // when the group of --group was revoked
+	Reach   []reach.Way `json:"reach"`
+	Revoked time.Time   `json:"revoked,omitzero"` // when the group of --group was revoked
 }
 
-// addReach adds the ways to the topic's records, its mirrors and their void filters: of all groups, or of one.
+// addReach adds the ways to the topic's records, and its mirrors: of all groups, or of one.
 func (r *accessReport) addReach(known *reach.Map, group string) {
 	r.Reach = append([]reach.Way{}, known.Ways(group, r.Share, r.Topic)...)
 	r.Revoked, _ = known.Revoked(group)
@@ -134,16 +133,11 @@ func (r *accessReport) addReach(known *reach.Map, group string) {
 		r.ReadOnly, r.Filter = self.State != mirrortext.Promoted, self.Filter
 	}
 	isOther := func(g string) bool { return group != "" && g != group }
-	readers := map[string][]string{r.Topic: known.Readers(r.Share, r.Topic)}
 	for _, m := range known.WithReaders(copies...) {
-		readers[m.Topic] = m.Readers
 		if m.Readers = slices.DeleteFunc(slices.Clone(m.Readers), isOther); group == "" || len(m.Readers) > 0 {
 			r.Mirrors = append(r.Mirrors, m)
 		}
 	}
-	r.Voids = slices.DeleteFunc(known.Voids(), func(v reach.Void) bool {
-		return !v.Unchecked && (isOther(v.Way.Group) || !slices.Contains(readers[v.Mirror], v.Way.Group))
-	})
 }
 
 // indirect returns the ways that the rows of the report don't show.
@@ -342,9 +336,6 @@ func noteAccess(o *cli.Operator, r accessReport, q client.AccessQuery, w *reach.
 		o.Note("its readers get only this of its source: %s", r.Filter)
 	}
 	var notes []string
-	for _, v := range r.Voids {
-		notes = append(notes, v.String())
-	}
 	for _, way := range reach.Besides(r.Reach) {
 		if way.Command != "" && !slices.Contains(notes, way.Advice()) {
 			notes = append(notes, way.Advice())

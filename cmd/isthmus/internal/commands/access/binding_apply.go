@@ -13,7 +13,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -50,7 +49,7 @@ People are also matched by issuer and claim, and can have view, own and member:
 	}
 	cmd.Flags().StringVarP(&path, "file", "f", "", "file to apply; - is standard input")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "check the file and print what would change, but change nothing")
-	yes := cli.AddYesFlag(cmd)
+	cli.AddYesFlag(cmd)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, _ []string) error {
 		file, err := readAccessFile(path, cmd.InOrStdin())
 		if err != nil {
@@ -79,10 +78,6 @@ People are also matched by issuer and claim, and can have view, own and member:
 		}
 		if have.Open && len(wanted.Bindings) == 0 {
 			defer grants.NoteUnenforced(o)
-		}
-		change := func(f reach.Facts) reach.Facts { return f.WithShares(wanted.Shares...).WithGrants(wanted.Grants...) }
-		if err := o.ConfirmAccess(cmd, *yes || dryRun, change); err != nil {
-			return err
 		}
 		return applyFile(ctx, o, have, wanted, dryRun)
 	})

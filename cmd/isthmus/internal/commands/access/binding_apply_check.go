@@ -64,17 +64,6 @@ func checkShares(ctx context.Context, o *cli.Operator, changes []*controlpb.Wall
 	return faults.Err()
 }
 
-// terraformsGrants returns some grants of the cluster's access file, without their ends.
-func terraformsGrants(ctx context.Context, o *cli.Operator, wanted func(client.AccessGrant) bool) (some []client.AccessGrant, err error) {
-	owned, err := grants.TerraformsObjects(ctx, o)
-	for _, x := range owned.GetGrants() {
-		if g := (client.AccessGrant{Name: x.GetName(), Group: x.GetGroup(), Share: x.GetShare(), Access: x.GetAccess(), Topic: x.GetTopic(), Prefix: x.GetPrefix()}); wanted(g) {
-			some = append(some, g)
-		}
-	}
-	return some, err
-}
-
 // checkWithTerraform reports the changes that the control plane would refuse because Terraform owns their objects.
 func checkWithTerraform(ctx context.Context, o *cli.Operator, changes []*controlpb.WallChange) error {
 	owned, err := grants.TerraformsObjects(ctx, o)

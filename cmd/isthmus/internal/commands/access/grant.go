@@ -51,13 +51,6 @@ func newGrant() *cobra.Command {
 }
 
 func restoreGrant(ctx context.Context, o *cli.Operator, cmd *cobra.Command, name string) error {
-	back, err := terraformsGrants(ctx, o, func(g client.AccessGrant) bool { return g.Name == name })
-	if err != nil {
-		return err
-	}
-	if err := o.ConfirmGrants(cmd, cmd.Flags().Changed("yes"), back...); err != nil {
-		return err
-	}
 	return o.Client.RestoreGrant(o.Life, name)
 }
 

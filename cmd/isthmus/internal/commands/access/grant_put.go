@@ -79,7 +79,7 @@ func checkParts(ctx context.Context, o *cli.Operator, w client.AccessConfig, all
 	return nil
 }
 
-// confirmGrants notes the names that don't exist yet, and asks if one looks like a mistake or a grant undoes a filter.
+// confirmGrants notes the names that don't exist yet, and asks if one looks like a mistake.
 func confirmGrants(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes bool, w client.AccessConfig, all []client.AccessGrant) error {
 	if err := noteGrants(ctx, o, w, all...); err != nil {
 		return err
@@ -98,7 +98,7 @@ func confirmGrants(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes
 			return err
 		}
 	}
-	return o.ConfirmGrants(cmd, yes, all...)
+	return nil
 }
 
 // putGrants stores grants, and calls done for each with the one that it replaces. It has its own timeout, because a question may have come

@@ -13,7 +13,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -124,7 +123,7 @@ Agents learn of the change with their next heartbeat.
 			"  isthmus share alter orders --owner 'Team Checkout' --contact orders@acme.example --description 'Orders of the web shop' --listed",
 	}
 	f.add(cmd.Flags())
-	yes := cli.AddYesFlag(cmd)
+	cli.AddYesFlag(cmd)
 	cmd.Flags().StringArrayVar(&f.noRoles, "remove-role", nil, "role to remove, GROUP/ROLE; can be repeated")
 	listing := shares.AddListingFlags(cmd, "share")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
@@ -166,11 +165,6 @@ Agents learn of the change with their next heartbeat.
 		if err := shares.Check(s); err != nil && reaches {
 			return usage.Error{Err: err}
 		}
-		if err := o.ConfirmAccess(cmd, *yes, func(now reach.Facts) reach.Facts { return now.WithShares(s) }); err != nil {
-			return err
-		}
-		ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // a question may have come in between
-		defer cancel()
 		if err := listing.Put(ctx, o, client.ListingChange{Share: s.Name}); err != nil {
 			return err
 		}

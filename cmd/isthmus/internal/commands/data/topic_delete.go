@@ -12,13 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -130,7 +127,7 @@ the name, it restores the one that was deleted last. isthmus control --undelete-
 	}
 	cmd.Flags().StringVar(&as, "as", "", "new name of the topic, if another topic has its name")
 	cmd.Flags().StringVar(&id, "id", "", "id of the topic, if several deleted topics have the name")
-	yes := cli.AddYesFlag(cmd)
+	cli.AddYesFlag(cmd)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
 		what, name := "undelete topic "+args[0], args[0]
 		named, err := deletedTopics(ctx, o, name, id)
@@ -138,14 +135,6 @@ the name, it restores the one that was deleted last. isthmus control --undelete-
 			return fmt.Errorf("%s: %w", what, err)
 		}
 		name = cmp.Or(as, name)
-		if d := named[0]; d.Mirror != nil {
-			restored := mirrortext.Of(&mirrorpb.Status{Mirror: d.Mirror, Topic: name, Share: d.Share})
-			if err := o.ConfirmAccess(cmd, *yes, func(f reach.Facts) reach.Facts { return f.WithMirror(restored) }); err != nil {
-				return err
-			}
-		}
-		ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // a question may have come in between
-		defer cancel()
 		code, reason, err := o.Client.RestoreTopic(ctx, named[0].ID, as)
 		if err != nil {
 			return err

@@ -146,9 +146,6 @@ func (a *approval) confirm(ctx context.Context, cmd *cobra.Command, o *cli.Opera
 	for _, line := range sharingtext.ForOwner(r) {
 		fmt.Fprintln(o.Err, "  "+printable.Line(line))
 	}
-	if err := o.ConfirmGrants(cmd, a.setup.Yes || cli.CanAsk(cmd), grantOf(r)); err != nil { // one question is enough
-		return err
-	}
 	return o.ConfirmOnTerminal(cmd, a.setup.Yes, fmt.Sprintf("approve request %d", r.Number))
 }
 

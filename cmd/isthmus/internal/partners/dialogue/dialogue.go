@@ -79,7 +79,7 @@ func (d Dialogue) Run(w planner.Wish) (*planner.Plan, error) {
 		return nil, errors.New("nothing was changed, because the filter looks misspelt and records would be deleted. If it is right, add --delete-records")
 	}
 	if asks || d.MustAnswer || p.NeedsYes {
-		doubtful := len(p.Voids) > 0 || slices.ContainsFunc(tried, func(s planner.Sample) bool { return len(s.Doubts) > 0 })
+		doubtful := slices.ContainsFunc(tried, func(s planner.Sample) bool { return len(s.Doubts) > 0 })
 		if _, err := d.Cloud.Ask(d.Cmd, d.O, d.question(p, doubtful), p.CreatesRoles()); err != nil {
 			return nil, err
 		}
@@ -136,8 +136,6 @@ func (d Dialogue) plan(w planner.Wish) (*planner.Plan, error) {
 func (d Dialogue) askConsole(p *planner.Plan, w planner.Wish) error {
 	switch {
 	case cli.ConsoleClient(d.O.Life) == nil:
-	case w.OnlyAdds && len(p.Voids) > 0 && !d.Cloud.Yes:
-		return cli.UndoesFilter{Warnings: p.Voids}
 	case !w.OnlyAdds:
 		return cli.CheckConfirmed(d.O.Life, p.Describe(nil), p.Identity())
 	}

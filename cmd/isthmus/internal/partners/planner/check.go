@@ -20,7 +20,6 @@ type Defeated struct{ error }
 
 // checkTerms compares what the partner can reach after the plan with the wish.
 func (p *Plan) checkTerms(context.Context) error {
-	before, after := p.was.Reach, p.next.Reach
 	for _, r := range p.wish.Remove {
 		if err := p.checkRemoved(r); err != nil {
 			return err
@@ -31,29 +30,7 @@ func (p *Plan) checkTerms(context.Context) error {
 			return err
 		}
 	}
-	for _, v := range reach.NewVoids(before, after) {
-		own := v.Way.Group == p.wish.Group
-		switch {
-		case own && !p.wish.OnlyAdds && v.Way.By == reach.Table && !v.Way.Mirrored:
-			return Defeated{fmt.Errorf("%s would get around its filter by the table of %s. Create a table of its mirror, and give it that: isthmus table create %s", p.wish.Group, v.Source, v.Mirror)}
-		case own && !p.wish.OnlyAdds && !v.Intended():
-			return Defeated{fmt.Errorf("%s would get around the filter of %s, because it would get that topic %s. Give it a copy instead: add --mirror",
-				p.wish.Group, v.Source, v.Way)}
-		case own && slices.ContainsFunc(p.wanted, func(w wantedGrant) bool { return w.Topic == v.Mirror && w.source != "" }): // checkWanted has said so
-		default:
-			p.warnFirst("%s", describeVoid(v))
-		}
-		p.Voids = append(p.Voids, v.String())
-	}
 	return nil
-}
-
-func describeVoid(v reach.Void) string {
-	how := map[string]string{reach.Bucket: " at the bucket", reach.Table: " by its table"}[v.Way.By]
-	if v.Unchecked || v.Way.Mirrored {
-		return v.String()
-	}
-	return fmt.Sprintf("Group %s can bypass the filter of mirror %s: it gets all of %s%s.", v.Way.Group, v.Mirror, v.Source, how)
 }
 
 // waysTo returns the partner's usable ways to a topic after the plan, apart from those through a mirror that it is meant to have.

@@ -46,7 +46,6 @@ type Plan struct {
 	// LacksLine means that the partner's agents need a further role. The next plan for the same declared wish has the line for it.
 	LacksLine bool
 
-	Voids   []string // the filters that the partner can get around afterwards, and that it couldn't before
 	Mirrors []Mirror // that are new, or get another filter
 
 	Planner
