@@ -36,6 +36,8 @@ type mirrorTable struct {
 	// These lists of mirrors are derived, and sorted by topic id. They leave out deleted topics.
 	ofSource topicLists // the mirrors of each source in this cluster, by the source's topic id
 	ofGroup  topicLists // the mirrors of each group, except stopped mirrors
+	ofKafka  topicLists // the mirrors of each source at Kafka, by sourceKey
+	inShare  topicLists // the mirrors of each share
 }
 
 type topicLists map[string][]topic.ID
@@ -130,6 +132,10 @@ func (s *State) scheduleMirrors() {
 
 func (s *State) listMirror(m *mirrorpb.Mirror, in bool) {
 	s.mirrors.ofSource.set(string(m.GetSource().GetTopicId()), idOfMirror(m), in && !fromKafka(m))
+	s.mirrors.ofKafka.set(sourceKey(m), idOfMirror(m), in && fromKafka(m))
+	if t := s.topicWithID(m.GetTopicId()); t != nil { // a purged topic has left the list when it was deleted
+		s.mirrors.inShare.set(t.Share, idOfMirror(m), in)
+	}
 	s.mirrors.ofGroup.set(m.GetSettings().GetGroup(), idOfMirror(m), in && m.GetState() != stopped)
 }
 

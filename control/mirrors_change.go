@@ -138,8 +138,11 @@ func (c mirrorChange) create(q *controlpb.CreateMirror, id []byte) (func(*Result
 	s, group := c.s, q.GetSettings().GetGroup()
 	n := newMirror{mirror: &mirrorpb.Mirror{
 		TopicId: id, Source: &mirrorpb.Source{Kafka: q.GetKafka(), Topic: q.GetSource()}, Settings: q.GetSettings(),
-		Version: 1, State: following, Created: s.clock.StateTime,
+		Version: 1, State: following, Created: s.clock.StateTime, ForPartner: q.GetForPartner(),
 	}}
+	if q.GetForPartner() && s.rules < base.GuardRules {
+		return nil, base.Refuse(kafka.UnsupportedVersion, "a partner's mirror %s", base.NeedsUpgrade)
+	}
 	found := s.findSource
 	if q.GetKafka() != "" {
 		found = s.findAtKafka
@@ -158,11 +161,15 @@ func (c mirrorChange) create(q *controlpb.CreateMirror, id []byte) (func(*Result
 	if why = cmp.Or(c.checkTarget(q), why); why.Code != 0 {
 		return nil, why
 	}
+	t := &topic.Topic{Name: q.GetTopic(), Share: q.GetShare(), Config: config}
+	if why = c.checkSettings(q.GetSettings(), nil, t, n.source); why.Code == 0 {
+		why = s.checkFamily(draft{t, n.mirror})
+	}
 	return func(r *Result) {
 		if s.createTopic(create, r); r.Code == 0 {
 			c.begin(&n, s.topics.byID[r.TopicID], q.GetKafka() != "" && q.GetSeen().GetHasRegistry())
 		}
-	}, c.checkSettings(q.GetSettings(), nil, &topic.Topic{Name: q.GetTopic(), Share: q.GetShare(), Config: config}, n.source)
+	}, why
 }
 
 func (s *State) findSource(q *controlpb.CreateMirror, n *newMirror) base.Status {
@@ -379,6 +386,9 @@ func (c mirrorChange) alter(q *controlpb.AlterMirror) (func(*Result), base.Statu
 	moves := next.GetGroup() != was.GetGroup()
 	if why = c.checkSettings(next, was, &t.topic, s.sourceOf(m)); why.Code == 0 && moves {
 		why = s.roomForTopic(next.GetGroup(), len(t.slots))
+	}
+	if why.Code == 0 {
+		why = s.checkFamily(draft{&t.topic, &mirrorpb.Mirror{Source: m.GetSource(), Settings: next}})
 	}
 	return func(r *Result) {
 		if moves { // the topic moves to the budget of the mirror's new group, whose agents could otherwise add partitions at the old group's cost

@@ -75,7 +75,7 @@ func (s *State) checkSpan(m *mirrorpb.Mirror, index int32, sp *mirrorpb.Span) in
 func (s *State) copies(x *session, m *mirrorpb.Mirror, t *topicEntry) bool {
 	who, source := s.callerOf(x), s.sourceOf(m)
 	who.Roles = base.Those(who.Roles, func(role string) bool { return role == controlpb.RoleMirror })
-	return m != nil && s.lackingGrant(who.Group, &t.topic, source) == "" &&
+	return m != nil && s.lackingGrant(who.Group, &t.topic, source) == "" && !s.paused(m, t) &&
 		s.Allow(who, access.Call{Kind: access.CallCommit, Share: t.topic.Share, Topic: t.topic.Name}).Allowed &&
 		(source == nil || s.Allow(who, access.Call{Kind: access.CallPlan, Share: source.topic.Share, Topic: source.topic.Name}).Allowed)
 }

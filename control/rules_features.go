@@ -150,6 +150,9 @@ func (s *State) raiseRules(rules uint32) {
 	if before < base.EncryptionRules && s.rules >= base.EncryptionRules {
 		s.beginEncryption()
 	}
+	if before < base.GuardRules && s.rules >= base.GuardRules {
+		s.markPartnersMirrors()
+	}
 	if before < base.SchemaRules {
 		s.reviewBudget(schemaBudget)
 	}

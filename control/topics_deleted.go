@@ -203,6 +203,9 @@ func (s *State) restoreTopic(c *controlpb.RestoreTopicCommand) base.Status {
 	if why := cmp.Or(s.checkRestorable(id), s.roomForTopic(d.entry.creator, len(d.entry.slots))); why.Code != 0 {
 		return why
 	}
+	if why := s.checkFamily(draft{&t, s.mirrors.of(id)}); why.Code != 0 {
+		return why
+	}
 	s.deleted.take(id, s.limits.UndeleteWindow)
 	back := &topicEntry{topic: t, slots: d.entry.slots, creator: d.entry.creator}
 	s.putTopic(back)

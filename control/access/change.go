@@ -269,6 +269,10 @@ func DescribeBinding(b *controlpb.Binding) string {
 // must not enter the log, because that node would stop there.
 func (s *Reader) CheckChange(c *controlpb.WallChange) error {
 	switch c.GetChange().(type) {
+	case *controlpb.WallChange_PutGrant:
+		if g := c.GetPutGrant(); s.rules() < base.GuardRules && (isForAllShares(g) || len(g.GetReplaces()) > 0) {
+			return errors.New("a grant for all shares, or one that replaces others, " + base.NeedsUpgrade)
+		}
 	case *controlpb.WallChange_PutJoinToken:
 		if c.GetPutJoinToken().GetHost() != "" && s.rules() < base.GuardRules {
 			return errors.New("a code for a server " + base.NeedsUpgrade)

@@ -98,6 +98,12 @@ func (s *Reader) MayFetch(group string, t *topic.Topic) bool {
 // OlderGroups returns which of a share's groups have an active agent that can't decrypt, or last logged in with one.
 func (s *Reader) OlderGroups(share string) []string { return s.olderAmong(s.groupsOf(share)) }
 
+// LastLoginIsOlder reports whether a group's newest agent can't decrypt.
+func (s *Reader) LastLoginIsOlder(group string) bool {
+	level, _ := s.encryption.groups.Get(group)
+	return level.older
+}
+
 func (s *Reader) olderAmong(groups []string) []string {
 	running := map[string]bool{}
 	for x := range s.rest.Agents() {
@@ -246,9 +252,13 @@ func countGroups(n int) string {
 
 // beforeGrant switches the share of a grant to read a part of it. That must come first, or the group would count as an earlier reader.
 func (s *State) beforeGrant(in *controlpb.Grant) {
-	if s.needsEncryption(in) && len(s.heldBackBy(in)) == 0 {
+	if s.switchesFor(in) {
 		s.encrypt(in.GetShare())
 	}
+}
+
+func (s *Reader) switchesFor(in *controlpb.Grant) bool {
+	return s.needsEncryption(in) && len(s.heldBackBy(in)) == 0
 }
 
 // EncryptionWarnings names the groups that hold a share back, and those that have lost one.

@@ -45,8 +45,42 @@ func normalGrant(in *controlpb.Grant) *controlpb.Grant {
 	}
 }
 
-// storeGrant stores a grant that has been checked. It removes any offer with the same name.
+// storeGrant stores a grant that has been checked, with its copies. It removes the grants that it replaces.
 func (s *State) storeGrant(in *controlpb.Grant, unasked bool) {
+	s.removeReplaced(in)
+	copies := s.copiesFor(in)
+	s.storeOne(normalGrant(in), unasked)
+	s.setCopies(in.GetName(), copies)
+}
+
+// replacedBy returns the names of the grants that go when one is put. A node of version 0.6 would ignore them.
+func (s *Reader) replacedBy(in *controlpb.Grant) []string {
+	if s.rules() < base.GuardRules {
+		return nil
+	}
+	return in.GetReplaces()
+}
+
+// checkReplaced refuses to replace another group's grant. One that is gone already is no fault, so a change can be repeated.
+func (s *Reader) checkReplaced(in *controlpb.Grant) base.Status {
+	for _, name := range s.replacedBy(in) {
+		if g := s.config.grantNamed(name); g != nil && g.GetGroup() != in.GetGroup() {
+			return base.Refuse(kafka.InvalidRequest, "grant %q can't replace %.80q, which is not a grant of group %q", in.GetName(), name, in.GetGroup())
+		}
+	}
+	return base.Status{}
+}
+
+func (s *State) removeReplaced(in *controlpb.Grant) {
+	for _, name := range s.replacedBy(in) {
+		if g := s.config.grantNamed(name); g != nil && name != in.GetName() && s.removeGrant(name).Code == 0 {
+			s.recordChange("", g.GetGroup(), g.GetShare(), "remove grant %s, which another one replaces", name)
+		}
+	}
+}
+
+// storeOne stores a grant as it is. It removes any offer with the same name.
+func (s *State) storeOne(in *controlpb.Grant, unasked bool) {
 	have, known := s.config.grants.Get(in.GetName())
 	if known {
 		s.schedule.Delete(grantTimer(have))
@@ -54,7 +88,7 @@ func (s *State) storeGrant(in *controlpb.Grant, unasked bool) {
 	if known && s.rules() >= base.ConsentRules && !have.lives(s.clock.Now()) {
 		s.expireInvitation(in.GetName()) // the invitation ended with its grant, and must not work again when the grant is renewed
 	}
-	g := &grant{pb: normalGrant(in), unasked: unasked, id: s.idOfGrant(in)}
+	g := &grant{pb: in, unasked: unasked, id: s.idOfGrant(in)}
 	s.beforeGrant(in)
 	s.config.dropOffer(g.name())
 	s.config.setGrant(g)
@@ -80,13 +114,31 @@ func (s *State) roomForGrant(in *controlpb.Grant) base.Status {
 // checkRoomForGrant checks a grant and the limit on the number of grants, and changes nothing. Unlike roomForGrant, it doesn't add the
 // group's name to base.Names, a limited table that never frees a name.
 func (s *State) checkRoomForGrant(in *controlpb.Grant) base.Status {
+	return s.checkGrantFor(in, s.Guest(in.GetGroup()) != nil)
+}
+
+// checkGrantFor is checkRoomForGrant for a group that is a guest or not, or is about to become one.
+func (s *State) checkGrantFor(in *controlpb.Grant, guest bool) base.Status {
 	if why := s.config.checkGrant(in, s.clock.Now(), s.rules()); why.Code != 0 {
 		return why
 	}
-	if why := cmp.Or(s.guardGrant(in), s.onlyReads(in.GetGroup(), in.GetAccess() == controlpb.RoleFetch), s.checkEncrypted(in)); why.Code != 0 {
+	if why := cmp.Or(s.guardGrant(in), s.onlyReads(in.GetGroup(), in.GetAccess() == controlpb.RoleFetch)); why.Code != 0 {
 		return why
 	}
-	if n := s.config.grants.Len() + s.config.offers.Len(); s.config.grantNamed(in.GetName()) == nil && n >= s.limits.MaxGrants {
+	if why := s.checkEncrypted(in); why.Code != 0 && !guest { // only the owner's agents have a guest's role
+		return why
+	}
+	copies := s.copiesFor(in)
+	if why := cmp.Or(s.checkForAllShares(in, guest), s.checkReplaced(in)); why.Code != 0 {
+		return why
+	}
+	return cmp.Or(s.checkFilters(in, copies), s.roomForGrants(append(copies, in)))
+}
+
+// roomForGrants checks the limit on the number of grants.
+func (s *Reader) roomForGrants(all []*controlpb.Grant) base.Status {
+	added := base.Those(all, func(g *controlpb.Grant) bool { return s.config.grantNamed(g.GetName()) == nil })
+	if n := s.config.grants.Len() + s.config.offers.Len(); len(added) > 0 && n+len(added) > s.limits.MaxGrants {
 		return base.OverLimit(kafka.PolicyViolation, limittext.Grants, s.limits.MaxGrants, "there are %d grants, expired ones included", n)
 	}
 	return base.Status{}
@@ -126,6 +178,9 @@ func (ac *accessConfig) checkGrant(in *controlpb.Grant, now int64, rules uint32)
 	forJobs := in.GetAccess() == controlpb.RoleJobs && rules >= base.JobRules
 	forTables := in.GetAccess() == controlpb.AccessTable && rules >= base.TableRules
 	switch {
+	case originalOf(in.GetName()) != "" && rules >= base.GuardRules:
+		return base.Refuse(kafka.InvalidRequest, "grant %.160q follows the grant %.80q for all shares: change that one, or delete this one and create another",
+			in.GetName(), originalOf(in.GetName()))
 	case !base.ValidName(in.GetName()):
 		return base.InvalidName("grant", in.GetName())
 	case !base.ValidName(in.GetGroup()):
@@ -153,7 +208,7 @@ func (ac *accessConfig) checkGrant(in *controlpb.Grant, now int64, rules uint32)
 	case in.GetUntil() != 0 && in.GetUntil() <= now:
 		return base.Refuse(kafka.InvalidRequest, "grant %q: it already expired at %s", in.GetName(), base.FormatTime(in.GetUntil()))
 	}
-	if _, ok := ac.shares.Get(in.GetShare()); !ok {
+	if _, ok := ac.shares.Get(in.GetShare()); !ok && (!isForAllShares(in) || rules < base.GuardRules) {
 		return ac.noShare(fmt.Sprintf("grant %q", in.GetName()), in.GetShare())
 	}
 	return base.Status{}

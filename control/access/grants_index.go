@@ -45,7 +45,9 @@ func (g *grant) consumerPattern() (pattern string, prefix bool) {
 }
 
 func (x *grantIndex) add(g *grant) {
-	x.all.Set(g.name(), g)
+	if x.all.Set(g.name(), g); isForAllShares(g.pb) {
+		return
+	}
 	in := x.shares[g.pb.GetShare()]
 	if in == nil {
 		in = &shareGrants{accesses: map[string]*grantLists{}}
@@ -79,7 +81,9 @@ func (x *grantIndex) add(g *grant) {
 }
 
 func (x *grantIndex) remove(g *grant) {
-	x.all.Delete(g.name())
+	if x.all.Delete(g.name()); isForAllShares(g.pb) {
+		return
+	}
 	in := x.shares[g.pb.GetShare()]
 	if g.pb.GetAccess() == controlpb.AccessTable {
 		in.tables--

@@ -29,6 +29,10 @@ type Lookups interface {
 	// mirrors that have records of that share, sorted by name and without their readers.
 	Mirror(topic string) *mirrorpb.Mirror
 	MirrorsFrom(wanted func(share string) bool, visited func(int)) map[string][]*mirrorpb.Status
+	// MirrorsIn yields the mirrors of a share, each with the id of its Family.
+	MirrorsIn(share string) iter.Seq2[Relative, string]
+	HasMirrors() bool
+	Family(id string) Family
 	// FieldWords returns the words by which a search finds the fields of a topic's schema, and whether people without a grant may search them.
 	FieldWords(id topic.ID) (words string, listed bool)
 

@@ -3,6 +3,7 @@ package access
 import (
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/control/internal/cow"
 )
 
 // accessIndex finds bindings, join tokens and grants without a full scan, so changes stay fast in large clusters. It is derived from the
@@ -18,6 +19,8 @@ type accessIndex struct {
 	writers       base.Counts            // for each group, the number of its grants to produce that have not expired
 	writersOf     map[string]base.Counts // by share and then by group, the number of grants to produce that have not expired
 	usersOf       map[string]base.Counts // by share and then by group, the number of grants
+
+	forAllShares cow.Map[string, *grant] // by name. The counts above have only their copies
 }
 
 func newAccessIndex() accessIndex {
@@ -58,6 +61,13 @@ func (x *accessIndex) countBinding(b *Binding, sign int) {
 // countGrant adds a grant to the counts (sign 1), or subtracts it (sign -1).
 func (x *accessIndex) countGrant(g *grant, sign int) {
 	group, share := g.pb.GetGroup(), g.pb.GetShare()
+	if isForAllShares(g.pb) {
+		x.groups.Add(group, sign)
+		if x.forAllShares.Delete(g.name()); sign > 0 {
+			x.forAllShares.Set(g.name(), g)
+		}
+		return
+	}
 	countIn(x.usersOf, share, group, sign)
 	if !g.unasked {
 		x.groups.Add(group, sign)

@@ -89,13 +89,14 @@ func (s *State) putOwnersGrant(in *controlpb.Grant, by string) base.Status {
 		s.noteApprovalOf(have, in, by)
 		return base.Status{}
 	}
+	s.removeReplaced(in)
 	o := &offer{pb: normalGrant(in), id: s.idOfGrant(in), by: by}
 	if i, invited := s.invitations.byName.Get(in.GetName()); invited && !known && commonPart(i.pb.GetGrant(), in) == nil {
 		s.expireInvitation(in.GetName())
 	}
 	if known {
 		if part := commonPart(have.pb, in); part != nil && have.lives(s.clock.Now()) {
-			s.storeGrant(part, false)
+			s.storeOne(normalGrant(part), false)
 		} else {
 			s.expireInvitation(in.GetName())
 			s.dropGrant(have)

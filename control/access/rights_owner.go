@@ -46,6 +46,11 @@ func notOwned(share string) string {
 }
 
 func (s *Reader) checkOwnersGrant(r Rights, in *controlpb.Grant) string {
+	for _, name := range s.replacedBy(in) {
+		if reason := s.CheckOwner(r.Own, &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: name}}); reason != "" {
+			return reason
+		}
+	}
 	have := s.config.grantNamed(in.GetName())
 	known := have != nil
 	onlyEndChanges := known && sameButEnd(have, in)

@@ -31,7 +31,7 @@ func (sh Share) ID() uint64 { return sh.id }
 // Limits of the fields of a share.
 const (
 	maxShareRoles = 1024
-	maxRegion     = 64   // bytes
+	maxRegion     = 64 // bytes
 	maxTablesHash = 64
 	maxExternalID = 1224 // the longest external id that AWS IAM accepts
 )
@@ -56,6 +56,7 @@ func (s *State) CreateShare(c *controlpb.Share) int16 {
 	sh := s.newShare(nameID)
 	sh.PB = &controlpb.Share{Name: name, Bucket: bucket}
 	s.config.shares.Set(name, sh)
+	s.fillShare(name)
 	s.accessChanged()
 	return 0
 }
@@ -101,13 +102,17 @@ func (s *State) putShare(in *controlpb.Share) base.Status {
 			return base.Refuse(kafka.InvalidRequest, "%s: it names two IAM roles for group %q and role %s", about, a.GetGroup(), a.GetRole())
 		}
 	}
+	sh, known := s.config.shares.Get(name)
+	if why := s.roomForGrants(s.copiesInNew(name)); why.Code != 0 && !known {
+		return why
+	}
 	nameID, room := s.names.Intern(name, s.limits.MaxNames)
 	if !room {
 		return s.names.TooMany(s.limits.MaxNames)
 	}
-	sh, known := s.config.shares.Get(name)
 	if !known {
 		sh = s.newShare(nameID)
+		defer s.fillShare(name)
 	}
 	before := sh.PB
 	sh.PB = &controlpb.Share{
@@ -196,7 +201,7 @@ func (s *State) removeShare(name string) base.Status {
 		}
 	}
 	s.config.grants.Scan(func(_ string, g *grant) bool {
-		if g.pb.GetShare() == name {
+		if g.pb.GetShare() == name && g.pb.GetCopyOf() == "" {
 			used.add("grant", g.name())
 		}
 		return true
@@ -211,6 +216,7 @@ func (s *State) removeShare(name string) base.Status {
 	if used.n > 0 {
 		return base.Refuse(kafka.PolicyViolation, "share %q is still used by %s", name, &used)
 	}
+	s.emptyShare(name)
 	s.config.shares.Delete(name)
 	s.encryption.shares.Delete(name)
 	s.effects.DropTopicsOf(name)

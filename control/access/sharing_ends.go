@@ -41,7 +41,7 @@ func (s *State) grantEnded(g *grant) {
 
 // keepOffsetsAfter keeps a group's committed offsets from expiring after its grant ends, so that consumers can resume after a renewal.
 func (s *State) keepOffsetsAfter(g *grant) {
-	if s.rules() < base.SharingRules || g.expired || !concernsOffsets(g) {
+	if s.rules() < base.SharingRules || g.expired || !concernsOffsets(g) || isForAllShares(g.pb) {
 		return
 	}
 	kept := s.offsetsKeptFor(g.pb.GetGroup())

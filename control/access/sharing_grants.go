@@ -26,7 +26,7 @@ func (s *State) changeRecord(g *grant, change func(*controlpb.GrantRecord)) {
 	}
 	change(record)
 	s.sharing.records.Set(g.name(), record)
-	if _, ok := s.sharing.reviewDue.Get(g.pb.GetShare()); !ok {
+	if _, ok := s.sharing.reviewDue.Get(g.pb.GetShare()); !ok && !isForAllShares(g.pb) {
 		s.sharing.reviewDue.Set(g.pb.GetShare(), quarterAfter(s.clock.Now()))
 	}
 }
@@ -86,15 +86,23 @@ func sameButEnd(a, b *controlpb.Grant) bool {
 
 // noteApproval records who has approved a grant, and its origin, such as "request 41". An empty contact keeps the grant's old contact.
 func (s *State) noteApproval(name, by, origin, contact string) {
-	if g, ok := s.config.grants.Get(name); ok {
+	g, ok := s.config.grants.Get(name)
+	if !ok {
+		return
+	}
+	for _, g := range append(s.config.copiesOf(name), g) {
 		s.changeRecord(g, func(r *controlpb.GrantRecord) {
 			r.ApprovedBy, r.ApprovedAt, r.Origin, r.Contact = by, s.clock.StateTime, origin, cmp.Or(contact, r.GetContact())
 		})
 	}
 }
 
-// dropGrant removes a grant, and the data that the state keeps about that grant.
+// dropGrant removes a grant with its copies, and the data that the state keeps about them.
 func (s *State) dropGrant(g *grant) {
+	if _, exists := s.config.grants.Get(g.name()); !exists { // a copy that has gone with its original
+		return
+	}
+	s.setCopies(g.name(), nil)
 	if g.lives(s.clock.Now()) { // deleting a grant that has already ended takes no access away
 		s.file.noteEnd(g.name(), deleted)
 	}

@@ -205,6 +205,7 @@ func readGrant(d *base.Decoder) *controlpb.Grant {
 	}
 	d.Texts("grant", texts...)
 	g.Prefix, g.Create, g.Until = d.Bool(), d.Bool(), d.Int()
+	g.CopyOf = originalOf(g.GetName())
 	return g
 }
 

@@ -81,6 +81,9 @@ func (s *service) mirrorWarnings(st *control.State, r access.Rights, visited fun
 		if x.GetLimited() && !st.AgreedTo(r, x.GetShare()) { // or any owner could raise warnings in any account
 			continue
 		}
+		if x.GetPaused() {
+			continue
+		}
 		switch m, name := x.GetMirror(), x.GetTopic(); {
 		case m.GetState() == mirrorpb.State_STATE_STOPPED:
 			broken.add("mirror %s has stopped, and keeps its records: %s (isthmus mirror describe %[1]s)", name, printable.Line(m.GetReason()))

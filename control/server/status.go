@@ -65,6 +65,9 @@ func (s *service) Status(ctx context.Context, _ *controlpb.StatusRequest) (*cont
 			brokenStandby, otherStandby := s.standbyWarnings(st, rights, visited)
 			problems, others = append(problems, brokenStandby...), slices.Concat(others, delays, otherStandby)
 			problems = append(problems, s.registryWarnings(st, schemas)...)
+			if len(rights.Own) > 0 {
+				problems = append(problems, bypasses(st, rights, visited)...)
+			}
 			expired, due := s.certificateWarnings(st, rights, visited)
 			problems, others = append(problems, expired...), append(others, due...)
 			answer.Problems, answer.Warnings = slices.Concat(problems, answer.GetProblems()), slices.Concat(problems, answer.GetWarnings(), others, s.breakWarnings(schemas))

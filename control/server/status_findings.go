@@ -50,6 +50,7 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 		{"outside_registry", true, s.registryWarnings(st, schemas)},
 		{"mirrors", true, brokenMirrors},
 		{"standby", true, brokenStandby},
+		{"bypassed_filters", true, bypasses(st, access.Rights{Admin: true}, visited)},
 		{"access_file", true, s.accessFileProblems(st)},
 		{"access_differences", false, s.accessDifferences(st, visited)},
 		{"mirror_records", false, otherMirrors},
@@ -64,10 +65,18 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 		{"long_transaction", false, st.TransactionWarnings(s.node.Now())},
 		{"notice_webhook", false, s.notices.warnings()},
 		{"anonymous_clients", false, s.anonymousWarnings()},
-		{"old_agents", true, shutOut},
-		{"old_agents", false, heldBack},
+		{"encryption", true, append(shutOut, st.PlainWarnings(visited)...)},
+		{"encryption", false, heldBack},
 		rulesFindings(st),
 	}, garbageFindings(st, s.node.Now())...)
+}
+
+func bypasses(st *control.State, r access.Rights, visited func(int)) []string {
+	var few fewWarnings
+	for _, text := range st.Bypasses(r, visited) {
+		few.add("%s", text)
+	}
+	return few.all("filters can be bypassed: end those above, and look again")
 }
 
 // garbageFindings reports overdue deletions. Late workers may catch up, but without one nothing is ever erased.

@@ -122,7 +122,8 @@ func (w *Watch) Complete(x *mirrorpb.Status, now int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	m := cmp.Or(w.mirrors[topic.ID(x.GetMirror().GetTopicId())], &mirror{})
-	if now-m.fault.at <= reportLife && x.GetMirror().GetState() != mirrorpb.State_STATE_STOPPED {
+	standsStill := x.GetPaused() || x.GetMirror().GetState() == mirrorpb.State_STATE_STOPPED
+	if now-m.fault.at <= reportLife && !standsStill {
 		x.Fault = cmp.Or(x.GetFault(), m.fault.text)
 	}
 	lag, unseen, known, unreported := int64(0), int64(0), true, false
@@ -147,7 +148,7 @@ func (w *Watch) Complete(x *mirrorpb.Status, now int64) {
 		x.Missed, x.Misfits, x.Late = x.GetMissed()+at.GetMissed(), x.GetMisfits()+at.GetMisfits().GetCount(), x.GetLate()+at.GetLate()
 	}
 	left := m.timeLeft(x.GetOffsetsBehind(), now)
-	if x.GetMirror().GetState() == mirrorpb.State_STATE_STOPPED {
+	if standsStill {
 		return
 	}
 	if now-m.recreatedAt <= reportLife && x.GetMirror().GetState() == mirrorpb.State_STATE_PROMOTED {

@@ -2345,6 +2345,7 @@ type Status struct {
 	SourceMoves      bool               `protobuf:"varint,29,opt,name=source_moves,json=sourceMoves,proto3" json:"source_moves,omitempty"`               // of a promoted mirror: its source has got records in the last minutes
 	MissingSchemas   []string           `protobuf:"bytes,30,rep,name=missing_schemas,json=missingSchemas,proto3" json:"missing_schemas,omitempty"`       // ids that its records name, and that haven't come from its source's registry
 	WidestGap        int64              `protobuf:"varint,31,opt,name=widest_gap,json=widestGap,proto3" json:"widest_gap,omitempty"`                     // the most offsets without records that a failover has left in a partition, or would leave now
+	Paused           bool               `protobuf:"varint,32,opt,name=paused,proto3" json:"paused,omitempty"`                                            // it was made for a partner, and nobody may read it now
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -2594,6 +2595,13 @@ func (x *Status) GetWidestGap() int64 {
 		return x.WidestGap
 	}
 	return 0
+}
+
+func (x *Status) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
 }
 
 // SourceStatus says what would be lost if a followed source were lost now.
@@ -3041,7 +3049,7 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\x03end\x18\x03 \x01(\x03R\x03end\x12\x1f\n" +
 	"\bposition\x18\x04 \x01(\x03H\x00R\bposition\x88\x01\x01\x12\x1a\n" +
 	"\bmetadata\x18\x05 \x01(\tR\bmetadataB\v\n" +
-	"\t_position\"\xf5\b\n" +
+	"\t_position\"\x8d\t\n" +
 	"\x06Status\x121\n" +
 	"\x06mirror\x18\x01 \x01(\v2\x19.isthmus.mirror.v1.MirrorR\x06mirror\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x14\n" +
@@ -3079,7 +3087,8 @@ const file_internal_mirroring_mirrorpb_mirror_proto_rawDesc = "" +
 	"\fsource_moves\x18\x1d \x01(\bR\vsourceMoves\x12'\n" +
 	"\x0fmissing_schemas\x18\x1e \x03(\tR\x0emissingSchemas\x12\x1d\n" +
 	"\n" +
-	"widest_gap\x18\x1f \x01(\x03R\twidestGapB\t\n" +
+	"widest_gap\x18\x1f \x01(\x03R\twidestGap\x12\x16\n" +
+	"\x06paused\x18  \x01(\bR\x06pausedB\t\n" +
 	"\a_lag_msB\x0e\n" +
 	"\f_seen_ms_agoB\x12\n" +
 	"\x10_answered_ms_ago\"\xd7\x03\n" +

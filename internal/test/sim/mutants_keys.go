@@ -62,7 +62,7 @@ var keyMutants = []Mutant{
 	},
 	{
 		Name: "switch a share after the grant", Breaks: "I20: the partner for whom a share switches is no earlier reader",
-		File: "control/access/grants.go", In: "(*State).storeGrant", Seeds: 100,
+		File: "control/access/grants.go", In: "(*State).storeOne", Seeds: 100,
 		Old: "s.beforeGrant(in)",
 		New: "if !$on { s.beforeGrant(in) } else if s.needsEncryption(in) && len(s.heldBackBy(in)) == 0 { defer s.encrypt(in.GetShare()) }",
 	},

@@ -270,7 +270,9 @@ func (k *Keeper) announce(flags *setup.Flags, u Use, role client.ShareRole, isNe
 }
 
 // Made tells the keeper of a role that an invitation has created or printed, and named.
-func (k *Keeper) Made(u Use, result setup.BucketRoleResult) { k.named[u.Group], k.results[u] = true, result }
+func (k *Keeper) Made(u Use, result setup.BucketRoleResult) {
+	k.named[u.Group], k.results[u] = true, result
+}
 
 // Orphan takes a role that was created, but that its share has refused to name. If its grant has gone meanwhile, the command that took the
 // grant came too early to close the role. So Orphan names it, or nothing would know that it is closed, and has it closed.

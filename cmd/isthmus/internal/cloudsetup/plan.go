@@ -55,14 +55,14 @@ type Options struct {
 
 // Plan is something to create at a cloud.
 type Plan struct {
-	Where   string   // such as "your account 222222222222"
-	Creates []string // a line for each thing; none: there is nothing to create now
-	Summary string   // the same in a few words; only plans for the agents of an invited account have it
-	Note    string   // why there is nothing to create
-	Waits   bool     // the agents' identity is not known yet, or an option is missing. Note says which
-	NeedsOption bool // it Waits for an option
-	Needs   string   // what the agents need in their own account, which this command can't check
-	Lacks   string   // after Apply: what it had to leave out, and how to add that
+	Where       string   // such as "your account 222222222222"
+	Creates     []string // a line for each thing; none: there is nothing to create now
+	Summary     string   // the same in a few words; only plans for the agents of an invited account have it
+	Note        string   // why there is nothing to create
+	Waits       bool     // the agents' identity is not known yet, or an option is missing. Note says which
+	NeedsOption bool     // it Waits for an option
+	Needs       string   // what the agents need in their own account, which this command can't check
+	Lacks       string   // after Apply: what it had to leave out, and how to add that
 
 	// Role is what the share must name. Its Group is empty if that is known only after Apply, or if the share needs none.
 	Role client.ShareRole

@@ -78,7 +78,7 @@ const firstRecordsTimeout = 5 * time.Second
 func NoteFirstRecords(o *cli.Operator, names []string) {
 	var all []mirrortext.Mirror
 	unseen := func(m mirrortext.Mirror) bool {
-		return m.State == mirrortext.Following && (m.Counts == nil || m.Counts.Passed == 0) && (m.LagMs == nil || m.Behind > 0)
+		return m.State == mirrortext.Following && !m.Paused && (m.Counts == nil || m.Counts.Passed == 0) && (m.LagMs == nil || m.Behind > 0)
 	}
 	err := Await(o, firstRecordsTimeout, func(ctx context.Context) (string, error) {
 		chosen, err := Select(ctx, o, names)
@@ -134,7 +134,7 @@ func (b backfill) reached(m mirrortext.Mirror, asked, answered time.Time) bool {
 // see describes the slowest mirror that is short of its goal.
 func (b backfill) see(all []mirrortext.Mirror, asked, answered time.Time) string {
 	short := slices.DeleteFunc(slices.Clone(all), func(m mirrortext.Mirror) bool {
-		return m.State != mirrortext.Following || b.reached(m, asked, answered)
+		return m.State != mirrortext.Following || m.Paused || b.reached(m, asked, answered)
 	})
 	if len(short) == 0 {
 		return ""

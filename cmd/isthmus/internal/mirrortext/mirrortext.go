@@ -35,6 +35,7 @@ type Mirror struct {
 	Reason      string    `json:"reason,omitempty"` // why it has stopped
 	Fault       string    `json:"fault,omitempty"`  // why it doesn't advance
 	Delay       string    `json:"delay,omitempty"`  // why it stands still without a fault
+	Paused      bool      `json:"paused,omitempty"` // it was made for a partner, and nobody may read it now
 	Created     time.Time `json:"created,omitzero"`
 	Ended       time.Time `json:"ended,omitzero"`
 	FreshnessMs int64     `json:"freshness_ms,omitempty"`
@@ -97,7 +98,7 @@ func Of(s *mirrorpb.Status) Mirror {
 		State: strings.ToLower(strings.TrimPrefix(pb.GetState().String(), "STATE_")), Reason: pb.GetReason(), Fault: s.GetFault(),
 		Created: timeOf(pb.GetCreated()), Ended: timeOf(pb.GetEnded()),
 		LagMs: s.LagMs, Behind: s.GetOffsetsBehind(), Copied: s.GetOffsetsCopied(), TimeLeftMs: s.GetTimeLeftMs(),
-		Delay: s.GetDelay(), SeenMsAgo: s.GetSeenMsAgo(), Recreated: s.GetRecreated(),
+		Paused: s.GetPaused(), Delay: s.GetDelay(), SeenMsAgo: s.GetSeenMsAgo(), Recreated: s.GetRecreated(),
 		Missed: s.GetMissed(), Late: s.GetLate(), Bytes: s.GetBytes(), Readers: s.GetReaders(), BucketReaders: s.GetBucketReaders(),
 		Filter: FilterOf(pb.GetSettings().GetFilter()).WithOlder(s.GetOlder()), Misfits: s.GetMisfits(), SchemaProblem: s.GetSchemaProblem(),
 		Counts: countsOf(s.GetCounts()), WithholdsDeletes: s.GetWithholdsDeletes(), FilterProblems: s.GetFilterProblems(), FilterWarnings: s.GetFilterWarnings(),
@@ -155,7 +156,7 @@ func (m Mirror) unseen() bool { return m.SeenMsAgo > mirroring.SeenLife.Millisec
 
 // Waits reports whether a mirror that follows isn't known to advance.
 func (m Mirror) Waits() bool {
-	return m.State == Following && (m.Fault != "" || m.Delay != "" || m.LagMs == nil || m.unseen())
+	return m.State == Following && !m.Paused && (m.Fault != "" || m.Delay != "" || m.LagMs == nil || m.unseen())
 }
 
 // Progress says what the mirror is doing.
@@ -163,6 +164,8 @@ func (m Mirror) Progress() string {
 	switch {
 	case m.State == Stopped:
 		return "keeps its records, and gets no more: " + m.Reason
+	case m.Paused:
+		return "paused until somebody may read it again"
 	case m.FailedOver && m.Late > 0:
 		return m.afterReturn()
 	case m.State == Promoted && m.Late > 0:

@@ -184,7 +184,9 @@ func (m *Map) LeftoverRoles() (all []Way) {
 			all = append(all, m.way(Bucket, u, "", client.AccessGrant{}))
 		}
 	}
-	slices.SortFunc(all, func(a, b Way) int { return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Share, b.Share), cmp.Compare(a.Role, b.Role)) })
+	slices.SortFunc(all, func(a, b Way) int {
+		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Share, b.Share), cmp.Compare(a.Role, b.Role))
+	})
 	return all
 }
 

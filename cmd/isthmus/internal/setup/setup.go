@@ -48,8 +48,8 @@ type memory struct {
 	answers *bufio.Reader // the only reader of standard input, so that no answer is lost in a buffer
 	printed cloudsetup.Blocks
 	shares  []client.Share // see KnowShares
-	warned  string  // the last warning of a missing key
-	agreed  *string // the answer to the command's one question: "" or a form
+	warned  string         // the last warning of a missing key
+	agreed  *string        // the answer to the command's one question: "" or a form
 }
 
 // NewFlags returns the flags of a command that adds none of them itself.
