@@ -45,7 +45,7 @@ func (r *Runner) encrypted(p *Put, send func(body [][]byte, crc uint32) error) e
 		r.ciphertexts.pool.Put(b)
 		r.post(func(*Writer, Now) { r.released = append(r.released, claims...) })
 	}()
-	crc, err := p.Sealed.Encrypt(*b, p.secrecy.secret)
+	crc, err := p.Sealed.Encrypt(*b, &p.secrecy.secret)
 	if err != nil {
 		return err
 	}

@@ -43,39 +43,46 @@ func Under(c net.Conn) net.Conn { return &socket{Conn: c} }
 //
 // When Records returns nil, the network has all that was written. After an error, some of it may be missing, so conn must be closed.
 func Records(conn io.Writer, n int64, write func() error) error {
+	end := Begin(conn, n)
+	return end(write())
+}
+
+// Begin is Records for a caller that doesn't do the writing. It must call end with the result of the writes.
+func Begin(conn io.Writer, n int64) (end func(error) error) {
 	encrypted, ok := conn.(*tls.Conn)
 	if !ok || n <= fewBytes {
-		return write()
+		return unchanged
 	}
 	s, ok := encrypted.NetConn().(*socket)
 	if !ok {
-		return write()
+		return unchanged
 	}
 	select {
 	case lent <- struct{}{}:
-		defer func() { <-lent }()
-		return s.gather(n, write)
+		return s.gather(n)
 	default:
-		return write()
+		return unchanged
 	}
 }
 
-func (s *socket) gather(n int64, write func() error) error {
+func unchanged(err error) error { return err }
+
+func (s *socket) gather(n int64) (end func(error) error) {
 	buffer := buffers.Get().(*[Bytes]byte)
-	defer buffers.Put(buffer)
 	s.mu.Lock()
 	s.held, s.left = buffer[:0], n
 	s.mu.Unlock()
-
-	err := write()
-
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err == nil {
-		err = s.flush() // records are left only if write wrote fewer than n bytes
+	return func(err error) error {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if err == nil {
+			err = s.flush() // records are left only if fewer than n bytes were written
+		}
+		s.held = nil
+		buffers.Put(buffer)
+		<-lent
+		return err
 	}
-	s.held = nil
-	return err
 }
 
 // Write implements net.Conn. A record is longer than its plain text, so left reaches 0 with the last record at the latest. Thus the last

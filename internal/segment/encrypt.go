@@ -6,24 +6,24 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 
+	"github.com/isthmusdata/isthmus/internal/record/crc32c"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // ErrChanged means that the bytes of a sealed segment have changed in memory since their batches were verified.
 var ErrChanged = errors.New("the segment's bytes have changed in memory")
 
-// pass is how many bytes are encrypted before they are summed, so that they are still in the processor's first caches.
-const pass = 16 << 10
+// pass is how many bytes are encrypted before they are summed, so that they are still in the processor's cache.
+const pass = 64 << 10
 
 // Encrypt writes the segment in version 2 to dst, which has Size bytes, and returns their CRC-32C. The same secret always gives the
-// same bytes.
+// same bytes. It is a pointer, because a copy would stay on the stack of a long upload, and show in a stack trace.
 //
 // The store can no longer compare its bytes with the clients' checksums, so Encrypt does.
-func (s *Sealed) Encrypt(dst []byte, secret Secret) (crc uint32, err error) {
+func (s *Sealed) Encrypt(dst []byte, secret *Secret) (crc uint32, err error) {
 	header, batches, tail := s.Body[0], s.Body[1:len(s.Body)-1], s.Body[len(s.Body)-1]
-	plain := crc32.Checksum(header, castagnoli)
+	plain := crc32c.Checksum(header)
 	at, summed := copy(dst, header), 0
 	setVersion(dst[:at], encryptedVersion)
 
@@ -40,19 +40,19 @@ func (s *Sealed) Encrypt(dst []byte, secret Secret) (crc uint32, err error) {
 		for len(batch) > 0 {
 			n := min(len(batch), pass)
 			stream.XORKeyStream(dst[at:], batch[:n])
-			plain = crc32.Update(plain, castagnoli, batch[:n])
+			plain = crc32c.Update(plain, batch[:n])
 			batch, at = batch[n:], at+n
 			if at-summed >= pass {
-				crc, summed = crc32.Update(crc, castagnoli, dst[summed:at]), at
+				crc, summed = crc32c.Update(crc, dst[summed:at]), at
 			}
 		}
 	}
-	if crc32.Update(plain, castagnoli, tail) != s.CRC || len(rows) > 0 {
+	if crc32c.Update(plain, tail) != s.CRC || len(rows) > 0 {
 		return 0, fmt.Errorf("encrypt segment %s: %w", s.ID, ErrChanged)
 	}
-	crc = crc32.Update(crc, castagnoli, dst[summed:at])
+	crc = crc32c.Update(crc, dst[summed:at])
 	copy(dst[at:], tail)
-	return encryptTail(dst[at:], int64(at), secret, crc), nil
+	return encryptTail(dst[at:], int64(at), *secret, crc), nil
 }
 
 // setVersion changes the version in an encoded header.
@@ -67,9 +67,9 @@ func encryptTail(tail []byte, position int64, secret Secret, crc uint32) uint32 
 	footer, trailer := tail[:len(tail)-trailerSize], tail[len(tail)-trailerSize:]
 	secret.key(forFooter, topic.ID{}, 0).streamAt(position).XORKeyStream(footer, footer)
 	trailer[trailerVersion] = encryptedVersion
-	crc = crc32.Update(crc, castagnoli, tail[:len(tail)-4])
+	crc = crc32c.Update(crc, tail[:len(tail)-4])
 	binary.BigEndian.PutUint32(tail[len(tail)-4:], crc)
-	return crc32.Update(crc, castagnoli, tail[len(tail)-4:])
+	return crc32c.Update(crc, tail[len(tail)-4:])
 }
 
 // Decrypt returns a whole object in version 1, with every byte at the same position. If the object is damaged, so is the result.

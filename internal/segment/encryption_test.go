@@ -24,7 +24,7 @@ var testSecret = Secret([]byte("abcdefghijklmnopqrstuvwxyz012345"))
 
 func encrypted(t fataler, s *Sealed, secret Secret) []byte {
 	object := make([]byte, s.Size)
-	crc, err := s.Encrypt(object, secret)
+	crc, err := s.Encrypt(object, &secret)
 	if err != nil || crc != crc32.Checksum(object, castagnoli) {
 		t.Fatalf("CRC-32C %08x: %v", crc, err)
 	}
@@ -177,7 +177,7 @@ func TestEncryptNoticesDamageInMemory(t *testing.T) {
 	_, s := build(t, goldenAdditions())
 	for _, part := range s.Body {
 		part[len(part)-1] ^= 1
-		if _, err := s.Encrypt(make([]byte, s.Size), testSecret); !errors.Is(err, ErrChanged) {
+		if _, err := s.Encrypt(make([]byte, s.Size), &testSecret); !errors.Is(err, ErrChanged) {
 			t.Errorf("a changed bit in a part of %d bytes: %v", len(part), err)
 		}
 		part[len(part)-1] ^= 1
@@ -212,7 +212,7 @@ func BenchmarkEncrypt(b *testing.B) {
 			dst := make([]byte, s.Size)
 			b.SetBytes(int64(s.Size))
 			for b.Loop() {
-				if _, err := s.Encrypt(dst, testSecret); err != nil {
+				if _, err := s.Encrypt(dst, &testSecret); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -83,6 +82,7 @@ func NewTransport(l Limits, caFiles ...string) (*Transport, error) {
 
 // RoundTrip implements http.RoundTripper.
 func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = gathered(r)
 	if t.authorities == nil {
 		return t.current.Load().RoundTrip(r)
 	}
@@ -120,12 +120,11 @@ func (t *Transport) CloseIdleConnections() { t.current.Load().CloseIdleConnectio
 
 // connections returns a pool of connections that trust roots, or the system's certificates if that is nil.
 func connections(l Limits, roots *x509.CertPool) *http.Transport {
-	dialer := net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
 	return &http.Transport{
 		Proxy:                  http.ProxyFromEnvironment,
-		DialContext:            dialer.DialContext,
+		DialContext:            dial,
 		TLSClientConfig:        &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12, ClientSessionCache: tls.NewLRUClientSessionCache(64)},
 		TLSHandshakeTimeout:    5 * time.Second,
 		ResponseHeaderTimeout:  l.Timeout,

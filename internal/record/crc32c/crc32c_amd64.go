@@ -18,25 +18,25 @@ var (
 	canFoldWide = canFold && cpu.X86.HasAVX512F
 )
 
-// begin returns the CRC-32C of the first part of b, which may be empty, and the rest.
-func begin(b []byte) (crc uint32, rest []byte) {
+// begin adds the first part of b, which may be empty, to a CRC-32C, and returns the rest.
+func begin(crc uint32, b []byte) (_ uint32, rest []byte) {
 	if !canFold || len(b) < minFold {
-		return 0, b
+		return crc, b
 	}
 	n := len(b) / block * block
 	if canFoldWide {
-		return fold(b[:n]), b[n:]
+		return fold(b[:n], crc), b[n:]
 	}
-	return foldAVX2(b[:n]), b[n:]
+	return foldAVX2(b[:n], crc), b[n:]
 }
 
-// fold returns the CRC-32C of two or more whole blocks.
+// fold adds two or more whole blocks to a CRC-32C.
 //
 //go:noescape
-func fold(b []byte) uint32
+func fold(b []byte, crc uint32) uint32
 
 // foldAVX2 is fold with registers of half the size. It computes no faster than hash/crc32, but reads in order and ahead. So it takes half
 // the time for bytes that are in no cache.
 //
 //go:noescape
-func foldAVX2(b []byte) uint32
+func foldAVX2(b []byte, crc uint32) uint32

@@ -18,14 +18,15 @@ GLOBL factors<>(SB), RODATA|NOPTR, $16
 	VPCLMULQDQ $0x11, Z4, sum, sum \
 	VPTERNLOGD $0x96, at(SI), Z5, sum
 
-// func fold(b []byte) uint32
-TEXT ·fold(SB), 0, $256-28
+// func fold(b []byte, crc uint32) uint32
+TEXT ·fold(SB), 0, $256-36
 	MOVQ b_base+0(FP), SI
 	MOVQ b_len+8(FP), CX
 	VBROADCASTI32X4 factors<>(SB), Z4
 
-	// CRC-32C inverts the first 32 bits.
-	MOVL      $0xffffffff, AX
+	// The inverted CRC of the bytes before b is added to its first 32 bits.
+	MOVL      crc+24(FP), AX
+	NOTL      AX
 	VMOVD     AX, X0
 	VPXORD    (SI), Z0, Z0
 	VMOVDQU64 64(SI), Z1
@@ -56,7 +57,7 @@ last:
 	JNE    last
 
 	NOTL AX
-	MOVL AX, ret+24(FP)
+	MOVL AX, ret+32(FP)
 	RET
 
 // FOLD2 is FOLD for two registers of 32 bytes, with the factors in Y8.
@@ -71,13 +72,14 @@ last:
 	VPXOR      (32+at)(SI), Y10, Y10     \
 	VPXOR      Y10, second, second
 
-// func foldAVX2(b []byte) uint32
-TEXT ·foldAVX2(SB), 0, $256-28
+// func foldAVX2(b []byte, crc uint32) uint32
+TEXT ·foldAVX2(SB), 0, $256-36
 	MOVQ b_base+0(FP), SI
 	MOVQ b_len+8(FP), CX
 	VBROADCASTI128 factors<>(SB), Y8
 
-	MOVL    $0xffffffff, AX
+	MOVL    crc+24(FP), AX
+	NOTL    AX
 	VMOVD   AX, X0
 	VPXOR   (SI), Y0, Y0
 	VMOVDQU 32(SI), Y1
@@ -116,5 +118,5 @@ last:
 	JNE    last
 
 	NOTL AX
-	MOVL AX, ret+24(FP)
+	MOVL AX, ret+32(FP)
 	RET

@@ -3,4 +3,4 @@
 package crc32c
 
 // begin leaves all of b to hash/crc32.
-func begin(b []byte) (crc uint32, rest []byte) { return 0, b }
+func begin(crc uint32, b []byte) (_ uint32, rest []byte) { return crc, b }

@@ -25,6 +25,10 @@ func TestEveryLengthAndAlignmentAgreesWithTheStandardLibrary(t *testing.T) {
 			if got, want := Checksum(b), crc32.Checksum(b, table); got != want {
 				t.Fatalf("%d bytes from %d: got %08x, want %08x", n, from, got, want)
 			}
+			before := crc32.Checksum(data[:from], table)
+			if got, want := Update(before, b), crc32.Update(before, table, b); got != want {
+				t.Fatalf("%d bytes after %d: got %08x, want %08x", n, from, got, want)
+			}
 		}
 	}
 }

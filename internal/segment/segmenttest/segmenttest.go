@@ -23,7 +23,7 @@ func Object(s *segment.Sealed, secret segment.Secret) []byte {
 		return bytes.Join(s.Body, nil)
 	}
 	object := make([]byte, s.Size)
-	if _, err := s.Encrypt(object, secret); err != nil {
+	if _, err := s.Encrypt(object, &secret); err != nil {
 		panic(err) // the test has changed a batch
 	}
 	return object
