@@ -1,6 +1,12 @@
 package control
 
-import "github.com/isthmusdata/isthmus/internal/topic"
+import (
+	"fmt"
+	"sync"
+
+	"github.com/isthmusdata/isthmus/control/base"
+	"github.com/isthmusdata/isthmus/internal/topic"
+)
 
 // PlainObjects implements access.Lookups.
 func (h accessHost) PlainObjects(share string) int64 { return h.s.PlainObjects(share) }
@@ -20,4 +26,45 @@ func (s *State) WaitsForEncryption(group string, t topic.Topic, visited func(int
 		visited(1)
 	}
 	return false
+}
+
+// PlainWarnings names the shares in which a group waits for plain records to be rewritten, and no worker runs.
+func (s *State) PlainWarnings(visited func(int)) (warnings []string) {
+	hasWorker := sync.OnceValue(s.sharesWithWorkers)
+	s.EachShare(func(share, _ string) bool {
+		if !s.Encrypted(share) || s.PlainObjects(share) == 0 || hasWorker()[share] {
+			return true
+		}
+		if group, name := s.firstWaiting(share, visited); group != "" {
+			warnings = append(warnings, fmt.Sprintf("group %s can't read the older records of topic %s until a worker has encrypted them, "+
+				"and share %s has none: start an agent with --roles jobs in the bucket's account", group, name, share))
+		}
+		return true
+	})
+	return warnings
+}
+
+// firstWaiting returns a group that waits for encryption in a share, and its topic.
+func (s *State) firstWaiting(share string, visited func(int)) (group, name string) {
+	for _, group := range s.PartReaders(share) {
+		if s.MayNamePlain(group, share) {
+			continue
+		}
+		for name, t := range base.Each(&s.topics.byName, "") {
+			if visited(1); t.topic.Share == share && s.WaitsForEncryption(group, t.topic, visited) {
+				return group, name
+			}
+		}
+	}
+	return "", ""
+}
+
+// tooOldToCopy says why a group's older agents can't copy a mirror, or returns "". They would blame a grant.
+func (s *State) tooOldToCopy(group string, mirror, source *topicEntry) string {
+	for _, t := range []*topicEntry{mirror, source} {
+		if t != nil && s.Encrypted(t.topic.Share) && s.LastLoginIsOlder(group) {
+			return fmt.Sprintf("share %s is encrypted: upgrade the agents of group %s to version 0.7", t.topic.Share, group)
+		}
+	}
+	return ""
 }

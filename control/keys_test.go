@@ -236,6 +236,35 @@ func TestI20NoFirstGrantForAPartOfAPlainShare(t *testing.T) {
 	w.expect("with a new partner", w.encrypted(), true)
 }
 
+func TestAGuestDoesNotWaitForEncryption(t *testing.T) {
+	w := newInviting(t)
+	w.s.access.NoteLogin("prod", olderLevel)
+	oneTopic := func(q *controlpb.InviteAccountRequest) { q.Grant.Topic = "salaries" }
+	w.do("would reach all topics", with(invitationOf("a", "acme", "payroll", awsAccount(3)), oneTopic))
+	w.do("", with(guestOf("b", "vendor", "payroll"), oneTopic))
+}
+
+func TestAPartnerThatWaitsWithoutAWorkerIsAProblem(t *testing.T) {
+	w, _, _ := upgraded(t)
+	w.login("late", controlpb.RoleFetch, FeatureLevel)
+	w.must(forceEncryption())
+	problems := func() string { return strings.Join(w.s.PlainWarnings(func(int) {}), "") }
+	w.expect("with an earlier reader", problems(), "")
+	w.must(grantOf("acme", controlpb.RoleFetch, "payroll"))
+	w.expect("with a new one", strings.Contains(problems(), "group acme can't read the older records of topic payroll"), true)
+	w.login("ops", controlpb.RoleJobs, FeatureLevel)
+	w.expect("with a worker", problems(), "")
+}
+
+func TestAMirrorNamesTheVersionOfItsAgents(t *testing.T) {
+	b := newMirrorBed(t)
+	b.ok(b.creation("orders-copy", "orders", "acme"))
+	b.access.NoteLogin("export", olderLevel)
+	b.ok(forceEncryption().GetChangeWalls())
+	fault := b.MirrorStatus(access.Rights{Admin: true}, "orders-copy", b.now).GetFault()
+	b.equal(strings.HasSuffix(fault, "is encrypted: upgrade the agents of group export to version 0.7"), true)
+}
+
 func TestI20AClustersFirstGrantIsNoException(t *testing.T) {
 	w := &keyed{t: t, s: NewState(base.DefaultLimits()), now: 1e12}
 	w.elect(Rules)

@@ -78,7 +78,8 @@ func (s *State) MirrorStatus(r access.Rights, name string, now int64) *mirrorpb.
 	}
 	x := &mirrorpb.Status{Mirror: m, Topic: name, Share: t.topic.Share, Limited: sight == seesAsReader, PartitionCount: t.topic.Partitions, Older: s.olderOf(m, t)}
 	if m.GetState() != stopped {
-		x.Fault = s.lackingGrant(m.GetSettings().GetGroup(), &t.topic, source)
+		group := m.GetSettings().GetGroup()
+		x.Fault = cmp.Or(s.lackingGrant(group, &t.topic, source), s.tooOldToCopy(group, t, source))
 	}
 	if fromKafka(m) && !x.GetLimited() {
 		for _, w := range s.schemas.Lacking(t.topic.ID) {

@@ -98,6 +98,12 @@ func (s *Reader) MayFetch(group string, t *topic.Topic) bool {
 // OlderGroups returns which of a share's groups have an active agent that can't decrypt, or last logged in with one.
 func (s *Reader) OlderGroups(share string) []string { return s.olderAmong(s.groupsOf(share)) }
 
+// LastLoginIsOlder reports whether a group's newest agent can't decrypt.
+func (s *Reader) LastLoginIsOlder(group string) bool {
+	level, _ := s.encryption.groups.Get(group)
+	return level.older
+}
+
 func (s *Reader) olderAmong(groups []string) []string {
 	running := map[string]bool{}
 	for x := range s.rest.Agents() {

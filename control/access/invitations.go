@@ -132,7 +132,7 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 	}
 	i := p.invitation
 	_, named := s.names.IDs[i.group()]
-	if why = s.checkRoomForGrant(i.pb.GetGrant()); why.Code != 0 {
+	if why = s.checkGrantFor(i.pb.GetGrant(), p.guest.mark != nil || s.Guest(i.group()) != nil); why.Code != 0 {
 		return why
 	}
 	if p.guest.mark != nil {

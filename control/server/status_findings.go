@@ -64,8 +64,8 @@ func (s *service) findings(st *control.State, visited func(int)) []findings {
 		{"long_transaction", false, st.TransactionWarnings(s.node.Now())},
 		{"notice_webhook", false, s.notices.warnings()},
 		{"anonymous_clients", false, s.anonymousWarnings()},
-		{"old_agents", true, shutOut},
-		{"old_agents", false, heldBack},
+		{"encryption", true, append(shutOut, st.PlainWarnings(visited)...)},
+		{"encryption", false, heldBack},
 		rulesFindings(st),
 	}, garbageFindings(st, s.node.Now())...)
 }
