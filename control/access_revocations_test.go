@@ -212,3 +212,38 @@ func TestNoNarrowerOrUnaskedGrantHidesAnEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestARevokedGroupGetsNothingUntilAnUndoOrAnInvitation(t *testing.T) {
+	const refusal = "was revoked"
+	grant := &controlpb.Grant{Name: "again", Group: "prod", Share: "orders", Access: controlpb.RoleFetch}
+	refusesAll := func(w *inviting) {
+		t.Helper()
+		w.change(refusal, putOf(grant))
+		w.apply(refusal, ownersChange(putOf(grantToWrite("x", false))))
+		w.bind(refusal, &controlpb.Binding{Name: "agents", Group: "prod", Roles: []string{controlpb.RoleFetch}, Match: awsUser(2, "agents")})
+		w.bind(refusal, &controlpb.Binding{Name: "pat", Member: []string{"prod"}, Match: awsUser(2, "pat")})
+		token := &controlpb.JoinToken{Hash: hashOfSecret("token"), Until: w.now + 1000, Group: "prod", Roles: []string{controlpb.RoleFetch}}
+		w.change(refusal, &controlpb.WallChange{Change: &controlpb.WallChange_PutJoinToken{PutJoinToken: token}})
+	}
+	for name, lift := range map[string]func(*inviting){
+		"undo": func(w *inviting) {
+			w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RestoreGroup{RestoreGroup: &controlpb.RevokeRole{Group: "prod", KeepRoles: true}}})
+		},
+		"invitation": func(w *inviting) { w.do("", invitationOf("new", "prod", "orders", awsAccount(2))) },
+	} {
+		t.Log(name)
+		w := newInviting(t)
+		w.revoke("prod")
+		refusesAll(w)
+		expired := invitationOf("old", "prod", "orders", awsAccount(2))
+		expired.GetInvite().GetRequest().GetGrant().Until = 1
+		w.do("expire", expired)
+		refusesAll(w)
+		lift(w)
+		w.change("", putOf(grant))
+		w.change("", &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: grant.GetName()}})
+		w.change("", putOf(grant)) // losing its last grant doesn't revoke it again
+		w.revoke("prod")
+		refusesAll(w)
+	}
+}

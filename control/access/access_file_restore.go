@@ -121,7 +121,12 @@ func (s *State) restoreGroup(c *controlpb.RevokeRole, seed []byte) base.Status {
 			}
 		}
 	}
-	return s.restore(prefix, seed, kept...)
+	lifted := c.GetRole() == "" && s.liftRevocation(c.GetGroup())
+	why := s.restore(prefix, seed, kept...)
+	if lifted && why.Code == kafka.ResourceNotFound { // Terraform gives the group nothing
+		return base.Status{}
+	}
+	return why
 }
 
 func notInFile(kind, name string) base.Status {

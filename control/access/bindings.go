@@ -52,7 +52,7 @@ func (s *State) putBinding(in *controlpb.Binding, key []byte) base.Status {
 	if why := s.config.checkBinding(b, s.rules(), s.limits.MaxNames); why.Code != 0 {
 		return why
 	}
-	if why := cmp.Or(s.guardBinding(b), s.onlyReads(b.GetGroup(), !b.GetAdmin())); why.Code != 0 {
+	if why := cmp.Or(s.guardBinding(b), s.checkBindsNobodyRevoked(b), s.onlyReads(b.GetGroup(), !b.GetAdmin())); why.Code != 0 {
 		return why
 	}
 	if why := s.checkAccountOf(b); why.Code != 0 { // a group's cloud account is known only from version 8 of the log's rules on

@@ -83,7 +83,7 @@ func (s *State) checkRoomForGrant(in *controlpb.Grant) base.Status {
 	if why := s.config.checkGrant(in, s.clock.Now(), s.rules()); why.Code != 0 {
 		return why
 	}
-	if why := cmp.Or(s.guardGrant(in), s.onlyReads(in.GetGroup(), in.GetAccess() == controlpb.RoleFetch), s.checkEncrypted(in)); why.Code != 0 {
+	if why := cmp.Or(s.guardGrant(in), s.checkNotRevoked(in.GetGroup()), s.onlyReads(in.GetGroup(), in.GetAccess() == controlpb.RoleFetch), s.checkEncrypted(in)); why.Code != 0 {
 		return why
 	}
 	if n := s.config.grants.Len() + s.config.offers.Len(); s.config.grantNamed(in.GetName()) == nil && n >= s.limits.MaxGrants {

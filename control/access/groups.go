@@ -178,7 +178,11 @@ func (s *State) revokeGroup(name string, key []byte) base.Status {
 		grants = of.all.Values()
 	}
 	_, keyed := s.config.gossip.Get(name)
-	if len(bindings)+len(grants)+len(s.config.offersTo(name))+len(s.config.membersOf(name))+len(s.tableLogins.of(name)) == 0 && !keyed && !s.file.names(name) {
+	last, _ := s.revocations.byGroup.Get(name)
+	holds := len(bindings) + len(grants) + len(s.config.offersTo(name)) + len(s.config.membersOf(name)) + len(s.tableLogins.of(name))
+	_, described := s.config.groups.Get(name)
+	staysOpen := last.GetLifted() || (described && last == nil && s.rules() >= base.GuardRules) // it could get access again
+	if holds == 0 && !keyed && !s.file.names(name) && !staysOpen {
 		return base.Refuse(kafka.ResourceNotFound, "group %.80q has no bindings, grants or keys", name)
 	}
 	if why := s.config.checkNewKey(name, key); why.Code != 0 {

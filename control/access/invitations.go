@@ -131,6 +131,7 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 		return why
 	}
 	i := p.invitation
+	defer s.liftForInvitation(i)()
 	_, named := s.names.IDs[i.group()]
 	if why = s.checkRoomForGrant(i.pb.GetGrant()); why.Code != 0 {
 		return why

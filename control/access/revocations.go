@@ -1,7 +1,10 @@
 package access
 
 import (
+	"cmp"
 	"slices"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -9,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/kafka"
 )
 
-// revocationTable remembers what was taken from groups, so that commands can show it and give it back. No decision on access reads it.
+// revocationTable remembers what was taken from groups, so that commands can show it and give it back. A revoked group gets no access.
 type revocationTable struct {
 	byGroup cow.Map[string, *controlpb.Revocation]
 	closed  cow.Map[string, *controlpb.ClosedRole] // by closedKey. An entry counts only while its share names that role
@@ -21,12 +24,16 @@ func closedKey(share, group, role string) string { return share + "/" + group + 
 // An unasked grant is left out, because it would come back as accepted. So are Terraform's objects, which a later file may drop.
 func (s *State) noteRevocation(group string, grants []*grant, bindings []*Binding) {
 	grants = base.Those(grants, func(g *grant) bool { return !g.unasked })
-	_, revoked := s.revocations.byGroup.Get(group)
-	takesNothing := len(grants)+len(bindings) == 0 && (revoked || !s.file.names(group))
+	last, revoked := s.revocations.byGroup.Get(group)
+	needsRecord := s.file.names(group) || s.rules() >= base.GuardRules
+	takesNothing := len(grants)+len(bindings) == 0 && (!needsRecord || (revoked && !last.GetLifted()))
 	if s.rules() < base.RevocationRules || takesNothing {
 		return
 	}
 	r := &controlpb.Revocation{Group: group, At: s.clock.StateTime}
+	if len(grants)+len(bindings) == 0 {
+		r.Grants, r.Bindings = last.GetGrants(), last.GetBindings()
+	}
 	for _, g := range grants {
 		if _, owned := s.file.grants.Get(g.name()); !owned {
 			r.Grants = append(r.Grants, g.pb)
@@ -49,10 +56,67 @@ func (s *State) setAccountOf(group string, next groupAccount) {
 			was.account = accountOfMatch(b.GetMatch())
 		}
 	}
-	if !sameAccount(was.account, next.account) {
+	switch {
+	case sameAccount(was.account, next.account):
+	case s.isRevoked(group):
+		s.revocations.byGroup.Set(group, &controlpb.Revocation{Group: group, At: r.GetAt()})
+	default:
 		s.revocations.byGroup.Delete(group)
 	}
 	s.invitations.groups.Set(group, next)
+}
+
+// isRevoked reports whether a group may get no access. One that has got some since its revocation, under earlier rules, is not revoked.
+func (s *Reader) isRevoked(group string) bool {
+	r, found := s.revocations.byGroup.Get(group)
+	if !found || r.GetLifted() || s.rules() < base.GuardRules {
+		return false
+	}
+	if of := s.config.grantsOf[group]; of != nil && of.all.Len() > 0 {
+		return false
+	}
+	return len(s.useOf(group).agents) == 0
+}
+
+// checkNotRevoked refuses access for a revoked group.
+func (s *Reader) checkNotRevoked(groups ...string) base.Status {
+	for _, group := range groups {
+		if s.isRevoked(group) {
+			return base.Refuse(kafka.PolicyViolation, "group %q was revoked: invite it again with isthmus invite create %[1]s --account ID, "+
+				"or give its access back with isthmus revoke %[1]s --undo", group)
+		}
+	}
+	return base.Status{}
+}
+
+// checkBindsNobodyRevoked refuses a binding for the agents of a revoked group, or one that makes somebody a new member of it.
+func (s *Reader) checkBindsNobodyRevoked(b *controlpb.Binding) base.Status {
+	have, _ := s.Binding(b.GetName())
+	added := base.Those(b.GetMember(), func(group string) bool { return !slices.Contains(have.GetMember(), group) })
+	return cmp.Or(s.checkNotRevoked(b.GetGroup()), s.checkNotRevoked(added...))
+}
+
+// liftRevocation lets a revoked group get access again, and keeps the record for an undo. It reports whether that has changed anything.
+func (s *State) liftRevocation(group string) bool {
+	r, found := s.revocations.byGroup.Get(group)
+	if !found || r.GetLifted() || s.rules() < base.GuardRules {
+		return false
+	}
+	r = proto.CloneOf(r)
+	r.Lifted = true
+	s.revocations.byGroup.Set(group, r)
+	return true
+}
+
+// liftForInvitation lifts a group's revocation. The caller runs the result at its end, which takes that back if the invitation was refused.
+func (s *State) liftForInvitation(i *invitation) (settle func()) {
+	was, _ := s.revocations.byGroup.Get(i.group())
+	lifted := s.liftRevocation(i.group())
+	return func() {
+		if stored, _ := s.invitations.byName.Get(i.name()); lifted && stored != i {
+			s.revocations.byGroup.Set(i.group(), was)
+		}
+	}
 }
 
 func (s *State) forgetRevocation(group string) base.Status {
@@ -119,7 +183,7 @@ func (s *Reader) listRevocations(out *controlpb.WallsResponse, r Rights, visited
 		if r.SeesAll() {
 			out.Revocations = append(out.Revocations, x)
 		} else if slices.ContainsFunc(x.GetGrants(), func(g *controlpb.Grant) bool { return r.SeesShare(g.GetShare()) }) {
-			out.Revocations = append(out.Revocations, &controlpb.Revocation{Group: group, At: x.GetAt()})
+			out.Revocations = append(out.Revocations, &controlpb.Revocation{Group: group, At: x.GetAt(), Lifted: x.GetLifted()})
 		}
 		visited(1 + len(x.GetGrants()))
 	}
@@ -136,7 +200,7 @@ func (t *revocationTable) forgetShare(name string) {
 	t.forgetRoles(func(c *controlpb.ClosedRole) bool { return c.GetShare() == name })
 	for _, r := range t.byGroup.Values() {
 		kept := base.Those(r.GetGrants(), func(g *controlpb.Grant) bool { return g.GetShare() != name })
-		t.byGroup.Set(r.GetGroup(), &controlpb.Revocation{Group: r.GetGroup(), At: r.GetAt(), Grants: kept, Bindings: r.GetBindings()})
+		t.byGroup.Set(r.GetGroup(), &controlpb.Revocation{Group: r.GetGroup(), At: r.GetAt(), Grants: kept, Bindings: r.GetBindings(), Lifted: r.GetLifted()})
 	}
 }
 

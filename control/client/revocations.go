@@ -14,6 +14,7 @@ type Revocation struct {
 	At       time.Time
 	Grants   []AccessGrant
 	Bindings []Binding // those of its agents, and those that made people its members
+	Lifted   bool      // an undo has begun, or the group was invited again
 }
 
 // ClosedRole is a bucket role that was given a policy that denies everything.
@@ -24,7 +25,7 @@ type ClosedRole struct {
 
 func (w *AccessConfig) addRevocations(got *controlpb.WallsResponse) {
 	for _, r := range got.GetRevocations() {
-		x := Revocation{Group: r.GetGroup(), At: timeOrZero(r.GetAt()), Bindings: bindingsOf(r.GetBindings())}
+		x := Revocation{Group: r.GetGroup(), At: timeOrZero(r.GetAt()), Bindings: bindingsOf(r.GetBindings()), Lifted: r.GetLifted()}
 		for _, g := range r.GetGrants() {
 			x.Grants = append(x.Grants, accessGrantOf(g))
 		}

@@ -3671,6 +3671,7 @@ type Revocation struct {
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"` // Unix milliseconds
 	Grants        []*Grant               `protobuf:"bytes,3,rep,name=grants,proto3" json:"grants,omitempty"`
 	Bindings      []*Binding             `protobuf:"bytes,4,rep,name=bindings,proto3" json:"bindings,omitempty"` // those of its agents, and those that made people its members
+	Lifted        bool                   `protobuf:"varint,5,opt,name=lifted,proto3" json:"lifted,omitempty"`    // an undo has begun, or the group was invited again, so it may get grants and bindings
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3731,6 +3732,13 @@ func (x *Revocation) GetBindings() []*Binding {
 		return x.Bindings
 	}
 	return nil
+}
+
+func (x *Revocation) GetLifted() bool {
+	if x != nil {
+		return x.Lifted
+	}
+	return false
 }
 
 // RevokeRole removes a role from the bindings of a group, and the grants for that role.
@@ -11191,13 +11199,14 @@ const file_control_controlpb_control_proto_rawDesc = "" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
 	"\x04role\x18\x03 \x01(\tR\x04role\x12\x19\n" +
 	"\brole_arn\x18\x04 \x01(\tR\aroleArn\x12\x0e\n" +
-	"\x02at\x18\x05 \x01(\x03R\x02at\"\x9e\x01\n" +
+	"\x02at\x18\x05 \x01(\x03R\x02at\"\xb6\x01\n" +
 	"\n" +
 	"Revocation\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x121\n" +
 	"\x06grants\x18\x03 \x03(\v2\x19.isthmus.control.v1.GrantR\x06grants\x127\n" +
-	"\bbindings\x18\x04 \x03(\v2\x1b.isthmus.control.v1.BindingR\bbindings\"U\n" +
+	"\bbindings\x18\x04 \x03(\v2\x1b.isthmus.control.v1.BindingR\bbindings\x12\x16\n" +
+	"\x06lifted\x18\x05 \x01(\bR\x06lifted\"U\n" +
 	"\n" +
 	"RevokeRole\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +

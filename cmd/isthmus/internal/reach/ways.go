@@ -282,7 +282,7 @@ func (m *Map) needsNoGrant(share string) bool { return m.Unenforced && share == 
 // Revoked returns when a group was revoked. That no longer counts once the group has a grant again, or while it needs none.
 func (m *Map) Revoked(group string) (at time.Time, revoked bool) {
 	i := slices.IndexFunc(m.Revocations, func(r client.Revocation) bool { return r.Group == group })
-	if i < 0 || m.Unenforced || slices.ContainsFunc(m.Grants, func(g client.AccessGrant) bool { return g.Group == group }) {
+	if i < 0 || m.Revocations[i].Lifted || m.Unenforced || slices.ContainsFunc(m.Grants, func(g client.AccessGrant) bool { return g.Group == group }) {
 		return at, false
 	}
 	return m.Revocations[i].At, true
