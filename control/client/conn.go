@@ -33,14 +33,17 @@ var changesAccess = []string{
 type beforeAccessChangeKey struct{}
 
 // BeforeAccessChange returns a context in which a client calls before ahead of each request that can change who reaches a topic's records.
-func BeforeAccessChange(ctx context.Context, before func(context.Context)) context.Context {
+// If that fails, the request is not sent.
+func BeforeAccessChange(ctx context.Context, before func(request any) error) context.Context {
 	return context.WithValue(ctx, beforeAccessChangeKey{}, before)
 }
 
 // Invoke makes a call. Errors and metrics name the method without its service.
 func (l leaderConn) Invoke(ctx context.Context, method string, request, answer any, options ...grpc.CallOption) error {
-	if before, ok := ctx.Value(beforeAccessChangeKey{}).(func(context.Context)); ok && slices.Contains(changesAccess, method) {
-		before(ctx)
+	if before, ok := ctx.Value(beforeAccessChangeKey{}).(func(any) error); ok && slices.Contains(changesAccess, method) {
+		if err := before(request); err != nil {
+			return err
+		}
 	}
 	return l.client.do(ctx, path.Base(method), l.again, func(ctx context.Context, n node, trailer *metadata.MD) error {
 		return n.conn.Invoke(ctx, method, request, answer, append([]grpc.CallOption{grpc.Trailer(trailer)}, options...)...)

@@ -259,8 +259,9 @@ func lacksTables(u Use, owned, now *holdings) error {
 // their own identity may not be allowed to assume it.
 func (c *cluster) usesOwnCredentials(u Use, was, now *holdings, repairs bool) bool {
 	b := c.buckets[u.Share]
-	var inShare, inBucket, none bool
+	var inShare, inBucket, anywhere, none bool
 	for other, r := range now.roles {
+		anywhere = anywhere || (other.Access != grants.Table && r.ARN != "")
 		if other.Access != grants.Table && c.buckets[other.Share] == b {
 			inShare = inShare || (r.ARN != "" && other.Share == u.Share)
 			inBucket, none = inBucket || r.ARN != "", none || r.ARN == ""
@@ -272,9 +273,14 @@ func (c *cluster) usesOwnCredentials(u Use, was, now *holdings, repairs bool) bo
 	case inShare:
 		return false
 	case !inBucket:
-		return none || (!isForeign && !b.workers)
+		begins := anywhere && b.account != "" && (repairs || !c.wasInBucket(was, b)) // it uses roles, and comes to a further bucket
+		return none || (!isForeign && !b.workers && !begins)
 	}
 	// Earlier versions gave the owner's groups roles only in the shares of mirrors, and left their first shares to their own credentials.
 	wasInUse := was.isGranted(u) && len(was.agents) > 0
 	return wasInUse && !repairs && !isForeign && !c.workers[u.Share] && !c.mirrors[u.Share]
+}
+
+func (c *cluster) wasInBucket(was *holdings, b *bucket) bool {
+	return slices.ContainsFunc(was.uses(), func(u Use) bool { return u.Access != grants.Table && c.buckets[u.Share] == b })
 }

@@ -31,10 +31,11 @@ type accessWatch struct {
 // watching runs a command's work, matches the bucket roles to the grants, and then says how all that has changed access.
 func (o *Operator) watching(ctx context.Context, args []string, work func(context.Context, *Operator, []string) error) error {
 	w := &o.access
-	begin := func(context.Context) {
+	begin := func(request any) error {
 		if w.before == nil && w.unread == nil && !(w.quiet && w.keepsRoles) {
 			w.before, w.unread = o.readAccess() // an error stops nothing, because ending access must not depend on this
 		}
+		return checkFiltersAreGuarded(w.before, request)
 	}
 	o.Life = client.BeforeAccessChange(o.Life, begin)
 	err := work(client.BeforeAccessChange(ctx, begin), o, args)

@@ -44,7 +44,7 @@ func trim(texts ...*string) {
 type Share struct {
 	Place
 	Name    string `yaml:"name,required" doc:"The name of the share."`
-	Bucket  string `yaml:"bucket" doc:"The bucket's URL, such as s3://acme-orders. It can't change. Without it, the share must exist, and keeps the settings that the file leaves out."`
+	Bucket  string `yaml:"bucket" doc:"The bucket's URL, such as s3://acme-orders. It can't change. Without it, a new share gets the bucket and key of the share default, and one that exists keeps the settings that the file leaves out."`
 	Region  string `yaml:"region" doc:"The region of the bucket."`
 	KMSKey  string `yaml:"kms_key" doc:"The ARN of the KMS key that encrypts the objects."`
 	Account string `yaml:"account" doc:"The account that must own the bucket, 12 digits."`

@@ -100,6 +100,9 @@ func (p *Plan) Preparation(o *cli.Operator, cloud *setup.Flags, made *Made) (ste
 			return nil
 		}})
 	}
+	if p.onlyJobsGroup {
+		steps = append(steps, p.dropJobsCopies(o))
+	}
 	if len(p.Grants()) > 0 {
 		steps = append(steps, p.grantsStep(o, made))
 	}
@@ -107,6 +110,22 @@ func (p *Plan) Preparation(o *cli.Operator, cloud *setup.Flags, made *Made) (ste
 		steps = append(steps, p.rolesStep(o, cloud, made))
 	}
 	return steps
+}
+
+// dropJobsCopies takes the share from the workers that have it by a grant for all shares, because jobs read all records.
+func (p *Plan) dropJobsCopies(o *cli.Operator) setup.Step {
+	text := fmt.Sprintf("leave the jobs of share %s to group %s alone", p.share.Name, p.order.JobsGroup)
+	return setup.Step{Text: text, Run: func() error {
+		return step(o, func(ctx context.Context) error {
+			w, err := o.Client.AccessConfig(ctx)
+			for _, g := range w.Grants {
+				if g.CopyOf != "" && g.Share == p.share.Name && g.Access == grants.Jobs && g.Group != p.order.JobsGroup {
+					err = errors.Join(err, o.Client.RemoveGrant(ctx, g.Name))
+				}
+			}
+			return err
+		})
+	}}
 }
 
 // rolesStep has the roles matched before the mirrors exist, so that copying can begin at once.

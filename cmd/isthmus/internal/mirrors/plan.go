@@ -48,19 +48,20 @@ type Order struct {
 
 // Plan is what an order still lacks.
 type Plan struct {
-	order    Order
-	mirrors  []planned
-	share    client.Share
-	newShare bool
-	enforces bool                 // it makes the cluster's first grant, after which every group needs one
-	kept     []client.AccessGrant // what groups may do until the cluster's first grant
-	grants   []client.AccessGrant
-	roles    []Role
-	patterns []plannedPattern
-	notes    []string
-	details  []string // the notes that say how a filter works, and hint at no mistake
-	refilter *controlpb.AlterMirror
-	trials   []Trial
+	order         Order
+	mirrors       []planned
+	share         client.Share
+	newShare      bool
+	onlyJobsGroup bool                 // the share has no records yet, and other workers get it only if somebody has named it for them
+	enforces      bool                 // it makes the cluster's first grant, after which every group needs one
+	kept          []client.AccessGrant // what groups may do until the cluster's first grant
+	grants        []client.AccessGrant
+	roles         []Role
+	patterns      []plannedPattern
+	notes         []string
+	details       []string // the notes that say how a filter works, and hint at no mistake
+	refilter      *controlpb.AlterMirror
+	trials        []Trial
 }
 
 type planned struct {
@@ -142,7 +143,11 @@ func (c *Cluster) Prepare(ctx context.Context, o *cli.Operator, order Order) (*P
 	if err := p.planPatterns(c, from); err != nil {
 		return nil, err
 	}
-	if p.planAccess(c); c.enforcement.UntilFirstGrant && (len(p.grants) > 0 || order.Reader != "") {
+	if err := p.planAccess(c); err != nil {
+		return nil, err
+	}
+	p.onlyJobsGroup = order.JobsGroup != "" && len(c.TopicsIn(p.share.Name)) == 0 && c.Rights.Admin
+	if c.enforcement.UntilFirstGrant && (len(p.grants) > 0 || order.Reader != "") {
 		lost, err := grants.WithoutGrants(ctx, o)
 		if err != nil {
 			return nil, err

@@ -36,7 +36,7 @@ func (r Role) Use() bucketroles.Use {
 }
 
 // planAccess plans the grants and bucket roles that are missing.
-func (p *Plan) planAccess(c *Cluster) {
+func (p *Plan) planAccess(c *Cluster) error {
 	for _, m := range p.mirrors {
 		group := m.GetSettings().GetGroup()
 		p.needToCopy(c, m)
@@ -45,11 +45,72 @@ func (p *Plan) planAccess(c *Cluster) {
 			p.need(c, group, grants.Fetch, p.share.Name, m.GetTopic())
 		}
 	}
-	if group := p.maintainer(c); group != "" {
-		p.need(c, group, grants.Jobs, p.share.Name, "")
-	} else if !c.needsNoGrant(p.share.Name) {
-		p.note("no group maintains share %s, so nothing there is merged or erased: isthmus grant create --group GROUP --access jobs --share %[1]s", p.share.Name)
+	if p.order.JobsGroup != "" {
+		p.need(c, p.order.JobsGroup, grants.Jobs, p.share.Name, "")
+		return nil
 	}
+	workers := c.workersOf(p.share.Name)
+	for _, group := range workers {
+		p.need(c, group, grants.Jobs, p.share.Name, "")
+	}
+	if len(workers) > 0 || c.needsNoGrant(p.share.Name) {
+		return nil
+	}
+	if slices.ContainsFunc(p.mirrors, func(m planned) bool { return !m.exists }) {
+		if err := c.CheckWorkers(p.share.Name); err != nil {
+			return err
+		}
+	}
+	p.note("no group maintains share %s, so nothing there is merged or erased: isthmus grant create --group GROUP --access jobs --share '*'", p.share.Name)
+	return nil
+}
+
+// gives reports whether a grant is for a share, or will be copied into it when the share is created.
+func (c *Cluster) gives(g client.AccessGrant, share string) bool {
+	if g.Share != controlpb.AllShares {
+		return g.Share == share
+	}
+	_, exists := c.Share(share)
+	return !exists
+}
+
+// workersOf returns the groups that do the jobs of a share, which may be new.
+func (c *Cluster) workersOf(share string) (groups []string) {
+	for _, g := range c.Grants {
+		if g.Access == grants.Jobs && !grants.HasEnded(g) && c.gives(g, share) && !slices.Contains(groups, g.Group) {
+			groups = append(groups, g.Group)
+		}
+	}
+	return groups
+}
+
+// CheckWorkers returns an error if the cluster has workers, and none of them gets a share. Nothing there would be merged or erased.
+func (c *Cluster) CheckWorkers(share string) error {
+	if len(c.workersOf(share)) > 0 || c.needsNoGrant(share) {
+		return nil
+	}
+	var group string
+	for _, g := range c.Grants {
+		if g.Access == grants.Jobs && !grants.HasEnded(g) && (group == "" || g.Share == topic.DefaultShare) {
+			group = g.Group
+		}
+	}
+	for _, a := range c.agents {
+		if group == "" && slices.Contains(a.Roles, grants.Jobs) {
+			group = a.Group
+		}
+	}
+	if group == "" {
+		return nil
+	}
+	where := "'*'"
+	if slices.ContainsFunc(c.Grants, func(g client.AccessGrant) bool {
+		return g.Group == group && g.Access == grants.Jobs && g.Share == controlpb.AllShares
+	}) {
+		where = share // somebody has deleted the copy
+	}
+	return fmt.Errorf("no worker gets share %s, so nothing there would be merged or erased. An admin gives it to the workers, and you try again:\n"+
+		"  isthmus grant create --group %s --access jobs --share %s", share, group, where)
 }
 
 func (p *Plan) needToCopy(c *Cluster, m planned) {
@@ -77,50 +138,13 @@ func (c *Cluster) fillsAlone(group, share string) bool {
 	return true
 }
 
-// maintainer returns the group for the jobs of the mirrors' share. Jobs read all records, so it is one that has them or their bucket anyway.
-func (p *Plan) maintainer(c *Cluster) string {
-	var ofTarget, ofSource, copier string
-	var ofBucket []string
-	for _, g := range c.Grants {
-		if g.Access != grants.Jobs || grants.HasEnded(g) {
-			continue
-		}
-		switch s, _ := c.Share(g.Share); {
-		case g.Share == p.share.Name:
-			ofTarget = g.Group
-		case !slices.ContainsFunc(p.mirrors, func(m planned) bool { return m.sourceShare != g.Share }):
-			if ofSource == "" || c.runs(g.Group, grants.Jobs) {
-				ofSource = g.Group
-			}
-		case shares.SameBucket(s, p.share):
-			ofBucket = append(ofBucket, g.Group)
-		}
-	}
-	for _, a := range c.agents {
-		if c.enforcement.Off && slices.Contains(a.Roles, grants.Jobs) {
-			ofBucket = append(ofBucket, a.Group)
-		}
-	}
-	group := p.mirrors[0].GetSettings().GetGroup()
-	if c.runs(group, grants.Jobs) {
-		copier = group
-	}
-	if ofBucket = slices.Compact(ofBucket); len(ofBucket) != 1 {
-		ofBucket = []string{""}
-	}
-	if !c.fillsAlone(group, p.share.Name) { // the share has other records
-		return cmp.Or(p.order.JobsGroup, ofTarget)
-	}
-	return cmp.Or(p.order.JobsGroup, ofTarget, ofSource, copier, ofBucket[0])
-}
-
 // need plans a grant and its bucket role, unless the group has them.
 func (p *Plan) need(c *Cluster, group, access, share, name string) {
 	if c.needsNoGrant(share) {
 		return
 	}
 	covers := func(g client.AccessGrant) bool {
-		return g.Group == group && g.Access == access && g.Share == share && reach.Covers(g, name) && !g.Unasked && !grants.HasEnded(g)
+		return g.Group == group && g.Access == access && c.gives(g, share) && reach.Covers(g, name) && !g.Unasked && !grants.HasEnded(g)
 	}
 	at := slices.IndexFunc(c.Grants, covers)
 	switch {
@@ -142,9 +166,18 @@ func (p *Plan) need(c *Cluster, group, access, share, name string) {
 	case c.Open || !shares.AtCloud(s) || slices.Contains(p.roles, role):
 	case slices.ContainsFunc(s.Roles, func(r client.ShareRole) bool { return r.Group == group && r.Role == access }):
 	case at >= 0 && len(s.Roles) == 0 && !c.fillsAlone(group, share): // the share is in use with the agents' own credentials
+	case at >= 0 && (c.Grants[at].Share == controlpb.AllShares || c.Grants[at].CopyOf != "") && !c.hasRoleAt(group, s): // as is the whole bucket
 	default:
 		p.roles = append(p.roles, role)
 	}
+}
+
+// hasRoleAt reports whether a group's agents use a role for some share in the bucket of another.
+func (c *Cluster) hasRoleAt(group string, share client.Share) bool {
+	return slices.ContainsFunc(c.Shares, func(s client.Share) bool {
+		own := func(r client.ShareRole) bool { return r.Group == group && r.Role != grants.Table && r.ARN != "" }
+		return slices.ContainsFunc(s.Roles, own) && shares.SameBucket(s, share)
+	})
 }
 
 // named gives a grant a name that is free, or that an earlier run has given it.

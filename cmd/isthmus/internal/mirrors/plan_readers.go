@@ -106,7 +106,7 @@ func (p *Plan) noteReaders(c *Cluster) {
 	if c.needsNoGrant(p.share.Name) {
 		p.note("access is not enforced, so every group can read mirrors in share %s (isthmus grant enforce changes that)", p.share.Name)
 	}
-	after, maintainer := p.change(c.Reach.Facts).Map(), p.maintainer(c)
+	after := p.change(c.Reach.Facts).Map()
 	for _, m := range p.mirrors {
 		if c.needsNoGrant(m.sourceShare) {
 			p.note("access is not enforced, so every group can read the sources too (isthmus grant enforce changes that)")
@@ -114,7 +114,7 @@ func (p *Plan) noteReaders(c *Cluster) {
 		for _, w := range after.Ways("", m.GetShare(), m.GetTopic()) {
 			source := slices.DeleteFunc(after.UnfilteredWays(w.Group, m.sourceShare, m.source()), func(x reach.Way) bool { return x.Mirrored })
 			switch both := len(source) > 0; {
-			case w.Mirrored || w.Group == p.order.Reader || w.Group == m.GetSettings().GetGroup() || (w.Group == maintainer && w.By == reach.Bucket):
+			case w.Mirrored || w.Group == p.order.Reader || w.Group == m.GetSettings().GetGroup() || w.Maintains:
 			case both && m.GetSettings().GetFilter() == nil: // the control plane refuses a filter beside it
 				p.note("group %s can read both shares, so the mirror hides nothing of %s from it: it reads that topic %s", w.Group, m.source(), source[0])
 			case !m.exists:

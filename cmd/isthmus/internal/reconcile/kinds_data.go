@@ -33,7 +33,11 @@ func (x *share) complete(p *Plan, old object) error {
 	case exists:
 		x.Bucket, x.Region, x.KMSKey, x.Account = was.Bucket, cmp.Or(x.Region, was.Region), cmp.Or(x.KMSKey, was.KMSKey), cmp.Or(x.Account, was.Account)
 	default:
-		return x.Faultf("bucket", "a new share needs one, and %w", p.cluster.missing(p.cluster.objects, x.id()))
+		s := x.Share.Share()
+		if !shares.InDefaultBucket(&s, p.cluster.access.Shares) {
+			return x.Faultf("bucket", "a new share needs one, and %w", p.cluster.missing(p.cluster.objects, x.id()))
+		}
+		x.Bucket, x.Region, x.KMSKey, x.Account = s.Bucket, s.Region, s.KMSKey, s.Account
 	}
 	return nil
 }

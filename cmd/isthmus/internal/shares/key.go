@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/internal/objstore/open"
 	"github.com/isthmusdata/isthmus/internal/objstore/s3store"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
+	"github.com/isthmusdata/isthmus/internal/topic"
 )
 
 // keyTimeout limits the question for a bucket's key. The command goes on without the answer.
@@ -37,6 +39,19 @@ func AccountOfBucket(s client.Share, all []client.Share) string {
 		}
 	}
 	return ""
+}
+
+// InDefaultBucket gives a new share without a bucket the bucket of the share default, and those of its settings that it lacks. It reports
+// false if there is no such share.
+func InDefaultBucket(s *client.Share, all []client.Share) bool {
+	at := slices.IndexFunc(all, func(x client.Share) bool { return x.Name == topic.DefaultShare })
+	if at < 0 {
+		return false
+	}
+	like := all[at]
+	s.Bucket, s.Region, s.KMSKey = like.Bucket, cmp.Or(s.Region, like.Region), cmp.Or(s.KMSKey, like.KMSKey)
+	s.Account = cmp.Or(s.Account, like.Account, AccountOfBucket(like, all))
+	return true
 }
 
 // keyedNeighbour returns another share of the same bucket that has a KMS key, or the zero value. It prefers the most common key. That may

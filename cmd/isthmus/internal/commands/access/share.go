@@ -65,18 +65,17 @@ func newShareCreate() *cobra.Command {
 shares for data that must stay separate, because each object in the bucket holds records of many topics of a share. A group can use the
 share once it has a grant (isthmus grant create).
 
-Without --kms-key, the share has no KMS key, and create warns if another share of its bucket has one. --kms-key '' ends the warning.`,
-		Example: `  isthmus share create orders --bucket s3://acme-orders --region eu-west-1
+Without --bucket, the share gets the bucket and the KMS key of the share default.
+With --bucket and without --kms-key, it has no KMS key, and create warns if another share of its bucket has one. --kms-key '' ends the warning.`,
+		Example: `  isthmus share create scores
+  isthmus share create orders --bucket s3://acme-orders --region eu-west-1
   isthmus share create orders --bucket s3://acme-orders --role prod/produce=arn:aws:iam::111111111111:role/prod-produce`,
 	}
-	cmd.Flags().StringVar(&f.bucket, "bucket", "", "URL of the bucket, such as s3://acme-orders/prefix, gs://acme-orders or azblob://orders?account=acme")
+	cmd.Flags().StringVar(&f.bucket, "bucket", "", "URL of the bucket, such as s3://acme-orders/prefix, gs://acme-orders or azblob://orders?account=acme (default: that of the share default)")
 	f.add(cmd.Flags())
 	listing := shares.AddListingFlags(cmd, "share")
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
-		if f.bucket == "" {
-			return usage.Error{Err: errors.New("give --bucket, such as s3://acme-orders (try: isthmus share create --help)")}
-		}
-		if err := shares.CheckBucket(f.bucket); err != nil {
+		if err := shares.CheckBucket(f.bucket); err != nil && cmd.Flags().Changed("bucket") {
 			return usage.Error{Err: fmt.Errorf("--bucket: %w", err)}
 		}
 		roles, err := parseShareRoles(f.roles)
@@ -91,6 +90,16 @@ Without --kms-key, the share has no KMS key, and create warns if another share o
 			return err
 		}
 		s := client.Share{Name: args[0], Bucket: f.bucket, Region: strings.TrimSpace(f.region), KMSKey: strings.TrimSpace(f.kmsKey), Account: strings.TrimSpace(f.account)}
+		if f.bucket == "" {
+			if !shares.InDefaultBucket(&s, w.Shares) {
+				return usage.Error{Err: errors.New("give --bucket, such as s3://acme-orders, because there is no share default whose bucket it could use")}
+			}
+			if cmd.Flags().Changed("kms-key") {
+				s.KMSKey = strings.TrimSpace(f.kmsKey)
+			} else if note := shares.InheritKey(ctx, &s, w.Shares); note != "" {
+				o.Note("%s", note)
+			}
+		}
 		if note := shares.MissingKey(s, w.Shares); note != "" && !cmd.Flags().Changed("kms-key") {
 			o.Note("%s", note)
 		}

@@ -64,7 +64,7 @@ It needs admin rights, or ownership of both shares. For Kafka, an owner must be 
 	f.StringVar(&order.Share.Name, "share", "", "share that stores the mirrors")
 	f.StringVar(&order.Share.Bucket, "bucket", "", "URL of the bucket of a new share (default: the source's, or for Kafka that of the share default)")
 	f.StringVar(&order.Share.Region, "region", "", "region of --bucket")
-	f.StringVar(&order.JobsGroup, "jobs-group", "", "group whose agents with the role jobs maintain the share (default: that of the source or its bucket)")
+	f.StringVar(&order.JobsGroup, "jobs-group", "", "group whose agents with the role jobs maintain the share (default: those with a grant for all shares)")
 	f.StringVar(&start, "start", "beginning", "first record to copy: beginning, end, a time, or a duration ago; a time needs --brokers")
 	f.StringVar(&order.NewTopics.Choice, "new-topics", mirrortext.ReportNew, "for later topics that match a pattern at Kafka: report, mirror or ignore")
 	f.Lookup("brokers").Usage = strings.Replace(f.Lookup("brokers").Usage, "--dry-run", "a time in --start, --dry-run", 1)

@@ -42,7 +42,7 @@ func (p *Plan) grantsFor(g client.AccessGrant) (all []client.AccessGrant) {
 func (p *Plan) planGrants(context.Context) error {
 	phase, base := giving, ""
 	if p.invitation != nil {
-		if base = p.invitation.grant.Name; !p.knowsPartner() { // the invitation founds the group
+		if base = p.invitation.grant.Name; !p.knowsPartner() || !p.Before.Revoked.IsZero() { // the invitation founds the group, or lets it get grants again
 			phase = givingLast
 		}
 	}

@@ -39,13 +39,21 @@ func (p *Plan) planRoles(ctx context.Context) error {
 	planned := map[roleUse]bool{}
 	for _, w := range p.wanted {
 		if u := (roleUse{w.Share, w.Access}); !planned[u] {
-			if err := p.needRole(ctx, u); err != nil {
+			if err := cmp.Or(p.checkWorkers(w), p.needRole(ctx, u)); err != nil {
 				return err
 			}
 			planned[u] = true
 		}
 	}
 	return nil
+}
+
+// checkWorkers refuses to put a share to its first use without workers. The plan of a mirror has checked its share itself.
+func (p *Plan) checkWorkers(w wantedGrant) error {
+	if !w.changes || w.source != "" || len(p.was.TopicsIn(w.Share)) > 0 {
+		return nil
+	}
+	return p.was.CheckWorkers(w.Share)
 }
 
 // roleStep returns the step that adds a role to those that Apply has matched at its end.
