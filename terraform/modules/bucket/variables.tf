@@ -288,7 +288,7 @@ variable "recovery_role_arns" {
 }
 
 variable "revoke_sessions_before" {
-  description = "By group, a time in UTC such as 2026-01-31T12:00:00Z: sessions of its roles that began before it are denied everything. Later sessions are not; isthmus iam revoke denies those, too."
+  description = "By group, a time in UTC such as 2026-01-31T12:00:00Z: sessions of its roles that began before it are denied everything. Later sessions are not; isthmus revoke denies those, too."
   type        = map(string)
   default     = {}
 
