@@ -122,7 +122,7 @@ func (s *State) checkGrantFor(in *controlpb.Grant, guest bool) base.Status {
 	if why := s.config.checkGrant(in, s.clock.Now(), s.rules()); why.Code != 0 {
 		return why
 	}
-	if why := cmp.Or(s.guardGrant(in), s.onlyReads(in.GetGroup(), in.GetAccess() == controlpb.RoleFetch)); why.Code != 0 {
+	if why := cmp.Or(s.guardGrant(in), s.checkNotRevoked(in.GetGroup()), s.onlyReads(in.GetGroup(), in.GetAccess() == controlpb.RoleFetch)); why.Code != 0 {
 		return why
 	}
 	if why := s.checkEncrypted(in); why.Code != 0 && !guest { // only the owner's agents have a guest's role

@@ -133,6 +133,7 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 	i := p.invitation
 	i.pb.Grant.Replaces = s.replacedBy(r.GetGrant())
 	defer func() { i.pb.Grant.Replaces = nil }() // the invitation is stored without them
+	defer s.liftForInvitation(i)()
 	_, named := s.names.IDs[i.group()]
 	if why = s.checkGrantFor(i.pb.GetGrant(), p.guest.mark != nil || s.Guest(i.group()) != nil); why.Code != 0 {
 		return why
