@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -73,7 +74,7 @@ func Resolve(cmd *cobra.Command) (origin, error) {
 		switch variable := EnvName(f.Name); {
 		case takes:
 			from[f.Name] = "environment " + variable
-			faults = append(faults, setOption(flags, f, value, variable))
+			faults = append(faults, cmp.Or(checkValue(cmd, f, value, variable), setOption(flags, f, value, variable)))
 		case file.has(f.Name):
 			from[f.Name] = "file " + file.path
 			faults = append(faults, setOption(flags, f, file.values.GetString(f.Name), file.path))

@@ -78,14 +78,14 @@ func (d asWritten) Decode(text []byte, values map[string]any) error {
 	return errors.Join(faults...)
 }
 
-// add records the value of a key. A key without a value sets nothing.
+// add records the value of a key. The values "" and [] stay allowed, because --print-config writes them.
 func (d asWritten) add(values map[string]any, key string, n *yaml.Node) error {
-	if n.ShortTag() == "!!null" {
-		return nil
-	}
 	flag := d.flags.Lookup(strings.ToLower(key))
 	if flag == nil || !IsOption(flag) {
 		return unknownKey(d.flags, key)
+	}
+	if n.ShortTag() == "!!null" {
+		return fmt.Errorf("key %q is empty: give it a value, or leave it out", key)
 	}
 	if values[flag.Name] != nil {
 		return fmt.Errorf("key %q is there twice: delete one", flag.Name)

@@ -3,9 +3,11 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
@@ -25,18 +27,25 @@ func ParseTimeFlag(flag, text string, past bool) (time.Time, error) {
 
 // ParseEnd is ParseTime for the end of a period. A date includes that day, so the period ends at the next midnight UTC.
 func ParseEnd(text string, past bool) (time.Time, error) {
-	if day, err := time.Parse(time.DateOnly, strings.TrimSpace(text)); err == nil {
+	if day, is := parseAny(text, words.DayLayouts); is {
 		return day.AddDate(0, 0, 1), nil
 	}
 	return ParseTime(text, past)
 }
 
-// ParseTime parses a time in RFC 3339, a date, which means midnight UTC, or a duration from now. With past it is a duration ago.
-func ParseTime(text string, past bool) (time.Time, error) {
-	for _, layout := range []string{time.RFC3339, time.DateOnly} {
+func parseAny(text string, layouts []string) (time.Time, bool) {
+	for _, layout := range layouts {
 		if at, err := time.Parse(layout, strings.TrimSpace(text)); err == nil {
-			return at.UTC().Truncate(time.Millisecond), nil
+			return at.UTC().Truncate(time.Millisecond), true
 		}
+	}
+	return time.Time{}, false
+}
+
+// ParseTime parses a time, a date, which means midnight UTC, or a duration from now. With past it is a duration ago.
+func ParseTime(text string, past bool) (time.Time, error) {
+	if at, is := parseAny(text, slices.Concat(words.TimeLayouts, words.DayLayouts)); is {
+		return at, nil
 	}
 	span, err := units.KeepMonths.Parse(text)
 	if errors.Is(err, units.ErrAmbiguous) {

@@ -3,6 +3,8 @@ package cli
 import (
 	"testing"
 	"time"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 )
 
 func TestADateIncludesItsDay(t *testing.T) {
@@ -14,6 +16,11 @@ func TestADateIncludesItsDay(t *testing.T) {
 		{"until", "2026-12-31", day.AddDate(0, 0, 1)},
 		{"until", " 2026-12-31 ", day.AddDate(0, 0, 1)},
 		{"until", "2026-12-31T00:00:00Z", day},
+		{"until", words.LastDay(day.AddDate(0, 0, 1)), day.AddDate(0, 0, 1)},
+		{"until", words.End(day), day},
+		{"until", words.End(day.Add(time.Hour)), day.Add(time.Hour)},
+		{"until", words.Minute(day.Add(time.Hour)), day.Add(time.Hour)},
+		{"since", words.Day(day), day},
 		{"since", "2026-12-31", day},
 	} {
 		if got, err := ParseTimeFlag(c.flag, c.text, false); err != nil || !got.Equal(c.want) {

@@ -75,7 +75,7 @@ func pathOf(cmd *cobra.Command) string {
 func variableOf(cmd *cobra.Command, option string) (value string, takes bool, note string) {
 	name := EnvName(option)
 	value, set := os.LookupEnv(name)
-	if first, _, _ := strings.Cut(pathOf(cmd), " "); !set || slices.Contains(servers, first) {
+	if !set || isServer(cmd) {
 		return value, set, ""
 	}
 	shared, flag := slices.Contains(serverOptions, option), printable.Line("--"+option+" "+shell.Quote(value))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam"
 	"github.com/isthmusdata/isthmus/iam/identity"
@@ -168,7 +169,7 @@ func describeTables(tables []iam.TableScope) string {
 			text = "the tables of " + t.Topic + "*"
 		}
 		if !t.Until.IsZero() {
-			text += " until " + t.Until.UTC().Format("2 January 2006, 15:04 UTC")
+			text += " until " + words.End(t.Until)
 		}
 		all = append(all, text)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// BeyondAccess names what the file has beside the access config: shares, groups, grants and bindings.
-func (f *File) BeyondAccess() []string {
+// beyondAccess names what the file has beside the access config: shares, groups, grants and bindings.
+func (f *File) beyondAccess() []string {
 	others := slices.DeleteFunc(f.Sections(), func(name string) bool {
 		return slices.Contains([]string{"shares", "groups", "grants", "bindings"}, name)
 	})
@@ -31,12 +31,12 @@ func ParseAccess(text []byte, cluster string) (*controlpb.AccessFile, error) {
 	if err := faults.Err(); err != nil {
 		return nil, err
 	}
-	faults.Add(cmp.Or(f.Warnings...)) // nobody reads a warning here, and Terraform writes no empty fields
+	faults.Add(cmp.Or(f.Warnings...)) // nobody reads a warning here
 	issued, err := time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(f.Issued)))
 	if err != nil {
 		faults.Add(fmt.Errorf("issued is %.80q: write a time such as 2027-01-31T12:00:00Z", f.Issued))
 	}
-	if others := f.BeyondAccess(); len(others) > 0 {
+	if others := f.beyondAccess(); len(others) > 0 {
 		faults.Add(fmt.Errorf("it also has %s: use isthmus apply for those", strings.Join(others, ", ")))
 	}
 	file, seen := &controlpb.AccessFile{Issued: issued.UnixMilli()}, map[string]bool{}

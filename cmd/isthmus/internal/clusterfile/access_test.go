@@ -17,7 +17,7 @@ func TestParseAccess(t *testing.T) {
 		"the grant a twice":   issued + "grants:\n" + grant + grant,
 		"write a date":        issued + "grants: [{name: a, group: g, access: read, until: 30d}]",
 		"isthmus group alter": issued + "groups: [{name: g, quota: {bytes_out: 1MiB}}]",
-		"all topics":          issued + "grants: [{name: a, group: g, access: read, topic: }]",
+		"it is empty":         issued + "grants: [{name: a, group: g, access: read, topic: }]",
 		"also has topics":     issued + "topics: [{name: t}]",
 		"for cluster":         issued + "bindings: [{name: b, match: {uri: 'spiffe://x/y'}, grant: {cluster: other, admin: true}}]",
 	} {

@@ -188,8 +188,11 @@ func (d *decoder) entry(n *yaml.Node, v reflect.Value, path string) {
 	}
 	d.pairs(n, path, 0, func(key, value *yaml.Node) {
 		if i := slices.IndexFunc(fields, func(f field) bool { return f.name == key.Value }); i >= 0 {
-			d.value(value, v.FieldByIndex(fields[i].Index), joinPath(path, key.Value), fields[i].enum)
-			d.checkEmpty(Place{d.source, joinPath(path, key.Value), key}, fields[i].Tag.Get("wide"), value, v.FieldByIndex(fields[i].Index))
+			if fields[i].lacksValue(resolved(value)) {
+				d.fail(key, joinPath(path, key.Value), errors.New("it is empty, or has an empty item: give it a value, or remove the field"))
+			} else {
+				d.value(value, v.FieldByIndex(fields[i].Index), joinPath(path, key.Value), fields[i].enum)
+			}
 			return
 		}
 		var names []string
@@ -211,19 +214,26 @@ func (d *decoder) entry(n *yaml.Node, v reflect.Value, path string) {
 	}
 }
 
-// checkEmpty reports a field that opens more because it has no value, as a template leaves it for a variable that isn't set. Released
-// versions have written and accepted such files, so most fields get only a warning.
-func (d *decoder) checkEmpty(at Place, wide string, n *yaml.Node, got reflect.Value) {
-	blank := func(n *yaml.Node) bool {
-		n = resolved(n)
-		return isNull(n) || (len(n.Content) == 0 && slices.Contains(splitItems(n.Value), ""))
+// lacksValue reports whether a field is as a template leaves it for a variable that isn't set. Taken for a missing one, it would mean all
+// topics, or no expiry. A list of entries may be empty, because that gives nothing.
+func (f field) lacksValue(n *yaml.Node) bool {
+	switch rule := f.Tag.Get("empty"); {
+	case rule == "allowed", f.Type.Kind() == reflect.Slice && f.Type.Elem().Kind() == reflect.Struct:
+		return false
+	case n.Kind == yaml.ScalarNode:
+		return isBlank(n) || (rule == "opens" && slices.Contains(splitItems(n.Value), ""))
+	case len(n.Content) == 0:
+		return rule == "opens"
+	case n.Kind == yaml.SequenceNode:
+		return slices.ContainsFunc(n.Content, isBlank)
 	}
-	switch {
-	case wide == "refuse" && (blank(n) || (n.Kind == yaml.SequenceNode && slices.ContainsFunc(n.Content, blank))):
-		d.faults.Add(at.Faultf("", "it is empty, or has an empty item: give it a value, or remove the field"))
-	case wide != "" && isEmpty(got) && (blank(n) || n.Kind == yaml.SequenceNode): // false, 0 and never are choices
-		d.warnings = append(d.warnings, at.Faultf("", "it is empty, and the default is %s: give it a value, or remove the field", wide))
-	}
+	isEmptyList := func(n *yaml.Node) bool { return resolved(n).Kind == yaml.SequenceNode && len(resolved(n).Content) == 0 }
+	return f.Type.Kind() == reflect.Map && (slices.ContainsFunc(n.Content, isBlank) || slices.ContainsFunc(n.Content, isEmptyList))
+}
+
+func isBlank(n *yaml.Node) bool {
+	n = resolved(n)
+	return isNull(n) || (n.Kind == yaml.ScalarNode && strings.Trim(n.Value, ", \t\r\n") == "")
 }
 
 // pairs calls f for each key of a mapping, and then for the other keys of the mappings that it merges with <<.

@@ -29,11 +29,11 @@ func parseRoles(roles []string) {
 type Group struct {
 	Place
 	Name          string     `yaml:"name,required" doc:"The name of the group."`
-	Roles         []string   `yaml:"roles" enum:"produce fetch jobs mirror write read" wide:"all roles" doc:"The roles that its agents may have. Default: all."`
-	Zones         []string   `yaml:"zones" doc:"The zones of its agents."`
-	Note          string     `yaml:"note" doc:"A remark for operators."`
+	Roles         []string   `yaml:"roles" enum:"produce fetch jobs mirror write read" empty:"opens" doc:"The roles that its agents may have. Default: all."`
+	Zones         []string   `yaml:"zones" doc:"The zones of its agents. Without this field, the group keeps its zones."`
+	Note          string     `yaml:"note" empty:"allowed" doc:"A remark for operators. Without this field, the group keeps its note."`
 	Account       *Account   `yaml:"account" doc:"The cloud account to which the group belongs. Without this field, the group keeps its account."`
-	Quota         groupQuota `yaml:"quota" doc:"Limits for all of the group's clients together."`
+	Quota         groupQuota `yaml:"quota" doc:"Limits for all of the group's clients together. Without this field, the group keeps its quota."`
 	Budgets       *budgets   `yaml:"budgets" doc:"How much of the control plane the group may use; 0 is no limit. Without this field, the group keeps its budgets."`
 	TopicPrefixes []string   `yaml:"topic_prefixes" doc:"The group creates only topics with these prefixes, and no other group does. Without this field, the group keeps its prefixes."`
 }
@@ -88,19 +88,6 @@ func (g *Group) tidy() error {
 	return nil
 }
 
-// KeepOmitted copies the quota, zones and note that the entry leaves out. Terraform's files never have them.
-func (g *Group) KeepOmitted(was Group) {
-	if g.Omits("quota") {
-		g.Quota = was.Quota
-	}
-	if g.Omits("zones") {
-		g.Zones = was.Zones
-	}
-	if g.Omits("note") {
-		g.Note = was.Note
-	}
-}
-
 // Group converts the entry for the control plane's client.
 func (g Group) Group() client.AgentGroup {
 	q, b := g.Quota, cmp.Or(g.Budgets, &budgets{})
@@ -143,10 +130,10 @@ type Grant struct {
 	Group         string `yaml:"group,required" doc:"The group that gets access."`
 	Share         string `yaml:"share" doc:"The share. Default: the topic's share."`
 	Access        string `yaml:"access,required" enum:"read write fetch produce jobs offsets table" doc:"What the group may do. read is fetch, and write is produce."`
-	Topic         string `yaml:"topic" wide:"all topics of the share" doc:"The only topic. Default: the whole share."`
+	Topic         string `yaml:"topic" doc:"The only topic. Default: the whole share."`
 	Prefix        bool   `yaml:"prefix" doc:"The field topic is a prefix of names."`
 	Create        bool   `yaml:"create" doc:"The group may create the topics that it may write."`
-	Until         End    `yaml:"until" wide:"no expiry" doc:"The last day, such as 2027-12-31, a time, or a duration from the grant's creation, such as 30d. Default: never."`
+	Until         End    `yaml:"until" doc:"The last day, such as 2027-12-31, a time, or a duration from the grant's creation, such as 30d, or never. Without this field, a grant keeps its expiry, and a new one has none."`
 	ConsumerGroup string `yaml:"consumer_group" doc:"For the access offsets: the consumer group. A trailing * matches any suffix."`
 	Waits         bool   `yaml:"waits" doc:"An offer that waits for its group. apply leaves it alone, because an admin would put it into effect unseen."`
 	Unasked       bool   `yaml:"unasked" doc:"Ignored. isthmus grant list -o json shows it."`
@@ -184,7 +171,7 @@ type Binding struct {
 type match struct {
 	Method   string `yaml:"method" enum:"aws-sigv4 aws-oidc google-oidc azure-oidc mtls sso" doc:"How the identity is proven. It follows from the other fields."`
 	ARN      string `yaml:"arn" doc:"A role or user of AWS. A trailing * matches any suffix."`
-	UniqueID string `yaml:"unique_id" wide:"any identity with that name" doc:"The unique id of that role or user, or of a service account of Google."`
+	UniqueID string `yaml:"unique_id" doc:"The unique id of that role or user, or of a service account of Google."`
 	Issuer   string `yaml:"issuer" doc:"The URL of the tokens' issuer, or the id of an Azure tenant."`
 	Subject  string `yaml:"sub" doc:"The tokens' subject, the email address of a Google service account, or the id of an Azure object."`
 	URI      string `yaml:"uri" doc:"The URI in a certificate."`
@@ -192,10 +179,10 @@ type match struct {
 }
 
 type rights struct {
-	Cluster    string   `yaml:"cluster" wide:"any cluster" doc:"The name that the cluster must have."`
+	Cluster    string   `yaml:"cluster" doc:"The name that the cluster must have."`
 	Group      string   `yaml:"group" doc:"The group whose agents log in with the identity."`
 	Roles      []string `yaml:"roles" enum:"produce fetch jobs mirror write read" doc:"The roles of these agents."`
-	Shares     []string `yaml:"shares" wide:"all shares for which the group has grants" doc:"The only shares that these agents may use. Default: all for which the group has grants."`
+	Shares     []string `yaml:"shares" empty:"opens" doc:"The only shares that these agents may use. Default: all for which the group has grants."`
 	IDPrefixes []string `yaml:"id_prefixes" doc:"The prefixes of consumer groups and transactional ids. Default: GROUP-."`
 	Admin      bool     `yaml:"admin" doc:"May change everything. The first binding of a cluster needs this."`
 	MaxAgents  Count    `yaml:"max_agents" doc:"How many agents may be logged in."`

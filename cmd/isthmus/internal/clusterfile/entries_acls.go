@@ -57,8 +57,8 @@ type ACL struct {
 	Cluster         bool     `yaml:"cluster" doc:"The cluster: ACLs, users, quotas and broker configs."`
 	Resource        string   `yaml:"resource" doc:"TYPE:NAME, for an ACL that Kafka accepts although it has no effect."`
 	Literal         bool     `yaml:"literal" doc:"A trailing * is part of the name."`
-	Host            string   `yaml:"host" wide:"any address" doc:"The only IP address of the client, as agents see it."`
-	Deny            bool     `yaml:"deny" wide:"to allow" doc:"Deny the operations, whatever other ACLs allow."`
+	Host            string   `yaml:"host" doc:"The only IP address of the client, as agents see it."`
+	Deny            bool     `yaml:"deny" doc:"Deny the operations, whatever other ACLs allow."`
 
 	ACLs []acl.ACL // that the entry stands for
 }

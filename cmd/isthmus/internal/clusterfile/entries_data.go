@@ -20,9 +20,9 @@ import (
 
 // Listing describes a share or a topic to people.
 type Listing struct {
-	Description string `yaml:"description" doc:"What the records are, for isthmus find."`
-	Owner       string `yaml:"owner" doc:"The team or person in charge. The name gives no right. Topics inherit it from their share."`
-	Contact     string `yaml:"contact" doc:"Where to ask, such as an email address. Topics inherit it from their share."`
+	Description string `yaml:"description" empty:"allowed" doc:"What the records are, for isthmus find."`
+	Owner       string `yaml:"owner" empty:"allowed" doc:"The team or person in charge. The name gives no right. Topics inherit it from their share."`
+	Contact     string `yaml:"contact" empty:"allowed" doc:"Where to ask, such as an email address. Topics inherit it from their share."`
 	Listed      *bool  `yaml:"listed" doc:"Members of all groups can find it. Topics inherit this from their share."`
 }
 
@@ -46,7 +46,7 @@ type Share struct {
 	Name    string `yaml:"name,required" doc:"The name of the share."`
 	Bucket  string `yaml:"bucket" doc:"The bucket's URL, such as s3://acme-orders. It can't change. Without it, a new share gets the bucket and key of the share default, and one that exists keeps the settings that the file leaves out."`
 	Region  string `yaml:"region" doc:"The region of the bucket."`
-	KMSKey  string `yaml:"kms_key" doc:"The ARN of the KMS key that encrypts the objects."`
+	KMSKey  string `yaml:"kms_key" empty:"allowed" doc:"The ARN of the KMS key that encrypts the objects."`
 	Account string `yaml:"account" doc:"The account that must own the bucket, 12 digits."`
 	Listing
 	Roles []Role `yaml:"roles" doc:"The identities with which groups reach the bucket."`
@@ -57,8 +57,8 @@ type Role struct {
 	Place
 	Group      string `yaml:"group,required" doc:"The group that uses the role."`
 	Role       string `yaml:"role,required" enum:"read write fetch produce jobs table" doc:"What the group uses the role for."`
-	ARN        string `yaml:"role_arn" doc:"A role of AWS, a service account of Google or a client id of Azure. Default: the agents' own credentials."`
-	ExternalID string `yaml:"external_id" doc:"The external id at AWS, the provider at Google, or the tenant at Azure."`
+	ARN        string `yaml:"role_arn" empty:"allowed" doc:"A role of AWS, a service account of Google or a client id of Azure. Default: the agents' own credentials."`
+	ExternalID string `yaml:"external_id" empty:"allowed" doc:"The external id at AWS, the provider at Google, or the tenant at Azure."`
 }
 
 func (r *Role) tidy() error {
@@ -96,7 +96,7 @@ func ShareOf(s client.Share, l Listing) Share {
 type Topic struct {
 	Place
 	Name       string `yaml:"name,required" doc:"The name of the topic."`
-	Share      string `yaml:"share" wide:"the share named default for a new topic" doc:"The topic's share, which can't change. Default for a new topic: the share named default."`
+	Share      string `yaml:"share" doc:"The topic's share, which can't change. Default for a new topic: the share named default."`
 	Partitions *Count `yaml:"partitions" doc:"The number of partitions, which can only grow. Default for a new topic: 1."`
 	Listing
 	Mirror *Mirror           `yaml:"mirror" doc:"Makes the topic a read-only copy of another, at the same offsets."`

@@ -12,12 +12,12 @@ import (
 // Filter says what a mirror gets of its source.
 type Filter struct {
 	Place
-	Format            string   `yaml:"format" wide:"refuse" doc:"How values are written: json, or registry for Avro, Protobuf or JSON with the id of a schema."`
-	Envelope          string   `yaml:"envelope" wide:"refuse" doc:"debezium: values are changes of rows, and paths name columns. A row that leaves the conditions is deleted. debezium-full: and the table has REPLICA IDENTITY FULL."`
-	Where             []string `yaml:"where" wide:"refuse" doc:"Conditions that a record must all meet, such as tenant=acme or 'region in eu,uk'."`
-	Keep              []string `yaml:"keep" wide:"refuse" doc:"The parts that pass, such as items.sku, '@key' or '@header.trace'. With keep or hash, all others are dropped. '*' includes future fields."`
-	Hash              []string `yaml:"hash" wide:"refuse" doc:"The parts that pass as keyed hashes."`
-	Drop              []string `yaml:"drop" wide:"refuse" doc:"Fields that don't pass, while the others of the source's schema do. A mirror that exists gains no field this way."`
+	Format            string   `yaml:"format" doc:"How values are written: json, or registry for Avro, Protobuf or JSON with the id of a schema."`
+	Envelope          string   `yaml:"envelope" doc:"debezium: values are changes of rows, and paths name columns. A row that leaves the conditions is deleted. debezium-full: and the table has REPLICA IDENTITY FULL."`
+	Where             []string `yaml:"where" empty:"opens" doc:"Conditions that a record must all meet, such as tenant=acme or 'region in eu,uk'."`
+	Keep              []string `yaml:"keep" empty:"opens" doc:"The parts that pass, such as items.sku, '@key' or '@header.trace'. With keep or hash, all others are dropped. '*' includes future fields."`
+	Hash              []string `yaml:"hash" empty:"opens" doc:"The parts that pass as keyed hashes."`
+	Drop              []string `yaml:"drop" empty:"opens" doc:"Fields that don't pass, while the others of the source's schema do. A mirror that exists gains no field this way."`
 	KeepRest          bool     `yaml:"keep_rest" doc:"The fields of the source's schema pass, apart from those in hash and drop. A mirror that exists gains no field this way."`
 	SecretFingerprint string   `yaml:"secret_fingerprint" doc:"Of the agents' secret for hashes. Default: the one that the mirror has, or else that of the group's running agents."`
 }

@@ -16,9 +16,9 @@ type Mirror struct {
 	From      string  `yaml:"from,required" doc:"A topic of another share, or SOURCE/TOPIC at Kafka, with the name in the agents' --source. It can't change."`
 	Group     string  `yaml:"group,required" doc:"The group whose agents copy. It needs grants to write the mirror, and to read a source in this cluster."`
 	Freshness span    `yaml:"freshness" doc:"How long agents collect records for one object, 100ms to 1m. Default: 1s."`
-	Retention period  `yaml:"retention" wide:"to keep records as long as the source" doc:"How long records stay after they were copied, unless the source deletes them earlier. A new mirror has the whole history for that long."`
-	Filter    *Filter `yaml:"filter" wide:"refuse" doc:"Which records and fields pass. Default: all. A wider one needs apply --widen-filters."`
-	Start     string  `yaml:"start" enum:"beginning end" wide:"refuse" doc:"end: the mirror gets only the records that arrive after its creation. It counts only when the mirror is created. Default: beginning."`
+	Retention period  `yaml:"retention" doc:"How long records stay after they were copied, unless the source deletes them earlier. A new mirror has the whole history for that long."`
+	Filter    *Filter `yaml:"filter" doc:"Which records and fields pass. Default: all. A wider one needs apply --widen-filters."`
+	Start     string  `yaml:"start" enum:"beginning end" doc:"end: the mirror gets only the records that arrive after its creation. It counts only when the mirror is created. Default: beginning."`
 }
 
 // StartAtEnd is the start of a mirror that gets no history.

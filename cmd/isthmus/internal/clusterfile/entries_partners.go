@@ -17,11 +17,11 @@ import (
 type Partner struct {
 	Place
 	Name       string         `yaml:"name,required" doc:"The name of the partner's group."`
-	Account    string         `yaml:"account" wide:"refuse" doc:"The account to invite: 12 digits of AWS, the id of a Google Cloud project, or that of an Azure tenant. A group that the cluster knows needs none."`
-	Guest      string         `yaml:"guest" wide:"refuse" doc:"In place of account, for a partner who runs nothing: HOST:PORT at which its clients connect to the agents that you run."`
-	Agents     string         `yaml:"agents" wide:"refuse" doc:"Who runs a new guest's agents, as for isthmus invite create --agents. Default: the AWS account of the bucket."`
-	IDPrefixes []string       `yaml:"id_prefixes" wide:"refuse" doc:"How the names of a guest's consumer groups may begin, beside NAME-. Needs admin. Without it, they stay as they are."`
-	Until      *End           `yaml:"until" wide:"refuse" doc:"The last day, such as 2027-12-31, a time, a duration from when a topic is given, such as 30d, or never. Needed unless each topic has its own."`
+	Account    string         `yaml:"account" doc:"The account to invite: 12 digits of AWS, the id of a Google Cloud project, or that of an Azure tenant. A group that the cluster knows needs none."`
+	Guest      string         `yaml:"guest" doc:"In place of account, for a partner who runs nothing: HOST:PORT at which its clients connect to the agents that you run."`
+	Agents     string         `yaml:"agents" doc:"Who runs a new guest's agents, as for isthmus invite create --agents. Default: the AWS account of the bucket."`
+	IDPrefixes []string       `yaml:"id_prefixes" empty:"opens" doc:"How the names of a guest's consumer groups may begin, beside NAME-. Needs admin. Without it, they stay as they are."`
+	Until      *End           `yaml:"until" doc:"The last day, such as 2027-12-31, a time, a duration from when a topic is given, such as 30d, or never. Without it, a topic keeps its expiry, and a new one gets the partner's earliest, or 90 days."`
 	Topics     []PartnerTopic `yaml:"topics,required" doc:"What the partner gets."`
 
 	Invited      client.Account       // Account, parsed
@@ -42,9 +42,7 @@ func (p *Partner) tidy() (err error) {
 		if p.Guest != "" && grants.ParseAccess(cmp.Or(t.Access, grants.Fetch)) != grants.Fetch {
 			return t.Faultf("access", "guests only read: for anything else, invite an account as another group")
 		}
-		if t.Until = cmp.Or(t.Until, p.Until); t.Until == nil {
-			return p.Faultf("until", "the access to %s needs an expiry: write a date, a duration such as 90d, or never", t.Name)
-		}
+		t.Until = cmp.Or(t.Until, p.Until)
 	}
 	return p.Fault("name", segment.CheckName("group", p.Name))
 }
@@ -70,22 +68,22 @@ func (p *Partner) tidyGuest() (err error) {
 	return p.Fault("agents", err)
 }
 
-// PartnerTopic is a topic of a partner. No field may be empty, because most would then open more.
+// PartnerTopic is a topic of a partner.
 type PartnerTopic struct {
 	Place
 	Name        string   `yaml:"name,required" doc:"The topic, as its owner calls it."`
-	Access      string   `yaml:"access" enum:"read write table fetch produce" wide:"refuse" doc:"What the partner may do. Default: read."`
-	Until       *End     `yaml:"until" wide:"refuse" doc:"The expiry for this topic. Default: the partner's."`
-	Where       []string `yaml:"where" wide:"refuse" doc:"Conditions that a record must all meet, such as tenant=acme or 'region in eu,uk'."`
-	Keep        []string `yaml:"keep" wide:"refuse" doc:"The parts that pass, such as items.sku, '@key' or '@header.trace'. With keep or hash, all others are dropped."`
-	Hash        []string `yaml:"hash" wide:"refuse" doc:"The parts that pass as keyed hashes."`
-	Drop        []string `yaml:"drop" wide:"refuse" doc:"Fields that don't pass, while the others of the topic's schema do. A partner who has the topic gains no field this way."`
-	KeepRest    bool     `yaml:"keep_rest" wide:"refuse" doc:"The fields of the topic's schema pass, apart from those in hash and drop."`
-	Format      string   `yaml:"format" wide:"refuse" doc:"How values are written: json or registry. Default: registry if the topic has schemas."`
-	Envelope    string   `yaml:"envelope" wide:"refuse" doc:"debezium or debezium-full: values are changes of rows, and paths name columns."`
-	Mirror      *bool    `yaml:"mirror" wide:"refuse" doc:"The partner gets a copy, and nothing else of the topic's share. A filter, start and mirror_group imply it."`
-	MirrorGroup string   `yaml:"mirror_group" wide:"refuse" doc:"The group whose agents make that copy. Default: the only one with the role mirror."`
-	Start       string   `yaml:"start" enum:"beginning end" wide:"refuse" doc:"end: a new copy gets only the records that arrive from then on. Default: beginning."`
+	Access      string   `yaml:"access" enum:"read write table fetch produce" doc:"What the partner may do. Default: read."`
+	Until       *End     `yaml:"until" doc:"The expiry for this topic. Default: the partner's."`
+	Where       []string `yaml:"where" empty:"opens" doc:"Conditions that a record must all meet, such as tenant=acme or 'region in eu,uk'."`
+	Keep        []string `yaml:"keep" empty:"opens" doc:"The parts that pass, such as items.sku, '@key' or '@header.trace'. With keep or hash, all others are dropped."`
+	Hash        []string `yaml:"hash" empty:"opens" doc:"The parts that pass as keyed hashes."`
+	Drop        []string `yaml:"drop" empty:"opens" doc:"Fields that don't pass, while the others of the topic's schema do. A partner who has the topic gains no field this way."`
+	KeepRest    bool     `yaml:"keep_rest" doc:"The fields of the topic's schema pass, apart from those in hash and drop."`
+	Format      string   `yaml:"format" doc:"How values are written: json or registry. Default: registry if the topic has schemas."`
+	Envelope    string   `yaml:"envelope" doc:"debezium or debezium-full: values are changes of rows, and paths name columns."`
+	Mirror      *bool    `yaml:"mirror" doc:"The partner gets a copy, and nothing else of the topic's share. A filter, start and mirror_group imply it."`
+	MirrorGroup string   `yaml:"mirror_group" doc:"The group whose agents make that copy. Default: the only one with the role mirror."`
+	Start       string   `yaml:"start" enum:"beginning end" doc:"end: a new copy gets only the records that arrive from then on. Default: beginning."`
 
 	Filter *Filter // of the fields above; nil: everything passes. It may lack its format
 }

@@ -24,7 +24,7 @@ import (
 type SchemaSettings struct {
 	Contract      *bool   `yaml:"contract" doc:"Refuse schemas that would break readers, and records that fit no schema."`
 	ListFields    *bool   `yaml:"list_fields" doc:"All who can find the topic see the fields of its schema, also without a grant."`
-	Registry      *string `yaml:"registry" doc:"The outside registry whose ids the records have, as named in the agents' --source. An empty text is none."`
+	Registry      *string `yaml:"registry" empty:"allowed" doc:"The outside registry whose ids the records have, as named in the agents' --source. An empty text is none."`
 	RegistryGroup string  `yaml:"registry_group" doc:"The group whose agents copy from that registry."`
 	Promoted      *bool   `yaml:"promoted" doc:"The topic takes new versions although it has a registry, as after isthmus schema import --promote."`
 }

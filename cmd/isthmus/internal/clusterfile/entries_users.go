@@ -34,7 +34,7 @@ type UserIssuer struct {
 	KeysURL     string              `yaml:"keys_url" doc:"The URL of its keys. Default: from its OpenID configuration."`
 	Audience    string              `yaml:"audience" doc:"The audience that tokens must have. Default: isthmus:CLUSTER:GROUP."`
 	NameClaim   string              `yaml:"name_claim" doc:"The claim with the user's name. Default: sub."`
-	Claims      map[string][]string `yaml:"claims" wide:"tokens with any claims" doc:"Claims that tokens must have, each with its allowed values. * stands for any text."`
+	Claims      map[string][]string `yaml:"claims" empty:"opens" doc:"Claims that tokens must have, each with its allowed values. * stands for any text."`
 	SharedNames bool                `yaml:"shared_names" doc:"Name users by the claim alone. A token can then be any user of the group."`
 }
 
@@ -72,7 +72,7 @@ type CertificateRule struct {
 	Name        string   `yaml:"name,required" doc:"The rule's name. Rules are tried in the order of their names."`
 	Groups      []string `yaml:"groups,required" doc:"The groups at whose agents its users may log in."`
 	Authorities string   `yaml:"authorities,required" doc:"The certificates of the authorities, in PEM."`
-	Pattern     string   `yaml:"pattern" wide:"any subject" doc:"A regular expression that the whole subject must match. Default: any."`
+	Pattern     string   `yaml:"pattern" doc:"A regular expression that the whole subject must match. Default: any."`
 	User        string   `yaml:"user" doc:"The user's name, with $1 to $9 for the pattern's parts in parentheses. Default: the whole subject."`
 	URI         bool     `yaml:"match_uri" doc:"Match the URIs among the alternative names instead of the subject."`
 	Case        string   `yaml:"case" enum:"lower upper" doc:"Put the name in this letter case."`

@@ -5,7 +5,7 @@
 //
 //	yaml   the field's name; with ",required", an entry must have the field
 //	enum   the field's values, which are read in any letter case
-//	wide   the default of a field that opens more if it is missing. An empty value then gets a warning, or with "refuse" a fault
+//	empty  an empty value is a fault, unless this is "allowed". With "opens", so is a list without items, because it would mean all
 //	doc    what editors show
 //
 // A fault names the file, the line and the field.
@@ -42,7 +42,7 @@ type File struct {
 	ACLs           []ACL           `yaml:"acls" doc:"What Kafka users may do at the agents of a group."`
 	Quotas         []ClientQuota   `yaml:"quotas" doc:"Quotas of Kafka users and client ids."`
 
-	Warnings []error // of fields that are empty, and so open more, and of periods such as 1440M
+	Warnings []error // of periods such as 1440M
 }
 
 // Sections returns the names of the lists that have entries.

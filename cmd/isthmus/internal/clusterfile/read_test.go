@@ -114,7 +114,6 @@ var faulty = map[string]string{
 	"topics: [{name: a, mirror: {from: b, group: g, retention: 6M}}]": "180d for months",
 	"tables: [{topic: a, retention: 6M}]":                             "180d for months",
 	"grants: [{name: a, until: soon}]":                                "2026-12-31",
-	"grants: [{name: a, until: ''}]":                                  "2026-12-31",
 	"grants: [{name: a, topic: [b, c]}]":                              "grants[a].topic: expected a single value",
 	"acls: [{group: g, user: 'a*', operation: all, topic: t}]":        "acls.user:",
 
@@ -164,7 +163,8 @@ func FuzzRead(f *testing.F) {
 func TestWhatIsWrittenReadsTheSame(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		odd := rapid.SampledFrom([]string{"*", "User:", "\n", "```", ": “a”", "‘a’", "\u00a0", "\u202e", " ", "~", "<<", "#", "010", "\x1b", ",", "a", "😀", "on", "\u2028"})
-		text := rapid.OneOf(rapid.StringN(1, 20, -1), rapid.Map(rapid.SliceOfN(odd, 1, 3), func(parts []string) string { return strings.Join(parts, "") }))
+		anyText := rapid.OneOf(rapid.StringN(1, 20, -1), rapid.Map(rapid.SliceOfN(odd, 1, 3), func(parts []string) string { return strings.Join(parts, "") }))
+		text := anyText.Filter(func(s string) bool { return strings.Trim(s, ", \t\r\n") != "" })
 		number := rapid.Custom(func(t *rapid.T) int64 {
 			return rapid.Int64Range(0, 5000).Draw(t, "n") * rapid.SampledFrom([]int64{1, 1000, 1024, 1 << 30, 3_600_000}).Draw(t, "unit")
 		})
@@ -194,37 +194,35 @@ func TestWhatIsWrittenReadsTheSame(t *testing.T) {
 	})
 }
 
-func TestEmptyFieldsThatOpenMoreGetAWarning(t *testing.T) {
+func TestEmptyFieldsAreFaults(t *testing.T) {
 	const grant, binding = "grants: [{name: a, group: g, access: read,\n ", "bindings: [{name: a, match: {uri: 'spiffe://x/y'}, grant: {group: g, roles: fetch,\n "
 	const rule = "acls: [{group: g, user: a, operation: read, topic: t,\n "
-	for text, want := range map[string]string{
-		grant + "topic: }]":                 "grants[a].topic: it is empty, and the default is all topics of the share",
-		grant + "topic: '', prefix: true}]": "all topics",
-		grant + "<<: {topic: null}}]":       "all topics",
-		grant + "until:    }]":              "no expiry",
-		binding + "shares: []}}]":           "bindings[a].grant.shares: it is empty, and the default is all shares",
-		binding + "shares: [~]}}]":          "all shares",
-		binding + "cluster: }}]":            "any cluster",
-		rule + "deny: }]":                   "to allow",
-		rule + "host: ''}]":                 "any address",
-		"groups: [{name: a,\n roles: }]":    "all roles",
-		"topics: [{name: a,\n share: ''}]":  "the share named default",
-		"topics: [{name: a, share: s, mirror: {from: b, group: g,\n retention: }}]":                                    "as long as the source",
-		"user_issuers: [{name: a, groups: g, url: u,\n claims: {}}]":                                                   "any claims",
-		"user_rules: [{name: a, groups: g, authorities: x,\n pattern: }]":                                              "any subject",
-		"bindings: [{name: a, grant: {admin: true}, match: {arn: 'arn:aws:iam::111111111111:role/a',\n unique_id: }}]": "any identity",
-
-		grant + "}]":                         "",
-		grant + "topic: t, until: never}]":   "",
-		grant + "topic: t, <<: {topic: ~}}]": "",
-		rule + "deny: false}]":               "",
+	for _, text := range []string{
+		grant + "topic: }]", grant + "topic: '', prefix: true}]", grant + "topic: ' '}]", grant + "<<: {topic: null}}]", grant + "until:    }]",
+		grant + "until: ''}]", binding + "shares: []}}]", binding + "shares: [~]}}]", binding + "shares: ','}}]", binding + "cluster: }}]",
+		binding + "max_agents: }}]", rule + "deny: }]", rule + "host: ''}]", "groups: [{name: a,\n roles: }]", "groups: [{name: a,\n quota: }]",
+		"groups: [{name: a, quota: {\n bytes_in: }}]", "topics: [{name: a,\n share: ''}]", "topics: [{name: a,\n config: {retention.ms: }}]",
+		"topics: [{name: a, share: s, mirror: {from: b, group: g,\n retention: }}]", "user_issuers: [{name: a, groups: g, url: u,\n claims: {}}]",
+		"user_issuers: [{name: a, groups: g, url: u,\n claims: {sub: []}}]", "user_rules: [{name: a, groups: g, authorities: x,\n pattern: }]",
+		"bindings: [{name: a, grant: {admin: true}, match: {arn: 'arn:aws:iam::111111111111:role/a',\n unique_id: }}]",
 	} {
-		got := mustRead(t, text).Warnings
-		if want == "" && len(got) == 0 {
-			continue
+		if _, err := read(text); err == nil || !strings.Contains(err.Error(), "it is empty") || !strings.HasPrefix(err.Error(), Stdin+":2: ") {
+			t.Errorf("%s: %v", text, err)
 		}
-		if want == "" || len(got) != 1 || !strings.Contains(got[0].Error(), want) || !strings.HasPrefix(got[0].Error(), Stdin+":2: ") {
-			t.Errorf("%s: %v, want %q", text, got, want)
+	}
+	for _, text := range []string{
+		grant + "topic: t, until: never}]", grant + "topic: t, <<: {topic: ~}}]", rule + "deny: false}]", "grants:\ntopics: []",
+		"groups: [{name: a, quota: {}, zones: [], note: ''}]", "shares: [{name: a, roles: [{group: g, role: read, role_arn: ''}]}]",
+	} {
+		mustRead(t, text)
+	}
+}
+
+func TestADateIsWrittenAsTyped(t *testing.T) {
+	for _, typed := range []string{"2031-06-30", "30 Jun 2031", "30 june 2031", "2031-07-01T00:00:00Z"} {
+		written, err := mustRead(t, "grants: [{name: a, group: g, access: read, until: "+typed+"}]").YAML()
+		if err != nil || !strings.Contains(string(written), `until: "2031-06-30"`) {
+			t.Errorf("%s is written as %s, %v", typed, written, err)
 		}
 	}
 }

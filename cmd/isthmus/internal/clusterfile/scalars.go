@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 )
@@ -143,8 +144,8 @@ func (e *End) countFrom(now time.Time) {
 }
 
 func (e End) String() string {
-	if e.Time.IsZero() {
-		return "never"
+	if e.Time.Nanosecond() != 0 {
+		return e.Time.Format(time.RFC3339Nano)
 	}
-	return e.Time.Format(time.RFC3339Nano)
+	return words.End(e.Time)
 }

@@ -76,6 +76,8 @@ func isEmpty(v reflect.Value) bool {
 func nodeOf(v reflect.Value) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.MappingNode}
 	switch v = reflect.Indirect(v); {
+	case v.Type() == reflect.TypeFor[End](): // YAML's own dates mean the start of the day
+		return textNode(fmt.Sprint(v.Interface()))
 	case isScalar(v.Type()) || v.Kind() == reflect.Bool:
 		return &yaml.Node{Kind: yaml.ScalarNode, Value: fmt.Sprint(v.Interface())}
 	case v.Type() == reflect.TypeFor[block]():

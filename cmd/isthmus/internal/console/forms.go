@@ -192,6 +192,8 @@ func (f *form) check() error {
 			}
 		case x.Value == "" && x.Needed != "":
 			return fmt.Errorf("fill in the field “%s”", label)
+		case x.Value != "" && !x.clears && strings.Trim(x.Value, ", ") == "":
+			return fmt.Errorf("the field “%s” has only commas: fill it in, or leave it empty", label)
 		case x.Name == "until" && strings.Contains(x.Value, ","): // a list would name further grants
 			return fmt.Errorf("the field “%s” takes one time", label)
 		case len(x.Value) > maxValue:

@@ -196,9 +196,9 @@ func (v *visit) chosenGrant(f *form) (client.AccessGrant, bool) {
 	}
 	end := "It has no expiry."
 	if reach.Ended(g, v.now) {
-		end = "It expired on " + words.ShortDay(g.Until) + "."
+		end = "It expired on " + words.LastDay(g.Until) + "."
 	} else if !g.Until.IsZero() {
-		end = "It expires on " + words.ShortDay(g.Until) + "."
+		end = "It expires on " + words.LastDay(g.Until) + "."
 	}
 	f.Back, f.Notes = "/access/grants", []string{fmt.Sprintf("This grant lets %s %s %s of the share %s. %s", g.Group, words.ShortVerb(g.Access), covers(g.Topic, g.Prefix), g.Share, end)}
 	return g, true
@@ -299,7 +299,7 @@ func (v *visit) approveForm(f *form) {
 		if mirrored { // the group gets nothing of the share
 			f.Warnings = nil
 		}
-		f.until("", "", fmt.Sprintf("Leave it empty for %s, as asked.", words.ShortDay(r.Ends)))
+		f.until("", "", fmt.Sprintf("Leave it empty for %s, as asked.", words.LastDay(r.Ends)))
 		hasRole := r.Details != nil && slices.ContainsFunc(r.Details.Share.Roles, func(role client.ShareRole) bool { return role.Role == r.Access })
 		if mirrored || (r.Renews == "" && !hasRole) || r.Access == tableAccess { // a table role has the topics and ends of its grants
 			f.printRole()
@@ -389,7 +389,7 @@ func (v *visit) describeLine(l client.ReviewLine) string {
 		all = append(all, cmp.Or(a.ID, a.Name))
 	}
 	if !l.Grant.Until.IsZero() {
-		all = append(all, "until "+words.ShortDay(l.Grant.Until))
+		all = append(all, "until "+words.LastDay(l.Grant.Until))
 	}
 	if l.ApprovedBy != "" {
 		all = append(all, "approved by "+person(l.ApprovedBy))

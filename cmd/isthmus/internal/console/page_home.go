@@ -204,7 +204,7 @@ func (v *visit) addReminders(h *homePage) {
 		k := card{
 			ID: "end-" + g.Name, Class: "warning", Label: "Expires " + ago(v.now, g.Until),
 			Title: fmt.Sprintf("%s may %s %s", g.Group, words.ShortVerb(g.Access), g.Share),
-			Text:  fmt.Sprintf("The grant %s expires on %s.", g.Name, words.ShortDay(g.Until)), Links: v.grantActions(g),
+			Text:  fmt.Sprintf("The grant %s expires on %s.", g.Name, words.LastDay(g.Until)), Links: v.grantActions(g),
 		}
 		if e.Renewal != 0 {
 			k.Text += fmt.Sprintf(" Request %d asks to renew it.", e.Renewal)

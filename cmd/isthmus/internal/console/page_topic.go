@@ -242,7 +242,7 @@ func (v *visit) outsiderRow(p *topicPage, g *group, grants []client.AccessGrant)
 			}
 		case reach.Ended(x, v.now):
 			if row.rank < 3 {
-				row.rank, row.Why = 3, fmt.Sprintf("Its grant expired on %s.", words.ShortDay(x.Until))
+				row.rank, row.Why = 3, fmt.Sprintf("Its grant expired on %s.", words.LastDay(x.Until))
 			}
 		default:
 			if row.rank, row.Why = 4, "It has a grant, but its agents may not log in to read."; v.invited(g.Name) != "" {

@@ -25,7 +25,8 @@ import (
 var functions = template.FuncMap{
 	"link": link, "path": pathTo, "short": short, "brief": brief, "text": printable.Line, "lines": printable.Lines, "join": strings.Join,
 	"count": count, "plural": plural, "size": overview.Size, "rate": rate, "span": overview.Duration, "dollars": dollars, "gib": gib,
-	"day": words.ShortDay, "clock": clock, "ago": ago, "verb": words.ShortVerb, "covers": covers, "level": levelName, "command": shownCommand, "rights": describeRights,
+	"day": words.ShortDay, "lastDay": words.LastDay,
+	"clock": clock, "ago": ago, "verb": words.ShortVerb, "covers": covers, "level": levelName, "command": shownCommand, "rights": describeRights,
 	"identity": identity, "reader": readerLink, "person": person, "advice": advice, "pasted": play.Pasted,
 	"rem": func(sixteenths int) string { return fmt.Sprintf("%grem", float64(sixteenths)/16) },
 }

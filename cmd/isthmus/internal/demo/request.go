@@ -51,7 +51,7 @@ func (w *accounts) requestAccess(ctx context.Context, c Cluster, reason string) 
 	w.request.Store(&Request{
 		Number:   number,
 		Asked:    fmt.Sprintf("%s asked that %s may read the share %s: %q", path.Base(r.AskedBy), r.Group, r.Share, r.Reason),
-		Approved: fmt.Sprintf("the operator %s %s request %d, until %s", path.Base(r.DecidedBy), r.State, number, words.ShortDay(r.Ends)),
+		Approved: fmt.Sprintf("the operator %s %s request %d, until %s", path.Base(r.DecidedBy), r.State, number, words.LastDay(r.Ends)),
 	})
 	return nil
 }

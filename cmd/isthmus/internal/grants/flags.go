@@ -60,15 +60,6 @@ func (f *Flags) ForEachTopic(g client.AccessGrant) (all []client.AccessGrant, er
 	return all, nil
 }
 
-// NoteEmpty prints a note, and returns true, if a flag for topics has no value. That is often a shell variable that isn't set.
-func NoteEmpty(o *cli.Operator, flags *pflag.FlagSet, g client.AccessGrant) bool {
-	empty := g.Topic == "" && (flags.Changed("topic") || flags.Changed("prefix"))
-	if empty {
-		o.Note("an empty --topic or --prefix opens all topics of share %s", g.Share)
-	}
-	return empty
-}
-
 // Apply returns a grant as the flags change it, once for each topic or prefix.
 func (f *Flags) Apply(flags *pflag.FlagSet, g client.AccessGrant) ([]client.AccessGrant, error) {
 	if err := f.setTerms(flags, &g); err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 	"github.com/isthmusdata/isthmus/internal/topic"
 )
@@ -30,13 +31,25 @@ func HasEnded(g client.AccessGrant) bool { return reach.Ended(g, time.Now()) }
 
 // UntilOf returns a grant's end for a table.
 func UntilOf(g client.AccessGrant) string {
-	switch {
-	case g.Until.IsZero():
-		return "never"
-	case HasEnded(g):
-		return g.Until.Format(time.RFC3339) + " (expired)"
+	if HasEnded(g) {
+		return words.End(g.Until) + " (expired)"
 	}
-	return g.Until.Format(time.RFC3339)
+	return words.End(g.Until)
+}
+
+// DefaultEnd returns the end of a partner's new grant for which none is given: the earliest of its valid grants, or else 90 days from now.
+func DefaultEnd(held []client.AccessGrant) time.Time {
+	valid := slices.DeleteFunc(slices.Clone(held), HasEnded)
+	if len(valid) == 0 {
+		return time.Now().Add(90 * units.Day).UTC().Truncate(time.Millisecond)
+	}
+	end := valid[0].Until
+	for _, g := range valid {
+		if reach.EndsBefore(g.Until, end) {
+			end = g.Until
+		}
+	}
+	return end
 }
 
 // The kinds of access, apart from "produce".

@@ -152,7 +152,7 @@ func (p *Plan) need(c *Cluster, group, access, share, name string) {
 	case at < 0:
 		p.grants = append(p.grants, p.named(c, client.AccessGrant{Group: group, Access: access, Share: share, Topic: name}))
 	case !slices.ContainsFunc(c.Grants, func(g client.AccessGrant) bool { return covers(g) && g.Until.IsZero() }):
-		p.note("the mirror needs grant %s, which expires on %s", c.Grants[at].Name, words.ShortDay(c.Grants[at].Until))
+		p.note("the mirror needs grant %s, which expires on %s", c.Grants[at].Name, words.LastDay(c.Grants[at].Until))
 	}
 	own := slices.DeleteFunc(slices.Clone(c.Bindings), func(b client.Binding) bool { return b.Group != group })
 	if len(own) > 0 && !slices.ContainsFunc(own, func(b client.Binding) bool { return len(b.Shares) == 0 || slices.Contains(b.Shares, share) }) {

@@ -77,7 +77,7 @@ func (r *Report) partnerRows(all []partners.Terms) (rows []partnerRow) {
 				row.gets = "-"
 			}
 			if !x.Grant.Until.IsZero() {
-				row.until = words.ShortDay(x.Grant.Until)
+				row.until = words.LastDay(x.Grant.Until)
 			}
 			row.now, row.urgent = r.stateOf(t, x)
 			endsSoon := slices.ContainsFunc(r.Reminders.Ends, func(e client.GrantEnd) bool { return e.Grant.Name == x.Grant.Name })

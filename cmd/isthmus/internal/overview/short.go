@@ -205,7 +205,7 @@ func (r *Report) endRemarks(ends []client.GrantEnd) (all []Remark) {
 		if _, found := a.termOf(g); !found || e.Renewal != 0 || !a.Rights.Decides(g.Share) {
 			return g.Name
 		}
-		return strings.Join([]string{g.Group, g.Share, g.Access, words.Date(g.Until)}, " ")
+		return strings.Join([]string{g.Group, g.Share, g.Access, words.Date(words.Last(g.Until))}, " ")
 	})
 	for _, same := range causes[:min(len(causes), maxAccessTexts)] {
 		g, renewal := same[0].Grant, same[0].Renewal
@@ -217,9 +217,9 @@ func (r *Report) endRemarks(ends []client.GrantEnd) (all []Remark) {
 		if g.Topic == "" {
 			topics = []string{"all of " + g.Share}
 		}
-		x := Remark{MarkCaution, fmt.Sprintf("%s may %s %s only until %s.", g.Group, words.ShortVerb(g.Access), words.Some(topics), words.ShortDay(g.Until)), a.Renew(g)}
+		x := Remark{MarkCaution, fmt.Sprintf("%s may %s %s only until %s.", g.Group, words.ShortVerb(g.Access), words.Some(topics), words.LastDay(g.Until)), a.Renew(g)}
 		if reach.Ended(g, a.Now) {
-			x.Text = fmt.Sprintf("%s can no longer %s %s: its grant expired on %s.", g.Group, words.ShortVerb(g.Access), words.Some(topics), words.ShortDay(g.Until))
+			x.Text = fmt.Sprintf("%s can no longer %s %s: its grant expired on %s.", g.Group, words.ShortVerb(g.Access), words.Some(topics), words.LastDay(g.Until))
 		}
 		switch {
 		case staysEnded(g):

@@ -54,7 +54,7 @@ func Until(end time.Time) string {
 	if end.IsZero() {
 		return "with no expiry"
 	}
-	return "until " + words.ShortDay(end)
+	return "until " + words.LastDay(end)
 }
 
 // Now says whether the group can use a topic of its terms, and how far its mirror is. It knows nothing of the group's own clients.

@@ -79,5 +79,5 @@ func Until(end time.Time) string {
 	if end.IsZero() {
 		return ""
 	}
-	return " until " + end.Format(time.RFC3339)
+	return " until " + words.End(end)
 }

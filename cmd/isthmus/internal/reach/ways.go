@@ -329,7 +329,7 @@ func (w Way) String() string {
 	case w.Grant != "" && w.Until.IsZero():
 		parts = append(parts, "by the grant "+w.Grant)
 	case w.Grant != "":
-		parts = append(parts, "by the grant "+w.Grant, "until "+words.Day(w.Until))
+		parts = append(parts, "by the grant "+w.Grant, "until "+words.Day(words.Last(w.Until)))
 	case w.Role != "" && w.By != Agents:
 		parts = append(parts, "as "+w.Role, "until that role is closed")
 	}

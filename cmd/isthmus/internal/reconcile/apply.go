@@ -13,6 +13,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/internal/kafka/acl"
 	"github.com/isthmusdata/isthmus/internal/text/shell"
@@ -137,7 +138,7 @@ func (p *Plan) Note(o *cli.Operator) {
 			if c.Action == Create {
 				granted = append(granted, x.Grant.Grant())
 			} else if x.hasEnded() {
-				note("grant %s gives no access, because it expired at %s", x.Name, x.Until)
+				note("grant %s gives no access, because it expired on %s", x.Name, words.LastDay(x.Until.Time))
 			}
 		case *aclObject:
 			if a, has := p.after[authorizerID(x.group)].(*authorizer); c.Action != "" && (!has || a.mode() != acl.On) && !ineffective[x.group] {

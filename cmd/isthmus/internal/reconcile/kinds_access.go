@@ -21,7 +21,7 @@ type group struct{ clusterfile.Group }
 func (x *group) id() id          { return id{groupKind, x.Name} }
 func (x *group) ties(world) ties { return ties{} }
 
-// complete keeps what Terraform's files never have. A group must not lose a budget that an operator has raised.
+// complete keeps the limits that the entry leaves out. Terraform's files never have them.
 func (x *group) complete(p *Plan, old object) error {
 	was, exists := old.(*group)
 	if !exists {
@@ -30,23 +30,23 @@ func (x *group) complete(p *Plan, old object) error {
 	if p.cluster.isGuest(x.Name) {
 		x.keepGuests(was)
 	}
-	if p.cluster.terraforms[x.id()] {
-		if x.KeepOmitted(was.Group); x.Omits("roles") {
-			x.Roles = was.Roles
-		}
+	if x.Omits("quota") {
+		x.Quota = was.Quota
+	}
+	if x.Omits("zones") {
+		x.Zones = was.Zones
+	}
+	if x.Omits("note") {
+		x.Note = was.Note
+	}
+	if x.Omits("roles") && p.cluster.terraforms[x.id()] {
+		x.Roles = was.Roles
 	}
 	if a, b := x.Account, was.Account; a != nil && b != nil && a.Cloud == b.Cloud && a.ID == b.ID { // as the control plane does
 		x.Account = &clusterfile.Account{Cloud: a.Cloud, ID: a.ID, Name: cmp.Or(a.Name, b.Name), Partition: b.Partition}
 	}
 	if x.Budgets, x.Account = cmp.Or(x.Budgets, was.Budgets), cmp.Or(x.Account, was.Account); x.TopicPrefixes == nil {
 		x.TopicPrefixes = was.TopicPrefixes
-	}
-	return nil
-}
-
-func (x *group) check(p *Plan, c *Change) error {
-	if was, exists := c.old.(*group); exists && x.Omits("quota") && x.Quota != was.Quota {
-		p.warn(x.Faultf("", "this removes the group's quota, because the entry has none; for a file of Terraform, use isthmus binding apply"))
 	}
 	return nil
 }
@@ -96,12 +96,13 @@ func (x *grant) complete(p *Plan, old object) error {
 		return x.Faultf("share", "a grant for a prefix or for all topics needs this field")
 	}
 	was, _ := old.(*grant)
-	if was = cmp.Or(p.cluster.offers[x.Name], was); was == nil || !sameUse(was, x) {
+	if was = cmp.Or(p.cluster.offers[x.Name], was); was == nil || was.Group != x.Group {
 		return nil
 	}
-	approved := p.cluster.facts.GetGrantOrigins()[x.Name] != "" && grants.TopicsOf(was.Grant.Grant()) == grants.TopicsOf(x.Grant.Grant()) && was.Create == x.Create
+	approved := p.cluster.facts.GetGrantOrigins()[x.Name] != "" && sameUse(was, x) &&
+		grants.TopicsOf(was.Grant.Grant()) == grants.TopicsOf(x.Grant.Grant()) && was.Create == x.Create
 	switch {
-	case p.cluster.terraforms[x.id()] && x.Omits("until"):
+	case x.Omits("until"):
 		x.Until = was.Until
 	case approved && p.labels.isOurs(was) && reach.EndsBefore(x.Until.Time, was.Until.Time): // an unchanged file must not undo a renewal
 		x.Until, p.renewed = was.Until, append(p.renewed, x)
@@ -118,10 +119,7 @@ func (x *grant) isIdle(p *Plan, old object) bool {
 	return x.Waits || (offer != nil && same(offer, x) && !p.actsFor(x.Group)) || (x.hasEnded() && (!exists || was.hasEnded()))
 }
 
-func (x *grant) check(p *Plan, c *Change) error {
-	if was, exists := c.old.(*grant); exists && x.Omits("until") && sameUse(was, x) && reach.EndsBefore(was.Until.Time, x.Until.Time) {
-		p.warn(x.Faultf("", "this removes the grant's expiry, because the entry has no until; for a file of Terraform, use isthmus binding apply"))
-	}
+func (x *grant) check(p *Plan, _ *Change) error {
 	if err := p.need(id{shareKind, x.Share}); err != nil {
 		return x.Fault("share", err)
 	}

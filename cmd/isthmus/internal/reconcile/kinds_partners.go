@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
@@ -29,10 +30,11 @@ type partnerTopic struct {
 	group, name, access, share string
 
 	// Of an entry.
-	account client.Account
-	guest   *client.InvitedGuest
-	start   string
-	owned   bool // the files may prune it
+	account  client.Account
+	guest    *client.InvitedGuest
+	start    string
+	keepsEnd bool // it has no until
+	owned    bool // the files may prune it
 
 	// Of the cluster. An entry has those of the object that it describes.
 	terms []partners.Topic // one for each grant; the first lasts longest
@@ -57,8 +59,8 @@ func partnerTopicsOf(entries []clusterfile.Partner) (all []object) {
 	for _, p := range entries {
 		for _, t := range p.Topics {
 			all = append(all, &partnerTopic{
-				Place: t.Place, Until: *t.Until, Mirror: *t.Mirror, MirrorGroup: t.MirrorGroup, Filter: t.Filter, Guest: p.Guest,
-				group: p.Name, name: t.Name, access: t.Access, account: p.Invited, guest: p.InvitedGuest, start: t.Start,
+				Place: t.Place, Until: *cmp.Or(t.Until, &clusterfile.End{}), Mirror: *t.Mirror, MirrorGroup: t.MirrorGroup, Filter: t.Filter, Guest: p.Guest,
+				group: p.Name, name: t.Name, access: t.Access, account: p.Invited, guest: p.InvitedGuest, start: t.Start, keepsEnd: t.Until == nil,
 			})
 		}
 	}
@@ -105,6 +107,8 @@ func (x *partnerTopic) complete(p *Plan, old object) error {
 		x.share, x.terms, x.parts = cmp.Or(x.share, was.share), was.terms, was.parts
 		x.keepOmitted(was)
 		x.keepEnd(p, was)
+	} else if x.keepsEnd {
+		x.Until.Time = p.defaultEnd(x.group)
 	}
 	if x.share == "" { // a removal deletes the mirror that an entry for its table names
 		x.share = p.labels.lastShareOf(x)
@@ -156,11 +160,25 @@ func (x *partnerTopic) keepEnd(p *Plan, was *partnerTopic) {
 	g := was.terms[0].Grant
 	requested := strings.HasPrefix(p.cluster.facts.GetGrantOrigins()[g.Name], "request ")
 	switch {
+	case x.keepsEnd:
+		x.Until = was.Until
 	case requested && (p.labels.isOurs(was) || p.labels.onlyNames(was)) && reach.EndsBefore(x.Until.Time, g.Until):
 		x.Until, p.renewed = was.Until, append(p.renewed, &grant{clusterfile.GrantOf(g)})
 	case x.Until.After > 0 && reach.EndsBefore(g.Until, x.Until.Time):
 		x.Until = was.Until
 	}
+}
+
+// defaultEnd returns the end of a partner's new topics that have no until. It is the same for all of them.
+func (p *Plan) defaultEnd(group string) time.Time {
+	if _, known := p.partners.ends[group]; !known {
+		var held []client.AccessGrant
+		for _, t := range p.partners.terms[group].Topics {
+			held = append(held, t.Grant)
+		}
+		p.partners.ends[group] = grants.DefaultEnd(held)
+	}
+	return p.partners.ends[group]
 }
 
 // check explains what the control plane would refuse: it takes no end in the past.

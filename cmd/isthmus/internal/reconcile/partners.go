@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
@@ -43,6 +44,7 @@ type knownPartners struct {
 	terms     map[string]partners.Terms
 	accounts  map[string]client.Account       // that the files name
 	guests    map[string]*client.InvitedGuest // that the files name
+	ends      map[string]time.Time            // see defaultEnd
 	bound     map[string]bool                 // the groups that have a binding, as far as the caller sees
 	regranted map[string]bool                 // the groups whose grants plain entries change
 }
@@ -58,7 +60,7 @@ func (p *Plan) readPartners(ctx context.Context, o *cli.Operator, wanted []objec
 		}
 	}
 	k := &p.partners
-	k.guests = map[string]*client.InvitedGuest{}
+	k.guests, k.ends = map[string]*client.InvitedGuest{}, map[string]time.Time{}
 	for _, entry := range wanted {
 		if x, is := entry.(*partnerTopic); is {
 			if needed[x.id()] = x; x.guest != nil {

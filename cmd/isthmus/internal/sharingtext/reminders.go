@@ -36,7 +36,7 @@ func Reminders(r client.Reminders, now time.Time) (all []Reminder) {
 		g := e.Grant
 		x := Reminder{
 			Kind: GrantEnds, About: []string{g.Name}, Command: "isthmus request renew " + g.Name,
-			Text: fmt.Sprintf("grant %s expires in %s, on %s: %s can then no longer %s %s", g.Name, words.Span(g.Until.Sub(now)), words.ShortDay(g.Until), g.Group, words.Verb(g.Access), words.Topics(g.Share, g.Topic, g.Prefix)),
+			Text: fmt.Sprintf("grant %s expires in %s, on %s: %s can then no longer %s %s", g.Name, words.Span(g.Until.Sub(now)), words.LastDay(g.Until), g.Group, words.Verb(g.Access), words.Topics(g.Share, g.Topic, g.Prefix)),
 		}
 		if e.Renewal != 0 {
 			x.Text, x.Command = x.Text+"; a request to renew it waits for the owner", fmt.Sprintf("isthmus request approve %d", e.Renewal)

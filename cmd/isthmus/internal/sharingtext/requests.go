@@ -40,7 +40,7 @@ func Opens(a client.Ask, shareTopics int32) []string {
 func Summary(r client.Request) []string {
 	what, until := words.Verb(r.Access)+" "+words.Topics(r.Share, r.Topic, r.Prefix), ""
 	if !r.Ends.IsZero() {
-		until = " until " + words.ShortDay(r.Ends)
+		until = " until " + words.LastDay(r.Ends)
 	}
 	if r.Renews != "" {
 		until += ", as a renewal of grant " + r.Renews

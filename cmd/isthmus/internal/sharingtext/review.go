@@ -52,9 +52,9 @@ func Rows(r client.Review) []Row {
 			row.Access += " of " + g.ConsumerGroup
 		}
 		if l.Ended {
-			row.Until = "expired " + words.Date(g.Until)
+			row.Until = "expired " + words.Date(words.Last(g.Until))
 		} else if !g.Until.IsZero() {
-			row.Until = words.Date(g.Until)
+			row.Until = words.Date(words.Last(g.Until))
 		}
 		if len(row.Identities) == 0 {
 			row.Identities = []string{"none"}

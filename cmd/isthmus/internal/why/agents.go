@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
@@ -97,7 +96,7 @@ func (in *inquiry) invitation() overview.Step {
 		s.Command += " --access write"
 	}
 	if g, found := in.known.Longest(in.wanted()); found && !g.Until.IsZero() {
-		s.Command += " --until " + g.Until.UTC().Format(time.RFC3339)
+		s.Command += " --until " + words.End(g.Until)
 	}
 	return a.OrCopy(in.wanted(), s)
 }

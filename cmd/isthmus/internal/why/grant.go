@@ -16,7 +16,7 @@ func (in *inquiry) grant() Check {
 	case found && g.Until.IsZero():
 		return Check{Result: Yes, Title: "It has a grant", Text: fmt.Sprintf("The grant %s has no expiry.", g.Name)}
 	case found:
-		return Check{Result: Yes, Title: "It has a grant", Text: fmt.Sprintf("The grant %s expires on %s.", g.Name, words.ShortDay(g.Until))}
+		return Check{Result: Yes, Title: "It has a grant", Text: fmt.Sprintf("The grant %s expires on %s.", g.Name, words.LastDay(g.Until))}
 	}
 	if in.access.Allowed && in.known.Unenforced {
 		return Check{Result: Yes, Title: "It needs no grant", Text: "This cluster doesn't enforce grants yet."}
@@ -54,8 +54,8 @@ func (in *inquiry) missingGrant() Check {
 		}
 	}
 	if ended.Name != "" {
-		c.Title, c.Text = "Its grant has expired", fmt.Sprintf("The grant %s expired on %s.", ended.Name, words.ShortDay(ended.Until))
-		c.cause = "its grant expired on " + words.ShortDay(ended.Until) + "."
+		c.Title, c.Text = "Its grant has expired", fmt.Sprintf("The grant %s expired on %s.", ended.Name, words.LastDay(ended.Until))
+		c.cause = "its grant expired on " + words.LastDay(ended.Until) + "."
 	}
 	a := in.adviser()
 	tooMuch := a.OpensTooMuch(in.wanted())

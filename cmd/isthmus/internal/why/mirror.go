@@ -35,7 +35,7 @@ func (in *inquiry) mirrorCheck(w reach.Way) Check {
 	i := slices.IndexFunc(in.known.Grants, func(g client.AccessGrant) bool { return g.Name == w.Grant })
 	switch {
 	case i >= 0 && reach.Ended(in.known.Grants[i], in.known.Now):
-		c.cause = fmt.Sprintf("Its grant for %s expired on %s.", name, words.ShortDay(w.Until))
+		c.cause = fmt.Sprintf("Its grant for %s expired on %s.", name, words.LastDay(w.Until))
 		return c.with(in.adviser().Renew(in.known.Grants[i]))
 	case w.By == reach.Agents && w.Obstacle != reach.Closed && in.runs():
 		c.cause, c.done = fmt.Sprintf("It reads %s %s.", name, partners.Until(w.Until)), true

@@ -218,7 +218,7 @@ func (r *accessRow) cells() []any {
 	if len(grants) == 0 {
 		grants, until = []string{"none needed"}, "-"
 	} else if !r.Until.IsZero() {
-		until = r.Until.Format(time.RFC3339)
+		until = words.End(r.Until)
 	}
 	if !r.LastUsed.IsZero() {
 		used = r.LastUsed.Format(time.RFC3339)
@@ -239,7 +239,7 @@ func (r *accessRow) whyNot(name string) string {
 		why = fmt.Sprintf("it has no grant (this says what helps: isthmus why %s --group %s --access %s)", name, r.Group, access)
 	}
 	if i := slices.IndexFunc(r.Grants, func(g client.CoveringGrant) bool { return g.Ended && g.Until.Equal(r.Until) }); i >= 0 {
-		why = fmt.Sprintf("grant %s expired at %s; %s", r.Grants[i].Name, r.Until.Format(time.RFC3339), why)
+		why = fmt.Sprintf("grant %s expired on %s; %s", r.Grants[i].Name, words.LastDay(r.Until), why)
 	}
 	if r.Identity != "" && r.Binding != "" {
 		return fmt.Sprintf("no %s access as %s: %s", access, r.Identity, why)

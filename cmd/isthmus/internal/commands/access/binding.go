@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
@@ -104,7 +106,7 @@ func (f *bindingFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&f.match.URI, "uri", "", "spiffe:// URI in a certificate")
 	flags.StringVar(&f.group, "group", "", "group of agents that the identity belongs to")
 	flags.Var(&f.roles, "roles", "roles that its agents may have, one or more of: "+cli.RolesHelp())
-	flags.StringSliceVar(&f.shares, "shares", nil, "limit the binding to these shares; default: all shares that the group has grants for")
+	flags.StringSliceVar(&f.shares, "shares", nil, "limit the binding to these shares; default, or '*': all shares that the group has grants for")
 	flags.StringSliceVar(&f.idPrefixes, "id-prefixes", nil, "prefixes that its consumer groups and transactional ids must have; '*' allows all (default GROUP-)")
 	flags.BoolVar(&f.admin, "admin", false, "make the identity an operator, who may see and change everything")
 	flags.BoolVar(&f.view, "view", false, "let a person see everything but secrets, and change nothing")
@@ -121,6 +123,9 @@ func (f *bindingFlags) set(flags *pflag.FlagSet, b *client.Binding, logins []cli
 			some = true
 			set()
 		}
+	}
+	if slices.Contains(f.shares, controlpb.AllShares) {
+		f.shares = nil
 	}
 	for flag, set := range map[string]func(){
 		"arn": func() { b.Match.ARN = f.match.ARN }, "unique-id": func() { b.Match.UniqueID = f.match.UniqueID },

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -74,6 +73,7 @@ func newGrantCreate() *cobra.Command {
 		Use: "create [NAME]", Short: "Let a group produce to or fetch from a share or some of its topics, read their tables, maintain its objects, or commit offsets", Args: cobra.MaximumNArgs(1),
 		Long: `create lets a group produce to or fetch from a share, or some of its topics, optionally until a date. Without a NAME the grant
 is named GROUP-ACCESS-SHARE. Clients of a group don't see topics that none of its grants cover. An expired grant is replaced.
+Without --until, the grant of a guest, or of a group with an account, expires with its earliest. If all have expired, it lasts 90 days.
 
 Each --topic gets a grant of its own, in the topic's share. Further grants have a number after their name.
 
@@ -144,6 +144,11 @@ With --mirror, the group reads a copy of each --topic, in a share of its own.`,
 		if err := placeGrants(ctx, o, w, all, f.Share); err != nil {
 			return err
 		}
+		if !cmd.Flags().Changed("until") {
+			if err := endAsOthers(ctx, o, w, all); err != nil {
+				return err
+			}
+		}
 		if err := nameGrants(w, all, args); err != nil {
 			return err
 		}
@@ -155,7 +160,7 @@ With --mirror, the group reads a copy of each --topic, in a share of its own.`,
 		}
 		return putGrants(o, w, all, func(old, g client.AccessGrant) error {
 			if old.Name != "" {
-				o.Note("this replaces the grant %s that expired at %s", old.Name, old.Until.Format(time.RFC3339))
+				o.Note("this replaces the grant %s that expired on %s", old.Name, words.LastDay(old.Until))
 			}
 			if cloud.Role != "" {
 				keeper.Plan(bucketroles.Use{Share: g.Share, Group: g.Group, Access: g.Access}, cloud)

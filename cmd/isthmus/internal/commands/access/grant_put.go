@@ -40,6 +40,25 @@ func placeGrants(ctx context.Context, o *cli.Operator, w client.AccessConfig, al
 	return nil
 }
 
+// endAsOthers gives a partner's new grants an expiry like those of its others, so that no topic outlasts the agreement unasked.
+func endAsOthers(ctx context.Context, o *cli.Operator, w client.AccessConfig, all []client.AccessGrant) error {
+	group := all[0].Group
+	held := slices.DeleteFunc(grants.WithOffers(w), func(g client.AccessGrant) bool { return g.Group != group })
+	isOwn := slices.ContainsFunc(held, func(g client.AccessGrant) bool { return g.Access == grants.Jobs || g.Share == controlpb.AllShares })
+	if len(held) == 0 || isOwn || all[0].Access == grants.Jobs || all[0].Share == controlpb.AllShares {
+		return nil
+	}
+	accounts, err := o.Client.GroupAccounts(ctx)
+	if _, isGuest := w.Guest(group); err != nil || (!isGuest && accounts[group].ID == "") {
+		return err
+	}
+	end := grants.DefaultEnd(held)
+	for i := range all {
+		all[i].Until = end
+	}
+	return nil
+}
+
 // nameGrants names new grants, after the argument if there is one. Only the name of an expired grant can be used again.
 func nameGrants(w client.AccessConfig, all []client.AccessGrant, args []string) error {
 	if len(args) > 0 {
@@ -88,7 +107,6 @@ func confirmGrants(ctx context.Context, o *cli.Operator, cmd *cobra.Command, yes
 	if err != nil {
 		return err
 	}
-	wrong = grants.NoteEmpty(o, cmd.Flags(), all[0]) || wrong
 	groups, err := o.Groups(ctx, w)
 	if err != nil {
 		return err

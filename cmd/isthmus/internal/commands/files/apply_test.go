@@ -277,19 +277,17 @@ user_issuers: [{name: sso, groups: lab, url: 'https://127.0.0.1:1', claims: {sub
 	c.exits(3, "diff -f "+c.file("a.yaml", all), "somebody has deleted this binding")
 }
 
-func TestAnUnsetVariableOpensNothingUnseen(t *testing.T) {
+func TestAnUnsetVariableOpensNothing(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t)
 	grant := func(fields string) string {
 		return " -f " + c.file("a.yaml", orders+"grants:\n- {name: a, group: lab, access: read, share: default, "+fields+"}\n")
 	}
-	c.exits(3, "diff"+grant("topic: , until: "), "warning: "+c.dir, "grants[a].topic: it is empty", "grants[a].until: it is empty")
-	c.exits(1, "apply"+grant("topic: ' '"), "nothing was changed")
-	c.exits(1, "apply"+grant("topic: ' ', prefix: true"), "nothing was changed")
-	c.exits(1, "apply -f "+c.file("b.yaml", adminBinding+"- {name: b, match: {uri: 'spiffe://lab/b'}, grant: {group: lab, roles: fetch, shares: ['']}}"), "nothing was changed")
-	c.exits(2, "apply"+grant("until: ' '"), "grants[a].until")
-	c.says("apply"+grant("topic: ''"), "the default is all topics of the share", "+ create grant a")
-	c.says("diff -f "+c.file("b.yaml", c.says("export")), "!warning")
+	c.exits(2, "diff"+grant("topic: , until: "), "grants[a].topic: it is empty", "grants[a].until: it is empty")
+	for _, fields := range []string{"topic: ''", "topic: ' '", "topic: ' ', prefix: true", "until: ' '"} {
+		c.exits(2, "apply"+grant(fields), "it is empty")
+	}
+	c.says("export", "!grants")
 }
 
 func TestExportMarksAGrantThatHasEnded(t *testing.T) {

@@ -14,10 +14,12 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/commands/access"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/control/node"
 	"github.com/isthmusdata/isthmus/internal/test/eventually"
+	"github.com/isthmusdata/isthmus/internal/text/units"
 )
 
 const (
@@ -173,12 +175,11 @@ func TestFaultsOfAPartnersEntry(t *testing.T) {
 		c.exits(2, "apply"+c.with(lab("30d", "{name: orders, "+field+": }")), field, "empty")
 	}
 	for entry, want := range map[string]string{
-		"- {name: lab, topics: [{name: orders}]}":                          "the access to orders needs an expiry",
 		"- {name: lab, until: , topics: [{name: orders, until: 1d}]}":      "empty",
 		"- {name: x, account: '', until: 1d, topics: [{name: orders}]}":    "empty",
 		"- {name: x, account: 12345, until: 1d, topics: [{name: orders}]}": "an AWS account has 12",
 		lab("1d"):                  "topics: this field is missing or empty",
-		lab("1d", "{name: ''}"):    "name: this field is missing or empty",
+		lab("1d", "{name: ''}"):    "name: it is empty",
 		lab("1d", "{name: ordrs}"): "did you mean orders?",
 		lab("1d", "{name: orders, keep: id, mirror: false}"):                    "need a mirror",
 		lab("1d", "{name: orders, keep: id, access: write}"):                    "for the access read",
@@ -215,7 +216,7 @@ func TestTheEndsOfAPartner(t *testing.T) {
 	c.says("diff"+c.with(lab("30d", "{name: orders}")), "nothing to change", "request 1 has approved more")
 
 	const writes = "{name: refunds, access: write}"
-	c.exits(1, "apply"+c.with(lab("2001-01-01", writes)), "this expiry has passed, but lab has the topic until 2 Jan 2099")
+	c.exits(1, "apply"+c.with(lab("2001-01-01", writes)), "this expiry has passed, but lab has the topic until 1 Jan 2099")
 	c.settles(c.with(lab("30d", writes)), "group lab loses: write")
 	c.settles(c.with(lab("2099-01-01", writes)), "group lab gains: write")
 
@@ -233,6 +234,15 @@ func TestTheEndsOfAPartner(t *testing.T) {
 	c.settles(c.with(lab("30d", writes)), "nothing to change")
 	c.settles(c.with(lab("2001-01-01", writes)), "nothing to change")
 	c.settles(c.with(lab("2099-01-01", writes)), "group lab gains: write")
+}
+
+func TestAPartnerWithoutAnEndKeepsItsOwn(t *testing.T) {
+	t.Parallel()
+	c := startShop(t)
+	in90Days := words.LastDay(time.Now().Add(90 * units.Day))
+	c.settles(c.with("- {name: lab, topics: [{name: orders}]}\n"), "until "+in90Days)
+	c.settles(c.with(lab("2099-01-01", "{name: orders}")), "until 2099-01-01")
+	c.settles(c.with("- {name: lab, topics: [{name: orders}, {name: refunds}]}\n"), "read the topic refunds of default until 2099-01-01", "!loses")
 }
 
 func TestARemovedTopicIsWithheld(t *testing.T) {

@@ -74,7 +74,7 @@ func copyAgain(o *cli.Operator, m mirrortext.Mirror, f *mirrortext.Filter) strin
 	}
 	until := "never"
 	if !g.Until.IsZero() {
-		until = words.TimeOrDash(g.Until)
+		until = words.End(g.Until)
 	}
 	return fmt.Sprintf("run:\n  isthmus revoke %s --topic %s\n  %s --until %s", group, m.Source, printable.Line(m.Invite(group, f)), until)
 }

@@ -26,6 +26,7 @@ func runForConsole(ctx context.Context, c *client.Client, args []string) (consol
 	// New won't do here: forms must not reach most commands, and cobra never frees a command that has completions.
 	root := &cobra.Command{Use: "isthmus", SilenceUsage: true, SilenceErrors: true}
 	root.AddCommand(slices.Concat(data.ForConsole(), mirror.Commands(), access.ForConsole(), sharing.ForConsole(), users.ForConsole(), watch.ForConsole())...)
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return cli.RefuseEmpty(cmd, args) }
 	root.SetArgs(args)
 	root.SetIn(strings.NewReader(""))
 	root.SetOut(&out)

@@ -4,6 +4,7 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -61,7 +62,8 @@ func TestDoctor(t *testing.T) {
 		t.Errorf("code %d: %s", code, stderr)
 	}
 	w.Down(standin.STS, true)
-	if code, stdout, _ := command(t, append(line, "--other-role-arn", "", "-o", "json")...); code != 3 || !strings.Contains(stdout, `"result":"inconclusive"`) {
+	own := slices.Index(line, "--other-role-arn")
+	if code, stdout, _ := command(t, append(slices.Delete(line, own, own+2), "-o", "json")...); code != 3 || !strings.Contains(stdout, `"result":"inconclusive"`) {
 		t.Errorf("code %d: %s", code, stdout)
 	}
 }

@@ -50,6 +50,9 @@ func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root := rootFor(args)
 	cli.ReadAsTyped(root)
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		if err := cli.RefuseEmpty(cmd, args); err != nil {
+			return err
+		}
 		return errors.Join(cli.WarnOfRepeats(cmd, args), mirrors.CheckStrayWord(cmd, args), playAccount(cmd))
 	}
 	allowWholeHelp(root, args)

@@ -153,7 +153,7 @@ func (f *inviteFlags) wish(ctx context.Context, d dialogue.Dialogue, group strin
 	if err := place(ctx, d.O, all, w.Invite); err != nil {
 		return w, err
 	}
-	if grants.NoteEmpty(d.O, flags, all[0]); !d.Copy.Wanted() {
+	if !d.Copy.Wanted() {
 		schemas.SuggestContract(ctx, d.O, all...)
 	}
 	w.Put, err = d.Copy.Topics(d.O, all)

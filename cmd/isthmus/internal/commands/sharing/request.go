@@ -204,7 +204,11 @@ reading or writing, until it has ended. It may also be refused or withdrawn.`,
 		var notes []func() string
 		for i, r := range all {
 			data[i] = describeRequest(r)
-			rows[i] = []any{r.Number, r.Stage, r.Group, r.Access, r.Share, words.Pattern(r.Topic, r.Prefix), words.TimeOrDash(r.Ends), r.AskedBy, words.OrDash(r.Reason)}
+			until := "-"
+			if !r.Ends.IsZero() {
+				until = words.End(r.Ends)
+			}
+			rows[i] = []any{r.Number, r.Stage, r.Group, r.Access, r.Share, words.Pattern(r.Topic, r.Prefix), until, r.AskedBy, words.OrDash(r.Reason)}
 			if r.Missing != "" && !o.JSON {
 				notes = append(notes, func() string { return fmt.Sprintf("request %d: %s", r.Number, printable.Line(r.Missing)) })
 			}

@@ -103,7 +103,7 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 	if r.Stage == access.StageEnded {
 		return fmt.Errorf("request %d was approved, and its access has expired or was removed: the group asks again with isthmus request create", r.Number)
 	}
-	fmt.Fprintf(talk, "approved request %d: grant %s, until %s\n", r.Number, r.Grant, words.TimeOrDash(r.Ends))
+	fmt.Fprintf(talk, "approved request %d: grant %s, until %s\n", r.Number, r.Grant, words.End(r.Ends))
 	use, confirms := bucketroles.Use{Share: r.Share, Group: r.Group, Access: r.Access}, !waits || a.setup.Role+a.setup.Print != "" || !hasBucketRole(r)
 	if confirms && !(waits && a.instead.Wanted()) { // otherwise the planner has done it
 		keeper.Plan(use, a.setup)

@@ -171,7 +171,7 @@ func (p *Plan) Difference() []string {
 
 func endOf(x partners.Topic) string {
 	if x.Ended {
-		return "expired on " + words.ShortDay(x.Grant.Until)
+		return "expired on " + words.LastDay(x.Grant.Until)
 	}
 	return partners.Until(x.Grant.Until)
 }
