@@ -38,7 +38,7 @@ func admit(t *testing.T, control *pods.Pod) {
 	if _, err := control.Exec("", "control", "admin-cert", "--out", "/tmp/admin"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := control.Exec(accessConfig, "binding", "apply", "--file", "-"); err != nil {
+	if _, err := control.Exec(accessConfig, "apply", "--file", "-"); err != nil {
 		t.Fatal(err)
 	}
 }

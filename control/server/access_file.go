@@ -146,7 +146,7 @@ func (s *service) checkAccessFile(file *controlpb.AccessFile) error {
 	}
 	for _, sh := range file.GetShares() {
 		if _, ok := containers.Of(sh.GetBucket()); ok { // the state can't make the checks of proposeChanges
-			return fmt.Errorf("share %s is at Azure: leave it out, and create it with isthmus binding apply", sh.GetName())
+			return fmt.Errorf("share %s is at Azure: leave it out, and create it with isthmus apply", sh.GetName())
 		}
 	}
 	trial := control.NewState(s.config.Raft.Limits)

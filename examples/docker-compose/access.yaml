@@ -1,4 +1,4 @@
-# The access config, for isthmus binding apply -f. The holder of a certificate belongs only to the group that
+# The access config, for isthmus apply -f. The holder of a certificate belongs only to the group that
 # its URI names.
 groups:
   - {name: prod, roles: [produce, jobs]}

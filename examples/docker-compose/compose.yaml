@@ -40,7 +40,6 @@ services:
   access:
     <<: *isthmus
     command:
-      - binding
       - apply
       - --file=/access.yaml
       - --control=127.0.0.1:7400

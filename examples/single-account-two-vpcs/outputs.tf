@@ -1,5 +1,5 @@
 output "bindings_yaml" {
-  description = "For isthmus binding apply -f."
+  description = "For isthmus apply -f."
   value       = module.bucket.bindings_yaml
 }
 

@@ -39,24 +39,15 @@ func applied(t *testing.T, isthmus, bindings string) {
 		"--control", address, "--control-ca", filepath.Join(admin, "ca.crt"),
 		"--login-cert", filepath.Join(admin, "admin.crt"), "--login-key", filepath.Join(admin, "admin.key"),
 	}
-	for _, want := range []string{"created", "unchanged"} {
-		var results []struct{ Result, Kind, Name string }
-		printed := run(t, nil, isthmus, append([]string{"binding", "apply", "-f", file, "-o", "json"}, operator...)...)
-		if err := json.Unmarshal(printed, &results); err != nil {
-			t.Fatalf("%v\n%s", err, printed)
+	apply := append([]string{"apply", "-f", file}, operator...)
+	printed := string(run(t, nil, isthmus, apply...))
+	for _, kind := range []string{"share", "group", "grant", "binding"} {
+		if !strings.Contains(printed, "+ create "+kind) {
+			t.Errorf("no %s was created:\n%s", kind, printed)
 		}
-		kinds := map[string]int{}
-		for _, r := range results {
-			kinds[r.Kind]++
-			if r.Result != want {
-				t.Errorf("%s %s was %s, want %s", r.Kind, r.Name, r.Result, want)
-			}
-		}
-		for _, kind := range []string{"share", "group", "grant", "binding"} {
-			if kinds[kind] == 0 {
-				t.Errorf("no %s was %s:\n%s", kind, want, printed)
-			}
-		}
+	}
+	if printed = string(run(t, nil, isthmus, apply...)); !strings.Contains(printed, "nothing to change") {
+		t.Errorf("the second run prints:\n%s", printed)
 	}
 }
 

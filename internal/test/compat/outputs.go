@@ -85,7 +85,7 @@ share/delete archive -o json
 control/admin-cert --data-dir control --out admin
 binding/create me --uri spiffe://lab/me --admin -o json
 topic/list
-binding/apply -f bindings.yaml -o json {admin}
+apply -f bindings.yaml {admin}
 binding/describe agents -o json {admin}
 binding/alter agents --max-agents 6 -o json {admin}
 binding/list -o json {admin}

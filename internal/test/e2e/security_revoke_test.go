@@ -65,7 +65,7 @@ func (w *twoAccounts) revokes(f *flow) security.Revocation {
 	w.operator(append(revocation, "--restore")...)
 	undo := filepath.Join(w.dir, "undo.yaml")
 	w.check(os.WriteFile(undo, []byte(answer.Undo), 0o600))
-	w.operator("binding", "apply", "-f", undo)
+	w.operator("apply", "-f", undo)
 	f.reads("after access was restored", after.acked-after.read)
 	return security.Revocation{Bucket: bucket.after, Control: control.after}
 }

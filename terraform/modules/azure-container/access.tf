@@ -1,4 +1,4 @@
-# The access config for isthmus binding apply -f: where each share is, which groups may use it, and the identities of their agents.
+# The access config for isthmus apply -f: where each share is, which groups may use it, and the identities of their agents.
 
 module "bindings" {
   source = "../bindings"

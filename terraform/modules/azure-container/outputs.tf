@@ -19,7 +19,7 @@ output "table_roles" {
 }
 
 output "bindings_yaml" {
-  description = "Shares, groups, grants and bindings, for isthmus binding apply -f."
+  description = "Shares, groups, grants and bindings, for isthmus apply -f."
   value       = module.bindings.bindings_yaml
 
   precondition {

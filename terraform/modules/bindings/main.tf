@@ -1,4 +1,4 @@
-# The file that isthmus binding apply -f reads, without a provider: for groups and shares, and joined with other such files.
+# The file that isthmus apply -f reads, without a provider: for groups and shares, and joined with other such files.
 
 locals {
   own = {

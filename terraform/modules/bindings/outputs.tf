@@ -1,5 +1,5 @@
 output "bindings_yaml" {
-  description = "Shares, groups, grants and bindings, for isthmus binding apply -f."
+  description = "Shares, groups, grants and bindings, for isthmus apply -f."
   value       = yamlencode(local.joined)
 
   precondition {

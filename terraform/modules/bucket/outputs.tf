@@ -89,7 +89,7 @@ output "outside_canary_key" {
 }
 
 output "bindings_yaml" {
-  description = "Shares, groups, grants and bindings, for isthmus binding apply -f."
+  description = "Shares, groups, grants and bindings, for isthmus apply -f."
   value       = yamlencode(local.access_config)
 }
 

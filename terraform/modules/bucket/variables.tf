@@ -203,7 +203,7 @@ variable "control_plane" {
 }
 
 variable "store_access" {
-  description = "Whether to store the access config in the bucket, where the control plane reads it. Give the output access to module control-plane. Nobody then runs isthmus binding apply."
+  description = "Whether to store the access config in the bucket, where the control plane reads it. Give the output access to module control-plane. Nobody then runs isthmus apply."
   type        = bool
   default     = false
 }

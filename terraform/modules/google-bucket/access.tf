@@ -1,4 +1,4 @@
-# The access config for isthmus binding apply -f: where each share is, which groups may use it, and the identities of their agents.
+# The access config for isthmus apply -f: where each share is, which groups may use it, and the identities of their agents.
 
 locals {
   external_ids = { for name, p in local.proofs : name => p.provider == "" ? "" : "//${local.pool}/providers/${p.provider}" }

@@ -24,7 +24,7 @@ output "providers" {
 }
 
 output "bindings_yaml" {
-  description = "Shares, groups, grants and bindings, for isthmus binding apply -f."
+  description = "Shares, groups, grants and bindings, for isthmus apply -f."
   value       = module.bindings.bindings_yaml
 
   precondition {

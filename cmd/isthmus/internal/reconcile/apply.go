@@ -51,23 +51,24 @@ func (p *Plan) apply(ctx context.Context, o *cli.Operator, done map[id]bool) err
 	if err != nil {
 		err = fmt.Errorf("%w (--prune won't remove what was just created, unless you apply the files once with --adopt)", err)
 	}
-	if err := errors.Join(failed, err); err != nil {
-		return err
+	if failed = errors.Join(failed, err); failed != nil {
+		return failed
 	}
-	if err := p.recheckRemovals(now); err != nil {
-		return err
+	if failed = p.recheckRemovals(now); failed == nil {
+		failed = newScript(now.cluster.objects, now.cluster.objects, late).run(ctx, o, done)
 	}
-	failed = newScript(now.cluster.objects, now.cluster.objects, late).run(ctx, o, done)
 	unused, deleted := labelChanges{}, map[id]bool{}
 	for _, c := range late {
 		deleted[c.object().id()] = c.Action == Delete && done[c.object().id()]
 	}
 	for _, c := range late {
-		if key := now.keyOf(c.object()); deleted[c.object().id()] && !deleted[id{shareKind, key.share}] { // a share takes its labels along
+		i, key := c.object().id(), now.keyOf(c.object())
+		notPut := i.kind == bindingKind && c.Action == Create && !done[i] // its label would withhold it
+		if notPut || (deleted[i] && !deleted[id{shareKind, key.share}]) { // a share takes its labels along
 			unused.drop(key)
 		}
 	}
-	if err := unused.send(ctx, o.Client); err != nil { // the caller may have just lost access
+	if err := unused.send(context.WithoutCancel(ctx), o.Client); err != nil { // the caller may have just lost access
 		o.Note("the cluster still has the labels of the deleted objects, until the next apply: %v", err)
 	}
 	return failed
@@ -90,8 +91,14 @@ func (p *Plan) label(ctx context.Context, o *cli.Operator, done map[id]bool, goe
 		if i.kind == bindingKind && goesOn {
 			x, created = c.wanted, c.Action == Create
 		}
-		if x != nil && i.kind != partnerKind && (created || (c.old != nil && (p.options.Adopt || p.labels.isOurs(c.old)))) {
-			now.claim(changes, x, c.wanted.At().Source)
+		if x == nil || i.kind == partnerKind {
+			continue
+		}
+		owned := created || (c.old != nil && (p.options.Adopt || p.labels.isOurs(c.old)))
+		if from := c.wanted.At().Source; owned && now.nameOf[from] != "" {
+			now.claim(changes, x, from)
+		} else {
+			now.see(changes, x, from)
 		}
 	}
 	p.labelPartners(changes)

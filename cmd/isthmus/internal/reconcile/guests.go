@@ -97,6 +97,7 @@ func (p *Plan) applyToGuests(ctx context.Context, o *cli.Operator, done map[id]b
 	changes := labelChanges{}
 	for _, c := range waiting {
 		if x := now.cluster.objects[c.wanted.id()]; x != nil {
+			now.see(changes, x, c.wanted.At().Source)
 			now.claim(changes, x, c.wanted.At().Source)
 		}
 	}

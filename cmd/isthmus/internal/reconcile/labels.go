@@ -169,11 +169,13 @@ type labelChanges map[labelKey]*controlpb.Label
 // drop removes the label of an object.
 func (c labelChanges) drop(key labelKey) { c[key] = &controlpb.Label{Object: key.object} }
 
-// stale returns the removal of the labels whose objects are gone. Those of other files stay for wasDeleted, unless they outnumber the objects.
+// stale returns the removal of the labels whose objects are gone. Those of other files stay for wasRemoved, unless they outnumber the objects.
 func (l *labels) stale() labelChanges {
 	gone, changes := maps.Clone(l.stored), labelChanges{}
 	for _, x := range l.cluster.objects {
-		if key := l.keyOf(x); gone[key].GetInstance() == l.instanceOf(x) {
+		key := l.keyOf(x)
+		seenByOthers := gone[key].GetInstance() == onlyNamed && !l.covers(gone[key].GetFile())
+		if seenByOthers || gone[key].GetInstance() == l.instanceOf(x) {
 			delete(gone, key)
 		}
 	}

@@ -5,7 +5,7 @@
 //   - NewPlan changes nothing. It tries all changes on a copy of the control plane's state, so a plan is refused as a whole.
 //   - A plan changes the cluster only with the calls of the other commands. It needs their rights, and leaves their audit events.
 //   - A plan removes only objects whose labels name its files, and none that a remaining object needs.
-//   - A plan gives nothing to a group that is revoked.
+//   - A plan gives nothing to a group that is revoked, and creates no grant, binding or mirror again that somebody has deleted.
 //
 // # Terms
 //

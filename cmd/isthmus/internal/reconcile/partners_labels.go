@@ -12,7 +12,7 @@ import (
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// A partner's topic has no id, because its grant changes with the terms. The instance in its label has these words instead.
+// Words in place of a label's instance. A partner's topic has no other, because its grant changes with the terms.
 const (
 	// onlyNamed means that the files have not created it. They can't prune it, but must notice if somebody removes it.
 	onlyNamed = "named;"

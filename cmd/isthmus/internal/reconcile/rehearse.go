@@ -26,8 +26,8 @@ type Copy interface {
 	ClientRules(group string) *access.ClientRules
 }
 
-// EmptyState returns a state on which changes can be tried. It has no limits, and its time is so early that no grant has ended.
-func EmptyState() Copy {
+// emptyState returns a state on which changes can be tried. It has no limits, and its time is so early that no grant has ended.
+func emptyState() Copy {
 	limits := base.DefaultLimits()
 	limits.Meta = base.Meta{Cluster: "copy", Incarnation: 1}
 	limits.MaxNames, limits.MaxGrants, limits.MaxBindings = math.MaxUint16, math.MaxInt32, math.MaxInt32
@@ -40,7 +40,7 @@ func EmptyState() Copy {
 // copyState returns a state with the cluster's objects and limits. A cluster may have objects that couldn't be created today, such as a
 // binding with a role that its group has lost since. The copy lacks those, so only the cluster can check what refers to them.
 func (x *Cluster) copyState() (_ Copy, lacks map[id]bool) {
-	state, lacks := EmptyState(), map[id]bool{}
+	state, lacks := emptyState(), map[id]bool{}
 	var all []*Change
 	for _, o := range x.objects.sorted() {
 		if !o.id().kind.lasts() {

@@ -37,7 +37,9 @@ func (p *Plan) withholds(x, old object) bool {
 			p.removedMirrors[x.Name] = x.Share
 		}
 	case *binding:
-		why = p.withholdFrom(x, old)
+		if why = p.withholdFrom(x, old); why == "" {
+			why = p.whyRemoved(x, old)
+		}
 	case *partnerTopic:
 		if !x.isIdle() {
 			why = cmp.Or(p.revoked[x.group], p.whyRemoved(x, old))
@@ -97,7 +99,7 @@ func Relabel(ctx context.Context, c *client.Client, restored []client.AccessGran
 	}
 	stored, changes := storedLabels(facts), labelChanges{}
 	for _, g := range restored {
-		if key := keyIn(g.Share, id{grantKind, g.Name}); stored[key] != nil {
+		if key := keyIn(g.Share, id{grantKind, g.Name}); stored[key] != nil && stored[key].GetInstance() != onlyNamed {
 			changes[key] = &controlpb.Label{Object: key.object, Instance: fmt.Sprint(facts.GetGrantIds()[g.Name]), File: stored[key].GetFile()}
 		}
 	}

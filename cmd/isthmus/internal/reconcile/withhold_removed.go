@@ -7,24 +7,40 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-// The removal of a topic beats a file too. The cluster has no record of it, so labels tell.
+// A deletion beats a file too. The cluster has no record of it, so labels tell: apply labels every grant, binding and mirror that it sees.
 
-// removed is the instance in the label of a grant or mirror that isthmus revoke has deleted. Other deleted objects are created again.
-const removed = "removed;"
+// givesAccess reports whether an object stays away once somebody has deleted it. Other deleted objects are created again.
+func givesAccess(x object) bool {
+	k := x.id().kind
+	return k == grantKind || k == bindingKind || k == partnerKind || isMirror(x)
+}
 
 // wasRemoved reports whether somebody has removed an object that the cluster lacks. The label of any file counts, because a pipeline may
 // run on another machine each time.
 func (l *labels) wasRemoved(x object) bool {
 	label := l.stored[l.keyOf(x)]
-	if x.id().kind == partnerKind {
-		return label != nil && !strings.Contains(label.GetInstance(), changing)
+	return givesAccess(x) && label != nil && !strings.Contains(label.GetInstance(), changing)
+}
+
+// see labels an object that a file names, and that has no other label. The files can't prune it.
+func (l *labels) see(changes labelChanges, x object, from *clusterfile.Source) {
+	key := l.keyOf(x)
+	label := &controlpb.Label{Object: key.object, Instance: onlyNamed, File: cmp.Or(l.nameOf[from], unnamedFile)}
+	switch next, changed := changes[key]; {
+	case !givesAccess(x) || !l.canHave(x) || next.GetFile() != "":
+	case proto.Equal(label, l.stored[key]):
+		delete(changes, key)
+	case changed || l.stored[key] == nil || l.fileOf(x) == unnamedFile:
+		changes[key] = label
 	}
-	return label.GetInstance() == removed
 }
 
 // whyRemoved returns the reason for withholding a removed object, or "". The files take its label over, so that they can drop it.
@@ -38,10 +54,7 @@ func (p *Plan) whyRemoved(x, old object) string {
 		return why + "first add a line such as label: my-team to the file, and apply it"
 	}
 	if key := l.keyOf(x); !l.covers(l.fileOf(x)) && l.cluster.rights.Decides(key.share) {
-		l.takenOver[key] = &controlpb.Label{Object: key.object, Instance: removed, File: file}
-		if x.id().kind == partnerKind {
-			l.takenOver[key].Instance = onlyNamed
-		}
+		l.takenOver[key] = &controlpb.Label{Object: key.object, Instance: onlyNamed, File: file}
 	}
 	return why + "apply the files once without it, and then with it"
 }
@@ -73,46 +86,18 @@ func (p *Plan) withholdsWithMirror(x, old object) bool {
 	return true
 }
 
-// LabelRemovals notes what a plan with some removals has taken, so that no file gives it again.
-func LabelRemovals(ctx context.Context, c *client.Client, plan *planner.Plan, removals []planner.Removal) error {
-	now, err := read(ctx, c, (*Cluster).readCaller, (*Cluster).readShares, (*Cluster).readTopics)
+// AbandonChanges keeps the next apply from finishing an interrupted change of a partner. It could give back what has just been revoked.
+func AbandonChanges(ctx context.Context, c *client.Client, group string) error {
+	x, err := read(ctx, c, (*Cluster).readCaller)
 	if err != nil {
 		return err
 	}
-	gone := map[string]bool{}
-	for _, name := range plan.Changes() { // a grant and a topic may have one name
-		for _, i := range []id{{grantKind, name}, {topicKind, name}} {
-			gone[keyIn("", i).object] = now.objects[i] == nil
-		}
-	}
 	changes := labelChanges{}
-	for key, label := range storedLabels(now.facts) {
-		instance := label.GetInstance()
-		if gone[key.object] {
-			instance = removed
-		} else if x := partnerTopicIn(key); x != nil && x.isTakenBy(plan, removals) { // the next apply must not finish an interrupted change
-			instance = strings.TrimPrefix(instance, changing)
-		}
-		if instance != label.GetInstance() && now.rights.Decides(key.share) {
+	for key, label := range storedLabels(x.facts) {
+		instance, begun := strings.CutPrefix(label.GetInstance(), changing)
+		if t := partnerTopicIn(key); begun && t != nil && t.group == group && x.rights.Decides(key.share) {
 			changes[key] = &controlpb.Label{Object: key.object, Instance: instance, File: label.GetFile()}
 		}
 	}
-	if err := changes.send(ctx, c); err != nil {
-		return fmt.Errorf("change the labels of files: %w", err)
-	}
-	return nil
-}
-
-// isTakenBy reports whether some removals are about a partner's topic. It may have had no grant yet.
-func (x *partnerTopic) isTakenBy(plan *planner.Plan, removals []planner.Removal) bool {
-	if x.group != plan.Before.Group {
-		return false
-	}
-	for _, t := range plan.Before.Topics {
-		if (t.Name == x.name || t.Grant.Topic == x.name) && slices.Contains(plan.Changes(), t.Grant.Name) {
-			return true
-		}
-	}
-	mirror, _ := planner.MirrorFor(client.AccessGrant{Group: x.group, Topic: x.name}, "")
-	return slices.Contains(plan.Changes(), mirror) || slices.ContainsFunc(removals, func(r planner.Removal) bool { return r.Topic == x.name || r.Share == x.share })
+	return changes.send(ctx, c)
 }

@@ -83,7 +83,7 @@ func startBoundCluster(t *testing.T, file string) *boundCluster {
 	w.login = []string{"--login-cert", cert, "--login-key", key, "--control-pin", pin}
 	accessConfig := filepath.Join(l.dir, "access.yaml")
 	l.must(os.WriteFile(accessConfig, []byte(file), 0o600))
-	w.run("binding", "apply", "-f", accessConfig)
+	w.run("apply", "-f", accessConfig)
 	for _, a := range []struct{ name, group, role string }{
 		{"prod-1", "prod", "produce"}, {"prod-2", "prod", "produce"}, {"analytics-1", "analytics", "fetch"}, {"analytics-2", "analytics", "fetch"},
 	} {
@@ -160,12 +160,22 @@ func TestAccessControlSeparatesTwoGroups(t *testing.T) {
 // applyAgain applies the file a second time, which must change nothing.
 func (w *boundCluster) applyAgain() {
 	w.t.Helper()
-	var done []applied
-	w.must(json.Unmarshal([]byte(w.run("binding", "apply", "-f", filepath.Join(w.dir, "access.yaml"), "-o", "json")), &done))
-	if len(done) != 10 || slices.ContainsFunc(done, func(d applied) bool { return d.Result != "unchanged" }) {
-		w.t.Errorf("applied again: %+v", done)
+	if said := w.run("apply", "-f", filepath.Join(w.dir, "access.yaml")); !strings.Contains(said, "nothing to change") {
+		w.t.Errorf("applied again: %s", said)
 	}
 	refusal(w.t, 1, []string{"share", "list", "--control", w.controlAddr()}, "accepts logins by mtls", "--login")
+}
+
+// applyAnew gives back what the file names and somebody has deleted. For that, the file must once be applied without it.
+func (w *boundCluster) applyAnew() {
+	w.t.Helper()
+	file := filepath.Join(w.dir, "access.yaml")
+	whole, err := os.ReadFile(file)
+	w.must(err)
+	for _, text := range [][]byte{[]byte("{}"), whole} {
+		w.must(os.WriteFile(file, text, 0o600))
+		w.run("apply", "-f", file)
+	}
 }
 
 // holdsOnly expects that a bucket has only objects of the given share.
@@ -434,7 +444,7 @@ func (w *boundCluster) bindingDeleted(producer *kgo.Client) {
 	if out := w.run("session", "list", "--group", "analytics", "-o", "json"); strings.TrimSpace(out) != "[]" {
 		t.Errorf("sessions of a group without a binding: %s", out)
 	}
-	w.run("binding", "apply", "-f", filepath.Join(w.dir, "access.yaml"))
+	w.applyAnew()
 	eventually.True(t, "the reader continues where it was", func() bool { return events.hasRead("without a binding") })
 	eventually.True(t, "the agents are ready", func() bool {
 		return errors.Join(w.running("analytics-1").ready(), w.running("analytics-2").ready()) == nil
@@ -474,7 +484,7 @@ func (w *boundCluster) producersLoseAGrant(producer *kgo.Client) {
 	if err := producer.ProduceSync(w.ctx, texts("metrics", "refused")...).FirstErr(); !errors.Is(err, kerr.TopicAuthorizationFailed) {
 		t.Errorf("produced without a binding: %v", err)
 	}
-	w.run("binding", "apply", "-f", filepath.Join(w.dir, "access.yaml"))
+	w.applyAnew()
 	eventually.True(t, "the producer's agents are let in again", func() bool {
 		return producer.ProduceSync(w.ctx, texts("metrics", "taken")...).FirstErr() == nil
 	})

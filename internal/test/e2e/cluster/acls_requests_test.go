@@ -225,7 +225,7 @@ func TestHiddenTopicsLookMissingUnderACLs(t *testing.T) {
 	w := &boundCluster{testCluster: l, ca: ca, login: []string{"--login-cert", cert, "--login-key", key, "--control-pin", l.pin()}}
 	file := filepath.Join(l.dir, "access.yaml")
 	l.must(os.WriteFile(file, []byte(shopAccess), 0o600))
-	w.run("binding", "apply", "-f", file)
+	w.run("apply", "-f", file)
 	w.run("topic", "create", "shop-one")
 	w.run("topic", "create", "secret-1")
 	w.run("acl", "mode", "on", "--group", "shop")

@@ -60,7 +60,7 @@ func TestWhichCommandsOfAPageRun(t *testing.T) {
 	for line, want := range map[string]bool{
 		"echo 'a|b' | ./isthmus produce t": true, "isthmus iam policy --bucket b > p.json": true, "isthmus iam revoke --group g --apply": false,
 		"isthmus share create s --bucket s3://b": false, "isthmus doctor": false, "<a>/<b>": false, "echo a > b.txt": true,
-		"isthmus group rotate GROUP": false, "terraform output | isthmus binding apply -f -": false,
+		"isthmus group rotate GROUP": false, "terraform output | isthmus apply -f -": false,
 	} {
 		if runsHere(t, line) != want {
 			t.Errorf("%s: runs here is not %v", line, want)

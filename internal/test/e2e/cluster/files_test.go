@@ -44,7 +44,6 @@ func TestAnExportHasWhatCommandsHaveMade(t *testing.T) {
 		}
 	}
 
-	refusal(t, 2, []string{"binding", "apply", "-f", file, "--control", first.controlAddr()}, "use isthmus apply")
 	first.must(os.WriteFile(file, []byte("grants: [{name: x, group: lab, access: fetch, topic: paid, share: default}]"), 0o600))
-	refusal(t, 1, []string{"binding", "apply", "-f", file, "--control", first.controlAddr()}, "topic paid is in share orders")
+	refusal(t, 1, []string{"apply", "-f", file, "--control", first.controlAddr()}, "topic paid is in share orders")
 }

@@ -39,16 +39,9 @@ func TestGrantOfJobs(t *testing.T) {
 	w := &boundCluster{testCluster: l, login: []string{"--login-cert", cert, "--login-key", key, "--control-pin", l.pin()}}
 	file := filepath.Join(l.dir, "access.yaml")
 	l.must(os.WriteFile(file, []byte(jobsAccessConfig), 0o600))
-	for _, want := range []string{"created", "unchanged"} {
-		var done []applied
-		w.must(json.Unmarshal([]byte(w.run("binding", "apply", "-f", file, "-o", "json")), &done))
-		if len(done) != 5 {
-			t.Fatalf("%d objects, not 5: %+v", len(done), done)
-		}
-		for _, d := range done {
-			if d.Result != want {
-				t.Errorf("%+v, wanted %s", d, want)
-			}
+	for _, want := range []string{"made 5 changes", "nothing to change in 5 objects"} {
+		if said := w.run("apply", "-f", file); !strings.Contains(said, want) {
+			t.Errorf("want %q in:\n%s", want, said)
 		}
 	}
 
@@ -61,7 +54,7 @@ func TestGrantOfJobs(t *testing.T) {
 		{1, "grants: [{name: x, group: maintenance, share: orders, access: jobs, create: true}]", "create topics"},
 	} {
 		l.must(os.WriteFile(file, []byte(fault.file), 0o600))
-		refusal(t, fault.code, append([]string{"binding", "apply", "-f", file, "--dry-run", "--control", l.controlAddr()}, w.login...), fault.word)
+		refusal(t, fault.code, append([]string{"diff", "-f", file, "--control", l.controlAddr()}, w.login...), fault.word)
 	}
 
 	w.run("grant", "create", "--group", "maintenance", "--access", "jobs")
@@ -109,7 +102,7 @@ func TestGrantOfOffsets(t *testing.T) {
 		}
 	}
 	at := []string{"--control", l.controlAddr()}
-	refusal(t, 2, append([]string{"grant", "alter", want.Name, "--consumer-group="}, at...), "--consumer-group", "consumer_group")
+	refusal(t, 2, append([]string{"grant", "alter", want.Name, "--consumer-group="}, at...), "--consumer-group is empty")
 	l.operate("grant", "create", "--group", "prod", "--access", "produce")
 	refusal(t, 2, append([]string{"grant", "alter", "prod-produce-default", "--consumer-group", "analytics-etl"}, at...), "access produce", "leave out")
 
@@ -120,7 +113,7 @@ func TestGrantOfOffsets(t *testing.T) {
 	}
 	file := filepath.Join(l.dir, "undo.yaml")
 	l.must(os.WriteFile(file, []byte(r.Undo), 0o600))
-	l.operate("binding", "apply", "-f", file)
+	l.operate("apply", "-f", file)
 	if got := describe(want.Name); got != want {
 		t.Errorf("restored: %+v, wanted %+v\n%s", got, want, r.Undo)
 	}
@@ -129,7 +122,7 @@ func TestGrantOfOffsets(t *testing.T) {
 		"grants: [{name: x, group: prod, share: default, access: fetch, consumer_group: analytics}]": "leave out consumer group analytics",
 	} {
 		l.must(os.WriteFile(file, []byte(text), 0o600))
-		refusal(t, 2, append([]string{"binding", "apply", "-f", file}, at...), "grants[x]", word)
+		refusal(t, 2, append([]string{"apply", "-f", file}, at...), "grants[x]", word)
 	}
 }
 
@@ -142,7 +135,7 @@ func TestRestoringOneShareLeavesTheOthersClosed(t *testing.T) {
 	if said := l.operate("iam", "revoke", "--group", "lab", "--restore", "--share", "a"); !strings.Contains(said, "role/a") || strings.Contains(said, "role/b") {
 		t.Errorf("restoring share a:\n%s", said)
 	}
-	if said := l.operate("iam", "revoke", "--group", "lab"); strings.Contains(said, "binding apply") {
+	if said := l.operate("iam", "revoke", "--group", "lab"); strings.Contains(said, "apply") {
 		t.Errorf("there is no file to apply:\n%s", said)
 	}
 	if said := l.operate("iam", "revoke", "--group", "lab", "--share", "a"); !strings.Contains(said, "role/a") || strings.Contains(said, "role/b") || strings.Contains(said, "control plane") {

@@ -33,7 +33,7 @@ func TestOperatorsSetBudgetsAndTopicPrefixes(t *testing.T) {
 	if err := os.WriteFile(file, []byte("groups:\n- {name: prod, note: kept}\n- {name: rival, budgets: {offsets: 10k}, topic_prefixes: [rival.]}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	l.operate("binding", "apply", "-f", file)
+	l.operate("apply", "-f", file)
 	shows("group describe prod", "note kept", "index-entries 50000000", "rows 20000", "segments default", "topic-prefix prod.")
 	shows("group list -o json", `"budgets":{"offsets":10000},"topic_prefixes":["rival."]`)
 

@@ -32,7 +32,7 @@ type terraformModule struct {
 	Address string
 }
 
-// exampleBucket returns the module bucket as examples/cross-account creates it with the real provider, and its file for isthmus binding apply.
+// exampleBucket returns the module bucket as examples/cross-account creates it with the real provider, and its file for isthmus apply.
 func exampleBucket(t *testing.T) (bucket terraformModule, bindings string) {
 	work, check := t.TempDir(), exec.Command(repository+"/scripts/terraform.sh", "check", "examples/cross-account")
 	check.Env = append(os.Environ(), "ISTHMUS_TERRAFORM_WORK="+work)
@@ -117,7 +117,7 @@ func TestInvitationsToTheBucketOfTheExample(t *testing.T) {
 		t.Fatal(err)
 	}
 	trusting := func(d *desk) *desk { d.env = append(d.env, "AWS_CA_BUNDLE="+trusted); return d }
-	w.admin.types(strings.Replace(bindings, "region="+region, "region="+region+"&path-style=true&endpoint="+s3.URL, 1), "binding apply -f -", 0)
+	w.admin.types(strings.Replace(bindings, "region="+region, "region="+region+"&path-style=true&endpoint="+s3.URL, 1), "apply -f -", 0)
 	w.admin.runs("topic create checkouts --share orders")
 	for _, line := range []string{"create other --bucket s3://other", "alter orders"} {
 		pasted := []string{"--kms-key", key + "\r", "--region", region + "\r", "--account", prodAccount + "\r", "-o", "json"} // as from a file of Windows
@@ -127,7 +127,7 @@ func TestInvitationsToTheBucketOfTheExample(t *testing.T) {
 		}
 	}
 	w.admin.types("", "share alter other --region us-east-1", 2, "the key is in "+region)
-	w.admin.types("shares:\n- {name: other, bucket: 's3://other', region: us-east-1, kms_key: '"+key+"'}\n", "binding apply -f -", 0)
+	w.admin.types("shares:\n- {name: other, bucket: 's3://other', region: us-east-1, kms_key: '"+key+"'}\n", "apply -f -", 0)
 	w.admin.runs("share alter other --account " + lab) // a key that is stored already stops no other change
 	w.admin.runs("share delete other")
 	w.connectOwner()

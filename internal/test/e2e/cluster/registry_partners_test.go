@@ -39,7 +39,7 @@ func TestRegistryBetweenAccounts(t *testing.T) {
 	l.login = []string{"--login-cert", cert, "--login-key", key, "--control-pin", l.pin()}
 	file := filepath.Join(l.dir, "access.yaml")
 	l.must(os.WriteFile(file, []byte(partnersAccessConfig), 0o600))
-	l.run("binding", "apply", "-f", file)
+	l.run("apply", "-f", file)
 	l.run("topic", "create", "events", "events-2", "in-git", "in-orders", "in-proto", "secret")
 	l.addAgent("shop-1", "shop", rolesOf("produce", "fetch"), l.withCertificate)
 	l.addAgent("supplier-1", "supplier", rolesOf("produce"), l.withCertificate)

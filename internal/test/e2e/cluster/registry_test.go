@@ -160,7 +160,7 @@ func TestRegistry(t *testing.T) {
 	l.login = []string{"--login-cert", cert, "--login-key", key, "--control-pin", l.pin()}
 	file := filepath.Join(l.dir, "access.yaml")
 	l.must(os.WriteFile(file, []byte(registryAccessConfig), 0o600))
-	l.run("binding", "apply", "-f", file)
+	l.run("apply", "-f", file)
 	for _, topic := range []string{"calls", "shop-orders", "shop-salaries", "out-a", "out-b"} {
 		l.run("topic", "create", topic)
 	}

@@ -32,12 +32,6 @@ type accessRow struct {
 	Agents     int32                  `json:"agents"`
 }
 
-type applied struct {
-	Kind   string `json:"kind"`
-	Name   string `json:"name"`
-	Result string `json:"result"`
-}
-
 type enforced struct {
 	Enforced bool         `json:"enforced"`
 	Lost     []lostAccess `json:"lost"`

@@ -39,7 +39,6 @@ func TestEveryWayToUndoAFilterAsks(t *testing.T) {
 		"grant alter lake --topic orders",
 		"invite create acme --account acme --topic orders",
 		"request approve 1",
-		"binding apply -f all.yaml",
 		"apply -f all.yaml",
 	} {
 		shop.onTerminal("no\n", "isthmus "+line, 1, "acme can bypass the filter of mirror orders-for-acme", "[y/N", "nothing was changed")

@@ -68,13 +68,13 @@ func sharesOf(b client.Binding) string {
 
 func newBinding() *cobra.Command {
 	return cli.Parent("binding", "Assign identities to groups, and give people their rights",
-		"  isthmus binding create prod-agents --arn arn:aws:iam::222222222222:role/isthmus-agent-prod --group prod --roles produce\n  isthmus binding apply -f bindings.yaml",
+		"  isthmus binding create prod-agents --arn arn:aws:iam::222222222222:role/isthmus-agent-prod --group prod --roles produce\n  isthmus binding list",
 		newBindingCreate(), bindingObject.listCommand(cli.ByAny("group", func(b client.Binding) []string { return append([]string{b.Group}, b.Member...) })),
 		bindingObject.describeCommand("prod-agents"), newBindingAlter(),
 		bindingObject.deleteCommand("Delete a binding, and end the sessions that depend on it", "prod-agents"),
 		bindingObject.restoreCommand("prod-agents", func(ctx context.Context, o *cli.Operator, _ *cobra.Command, name string) error {
 			return o.Client.RestoreBinding(ctx, name)
-		}), newBindingApply(), newBindingIssuer())
+		}), newBindingIssuer())
 }
 
 // bindingFlags holds the flags of a binding.

@@ -53,6 +53,17 @@ func restoreGrant(ctx context.Context, o *cli.Operator, cmd *cobra.Command, name
 	return o.Client.RestoreGrant(o.Life, name)
 }
 
+// terraformsGrants returns some grants of the cluster's access file, without their ends.
+func terraformsGrants(ctx context.Context, o *cli.Operator, wanted func(client.AccessGrant) bool) (some []client.AccessGrant, err error) {
+	owned, err := grants.TerraformsObjects(ctx, o)
+	for _, x := range owned.GetGrants() {
+		if g := (client.AccessGrant{Name: x.GetName(), Group: x.GetGroup(), Share: x.GetShare(), Access: x.GetAccess(), Topic: x.GetTopic(), Prefix: x.GetPrefix()}); wanted(g) {
+			some = append(some, g)
+		}
+	}
+	return some, err
+}
+
 func newGrantList() *cobra.Command {
 	byTopic := func(ctx context.Context, o *cli.Operator, name string) (func(client.AccessGrant) bool, error) {
 		share, err := grants.ShareOf(ctx, o, name)

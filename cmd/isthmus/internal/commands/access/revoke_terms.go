@@ -54,7 +54,7 @@ func (c *revokeCommand) removeTopics(o *cli.Operator, group string) error {
 	c.cloud.Yes = c.cloud.Yes || !cli.CanAsk(c.cmd) // as for a whole group
 	p, err := dialogue.Dialogue{Planner: planner.Planner{O: o, Cmd: c.cmd, Cloud: c.cloud}}.Run(w)
 	if p != nil { // also after a failure, for what is gone
-		err = errors.Join(err, keepFromFiles(o, p, w.Remove))
+		err = errors.Join(err, keepFromFiles(o, group))
 	}
 	if err != nil {
 		return err
@@ -78,10 +78,10 @@ func (c *revokeCommand) removeTopics(o *cli.Operator, group string) error {
 }
 
 // keepFromFiles has apply withhold what a plan has removed.
-func keepFromFiles(o *cli.Operator, p *planner.Plan, removals []planner.Removal) error {
+func keepFromFiles(o *cli.Operator, group string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(o.Life), cli.Timeout)
 	defer cancel()
-	if err := reconcile.LabelRemovals(ctx, o.Client, p, removals); err != nil {
+	if err := reconcile.AbandonChanges(ctx, o.Client, group); err != nil {
 		return fmt.Errorf("isthmus apply may give this access again, so remove it from your files too: %w", err)
 	}
 	return nil

@@ -106,7 +106,8 @@ playground it only prints the commands for roles at the bucket. If a role must s
 An entry with guest in place of account invites a guest. apply generates no password: it prints the command that does.
 
 The cluster remembers which file has created each object, and --prune deletes only those. It recognizes a file by its machine and path, or by
-its label and name. A grant that a request or an invitation has approved is never pruned. Revoked access is not granted again.
+its label and name. A grant that a request or an invitation has approved is never pruned. A grant, binding or mirror that somebody
+has revoked or deleted is not created again.
 
 On a terminal, apply asks before it deletes something, and after a warning.`,
 		Example: "  isthmus apply -f cluster.yaml\n  isthmus apply -f cluster/ --prune",

@@ -118,7 +118,6 @@ func TestTerraformAndFilesNeverUndoEachOther(t *testing.T) {
 	d.deploy(second, second, "")
 	d.says("apply --prune -f "+exported, "!made")
 	d.exits(1, "apply -f "+d.file("theirs.yaml", first), "isthmus grant restore read", "nothing was changed")
-	d.operate("binding apply -f "+d.file("theirs.yaml", first), "isthmus grant restore read gives it back; nothing was changed")
 	if after := d.says("export"); after != before {
 		t.Errorf("the export was\n%s\nand is\n%s", before, after)
 	}
@@ -161,13 +160,13 @@ func TestARefusedEntryIsAppliedOnceItFits(t *testing.T) {
 	eventually.True(t, "the binding is created", func() bool { return strings.Contains(d.says("export"), "ads-agents") })
 }
 
-func TestBindingApplyKeepsWhatTerraformDoesNotKnow(t *testing.T) {
+func TestApplyKeepsWhatTerraformDoesNotKnow(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, func(config *node.Config, _ *node.Deps) { // invitations need a way to verify AWS accounts, but nobody logs in
 		config.Admission.STSRegions, config.Admission.STSEndpoint = []string{"eu-west-1"}, "https://127.0.0.1:1"
 	})
 	file := c.file("bindings.yaml", terraformsEntries)
-	c.operate("binding apply -f "+file, "created")
+	c.says("apply -f "+file, "+ create")
 	c = c.as("ops")
 	c.operate("group alter bi --bytes-out 10MiB --zones a", "altered")
 	c.operate("grant alter read --until 30d", "altered")
@@ -179,13 +178,11 @@ func TestBindingApplyKeepsWhatTerraformDoesNotKnow(t *testing.T) {
 		return err
 	})
 	before := c.says("export", "bytes_out", "zones", "until", "role/lab")
-	c.operate("share alter orders --role gone/fetch=arn:aws:iam::111111111111:role/gone", "altered")
-	c.operate("binding apply -f "+file, "removes the bucket role gone/fetch from share orders")
+	c.says("apply --prune -f "+file, "nothing to change")
 	if after := c.says("export"); after != before {
 		t.Errorf("the export was\n%s\nand is\n%s", before, after)
 	}
-	c.exits(exitDiffers, "diff -f "+file, "removes the group's quota", "removes the grant's expiry")
 	reset := strings.NewReplacer("name: bi,", "name: bi, quota: {}, zones: [],", "access: fetch", "access: fetch, until: never").Replace(terraformsEntries)
-	c.operate("binding apply -f "+c.file("reset.yaml", reset), "altered")
-	c.says("export", "!bytes_out", "!zones", "!until")
+	c.says("apply -f "+c.file("reset.yaml", reset), "made 2 changes")
+	c.says("export", "!bytes_out", "!zones", "!until: \"")
 }

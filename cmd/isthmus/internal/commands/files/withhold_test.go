@@ -57,3 +57,38 @@ func TestARevocationBeatsAFile(t *testing.T) {
 	})
 	c.says("apply"+with(whole), "+ create grant trial", "+ create binding agents", "!withheld")
 }
+
+func TestADeletionBeatsAFile(t *testing.T) {
+	t.Parallel()
+	const agents = "- {name: agents, match: {uri: 'spiffe://lab/agents'}, grant: {group: lab, roles: fetch}}\n"
+	const whole, without = orders + trial + adminBinding + agents, orders + adminBinding
+	c := startCluster(t).as("admin")
+	remove := func() {
+		c.operate("grant delete trial", "deleted")
+		c.operate("binding delete agents", "deleted")
+	}
+	withheld := []string{"nothing to change", "grant trial: somebody has removed it", "binding agents: somebody has removed it"}
+	c.stdin = whole // as from terraform output
+	c.says("apply -f -", "+ create grant trial")
+	remove()
+	for range 2 {
+		c.says("apply -f -", withheld...)
+	}
+
+	c.says("apply -f "+c.file("a.yaml", whole), withheld...)
+	c.says("apply -f " + c.file("a.yaml", without))
+	c.says("apply -f "+c.file("a.yaml", whole), "+ create grant trial", "+ create binding agents")
+	remove()
+	c.says("apply --prune -f "+c.file("a.yaml", whole), withheld...)
+
+	// These files have only seen the objects. They don't prune them, not even after an undo.
+	c.says("apply -f " + c.file("a.yaml", without))
+	c.operate("grant create trial --group lab --access read --topic orders", "created")
+	c.operate("binding create agents --uri spiffe://lab/agents --group lab --roles fetch", "created")
+	c.says("apply -f " + c.file("a.yaml", whole))
+	c.revoke("lab")
+	c.revoke("lab --undo")
+	c.says("diff --prune -f "+c.file("a.yaml", without), "nothing to change")
+	remove()
+	c.says("apply -f "+c.file("a.yaml", whole), withheld...)
+}

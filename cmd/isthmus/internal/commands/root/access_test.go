@@ -59,8 +59,8 @@ func TestAWrongAccessConfigIsRefusedWithWhatToTry(t *testing.T) {
 		"binding create x --arn a --group g":               {"--roles"},
 		"binding create x --arn a --admin --roles fetch":   {"--group"},
 		"binding create x --arn a --admin --max-agents -1": {"--max-agents -1"},
-		"binding apply":            {"-f FILE"},
-		"binding apply -f " + file: {file, "bindigns"},
+		"apply":            {"-f FILE"},
+		"apply -f " + file: {file, "bindigns"},
 		"session end 0":            {`"0"`, "isthmus session list"},
 		"session end x":            {`"x"`, "isthmus session list"},
 		"audit --since yesterday":  {`--since "yesterday"`, "30d"},
@@ -76,7 +76,7 @@ func TestAccessCommandsHaveExamples(t *testing.T) {
 	for _, line := range []string{
 		"share create", "share list", "share describe", "share alter", "share delete", "group create", "group list", "group describe", "group alter",
 		"group delete", "group rotate", "grant create", "grant list", "grant describe", "grant alter", "grant delete", "binding create",
-		"binding list", "binding describe", "binding alter", "binding delete", "binding apply", "session list", "session end", "audit",
+		"binding list", "binding describe", "binding alter", "binding delete", "session list", "session end", "audit",
 		"share encrypt",
 	} {
 		code, stdout, _ := command(t, append(strings.Fields(line), "--help")...)

@@ -162,7 +162,7 @@ func TestComposeCommandsAreRead(t *testing.T) {
 	}
 	apply := services["access"].Command
 	cmd, rest, err := New().Find(apply)
-	if err != nil || cmd.CommandPath() != "isthmus binding apply" {
+	if err != nil || cmd.CommandPath() != "isthmus apply" {
 		t.Fatalf("%q is %v: %v", apply, cmd.CommandPath(), err)
 	}
 	if err := cmd.ParseFlags(rest); err != nil {
