@@ -100,7 +100,7 @@ func (n *Node) start(ctx context.Context, config Config, deps Deps) error {
 		return err
 	}
 	n.holds = append(n.holds, started.AccessFileReady) // first, because the pin's metadata must show its result
-	if config.PublishPin {
+	if config.PublishPin || config.reportsAccess() {
 		p := &pinPublisher{node: started, certificate: parts.Certificate, config: config, bucket: bucket, by: by, log: deps.Log}
 		n.holds = append(n.holds, p.published)
 		n.publishing.Go(func() { p.run(life) })

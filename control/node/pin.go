@@ -49,6 +49,10 @@ type pinPublisher struct {
 	last        atomic.Pointer[attempt] // of this term; nil: there was none
 }
 
+// reportsAccess reports whether the leader publishes its pin for the sake of the metadata. No option says so, because a changed option
+// would make Terraform replace the machines.
+func (c *Config) reportsAccess() bool { return c.Access != "" && strings.HasPrefix(c.BucketURL, "s3://") }
+
 // attempt is what a node has tried to publish, and why that has failed.
 type attempt struct {
 	pin      string
@@ -62,6 +66,9 @@ func (p *pinPublisher) published() error {
 		return nil
 	}
 	if last := p.last.Load(); last != nil && maps.Equal(last.metadata, p.metadata()) {
+		if !p.config.PublishPin { // only Terraform misses the report, so that must not keep the node from serving
+			return nil
+		}
 		return last.err
 	}
 	return errors.New("waiting to publish the pin")

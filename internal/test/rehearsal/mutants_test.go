@@ -37,7 +37,7 @@ policy = jsonencode({ Version = "2012-10-17", Statement = [
 ] })`},
 	}},
 	{name: "no-pin", step: "apply", reason: "main/meta/pin", edits: []edit{
-		{modules + "control-plane/main.tf", "publish-pin = true", "publish-pin = false"},
+		{modules + "control-plane/pin.tf", `"meta/pin"`, `"meta/pins"`},
 	}},
 	{name: "no-operator", step: "topic", reason: "is in no binding", edits: []edit{
 		{twoAccounts + "main.tf", `"first-operator" => o.input`, `"first-operator" => "${local.iam}:${local.production}:role/isthmus-operators"`},

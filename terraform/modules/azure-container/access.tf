@@ -31,5 +31,5 @@ module "bindings" {
   }
   admins = { for name, a in var.admin_identities : name => { method = "azure-oidc", issuer = lower(a.tenant_id), sub = lower(a.principal_id) } }
 
-  table_grants = { for name, r in var.table_readers : name => r.grants }
+  table_grants = { for name, r in local.table_readers : name => r.grants }
 }

@@ -5,7 +5,7 @@ data "azurerm_client_config" "this" {}
 
 locals {
   # Azure writes ids in lower case, and people copy them from elsewhere.
-  groups = { for name, g in var.groups : name => merge(g, { azure_identities = [for a in g.azure_identities : { tenant = lower(a.tenant_id), principal = lower(a.principal_id) }] }) }
+  groups = { for name, g in local.given_groups : name => merge(g, { azure_identities = [for a in g.azure_identities : { tenant = lower(a.tenant_id), principal = lower(a.principal_id) }] }) }
 
   subscription = data.azurerm_client_config.this.subscription_id
   tenant       = data.azurerm_client_config.this.tenant_id

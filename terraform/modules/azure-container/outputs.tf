@@ -23,7 +23,7 @@ output "bindings_yaml" {
   value       = module.bindings.bindings_yaml
 
   precondition {
-    condition     = length(local.shares) == 0 || anytrue([for g in var.groups : contains(g.roles, "jobs")])
+    condition     = length(local.shares) == 0 || anytrue([for g in local.given_groups : contains(g.roles, "jobs")])
     error_message = "No group has the role jobs, so no record would ever be deleted here: give a group that role, and run its agents."
   }
   precondition {

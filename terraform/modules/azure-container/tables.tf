@@ -2,7 +2,7 @@
 
 locals {
   table_roles = merge([
-    for name, r in var.table_readers : {
+    for name, r in local.table_readers : {
       for share in distinct(r.grants[*].share) : "${name}/table/${share}" => {
         group  = name
         share  = share

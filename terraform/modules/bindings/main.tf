@@ -3,10 +3,10 @@
 locals {
   own = {
     shares = [for name, s in var.shares : merge({ name = name }, s)]
-    groups = [for name, g in var.groups : { name = name, roles = g.roles }]
+    groups = [for name, g in local.given_groups : { name = name, roles = g.roles }]
     grants = concat(
       flatten([
-        for name, g in var.groups : [
+        for name, g in local.given_groups : [
           for share in g.shares : [
             for role in toset([for r in g.roles : r != "mirror" ? r : contains(g.mirror_from, share) ? "fetch" : "produce"]) : merge(
               { name = "${name}-${role}-${share}", group = name, share = share, access = role },
@@ -16,7 +16,7 @@ locals {
         ]
       ]),
       flatten([
-        for name, g in var.groups : [
+        for name, g in local.given_groups : [
           for share, consumers in g.consumer_offsets : [
             for i, consumer in tolist(consumers) : {
               name           = i == 0 ? "${name}-offsets-${share}" : "${name}-offsets-${share}-${i + 1}"
@@ -29,7 +29,7 @@ locals {
         ]
       ]),
       flatten([
-        for name, grants in var.table_grants : [
+        for name, grants in local.table_grants : [
           for share in distinct(grants[*].share) : [
             for i, g in [for g in grants : g if g.share == share] : merge(
               { name = i == 0 ? "${name}-table-${share}" : "${name}-table-${share}-${i + 1}", group = name, share = share, access = "table" },
@@ -44,7 +44,7 @@ locals {
     bindings = concat(
       [for name, match in var.admins : { name = name, match = match, grant = { cluster = var.cluster_id, admin = true } }],
       flatten([
-        for name, g in var.groups : [
+        for name, g in local.given_groups : [
           for i, match in g.matches : {
             name  = i == 0 ? "${name}-agents" : "${name}-agents-${i + 1}"
             match = match

@@ -35,18 +35,13 @@ variable "shares" {
 
 variable "groups" {
   description = "Groups by name, and the identities by which their agents log in, each as a match of a binding."
-  type = map(object({
-    roles            = set(string)
-    shares           = set(string)
-    matches          = list(map(string))
-    create_topics    = optional(bool, false)
-    max_agents       = optional(number, 0)
-    consumer_offsets = optional(map(set(string)), {})
-    # Those of shares that the role mirror only reads. It only writes to the others.
-    mirror_from = optional(set(string), [])
-  }))
-  default = {}
+  type        = any # see inputs.tf
+  default     = {}
 
+  validation {
+    condition     = alltrue([for g in var.groups : length(setsubtract(keys(g), ["roles", "shares", "matches", "create_topics", "max_agents", "consumer_offsets", "mirror_from"])) == 0])
+    error_message = "A group has only the attributes roles, shares, matches, create_topics, max_agents, consumer_offsets and mirror_from."
+  }
   validation {
     condition     = alltrue([for g in var.groups : length(g.matches) > 0 && length(g.roles) > 0 && length(g.shares) > 0])
     error_message = "Every group has matches, roles and shares."
@@ -66,11 +61,15 @@ variable "admins" {
 
 variable "table_grants" {
   description = "Grants for tables, by group: each for a topic, a prefix of topics or a whole share, and optionally with an end."
-  type        = map(list(object({ share = string, topic = optional(string), prefix = optional(string), until = optional(string) })))
+  type        = map(list(map(string)))
   default     = {}
 
   validation {
-    condition     = alltrue([for g in flatten(values(var.table_grants)) : g.topic == null || g.prefix == null])
+    condition     = alltrue([for g in flatten(values(var.table_grants)) : length(setsubtract(keys(g), ["share", "topic", "prefix", "until"])) == 0 && can(g.share) && !contains(values(g), "")])
+    error_message = "A grant has a share, and otherwise only the attributes topic, prefix and until. None may be empty."
+  }
+  validation {
+    condition     = alltrue([for g in flatten(values(var.table_grants)) : try(g.topic, null) == null || try(g.prefix, null) == null])
     error_message = "A grant has a topic or a prefix of topics, not both."
   }
 }

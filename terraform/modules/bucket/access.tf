@@ -50,6 +50,8 @@ locals {
         ]
       ]),
       local.table_grants,
+      # The control plane copies this grant into each share that commands create.
+      [for name in compact([var.jobs_group]) : { name = "${name}-jobs", group = name, share = "*", access = "jobs" } if var.later_shares],
     )
     bindings = concat(
       [for name, arn in var.catalog_role_arns : { name = name, match = { method = "aws-sigv4", arn = arn }, grant = { cluster = var.cluster_id, catalog = true } }],

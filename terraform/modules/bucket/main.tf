@@ -15,9 +15,9 @@ locals {
   kms_key_arn = var.kms.create ? aws_kms_key.this[0].arn : var.kms.key_arn
   tags        = merge(var.tags, { "isthmus:cluster" = var.cluster_id })
 
-  shares = toset(flatten([for g in var.groups : tolist(g.shares)]))
+  shares = toset(flatten([for g in local.given_groups : tolist(g.shares)]))
   # The groups of the input, and the one that deletes objects of all shares.
-  groups = merge(var.groups, {
+  groups = merge(local.given_groups, {
     for name in compact([var.jobs_group]) : name => {
       account_id           = local.account_id
       source_role_arns     = ["arn:${local.partition}:iam::${local.account_id}:role/isthmus-agent-${name}"]

@@ -38,19 +38,19 @@ output "role_arns" {
   value       = local.role_arns
 
   precondition {
-    condition     = length(setsubtract(keys(var.revoke_sessions_before), concat(keys(local.groups), keys(var.table_readers)))) == 0
+    condition     = length(setsubtract(keys(var.revoke_sessions_before), concat(keys(local.groups), keys(local.table_readers)))) == 0
     error_message = "revoke_sessions_before names a group that is not there: nothing would be revoked."
   }
   precondition {
-    condition     = !contains(keys(var.groups), coalesce(var.jobs_group, "-"))
+    condition     = !contains(keys(local.given_groups), coalesce(var.jobs_group, "-"))
     error_message = "jobs_group is also one of groups: choose another name, or leave it out and give that group the role jobs."
   }
   precondition {
-    condition     = length(var.groups) == 0 || anytrue([for g in local.groups : contains(g.roles, "jobs")])
+    condition     = length(local.given_groups) == 0 || anytrue([for g in local.groups : contains(g.roles, "jobs")])
     error_message = "No group has the role jobs, so no record would ever be deleted from the bucket: set jobs_group, and run its agents."
   }
   precondition {
-    condition     = var.later_shares || alltrue([for g in var.groups : length(g.shares) > 0])
+    condition     = var.later_shares || alltrue([for g in local.given_groups : length(g.shares) > 0])
     error_message = "Every group names shares, unless later_shares is set."
   }
 }

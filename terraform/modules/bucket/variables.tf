@@ -65,32 +65,22 @@ variable "share_kms" {
 
 variable "groups" {
   description = "Groups of agents by name: their identities, their roles, and the shares they are granted. Identities in AWS are an account and the roles of that account that agents run as. In Google Cloud they are service accounts, and in Azure managed identities."
-  type = map(object({
-    account_id       = optional(string)
-    source_role_arns = optional(list(string), [])
-    google_accounts  = optional(list(object({ email = string, unique_id = string })), [])
-    azure_identities = optional(list(object({ tenant_id = string, principal_id = string })), [])
+  type        = any # see inputs.tf
 
-    roles                = set(string)
-    shares               = set(string)
-    external_id          = optional(string)
-    max_session_duration = optional(number, 3600)
-    allow_session_tags   = optional(bool, false) # for EKS Pod Identity, unless its association disables them, as agent-group does
-    permissions_boundary = optional(string)
-    create_topics        = optional(bool, false)
-    max_agents           = optional(number, 0)
-    # Consumer groups whose offsets the group's transactions may commit, by share. A trailing * matches any suffix.
-    consumer_offsets = optional(map(set(string)), {})
-    # Those of shares that the role mirror only reads. It only writes to the others.
-    mirror_from = optional(set(string), [])
-  }))
-
+  validation {
+    condition     = alltrue([for g in var.groups : length(setsubtract(keys(g), ["roles", "shares", "account_id", "source_role_arns", "google_accounts", "azure_identities", "external_id", "max_session_duration", "allow_session_tags", "permissions_boundary", "create_topics", "max_agents", "consumer_offsets", "mirror_from"])) == 0])
+    error_message = "A group has only the attributes roles, shares, account_id, source_role_arns, google_accounts, azure_identities, external_id, max_session_duration, allow_session_tags, permissions_boundary, create_topics, max_agents, consumer_offsets and mirror_from."
+  }
+  validation {
+    condition     = alltrue([for g in var.groups : try(g.permissions_boundary, null) == null || can(regex("^arn:[a-z-]+:iam::[0-9]{12}:policy/", g.permissions_boundary))])
+    error_message = "permissions_boundary is the ARN of a policy."
+  }
   validation {
     condition     = alltrue([for n, g in var.groups : can(regex("^[a-z0-9]([a-z0-9._-]{0,62}[a-z0-9])?$", n))])
     error_message = "A group's name has lower-case letters, digits, dots and dashes, at most 64."
   }
   validation {
-    condition     = alltrue([for g in var.groups : g.account_id == null ? length(g.source_role_arns) == 0 : can(regex("^[0-9]{12}$", g.account_id))])
+    condition     = alltrue([for g in var.groups : try(g.account_id, null) == null ? length(try(g.source_role_arns, [])) == 0 : can(regex("^[0-9]{12}$", try(g.account_id, null)))])
     error_message = "account_id has twelve digits, and groups with source_role_arns need it."
   }
   validation {
@@ -98,37 +88,37 @@ variable "groups" {
     error_message = "roles are produce, fetch, jobs and mirror."
   }
   validation {
-    condition     = alltrue([for g in var.groups : length(g.mirror_from) == 0 || contains(g.roles, "mirror") && length(setsubtract(g.mirror_from, g.shares)) == 0])
+    condition     = alltrue([for g in var.groups : length(try(g.mirror_from, [])) == 0 || contains(g.roles, "mirror") && length(setsubtract(try(g.mirror_from, []), g.shares)) == 0])
     error_message = "mirror_from names some of the group's shares, and needs the role mirror."
   }
   validation {
     condition = alltrue([
-      for g in var.groups : length(g.source_role_arns) + length(g.google_accounts) + length(g.azure_identities) > 0 && length(g.roles) > 0
+      for g in var.groups : length(try(g.source_role_arns, [])) + length(try(g.google_accounts, [])) + length(try(g.azure_identities, [])) > 0 && length(g.roles) > 0
     ])
     error_message = "Every group names source_role_arns, google_accounts or azure_identities, and roles."
   }
   validation {
     condition = alltrue(flatten([
-      for g in var.groups : [for a in g.google_accounts : can(regex("^[0-9]+$", a.unique_id)) && can(regex("^[a-z0-9.-]+@[a-z0-9.-]+[.]gserviceaccount[.]com$", a.email))]
+      for g in var.groups : [for a in try(g.google_accounts, []) : can(regex("^[0-9]+$", a.unique_id)) && can(regex("^[a-z0-9.-]+@[a-z0-9.-]+[.]gserviceaccount[.]com$", a.email))]
     ]))
     error_message = "google_accounts have the email and the unique_id of a service account, as the resource google_service_account does."
   }
   validation {
     condition = alltrue(flatten([
-      for g in var.groups : [for a in g.azure_identities : [for id in [a.tenant_id, a.principal_id] : can(regex("^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$", id))]]
+      for g in var.groups : [for a in try(g.azure_identities, []) : [for id in [a.tenant_id, a.principal_id] : can(regex("^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$", id))]]
     ]))
     error_message = "azure_identities have the tenant_id and the principal_id of a managed identity, as the resource azurerm_user_assigned_identity does."
   }
   validation {
-    condition     = alltrue([for g in var.groups : length(g.consumer_offsets) == 0 || contains(g.roles, "produce")])
+    condition     = alltrue([for g in var.groups : length(try(g.consumer_offsets, {})) == 0 || contains(g.roles, "produce")])
     error_message = "consumer_offsets is for groups with the role produce, because only these have transactions."
   }
   validation {
-    condition     = alltrue(flatten([for g in var.groups : [for a in g.source_role_arns : can(regex("^arn:[a-z-]+:iam::${g.account_id}:role/[A-Za-z0-9+=,.@_/-]+$", a))]]))
+    condition     = alltrue(flatten([for g in var.groups : [for a in try(g.source_role_arns, []) : can(regex("^arn:[a-z-]+:iam::${try(g.account_id, null)}:role/[A-Za-z0-9+=,.@_/-]+$", a))]]))
     error_message = "source_role_arns are ARNs of roles of the group's own account, without wildcards."
   }
   validation {
-    condition     = alltrue([for g in var.groups : g.max_session_duration >= 3600 && g.max_session_duration <= 43200])
+    condition     = alltrue([for g in var.groups : try(g.max_session_duration, 3600) >= 3600 && try(g.max_session_duration, 3600) <= 43200])
     error_message = "max_session_duration is 3600 to 43200 seconds; agents that come from a role get 3600 whatever it says."
   }
 }
@@ -220,7 +210,7 @@ variable "more_access" {
 }
 
 variable "later_shares" {
-  description = "Whether the groups can use shares that commands create and grant to them later, as for mirrors. Their bindings then name no shares, so only grants decide, and a group may begin without shares."
+  description = "Whether the groups can use shares that commands create and grant to them later, as for mirrors. Their bindings then name no shares, so only grants decide, and a group may begin without shares. jobs_group gets a grant for all shares."
   type        = bool
   default     = false
 }
@@ -380,33 +370,38 @@ variable "tags" {
 
 variable "table_readers" {
   description = "Groups whose query engines read tables, by name. They need no agents. principals are the accounts, roles and users that may assume the group's roles, besides the catalog. With outside_org, org_id doesn't apply to them."
-  type = map(object({
-    principals           = optional(list(string), [])
-    external_id          = optional(string)
-    outside_org          = optional(bool, false)
-    permissions_boundary = optional(string)
+  type        = any # see inputs.tf
+  default     = {}
 
-    grants = list(object({ share = string, topic = optional(string), prefix = optional(string), until = optional(string) }))
-  }))
-  default = {}
-
+  validation {
+    condition     = alltrue([for r in var.table_readers : length(setsubtract(keys(r), ["grants", "principals", "external_id", "outside_org", "permissions_boundary"])) == 0])
+    error_message = "A reader has only the attributes grants, principals, external_id, outside_org and permissions_boundary."
+  }
+  validation {
+    condition     = alltrue([for g in flatten([for r in var.table_readers : r.grants]) : length(setsubtract(keys(g), ["share", "topic", "prefix", "until"])) == 0 && can(g.share)])
+    error_message = "A grant has a share, and otherwise only the attributes topic, prefix and until."
+  }
+  validation {
+    condition     = alltrue([for r in var.table_readers : try(r.permissions_boundary, null) == null || can(regex("^arn:[a-z-]+:iam::[0-9]{12}:policy/", r.permissions_boundary))])
+    error_message = "permissions_boundary is the ARN of a policy."
+  }
   validation {
     condition     = alltrue([for n, r in var.table_readers : can(regex("^[a-z0-9]([a-z0-9._-]{0,62}[a-z0-9])?$", n)) && length(r.grants) > 0])
     error_message = "A reader has grants, and a name of lower-case letters, digits, dots and dashes, at most 64."
   }
   validation {
     condition = alltrue([
-      for g in flatten([for r in var.table_readers : r.grants]) : (g.topic == null || g.prefix == null) && alltrue([for name in [g.topic, g.prefix] : name == null || can(regex("^[A-Za-z0-9._-]{1,249}$", name))])
-      && (g.until == null || can(regex("^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$", g.until)))
+      for g in flatten([for r in var.table_readers : r.grants]) : (try(g.topic, null) == null || try(g.prefix, null) == null) && alltrue([for name in [try(g.topic, null), try(g.prefix, null)] : name == null || can(regex("^[A-Za-z0-9._-]{1,249}$", name))])
+      && (try(g.until, null) == null || can(regex("^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$", try(g.until, null))))
     ])
     error_message = "A grant has a topic, a prefix of topics, or neither for the whole share. Its until is a time in UTC, such as 2027-03-31T18:00:00Z."
   }
   validation {
-    condition     = alltrue([for r in var.table_readers : length(distinct([for g in r.grants : [g.share, g.topic, g.prefix]])) == length(r.grants)])
+    condition     = alltrue([for r in var.table_readers : length(distinct([for g in r.grants : [g.share, try(g.topic, null), try(g.prefix, null)]])) == length(r.grants)])
     error_message = "A reader has two grants for the same tables."
   }
   validation {
-    condition     = alltrue([for a in flatten([for r in var.table_readers : r.principals]) : can(regex("^([0-9]{12}|arn:[a-z-]+:iam::[0-9]{12}:(root|(role|user)/[A-Za-z0-9+=,.@_/-]+))$", a))])
+    condition     = alltrue([for a in flatten([for r in var.table_readers : try(r.principals, [])]) : can(regex("^([0-9]{12}|arn:[a-z-]+:iam::[0-9]{12}:(root|(role|user)/[A-Za-z0-9+=,.@_/-]+))$", a))])
     error_message = "principals are ids of accounts and ARNs of roles and users, without wildcards."
   }
 }

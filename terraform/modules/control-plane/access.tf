@@ -1,5 +1,5 @@
-# Fails the apply unless the cluster has taken all of the access config. The leader reports that in the metadata of the pin's object. A
-# health check can't: it must not stop nodes that have applied the rest, and only the leader learns of conflicts.
+# Fails the apply unless the cluster has taken all of the access config. A leader with an access config always reports that in the metadata of
+# the pin's object. A health check can't: it must not stop nodes that have applied the rest, and only the leader learns of conflicts.
 
 locals {
   # Older nodes report nothing.
@@ -8,7 +8,7 @@ locals {
 }
 
 resource "terraform_data" "access" {
-  count = var.publish_pin && var.access != null ? 1 : 0
+  count = var.access != null ? 1 : 0
 
   # A plan doesn't know the time. So a refusal fails the apply and not the plan, and keeps no other change from being made.
   input = local.applied_access == var.access.hash && local.access_refusals == "" ? "" : timestamp()

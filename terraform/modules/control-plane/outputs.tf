@@ -13,7 +13,7 @@ output "pin" {
   value       = one(terraform_data.pin[*].input)
 
   precondition {
-    condition     = alltrue([for o in data.aws_s3_object.pin : trimspace(o.body) == terraform_data.pin[0].input])
+    condition     = alltrue([for first in terraform_data.pin : trimspace(data.aws_s3_object.pin[0].body) == first.input])
     error_message = "The pin in the bucket has changed. If the cluster has a new authority, apply with -replace for terraform_data.pin[0] of this module."
   }
 }

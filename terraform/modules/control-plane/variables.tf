@@ -265,7 +265,7 @@ variable "recovery_role_arns" {
 }
 
 variable "access" {
-  description = "The stored access config that the nodes apply: output access of module bucket. null: an operator runs isthmus apply."
+  description = "The stored access config that the nodes apply: output access of module bucket. An apply fails if the nodes refuse a part of it, so whoever plans must be allowed to read CLUSTER/meta/pin. null: an operator runs isthmus apply."
   type        = object({ hash = string })
   default     = null
 

@@ -35,5 +35,5 @@ module "bindings" {
   }
   admins = { for name, email in var.admin_accounts : name => { method = "google-oidc", sub = email } }
 
-  table_grants = { for name, r in var.table_readers : name => r.grants }
+  table_grants = { for name, r in local.table_readers : name => r.grants }
 }

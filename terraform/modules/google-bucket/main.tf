@@ -7,7 +7,7 @@ data "google_project" "this" {
 
 locals {
   # Azure writes ids in lower case, and people copy them from elsewhere.
-  groups = { for name, g in var.groups : name => merge(g, { azure_identities = [for a in g.azure_identities : { tenant = lower(a.tenant_id), principal = lower(a.principal_id) }] }) }
+  groups = { for name, g in local.given_groups : name => merge(g, { azure_identities = [for a in g.azure_identities : { tenant = lower(a.tenant_id), principal = lower(a.principal_id) }] }) }
 
   # Groups whose agents take on an identity of this project. The others get tokens from the control plane.
   known = { for name, g in local.groups : name => g if !g.issued_tokens }

@@ -66,33 +66,26 @@ variable "kms" {
 
 variable "groups" {
   description = "Groups of agents by name: who they are (google_accounts, aws_role_arns, azure_identities, or certificate_uris), their roles, and the shares they are granted. token is for agents whose platform gives them a token in a file, such as pods of AKS. issued_tokens is for agents with --credentials issued, which need no identity here: the control plane issues their tokens."
-  type = map(object({
-    roles            = set(string)
-    shares           = set(string)
-    google_accounts  = optional(list(object({ email = string, unique_id = optional(string) })), [])
-    aws_role_arns    = optional(list(string), [])
-    azure_identities = optional(list(object({ tenant_id = string, principal_id = string })), [])
-    certificate_uris = optional(list(string), [])
-    token = optional(object({
-      issuer    = string
-      subjects  = list(string)
-      audiences = optional(list(string), ["api://AzureADTokenExchange"])
-    }))
-    issued_tokens = optional(bool, false)
-    create_topics = optional(bool, false)
-    max_agents    = optional(number, 0)
-    # Consumer groups whose offsets the group's transactions may commit, by share. A trailing * matches any suffix.
-    consumer_offsets = optional(map(set(string)), {})
-    # Those of shares that the role mirror only reads. It only writes to the others.
-    mirror_from = optional(set(string), [])
-  }))
+  type        = any # see inputs.tf
 
+  validation {
+    condition     = alltrue([for g in var.groups : length(setsubtract(keys(g), ["roles", "shares", "google_accounts", "aws_role_arns", "azure_identities", "certificate_uris", "token", "issued_tokens", "create_topics", "max_agents", "consumer_offsets", "mirror_from"])) == 0])
+    error_message = "A group has only the attributes roles, shares, google_accounts, aws_role_arns, azure_identities, certificate_uris, token, issued_tokens, create_topics, max_agents, consumer_offsets and mirror_from."
+  }
+  validation {
+    condition     = alltrue([for a in flatten([for g in var.groups : try(g.google_accounts, [])]) : length(setsubtract(keys(a), ["email", "unique_id"])) == 0])
+    error_message = "google_accounts have only the attributes email and unique_id."
+  }
+  validation {
+    condition     = alltrue([for g in var.groups : length(setsubtract(try(keys(g.token), []), ["issuer", "subjects", "audiences"])) == 0])
+    error_message = "token has only the attributes issuer, subjects and audiences."
+  }
   validation {
     condition     = alltrue([for n, g in var.groups : can(regex("^[a-z0-9]([a-z0-9._-]{0,62}[a-z0-9])?$", n))])
     error_message = "A group's name has lower-case letters, digits, dots and dashes, at most 64."
   }
   validation {
-    condition     = alltrue(flatten([for g in var.groups : [for s in setunion(g.shares, keys(g.consumer_offsets)) : can(regex("^[a-z0-9]([a-z0-9._-]{0,61}[a-z0-9])?$", s))]]))
+    condition     = alltrue(flatten([for g in var.groups : [for s in setunion(g.shares, keys(try(g.consumer_offsets, {}))) : can(regex("^[a-z0-9]([a-z0-9._-]{0,61}[a-z0-9])?$", s))]]))
     error_message = "A share's name has lower-case letters, digits, dots and dashes, at most 63."
   }
   validation {
@@ -100,7 +93,7 @@ variable "groups" {
     error_message = "roles are produce, fetch, jobs and mirror."
   }
   validation {
-    condition     = alltrue([for g in var.groups : length(g.mirror_from) == 0 || contains(g.roles, "mirror") && length(setsubtract(g.mirror_from, g.shares)) == 0])
+    condition     = alltrue([for g in var.groups : length(try(g.mirror_from, [])) == 0 || contains(g.roles, "mirror") && length(setsubtract(try(g.mirror_from, []), g.shares)) == 0])
     error_message = "mirror_from names some of the group's shares, and needs the role mirror."
   }
   validation {
@@ -108,39 +101,39 @@ variable "groups" {
     error_message = "Every group names roles and shares."
   }
   validation {
-    condition     = alltrue([for g in var.groups : length([for way in [g.google_accounts, g.aws_role_arns, g.azure_identities, g.certificate_uris] : way if length(way) > 0]) == 1])
+    condition     = alltrue([for g in var.groups : length([for way in [try(g.google_accounts, []), try(g.aws_role_arns, []), try(g.azure_identities, []), try(g.certificate_uris, [])] : way if length(way) > 0]) == 1])
     error_message = "Every group names its agents in one way: google_accounts, aws_role_arns, azure_identities or certificate_uris."
   }
   validation {
-    condition     = alltrue([for g in var.groups : length(g.certificate_uris) == 0 || g.token != null || g.issued_tokens])
+    condition     = alltrue([for g in var.groups : length(try(g.certificate_uris, [])) == 0 || try(g.token, null) != null || try(g.issued_tokens, false)])
     error_message = "Google does not support certificate_uris: such a group needs token or issued_tokens, too."
   }
   validation {
-    condition     = alltrue([for g in var.groups : length(g.consumer_offsets) == 0 || contains(g.roles, "produce")])
+    condition     = alltrue([for g in var.groups : length(try(g.consumer_offsets, {})) == 0 || contains(g.roles, "produce")])
     error_message = "consumer_offsets is for groups with the role produce, because only these have transactions."
   }
   validation {
-    condition     = alltrue(flatten([for g in var.groups : [for a in g.google_accounts : can(regex("^[a-z0-9-]+@[a-z0-9.-]+\\.gserviceaccount\\.com$", a.email)) && (a.unique_id == null || can(regex("^[0-9]+$", a.unique_id)))]]))
+    condition     = alltrue(flatten([for g in var.groups : [for a in try(g.google_accounts, []) : can(regex("^[a-z0-9-]+@[a-z0-9.-]+\\.gserviceaccount\\.com$", a.email)) && (try(a.unique_id, null) == null || can(regex("^[0-9]+$", a.unique_id)))]]))
     error_message = "google_accounts are service accounts: email NAME@PROJECT.iam.gserviceaccount.com, and unique_id of digits."
   }
   validation {
     condition = alltrue([
-      for g in var.groups : alltrue([for a in g.aws_role_arns : can(regex("^arn:[a-z-]+:iam::[0-9]{12}:role/[A-Za-z0-9+=,.@_-]+$", a))]) && length(distinct([for a in g.aws_role_arns : split(":", a)[4]])) <= 1
+      for g in var.groups : alltrue([for a in try(g.aws_role_arns, []) : can(regex("^arn:[a-z-]+:iam::[0-9]{12}:role/[A-Za-z0-9+=,.@_-]+$", a))]) && length(distinct([for a in try(g.aws_role_arns, []) : split(":", a)[4]])) <= 1
     ])
     error_message = "aws_role_arns are ARNs of IAM roles of one account, without paths and wildcards."
   }
   validation {
     condition = alltrue([
-      for g in var.groups : alltrue(flatten([for a in g.azure_identities : [for id in [a.tenant_id, a.principal_id] : can(regex("^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$", id))]])) && length(distinct([for a in g.azure_identities : lower(a.tenant_id)])) <= 1
+      for g in var.groups : alltrue(flatten([for a in try(g.azure_identities, []) : [for id in [a.tenant_id, a.principal_id] : can(regex("^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$", id))]])) && length(distinct([for a in try(g.azure_identities, []) : lower(a.tenant_id)])) <= 1
     ])
     error_message = "azure_identities have the tenant_id and the principal_id of managed identities, all of one tenant."
   }
   validation {
-    condition     = alltrue(flatten([for g in var.groups : [for u in g.certificate_uris : startswith(u, "spiffe://")]]))
+    condition     = alltrue(flatten([for g in var.groups : [for u in try(g.certificate_uris, []) : startswith(u, "spiffe://")]]))
     error_message = "certificate_uris are like spiffe://DOMAIN/PATH."
   }
   validation {
-    condition     = alltrue([for g in var.groups : g.token == null ? true : startswith(g.token.issuer, "https://") && length(g.token.subjects) > 0 && length(g.token.audiences) > 0])
+    condition     = alltrue([for g in var.groups : try(g.token, null) == null ? true : startswith(g.token.issuer, "https://") && length(g.token.subjects) > 0 && try(length(g.token.audiences), 1) > 0])
     error_message = "token has the https URL of an issuer, the subjects of its tokens, and their audiences."
   }
 }
@@ -246,25 +239,30 @@ variable "labels" {
 
 variable "table_readers" {
   description = "Groups whose query engines read tables, by name. They need no agents. members may act as the group's service accounts: its engines, and isthmus catalog."
-  type = map(object({
-    members = list(string)
-    grants  = list(object({ share = string, topic = optional(string), prefix = optional(string), until = optional(string) }))
-  }))
-  default = {}
+  type        = any # see inputs.tf
+  default     = {}
 
+  validation {
+    condition     = alltrue([for r in var.table_readers : length(setsubtract(keys(r), ["members", "grants"])) == 0])
+    error_message = "A reader has only the attributes members and grants."
+  }
+  validation {
+    condition     = alltrue([for g in flatten([for r in var.table_readers : r.grants]) : length(setsubtract(keys(g), ["share", "topic", "prefix", "until"])) == 0 && can(g.share)])
+    error_message = "A grant has a share, and otherwise only the attributes topic, prefix and until."
+  }
   validation {
     condition     = alltrue([for n, r in var.table_readers : can(regex("^[a-z0-9]([a-z0-9._-]{0,62}[a-z0-9])?$", n)) && length(r.grants) > 0])
     error_message = "A reader has grants, and a name of lower-case letters, digits, dots and dashes, at most 64."
   }
   validation {
     condition = alltrue([
-      for g in flatten([for r in var.table_readers : r.grants]) : (g.topic == null || g.prefix == null) && alltrue([for name in [g.topic, g.prefix] : name == null || can(regex("^[A-Za-z0-9._-]{1,249}$", name))])
-      && (g.until == null || can(regex("^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$", g.until)))
+      for g in flatten([for r in var.table_readers : r.grants]) : (try(g.topic, null) == null || try(g.prefix, null) == null) && alltrue([for name in [try(g.topic, null), try(g.prefix, null)] : name == null || can(regex("^[A-Za-z0-9._-]{1,249}$", name))])
+      && (try(g.until, null) == null || can(regex("^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$", try(g.until, null))))
     ])
     error_message = "A grant has a topic, a prefix of topics, or neither for the whole share. Its until is a time in UTC, such as 2027-03-31T18:00:00Z."
   }
   validation {
-    condition     = alltrue([for r in var.table_readers : length(distinct([for g in r.grants : [g.share, g.topic, g.prefix]])) == length(r.grants)])
+    condition     = alltrue([for r in var.table_readers : length(distinct([for g in r.grants : [g.share, try(g.topic, null), try(g.prefix, null)]])) == length(r.grants)])
     error_message = "A reader has two grants for the same tables."
   }
   validation {

@@ -2,7 +2,7 @@
 
 locals {
   scopes = {
-    for t in var.tables : (t.topic != null ? "${t.topic}/" : t.prefix != null ? t.prefix : "") => {
+    for t in [for given in var.tables : merge({ topic = null, prefix = null, until = null }, given)] : (t.topic != null ? "${t.topic}/" : t.prefix != null ? t.prefix : "") => {
       tag   = t.topic != null ? "topic:${t.topic}" : t.prefix != null ? "prefix:${t.prefix}" : "all"
       until = t.until
     }

@@ -384,13 +384,17 @@ variable "revoke_sessions_before" {
 
 variable "tables" {
   description = "What the role table may read: for each grant a topic, a prefix of topics or neither, and optionally an end."
-  type        = list(object({ topic = optional(string), prefix = optional(string), until = optional(string) }))
+  type        = list(map(string)) # an object would drop misspelt attributes
   default     = []
 
   validation {
+    condition     = alltrue([for g in var.tables : length(setsubtract(keys(g), ["topic", "prefix", "until"])) == 0])
+    error_message = "Each of tables has only the attributes topic, prefix and until."
+  }
+  validation {
     condition = alltrue([
-      for g in var.tables : (g.topic == null || g.prefix == null) && alltrue([for name in [g.topic, g.prefix] : name == null || can(regex("^[A-Za-z0-9._-]{1,249}$", name))])
-      && (g.until == null || can(regex("^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$", g.until)))
+      for g in var.tables : (try(g.topic, null) == null || try(g.prefix, null) == null) && alltrue([for name in [try(g.topic, null), try(g.prefix, null)] : name == null || can(regex("^[A-Za-z0-9._-]{1,249}$", name))])
+      && (try(g.until, null) == null || can(regex("^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}Z$", try(g.until, null))))
     ])
     error_message = "Each of tables has a topic, a prefix of topics, or neither for the whole share. Its until is a time in UTC, such as 2027-03-31T18:00:00Z."
   }

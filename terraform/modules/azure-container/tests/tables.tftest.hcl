@@ -44,3 +44,35 @@ run "a_reader" {
     error_message = "The share names the identity."
   }
 }
+
+run "misspelt_attribute_of_a_grant" {
+  command = plan
+  variables {
+    table_readers = { lake = { grants = [{ share = "orders", topics = ["paid"], untill = "2099-03-31T18:00:00Z" }] } }
+  }
+  expect_failures = [var.table_readers]
+}
+
+run "misspelt_attribute_of_a_reader" {
+  command = plan
+  variables {
+    table_readers = { lake = { until = "2099-03-31T18:00:00Z", grants = [{ share = "orders" }] } }
+  }
+  expect_failures = [var.table_readers]
+}
+
+run "empty_topic" {
+  command = plan
+  variables {
+    table_readers = { lake = { grants = [{ share = "orders", topic = "" }] } }
+  }
+  expect_failures = [var.table_readers]
+}
+
+run "misspelt_attribute_of_a_group" {
+  command = plan
+  variables {
+    groups = { copy = { certificate_uris = ["spiffe://a/b"], issued_tokens = true, roles = ["mirror"], shares = ["orders"], mirror_form = ["orders"] } }
+  }
+  expect_failures = [var.groups]
+}

@@ -114,3 +114,19 @@ run "mirror" {
     error_message = "The role mirror only reads the source's share, and only writes to the mirror's."
   }
 }
+
+run "misspelt_attribute" {
+  command = plan
+  variables {
+    table_grants = { lake = [{ share = "orders", topics = "paid" }] }
+  }
+  expect_failures = [var.table_grants]
+}
+
+run "empty_prefix" {
+  command = plan
+  variables {
+    table_grants = { lake = [{ share = "orders", prefix = "" }] }
+  }
+  expect_failures = [var.table_grants]
+}

@@ -61,6 +61,7 @@ run "changed" {
   command = apply
   variables {
     later_shares = true
+    jobs_group   = "workers"
     more_access  = [yamlencode({ shares = [{ name = "results", bucket = "gs://acme" }], groups = [], grants = [], bindings = [] })]
   }
 
@@ -71,6 +72,10 @@ run "changed" {
   assert {
     condition     = !anytrue([for b in yamldecode(aws_s3_object.access[0].content).bindings : can(b.grant.shares)])
     error_message = "Only grants decide about later shares."
+  }
+  assert {
+    condition     = [for g in yamldecode(aws_s3_object.access[0].content).grants : [g.group, g.access] if g.share == "*"] == [["workers", "jobs"]]
+    error_message = "The workers get later shares."
   }
 }
 

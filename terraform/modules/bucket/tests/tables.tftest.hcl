@@ -92,3 +92,35 @@ run "topic_and_prefix" {
   }
   expect_failures = [var.table_readers]
 }
+
+run "misspelt_attribute_of_a_grant" {
+  command = plan
+  variables {
+    table_readers = { lake = { principals = ["333333333333"], grants = [{ share = "orders", topics = ["paid"], untill = "2099-03-31T18:00:00Z" }] } }
+  }
+  expect_failures = [var.table_readers]
+}
+
+run "misspelt_attribute_of_a_reader" {
+  command = plan
+  variables {
+    table_readers = { lake = { principals = ["333333333333"], until = "2099-03-31T18:00:00Z", grants = [{ share = "orders" }] } }
+  }
+  expect_failures = [var.table_readers]
+}
+
+run "empty_topic" {
+  command = plan
+  variables {
+    table_readers = { lake = { principals = ["333333333333"], grants = [{ share = "orders", topic = "" }] } }
+  }
+  expect_failures = [var.table_readers]
+}
+
+run "misspelt_attribute_of_a_group" {
+  command = plan
+  variables {
+    groups = { copy = { account_id = "222222222222", source_role_arns = ["arn:aws:iam::222222222222:role/copy"], roles = ["mirror"], shares = ["orders"], mirror_form = ["orders"] } }
+  }
+  expect_failures = [var.groups]
+}

@@ -40,7 +40,6 @@ variables {
   platform_endpoints       = { security_group_ids = { network = "sg-0a" }, add_ingress = true }
   sts_regions              = ["eu-west-1"]
   access                   = { hash = "sha256:1111111111111111111111111111111111111111111111111111111111111111" }
-  publish_pin              = true
 }
 
 run "all_is_applied" {

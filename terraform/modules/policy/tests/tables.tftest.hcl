@@ -45,3 +45,11 @@ run "refused" {
   }
   expect_failures = [var.tables, var.table_principals, var.catalog_role_arns]
 }
+
+run "misspelt_attribute" {
+  command = plan
+  variables {
+    tables = [{ topics = "paid" }]
+  }
+  expect_failures = [var.tables]
+}
