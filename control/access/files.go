@@ -75,6 +75,17 @@ func (s *Reader) addGroupFacts(f *controlpb.FileFactsResponse, visited func(int)
 	for name, b := range base.Each(&s.config.bindings, "") {
 		if visited(1); b.joined {
 			f.JoinedBindings = append(f.JoinedBindings, name)
+		} else if s.isOfInvitation(b.pb) {
+			f.InvitedBindings = append(f.InvitedBindings, name)
 		}
 	}
+}
+
+// isOfInvitation reports whether accepting an invitation has made a binding. That outlasts the invitation.
+func (s *Reader) isOfInvitation(b *controlpb.Binding) bool {
+	if groups := b.GetMember(); b.GetGroup() == "" {
+		return len(groups) == 1 && b.GetName() == memberName(groups[0], b.GetMatch())
+	}
+	owner, _ := s.invitations.groups.Get(b.GetGroup())
+	return owner.agents == b.GetName() && s.Guest(b.GetGroup()) == nil
 }

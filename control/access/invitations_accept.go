@@ -84,8 +84,7 @@ func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why b
 	if s.isMember(proven, i.group()) || staysOnlyAgent {
 		return a, s.checkNewBindings(a)
 	}
-	hash := sha256.Sum256([]byte(strings.Join([]string{i.group(), proven.GetArn(), proven.GetUniqueId(), proven.GetIssuer(), proven.GetSubject()}, "\n")))
-	member := &controlpb.Binding{Name: fitName(i.group(), "-member-"+hex.EncodeToString(hash[:4])), Match: proven, Member: []string{i.group()}}
+	member := &controlpb.Binding{Name: memberName(i.group(), proven), Match: proven, Member: []string{i.group()}}
 	switch {
 	case !binds:
 		return a, base.Refuse(kafka.PolicyViolation, "group %q has access to other shares, so this invitation adds nobody to it: join as one of its members", i.group())
@@ -273,6 +272,11 @@ func plannedAgents(a *controlpb.CloudAccount, group string) *controlpb.Match {
 		return &controlpb.Match{Method: MethodGoogle, Subject: name + "@" + a.GetId() + googleAccounts}
 	}
 	return nil
+}
+
+func memberName(group string, m *controlpb.Match) string {
+	hash := sha256.Sum256([]byte(strings.Join([]string{group, m.GetArn(), m.GetUniqueId(), m.GetIssuer(), m.GetSubject()}, "\n")))
+	return fitName(group, "-member-"+hex.EncodeToString(hash[:4]))
 }
 
 // fitName appends suffix to name, and shortens name if the result would be too long.

@@ -73,8 +73,9 @@ type FileFactsResponse struct {
 	JoinedBindings      []string                 `protobuf:"bytes,9,rep,name=joined_bindings,json=joinedBindings,proto3" json:"joined_bindings,omitempty"`                                                                        // made for join tokens
 	Limits              *StateLimits             `protobuf:"bytes,10,opt,name=limits,proto3" json:"limits,omitempty"`
 	MinTableFreshnessMs int64                    `protobuf:"varint,11,opt,name=min_table_freshness_ms,json=minTableFreshnessMs,proto3" json:"min_table_freshness_ms,omitempty"`
-	KeepsLabels         bool                     `protobuf:"varint,12,opt,name=keeps_labels,json=keepsLabels,proto3" json:"keeps_labels,omitempty"` // false until all control nodes have a version with labels
-	AccessFile          *AccessFile              `protobuf:"bytes,13,opt,name=access_file,json=accessFile,proto3" json:"access_file,omitempty"`     // the entries that are in effect or were taken away; absent: the cluster has never applied one
+	KeepsLabels         bool                     `protobuf:"varint,12,opt,name=keeps_labels,json=keepsLabels,proto3" json:"keeps_labels,omitempty"`            // false until all control nodes have a version with labels
+	AccessFile          *AccessFile              `protobuf:"bytes,13,opt,name=access_file,json=accessFile,proto3" json:"access_file,omitempty"`                // the entries that are in effect or were taken away; absent: the cluster has never applied one
+	InvitedBindings     []string                 `protobuf:"bytes,14,rep,name=invited_bindings,json=invitedBindings,proto3" json:"invited_bindings,omitempty"` // made when an account accepted an invitation; sorted
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -196,6 +197,13 @@ func (x *FileFactsResponse) GetKeepsLabels() bool {
 func (x *FileFactsResponse) GetAccessFile() *AccessFile {
 	if x != nil {
 		return x.AccessFile
+	}
+	return nil
+}
+
+func (x *FileFactsResponse) GetInvitedBindings() []string {
+	if x != nil {
+		return x.InvitedBindings
 	}
 	return nil
 }
@@ -405,7 +413,7 @@ var File_control_controlpb_files_proto protoreflect.FileDescriptor
 const file_control_controlpb_files_proto_rawDesc = "" +
 	"\n" +
 	"\x1dcontrol/controlpb/files.proto\x12\x12isthmus.control.v1\x1a#control/controlpb/access_file.proto\x1a\x1fcontrol/controlpb/command.proto\x1a\x1fcontrol/controlpb/control.proto\x1a#control/controlpb/invitations.proto\x1a\x1econtrol/controlpb/labels.proto\x1a\x1fcontrol/controlpb/sharing.proto\x1a\x1dcontrol/controlpb/users.proto\"\x12\n" +
-	"\x10FileFactsRequest\"\xbe\v\n" +
+	"\x10FileFactsRequest\"\xe9\v\n" +
 	"\x11FileFactsResponse\x122\n" +
 	"\x06labels\x18\x01 \x03(\v2\x1a.isthmus.control.v1.LabelsR\x06labels\x12P\n" +
 	"\tshare_ids\x18\x02 \x03(\v23.isthmus.control.v1.FileFactsResponse.ShareIdsEntryR\bshareIds\x12P\n" +
@@ -421,7 +429,8 @@ const file_control_controlpb_files_proto_rawDesc = "" +
 	"\x16min_table_freshness_ms\x18\v \x01(\x03R\x13minTableFreshnessMs\x12!\n" +
 	"\fkeeps_labels\x18\f \x01(\bR\vkeepsLabels\x12?\n" +
 	"\vaccess_file\x18\r \x01(\v2\x1e.isthmus.control.v1.AccessFileR\n" +
-	"accessFile\x1a;\n" +
+	"accessFile\x12)\n" +
+	"\x10invited_bindings\x18\x0e \x03(\tR\x0finvitedBindings\x1a;\n" +
 	"\rShareIdsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a;\n" +

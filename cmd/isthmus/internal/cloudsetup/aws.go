@@ -62,7 +62,7 @@ func (r awsRole) arn() string {
 // roleAtBucket returns a share's role for a group, without its trust and its policy.
 func roleAtBucket(f client.BucketRoleFacts, o Options, l policy.Layout) awsRole {
 	return awsRole{
-		partition: cmp.Or(policy.PartitionOf(l.Region), "aws"), account: l.Account, name: bucketRoleName(f), description: purpose(f), policyName: "isthmus",
+		partition: cmp.Or(policy.PartitionOf(l.Region), "aws"), account: l.Account, name: BucketRoleName(f), description: purpose(f), policyName: "isthmus",
 		path: cmp.Or(pathOf(f.Role().ARN), o.RolePath), model: "isthmus-" + f.Cluster + "-control",
 	}
 }

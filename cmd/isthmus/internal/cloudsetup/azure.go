@@ -76,8 +76,8 @@ func azureBucketRole(f client.BucketRoleFacts, o Options, l policy.Layout, stora
 		return nil, fmt.Errorf("write the permissions for share %s: %w", f.Share.Name, err)
 	}
 	// Clusters of one name may share a storage account. The name of earlier versions stays the label, or Terraform would replace the app.
-	name := bucketRoleName(f) + "-" + digest(purpose(f), storageAccount, l.Bucket, l.Prefix)
-	former := bucketRoleName(f) + "-" + digest(purpose(f), storageAccount)
+	name := BucketRoleName(f) + "-" + digest(purpose(f), storageAccount, l.Bucket, l.Prefix)
+	former := BucketRoleName(f) + "-" + digest(purpose(f), storageAccount)
 	var skipped []string
 	if keepsTrust(f, o) && o.AWSIssuer == "" {
 		who = slices.DeleteFunc(slices.Clone(who), func(a agent) bool {

@@ -22,7 +22,7 @@ func BucketRole(f client.BucketRoleFacts, o Options) (*Plan, error) {
 	switch {
 	case !spec.Remote():
 		return nothing("The share is not at a cloud, so it has no roles."), nil
-	case RoleName(f.Role().ARN) == bucketRoleName(f) && WithPath(f.Role().ARN, o.RolePath) != f.Role().ARN:
+	case RoleName(f.Role().ARN) == BucketRoleName(f) && WithPath(f.Role().ARN, o.RolePath) != f.Role().ARN:
 		const text = "the share names the role %s, whose path can't change: delete it at AWS if it exists, run isthmus share alter %s --remove-role %s/%s, and try again"
 		return nil, fmt.Errorf(text, f.Role().ARN, f.Share.Name, f.Group, f.Access)
 	case f.Access == string(iam.Table):
@@ -133,9 +133,9 @@ func purpose(f client.BucketRoleFacts) string {
 // longestRole is the longest name of a role at AWS.
 const longestRole = 64
 
-// bucketRoleName returns isthmus-CLUSTER-SHARE-GROUP-ACCESS. If that is too long, it shortens the share first, so that the name still fits
+// BucketRoleName returns isthmus-CLUSTER-SHARE-GROUP-ACCESS. If that is too long, it shortens the share first, so that the name still fits
 // policy.GroupRoles.
-func bucketRoleName(f client.BucketRoleFacts) string {
+func BucketRoleName(f client.BucketRoleFacts) string {
 	before, after := "isthmus-"+f.Cluster+"-", "-"+f.Group+"-"+f.Access
 	return shorten(before+shorten(f.Share.Name, max(longestRole-len(before)-len(after), 10))+after, longestRole)
 }

@@ -76,7 +76,7 @@ func TestEveryCloudWithEveryBucket(t *testing.T) {
 
 func TestLongNamesOfRolesStayApart(t *testing.T) {
 	name := func(last string) string {
-		return bucketRoleName(client.BucketRoleFacts{Cluster: "main", Share: client.Share{Name: strings.Repeat("s", 62) + last}, Group: "analytics", Access: "produce"})
+		return BucketRoleName(client.BucketRoleFacts{Cluster: "main", Share: client.Share{Name: strings.Repeat("s", 62) + last}, Group: "analytics", Access: "produce"})
 	}
 	if fits, _ := path.Match(policy.GroupRoles("main", "analytics", "produce"), name("a")); !fits || len(name("a")) > longestRole || name("a") == name("b") {
 		t.Errorf("%s, %s", name("a"), name("b"))
@@ -91,7 +91,7 @@ func TestAKeyAdmitsTheShortenedNameOfARole(t *testing.T) {
 		t.Fatal(err)
 	}
 	pattern := key.Statement[len(key.Statement)-1].Condition["ArnLike"]["aws:PrincipalArn"][0]
-	if name := bucketRoleName(f); !strings.HasPrefix(name, strings.TrimSuffix(RoleName(pattern), "*")) {
+	if name := BucketRoleName(f); !strings.HasPrefix(name, strings.TrimSuffix(RoleName(pattern), "*")) {
 		t.Errorf("%s doesn't match %s", name, pattern)
 	}
 }

@@ -64,7 +64,7 @@ func TestRolesKeepTheirFormerNames(t *testing.T) {
 
 	f = tableFacts(atAzure)
 	c.apply(&f, spark)
-	c.Apps[0].Name = bucketRoleName(f) + "-" + digest(purpose(f), "acme")
+	c.Apps[0].Name = BucketRoleName(f) + "-" + digest(purpose(f), "acme")
 	c.apply(&f, spark)
 	f.Share.Roles = nil // it has the access, so no second one may get it
 	if c.apply(&f, spark); len(c.Apps) != 1 {

@@ -27,7 +27,7 @@ func UsualRoleOf(cluster string, share client.Share, group, access string) (Usua
 	}
 	f := client.BucketRoleFacts{Cluster: cluster, Share: share, Group: group, Access: access}
 	r := UsualRole{
-		Name: bucketRoleName(f), Account: AccountOfShare(share),
+		Name: BucketRoleName(f), Account: AccountOfShare(share),
 		Partition: cmp.Or(policy.PartitionOf(cmp.Or(spec.S3.Region, share.Region)), "aws"),
 	}
 	use := access + " of"

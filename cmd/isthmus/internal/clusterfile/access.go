@@ -60,7 +60,7 @@ func ParseAccess(text []byte, cluster string) (*controlpb.AccessFile, error) {
 		if once(g.Place, "grant "+g.Name); g.Until.After > 0 {
 			faults.Add(g.Faultf("until", "write a date, because each new file would start a duration again"))
 		}
-		if !g.Waits {
+		if !g.Waits && g.CopyOf == "" {
 			file.Grants = append(file.Grants, g.Grant().Put().GetPutGrant())
 		}
 	}

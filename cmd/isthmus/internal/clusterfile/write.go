@@ -73,6 +73,12 @@ func isEmpty(v reflect.Value) bool {
 	return v.IsZero() || ((v.Kind() == reflect.Slice || v.Kind() == reflect.Map) && v.Len() == 0)
 }
 
+// oneLiners are the entries that are written on one line, so that a review sees one line for each access.
+var oneLiners = []reflect.Type{
+	reflect.TypeFor[PartnerTopic](), reflect.TypeFor[Grant](), reflect.TypeFor[Role](), reflect.TypeFor[Account](), reflect.TypeFor[match](),
+	reflect.TypeFor[rights](),
+}
+
 func nodeOf(v reflect.Value) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.MappingNode}
 	switch v = reflect.Indirect(v); {
@@ -96,6 +102,9 @@ func nodeOf(v reflect.Value) *yaml.Node {
 			n.Content = append(n.Content, nodeOf(key), nodeOf(v.MapIndex(key)))
 		}
 	default:
+		if slices.Contains(oneLiners, v.Type()) {
+			n.Style = yaml.FlowStyle
+		}
 		for _, f := range fieldsOf(v.Type()) {
 			if x := v.FieldByIndex(f.Index); !isEmpty(x) {
 				n.Content = append(n.Content, textNode(f.name), nodeOf(x))

@@ -64,6 +64,12 @@ func (p *Plan) factsOf(w world) reach.Facts {
 		}
 	}
 	f.Unenforced = f.Unenforced && (len(f.Grants) == 0 || !p.cluster.enforcement.UntilFirstGrant)
+	for _, g := range p.cluster.access.Grants {
+		if original, stays := w[id{grantKind, g.CopyOf}].(*grant); stays {
+			g.Until = original.Until.Time
+			f.Grants = append(f.Grants, g)
+		}
+	}
 	for _, r := range allOf[*role](w) {
 		f.Shares = append(f.Shares, client.Share{Name: r.share, Roles: []client.ShareRole{{Group: r.Group, Role: r.Role.Role, ARN: r.ARN}}})
 	}

@@ -31,6 +31,7 @@ type Cluster struct {
 	offers      map[string]*grant
 	belongings  map[string]string // by group: something that no file can name, and that would go with the group
 	terraforms  map[id]bool       // see ownedBy
+	granted map[id]bool // the roles that grants need; see isDerived
 	registry    registry
 	mirrors     knownMirrors
 	topics      map[string]topic.Topic
@@ -90,7 +91,7 @@ func (x *Cluster) readShares(ctx context.Context, c *client.Client) (err error) 
 		}
 	}
 	for _, g := range slices.Concat(x.access.Grants, x.access.Offers) {
-		if !x.sees(g.Share) {
+		if !x.sees(g.Share) || g.CopyOf != "" { // a copy changes and ends with its original
 			continue
 		}
 		if i := (id{grantKind, g.Name}); x.instances[i] == "" { // an offer has an entry only if no part of it is in effect
@@ -230,8 +231,8 @@ func (x *Cluster) readRules(ctx context.Context, c *client.Client) error {
 	return err
 }
 
-// Export returns the file of the whole cluster, or of some shares. It leaves out what only this cluster can have: the bucket of the
-// default share, grants that have ended, and the bindings of join tokens.
+// Export returns the file of the whole cluster, or of some shares. It leaves out what only this cluster can have: grants that have
+// ended, and the bindings of join tokens.
 func (x *Cluster) Export(only []string) (*clusterfile.File, error) {
 	f := x.file
 	if len(only) > 0 {
@@ -265,9 +266,6 @@ func (x *Cluster) Export(only []string) (*clusterfile.File, error) {
 		for _, p := range source.GetPatterns() {
 			x.leaveOut(wanted(p.GetShare()), "the pattern", source.GetKafka()+"/"+p.GetTopics(), "only isthmus mirror create stores it")
 		}
-	}
-	if i := slices.IndexFunc(f.Shares, func(s clusterfile.Share) bool { return s.Name == topic.DefaultShare }); i >= 0 {
-		f.Shares[i].Bucket = ""
 	}
 	return &f, nil
 }

@@ -72,6 +72,9 @@ type grant struct{ clusterfile.Grant }
 func (x *grant) id() id { return id{grantKind, x.Name} }
 
 func (x *grant) ties(world) ties {
+	if x.Share == controlpb.AllShares {
+		return inGroups(x.Group)
+	}
 	t := ties{x.Share, []id{{shareKind, x.Share}, {groupKind, x.Group}}}
 	if x.Source == nil { // the files may take the role from their own grants
 		t.needs = append(t.needs, roleID(x.Share, x.Group, x.Access))
@@ -120,7 +123,7 @@ func (x *grant) isIdle(p *Plan, old object) bool {
 }
 
 func (x *grant) check(p *Plan, _ *Change) error {
-	if err := p.need(id{shareKind, x.Share}); err != nil {
+	if err := p.need(id{shareKind, x.Share}); err != nil && x.Share != controlpb.AllShares {
 		return x.Fault("share", err)
 	}
 	switch in := p.after.shareOf(x.Topic); {

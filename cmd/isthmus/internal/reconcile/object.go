@@ -173,7 +173,7 @@ func objectsOf(f *clusterfile.File) (all []object) {
 		wrap(f.Users, func(x clusterfile.User) object { return &user{User: x} }),
 		wrap(f.UserIssuers, func(x clusterfile.UserIssuer) object { return &userIssuer{x} }),
 		wrap(f.UserRules, func(x clusterfile.UserRule) object { return &userRule{x} }),
-		wrap(f.Grants, func(x clusterfile.Grant) object { return &grant{x} }),
+		wrap(those(f.Grants, func(x clusterfile.Grant) bool { return x.CopyOf == "" }), func(x clusterfile.Grant) object { return &grant{x} }),
 		wrap(f.BindingIssuers, func(x clusterfile.BindingIssuer) object { return &bindingIssuer{x} }),
 		wrap(f.Bindings, func(x clusterfile.Binding) object { return &binding{x} }),
 	)

@@ -98,7 +98,7 @@ func (p *Plan) readPartners(ctx context.Context, o *cli.Operator, wanted []objec
 			p.cluster.objects[i] = x
 		}
 	}
-	index := indexParts(k.view.AccessConfig)
+	index := p.cluster.indexParts(k.view.AccessConfig)
 	for _, t := range k.terms {
 		for _, x := range derivedFrom(t, index) {
 			if needed[x.id()] != nil && p.cluster.sees(x.share) {

@@ -40,7 +40,7 @@ func (x *Cluster) ExportPartners(ctx context.Context, o *cli.Operator, f *cluste
 		in := id{shareKind, object.ties(x.objects).share}
 		e.plain[object.id()], e.inShare[in] = object, append(e.inShare[in], object.id())
 	}
-	index, taken := indexParts(e.view.AccessConfig), map[id]bool{}
+	index, taken := x.indexParts(e.view.AccessConfig), map[id]bool{}
 	for _, t := range partners.Read(e.view.Facts()) {
 		t.Topics = those(t.Topics, func(term partners.Topic) bool { return !term.Ended })
 		if t.Guest != "" {
@@ -182,6 +182,7 @@ func (e partnersExport) entryOf(t partners.Terms, topics []*partnerTopic) cluste
 // takeOut removes the parts of partners from the plain entries, apart from those that a remaining entry needs.
 func (e partnersExport) takeOut(f *clusterfile.File, taken map[id]bool) {
 	f.Topics = those(f.Topics, func(t clusterfile.Topic) bool { return !taken[id{topicKind, t.Name}] })
+	f.Bindings = those(f.Bindings, func(b clusterfile.Binding) bool { return !taken[id{bindingKind, b.Name}] })
 	copied, bound := map[[2]string]bool{}, map[string]bool{}
 	for _, t := range f.Topics {
 		if t.Mirror != nil {

@@ -1,6 +1,8 @@
 package reconcile
 
 import (
+	"maps"
+	"cmp"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
@@ -14,10 +16,19 @@ import (
 type partsIndex struct {
 	forTopic map[[3]string][]id // the grants, by group, access and topic
 	ofShare  map[string][]id    // its roles, and the grants to maintain it
+	joined map[string][]id // by group: the bindings that isthmus join has made
 }
 
-func indexParts(w client.AccessConfig) partsIndex {
-	x := partsIndex{map[[3]string][]id{}, map[string][]id{}}
+func (c *Cluster) indexParts(w client.AccessConfig) partsIndex {
+	x := partsIndex{map[[3]string][]id{}, map[string][]id{}, map[string][]id{}}
+	altered := map[string]bool{}
+	for _, b := range w.Bindings {
+		if _, invited := slices.BinarySearch(c.facts.GetInvitedBindings(), b.Name); invited {
+			group := cmp.Or(append([]string{b.Group}, b.Member...)...)
+			x.joined[group], altered[group] = append(x.joined[group], id{bindingKind, b.Name}), altered[group] || !isAsJoined(b)
+		}
+	}
+	maps.DeleteFunc(x.joined, func(group string, _ []id) bool { return altered[group] })
 	for _, g := range w.Grants {
 		if key := [3]string{g.Group, g.Access, g.Topic}; g.Access == grants.Jobs {
 			x.ofShare[g.Share] = append(x.ofShare[g.Share], id{grantKind, g.Name})
@@ -33,9 +44,16 @@ func indexParts(w client.AccessConfig) partsIndex {
 	return x
 }
 
+// isAsJoined reports whether a binding says no more than a new one of isthmus join would.
+func isAsJoined(b client.Binding) bool {
+	hasRights := b.Admin || b.View || b.Catalog || len(b.Own) > 0 || len(b.Member) > 1
+	hasLimits := b.MaxAgents != 0 || len(b.Shares) > 0
+	return !hasRights && !hasLimits && (b.Group == "" || slices.Equal(b.IDPrefixes, []string{b.Group + "-"}))
+}
+
 func (x partsIndex) of(t partners.Topic) []id {
 	g, m := t.Grant, t.Mirror
-	all := []id{{grantKind, g.Name}, {groupKind, g.Group}, roleID(g.Share, g.Group, g.Access)}
+	all := append([]id{{grantKind, g.Name}, {groupKind, g.Group}, roleID(g.Share, g.Group, g.Access)}, x.joined[g.Group]...)
 	if !t.IsCopy() || g.Access != grants.Fetch {
 		return all
 	}

@@ -22,12 +22,14 @@ func (p *Plan) prune() {
 		named[c.wanted.id()] = true
 	}
 	all, neededBy, partOf := p.after.sorted(), map[id]id{}, p.partsOfPartners(named)
+	stillGranted := map[id]bool{}
 	slices.SortStableFunc(all, func(a, b object) int { return p.after.depth(a) - p.after.depth(b) })
 	// An object needs only earlier ones. So it is known by each object's turn whether something that stays needs it.
 	for _, x := range slices.Backward(all) {
 		i := x.id()
 		l, isListing := x.(*listing)
 		t, isPartners := x.(*partnerTopic)
+		r, isRole := x.(*role)
 		whole, isPart := partOf[i]
 		switch {
 		case named[i], isListing && !named[l.of]: // such a listing goes or stays with its topic
@@ -36,6 +38,8 @@ func (p *Plan) prune() {
 		case isPartners && !p.labels.isOurs(x):
 			p.Kept = append(p.Kept, Kept{kindNames[i.kind], i.name, fmt.Sprintf("these files have not created it; isthmus revoke %s --topic %s removes it", t.group, t.name)})
 		case !p.labels.isOurs(x):
+		case isRole && p.cluster.isDerived(r) && stillGranted[i]: // an export leaves it out
+			p.released = append(p.released, x)
 		case isPart:
 			why := "it is now a part of " + whole.String()
 			if !named[whole] { // a guest outlasts its topics
@@ -53,6 +57,9 @@ func (p *Plan) prune() {
 				continue
 			}
 			p.Kept = append(p.Kept, Kept{kindNames[i.kind], i.name, why})
+		}
+		if g, is := x.(*grant); is {
+			stillGranted[roleID(g.Share, g.Group, g.Access)] = true
 		}
 		for _, needed := range x.ties(p.after).needs {
 			neededBy[needed] = i

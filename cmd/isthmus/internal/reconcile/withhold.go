@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -83,12 +84,17 @@ func (p *Plan) withholdFrom(x *binding, old object) (why string) {
 func (l *labels) keepRevoked() {
 	for _, r := range l.cluster.access.Revocations {
 		for _, g := range r.Grants {
-			l.kept[keyIn(g.Share, id{grantKind, g.Name})] = true
+			l.kept[keyOfGrant(g)] = true
 		}
 		for _, b := range r.Bindings {
 			l.kept[keyIn("", id{bindingKind, b.Name})] = true
 		}
 	}
+}
+
+func keyOfGrant(g client.AccessGrant) labelKey {
+	x := &grant{clusterfile.GrantOf(g)}
+	return keyIn(x.ties(nil).share, x.id())
 }
 
 // Relabel gives the grants that an undo has restored back to their files. They have new ids, so their labels would no longer count.
@@ -99,7 +105,7 @@ func Relabel(ctx context.Context, c *client.Client, restored []client.AccessGran
 	}
 	stored, changes := storedLabels(facts), labelChanges{}
 	for _, g := range restored {
-		if key := keyIn(g.Share, id{grantKind, g.Name}); stored[key] != nil && stored[key].GetInstance() != onlyNamed {
+		if key := keyOfGrant(g); stored[key] != nil && stored[key].GetInstance() != onlyNamed {
 			changes[key] = &controlpb.Label{Object: key.object, Instance: fmt.Sprint(facts.GetGrantIds()[g.Name]), File: stored[key].GetFile()}
 		}
 	}

@@ -25,12 +25,14 @@ func newExport() *cobra.Command {
 		Use: "export", Short: "Print the cluster's configuration as a file for apply",
 		Long: `export prints YAML with the shares, groups, topics, mirrors, schemas, tables, descriptions, grants, bindings, users, ACLs, quotas and budgets of the
 cluster. It has no passwords and no records. An owner gets the objects of the owned shares. Comments say what is left out, and what Terraform owns.
-A guest is always an entry of partners, without its users.`,
+It leaves out what apply derives, so the file also rebuilds the cluster with another bucket: default values, the bucket of the default share,
+roles with the usual name, the copies of grants for all shares, and the mirrors and bindings of partners. A guest is always an entry of
+partners, without its users.`,
 		Example: "  isthmus export > cluster.yaml\n  isthmus export --share orders > orders.yaml\n  isthmus export --schema > isthmus.schema.json",
 	}
 	cli.AddOnlyTyped(cmd.Flags(), func(f *pflag.FlagSet) {
 		f.StringSliceVar(&only, "share", nil, "only these shares, with their topics, tables and grants: a file that their owners can apply")
-		f.BoolVar(&partners, "partners", false, "write each partner as one entry of partners, in place of its grants, mirrors and share, if that entry says the same")
+		f.BoolVar(&partners, "partners", true, "write each partner as one entry of partners, if that says the same; false: its grants, mirrors, share and bindings")
 		f.Var(&most, "max-schemas", "size after which further schemas of one share or group are left out, with a warning")
 		f.BoolVar(&schema, "schema", false, "print the JSON Schema with which editors complete such files; needs no cluster")
 	})
@@ -62,6 +64,7 @@ A guest is always an entry of partners, without its users.`,
 			return err
 		}
 		terraforms := cluster.TakeTerraforms(file)
+		cluster.LeaveOutDerived(file)
 		if err := printFile(o, file, cluster.LeftOut); err != nil {
 			return err
 		}
