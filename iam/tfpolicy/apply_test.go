@@ -4,7 +4,6 @@ package tfpolicy
 
 import (
 	"bytes"
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/iam/identity"
 )
@@ -70,7 +71,7 @@ func TestIdentitiesAsPeopleTypeThem(t *testing.T) {
 			t.Errorf("%s: %v, want %q", c.flags, err, c.says)
 		}
 	}
-	file, err := readAccessFile("-", strings.NewReader(`
+	file, _, err := clusterfile.Read([]string{"-"}, strings.NewReader(`
 bindings:
 - {name: google, match: {sub: `+googleAgent+`, unique_id: `+googleID+`}, grant: {admin: true}}
 - {name: azure, match: {method: azure-oidc, issuer: `+azureTenant+`, sub: `+azureObject+`}, grant: {admin: true}}
@@ -79,7 +80,9 @@ bindings:
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w, err := accessConfigOf(file, "lab"); err != nil || w.Bindings[0].Match != withID || w.Bindings[1].Match != azure || w.Bindings[2].Match != withID {
-		t.Errorf("bindings of a file: %+v, %v", w.Bindings, err)
+	for i, want := range []client.Match{withID, azure, withID} {
+		if got := file.Bindings[i].Binding().Match; got != want {
+			t.Errorf("binding %d of a file: %+v", i, got)
+		}
 	}
 }
