@@ -222,6 +222,7 @@ func (c *generator) access(s *State, cmd *controlpb.Command) {
 		ch.Change = &controlpb.WallChange_RemoveBinding{RemoveBinding: c.one(append(namesIn(s, "config.bindings"), "nobody")...)}
 	case k < 25:
 		ch.Change = &controlpb.WallChange_PutJoinToken{PutJoinToken: &controlpb.JoinToken{Hash: hash, Until: until, Group: group, Roles: []string{"fetch"}, IdPrefixes: []string{"*"}}}
+		ch.GetPutJoinToken().Host = c.one("", "kafka1.example", "*.example")
 	case k < 26:
 		cmd.Op = &controlpb.Command_ConsumeToken{ConsumeToken: &controlpb.ConsumeTokenCommand{Hash: hash, Agent: c.one("a", "b", ""), Uri: c.one("spiffe://x/j", "spiffe://x/k", "")}}
 		return

@@ -49,7 +49,7 @@ func (s *State) applyAccessChange(c *controlpb.ChangeWallsCommand) base.Status {
 	case *controlpb.WallChange_PutBinding:
 		return s.putBinding(ch.PutBinding, key)
 	case *controlpb.WallChange_PutJoinToken:
-		if why := s.checkNotRevoked(ch.PutJoinToken.GetGroup()); why.Code != 0 {
+		if why := cmp.Or(s.checkNotRevoked(ch.PutJoinToken.GetGroup()), s.checkServersIDs(ch.PutJoinToken)); why.Code != 0 {
 			return why
 		}
 		return s.config.putJoinToken(ch.PutJoinToken, s.clock.Now(), s.limits, s.rules())

@@ -3,6 +3,7 @@ package access
 import (
 	"encoding/hex"
 	"fmt"
+	"slices"
 
 	"github.com/isthmusdata/isthmus/control/base"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -60,6 +61,15 @@ func (ac *accessConfig) putJoinToken(in *controlpb.JoinToken, now int64, limits 
 	ac.setToken(t)
 	ac.schedule.Set(tokenTimer(t))
 	return base.Status{}
+}
+
+// checkServersIDs refuses a partner's first server if its consumer groups would be those of others, as an invitation does.
+func (s *State) checkServersIDs(t *controlpb.JoinToken) base.Status {
+	if s.rules() < base.GuardRules || t.GetHost() == "" || !slices.Contains(t.GetIdPrefixes(), t.GetGroup()+"-") {
+		return base.Status{}
+	}
+	_, hadAgents := s.config.gossip.Get(t.GetGroup())
+	return s.checkFreeIDs(t.GetGroup(), hadAgents)
 }
 
 // JoinToken finds a valid join token by its hash. Callers must not change it.

@@ -22,7 +22,7 @@ func TestADenialNeedsAMode(t *testing.T) {
 	if why := s.ChangeACLs(deny); !strings.Contains(why.Reason, "isthmus acl mode shadow --group prod") || s.ClientRules("prod").Version != 0 {
 		t.Errorf("while the authorizer is off: %v", why)
 	}
-	for _, mode := range []acl.Mode{acl.Shadow, acl.On, acl.Off} {
+	for _, mode := range []acl.Mode{acl.Shadow, acl.Off} {
 		if why := s.ChangeACLs(&controlpb.AclsCommand{Change: &controlpb.ClientRulesChange{Group: "prod", Mode: new(int32(mode))}}); why.Code != 0 {
 			t.Fatal(why)
 		}

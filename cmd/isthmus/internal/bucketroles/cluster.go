@@ -26,6 +26,8 @@ type holdings struct {
 	roles  map[Use]client.ShareRole
 	agents []client.Match
 	at     time.Time
+
+	onServers bool // some of its agents have joined with codes
 }
 
 // index returns the holdings of each group, or nil without facts.
@@ -53,6 +55,7 @@ func index(f *reach.Facts) map[string]*holdings {
 	for _, b := range f.Bindings {
 		if b.Group != "" {
 			of(b.Group).agents = append(of(b.Group).agents, b.Match)
+			of(b.Group).onServers = of(b.Group).onServers || b.Host != ""
 		}
 	}
 	return all
@@ -229,6 +232,7 @@ func (c *cluster) decide(t *task, was, now *holdings, repairs bool) bool {
 	case owned != nil && isTable && !slices.Equal(was.grants[t.Use], now.grants[t.Use]):
 		t.fault = lacksTables(t.Use, owned, now)
 	case owned != nil:
+	case !named && now.onServers && !isTable: // no role can trust an agent without a cloud identity
 	case !named:
 		t.put = !c.Open && (planned || isTable || !c.usesOwnCredentials(t.Use, was, now, repairs))
 	case role.ARN == "":

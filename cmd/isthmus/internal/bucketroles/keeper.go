@@ -46,6 +46,7 @@ type Keeper struct {
 	repairs func(Use) bool // the only roles to look at, without trusting what the cluster says about them; nil: an ordinary command
 	account func() (string, error)
 	told    map[string]bool
+	servers string // the group that the command admits servers to
 }
 
 func newKeeper(o *cli.Operator) *Keeper {
@@ -77,6 +78,9 @@ func (k *Keeper) Name(groups ...string) {
 // Plan says that a role is a part of what the user has asked for. It is then created with these flags even if the group could use its own
 // credentials, or closed even if its grants went earlier.
 func (k *Keeper) Plan(u Use, flags *setup.Flags) { k.named[u.Group], k.planned[u] = true, flags }
+
+// OnServers says that a group's agents run on plain servers, which its bindings show only once one has joined.
+func (k *Keeper) OnServers(group string) { k.servers = group }
 
 // Result returns what has become of a role so far.
 func (k *Keeper) Result(u Use) setup.BucketRoleResult { return k.results[u] }
@@ -150,6 +154,7 @@ func (k *Keeper) decide(c *cluster, before map[string]*holdings, groups []string
 	}
 	for _, group := range groups {
 		now := holdingsOf(c.groups, group)
+		now.onServers = now.onServers || group == k.servers
 		was, again := k.matched[group]
 		switch {
 		case again && was.equal(now) && !waiting[group]:

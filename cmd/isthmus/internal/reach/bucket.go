@@ -31,6 +31,9 @@ func (m *Map) Opens(group, share string) string {
 	return ""
 }
 
+// BesideMeta reports whether a share is in the bucket of meta/.
+func (m *Map) BesideMeta(share string) bool { return m.encryptionOf(share).BesideMeta }
+
 // encryptionOf returns the encryption of a share. One that a change creates has no plain objects, and is like others in its bucket.
 func (m *Map) encryptionOf(share string) client.ShareEncryption {
 	if e, exists := m.Encryption[share]; exists {

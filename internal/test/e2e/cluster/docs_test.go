@@ -22,7 +22,7 @@ import (
 )
 
 // tours are the pages that a new user follows from top to bottom. Nothing is prepared for their commands.
-var tours = []string{"docs/use/topics.md", "docs/start/getting-started.md"}
+var tours = []string{"docs/use/topics.md"}
 
 // apart are the sections that readers follow without the rest of their page, so each gets a cluster of its own.
 var apart = []string{
@@ -44,7 +44,7 @@ func TestCommandsOfTheDocs(t *testing.T) {
 	for _, page := range pages {
 		own := []string{
 			schemasPage, mirrorsPage, "docs/use/from-kafka.md", "docs/use/guests.md", "docs/start/two-accounts.md", "docs/operate/aws.md",
-			"docs/operate/failover.md",
+			"docs/operate/failover.md", gettingStarted,
 		}
 		if strings.HasPrefix(page, "examples/") || slices.Contains(own, page) {
 			continue // each sets up a cluster of its own, and has its own test

@@ -390,8 +390,9 @@ run "no_logins" {
   command = plan
 
   variables {
-    platform     = "ec2"
-    kafka_logins = []
+    platform        = "ec2"
+    later_shares_of = ["111111111111"]
+    kafka_logins    = []
   }
 
   expect_failures = [output.agent_yaml]
@@ -402,6 +403,7 @@ run "a_listener_without_logins" {
 
   variables {
     platform        = "ec2"
+    later_shares_of = ["111111111111"]
     kafka_listeners = { open = { port = 9093 } }
   }
 
@@ -412,9 +414,10 @@ run "workers_need_no_logins" {
   command = plan
 
   variables {
-    platform     = "ec2"
-    roles        = ["jobs"]
-    kafka_logins = []
+    platform        = "ec2"
+    later_shares_of = ["111111111111"]
+    roles           = ["jobs"]
+    kafka_logins    = []
   }
 
   assert {

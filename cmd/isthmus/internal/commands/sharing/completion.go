@@ -20,5 +20,5 @@ var Completions = cli.Completions{
 		"request --access": grants.CompleteAccess(grants.AskedAccesses),
 		"request --until":  cli.Freely,
 	},
-	Free: []string{"address", "agents", "guest", "id-prefixes", "module"},
+	Free: []string{"address", "agents", "guest", "id-prefixes", "module", "server"},
 }

@@ -30,6 +30,7 @@ type inviteFlags struct {
 	addresses                   []string
 	deleteRecords, widenFilters bool
 	guest                       guestFlags
+	server                      serverFlags
 }
 
 // defaultInvitedAccess is how long an invited account has access, unless its invitation says otherwise.
@@ -52,7 +53,9 @@ new code for the same terms.
 With --guest, it invites a partner who runs no agents, and only reads. You run its agents, and it gets an address and a password. The
 command writes the guest's settings to --out, and the options of its agents to GROUP-agent.yaml. A guest keeps its existing password.
 
-Without either, it changes a partner who was invited before. --topic adds a topic, or sets its whole filter, and --until sets the expiry.
+With --server, it prints a secret code for each server, with which one agent joins within a day. That needs admin, and no cloud account.
+
+Without these, it changes a partner who was invited before. --topic adds a topic, or sets its whole filter, and --until sets the expiry.
 A filter removes the partner's direct access to the topic. A narrower filter deletes the records copied so far, and a wider one applies from
 now on. isthmus revoke GROUP --topic removes a topic.
 
@@ -64,6 +67,7 @@ It needs admin rights, or share ownership. For a filter, you must also own the m
 		Example: `  isthmus invite create analytics --account 333333333333 --topic orders --access read --until 90d
   isthmus invite create acme --account 333333333333 --topic paid --where tenant=acme --keep id,total
   isthmus invite create acme --guest acme.streams.example:9093 --topic orders --where tenant=acme --out acme.properties
+  isthmus invite create prod --server kafka1.example --share '*' --access read,write,jobs
   isthmus invite create acme --topic refunds
   isthmus invite create acme --until 30d
   isthmus invite create lake --account 333333333333 --share orders --access table --topic paid
@@ -84,6 +88,7 @@ It needs admin rights, or share ownership. For a filter, you must also own the m
 		flags.BoolVar(&f.widenFilters, "widen-filters", false, "in a script: allow a topic to lose its filter or, with --account, to get one that shows more")
 	})
 	f.guest.add(flags)
+	f.server.add(flags)
 	cli.AddVerboseFlag(cmd, "each grant, role and step")
 	cloud, copying := setup.AddFlags(cmd), dialogue.AddCopyFlags(cmd)
 	return cli.AsOperator(cmd, func(ctx context.Context, o *cli.Operator, args []string) error {
@@ -95,6 +100,9 @@ It needs admin rights, or share ownership. For a filter, you must also own the m
 		}
 		if w.Guest != nil {
 			return f.guest.invite(ctx, d, w)
+		}
+		if w.OnServers {
+			return f.server.admit(ctx, d, w)
 		}
 		// People send standard output to the partner, so it gets only the line. Whatever else is created is the sender's business.
 		lineTo := cloud.Talk(o)
@@ -122,6 +130,9 @@ func (f *inviteFlags) wish(ctx context.Context, d dialogue.Dialogue, group strin
 		}
 		w.Account.Name = strings.TrimSpace(f.accountName)
 	}
+	if w.OnServers, err = f.server.parse(flags); err != nil {
+		return w, usage.Error{Err: err}
+	}
 	all, err := f.grants(flags, group)
 	if err = cmp.Or(err, d.Cloud.Check()); err != nil {
 		return w, err
@@ -135,7 +146,7 @@ func (f *inviteFlags) wish(ctx context.Context, d dialogue.Dialogue, group strin
 	switch {
 	case w.Guest != nil && f.Create:
 		return w, usage.Error{Err: errors.New("--create-topics: guests only read")}
-	case !w.Invite && w.Guest == nil && (flags.Changed("account") || f.name != "" || f.Create || (!names && !flags.Changed("until"))):
+	case !w.Invite && w.Guest == nil && !w.OnServers && (flags.Changed("account") || f.name != "" || f.Create || (!names && !flags.Changed("until"))):
 		return w, usage.Error{Err: planner.ErrNoAccount}
 	case !w.Invite && scoped && !typed && !d.Copy.Wanted(): // what reads like a renewal would give more
 		return w, usage.Error{Err: errors.New("only a variable names the share or topic: type --topic, --prefix or --share to give it, " +

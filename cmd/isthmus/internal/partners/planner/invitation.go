@@ -37,6 +37,10 @@ func (i *invitation) request() client.InviteRequest {
 
 // planInvitation plans a new line if one is wanted or needed. An invitation works only as long as the grant with its name does.
 func (p *Plan) planInvitation(ctx context.Context) error {
+	if p.onServers() && !p.wish.Invite {
+		p.warnOfServersRoles()
+		return nil
+	}
 	i := &invitation{account: cmp.Or(p.wish.Account, p.Before.Account)}
 	lacking := slices.IndexFunc(p.wanted, p.lacksRole)
 	if lacking >= 0 && i.account.ID == "" && p.wish.Guest == nil {

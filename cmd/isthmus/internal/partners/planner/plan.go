@@ -179,7 +179,7 @@ func (x Planner) Plan(ctx context.Context, v View, w Wish) (*Plan, error) {
 			return nil, err
 		}
 	}
-	for _, plan := range []func(context.Context) error{p.planInvitation, p.planPasswords, p.planGrants, p.planRoles, p.checkTerms, p.warnOfOwners} {
+	for _, plan := range []func(context.Context) error{p.planInvitation, p.planPasswords, p.planGrants, p.planServers, p.planRoles, p.checkTerms, p.warnOfOwners} {
 		if err := plan(ctx); err != nil {
 			return nil, err
 		}
@@ -208,12 +208,14 @@ func (p *Plan) LacksInvitation() bool {
 }
 
 // ErrNoAccount means that a wish is for a new partner, and doesn't say whose the group is.
-var ErrNoAccount = errors.New("--account is missing: name the AWS account, Google Cloud project or Azure tenant that you invite, or give --guest for a partner who runs nothing")
+var ErrNoAccount = errors.New("--account is missing: name the AWS account, Google Cloud project or Azure tenant that you invite, or give --server for a plain server, or --guest for a partner who runs nothing")
 
 func (p *Plan) checkPartner(ctx context.Context) error {
 	w, t := p.wish, p.Before
 	gives := len(w.Put) > 0 || w.Until != nil
 	switch {
+	case w.OnServers:
+		return p.checkServers()
 	case w.Invite || w.OnlyAdds || w.Guest != nil:
 	case !p.knowsPartner() && t.Revoked.IsZero() && w.Account.ID == "":
 		known := cli.GroupsOf(p.was.AccessConfig)

@@ -115,7 +115,8 @@ func (p *Plan) needRole(ctx context.Context, u roleUse) error {
 	if p.Result.Role.Group == "" && !p.was.Open {
 		p.Result.Role = mirrors.Role{Share: u.share, Group: group, Access: u.access, BucketRoleResult: setup.BucketRoleResult{Role: arn}}
 	}
-	if p.was.Open || (!shares.AtCloud(s) && !given) {
+	ownCredentials := p.onServers() && !named && u.access != grants.Table
+	if p.was.Open || ((!shares.AtCloud(s) || ownCredentials) && !given) {
 		return nil
 	}
 	some := func(is func(wantedGrant) bool) bool {

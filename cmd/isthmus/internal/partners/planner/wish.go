@@ -44,6 +44,8 @@ type Wish struct {
 	Guest  *client.InvitedGuest
 	Invite bool   // a new line is wanted in any case. Otherwise there is one if the partner needs it
 	Name   string // of that invitation; empty: the default
+	// OnServers is for a group whose agents will join with codes, in place of Account and Invite. The caller makes the codes.
+	OnServers bool
 	// Route says how the account reaches the control plane.
 	Route func(*invite.Draft) (invite.Line, error)
 	// Give, if set, gives the grant for a mirror instead of the planner.
