@@ -48,7 +48,7 @@ var Completions = cli.Completions{
 	Free: []string{"save-as", 
 		"access", "advertise-address", "client-ca", "console", "console-client-id", "console-issuer", "console-url", "gossip", "health",
 		"id", "join", "meta-external-id", "meta-role-arn", "metrics", "oidc-audience", "oidc-issuer", "oidc-jwks", "peer",
-		"peers", "share-bucket", "status-log", "sts-audience", "sts-regions", "zone",
+		"peers", "save-as", "share-bucket", "status-log", "sts-audience", "sts-regions", "zone",
 	},
 }
 
