@@ -231,7 +231,7 @@ func (p *proof) revoke(ctx context.Context) (err error) {
 	if _, err := stolen.GetRange(ctx, marker, 0, -1); err != nil {
 		return fmt.Errorf("read with the role of the agents: %w", err)
 	}
-	if _, err := p.runs(ctx, p.owner, "iam revoke --apply --group "+p.group("read"), "iam revoke --apply --group "+p.group("lake")); err != nil {
+	if _, err := p.runs(ctx, p.owner, "revoke "+p.group("read"), "revoke "+p.group("lake")); err != nil {
 		return err
 	}
 	return p.await(ctx, func() error {

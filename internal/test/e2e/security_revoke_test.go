@@ -3,10 +3,7 @@
 package e2e
 
 import (
-	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -39,9 +36,8 @@ func (w *twoAccounts) revokes(f *flow) security.Revocation {
 		code, err := c.plan(own)
 		return c.answered(err, code, security.TopicDenied)
 	})
-	revocation := []string{"iam", "revoke", "--group", "analytics", "--apply", "--iam-endpoint", w.gateway()}
-	var answer struct{ Undo string }
-	w.check(json.Unmarshal([]byte(w.operator(append(revocation, "-o", "json")...)), &answer))
+	revocation := []string{"revoke", "analytics", "--iam-endpoint", w.gateway()}
+	w.operator(revocation...)
 	told := time.Since(began)
 	bucket, control := <-atBucket, <-atControl
 	h.attempt(h.actor, "GET a segment by a session from before", security.S3, bucket.evidence, bucket.denied)
@@ -62,10 +58,7 @@ func (w *twoAccounts) revokes(f *flow) security.Revocation {
 	}
 	w.revokedTries(h.actor)
 
-	w.operator(append(revocation, "--restore")...)
-	undo := filepath.Join(w.dir, "undo.yaml")
-	w.check(os.WriteFile(undo, []byte(answer.Undo), 0o600))
-	w.operator("apply", "-f", undo)
+	w.operator(append(revocation, "--undo")...)
 	f.reads("after access was restored", after.acked-after.read)
 	return security.Revocation{Bucket: bucket.after, Control: control.after}
 }

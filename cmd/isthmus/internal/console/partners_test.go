@@ -115,7 +115,7 @@ func TestAccessHasOneRowForEachPartner(t *testing.T) {
 	want := []string{
 		"acme AWS 000000000001 read orders as orders-for-acme tenant=acme: id, total, hashed email (debezium) (older records show more) Change the filter Remove " +
 			"20 Mar 2027 caught up Add a topic Renew Revoke",
-		"gone no topics Its role still opens the bucket of shop, without a grant. This closes it: isthmus iam revoke --group gone --role fetch --share shop --apply Copy " +
+		"gone no topics Its role still opens the bucket of shop, without a grant. This closes it: isthmus share role --group gone Copy " +
 			"revoked on 20 Dec 2026 Invite again",
 		"ads AWS 000000000002 write prices until 19 Jan 2027 Remove read refunds until 18 Feb 2027 everything Add a filter Remove read orders expired everything Renew Remove " +
 			"19 Jan 2027 the earliest expiry granted Add a topic Renew Revoke",
@@ -134,7 +134,7 @@ func TestAccessHasOneRowForEachPartner(t *testing.T) {
 			t.Errorf("%s lists %q, want %s", query, got, want)
 		}
 	}
-	s.has("admin", "/access/partners/gone", "isthmus revoke gone --undo", "iam revoke --group gone")
+	s.has("admin", "/access/partners/gone", "isthmus revoke gone --undo", "share role --group gone")
 	s.has("view", "/access", "!/do/")
 	s.has("owner", "/access", "partner-remove?back=%2Faccess&group=lab&share=shop", "!Revoke<", "!Change the filter") // the mirror's share isn't theirs
 	s.has("member", "/access", "Ask to renew", "!/do/partner-", "!/do/revoke")
@@ -407,10 +407,10 @@ func TestAnUnfinishedChangeShowsWhatIsLeft(t *testing.T) {
 		t.Errorf("status %d", status)
 	}
 	s.plans(new(string))
-	s.fault = errors.New("the role is still open. With credentials of the bucket's account, run:\n  isthmus iam revoke --group acme")
+	s.fault = errors.New("the role is still open. With credentials of the bucket's account, run:\n  isthmus share role --group acme")
 	_, page = s.post("admin", "/do/partner-remove?group=acme&topic=orders&confirm=orders")
 	_, page = s.sendPage(page, true)
-	s.says(page, "Not finished: Remove the topic orders from acme", "run: isthmus iam revoke --group acme Copy What acme gets now")
+	s.says(page, "Not finished: Remove the topic orders from acme", "run: isthmus share role --group acme Copy What acme gets now")
 }
 
 func TestWhyOffersTheFormOfItsAdvice(t *testing.T) {

@@ -32,7 +32,7 @@ var (
 	// offline are the commands that only compute, whatever their arguments name.
 	offline = regexp.MustCompile(`^(iam (policy|trust|source-policy|bucket-policy)|cost prices|version|completion.*)$`)
 	// local are the commands that reach only the cluster and the buckets that their arguments name.
-	local = regexp.MustCompile(`^(playground|control|agent|produce|consume|status|health|top|audit|access|cost|iam revoke|` +
+	local = regexp.MustCompile(`^(playground|control|agent|produce|consume|status|health|top|audit|access|cost|` +
 		`control (status|check)|share (create|alter|list|describe|delete)|(topic|consumer-group|transaction|context|group|grant|binding|acl|quota|session|bench) .*)$`)
 )
 
@@ -58,7 +58,7 @@ func runsHere(t *testing.T, line string) bool {
 func TestWhichCommandsOfAPageRun(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]bool{
-		"echo 'a|b' | ./isthmus produce t": true, "isthmus iam policy --bucket b > p.json": true, "isthmus iam revoke --group g --apply": false,
+		"echo 'a|b' | ./isthmus produce t": true, "isthmus iam policy --bucket b > p.json": true,
 		"isthmus share create s --bucket s3://b": false, "isthmus doctor": false, "<a>/<b>": false, "echo a > b.txt": true,
 		"isthmus group rotate GROUP": false, "terraform output | isthmus apply -f -": false,
 	} {

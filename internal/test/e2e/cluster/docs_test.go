@@ -195,7 +195,6 @@ var prerequisites = []struct {
 	{regexp.MustCompile(`isthmus (?:topic (?:describe|alter|trim|delete)|access|consume|produce) (\S+)`), "isthmus topic create $1"},
 	{regexp.MustCompile(`isthmus topic undelete (\S+)`), "isthmus topic create $1; isthmus topic delete $1"},
 	{regexp.MustCompile(`isthmus group alter (\S+)`), "isthmus group create $1"},
-	{regexp.MustCompile(`isthmus iam revoke .*--group (\S+)`), "isthmus grant create --group $1 --access fetch"},
 	{regexp.MustCompile(`isthmus binding create`), "isthmus binding create reader --uri spiffe://isthmus/admin/reader --admin"},
 	{regexp.MustCompile(`isthmus apply .*-(?:f|-file) (bindings\.yaml)`), "echo 'groups: [{name: example}]' > $1"},
 	{regexp.MustCompile(`isthmus cost .*--prices (\S+)`), "isthmus cost prices > $1"},

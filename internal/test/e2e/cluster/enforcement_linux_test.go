@@ -33,7 +33,6 @@ func TestOlderClusterKeepsItsRule(t *testing.T) {
 	l.log = slog.New(slog.NewTextHandler(&logged, nil))
 	l.addAgent("etl-1", "etl", rolesOf("fetch"))
 	eventually.True(t, "the agent's log says it", func() bool { return strings.Contains(logged.String(), "access is not enforced") })
-	l.prints("iam revoke --group partner", "not enforced")
 	for _, line := range append([]string{"grant create --group audit --access fetch", "grant delete audit-fetch-default"}, aboutAccess...) {
 		if said := l.prints(line, "not enforced", "isthmus grant enforce"); strings.Contains(said, "first grant") {
 			t.Errorf("isthmus %s:\n%s", line, said)

@@ -66,7 +66,7 @@ func TestGrantOfJobs(t *testing.T) {
 	refusal(t, 2, append([]string{"grant", "alter", "maintenance-jobs-default", "--topic", "x", "--control", l.controlAddr()}, w.login...), "whole share", "leave out topic")
 
 	var r revocation
-	w.must(json.Unmarshal([]byte(w.run("iam", "revoke", "--group", "maintenance", "--role", "jobs", "--apply", "-o", "json")), &r))
+	w.must(json.Unmarshal([]byte(w.run("revoke", "maintenance", "--access", "jobs", "-o", "json")), &r))
 	if !r.Applied || !reflect.DeepEqual(r.Bindings, []string{"maintenance-agents"}) || !reflect.DeepEqual(r.Grants, []string{"maintenance-jobs-default", "maintenance-jobs-orders"}) {
 		t.Errorf("%+v", r)
 	}
@@ -107,48 +107,20 @@ func TestGrantOfOffsets(t *testing.T) {
 	refusal(t, 2, append([]string{"grant", "alter", "prod-produce-default", "--consumer-group", "analytics-etl"}, at...), "access produce", "leave out")
 
 	var r revocation
-	l.must(json.Unmarshal([]byte(l.operate("iam", "revoke", "--group", "prod", "--apply", "-o", "json")), &r))
+	l.must(json.Unmarshal([]byte(l.operate("revoke", "prod", "-o", "json")), &r))
 	if left := l.operate("grant", "list"); strings.Contains(left, "prod") {
 		t.Errorf("the access of the group was revoked, but there is\n%s", left)
 	}
-	file := filepath.Join(l.dir, "undo.yaml")
-	l.must(os.WriteFile(file, []byte(r.Undo), 0o600))
-	l.operate("apply", "-f", file)
+	l.operate("revoke", "prod", "--undo")
 	if got := describe(want.Name); got != want {
-		t.Errorf("restored: %+v, wanted %+v\n%s", got, want, r.Undo)
+		t.Errorf("restored: %+v, wanted %+v", got, want)
 	}
+	file := filepath.Join(l.dir, "wrong.yaml")
 	for text, word := range map[string]string{
 		"grants: [{name: x, group: prod, share: default, access: offsets}]":                          "name it with",
 		"grants: [{name: x, group: prod, share: default, access: fetch, consumer_group: analytics}]": "leave out consumer group analytics",
 	} {
 		l.must(os.WriteFile(file, []byte(text), 0o600))
 		refusal(t, 2, append([]string{"apply", "-f", file}, at...), "grants[x]", word)
-	}
-}
-
-func TestRestoringOneShareLeavesTheOthersClosed(t *testing.T) {
-	t.Parallel()
-	l := startControl(t)
-	for _, name := range []string{"a", "b"} {
-		l.operate("share", "create", name, "--bucket", bucketURL(t.TempDir(), ""), "--role", "lab/fetch=arn:aws:iam::111111111111:role/"+name)
-	}
-	if said := l.operate("iam", "revoke", "--group", "lab", "--restore", "--share", "a"); !strings.Contains(said, "role/a") || strings.Contains(said, "role/b") {
-		t.Errorf("restoring share a:\n%s", said)
-	}
-	if said := l.operate("iam", "revoke", "--group", "lab"); strings.Contains(said, "apply") {
-		t.Errorf("there is no file to apply:\n%s", said)
-	}
-	if said := l.operate("iam", "revoke", "--group", "lab", "--share", "a"); !strings.Contains(said, "role/a") || strings.Contains(said, "role/b") || strings.Contains(said, "control plane") {
-		t.Errorf("closing share a:\n%s", said)
-	}
-	refusal(t, 1, []string{"iam", "revoke", "--group", "lab", "--share", "", "--control", l.controlAddr()}, "there is no share")
-	restore := []string{"iam", "revoke", "--group", "lab", "--restore", "--control", l.controlAddr(), "--share"}
-	refusal(t, 1, append(restore, ""), "there is no share")
-	if said := l.operate("iam", "revoke", "--group", "lab", "--role", "fetch"); !strings.Contains(said, "--restore --apply --role fetch") {
-		t.Errorf("the way back opens other roles:\n%s", said)
-	}
-	l.operate("share", "alter", "b", "--role", "lab/fetch=arn:aws:iam::111111111111:role/a")
-	if code, said, why := command(t, append(restore, "a")...); code != 1 || strings.Contains(said, "role/a") {
-		t.Errorf("a role that share b uses too: exit code %d\n%s%s", code, said, why)
 	}
 }

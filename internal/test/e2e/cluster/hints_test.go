@@ -199,8 +199,7 @@ func TestHintsForAFilteredPartner(t *testing.T) {
 
 	for _, d := range []*desk{shop, acme} {
 		shop.runs("grant delete acme-fetch-for-acme")
-		shop.runs("iam revoke --group acme --role fetch --share for-acme --apply --yes")
-		shop.runs("grant create --group acme --access read --topic orders-for-acme --until 90d")
+		shop.types("", "grant create --group acme --access read --topic orders-for-acme --until 90d --sts-endpoint http://127.0.0.1:1", 1, "is still closed")
 		d.pastesHint(d.hint(why, "its role at the bucket is closed"))
 		reads()
 	}

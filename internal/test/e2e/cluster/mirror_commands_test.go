@@ -246,5 +246,5 @@ func checksMirrors(t *testing.T, admin, owner, member sharingPerson) {
 	}
 	admin.says("mirror create --from views --share eu --bucket s3://acme-eu --region eu-west-1 --group far --bucket-role none --wait 0", "created mirror views-eu")
 	admin.says("share describe eu", "s3://acme-eu", "eu-west-1")
-	admin.says("iam revoke --group export --role mirror --apply", "done: take the role mirror from bindings export", "stay as they are")
+	admin.says("revoke export --access mirror", "bindings: export", "stay as they are")
 }

@@ -64,15 +64,15 @@ func TestAnOwnersGrantWaitsForItsGroup(t *testing.T) {
 		t.Error("status doesn't warn of the end of an accepted grant")
 	}
 
-	owner.fails(1, "iam revoke --group prdo", "nothing was revoked: no group prdo that you may see\n")
-	admin.fails(1, "iam revoke --group prdo", "nothing was revoked: no group prdo; did you mean prod?")
+	owner.fails(1, "revoke prdo", "needs a binding with admin")
+	admin.fails(1, "revoke prdo", "nothing was revoked: no group prdo; did you mean prod?")
 	admin.says("group create hidden")
 	owner.says("grant create h --group hidden --access produce --share ads", "no group hidden that you may see")
 	owner.says("grant delete h")
 	admin.fails(1, "grant describe nothing", `there is no grant "nothing" (`)
 
 	admin.says("table login hidden2")
-	admin.says("iam revoke --group hidden2 --apply")
+	admin.says("revoke hidden2")
 	if logins := admin.says("table logins"); strings.Contains(logins, "hidden2") {
 		t.Errorf("a group with a similar name keeps its table login:\n%s", logins)
 	}

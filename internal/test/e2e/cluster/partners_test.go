@@ -212,7 +212,6 @@ func TestARemovalTakesOnlyWhatIsThePartners(t *testing.T) {
 	shop, acme := startShop(t)
 	shop.runs("mirror create archive --from refunds --share eu --yes")
 	shop.runs("grant delete shop-fetch-archive")
-	shop.runs("iam revoke --group shop --role fetch --share eu --apply")
 	shop.runs("topic create news --share eu")
 	acme.joins(shop.runs("invite create acme --account acme --yes --topic news"))
 	shop.runs("revoke acme --topic refunds", "nothing to change")

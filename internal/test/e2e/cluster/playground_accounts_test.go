@@ -81,9 +81,7 @@ func TestReadmeSharesATopic(t *testing.T) {
 	}
 	d.playing("ads").runs("consume orders", "order 1")
 	d.playing("ads").types("x\n", "produce orders", 1, "may not write")
-	const closes = "iam revoke --group ads --role fetch --share default --apply"
-	submit("end", url.Values{"grant": {"ads-fetch-default"}, "confirm": {"ads-fetch-default"}}, "group ads loses")
-	d.runs(closes, "bucket, done", "isthmus-playground-default-ads-fetch")
+	submit("end", url.Values{"grant": {"ads-fetch-default"}, "confirm": {"ads-fetch-default"}}, "group ads loses: its read role")
 	d.runs("share describe default", "isthmus-playground-default-shop-table")
 	d.playing("adds").types("", "status", 1, "ads (444444444444)")
 	d.types("", "invite create lab --share default --yes --account acme-lab", 2, "the playground has only")
@@ -96,7 +94,7 @@ func TestReadmeSharesATopic(t *testing.T) {
 	p = startAccounts(d, starts)
 	d.playing("ads").types("", "join --yes "+line, 1, "before a restart")
 	p.stops()
-	d.types("", "iam revoke --group ads --apply", 1, "no playground with accounts")
+	d.types("", "revoke ads", 1, "no playground with accounts")
 	for _, file := range []string{"agent.yaml", "isthmus/contexts.yaml", "isthmus/playground"} {
 		if _, err := os.Stat(filepath.Join(d.dir, file)); err == nil {
 			t.Errorf("%s was left behind", file)
@@ -115,21 +113,18 @@ func startAccounts(d *desk, starts string) *process {
 
 var invitationText = regexp.MustCompile(`isthmusinvite1\.[\w.-]+`)
 
-// inviteAfterTheEnd invites a revoked group. Its role stays closed, and each command on the way names the one that opens it.
+// inviteAfterTheEnd invites a revoked group, which opens its role. If the cluster has lost sight of the role, joining names the command for that.
 func inviteAfterTheEnd(d *desk) {
-	const opens = "iam revoke --group analytics --role fetch --restore --share default --apply"
+	const opens, invite = "share role --group analytics", "invite create analytics --account analytics --topic orders --yes"
 	guest := d.playing("analytics")
-	const invite = "invite create analytics --account analytics --topic orders --yes"
-	d.types("", invite, 1, opens)
-	d.runs("share alter default --remove-role analytics/fetch") // the cluster then no longer knows that the role is closed
+	guest.runs("join --yes " + invitationText.FindString(d.runs(invite)))
+	guest.runs("consume orders", "order 1")
+	d.runs("revoke analytics")
+	d.runs("share alter default --remove-role analytics/fetch")
 	line := invitationText.FindString(d.runs(invite))
 	guest.types("", "join --yes "+line, 1, "the owner runs: ISTHMUS_PLAY=shop isthmus "+opens)
 	d.runs("invite describe analytics-fetch-default", opens)
-	d.runs(strings.Replace(opens, "fetch", "produce", 1), "no role at AWS is opened")
-	d.types("", strings.Replace(opens, "analytics", "analytcs", 1), 1, "nothing was restored")
-	refusing := httptest.NewServer(http.NotFoundHandler())
-	defer refusing.Close()
-	d.types("", opens+" --iam-endpoint "+refusing.URL, 1, "tried (the error says what is left)")
+	d.types("", "share role --group analytcs", 1, "did you mean analytics?")
 	d.runs(opens)
 	guest.runs("join --yes " + line)
 	guest.runs("consume orders", "order 1")

@@ -34,14 +34,13 @@ var reachDeck = []reachMove{
 		return w.invite(group, "--topic "+drawn(w, reachSources...))
 	}},
 	{"a console form", (*reachWorld).readsMirror, (*reachWorld).submitForm},
-	{"share role", (*reachWorld).lacksRole, (*reachWorld).createRole},
+	{"share role", (*reachWorld).hasGrant, (*reachWorld).createRole},
 	{"grant delete", (*reachWorld).readsByKafka, func(w *reachWorld, group string) moveResult {
 		return w.change("grant delete %s", w.someGrant(group).Name)
 	}},
-	{"iam revoke --share", (*reachWorld).hasLeftover, (*reachWorld).closeRole},
 	{"apply", (*reachWorld).lacksSources, (*reachWorld).applyFile},
-	{"iam revoke --restore", (*reachWorld).hasClosedRole, func(w *reachWorld, group string) moveResult {
-		return w.change("iam revoke --group %s --restore --apply %s", group, drawn(w, "", "--role fetch", "--share default"))
+	{"share role --group", (*reachWorld).hasGrant, func(w *reachWorld, group string) moveResult {
+		return w.change("share role --group %s", group)
 	}},
 	{"invite to a table", nil, func(w *reachWorld, group string) moveResult {
 		return w.invite(group, "--access table --topic "+drawn(w, w.topics...).name)
@@ -64,8 +63,8 @@ var reachDeck = []reachMove{
 		g := w.someGrant(group)
 		return w.change("access review --share %s --end %s", g.Share, g.Name)
 	}},
-	{"iam revoke --role", (*reachWorld).hasGrant, func(w *reachWorld, group string) moveResult {
-		return w.change("iam revoke --group %s --role %s --apply", group, w.someGrant(group).Access)
+	{"revoke --access", (*reachWorld).hasGrant, func(w *reachWorld, group string) moveResult {
+		return w.change("revoke %s --access %s --verbose", group, w.someGrant(group).Access)
 	}},
 	{"grant create to read", nil, func(w *reachWorld, group string) moveResult {
 		return w.change("grant create --group %s --access read %s", group, w.someTopics())
@@ -99,26 +98,10 @@ func (w *reachWorld) readsByKafka(group string) bool {
 	return w.hasAttempt(group, func(a attempt) bool { return a.by == byAgents && w.now.got.has(a) })
 }
 
-func (w *reachWorld) isLeftover(a attempt) bool {
-	return w.prober.getsObjects[a.role()] && !w.now.hasGrantIn(a.group, a.topic.share, "fetch")
-}
-
 func (w *reachWorld) hasGrant(group string) bool { return len(w.now.grantsOf(group)) > 0 }
-
-func (w *reachWorld) hasLeftover(group string) bool {
-	return w.hasAttempt(group, w.isLeftover)
-}
-
-func (w *reachWorld) lacksRole(group string) bool {
-	return w.hasAttempt(group, w.needsRole)
-}
 
 func (w *reachWorld) needsRole(a attempt) bool {
 	return w.now.obstacle(a) == noRole && (a.by == byTable || w.now.hasAgent[a.group])
-}
-
-func (w *reachWorld) hasClosedRole(group string) bool {
-	return w.hasAttempt(group, func(a attempt) bool { return w.now.obstacle(a) == roleClosed })
 }
 
 // someGrant returns one of the group's grants, or a grant that doesn't exist.
@@ -191,15 +174,6 @@ func (w *reachWorld) createRole(group string) moveResult {
 		g.Access = "table"
 	}
 	return w.change("share role %s --group %s --access %s --yes", g.Share, group, g.Access)
-}
-
-// closeRole closes a role that has outlasted its grants. If there is none, the command must be refused or change nothing.
-func (w *reachWorld) closeRole(group string) moveResult {
-	share := "default"
-	if a, found := w.findAttempt(group, w.isLeftover); found {
-		share = a.topic.share
-	}
-	return w.change("iam revoke --group %s --role fetch --share %s --apply", group, share)
 }
 
 // applyFile applies a file with one grant. Its diff must have said all that then happens.

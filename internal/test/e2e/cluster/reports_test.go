@@ -82,7 +82,6 @@ type skippedRow struct {
 
 type revocation struct {
 	Bindings, Grants []string
-	Undo             string
 	Applied          bool
 }
 

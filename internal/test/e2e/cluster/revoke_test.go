@@ -55,9 +55,6 @@ func TestEveryWayToUndoAFilterAsks(t *testing.T) {
 	if said := shop.runs("status"); strings.Contains(said, "bypass") {
 		t.Errorf("the role gets no keys:\n%s", said)
 	}
-	const closes = "iam revoke --group acme --role fetch --share default --apply"
-	shop.onTerminal("yes\n", "isthmus "+closes, 0, "close the fetch role of group acme in share default")
-	shop.types("", "iam revoke --group acme --share for-acme --apply", 1, "grant delete acme-fetch-for-acme")
 
 	// Another role takes the place of the closed one.
 	shop.runs("grant create --group acme --access read --topic orders")
@@ -146,7 +143,7 @@ func TestRevokeAndItsUndo(t *testing.T) {
 	shop.types("", "revoke acmee", 1, "did you mean acme?")
 	shop.types("", "revoke acme --undo", 1, "knows nothing")
 	shop.onTerminal("no\n", "isthmus revoke acme", 1, "will lose orders-for-acme", "nothing was changed")
-	shop.onTerminal("yes\n", "isthmus revoke acme", 0, "Its 2 roles at the bucket are closed", "isthmus revoke acme --undo", "isthmus mirror delete orders-for-acme", "!arn:")
+	shop.onTerminal("yes\n", "isthmus revoke acme", 0, "roles at the bucket are closed", "isthmus revoke acme --undo", "isthmus mirror delete orders-for-acme", "!arn:")
 	shop.runs("revoke acme", "already revoked") // must not forget what the first run has taken
 	shop.types("", "why orders-for-acme --group acme", 1, "was revoked", "revoke acme --undo")
 	acme.types("", "whoami", 1)
@@ -177,7 +174,6 @@ func TestRevokePromisesNothingThatItCannotDo(t *testing.T) {
 	d.types("", "revoke analytics"+at, 1, "nothing was revoked", "grant enforce")
 	d.runs("grant create g --group analytics --access read --share default --yes" + at)
 	d.runs("group create idle" + at)
-	if said := d.runs("revoke idle"+at, "iam revoke --group idle --restore"); strings.Contains(said, "--undo") {
-		t.Errorf("the cluster has kept no revocation:\n%s", said)
-	}
+	d.runs("revoke idle"+at, "isthmus revoke idle --undo")
+	d.types("", "grant create --group idle --access read --share default"+at, 1, "was revoked")
 }

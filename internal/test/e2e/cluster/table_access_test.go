@@ -124,22 +124,21 @@ func TestAnotherAccountReadsATable(t *testing.T) {
 
 	analytics.runs("find salaries", "(with table)")
 	number := decode[struct{ Number int }](t, analytics.runs("request create -o json --topic salaries --access table --reason audit")).Number
-	w.owner.runs("request approve --yes "+strconv.Itoa(number), "could read the table of salaries", "whose trust stays as it is", "only if an agent with the role jobs reaches IAM")
+	w.owner.runs("request approve --yes "+strconv.Itoa(number), "could read the table of salaries", "if an agent with the role jobs reaches IAM")
 	if second := w.engine(ctx, analyticsAccount); denied(second, "salaries") || denied(second, "checkouts") {
 		t.Error("after the approval, the role doesn't read both tables")
 	}
 	analytics.runs("doctor --role table --cluster main --share orders --group lake --topic checkouts --topic salaries --settle 0s --outside-canary --report --sts-endpoint "+w.url+
 		" --role-arn "+w.aws.RoleARN(prodAccount, lakeRole)+" --bucket s3://acme-orders?region=us-east-1&path-style=true&endpoint="+w.url, "read the tables of salaries")
 
-	// Nobody but the worker touches the role.
-	w.owner.runs("access review --share orders --end lake-table-orders", lakeRole)
+	w.owner.runs("access review --share orders --end lake-table-orders")
 	eventually.True(t, "the worker removes the tag", func() bool { return len(w.aws.Tags(w.aws.RoleARN(prodAccount, lakeRole))) == 3 })
 	last := w.engine(ctx, analyticsAccount)
 	if !denied(last, "checkouts") || denied(last, "salaries") {
 		t.Error("the role reads the table whose grant is gone, or not the other one")
 	}
-	w.owner.runs("grant create --group pond --access table --share orders", "only if an agent with the role jobs reaches IAM", "iam revoke --group pond --role table --apply")
-	w.admin.runs("iam revoke --group lake --role table --apply", policy.DenyAll().Statement[0].Sid, "lake-table-orders-2")
+	w.owner.runs("grant create --group pond --access table --share orders", "if an agent with the role jobs reaches IAM")
+	w.admin.runs("revoke lake --access table", "lake-table-orders-2")
 	if !denied(first, "checkouts") || !denied(last, "salaries") {
 		t.Error("sessions from before a revoke still read")
 	}

@@ -48,7 +48,7 @@ func TestTyposArePointedOut(t *testing.T) {
 		{"quota set --group playground --user nobody --bytes-in 1MiB", 0, "no user nobody"},
 		{"table login playgroun", 0, "did you mean playground?"},
 		{"audit --topic ordres", 0, "did you mean orders?"},
-		{"iam revoke --group playgroudn --apply", 1, "nothing was revoked: no group playgroudn; did you mean playground?"},
+		{"revoke playgroudn", 1, "nothing was revoked: no group playgroudn; did you mean playground?"},
 		{"diff -f " + file, 3, "no group audti; did you mean audit?"},
 		{"diff -f " + file, 3, "nobody can log in through binding me: the control plane accepts only certificates of"},
 		{"binding create me --arn arn:aws:iam::111111111111:user/me --admin", 0, "isthmus control admin-cert"},

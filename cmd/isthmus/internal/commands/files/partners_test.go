@@ -420,7 +420,7 @@ func TestAPartnersRestGainsNoField(t *testing.T) {
 	c.says("diff"+file, "nothing to change")
 }
 
-func TestAnOpenRoleFailsApplyAfterAllElse(t *testing.T) {
+func TestARoleThatCannotBeClosedDoesNotStopApply(t *testing.T) {
 	t.Parallel()
 	c := startShop(t)
 	const far = `---
@@ -429,9 +429,8 @@ topics: [{name: carts, share: far}]
 `
 	c.settles(c.with(lab("never", "{name: carts, access: write}"), far))
 	next := "apply --prune" + c.with(acme("1d", "{name: orders}"), far)
-	c.exits(1, next, "partner lab: the role lab/produce at the bucket of far is still open", "isthmus iam revoke --group lab", "isthmus join ", "!changes were made")
+	c.says(next, "the role of lab to write at the bucket of far has no grant left, but is still open", "isthmus share role --group lab", "isthmus join ")
 	c.says("export", "group: acme", "!topic: carts")
-	c.exits(1, next, "still to do: close the role", "is still open", "!isthmus join ")
 }
 
 func TestAnOwnerAppliesAPartner(t *testing.T) {
