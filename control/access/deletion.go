@@ -116,6 +116,10 @@ func (s *State) endShare(name string) {
 	for _, i := range s.invitations.byName.Values() {
 		if i.share() == name {
 			s.dropInvitation(i)
+		} else if hasName(i.pb.GetShares(), name) { // a later share with its name may be somebody else's
+			i = i.clone()
+			i.pb.Shares = base.Those(i.pb.GetShares(), func(share string) bool { return share != name })
+			s.invitations.set(i)
 		}
 	}
 	for _, group := range s.config.origins.Keys() {

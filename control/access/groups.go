@@ -189,6 +189,7 @@ func (s *State) revokeGroup(name string, key []byte) base.Status {
 		return why
 	}
 	s.file.noteRevoked(name, "")
+	s.expireInvitationsOf(name)
 	s.noteRevocation(name, grants, slices.Concat(bindings, s.config.membersOf(name)))
 	for _, b := range bindings {
 		s.dropBinding(b)

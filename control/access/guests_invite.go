@@ -55,11 +55,12 @@ func (s *Reader) planGuest(by *controlpb.InvitationsCommand, r *controlpb.Invite
 		p.guest.mark.Share = in.GetShare()
 		p.description = &controlpb.AgentGroup{Name: group, Roles: []string{controlpb.RoleFetch}, Quota: &controlpb.Quota{BytesOut: GuestBytesOut, Connections: GuestConnections}}
 	}
-	_, p.replaces = s.invitations.byName.Get(in.GetName())
 	p.invitation = &invitation{pb: &controlpb.Invitation{
 		Grant: normalGrant(in), Account: cmp.Or(proto.CloneOf(r.GetAccount()), &controlpb.CloudAccount{}), Hash: bytes.Clone(r.GetHash()),
 		Created: now, Expires: now, Joined: now, InvitedBy: by.GetIdentity(), JoinedBy: by.GetIdentity(), ByAdmin: rights.Admin,
+		Shares: s.invitedShares(by, in.GetShare()),
 	}}
+	p.replaces = len(s.replacedBy(p.invitation)) > 0
 	p.guest.bindings, why = s.planGuestsAgents(p.invitation, use, r.GetGuest())
 	return p, why
 }
@@ -187,7 +188,10 @@ func (s *State) inviteGuest(by *controlpb.InvitationsCommand, p invitationPlan) 
 	if p.founds {
 		s.endGroup(i.group()) // an earlier group with this name may have been revoked, but not deleted
 	}
-	s.revocations.byGroup.Delete(i.group()) // an undo must not give the old grants to whoever gets the new password
+	// An undo must not give the old grants to whoever gets the new password, and an old password must not get the new grant.
+	if _, revoked := s.revocations.byGroup.Delete(i.group()); revoked && s.rules() >= base.GuardRules {
+		s.users.ForgetGroup(i.group())
+	}
 	s.guests.byGroup.Set(i.group(), p.guest.mark)
 	s.describeInvitedGroup(p, by.GetAdmin())
 	i.grantID = s.idOfGrant(i.pb.GetGrant())

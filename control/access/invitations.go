@@ -43,7 +43,7 @@ type invitationTable struct {
 
 func newInvitationTable() invitationTable { return invitationTable{byHash: map[string]string{}} }
 
-// invitation lets another cloud account join a group and use a grant. It is immutable; a change replaces it.
+// invitation lets another cloud account join a group and use its grants. It is immutable; a change replaces it.
 type invitation struct {
 	pb *controlpb.Invitation
 	// bound names the bindings that the invitation has made. It never makes one of them again, so the holder of its secret can't bring back a
@@ -149,7 +149,10 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 		// A new group name counts against the share's limit of names only when the invited account joins.
 		why, named = s.putOwnersGrant(i.pb.GetGrant(), by.GetIdentity()), true
 	} else {
-		why = s.putGrant(i.pb.GetGrant())
+		have, _ := s.config.grants.Get(i.name())
+		if why = s.putGrant(i.pb.GetGrant()); why.Code == 0 {
+			s.giveGrantsRole(have, i.pb.GetGrant(), by.GetIdentity())
+		}
 	}
 	if why.Code == 0 && r.GetBucketRole() != nil {
 		why = s.setShareRole(i.share(), r.GetBucketRole())
@@ -172,6 +175,9 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 }
 
 func (s *State) storeInvitation(i *invitation, by *controlpb.InvitationsCommand) {
+	for _, earlier := range s.replacedBy(i) {
+		s.invitations.delete(earlier.name())
+	}
 	s.invitations.set(i)
 	s.invitations.acceptIssuerOf(i.pb.GetAccount(), by.GetInvite().GetAzureAudience())
 	s.noteApproval(i.name(), by.GetIdentity(), "invitation "+i.name(), "")
@@ -250,13 +256,13 @@ func (s *Reader) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.I
 			Name: in.GetName(), Group: group, Share: share, Access: in.GetAccess(), Topic: in.GetTopic(), Prefix: in.GetPrefix(), Create: in.GetCreate(), Until: in.GetUntil(),
 		},
 		Account: p.owner.account, Hash: bytes.Clone(r.GetHash()), Created: now, Expires: now + InvitationLife.Milliseconds(),
-		InvitedBy: by.GetIdentity(), ByAdmin: by.GetAdmin(), Binds: binds,
+		InvitedBy: by.GetIdentity(), ByAdmin: by.GetAdmin(), Binds: binds, Shares: s.invitedShares(by, share),
 	}}
-	if until := in.GetUntil(); until != 0 {
+	if until := in.GetUntil(); until != 0 && !p.invitation.isForGroup() {
 		p.invitation.pb.Expires = min(p.invitation.pb.GetExpires(), until)
 	}
-	if have, ok := s.invitations.byName.Get(in.GetName()); ok {
-		if p.replaces = true; use.hasJoined(in.GetAccess()) && have.group() == group {
+	for _, have := range s.replacedBy(p.invitation) {
+		if p.replaces = true; use.hasJoined(in.GetAccess()) && have.group() == group && have.pb.GetJoined() != 0 {
 			p.invitation.pb.Joined, p.invitation.pb.JoinedBy = have.pb.GetJoined(), have.pb.GetJoinedBy()
 		}
 	}
@@ -435,10 +441,8 @@ func (s *Reader) grantOf(i *invitation) *grant {
 // expireInvitation makes the secret of the named invitation expire now. It skips an invitation whose own grant is gone. Such an invitation
 // has already ended, and another share's owner may have reused its name for a grant.
 func (s *State) expireInvitation(name string) {
-	if i, ok := s.invitations.byName.Get(name); ok && s.grantOf(i) != nil && i.pb.GetExpires() > s.clock.Now() {
-		i = i.clone()
-		i.pb.Expires = s.clock.Now()
-		s.invitations.set(i)
+	if i, ok := s.invitations.byName.Get(name); ok && !i.isForGroup() && s.grantOf(i) != nil {
+		s.expire(i)
 	}
 }
 
@@ -446,9 +450,9 @@ func (i *invitation) clone() *invitation {
 	return &invitation{pb: proto.CloneOf(i.pb), bound: slices.Clone(i.bound), grantID: i.grantID}
 }
 
-// isForgettable reports whether an invitation's secret has expired and its grant is gone.
+// isForgettable reports whether an invitation's secret has expired and its grants are gone.
 func (s *Reader) isForgettable(i *invitation) bool {
-	return i.pb.GetExpires() <= s.clock.Now() && s.grantOf(i) == nil
+	return i.pb.GetExpires() <= s.clock.Now() && s.grantOf(i) == nil && len(s.termsOf(i)) == 0
 }
 
 // forgetEndedInvitations removes ended invitations of a share after a new one was added. Each removal costs several scans, so from version
@@ -495,7 +499,9 @@ func (s *State) dropInvitation(i *invitation) {
 	s.dropUnusedIssuer(i.pb.GetAccount())
 }
 
-// isInvited reports whether an invitation for a group still has its grant.
+// isInvited reports whether an invitation for a group still has a grant.
 func (s *State) isInvited(group string) bool {
-	return base.AnyWith(&s.invitations.byName, "", func(i *invitation) bool { return i.group() == group && s.grantOf(i) != nil })
+	return base.AnyWith(&s.invitations.byName, "", func(i *invitation) bool {
+		return i.group() == group && (s.grantOf(i) != nil || len(s.termsOf(i)) > 0)
+	})
 }

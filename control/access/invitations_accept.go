@@ -1,6 +1,7 @@
 package access
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
@@ -19,7 +20,8 @@ type acceptance struct {
 	of       *invitation
 	bindings []*controlpb.Binding // the bindings to create
 	agents   string               // the name of the new binding for agents; empty: none
-	agrees   bool                 // the grant is an offer or unasked, and the group now agrees to it
+	agrees   []*controlpb.Grant   // the offers and unasked grants to which the group now agrees
+	roles    []string             // that the group's agents get
 }
 
 // usableInvitation finds an invitation by the hash of its secret. It refuses if the secret no longer works.
@@ -31,10 +33,42 @@ func (s *Reader) usableInvitation(hash []byte) (*invitation, base.Status) {
 	if i.pb.GetExpires() <= s.clock.Now() {
 		return nil, base.Refuse(kafka.PolicyViolation, "the invitation expired at %s: ask for a new one", base.FormatTime(i.pb.GetExpires()))
 	}
-	if g := s.grantOf(i); g == nil || !g.lives(s.clock.Now()) {
+	if len(s.termsOf(i)) == 0 {
 		return nil, base.Refuse(kafka.PolicyViolation, "the grant of the invitation has expired or was deleted: ask for a new one")
 	}
 	return i, base.Status{}
+}
+
+// planConsent fills in what the group agrees to. seen is the digest of the terms that the person has read, so that no owner can add one
+// unseen. Version 0.6 sends none, and shows only the invitation's own grant.
+func (s *Reader) planConsent(a *acceptance, seen []byte) base.Status {
+	i, terms := a.of, s.termsOf(a.of)
+	if len(seen) == 0 || !i.isForGroup() {
+		g := s.grantOf(i)
+		if g == nil || !g.lives(s.clock.Now()) {
+			return base.Refuse(kafka.PolicyViolation, "the terms of the invitation have changed, and this version of isthmus can't show them: join with a newer one")
+		}
+		if have, granted := s.config.grants.Get(i.name()); !granted || have.unasked || g != have {
+			a.agrees = append(a.agrees, g.pb)
+		}
+		if i.pb.GetJoined() == 0 {
+			a.roles = []string{g.pb.GetAccess()}
+		}
+		return base.Status{}
+	}
+	for _, g := range terms {
+		waits := s.awaitsConsent(g.GetName())
+		if waits {
+			a.agrees = append(a.agrees, g)
+		}
+		if waits || i.pb.GetJoined() == 0 {
+			a.roles = append(a.roles, g.GetAccess())
+		}
+	}
+	if len(a.agrees) > 0 && !bytes.Equal(seen, controlpb.DigestOfGrants(terms)) {
+		return base.Refuse(kafka.PolicyViolation, "the terms of the invitation have just changed: run the same command again to read them")
+	}
+	return base.Status{}
 }
 
 // planAcceptance checks the identity that accepts an invitation, and changes nothing. The group may have changed since the invitation was
@@ -50,8 +84,9 @@ func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why b
 	if of := accountOfMatch(proven); !sameAccount(of, i.pb.GetAccount()) {
 		return a, base.Refuse(kafka.PolicyViolation, "the invitation is for %s, and %s is not of that account", describeAccount(i.pb.GetAccount()), cmp.Or(proven.GetArn(), proven.GetSubject()))
 	}
-	have, granted := s.config.grants.Get(i.name())
-	a.agrees = !granted || have.unasked || s.grantOf(i) != have
+	if why := s.planConsent(&a, c.GetTerms()); why.Code != 0 {
+		return a, why
+	}
 	use := s.useOf(i.group())
 	owner, why := s.ownerFor(use, i.pb.GetAccount(), false)
 	if why.Code != 0 {
@@ -59,7 +94,7 @@ func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why b
 	}
 	// Decide whether the invitation may still add bindings to the group. The first identity that joins is meant to get all of the group's
 	// grants. After that, the group may have got grants in other shares, which are meant only for the identities that have already joined.
-	access := i.pb.GetGrant().GetAccess()
+	access := s.termsOf(i)[0].GetAccess()
 	unjoined := !use.hasJoined(access) && !(use.members > 0 && s.config.grantsOf[i.group()].forTables())
 	firstToJoin := unjoined && owner.agents == ""
 	mayStillBind := i.pb.GetByAdmin() || firstToJoin || use.keepsTo(i.share())
@@ -77,6 +112,9 @@ func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why b
 			return a, why
 		}
 		a.bindings, a.agents = append(a.bindings, b), b.GetName()
+		for _, g := range s.termsOf(i) {
+			a.roles = append(a.roles, g.GetAccess())
+		}
 	case !isAgent && i.pb.GetAccount().GetCloud() != CloudAWS:
 		return a, base.Refuse(kafka.PolicyViolation, "the agents of group %q have another identity than %s: join with theirs", i.group(), proven.GetSubject())
 	}
@@ -101,7 +139,8 @@ func (s *Reader) planAcceptance(c *controlpb.AcceptCommand) (a acceptance, why b
 
 // planAgents returns the binding to create for the agents of an invited group, which has no such binding yet.
 func (s *Reader) planAgents(i *invitation, owner groupAccount, proven *controlpb.Match, binds bool) (*controlpb.Binding, base.Status) {
-	if !binds || i.pb.GetJoined() != 0 {
+	readOnlyTables := i.isForGroup() && owner.agents == "" && i.pb.GetGrant().GetAccess() == controlpb.AccessTable
+	if !binds || (i.pb.GetJoined() != 0 && !readOnlyTables) {
 		return nil, base.Refuse(kafka.PolicyViolation, "the binding for the agents of group %q was deleted: ask for a new invitation", i.group())
 	}
 	if why := s.checkFreeIDs(i.group(), owner.agents != ""); why.Code != 0 {
@@ -118,7 +157,7 @@ func (s *Reader) planAgents(i *invitation, owner groupAccount, proven *controlpb
 	if _, taken := s.config.bindings.Get(name); taken {
 		name = fitName(i.group(), "-agents-"+hex.EncodeToString(i.pb.GetHash()[:4]))
 	}
-	return &controlpb.Binding{Name: name, Match: match, Group: i.group(), Roles: []string{i.pb.GetGrant().GetAccess()}, IdPrefixes: []string{i.group() + "-"}}, base.Status{}
+	return &controlpb.Binding{Name: name, Match: match, Group: i.group(), Roles: []string{s.termsOf(i)[0].GetAccess()}, IdPrefixes: []string{i.group() + "-"}}, base.Status{}
 }
 
 func (s *Reader) checkNewBindings(a acceptance) base.Status {
@@ -174,9 +213,9 @@ func (s *State) accept(identity string, c *controlpb.AcceptCommand) base.Status 
 		}
 		s.invitations.countName(i.share())
 	}
-	if a.agrees {
-		s.agreeToPart(s.grantOf(i).pb)
-		s.noteApproval(i.name(), i.pb.GetInvitedBy(), "invitation "+i.name(), "")
+	for _, g := range a.agrees {
+		s.agreeToPart(g)
+		s.noteApproval(g.GetName(), i.pb.GetInvitedBy(), "invitation "+i.name(), "")
 	}
 	if owner, _ := s.invitations.groups.Get(i.group()); s.rules() >= base.ConsentRules && owner.account.GetName() == "" {
 		owner.account = i.pb.GetAccount()
@@ -195,7 +234,9 @@ func (s *State) accept(identity string, c *controlpb.AcceptCommand) base.Status 
 	}
 	if i.pb.GetJoined() == 0 {
 		i.pb.Joined, i.pb.JoinedBy = s.clock.Now(), identity
-		s.giveInvitedRole(i.group(), i.pb.GetGrant().GetAccess())
+	}
+	for _, role := range base.Sorted(a.roles) {
+		s.giveInvitedRole(i.group(), role)
 	}
 	s.invitations.set(i)
 	s.recordChange(identity, i.group(), i.share(), "%s", detail)
@@ -203,7 +244,7 @@ func (s *State) accept(identity string, c *controlpb.AcceptCommand) base.Status 
 }
 
 func (a acceptance) changes() bool {
-	return len(a.bindings) > 0 || a.agrees || a.of.pb.GetJoined() == 0
+	return len(a.bindings) > 0 || len(a.agrees) > 0 || a.of.pb.GetJoined() == 0
 }
 
 // CheckAcceptance returns why an identity can't accept an invitation, or else whether accepting would change anything.

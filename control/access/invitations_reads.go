@@ -2,6 +2,7 @@ package access
 
 import (
 	"iter"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -33,6 +34,7 @@ func (s *Reader) PreviewInvitation(c *controlpb.InvitationsCommand, issues bool)
 		Status: s.statusOf(i, issues), Bucket: s.bucketRoleFacts(i.share(), i.group(), i.pb.GetGrant().GetAccess(), p.owner), Replaces: p.replaces,
 	}
 	answer.Status.Stage, answer.Status.Invitation.Grant = stageInvited, i.pb.GetGrant()
+	answer.Status.BucketRole = s.bucketRoleOf(i.share(), i.group(), i.pb.GetGrant().GetAccess())
 	if answer.Status.Guest = p.guest.mark.GetAddress(); len(answer.GetBucket().GetAgents()) == 0 && len(p.guest.bindings) > 0 {
 		answer.Bucket.Agents = []*controlpb.Match{p.guest.bindings[0].GetMatch()}
 	}
@@ -68,27 +70,31 @@ func (s *Reader) Invitations(from string) iter.Seq[*controlpb.Grant] {
 }
 
 func (s *Reader) statusOf(i *invitation, issues bool) *controlpb.InvitationStatus {
-	access := i.pb.GetGrant().GetAccess()
-	st := &controlpb.InvitationStatus{Invitation: proto.CloneOf(i.pb), BucketRole: s.bucketRoleOf(i.share(), i.group(), access), Agents: s.rest.CountAgents(i.group())}
-	st.Invitation.Hash, st.Guest = nil, s.Guest(i.group()).GetAddress()
-	g := s.grantOf(i)
+	st := &controlpb.InvitationStatus{Invitation: proto.CloneOf(i.pb), Agents: s.rest.CountAgents(i.group())}
+	st.Invitation.Hash, st.Invitation.Shares, st.Guest = nil, nil, s.Guest(i.group()).GetAddress()
+	g, offered := s.leadingGrant(i) // with an offer, the account must accept again
+	own := s.grantOf(i)
 	if g != nil {
-		st.Invitation.Grant = g.pb
+		st.Invitation.Grant = g
+	} else if own != nil {
+		st.Invitation.Grant = own.pb
 	}
-	sh, _ := s.config.shares.Get(i.share())
+	share, access := st.GetInvitation().GetGrant().GetShare(), st.GetInvitation().GetGrant().GetAccess()
+	st.BucketRole = s.bucketRoleOf(share, i.group(), access)
+	sh, _ := s.config.shares.Get(share)
 	stored, _ := s.config.grants.Get(i.name())
-	offered := g != stored // the invitation offers more access than the group has agreed to, so the account must accept again
 	kind, joined := BucketKind(sh.PB.GetBucket()), i.pb.GetJoined() != 0 && !offered
 	usesRoles := kind == "s3"
 	if kind == "gs" || kind == "azblob" {
 		usesRoles = !issues || access == controlpb.AccessTable
 	}
 	needsRole := st.BucketRole == nil && usesRoles
-	proof := s.proofOf(i.group(), i.share(), access)
+	proof := s.proofOf(i.group(), share, access)
+	used := func(x *controlpb.Grant) bool { return s.lastUse(x.GetName()) != 0 }
 	switch {
-	case g == nil && stored != nil && stored.lives(s.clock.Now()) && sameUse(stored.pb, i.pb.GetGrant()):
+	case g == nil && own == nil && stored != nil && stored.lives(s.clock.Now()) && sameUse(stored.pb, i.pb.GetGrant()):
 		st.Stage, st.Detail = stageEnded, "the group has a newer grant with its name"
-	case g == nil || !g.lives(s.clock.Now()):
+	case g == nil:
 		st.Stage = stageEnded
 	case !joined && i.pb.GetExpires() <= s.clock.Now():
 		st.Stage = stageExpired
@@ -98,7 +104,7 @@ func (s *Reader) statusOf(i *invitation, issues bool) *controlpb.InvitationStatu
 		st.Stage = stageInvited
 	case proof != nil && !proof.GetOk():
 		st.Stage, st.Detail = stageRefused, proof.GetDetail()
-	case proof != nil || s.lastUse(i.name()) != 0 || st.BucketRole.GetRoleArn() == "":
+	case proof != nil || slices.ContainsFunc(s.termsOf(i), used) || st.BucketRole.GetRoleArn() == "":
 		st.Stage = stageReady
 	default:
 		st.Stage = stageUnchecked
@@ -121,10 +127,14 @@ func (s *Reader) ReadInvitation(hash []byte) (_ *controlpb.ReadInvitationRespons
 	}
 	st := s.statusOf(i, false)
 	st.Invitation.JoinedBy = ""
-	sh, _ := s.config.shares.Get(i.share())
+	share := st.GetInvitation().GetGrant().GetShare()
+	sh, _ := s.config.shares.Get(share)
 	answer := &controlpb.ReadInvitationResponse{
-		Invitation: st.GetInvitation(), Contact: s.listingOfShare(i.share()).GetContact(), BucketKind: BucketKind(sh.PB.GetBucket()),
+		Invitation: st.GetInvitation(), Contact: s.listingOfShare(share).GetContact(), BucketKind: BucketKind(sh.PB.GetBucket()),
 		BucketRole: st.GetBucketRole().GetRoleArn(), Agents: s.agentIdentities(i.group(), groupAccount{}),
+	}
+	if i.isForGroup() {
+		answer.Terms = s.termsOf(i)
 	}
 	if planned := plannedAgents(i.pb.GetAccount(), i.group()); len(answer.Agents) == 0 && planned != nil {
 		answer.Agents = []*controlpb.Match{planned}

@@ -41,6 +41,9 @@ func (sn *invitationsSnapshot) write(e *base.Encoder) {
 		if e.Version >= 13 {
 			e.Uint(i.grantID)
 		}
+		if e.Version >= 20 {
+			e.Strings(i.pb.GetShares())
+		}
 		return e.Err == nil
 	})
 	e.Uint(uint64(sn.groups.Len()))
@@ -85,6 +88,9 @@ func readInvitation(d *base.Decoder) *invitation {
 	i := &invitation{pb: pb, bound: d.Strings("bindings of an invitation")}
 	if d.Version >= 13 {
 		i.grantID = d.Uint()
+	}
+	if d.Version >= 20 {
+		pb.Shares = d.Strings("shares of an invitation")
 	}
 	return i
 }

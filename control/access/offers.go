@@ -219,7 +219,7 @@ func (s *State) acceptGrant(read *controlpb.Grant, by string) base.Status {
 }
 
 // awaitsConsent reports whether the named grant is an offer or is unasked.
-func (s *State) awaitsConsent(name string) bool {
+func (s *Reader) awaitsConsent(name string) bool {
 	if _, offered := s.config.offers.Get(name); offered {
 		return true
 	}

@@ -69,6 +69,7 @@ func (s *State) putGrantBy(c *controlpb.ChangeWallsCommand, in *controlpb.Grant)
 	why := s.putGrant(in)
 	if why.Code == 0 {
 		s.noteApprovalOf(have, in, c.GetIdentity())
+		s.giveGrantsRole(have, in, c.GetIdentity())
 	}
 	return why
 }

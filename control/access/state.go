@@ -107,6 +107,9 @@ func (s *State) RulesRaised(before uint32) {
 	if before < base.ConsentRules && s.rules() >= base.ConsentRules {
 		s.assignIDs()
 	}
+	if before < base.GuardRules && s.rules() >= base.GuardRules {
+		s.openInvitationsToGroups()
+	}
 }
 
 // BeginIncarnation runs after a restore, and skips the numbers that commands lost in the restore may have used. Audit events continue after

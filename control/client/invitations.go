@@ -54,9 +54,9 @@ const (
 	StageEnded     Stage = "ended" // its grant has expired or is gone
 )
 
-// Invitation lets one account join a group, with one grant.
+// Invitation lets one account join a group. Its Grant stands for all that the group has.
 type Invitation struct {
-	Name      string      `json:"name"` // also that of its grant
+	Name      string      `json:"name"` // also that of the grant with which it was made
 	Account   Account     `json:"account"`
 	Grant     AccessGrant `json:"grant"`
 	InvitedBy string      `json:"invited_by"`

@@ -21,16 +21,29 @@ type Offer struct {
 	AzureAudience string   // for which an identity in Azure must get its token
 	STSRegions    []string // for which proofs by aws-sigv4 may be signed
 	Issued        bool     // as in BucketRoleFacts
+	// Terms are the grants and offers that joining accepts. The first is that of Invitation.
+	Terms []AccessGrant
+
+	digest []byte // of Terms; nil: the control plane has sent none
 }
 
 // ReadInvitation describes the invitation with this secret. It needs no login, and changes nothing.
 func (c *Client) ReadInvitation(ctx context.Context, secret []byte) (Offer, error) {
 	got, err := controlpb.NewInvitationsServiceClient(c.conn(always)).ReadInvitation(ctx, &controlpb.ReadInvitationRequest{Secret: secret})
-	return Offer{
+	offer := Offer{
 		Invitation: invitationOf(&controlpb.InvitationStatus{Invitation: got.GetInvitation(), BucketRole: &controlpb.ShareRole{RoleArn: got.GetBucketRole()}}),
 		Cluster:    got.GetCluster(), Contact: got.GetContact(), Agents: agentsOf(got.GetAgents()), BucketKind: got.GetBucketKind(),
 		AzureAudience: got.GetAzureAudience(), STSRegions: got.GetStsRegions(), Issued: got.GetIssued(),
-	}, err
+	}
+	for _, g := range got.GetTerms() {
+		offer.Terms = append(offer.Terms, accessGrantOf(g))
+	}
+	if len(offer.Terms) == 0 {
+		offer.Terms = []AccessGrant{offer.Invitation.Grant}
+	} else {
+		offer.digest = controlpb.DigestOfGrants(got.GetTerms())
+	}
+	return offer, err
 }
 
 // Accepted is what an account learns when it accepts an invitation.
@@ -42,8 +55,9 @@ type Accepted struct {
 	IDPrefixes []string
 }
 
-// AcceptInvitation proves the caller's account with source, and joins the group of the invitation. It needs no login, and can be repeated.
-func (c *Client) AcceptInvitation(ctx context.Context, secret []byte, group string, source identity.Source) (Accepted, error) {
+// AcceptInvitation proves the caller's account with source, and joins the group of the invitation on the terms that were read. It needs no
+// login, and can be repeated.
+func (c *Client) AcceptInvitation(ctx context.Context, secret []byte, read Offer, source identity.Source) (Accepted, error) {
 	var got *controlpb.AcceptInvitationResponse
 	err := c.try(ctx, nil, "AcceptInvitation", always, func(ctx context.Context, n node, trailer *metadata.MD) error {
 		begun, err := controlpb.NewAuthServiceClient(n.conn).Begin(ctx, &controlpb.BeginRequest{}, grpc.Trailer(trailer))
@@ -51,13 +65,13 @@ func (c *Client) AcceptInvitation(ctx context.Context, secret []byte, group stri
 			return err
 		}
 		proof, err := source.Proof(ctx, identity.Challenge{
-			Server: begun.GetClusterId(), Nonce: begun.GetNonce(), Claim: identity.Claim{Group: group, Agent: controlpb.AcceptingAgent(secret)},
+			Server: begun.GetClusterId(), Nonce: begun.GetNonce(), Claim: identity.Claim{Group: read.Invitation.Grant.Group, Agent: controlpb.AcceptingAgent(secret)},
 		})
 		if err != nil {
 			return fmt.Errorf("%w by %s: %w", errNoProof, source.Method(), err)
 		}
 		got, err = controlpb.NewInvitationsServiceClient(n.conn).AcceptInvitation(ctx, &controlpb.AcceptInvitationRequest{
-			Secret: secret, Method: source.Method(), Nonce: begun.GetNonce(), Proof: proof,
+			Secret: secret, Method: source.Method(), Nonce: begun.GetNonce(), Proof: proof, Terms: read.digest,
 		}, grpc.Trailer(trailer))
 		return err
 	})

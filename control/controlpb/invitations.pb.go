@@ -92,19 +92,21 @@ func (x *CloudAccount) GetPartition() string {
 	return ""
 }
 
-// Invitation lets one account join a group, with one grant.
+// Invitation lets one account join a group.
 type Invitation struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Grant         *Grant                 `protobuf:"bytes,1,opt,name=grant,proto3" json:"grant,omitempty"` // as it was offered. Its name is the invitation's
-	Account       *CloudAccount          `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
-	Hash          []byte                 `protobuf:"bytes,3,opt,name=hash,proto3" json:"hash,omitempty"`        // SHA-256 of the secret; never in an answer
-	Expires       int64                  `protobuf:"varint,4,opt,name=expires,proto3" json:"expires,omitempty"` // when the secret stops working, in Unix milliseconds
-	InvitedBy     string                 `protobuf:"bytes,5,opt,name=invited_by,json=invitedBy,proto3" json:"invited_by,omitempty"`
-	Created       int64                  `protobuf:"varint,6,opt,name=created,proto3" json:"created,omitempty"`
-	ByAdmin       bool                   `protobuf:"varint,7,opt,name=by_admin,json=byAdmin,proto3" json:"by_admin,omitempty"`
-	Binds         bool                   `protobuf:"varint,8,opt,name=binds,proto3" json:"binds,omitempty"`   // it may add identities to the group. Otherwise only those of the group can accept it
-	Joined        int64                  `protobuf:"varint,9,opt,name=joined,proto3" json:"joined,omitempty"` // 0: not yet
-	JoinedBy      string                 `protobuf:"bytes,10,opt,name=joined_by,json=joinedBy,proto3" json:"joined_by,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Grant     *Grant                 `protobuf:"bytes,1,opt,name=grant,proto3" json:"grant,omitempty"` // as it was offered. Its name is the invitation's
+	Account   *CloudAccount          `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
+	Hash      []byte                 `protobuf:"bytes,3,opt,name=hash,proto3" json:"hash,omitempty"`        // SHA-256 of the secret; never in an answer
+	Expires   int64                  `protobuf:"varint,4,opt,name=expires,proto3" json:"expires,omitempty"` // when the secret stops working, in Unix milliseconds
+	InvitedBy string                 `protobuf:"bytes,5,opt,name=invited_by,json=invitedBy,proto3" json:"invited_by,omitempty"`
+	Created   int64                  `protobuf:"varint,6,opt,name=created,proto3" json:"created,omitempty"`
+	ByAdmin   bool                   `protobuf:"varint,7,opt,name=by_admin,json=byAdmin,proto3" json:"by_admin,omitempty"`
+	Binds     bool                   `protobuf:"varint,8,opt,name=binds,proto3" json:"binds,omitempty"`   // it may add identities to the group. Otherwise only those of the group can accept it
+	Joined    int64                  `protobuf:"varint,9,opt,name=joined,proto3" json:"joined,omitempty"` // 0: not yet
+	JoinedBy  string                 `protobuf:"bytes,10,opt,name=joined_by,json=joinedBy,proto3" json:"joined_by,omitempty"`
+	// From rules 18 on, never in an answer: the shares whose grants it shows and accepts. One by an admin does so for all.
+	Shares        []string `protobuf:"bytes,11,rep,name=shares,proto3" json:"shares,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -207,6 +209,13 @@ func (x *Invitation) GetJoinedBy() string {
 		return x.JoinedBy
 	}
 	return ""
+}
+
+func (x *Invitation) GetShares() []string {
+	if x != nil {
+		return x.Shares
+	}
+	return nil
 }
 
 // InvitationStatus is an invitation and how far its account has come.
@@ -1500,6 +1509,7 @@ type ReadInvitationResponse struct {
 	AzureAudience string                 `protobuf:"bytes,7,opt,name=azure_audience,json=azureAudience,proto3" json:"azure_audience,omitempty"`
 	StsRegions    []string               `protobuf:"bytes,8,rep,name=sts_regions,json=stsRegions,proto3" json:"sts_regions,omitempty"` // for which proofs by aws-sigv4 may be signed
 	Issued        bool                   `protobuf:"varint,9,opt,name=issued,proto3" json:"issued,omitempty"`                          // as in BucketRoleFacts
+	Terms         []*Grant               `protobuf:"bytes,10,rep,name=terms,proto3" json:"terms,omitempty"`                            // from rules 18 on: the valid grants and offers that joining accepts
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1597,12 +1607,20 @@ func (x *ReadInvitationResponse) GetIssued() bool {
 	return false
 }
 
+func (x *ReadInvitationResponse) GetTerms() []*Grant {
+	if x != nil {
+		return x.Terms
+	}
+	return nil
+}
+
 type AcceptInvitationRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Secret        []byte                 `protobuf:"bytes,1,opt,name=secret,proto3" json:"secret,omitempty"`
 	Method        string                 `protobuf:"bytes,2,opt,name=method,proto3" json:"method,omitempty"`
 	Nonce         []byte                 `protobuf:"bytes,3,opt,name=nonce,proto3" json:"nonce,omitempty"`
 	Proof         []byte                 `protobuf:"bytes,4,opt,name=proof,proto3" json:"proof,omitempty"` // its claim has the group, and as agent the secret's hash in hexadecimal
+	Terms         []byte                 `protobuf:"bytes,5,opt,name=terms,proto3" json:"terms,omitempty"` // the digest of those that the person has seen; empty: only the invitation's own grant
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1661,6 +1679,13 @@ func (x *AcceptInvitationRequest) GetNonce() []byte {
 func (x *AcceptInvitationRequest) GetProof() []byte {
 	if x != nil {
 		return x.Proof
+	}
+	return nil
+}
+
+func (x *AcceptInvitationRequest) GetTerms() []byte {
+	if x != nil {
+		return x.Terms
 	}
 	return nil
 }
@@ -1920,6 +1945,7 @@ type AcceptCommand struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Hash          []byte                 `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
 	Proven        *Match                 `protobuf:"bytes,2,opt,name=proven,proto3" json:"proven,omitempty"` // matches exactly the caller
+	Terms         []byte                 `protobuf:"bytes,3,opt,name=terms,proto3" json:"terms,omitempty"`   // from rules 18 on; as in AcceptInvitationRequest
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1968,6 +1994,13 @@ func (x *AcceptCommand) GetProven() *Match {
 	return nil
 }
 
+func (x *AcceptCommand) GetTerms() []byte {
+	if x != nil {
+		return x.Terms
+	}
+	return nil
+}
+
 var File_control_controlpb_invitations_proto protoreflect.FileDescriptor
 
 const file_control_controlpb_invitations_proto_rawDesc = "" +
@@ -1977,7 +2010,7 @@ const file_control_controlpb_invitations_proto_rawDesc = "" +
 	"\x05cloud\x18\x01 \x01(\tR\x05cloud\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x1c\n" +
-	"\tpartition\x18\x04 \x01(\tR\tpartition\"\xc6\x02\n" +
+	"\tpartition\x18\x04 \x01(\tR\tpartition\"\xde\x02\n" +
 	"\n" +
 	"Invitation\x12/\n" +
 	"\x05grant\x18\x01 \x01(\v2\x19.isthmus.control.v1.GrantR\x05grant\x12:\n" +
@@ -1991,7 +2024,8 @@ const file_control_controlpb_invitations_proto_rawDesc = "" +
 	"\x05binds\x18\b \x01(\bR\x05binds\x12\x16\n" +
 	"\x06joined\x18\t \x01(\x03R\x06joined\x12\x1b\n" +
 	"\tjoined_by\x18\n" +
-	" \x01(\tR\bjoinedBy\"\xee\x01\n" +
+	" \x01(\tR\bjoinedBy\x12\x16\n" +
+	"\x06shares\x18\v \x03(\tR\x06shares\"\xee\x01\n" +
 	"\x10InvitationStatus\x12>\n" +
 	"\n" +
 	"invitation\x18\x01 \x01(\v2\x1e.isthmus.control.v1.InvitationR\n" +
@@ -2082,7 +2116,7 @@ const file_control_controlpb_invitations_proto_rawDesc = "" +
 	"\x14AgentIssuersResponse\x129\n" +
 	"\aissuers\x18\x01 \x03(\v2\x1f.isthmus.control.v1.AgentIssuerR\aissuers\"/\n" +
 	"\x15ReadInvitationRequest\x12\x16\n" +
-	"\x06secret\x18\x01 \x01(\fR\x06secret\"\xe1\x02\n" +
+	"\x06secret\x18\x01 \x01(\fR\x06secret\"\x92\x03\n" +
 	"\x16ReadInvitationResponse\x12>\n" +
 	"\n" +
 	"invitation\x18\x01 \x01(\v2\x1e.isthmus.control.v1.InvitationR\n" +
@@ -2097,12 +2131,15 @@ const file_control_controlpb_invitations_proto_rawDesc = "" +
 	"\x0eazure_audience\x18\a \x01(\tR\razureAudience\x12\x1f\n" +
 	"\vsts_regions\x18\b \x03(\tR\n" +
 	"stsRegions\x12\x16\n" +
-	"\x06issued\x18\t \x01(\bR\x06issued\"u\n" +
+	"\x06issued\x18\t \x01(\bR\x06issued\x12/\n" +
+	"\x05terms\x18\n" +
+	" \x03(\v2\x19.isthmus.control.v1.GrantR\x05terms\"\x8b\x01\n" +
 	"\x17AcceptInvitationRequest\x12\x16\n" +
 	"\x06secret\x18\x01 \x01(\fR\x06secret\x12\x16\n" +
 	"\x06method\x18\x02 \x01(\tR\x06method\x12\x14\n" +
 	"\x05nonce\x18\x03 \x01(\fR\x05nonce\x12\x14\n" +
-	"\x05proof\x18\x04 \x01(\fR\x05proof\"\xe8\x01\n" +
+	"\x05proof\x18\x04 \x01(\fR\x05proof\x12\x14\n" +
+	"\x05terms\x18\x05 \x01(\fR\x05terms\"\xe8\x01\n" +
 	"\x18AcceptInvitationResponse\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12;\n" +
 	"\x06bucket\x18\x02 \x01(\v2#.isthmus.control.v1.BucketRoleFactsR\x06bucket\x12<\n" +
@@ -2120,10 +2157,11 @@ const file_control_controlpb_invitations_proto_rawDesc = "" +
 	"\rInviteCommand\x12B\n" +
 	"\arequest\x18\x01 \x01(\v2(.isthmus.control.v1.InviteAccountRequestR\arequest\x12%\n" +
 	"\x0eazure_audience\x18\x02 \x01(\tR\razureAudience\x12\x10\n" +
-	"\x03own\x18\x03 \x03(\tR\x03own\"V\n" +
+	"\x03own\x18\x03 \x03(\tR\x03own\"l\n" +
 	"\rAcceptCommand\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\fR\x04hash\x121\n" +
-	"\x06proven\x18\x02 \x01(\v2\x19.isthmus.control.v1.MatchR\x06proven2\xca\x06\n" +
+	"\x06proven\x18\x02 \x01(\v2\x19.isthmus.control.v1.MatchR\x06proven\x12\x14\n" +
+	"\x05terms\x18\x03 \x01(\fR\x05terms2\xca\x06\n" +
 	"\x12InvitationsService\x12d\n" +
 	"\rInviteAccount\x12(.isthmus.control.v1.InviteAccountRequest\x1a).isthmus.control.v1.InviteAccountResponse\x12^\n" +
 	"\vInvitations\x12&.isthmus.control.v1.InvitationsRequest\x1a'.isthmus.control.v1.InvitationsResponse\x12p\n" +
@@ -2217,34 +2255,35 @@ var file_control_controlpb_invitations_proto_depIdxs = []int32{
 	18, // 29: isthmus.control.v1.AgentIssuersResponse.issuers:type_name -> isthmus.control.v1.AgentIssuer
 	1,  // 30: isthmus.control.v1.ReadInvitationResponse.invitation:type_name -> isthmus.control.v1.Invitation
 	31, // 31: isthmus.control.v1.ReadInvitationResponse.agents:type_name -> isthmus.control.v1.Match
-	14, // 32: isthmus.control.v1.AcceptInvitationResponse.bucket:type_name -> isthmus.control.v1.BucketRoleFacts
-	2,  // 33: isthmus.control.v1.AcceptInvitationResponse.status:type_name -> isthmus.control.v1.InvitationStatus
-	26, // 34: isthmus.control.v1.InvitationsCommand.invite:type_name -> isthmus.control.v1.InviteCommand
-	27, // 35: isthmus.control.v1.InvitationsCommand.accept:type_name -> isthmus.control.v1.AcceptCommand
-	10, // 36: isthmus.control.v1.InvitationsCommand.change:type_name -> isthmus.control.v1.InvitationsChange
-	3,  // 37: isthmus.control.v1.InviteCommand.request:type_name -> isthmus.control.v1.InviteAccountRequest
-	31, // 38: isthmus.control.v1.AcceptCommand.proven:type_name -> isthmus.control.v1.Match
-	3,  // 39: isthmus.control.v1.InvitationsService.InviteAccount:input_type -> isthmus.control.v1.InviteAccountRequest
-	6,  // 40: isthmus.control.v1.InvitationsService.Invitations:input_type -> isthmus.control.v1.InvitationsRequest
-	8,  // 41: isthmus.control.v1.InvitationsService.ChangeInvitations:input_type -> isthmus.control.v1.ChangeInvitationsRequest
-	12, // 42: isthmus.control.v1.InvitationsService.BucketRole:input_type -> isthmus.control.v1.BucketRoleRequest
-	16, // 43: isthmus.control.v1.InvitationsService.GroupAccounts:input_type -> isthmus.control.v1.GroupAccountsRequest
-	19, // 44: isthmus.control.v1.InvitationsService.AgentIssuers:input_type -> isthmus.control.v1.AgentIssuersRequest
-	21, // 45: isthmus.control.v1.InvitationsService.ReadInvitation:input_type -> isthmus.control.v1.ReadInvitationRequest
-	23, // 46: isthmus.control.v1.InvitationsService.AcceptInvitation:input_type -> isthmus.control.v1.AcceptInvitationRequest
-	5,  // 47: isthmus.control.v1.InvitationsService.InviteAccount:output_type -> isthmus.control.v1.InviteAccountResponse
-	7,  // 48: isthmus.control.v1.InvitationsService.Invitations:output_type -> isthmus.control.v1.InvitationsResponse
-	9,  // 49: isthmus.control.v1.InvitationsService.ChangeInvitations:output_type -> isthmus.control.v1.ChangeInvitationsResponse
-	13, // 50: isthmus.control.v1.InvitationsService.BucketRole:output_type -> isthmus.control.v1.BucketRoleResponse
-	17, // 51: isthmus.control.v1.InvitationsService.GroupAccounts:output_type -> isthmus.control.v1.GroupAccountsResponse
-	20, // 52: isthmus.control.v1.InvitationsService.AgentIssuers:output_type -> isthmus.control.v1.AgentIssuersResponse
-	22, // 53: isthmus.control.v1.InvitationsService.ReadInvitation:output_type -> isthmus.control.v1.ReadInvitationResponse
-	24, // 54: isthmus.control.v1.InvitationsService.AcceptInvitation:output_type -> isthmus.control.v1.AcceptInvitationResponse
-	47, // [47:55] is the sub-list for method output_type
-	39, // [39:47] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	28, // 32: isthmus.control.v1.ReadInvitationResponse.terms:type_name -> isthmus.control.v1.Grant
+	14, // 33: isthmus.control.v1.AcceptInvitationResponse.bucket:type_name -> isthmus.control.v1.BucketRoleFacts
+	2,  // 34: isthmus.control.v1.AcceptInvitationResponse.status:type_name -> isthmus.control.v1.InvitationStatus
+	26, // 35: isthmus.control.v1.InvitationsCommand.invite:type_name -> isthmus.control.v1.InviteCommand
+	27, // 36: isthmus.control.v1.InvitationsCommand.accept:type_name -> isthmus.control.v1.AcceptCommand
+	10, // 37: isthmus.control.v1.InvitationsCommand.change:type_name -> isthmus.control.v1.InvitationsChange
+	3,  // 38: isthmus.control.v1.InviteCommand.request:type_name -> isthmus.control.v1.InviteAccountRequest
+	31, // 39: isthmus.control.v1.AcceptCommand.proven:type_name -> isthmus.control.v1.Match
+	3,  // 40: isthmus.control.v1.InvitationsService.InviteAccount:input_type -> isthmus.control.v1.InviteAccountRequest
+	6,  // 41: isthmus.control.v1.InvitationsService.Invitations:input_type -> isthmus.control.v1.InvitationsRequest
+	8,  // 42: isthmus.control.v1.InvitationsService.ChangeInvitations:input_type -> isthmus.control.v1.ChangeInvitationsRequest
+	12, // 43: isthmus.control.v1.InvitationsService.BucketRole:input_type -> isthmus.control.v1.BucketRoleRequest
+	16, // 44: isthmus.control.v1.InvitationsService.GroupAccounts:input_type -> isthmus.control.v1.GroupAccountsRequest
+	19, // 45: isthmus.control.v1.InvitationsService.AgentIssuers:input_type -> isthmus.control.v1.AgentIssuersRequest
+	21, // 46: isthmus.control.v1.InvitationsService.ReadInvitation:input_type -> isthmus.control.v1.ReadInvitationRequest
+	23, // 47: isthmus.control.v1.InvitationsService.AcceptInvitation:input_type -> isthmus.control.v1.AcceptInvitationRequest
+	5,  // 48: isthmus.control.v1.InvitationsService.InviteAccount:output_type -> isthmus.control.v1.InviteAccountResponse
+	7,  // 49: isthmus.control.v1.InvitationsService.Invitations:output_type -> isthmus.control.v1.InvitationsResponse
+	9,  // 50: isthmus.control.v1.InvitationsService.ChangeInvitations:output_type -> isthmus.control.v1.ChangeInvitationsResponse
+	13, // 51: isthmus.control.v1.InvitationsService.BucketRole:output_type -> isthmus.control.v1.BucketRoleResponse
+	17, // 52: isthmus.control.v1.InvitationsService.GroupAccounts:output_type -> isthmus.control.v1.GroupAccountsResponse
+	20, // 53: isthmus.control.v1.InvitationsService.AgentIssuers:output_type -> isthmus.control.v1.AgentIssuersResponse
+	22, // 54: isthmus.control.v1.InvitationsService.ReadInvitation:output_type -> isthmus.control.v1.ReadInvitationResponse
+	24, // 55: isthmus.control.v1.InvitationsService.AcceptInvitation:output_type -> isthmus.control.v1.AcceptInvitationResponse
+	48, // [48:56] is the sub-list for method output_type
+	40, // [40:48] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_control_controlpb_invitations_proto_init() }

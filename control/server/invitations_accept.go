@@ -76,6 +76,9 @@ func (s *invitationsService) AcceptInvitation(ctx context.Context, r *controlpb.
 		return nil, err
 	}
 	accept := &controlpb.AcceptCommand{Hash: hash, Proven: exactMatch(proven)}
+	if len(offer.GetTerms()) > 0 && len(r.GetTerms()) <= sha256.Size { // otherwise a control node may not know the field
+		accept.Terms = r.GetTerms()
+	}
 	why, changes := "", false
 	s.node.Peek(func(st *control.State) { why, changes = st.CheckAcceptance(accept) })
 	if why == "" {

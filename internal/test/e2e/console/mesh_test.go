@@ -209,7 +209,7 @@ func (m *mesh) invite(p *partner) error {
 	}); err != nil {
 		return err
 	}
-	_, err = m.admin.AcceptInvitation(ctx, secret[:], p.group, identity.NewSigV4Source(p.person, region, time.Now))
+	_, err = m.admin.AcceptInvitation(ctx, secret[:], client.Offer{Invitation: client.Invitation{Grant: client.AccessGrant{Group: p.group}}}, identity.NewSigV4Source(p.person, region, time.Now))
 	return err
 }
 

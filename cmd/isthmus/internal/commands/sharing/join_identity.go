@@ -87,7 +87,7 @@ func (j *joining) plan(ctx context.Context) (*cloudsetup.Plan, error) {
 func (j *joining) accept(ctx context.Context, plan *cloudsetup.Plan) (accepted client.Accepted, err error) {
 	cloud, group := j.offer.Invitation.Account.Cloud, j.offer.Invitation.Grant.Group
 	join := func() error {
-		accepted, err = j.o.Client.AcceptInvitation(ctx, j.line.Secret, group, j.person.Source())
+		accepted, err = j.o.Client.AcceptInvitation(ctx, j.line.Secret, j.offer, j.person.Source())
 		if err != nil {
 			return withoutCall(err)
 		}
