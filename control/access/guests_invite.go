@@ -60,7 +60,7 @@ func (s *Reader) planGuest(by *controlpb.InvitationsCommand, r *controlpb.Invite
 		Created: now, Expires: now, Joined: now, InvitedBy: by.GetIdentity(), JoinedBy: by.GetIdentity(), ByAdmin: rights.Admin,
 		Shares: s.invitedShares(by, in.GetShare()),
 	}}
-	p.replaces = len(s.replacedBy(p.invitation)) > 0
+	p.replaces = len(s.supersededBy(p.invitation)) > 0
 	p.guest.bindings, why = s.planGuestsAgents(p.invitation, use, r.GetGuest())
 	return p, why
 }

@@ -175,7 +175,7 @@ func (s *State) invite(by *controlpb.InvitationsCommand, c *controlpb.InviteComm
 }
 
 func (s *State) storeInvitation(i *invitation, by *controlpb.InvitationsCommand) {
-	for _, earlier := range s.replacedBy(i) {
+	for _, earlier := range s.supersededBy(i) {
 		s.invitations.delete(earlier.name())
 	}
 	s.invitations.set(i)
@@ -261,7 +261,7 @@ func (s *Reader) planInvitation(by *controlpb.InvitationsCommand, r *controlpb.I
 	if until := in.GetUntil(); until != 0 && !p.invitation.isForGroup() {
 		p.invitation.pb.Expires = min(p.invitation.pb.GetExpires(), until)
 	}
-	for _, have := range s.replacedBy(p.invitation) {
+	for _, have := range s.supersededBy(p.invitation) {
 		if p.replaces = true; use.hasJoined(in.GetAccess()) && have.group() == group && have.pb.GetJoined() != 0 {
 			p.invitation.pb.Joined, p.invitation.pb.JoinedBy = have.pb.GetJoined(), have.pb.GetJoinedBy()
 		}

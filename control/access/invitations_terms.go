@@ -82,8 +82,8 @@ func (s *Reader) leadingGrant(i *invitation) (g *controlpb.Grant, waits bool) {
 	return g, slices.ContainsFunc(terms, func(x *controlpb.Grant) bool { return s.config.waitsFor(x.GetName()) != "" })
 }
 
-// replacedBy returns the group's other invitations that a new one takes the place of.
-func (s *Reader) replacedBy(next *invitation) (all []*invitation) {
+// supersededBy returns the group's other invitations that a new one takes the place of.
+func (s *Reader) supersededBy(next *invitation) (all []*invitation) {
 	for _, i := range base.Each(&s.invitations.byName, "") {
 		if i.name() == next.name() || (next.isForGroup() && i.group() == next.group() && next.covers(i.share())) {
 			all = append(all, i)

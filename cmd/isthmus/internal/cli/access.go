@@ -35,7 +35,7 @@ func (o *Operator) watching(ctx context.Context, args []string, work func(contex
 		if w.before == nil && w.unread == nil && !(w.quiet && w.keepsRoles) {
 			w.before, w.unread = o.readAccess() // an error stops nothing, because ending access must not depend on this
 		}
-		return checkFiltersAreGuarded(w.before, request)
+		return w.checkGuarded(request)
 	}
 	o.Life = client.BeforeAccessChange(o.Life, begin)
 	err := work(client.BeforeAccessChange(ctx, begin), o, args)

@@ -4,38 +4,42 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
-var errChecksNoFilter = errors.New("a control node still has version 0.6, which can't tell whether this would bypass a filter: upgrade all control nodes first")
+// ErrUnguarded refuses to give access during an upgrade. Until it is over, nothing would refuse a grant that bypasses a filter.
+var ErrUnguarded = errors.New("a control node still has version 0.6, which can't tell whether new access bypasses a filter: " +
+	"upgrade all control nodes first. Taking access away works meanwhile")
 
-// checkFiltersAreGuarded refuses a request that could bypass a filter while the control plane is too old to refuse it. Taking access away
-// always passes.
-func checkFiltersAreGuarded(f *reach.Facts, request any) error {
-	if f == nil || f.Encrypts {
-		return nil
+// checkGuarded refuses a request that gives access while the control plane is too old to check it, or nobody knows whether it is.
+func (w *accessWatch) checkGuarded(request any) error {
+	switch {
+	case w.before != nil && !w.before.Encrypts && givesRecords(w.before, request):
+		return ErrUnguarded
+	case w.unread != nil && !errors.Is(w.unread, client.ErrDenied) && givesRecords(&reach.Facts{}, request):
+		return w.unread
 	}
-	var gives, addsFilter bool
+	return nil
+}
+
+// givesRecords reports whether a request may let a group read more than it does.
+func givesRecords(f *reach.Facts, request any) bool {
 	switch r := request.(type) {
 	case *controlpb.ChangeRequest:
-		gives = slices.ContainsFunc(append([]*controlpb.WallChange{r.GetChange()}, r.GetMore()...), func(c *controlpb.WallChange) bool {
+		return slices.ContainsFunc(append([]*controlpb.WallChange{r.GetChange()}, r.GetMore()...), func(c *controlpb.WallChange) bool {
 			return c.GetRestoreGrant() != "" || c.GetRestoreGroup() != nil || showsMore(f, c.GetPutGrant())
 		})
 	case *controlpb.InviteAccountRequest:
-		gives = showsMore(f, r.GetGrant())
+		return true
 	case *controlpb.ChangeSharingRequest:
-		gives = r.GetApprove() != nil
+		return r.GetApprove() != nil
 	case *controlpb.ChangeMirrorRequest:
 		first := r.GetAlter().GetSettings().GetFilter() != nil && r.GetAlter().GetWas().GetFilter() == nil
-		gives, addsFilter = r.GetCreate().GetSource() != "" && r.GetCreate().GetKafka() == "", first || r.GetCreate().GetSettings().GetFilter() != nil
+		return first || (r.GetCreate() != nil && r.GetCreate().GetKafka() == "")
 	}
-	if addsFilter || (gives && slices.ContainsFunc(f.Mirrors, func(m mirrortext.Mirror) bool { return m.Filter != nil })) {
-		return errChecksNoFilter
-	}
-	return nil
+	return false
 }
 
 // showsMore reports whether a grant lets its group read more than the one that it replaces.

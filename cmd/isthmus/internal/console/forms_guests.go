@@ -95,7 +95,7 @@ func (v *visit) guestPasswordForm(f *form) {
 }
 
 // drawnPassword matches what isthmus invite create and isthmus user print for a guest.
-var drawnPassword = regexp.MustCompile(`(?m)^(?:address {2,}.*\n(?:.+\n){3}consumer groups .*|password: \S+)$`)
+var drawnPassword = regexp.MustCompile(`(?m)^(?:address {2,}.*\n(?:.+\n){4}consumer groups .*|password: \S+)$`)
 
 // takePassword moves a password out of the rest of the output, of which people paste parts into tickets and shells.
 func takePassword(out *Output) (values string) {

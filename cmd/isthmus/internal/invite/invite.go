@@ -18,6 +18,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam/identity"
 	"github.com/isthmusdata/isthmus/internal/text/lazyregexp"
 	"github.com/isthmusdata/isthmus/internal/text/units"
@@ -153,4 +154,9 @@ func regionOf(share client.Share) string {
 }
 
 // Name returns the default name of an invitation and its grant.
-func Name(g client.AccessGrant) string { return g.Group + "-" + g.Access + "-" + g.Share }
+func Name(g client.AccessGrant) string {
+	if g.Share == controlpb.AllShares {
+		return g.Group + "-" + g.Access + "-all"
+	}
+	return g.Group + "-" + g.Access + "-" + g.Share
+}

@@ -79,7 +79,8 @@ func (c *Cluster) Share(name string) (client.Share, bool) {
 	return client.Share{}, false
 }
 
-func (c *Cluster) runs(group, role string) bool {
+// Runs reports whether an agent of a group runs with a role, as far as the caller sees.
+func (c *Cluster) Runs(group, role string) bool {
 	return slices.ContainsFunc(c.agents, func(a client.Agent) bool { return a.Group == group && slices.Contains(a.Roles, role) })
 }
 

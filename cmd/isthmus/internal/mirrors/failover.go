@@ -251,7 +251,7 @@ func (c *Cluster) failing(s *mirrorpb.Status, isPartner func(string, Failing) bo
 	m := Failing{Mirror: c.Reach.WithReaders(mirrortext.Of(s))[0], OpenToAll: c.Unenforced && s.GetShare() == topic.DefaultShare}
 	for _, g := range c.Reach.GrantsFor(m.Share, m.Topic) {
 		// The group that copies always has a grant to write, but may serve no producers.
-		if g.Access == controlpb.RoleProduce && (g.Group != m.Group || c.runs(g.Group, controlpb.RoleProduce)) {
+		if g.Access == controlpb.RoleProduce && (g.Group != m.Group || c.Runs(g.Group, controlpb.RoleProduce)) {
 			m.Writers = append(m.Writers, g.Group)
 		}
 	}
@@ -290,7 +290,7 @@ func (c *Cluster) producerObstacles(all []Failing) (texts []string) {
 			case reach.NoRole:
 				texts = append(texts, fmt.Sprintf("group %s has no role at the bucket (%s)", group, cloudsetup.RoleCommand(m.Share, group, controlpb.RoleProduce)))
 			}
-			if !c.runs(group, controlpb.RoleProduce) && (c.Rights.SeesAll() || c.Rights.ActsFor(group)) {
+			if !c.Runs(group, controlpb.RoleProduce) && (c.Rights.SeesAll() || c.Rights.ActsFor(group)) {
 				texts = append(texts, fmt.Sprintf("no agent of group %s runs with the role produce", group))
 			}
 		}

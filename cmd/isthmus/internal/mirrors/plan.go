@@ -39,11 +39,10 @@ type Order struct {
 
 	GroupImplied bool // the group of Settings is from a variable, which an agent's environment has too
 
-	Reader string // the group that is about to get the mirrors instead of their sources, if any
+	Reader string // the group that is about to get the mirrors instead of their sources, if any. They may get another filter
 	// With a Reader.
 	UnnamedShare bool     // the user hasn't chosen Share
 	Sources      []string // the other topics whose mirrors the reader is meant to have
-	Refilter     bool     // a mirror that exists may get another filter; see Plan.Refilter
 }
 
 // Plan is what an order still lacks.

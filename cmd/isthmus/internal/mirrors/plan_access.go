@@ -41,7 +41,7 @@ func (p *Plan) planAccess(c *Cluster) error {
 		group := m.GetSettings().GetGroup()
 		p.needToCopy(c, m)
 		// Its clients may read what the group has copied, unless that would open anything else to its agents.
-		if !m.exists && p.order.Reader == "" && c.runs(group, grants.Fetch) && c.fillsAlone(group, p.share.Name) {
+		if !m.exists && p.order.Reader == "" && c.Runs(group, grants.Fetch) && c.fillsAlone(group, p.share.Name) {
 			p.need(c, group, grants.Fetch, p.share.Name, m.GetTopic())
 		}
 	}
@@ -199,7 +199,7 @@ func (p *Plan) named(c *Cluster, g client.AccessGrant) client.AccessGrant {
 func (p *Plan) keepAccess(c *Cluster, lost []grants.LostAccess) {
 	for _, l := range lost {
 		switch {
-		case !c.runs(l.Group, l.Access):
+		case !c.Runs(l.Group, l.Access):
 		case l.Group == p.order.Reader && l.Access != controlpb.RoleProduce:
 			p.note("group %s loses the access %s to the share default; this grants it: %s", l.Group, l.Access, l.Command)
 		default:

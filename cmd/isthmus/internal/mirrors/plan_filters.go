@@ -29,10 +29,10 @@ func (p *Plan) planFilters(ctx context.Context, o *cli.Operator, c *Cluster) err
 			have = m.GetSettings().GetFilter()
 		}
 		f, err := p.expand(ctx, o, p.order.Flags, c.originOf(m), filter.Rest{Have: have, Repeated: true}, proto.CloneOf(p.order.Settings.GetFilter()))
-		if err == nil && m.exists && p.order.Refilter {
+		if err == nil && m.exists && p.order.Reader != "" {
 			err = p.planOtherFilter(ctx, o, c, m, f)
 		} else if err == nil && m.exists {
-			err = otherFilter(m.GetTopic(), have, f, p.remedy())
+			err = otherFilter(m.GetTopic(), have, f, "choose another name and share")
 		}
 		if err != nil {
 			return err
@@ -81,16 +81,8 @@ func (p *Plan) planOtherFilter(ctx context.Context, o *cli.Operator, c *Cluster,
 	return err
 }
 
-// Refilter returns the change that an order with Refilter needs, or nil. It is none of the plan's steps.
+// Refilter returns the change that an order with a Reader needs, or nil. It is none of the plan's steps.
 func (p *Plan) Refilter() *controlpb.AlterMirror { return p.refilter }
-
-// remedy says what to do if a mirror exists with another filter.
-func (p *Plan) remedy() string {
-	if p.order.Reader != "" {
-		return "name another share with --mirror-share"
-	}
-	return "choose another name and share"
-}
 
 // completeFilter gives a mirror's filter a format if it needs one, and checks that it suits the source. was is the filter so far.
 func (p *Plan) completeFilter(ctx context.Context, o *cli.Operator, c *Cluster, m planned, was *mirrorpb.Filter) (*filter.Rules, error) {

@@ -132,7 +132,7 @@ func (p *Plan) needForPatterns(c *Cluster) {
 		}
 		prefix, _, _ := strings.Cut(strings.Replace(pattern.GetName(), "*", pattern.GetTopics(), 1), "*")
 		group, accesses := pattern.GetSettings().GetGroup(), []string{controlpb.RoleProduce}
-		if c.runs(group, grants.Fetch) && c.fillsAlone(group, pattern.GetShare()) { // as for the mirrors of today
+		if c.Runs(group, grants.Fetch) && c.fillsAlone(group, pattern.GetShare()) { // as for the mirrors of today
 			accesses = append(accesses, grants.Fetch)
 		}
 		for _, access := range accesses {

@@ -95,6 +95,7 @@ func (p *Plan) add(group, sourceShare string, m *controlpb.CreateMirror) {
 	}
 	m.Share, m.Settings = p.order.Share.Name, &mirrorpb.Settings{Group: group, FreshnessMs: mirroring.DefaultFreshness.Milliseconds()}
 	proto.Merge(m.GetSettings(), p.order.Settings)
+	m.ForPartner = p.order.Reader != ""
 	p.mirrors = append(p.mirrors, planned{CreateMirror: m, sourceShare: sourceShare})
 }
 

@@ -77,6 +77,9 @@ func (p *Plan) planStarts(ctx context.Context, o *cli.Operator, c *Cluster) erro
 	return nil
 }
 
+// StartAt makes the plan's only mirror begin at some offsets.
+func (p *Plan) StartAt(starts []int64) { p.mirrors[0].Starts = starts }
+
 // ends returns the end of each partition of a mirror's source.
 func (c *Cluster) ends(ctx context.Context, o *cli.Operator, m planned) (ends []int64, _ error) {
 	if m.GetKafka() != "" {

@@ -1,7 +1,6 @@
 package reach
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/control/client"
@@ -84,19 +83,4 @@ func (w Way) Reason() string {
 	return map[string]string{
 		Works: "its workers get all keys", Plain: "some objects are not encrypted", Meta: "its own credentials read the keys in meta/",
 	}[w.Because]
-}
-
-// CheckPart refuses a group's first grant to read a part of a share, if the control plane can't encrypt yet. One that can refuses such a
-// grant itself, while older agents hold the share back.
-func (m *Map) CheckPart(g client.AccessGrant) error {
-	if m.Encrypts || m.guests[g.Group] || g.Access != controlpb.RoleFetch || g.Topic == "" {
-		return nil
-	}
-	_, isMirror := m.mirrors[g.Topic] // its share is meant for its readers
-	readsThere := func(x client.AccessGrant) bool { return useOf(x) == useOf(g) }
-	if isMirror || m.needsNoGrant(g.Share) || slices.ContainsFunc(m.Grants, readsThere) {
-		return nil
-	}
-	return fmt.Errorf("group %s would reach all topics of share %s, because this cluster can't encrypt yet. "+
-		"Upgrade all control nodes and agents to version 0.7, or share a copy of the topic with --mirror", g.Group, g.Share)
 }

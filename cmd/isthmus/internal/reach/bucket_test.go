@@ -1,7 +1,6 @@
 package reach
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/isthmusdata/isthmus/control/client"
@@ -48,25 +47,5 @@ func TestARoleToReadOutlastsItsGrantsOnlyForPlainObjects(t *testing.T) {
 		if got := f.Map().LeftoverRoles(); len(got) != want {
 			t.Errorf("with the plain readers %v: %v", readers, got)
 		}
-	}
-}
-
-func TestAnOlderControlPlaneGivesNoFirstPart(t *testing.T) {
-	f := filtered().WithGuest(client.Guest{Group: "guest"}).WithGrants(grant("lab", "fetch", "shop", "prices"))
-	first := grant("acme", "fetch", "shop", "prices")
-	if err := f.Map().CheckPart(first); err == nil || !strings.Contains(err.Error(), "--mirror") || !strings.Contains(err.Error(), "0.7") {
-		t.Errorf("a first grant: %v", err)
-	}
-	for _, g := range []client.AccessGrant{
-		grant("acme", "fetch", "shop", ""), grant("acme", "produce", "shop", "prices"), grant("lab", "fetch", "shop", "orders"),
-		grant("guest", "fetch", "shop", "orders"), grant("ads", "fetch", "for-acme", "ids"),
-	} {
-		if err := f.Map().CheckPart(g); err != nil {
-			t.Errorf("%s: %v", g.Name, err)
-		}
-	}
-	f.Encrypts = true
-	if err := f.Map().CheckPart(first); err != nil {
-		t.Errorf("after the upgrade: %v", err)
 	}
 }

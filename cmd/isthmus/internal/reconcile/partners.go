@@ -28,10 +28,9 @@ type Partner struct {
 	Difference     []string       `json:"-"` // for people
 
 	// Apply sets these.
-	Line      string   `json:"line,omitempty"`       // for isthmus join
-	MoreLines []string `json:"more_lines,omitempty"` // because a line gives the agents only one role
-	Command   string   `json:"command,omitempty"`    // that writes the settings of an invited guest
-	Printed   string   `json:"printed,omitempty"`    // commands for roles, which somebody must still run
+	Line    string `json:"line,omitempty"`    // for isthmus join
+	Command string `json:"command,omitempty"` // that writes the settings of an invited guest
+	Printed string `json:"printed,omitempty"` // commands for roles, which somebody must still run
 
 	wish    planner.Wish
 	changes []*Change

@@ -10,7 +10,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
@@ -42,14 +41,7 @@ func (p *Plan) applyPartner(ctx context.Context, o *cli.Operator, x *Partner, do
 	failed := plan.Apply()
 	x.describe(plan)
 	shown := x.show(o, plan) // also after a failure, because a line can't be shown again
-	for plan.Finished() && plan.LacksLine && shown == nil {
-		if plan, err = p.planAgain(ctx, o, x.wish); err != nil {
-			return errors.Join(failed, err)
-		}
-		failed = errors.Join(failed, plan.Apply())
-		x.Steps, shown = append(x.Steps, plan.Texts()...), x.show(o, plan)
-	}
-	if !plan.Finished() || plan.LacksLine {
+	if !plan.Finished() {
 		return errors.Join(failed, shown)
 	}
 	ended, has := labelChanges{}, idsOf(plan.After)
@@ -109,17 +101,11 @@ func (x *Partner) show(o *cli.Operator, plan *planner.Plan) error {
 		x.showGuest(o, r.Invitation.Guest, plan.Before.Guest == "")
 		return nil
 	}
-	heading := "The invitation code for " + x.wish.Group
-	if x.Line == "" {
-		x.Line = r.Line.String()
-	} else {
-		x.MoreLines = append(x.MoreLines, r.Line.String())
-		heading = fmt.Sprintf("To %s topics, %s joins with this invitation code too", words.Verb(r.Invitation.Grant.Access), x.wish.Group)
-	}
+	x.Line = r.Line.String()
 	if o.JSON {
 		return nil
 	}
-	fmt.Fprintf(o.Out, "\n%s:\n", heading)
+	fmt.Fprintf(o.Out, "\nThe invitation code for %s:\n", x.wish.Group)
 	return planner.PrintLine(o, o.Out, r)
 }
 

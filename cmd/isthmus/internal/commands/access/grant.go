@@ -163,9 +163,6 @@ With --mirror, the group reads a copy of each --topic, in a share of its own.`,
 		if err := nameGrants(w, all, args); err != nil {
 			return err
 		}
-		if err := checkParts(ctx, o, w, all); err != nil {
-			return err
-		}
 		if err := confirmGrants(ctx, o, cmd, cloud.Yes, w, all); err != nil {
 			return err
 		}

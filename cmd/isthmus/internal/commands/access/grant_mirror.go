@@ -23,24 +23,30 @@ func grantMirrors(ctx context.Context, d dialogue.Dialogue, w client.AccessConfi
 	if err != nil {
 		return err
 	}
+	if names := d.Cmd.Flags().Args(); len(names) > 0 {
+		for i, g := range all {
+			all[i] = d.Copy.ForMirror(g)
+		}
+		if err := nameGrants(w, all, names); err != nil {
+			return err
+		}
+	}
 	for i, g := range all {
-		all[i] = d.Copy.ForMirror(g)
+		topics[i].Grant.Name, topics[i].KeepsEnd = g.Name, !d.Cmd.Flags().Changed("until")
 	}
-	if err := nameGrants(w, all, d.Cmd.Flags().Args()); err != nil {
-		return err
-	}
-	for i, g := range all {
-		topics[i].Grant.Name = g.Name
-	}
-	p, err := d.Run(planner.Wish{Group: all[0].Group, Put: topics, OnlyAdds: true})
+	p, err := d.Run(planner.Wish{Group: all[0].Group, Put: topics, Uninvited: true})
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(o.Life, cli.Timeout) // a question may have come in between
 	defer cancel()
-	all = noteOffers(ctx, o, all...) // they then say whether the group has yet to accept them
+	all = noteOffers(ctx, o, p.Result.Grants...) // they then say whether the group has yet to accept them
 	for _, g := range all {
-		fmt.Fprintf(d.Cloud.Talk(o), "created grant %s: group %s reads the mirror %s\n", g.Name, g.Group, g.Topic)
+		done := "created "
+		if _, existed := grants.ByName(w)[g.Name]; existed {
+			done = ""
+		}
+		fmt.Fprintf(d.Cloud.Talk(o), "%sgrant %s: group %s reads the mirror %s\n", done, g.Name, g.Group, g.Topic)
 	}
 	if noteUnbound(ctx, o, all); !w.Open {
 		p.Result.Roles = append(p.Result.Roles, p.Result.Role)

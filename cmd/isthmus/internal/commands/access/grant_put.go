@@ -11,7 +11,6 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
 )
@@ -76,24 +75,6 @@ func nameGrants(w client.AccessConfig, all []client.AccessGrant, args []string) 
 			return fmt.Errorf("%w%s", err, hint)
 		}
 		have[g.Name] = *g
-	}
-	return nil
-}
-
-// checkParts refuses grants for a part of a share that would open all of it.
-func checkParts(ctx context.Context, o *cli.Operator, w client.AccessConfig, all []client.AccessGrant) error {
-	if w.Encrypts {
-		return nil
-	}
-	facts, err := reach.Read(ctx, o.Client)
-	if err != nil {
-		return err
-	}
-	known := facts.Map()
-	for _, g := range all {
-		if err := known.CheckPart(g); err != nil {
-			return err
-		}
 	}
 	return nil
 }

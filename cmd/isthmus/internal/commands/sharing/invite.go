@@ -15,7 +15,9 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/overview"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 )
@@ -175,8 +177,8 @@ func accountText(a client.Account) string {
 func newInviteDelete() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "delete NAME", Short: "Delete an invitation, so that its code stops working",
-		Long: `delete deletes an invitation. If nobody has joined with it, it also deletes its grant, and any group that it created. The role at
-the bucket stays.
+		Long: `delete deletes an invitation. If nobody has joined with it, it also deletes its grants, the mirrors that were made for them, and any
+group that it created, and closes its roles at the bucket.
 
 An account that has joined keeps its access, and so does a guest. isthmus revoke GROUP removes all that access, also at the bucket.`,
 		Example: "  isthmus invite delete analytics-fetch-orders",
@@ -186,7 +188,9 @@ An account that has joined keeps its access, and so does a guest. isthmus revoke
 		if err != nil {
 			return err
 		}
-		if err := o.Client.RemoveInvitation(ctx, i.Name); err != nil {
+		// The group goes with its invitation only if it has no grant left. And the code must stop working in any case.
+		removal := removeUnused(ctx, planner.Planner{O: o, Cmd: cmd, Cloud: setup.ForFiles()}, i)
+		if err := errors.Join(removal, o.Client.RemoveInvitation(o.Life, i.Name)); err != nil {
 			return err
 		}
 		switch {
@@ -196,36 +200,36 @@ An account that has joined keeps its access, and so does a guest. isthmus revoke
 		default:
 			fmt.Fprintf(o.Err, "%s has joined and keeps its access. This revokes all its access, also at the bucket: isthmus revoke %[1]s\n", i.Grant.Group)
 		}
-		noteOtherGrants(ctx, o, i)
 		return o.Print(map[string]string{"name": i.Name}, "", [][]any{{"deleted invitation " + i.Name}})
 	})
 }
 
-// otherGrants returns the grants that a group still has in a share, beside those of an invitation.
-func otherGrants(w client.AccessConfig, own ...client.AccessGrant) (others []client.AccessGrant) {
-	for _, g := range grants.WithOffers(w) {
-		isOwn := slices.ContainsFunc(own, func(x client.AccessGrant) bool { return x.Name == g.Name })
-		if g.Group == own[0].Group && g.Share == own[0].Share && !isOwn && !grants.HasEnded(g) {
-			others = append(others, g)
+// removeUnused removes the topics of an invitation that nobody has joined with. A group that is in the cluster anyway keeps those that
+// it has got in another way.
+func removeUnused(ctx context.Context, x planner.Planner, i client.Invitation) error {
+	if !i.Joined.IsZero() {
+		return nil
+	}
+	v, err := planner.Look(ctx, x.O)
+	if err != nil {
+		return err
+	}
+	t, w := partners.Of(v.Facts(), i.Grant.Group), planner.Wish{Group: i.Grant.Group}
+	for _, term := range t.Topics {
+		g := term.Grant
+		isOwn := (t.Invited && i.Binds) || g.Name == i.Name || strings.HasPrefix(g.Name, i.Name+"-")
+		if isOwn && v.Rights.Decides(g.Share) && g.CopyOf == "" {
+			w.Remove = append(w.Remove, planner.Removal{Grant: g.Name})
 		}
 	}
-	return others
-}
-
-// noteOtherGrants names the grants that outlast a deleted invitation, such as those for its further topics.
-func noteOtherGrants(ctx context.Context, o *cli.Operator, i client.Invitation) {
-	w, err := o.Client.AccessConfig(ctx)
+	if len(w.Remove) == 0 {
+		return nil
+	}
+	p, err := x.Plan(ctx, v, w)
 	if err != nil {
-		o.Note("cannot tell whether group %s has other grants: %v", i.Grant.Group, err)
+		return err
 	}
-	var names []string
-	i.Grant.Name = i.Name
-	for _, g := range otherGrants(w, i.Grant) {
-		names = append(names, g.Name)
-	}
-	if len(names) > 0 {
-		o.Note("group %s has other grants in share %s. This removes them: isthmus grant delete %s", i.Grant.Group, i.Grant.Share, strings.Join(slices.Compact(names), " "))
-	}
+	return p.Apply()
 }
 
 // invitationNames completes the names of invitations.

@@ -19,23 +19,25 @@ import (
 type invited struct {
 	client.Invitation
 	Line       string               `json:"line"`
-	MoreGrants []client.AccessGrant `json:"more_grants,omitempty"` // for the topics after the first
+	MoreGrants []client.AccessGrant `json:"more_grants,omitempty"` // for the other topics that were named
 	Created    mirrors.Made         `json:"created,omitzero"`      // hides the fields of that name in the two others
 
 	dialogue.Report //nolint:govet // Created hides its field
 }
 
+func moreGrants(r planner.Result) []client.AccessGrant {
+	return slices.DeleteFunc(slices.Clone(r.Grants), func(g client.AccessGrant) bool { return g.Name == r.Invitation.Name })
+}
+
 // printInvited says what a plan has done. lineTo gets the line for the partner.
 func printInvited(o *cli.Operator, lineTo io.Writer, p *planner.Plan) error {
 	r, group := p.Result, p.After.Group
-	if len(p.Steps()) > 0 {
-		grants.NoteWaiting(o.Life, o, func(g client.AccessGrant) bool {
-			return g.Name != r.Invitation.Name && slices.Contains(p.Changes(), g.Name)
-		})
+	if len(p.Steps()) > 0 && !p.Invites() && !p.After.Invited { // otherwise joining accepts them
+		grants.NoteWaiting(o.Life, o, func(g client.AccessGrant) bool { return slices.Contains(p.Changes(), g.Name) })
 	}
 	switch {
 	case o.JSON && r.Invitation.Name != "":
-		return o.Print(invited{r.Invitation, r.Line.String(), r.Grants[1:], r.Made, dialogue.ReportOf(p)}, "", nil)
+		return o.Print(invited{r.Invitation, r.Line.String(), moreGrants(r), r.Made, dialogue.ReportOf(p)}, "", nil)
 	case o.JSON:
 		return o.Print(dialogue.ReportOf(p), "", nil)
 	case r.Invitation.Name != "":

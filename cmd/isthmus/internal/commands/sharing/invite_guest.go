@@ -16,6 +16,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/dialogue"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
@@ -108,7 +109,7 @@ func (f *guestFlags) invite(ctx context.Context, d dialogue.Dialogue, w planner.
 		return err
 	}
 	r := p.Result
-	h.report = guestReport{invited: invited{Invitation: r.Invitation, MoreGrants: r.Grants[1:], Report: dialogue.ReportOf(p), Created: r.Made}, User: h.group}
+	h.report = guestReport{invited: invited{Invitation: r.Invitation, MoreGrants: moreGrants(r), Report: dialogue.ReportOf(p), Created: r.Made}, User: h.group}
 	err = h.prepareAgents(r)
 	if err == nil {
 		err = h.createUser()
@@ -213,18 +214,31 @@ func (h *hosting) createUser() error {
 	return nil
 }
 
+// guestsTopics names the topics as the guest's clients do.
+func guestsTopics(t partners.Terms) string {
+	var names []string
+	for _, x := range t.Distinct() {
+		if !x.Ended {
+			names = append(names, topicsOf(x.Grant))
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
 // say tells the owner what to send to the guest, and what is left to do. to gets a password that no file has.
 func (h *hosting) say(to io.Writer, p *planner.Plan) error {
 	r, files := h.report, h.report.Files
 	switch {
 	case r.Password != "":
-		const form = "address          %s\nsecurity         %s, %s\nuser             %s\npassword         %s\nconsumer groups  begin with %[4]s-\n"
-		if _, err := fmt.Fprintf(to, form, h.address, map[bool]string{true: "SASL_PLAINTEXT", false: "SASL_SSL"}[invite.IsLocal(h.address)], guestMechanism, h.group, r.Password); err != nil {
+		const form = "address          %s\nsecurity         %s, %s\nuser             %s\npassword         %s\ntopics           %s\nconsumer groups  begin with %[4]s-\n"
+		security := map[bool]string{true: "SASL_PLAINTEXT", false: "SASL_SSL"}[invite.IsLocal(h.address)]
+		if _, err := fmt.Fprintf(to, form, h.address, security, guestMechanism, h.group, r.Password, guestsTopics(p.After)); err != nil {
 			return fmt.Errorf("the guest's password was not written, so set another with %s: %w", invite.PasswordCommand(h.group), err)
 		}
 		fmt.Fprintf(h.O.Err, "✓ Invited %s. Send it these values. The password is shown only this once.\n", h.group)
 	case files.Java != "":
 		fmt.Fprintf(h.O.Err, "✓ Invited %s. Send it %s, or %s. Only these have its password.\n", h.group, files.Java, files.Librdkafka)
+		fmt.Fprintf(h.O.Err, "Tell it to read %s.\n", guestsTopics(p.After))
 	default:
 		fmt.Fprintf(h.O.Err, "✓ %s is invited, and keeps its password. For a new one: %s\n", h.group, play.Pasted(invite.PasswordCommand(h.group)))
 	}

@@ -51,17 +51,18 @@ type joining struct {
 
 // joinReport is what isthmus join prints as JSON.
 type joinReport struct {
-	Cluster  string             `json:"cluster"`
-	Grant    client.AccessGrant `json:"grant"`
-	Joined   bool               `json:"joined"`
-	Identity string             `json:"identity,omitempty"` // of the caller, as proven
-	Agents   string             `json:"agents,omitempty"`   // their identity
-	Created  bool               `json:"created"`            // or updated
-	Printed  string             `json:"printed,omitempty"`  // commands or Terraform that somebody must apply first
-	Stage    client.Stage       `json:"stage,omitempty"`
-	Bucket   string             `json:"bucket,omitempty"` // what the check of the bucket showed
-	Config   string             `json:"config,omitempty"` // path
-	Context  string             `json:"context,omitempty"`
+	Cluster  string               `json:"cluster"`
+	Grant    client.AccessGrant   `json:"grant"`
+	Terms    []client.AccessGrant `json:"terms"` // all that joining accepts
+	Joined   bool                 `json:"joined"`
+	Identity string               `json:"identity,omitempty"` // of the caller, as proven
+	Agents   string               `json:"agents,omitempty"`   // their identity
+	Created  bool                 `json:"created"`            // or updated
+	Printed  string               `json:"printed,omitempty"`  // commands or Terraform that somebody must apply first
+	Stage    client.Stage         `json:"stage,omitempty"`
+	Bucket   string               `json:"bucket,omitempty"` // what the check of the bucket showed
+	Config   string               `json:"config,omitempty"` // path
+	Context  string               `json:"context,omitempty"`
 
 	// With which engines read tables.
 	Role       string `json:"bucket_role,omitempty"`

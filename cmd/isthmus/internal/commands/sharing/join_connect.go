@@ -63,7 +63,7 @@ func (j *joining) connect(ctx context.Context) error {
 		return errors.Join(withoutCall(err), c.Close())
 	}
 	j.o.Client = c
-	j.report = joinReport{Cluster: j.offer.Cluster, Grant: j.offer.Invitation.Grant}
+	j.report = joinReport{Cluster: j.offer.Cluster, Grant: j.offer.Invitation.Grant, Terms: j.offer.Terms}
 	j.chooseLogins()
 	return nil
 }

@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/doctor"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/control/client"
 )
 
-// readsTables reports whether the invitation is to tables, for which the account needs no agents.
+// readsTables reports whether the invitation is only to tables, for which the account needs no agents.
 func (j *joining) readsTables() bool { return j.offer.Invitation.Grant.Access == grants.Table }
 
 // finishTables saves a context, checks the table role, and says what engines need.
@@ -30,18 +31,24 @@ func (j *joining) finishTables(ctx context.Context, accepted client.Accepted) er
 		return err
 	}
 	j.sayJoined("your query engines need no agents")
-	if role := accepted.Bucket.Role(); role.ARN != "" {
-		j.report.Role, j.report.ExternalID = role.ARN, role.ExternalID
-		j.saySetting("role", role.ARN)
-		if j.offer.BucketKind == "s3" && j.offer.Invitation.Account.Cloud == client.CloudAWS {
-			j.saySetting("external id", role.ExternalID)
-		}
-	}
+	j.sayTableRole(accepted.Bucket.Role())
 	j.saySetting("Iceberg catalog", "ask "+j.inviter()+" for a login")
 	j.say("\n")
 	j.sayContext(previous)
 	j.say("Try: isthmus table list\n")
 	return nil
+}
+
+// sayTableRole names the role with which query engines read, if there is one.
+func (j *joining) sayTableRole(role client.ShareRole) {
+	if role.ARN == "" {
+		return
+	}
+	j.report.Role, j.report.ExternalID = role.ARN, role.ExternalID
+	j.saySetting(map[bool]string{true: "role", false: "role for tables"}[j.readsTables()], role.ARN)
+	if strings.HasPrefix(role.ARN, "arn:") && j.offer.Invitation.Account.Cloud == client.CloudAWS {
+		j.saySetting("external id", role.ExternalID)
+	}
 }
 
 // checkTables runs doctor with the identity that has joined, and reports the result as a member. It sets the report's Stage and Bucket.

@@ -61,11 +61,22 @@ func topicsOf(g client.AccessGrant) string {
 	return words.Pattern(g.Topic, g.Prefix)
 }
 
+func mayDo(g client.AccessGrant) string { return words.ShortVerb(g.Access) + " " + topicsOf(g) }
+
 func (j *joining) sayOffer() {
 	g := j.offer.Invitation.Grant
-	j.say("%s invites you to %s %s %s.\n", j.inviter(), words.ShortVerb(g.Access), topicsOf(g), partners.Until(g.Until))
-	if g.Create {
-		j.say("Topics that your clients create will be in %s, whose owners decide who reads them.\n", g.Share)
+	if len(j.offer.Terms) == 1 {
+		j.say("%s invites you to %s %s.\n", j.inviter(), mayDo(g), partners.Until(g.Until))
+	} else {
+		j.say("%s invites you to\n", j.inviter())
+		for _, x := range j.offer.Terms {
+			j.say("  %s %s\n", mayDo(x), partners.Until(x.Until))
+		}
+	}
+	for _, x := range j.offer.Terms {
+		if x.Create {
+			j.say("Topics that your clients create will be in %s, whose owners decide who reads them.\n", x.Share)
+		}
 	}
 	j.step("cluster", j.offer.Cluster)
 	j.step("share", g.Share)
@@ -124,47 +135,52 @@ func (j *joining) saySetting(name, value string) { j.say("  %-17s   %s\n", name,
 // sayClient lists what a Kafka client needs.
 func (j *joining) sayClient(ctx context.Context, servers string, accepted client.Accepted) {
 	j.saySetting("bootstrap.servers", servers)
-	topics, err := j.grantedTopics(ctx)
+	known, err := j.readAsMember(ctx)
 	if err != nil {
-		defer j.o.Note("cannot tell which fields and further topics you get: %v", err)
+		defer j.o.Note("cannot tell which fields you get: %v", err)
 	}
-	if len(topics) == 0 {
-		topics = []string{topicsOf(j.report.Grant)}
+	accesses := map[string]bool{}
+	for _, g := range j.offer.Terms {
+		accesses[g.Access] = true
 	}
-	for _, text := range topics {
-		j.saySetting("topic", text)
+	for _, g := range j.offer.Terms {
+		text := topicsOf(g)
+		if m, _ := known.Mirror(g.Topic); m.Filter != nil {
+			text += " (" + m.Filter.ShortFields() + ")"
+		}
+		switch {
+		case g.Access == grants.Table:
+			j.saySetting("table", text)
+		case len(accesses) > 1:
+			j.saySetting("topic to "+words.ShortVerb(g.Access), text)
+		default:
+			j.saySetting("topic", text)
+		}
 	}
 	if prefixes := accepted.IDPrefixes; len(prefixes) > 0 && !slices.Contains(prefixes, "*") {
-		setting := map[bool]string{true: "group.id", false: "transactional.id"}[j.report.Grant.Access == grants.Fetch]
+		setting := map[bool]string{true: "group.id", false: "transactional.id"}[accesses[grants.Fetch]]
 		j.saySetting(setting, "must begin with "+strings.Join(prefixes, " or "))
+	}
+	for _, s := range known.Shares {
+		for _, role := range s.Roles {
+			if role.Group == j.report.Grant.Group && role.Role == grants.Table && accesses[grants.Table] {
+				j.sayTableRole(role)
+			}
+		}
 	}
 	j.say("\n")
 }
 
-// grantedTopics asks as a member for all topics with the invitation's access. The invitation names only one, and not its fields.
-func (j *joining) grantedTopics(ctx context.Context) (topics []string, err error) {
+// readAsMember asks for what the invitation doesn't say: the fields of filtered topics, and the roles for tables.
+func (j *joining) readAsMember(ctx context.Context) (*reach.Map, error) {
 	ctx, cancel := context.WithTimeout(ctx, cli.Timeout)
 	defer cancel()
 	member, err := j.dialAs(j.person, "", "", []string{})
 	if err != nil {
-		return nil, err
+		return &reach.Map{}, err
 	}
 	facts, err := reach.Read(ctx, member)
-	if err = errors.Join(err, member.Close()); err != nil {
-		return nil, err
-	}
-	invited := j.report.Grant
-	for _, x := range partners.Of(partners.Facts{Map: facts.Map()}, invited.Group).Topics {
-		if x.Ended || x.Grant.Waits || x.Grant.Access != invited.Access {
-			continue
-		}
-		text := topicsOf(x.Grant)
-		if x.Mirror != nil && x.Mirror.Filter != nil {
-			text += " (" + x.Mirror.Filter.ShortFields() + ")"
-		}
-		topics = append(topics, text)
-	}
-	return slices.Compact(topics), nil
+	return facts.Map(), errors.Join(err, member.Close())
 }
 
 // sayContext names the context that was saved, if one was.

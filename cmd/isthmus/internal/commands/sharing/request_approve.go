@@ -14,7 +14,6 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/dialogue"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
-	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/setup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/sharingtext"
@@ -89,7 +88,7 @@ func (a *approval) run(ctx context.Context, cmd *cobra.Command, o *cli.Operator,
 	case waits && r.MayDecide && a.instead.Wanted():
 		r, made, err = a.approveMirror(cmd, o, r, decision)
 	case waits && r.MayDecide:
-		if err := a.confirm(ctx, cmd, o, r); err != nil {
+		if err := a.confirm(cmd, o, r); err != nil {
 			return err
 		}
 		fallthrough
@@ -135,14 +134,7 @@ func grantOf(r client.Request) client.AccessGrant {
 }
 
 // confirm says what a request opens, and asks.
-func (a *approval) confirm(ctx context.Context, cmd *cobra.Command, o *cli.Operator, r client.Request) error {
-	facts, err := reach.Read(ctx, o.Client)
-	if err != nil {
-		return err
-	}
-	if err := facts.Map().CheckPart(grantOf(r)); err != nil {
-		return err
-	}
+func (a *approval) confirm(cmd *cobra.Command, o *cli.Operator, r client.Request) error {
 	for _, line := range sharingtext.ForOwner(r) {
 		fmt.Fprintln(o.Err, "  "+printable.Line(line))
 	}
@@ -154,7 +146,7 @@ func (a *approval) approveMirror(cmd *cobra.Command, o *cli.Operator, r client.R
 	if r.Topic == "" || r.Prefix {
 		return r, made, fmt.Errorf("request %d is for %s, and --mirror needs one topic: refuse it, and ask for a request with --topic", r.Number, words.Topics(r.Share, r.Topic, r.Prefix))
 	}
-	w, of := planner.Wish{Group: r.Group, OnlyAdds: true}, r.Topic
+	w, of := planner.Wish{Group: r.Group, Uninvited: true}, r.Topic
 	if w.Put, err = a.instead.Topics(o, []client.AccessGrant{grantOf(r)}); err != nil {
 		return r, made, err
 	}

@@ -11,10 +11,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/topics"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/control/controlpb"
-	"github.com/isthmusdata/isthmus/internal/schema"
 	"github.com/isthmusdata/isthmus/internal/table"
 	"github.com/isthmusdata/isthmus/internal/text/units"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
@@ -117,7 +116,7 @@ field as the records do.`,
 			return err
 		}
 		if !cmd.Flags().Changed("format") {
-			if settings.Format, err = usualFormat(ctx, o, args[0]); err != nil {
+			if settings.Format, err = schemas.TableFormat(ctx, o, args[0], table.Raw); err != nil {
 				return err
 			}
 		}
@@ -141,21 +140,6 @@ field as the records do.`,
 		noteTableFaults(o, t)
 		return nil
 	})
-}
-
-// usualFormat returns the format for a topic's table if nobody has chosen one.
-func usualFormat(ctx context.Context, o *cli.Operator, name string) (string, error) {
-	all, err := o.Client.ListTopicSchemas(ctx, &controlpb.ListTopicSchemasRequest{Topic: name})
-	switch {
-	case schema.CodeOf(err) == schema.NoSubject: // creating the table says what is missing
-	case err != nil:
-		return "", err
-	case len(all) == 1 && all[0].GetType() == schema.JSON: // a filter has left values without a schema
-		return table.JSON, nil
-	case len(all) == 1 && (all[0].GetLatest() != 0 || all[0].GetAwaitsSchema() || all[0].GetRegistry() != ""):
-		return table.Registry, nil
-	}
-	return table.Raw, nil
 }
 
 func newTableAlter() *cobra.Command {

@@ -22,13 +22,9 @@ import (
 type Dialogue struct {
 	planner.Planner
 	Copy *CopyFlags // nil: the command has none
-	// Allow returns an error if a script may not apply a plan. A person sees the plan, and decides. It may be nil.
-	Allow func(*planner.Plan) error
 	// MustAnswer makes a script without --yes answer on standard input. Otherwise it does so only before roles are created.
 	MustAnswer bool
 	Question   string // empty: the default
-	// RefusesTypos keeps a script from deleting a mirror's records for a filter that looks misspelt. Correcting it won't bring them back.
-	RefusesTypos bool
 }
 
 // Asks reports whether a person will be asked.
@@ -41,7 +37,7 @@ func (d Dialogue) Run(w planner.Wish) (*planner.Plan, error) {
 	if !d.O.Verbose {
 		d.O.ShowsAccessItself()
 	}
-	p, w, err := d.planFor(w)
+	p, err := d.plan(w)
 	if err != nil {
 		return nil, err
 	}
@@ -50,34 +46,38 @@ func (d Dialogue) Run(w planner.Wish) (*planner.Plan, error) {
 		d.Cloud.Yes = true // for repairs, which change no terms
 		return p, p.Apply()
 	}
-	var samples map[string]planner.Sample
+	samples := map[string]planner.Sample{}
 	if len(p.Mirrors) > 0 && d.Copy.reachable(d.O.Life) {
 		samples = p.Samples(*d.Copy.brokers)
 	}
-	if d.Allow != nil && !d.Asks() {
-		if err := d.Allow(p); err != nil {
+	for _, m := range p.Mirrors {
+		if samples[m.Name].Example == "" {
+			samples[m.Name] = m.Guess()
+		}
+	}
+	if d.Copy != nil && !d.Asks() { // a person sees the plan, and decides
+		if err := d.Copy.allow(p, samples); err != nil {
 			lines := append([]string{"nothing was changed for"}, p.Difference()...)
-			for _, m := range p.Mirrors { // the error asks for flags, which would let a typo through
+			for _, m := range p.Mirrors { // the error asks for a flag, which would let a typo through
 				lines = append(lines, planner.Marked(samples[m.Name].Doubts...)...)
 			}
 			return nil, fmt.Errorf("%s\n%w", strings.Join(lines, "\n"), err)
 		}
 	}
 	// People take --print for a dry run, and paste it with the console's commands.
-	printsAndActs := p.IsFinal() && !w.OnlyAdds && d.Cloud.Print != "" && !d.Cloud.Yes && cli.ConsoleClient(d.O.Life) == nil
+	printsAndActs := p.IsFinal() && d.Cloud.Print != "" && !d.Cloud.Yes && cli.ConsoleClient(d.O.Life) == nil
 	if printsAndActs && !cli.CanAsk(d.Cmd) {
 		return nil, errors.New("nothing was changed: --print only prints the roles, and the other steps can't be undone. Leave it out to see them, or add --yes")
 	}
-	if err := d.askConsole(p, w); err != nil {
-		return nil, err
+	if cli.ConsoleClient(d.O.Life) != nil {
+		if err := cli.CheckConfirmed(d.O.Life, p.Describe(samples), p.Identity()); err != nil {
+			return nil, err
+		}
 	}
 	if fmt.Fprint(d.O.Err, p.Describe(samples)); d.O.Verbose {
 		fmt.Fprintf(d.O.Err, "The steps are\n  %s\n", printable.Lines(strings.Join(p.Texts(), "\n  ")))
 	}
 	asks, tried := d.Asks(), slices.Collect(maps.Values(samples))
-	if d.RefusesTypos && !asks && p.DeletesRecords && slices.ContainsFunc(tried, func(s planner.Sample) bool { return s.Misspelt }) {
-		return nil, errors.New("nothing was changed, because the filter looks misspelt and records would be deleted. If it is right, add --delete-records")
-	}
 	if asks || d.MustAnswer || p.NeedsYes {
 		doubtful := slices.ContainsFunc(tried, func(s planner.Sample) bool { return len(s.Doubts) > 0 })
 		if _, err := d.Cloud.Ask(d.Cmd, d.O, d.question(p, doubtful), p.CreatesRoles()); err != nil {
@@ -105,19 +105,6 @@ func (d Dialogue) Run(w planner.Wish) (*planner.Plan, error) {
 	return p, nil
 }
 
-// planFor offers a person to end direct access where a script would keep it beside the mirror. It returns the wish that it has planned.
-func (d Dialogue) planFor(w planner.Wish) (*planner.Plan, planner.Wish, error) {
-	if w.Invite && w.OnlyAdds && d.Asks() && slices.ContainsFunc(w.Put, func(t planner.Topic) bool { return t.Copy != nil }) {
-		strict := w
-		strict.OnlyAdds = false
-		if p, err := d.plan(strict); !errors.As(err, new(planner.Defeated)) {
-			return p, strict, err
-		}
-	}
-	p, err := d.plan(w)
-	return p, w, err
-}
-
 func (d Dialogue) plan(w planner.Wish) (*planner.Plan, error) {
 	ctx, cancel := context.WithTimeout(d.O.Life, cli.Timeout)
 	defer cancel()
@@ -130,16 +117,6 @@ func (d Dialogue) plan(w planner.Wish) (*planner.Plan, error) {
 		return nil, err
 	}
 	return p, reconcile.Rehearse(ctx, d.O, p.Steps())
-}
-
-// askConsole returns the question for a form that the person hasn't confirmed. The forms of released commands ask only about void filters.
-func (d Dialogue) askConsole(p *planner.Plan, w planner.Wish) error {
-	switch {
-	case cli.ConsoleClient(d.O.Life) == nil:
-	case !w.OnlyAdds:
-		return cli.CheckConfirmed(d.O.Life, p.Describe(nil), p.Identity())
-	}
-	return nil
 }
 
 func (d Dialogue) question(p *planner.Plan, doubtful bool) string {

@@ -2,6 +2,7 @@ package dialogue
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/brokers"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -27,6 +29,8 @@ type CopyFlags struct {
 	flags        *pflag.FlagSet
 	filter       *mirrors.FilterFlags
 	brokers      *brokers.Config
+
+	deleteRecords, widenFilters bool
 }
 
 // AddCopyFlags adds --mirror and its options, which include a filter.
@@ -37,7 +41,23 @@ func AddCopyFlags(cmd *cobra.Command) *CopyFlags {
 	c.flags.StringVar(&c.share, "mirror-share", "", "share of that mirror, which is then named TOPIC-SHARE (default for-GROUP)")
 	c.flags.StringVar(&c.group, "mirror-group", "", "group whose agents copy it (default: the only one with the role mirror)")
 	c.flags.StringVar(&c.start, "mirror-start", "beginning", "end: that mirror gets only the records that arrive from now on")
+	cli.AddOnlyTyped(c.flags, func(flags *pflag.FlagSet) {
+		flags.BoolVar(&c.deleteRecords, "delete-records", false, "in a script: allow a filter that looks misspelt to delete the records copied so far")
+		flags.BoolVar(&c.widenFilters, "widen-filters", false, "in a script: allow a topic to lose its filter, all its conditions, or its choice of fields")
+	})
 	return c
+}
+
+// allow keeps a script from what it may not have meant, and can't take back.
+func (c *CopyFlags) allow(p *planner.Plan, samples map[string]planner.Sample) error {
+	misspelt := slices.ContainsFunc(p.Mirrors, func(m planner.Mirror) bool { return !m.Created && samples[m.Name].Misspelt })
+	switch {
+	case p.Widens != "" && p.DropsFilter && !c.widenFilters:
+		return fmt.Errorf("\nThe partner has a filter, and this shows more: %s. If that is meant, add --widen-filters", p.Widens)
+	case p.DeletesRecords && misspelt && !c.deleteRecords:
+		return errors.New("\nThe filter looks misspelt, and records would be deleted. If it is right, add --delete-records")
+	}
+	return nil
 }
 
 // Wanted reports whether the user has asked for a mirror. An option alone counts, even an empty one, because ignoring it would open the share.
@@ -60,16 +80,21 @@ func (c *CopyFlags) Topics(o *cli.Operator, all []client.AccessGrant) (topics []
 			return nil, err
 		}
 	}
+	isRead := func(g client.AccessGrant) bool { return g.Access == grants.Fetch || g.Access == grants.Table }
 	for _, g := range all {
-		if err := planner.CheckCopy(g); copied != nil && err != nil {
-			return nil, err
+		t := planner.Topic{Grant: g}
+		if copied != nil && (isRead(g) || !slices.ContainsFunc(all, isRead)) { // beside those, a topic to write has no filter
+			if err := planner.CheckCopy(g); err != nil {
+				return nil, err
+			}
+			t.Copy = copied
 		}
-		topics = append(topics, planner.Topic{Grant: g, Copy: copied})
+		topics = append(topics, t)
 	}
 	return topics, nil
 }
 
-// ForMirror returns a grant as it is for the mirror of its topic, in a wish that only adds.
+// ForMirror returns a grant as it is for the mirror of its topic, if that is new.
 func (c *CopyFlags) ForMirror(g client.AccessGrant) client.AccessGrant {
 	g.Topic, g.Share = planner.MirrorFor(g, strings.TrimSpace(c.share))
 	return g

@@ -11,8 +11,9 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
-	"github.com/isthmusdata/isthmus/internal/text/shell"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 )
 
 // Defeated refuses a wish because of access that the planner may not end, or a mirror that it may not change.
@@ -71,7 +72,7 @@ func (p *Plan) checkRemoved(r Removal) error {
 }
 
 func (p *Plan) checkWanted(w wantedGrant) error {
-	if g, _ := p.next.Reach.Longest(w.AccessGrant); g.Name != "" && !w.keepsEnd && !p.wish.OnlyAdds && reach.EndsBefore(w.Until, g.Until) && !sameScope(g, w.AccessGrant) {
+	if g, _ := p.next.Reach.Longest(w.AccessGrant); g.Name != "" && !w.keepsEnd && reach.EndsBefore(w.Until, g.Until) && !sameScope(g, w.AccessGrant) {
 		return Defeated{fmt.Errorf("%s may %s %s, which includes %s. This revokes all its access there: isthmus revoke %[1]s --share %[5]s",
 			g.Group, reach.Allows(g), partners.Until(g.Until), w.Topic, g.Share)}
 	}
@@ -83,13 +84,7 @@ func (p *Plan) checkWanted(w wantedGrant) error {
 		return nil
 	}
 	ways := p.waysTo(m.SourceShare, m.Source, m.Topic)
-	switch {
-	case len(ways) == 0:
-		return nil
-	case p.wish.OnlyAdds && len(ways[0].Filters) > 0:
-		return nil // two filtered mirrors share two parts of a topic
-	case p.wish.OnlyAdds:
-		p.warnFirst("%s keeps its access to all of %s, so it can bypass the filter. This removes that access: %s", w.Group, m.Source, p.command(m.Source, m.Filter))
+	if len(ways) == 0 || w.Access == grants.Table { // a second filter is no way around the table's, and the control plane refuses the others
 		return nil
 	}
 	return Defeated{p.explain(ways[0], m.Source)}
@@ -100,13 +95,9 @@ func (p *Plan) checkPart(w wantedGrant) error {
 	if w.Access != grants.Fetch || w.Topic == "" || !w.named || p.wish.Guest != nil {
 		return nil
 	}
-	if err := p.was.Reach.CheckPart(w.AccessGrant); err != nil && w.source == "" {
-		return err
-	}
 	_, had := p.was.Reach.Longest(w.AccessGrant)
 	renews := had && p.was.Reach.Opens(w.Group, w.Share) != ""
-	setsTerms := p.wish.Invite || !p.wish.OnlyAdds
-	if !setsTerms || renews || p.was.Open || p.next.Reach.Opens(w.Group, w.Share) != reach.Meta {
+	if p.wish.Uninvited || renews || p.was.Open || p.next.Reach.Opens(w.Group, w.Share) != reach.Meta {
 		return nil
 	}
 	return fmt.Errorf("%s would use the bucket with its own credentials, and so read the keys of all topics in meta/. "+
@@ -133,27 +124,29 @@ func (p *Plan) explain(w reach.Way, source string) error {
 		w.Group, g.Topic, source, w.Reason())
 }
 
-// checkBindings refuses a new grant that the partner's agents couldn't use. Only admins and viewers see bindings.
+// checkBindings refuses a new grant that the partner's agents couldn't use, and says if they must restart. Only admins and viewers see
+// bindings.
 func (p *Plan) checkBindings(w wantedGrant) error {
+	if p.wish.Uninvited || !w.changes || !w.named || w.Access == grants.Table || w.Share == controlpb.AllShares {
+		return nil
+	}
 	own := slices.DeleteFunc(slices.Clone(p.was.Bindings), func(b client.Binding) bool { return b.Group != w.Group })
-	covers := func(b client.Binding) bool { return len(b.Shares) == 0 || slices.Contains(b.Shares, w.Share) }
-	if p.wish.OnlyAdds || !w.changes || !w.named || w.Access == grants.Table || len(own) == 0 || slices.ContainsFunc(own, covers) {
+	// The control plane adds the role to the binding that an invitation has made.
+	getsRole := func(b client.Binding) bool {
+		return slices.Contains(b.Roles, w.Access) || strings.HasPrefix(b.Name, w.Group+"-agents")
+	}
+	if len(own) > 0 && !slices.ContainsFunc(own, getsRole) {
+		return fmt.Errorf("no binding lets the agents of %s %s topics. An admin first runs: isthmus binding alter %s --roles %s,%s",
+			w.Group, words.Verb(w.Access), own[0].Name, strings.Join(own[0].Roles, ","), w.Access)
+	}
+	hadAccess := slices.ContainsFunc(p.Before.Topics, func(x partners.Topic) bool { return x.Grant.Access == w.Access })
+	hasAgents := len(own) > 0 || (!p.was.Rights.SeesAll() && len(p.Before.Topics) > 0 && !p.Before.Invited)
+	if hasAgents && !hadAccess && p.Before.Guest == "" && !p.was.Runs(w.Group, w.Access) {
+		p.warn("To %s topics, its agents need the role %s: it adds that to roles in agent.yaml, and restarts them.", words.Verb(w.Access), w.Access)
+	}
+	if len(own) == 0 || slices.ContainsFunc(own, func(b client.Binding) bool { return len(b.Shares) == 0 || slices.Contains(b.Shares, w.Share) }) {
 		return nil
 	}
 	return fmt.Errorf("the agents of %s may use only the shares %s. Allow this one first: isthmus binding alter %s --shares %[2]s,%[4]s",
 		w.Group, strings.Join(own[0].Shares, ","), own[0].Name, w.Share)
-}
-
-// command returns the command that makes a filter all that the partner gets of a topic.
-func (p *Plan) command(source string, f *mirrortext.Filter) string {
-	line := []string{"isthmus", "invite", "create", p.wish.Group, "--topic", source}
-	for _, condition := range f.Where {
-		line = append(line, "--where", shell.Quote(condition))
-	}
-	for _, flag := range [][2]string{{"--keep", strings.Join(f.Keep, ",")}, {"--hash", strings.Join(f.Hash, ",")}, {"--envelope", f.Envelope}} {
-		if flag[1] != "" {
-			line = append(line, flag[0], shell.Quote(flag[1]))
-		}
-	}
-	return strings.Join(line, " ")
 }

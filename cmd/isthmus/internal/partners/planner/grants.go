@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
@@ -18,14 +18,14 @@ import (
 	"github.com/isthmusdata/isthmus/internal/segment"
 )
 
+// sameUse reports whether two grants give the same group the same access in the same share.
+func sameUse(a, b client.AccessGrant) bool {
+	return a.Group == b.Group && a.Share == b.Share && a.Access == b.Access
+}
+
 // sameScope reports whether two grants of the partner differ only in name, end and the right to create topics.
 func sameScope(a, b client.AccessGrant) bool {
 	return a.Share == b.Share && a.Access == b.Access && a.Topic == b.Topic && a.Prefix == b.Prefix
-}
-
-// includes reports whether a grant is for all topics of another.
-func includes(wide, g client.AccessGrant) bool {
-	return wide.Share == g.Share && wide.Access == g.Access && (wide.Topic == "" || (g.Topic != "" && reach.Covers(wide, g.Topic) && (wide.Prefix || !g.Prefix)))
 }
 
 // grantsFor returns the partner's grants with the scope of another, as the steps so far leave them.
@@ -38,59 +38,62 @@ func (p *Plan) grantsFor(g client.AccessGrant) (all []client.AccessGrant) {
 	return all
 }
 
-// planGrants plans the wanted grants, apart from the invitation's.
+// holds reports whether the steps so far leave the partner a grant.
+func (p *Plan) holds(g client.AccessGrant) bool {
+	return slices.ContainsFunc(p.grantsFor(g), func(x client.AccessGrant) bool { return x.Name == g.Name })
+}
+
+// planGrants plans the wanted grants. The invitation puts one of them.
 func (p *Plan) planGrants(context.Context) error {
-	phase, base := giving, ""
-	if p.invitation != nil {
-		if base = p.invitation.grant.Name; !p.knowsPartner() || !p.Before.Revoked.IsZero() { // the invitation founds the group, or lets it get grants again
-			phase = givingLast
-		}
-	}
 	for i := range p.wanted {
 		w := &p.wanted[i]
+		have := p.grantsFor(w.AccessGrant)
 		switch {
-		case p.invitation != nil && sameScope(p.invitation.grant, w.AccessGrant):
-			w.Name, w.changes = base, true
 		case p.wish.Give != nil:
 			g := w.AccessGrant
+			w.changes = true
 			p.assume(p.Facts().WithGrants(g))
 			p.add(giving, p.checked(setup.Step{Text: "let " + g.Group + " " + reach.Allows(g), Run: func() error { return p.wish.Give(g) }}))
-		case w.Name != "":
-			w.changes = true
-			p.putGrant(phase, w.AccessGrant)
-		default:
-			if err := p.ensureGrant(phase, w, base); err != nil {
-				return err
+		case len(w.replaces) > 0:
+			if w.Name == "" && len(have) > 0 {
+				w.Name = have[0].Name
 			}
+			w.Name, w.changes = cmp.Or(w.Name, p.freeName(w.AccessGrant)), true
+			p.putGrant(replacing, w.AccessGrant, w.replaces...)
+		case w.Name != "" && !w.changes:
+			w.changes = true
+			p.putGrant(giving, w.AccessGrant)
+		}
+		if err := p.ensureGrant(w); err != nil {
+			return err
 		}
 		p.Result.Grants = append(p.Result.Grants, w.AccessGrant)
+	}
+	if !p.was.Encrypts && len(p.phases[replacing])+len(p.phases[inviting])+len(p.phases[giving]) > 0 {
+		return cli.ErrUnguarded // before the first step
 	}
 	return nil
 }
 
-// ensureGrant gives the partner's grants for a topic the wanted end, or adds one. base is the name of the plan's invitation, if it has one.
-func (p *Plan) ensureGrant(phase int, w *wantedGrant, base string) error {
+// ensureGrant gives the partner's grants for a topic the wanted end, or adds one.
+func (p *Plan) ensureGrant(w *wantedGrant) error {
 	have := p.grantsFor(w.AccessGrant)
-	if p.wish.OnlyAdds && w.named { // the others may have been made for another reason
-		have = slices.DeleteFunc(have, func(g client.AccessGrant) bool { return !strings.HasPrefix(g.Name, base+"-") })
-	}
-	if wide, covered := p.next.Reach.Longest(w.AccessGrant); len(have) == 0 && covered && !p.wish.OnlyAdds && (w.keepsEnd || wide.Until.Equal(w.Until)) {
+	if wide, covered := p.next.Reach.Longest(w.AccessGrant); len(have) == 0 && covered && (w.keepsEnd || wide.Until.Equal(w.Until)) {
 		w.Name, w.Until = wide.Name, wide.Until
 		return nil
 	}
 	if len(have) == 0 {
-		if p.invitation == nil || p.invitation.grant.Share != w.Share || p.invitation.grant.Access != w.Access {
-			base = invite.Name(w.AccessGrant)
-		}
-		if w.Name, w.changes = p.freeName(base), true; w.replaces {
-			phase = replacing
-		}
-		p.putGrant(phase, w.AccessGrant)
+		w.Name, w.changes = p.freeName(w.AccessGrant), true
+		p.putGrant(giving, w.AccessGrant)
 	}
 	for _, g := range have {
 		was := g
 		w.Name, g.Waits, g.Unasked = cmp.Or(w.Name, g.Name), false, false
-		if g.Until, g.Create = w.Until, w.Create || (g.Create && !p.wish.OnlyAdds); (g.Until.Equal(was.Until) || (w.keepsEnd && !grants.HasEnded(was))) && g.Create == was.Create {
+		g.Until, g.Create = w.Until, w.Create || g.Create
+		if w.keepsEnd && !grants.HasEnded(was) {
+			g.Until = was.Until
+		}
+		if g.Until.Equal(was.Until) && g.Create == was.Create {
 			continue
 		}
 		if err := p.mayChange(was); err != nil {
@@ -99,19 +102,25 @@ func (p *Plan) ensureGrant(phase int, w *wantedGrant, base string) error {
 		if w.changes = true; reach.EndsBefore(g.Until, was.Until) {
 			p.putGrant(removingGrants, g)
 		} else {
-			p.putGrant(phase, g)
+			p.putGrant(giving, g)
 		}
 	}
 	return nil
 }
 
-// freeName returns a name, perhaps with a number, that no grant or invitation has or had at the beginning.
-func (p *Plan) freeName(base string) string {
+// freeName returns a name for a new grant, perhaps with a number, that no grant or other invitation has or had at the beginning.
+func (p *Plan) freeName(g client.AccessGrant) string {
+	base := invite.Name(g)
+	if i := p.invitation; i != nil && p.wish.Name != "" && sameUse(i.grant, g) {
+		base = p.wish.Name
+	}
 	base = base[:min(len(base), segment.MaxName-len("-1000"))]
 	taken := grants.ByName(p.next.AccessConfig)
 	maps.Copy(taken, grants.ByName(p.was.AccessConfig))
 	for _, i := range p.was.Invitations {
-		taken[i.Name] = i.Grant
+		if i.Name != base || i.Grant.Group != g.Group {
+			taken[i.Name] = i.Grant
+		}
 	}
 	for name, n := base, 2; ; name, n = fmt.Sprintf("%s-%d", base, n), n+1 {
 		if _, is := taken[name]; !is {
@@ -135,29 +144,41 @@ func describeGrant(g client.AccessGrant) string {
 	return fmt.Sprintf("%s: %s may %s %s", g.Name, g.Group, reach.Allows(g), partners.Until(g.Until))
 }
 
-func (p *Plan) putGrant(phase int, g client.AccessGrant) {
+// putGrant puts a grant, in place of some that the plan has forgotten.
+func (p *Plan) putGrant(phase int, g client.AccessGrant, replaced ...client.AccessGrant) {
 	p.assume(p.Facts().WithGrants(g))
-	p.changeGrant(phase, "put the grant "+describeGrant(g), g.Name, g.Put(), func() { p.seen[g.Name] = g })
+	text, names := "put the grant "+describeGrant(g), []string(nil)
+	for _, old := range replaced {
+		text, names = text+"\ndelete the grant "+describeGrant(old), append(names, old.Name)
+	}
+	p.changed = append(p.changed, names...)
+	p.changeGrant(phase, text, g.Name, g.PutInPlaceOf(names...), func() {
+		for _, name := range names {
+			delete(p.seen, name)
+		}
+		p.seen[g.Name] = g
+	})
 }
 
 func (p *Plan) removeGrant(g client.AccessGrant) error {
-	if !slices.ContainsFunc(p.grantsFor(g), func(x client.AccessGrant) bool { return x.Name == g.Name }) {
+	if !p.holds(g) {
 		return nil
 	}
 	if err := p.mayChange(g); err != nil {
 		return err
 	}
-	p.touched[roleUse{g.Share, g.Access}] = true
-	p.dropGrant(removingGrants, g)
+	p.forget(g)
+	change := &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: g.Name}}
+	p.changeGrant(removingGrants, "delete the grant "+describeGrant(g), g.Name, change, func() { delete(p.seen, g.Name) })
 	return nil
 }
 
-func (p *Plan) dropGrant(phase int, g client.AccessGrant) {
+// forget continues planning without a grant.
+func (p *Plan) forget(g client.AccessGrant) {
 	f := p.Facts().WithoutGrant(g.Name)
 	f.Offers = slices.DeleteFunc(slices.Clone(f.Offers), func(x client.AccessGrant) bool { return x.Name == g.Name })
 	p.assume(f)
-	change := &controlpb.WallChange{Change: &controlpb.WallChange_RemoveGrant{RemoveGrant: g.Name}}
-	p.changeGrant(phase, "delete the grant "+describeGrant(g), g.Name, change, func() { delete(p.seen, g.Name) })
+	p.touched[roleUse{g.Share, g.Access}] = true
 }
 
 func (p *Plan) changeGrant(phase int, text, name string, change *controlpb.WallChange, done func()) {

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -37,12 +38,16 @@ func (p *Plan) planCopy(ctx context.Context, g client.AccessGrant, c Copy) (name
 	}
 	name, share = MirrorFor(g, c.Share)
 	have, has := p.copyOf(g.Topic, c.Share)
-	if has = has && (!p.wish.OnlyAdds || have.Topic == name); has {
+	if has {
 		name, share = have.Topic, have.Share
 	}
+	restarted, err := p.dropStopped(ctx, name)
+	if err != nil {
+		return "", "", err
+	}
 	order := mirrors.Order{
-		Name: name, From: []string{g.Topic}, Share: client.Share{Name: share}, Settings: &mirrorpb.Settings{Group: c.Group, Filter: c.Filter}, Flags: c.Flags,
-		Reader: g.Group, UnnamedShare: c.Share == "" && !has, Refilter: p.wish.Invite || !p.wish.OnlyAdds,
+		Name: name, From: []string{g.Topic}, Share: client.Share{Name: share}, Settings: &mirrorpb.Settings{Group: cmp.Or(c.Group, restarted.GetSettings().GetGroup()), Filter: c.Filter}, Flags: c.Flags,
+		Reader: g.Group, UnnamedShare: c.Share == "" && !has,
 	}
 	if !has || !p.wish.Declared {
 		order.Start = c.Start
@@ -56,8 +61,13 @@ func (p *Plan) planCopy(ctx context.Context, g client.AccessGrant, c Copy) (name
 	if err != nil {
 		return "", "", err
 	}
-	p.next = p.next.After(plan)
+	if p.next = p.next.After(plan); restarted != nil && order.Start == (mirrors.Start{}) {
+		plan.StartAt(restarted.GetStarts())
+	}
 	m, _ := p.next.Reach.Mirror(name)
+	if restarted != nil {
+		p.noteFilter(g.Topic, have.Filter, m.Filter.Proto())
+	}
 	if m.Group == g.Group {
 		return "", "", fmt.Errorf("group %s would copy its own mirror, and so read all of %s: name another with --mirror-group", g.Group, g.Topic)
 	}
@@ -66,10 +76,58 @@ func (p *Plan) planCopy(ctx context.Context, g client.AccessGrant, c Copy) (name
 	}
 	if creation := plan.Creation(p.O, p.talk(), &p.Result.Made); len(creation) > 0 {
 		p.add(creatingMirrors, p.checked(creation[0]))
-		p.Mirrors = append(p.Mirrors, Mirror{name, g.Topic, m.Filter.Proto(), true})
+		p.Mirrors = append(p.Mirrors, Mirror{Name: name, Source: g.Topic, Filter: m.Filter.Proto(), Created: true})
 		return name, share, nil
 	}
 	return name, share, p.planFilter(ctx, m, plan.Refilter(), p.wish.Declared && c.Start != mirrors.Start{})
+}
+
+// restartMirrors creates the stopped mirrors of renewed topics again, with the same settings.
+func (p *Plan) restartMirrors(ctx context.Context) error {
+	for _, w := range p.wanted {
+		m, _ := p.next.Reach.Mirror(w.Topic)
+		if w.keepsEnd && !w.named {
+			continue
+		}
+		create, err := p.dropStopped(ctx, w.Topic)
+		if err != nil {
+			return err
+		} else if create == nil {
+			continue
+		}
+		m.State, m.Reason = mirrortext.Following, ""
+		p.assume(p.Facts().WithMirror(m))
+		p.Mirrors = append(p.Mirrors, Mirror{Name: m.Topic, Source: m.Source, Filter: m.Filter.Proto(), Created: true})
+		request := &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: create}}
+		p.changeMirror(creatingMirrors, "create the mirror "+m.Topic+" again", request)
+	}
+	return nil
+}
+
+// dropStopped deletes a mirror that was made for the partner and has stopped, as a paused one does when it misses tombstones. It returns
+// what creates the mirror again without revealing earlier records, or nil if the mirror stays.
+func (p *Plan) dropStopped(ctx context.Context, name string) (*controlpb.CreateMirror, error) {
+	m, _ := p.next.Reach.Mirror(name)
+	source, exists := p.was.Topic(m.Source)
+	if m.State != mirrortext.Stopped || !exists || p.otherUse(m) != "" {
+		return nil, nil
+	}
+	s, err := mirrors.Find(ctx, p.O, name)
+	if err != nil || !s.GetMirror().GetForPartner() || !bytes.Equal(s.GetMirror().GetSource().GetTopicId(), source.ID[:]) {
+		return nil, err
+	}
+	create := &controlpb.CreateMirror{Topic: name, Share: m.Share, Source: m.Source, Settings: s.GetMirror().GetSettings(), ForPartner: true}
+	for _, x := range s.GetPartitions() {
+		create.Starts = append(create.Starts, x.GetStart())
+	}
+	t, hasTable, err := p.O.Client.Table(ctx, name)
+	if hasTable {
+		p.createTable(name, &t.Settings)
+	}
+	p.deleteMirror(m)
+	p.next, p.changed, p.DeletesRecords = p.next.Without(name), append(p.changed, name), true
+	p.warn("The copy %s has stopped: %s. It is made again, and its clients must read it from the beginning.", name, strings.TrimSuffix(m.Reason, "."))
+	return create, err
 }
 
 // MirrorFor returns the default name and share of the mirror that a group gets in place of a grant's topic. chosen may name that share.
@@ -81,11 +139,8 @@ func MirrorFor(g client.AccessGrant, chosen string) (name, share string) {
 // CheckCopy returns an error if a grant can't be replaced by one for a mirror.
 func CheckCopy(g client.AccessGrant) error {
 	switch {
-	case g.Access == grants.Table:
-		return usage.Error{Err: errors.New("--mirror and filters are for the access read, not table: " +
-			"run isthmus mirror create with the filter, then isthmus table create for the mirror, and give access to that table")}
-	case g.Access != grants.Fetch:
-		return usage.Error{Err: fmt.Errorf("--mirror and filters are for the access read, not %s", topic.AccessWord(g.Access))}
+	case g.Access != grants.Fetch && g.Access != grants.Table:
+		return usage.Error{Err: fmt.Errorf("--mirror and filters are for the access read or table, not %s", topic.AccessWord(g.Access))}
 	case g.Topic == "" || g.Prefix:
 		return usage.Error{Err: errors.New("--mirror and filters need topics that are named with --topic, because a mirror can't follow those that a share or a prefix gets later")}
 	}
@@ -94,7 +149,7 @@ func CheckCopy(g client.AccessGrant) error {
 
 // talk returns where new mirrors are named. Only released commands without a short answer do that.
 func (p *Plan) talk() io.Writer {
-	if p.wish.OnlyAdds && !p.wish.Invite {
+	if p.wish.Uninvited {
 		return p.Cloud.Talk(p.O)
 	}
 	return io.Discard
@@ -124,7 +179,7 @@ func (p *Plan) copyOf(source, share string) (mirrortext.Mirror, bool) {
 	var found []mirrortext.Mirror
 	for _, m := range p.was.Reach.Mirrors {
 		covers := func(x partners.Topic) bool {
-			return x.Grant.Access == grants.Fetch && x.Grant.Share == m.Share && reach.Covers(x.Grant, m.Topic)
+			return x.Grant.Access != controlpb.RoleProduce && x.Grant.Share == m.Share && reach.Covers(x.Grant, m.Topic)
 		}
 		if m.Source == source && m.SourceShare != "" && (share == "" || share == m.Share) && slices.ContainsFunc(p.Before.Topics, covers) {
 			found = append(found, m)
@@ -178,9 +233,6 @@ func (p *Plan) planFilter(ctx context.Context, m mirrortext.Mirror, change *cont
 	source, _ := p.was.Topic(m.Source)
 	compacted := source.Config.Cleanup.Keyed()
 	switch {
-	case change == nil && p.wish.OnlyAdds && (!unused || !p.wish.Invite):
-		p.warnFirst("%s still has older records, which show more than this filter. This deletes them: %s", m.Topic, p.command(m.Source, m.Filter))
-		return nil
 	case other != "":
 		return Defeated{fmt.Errorf("the mirror %s can't change for %s alone, because %s: give %[2]s a mirror of its own with --mirror-share", m.Topic, p.wish.Group, other)}
 	case change == nil:
@@ -188,14 +240,10 @@ func (p *Plan) planFilter(ctx context.Context, m mirrortext.Mirror, change *cont
 		change = &controlpb.AlterMirror{Topic: m.Topic, Was: settings, Settings: settings}
 	}
 	was, next := change.GetWas().GetFilter(), change.GetSettings().GetFilter()
-	if why := reach.Widens(was, next); why != nil {
-		p.Widens, p.DropsFilter = fmt.Sprintf("%s: %v", m.Source, why), p.DropsFilter || next == nil
-	}
-	p.noteDropped(m.Source, m.Filter, next)
+	p.noteFilter(m.Source, m.Filter, next)
 	narrows, otherKeys := compare(was, next)
 	change.Trim = narrows || (hasOlder && next != nil)
-	p.Narrows = p.Narrows || narrows || (change.GetTrim() && !unused)
-	p.Mirrors, p.changed = append(p.Mirrors, Mirror{Name: m.Topic, Source: m.Source, Filter: next}), append(p.changed, m.Topic)
+	p.Mirrors, p.changed = append(p.Mirrors, Mirror{Name: m.Topic, Source: m.Source, Filter: next, was: was}), append(p.changed, m.Topic)
 	after := m
 	if after.Filter, after.Counts = mirrortext.FilterOf(next), nil; next != nil && m.Filter != nil && !change.GetTrim() && !unused {
 		after.Filter.Older = m.Filter.Older
@@ -204,7 +252,7 @@ func (p *Plan) planFilter(ctx context.Context, m mirrortext.Mirror, change *cont
 	text := fmt.Sprintf("the filter of %s is %s", m.Topic, after.Filter)
 	if unused {
 		p.deleteMirror(m)
-		create := &controlpb.CreateMirror{Topic: m.Topic, Share: m.Share, Source: m.Source, Settings: change.GetSettings()}
+		create := &controlpb.CreateMirror{Topic: m.Topic, Share: m.Share, Source: m.Source, Settings: change.GetSettings(), ForPartner: s.GetMirror().GetForPartner()}
 		p.changeMirror(creatingMirrors, "create the mirror again: "+text, &controlpb.ChangeMirrorRequest{Change: &controlpb.ChangeMirrorRequest_Create{Create: create}})
 		return nil
 	}
@@ -225,11 +273,14 @@ func (p *Plan) planFilter(ctx context.Context, m mirrortext.Mirror, change *cont
 	return err
 }
 
-// noteDropped says first if a filter loses all its conditions, or its choice of fields. Somebody who narrows one of the two easily
-// forgets to repeat the other, and a difference doesn't show well what is left out.
-func (p *Plan) noteDropped(source string, was *mirrortext.Filter, next *mirrorpb.Filter) {
+// noteFilter notes how a filter shows more than the last one. It says first if a filter loses all its conditions, or its choice of fields.
+// Somebody who narrows one of the two easily forgets to repeat the other, and a difference doesn't show well what is left out.
+func (p *Plan) noteFilter(source string, was *mirrortext.Filter, next *mirrorpb.Filter) {
 	if was == nil {
 		return
+	}
+	if why := reach.Widens(was.Proto(), next); why != nil {
+		p.Widens, p.DropsFilter = fmt.Sprintf("%s: %v", source, why), p.DropsFilter || next == nil
 	}
 	if len(was.Where) > 0 && len(next.GetWhere()) == 0 {
 		p.DropsFilter = true
@@ -285,7 +336,8 @@ func (p *Plan) deleteMirrors(ctx context.Context, source, keep string) error {
 		}
 		p.touched[roleUse{m.Share, grants.Fetch}] = true
 		granted := slices.ContainsFunc(p.next.Grants, func(g client.AccessGrant) bool { return g.Group == p.wish.Group && g.Topic == m.Topic })
-		if granted || p.otherUse(m) != "" {
+		wanted := slices.ContainsFunc(p.wanted, func(w wantedGrant) bool { return w.Topic == m.Topic })
+		if granted || wanted || p.otherUse(m) != "" {
 			continue
 		}
 		p.deleteMirror(m)

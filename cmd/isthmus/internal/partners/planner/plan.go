@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrors"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
@@ -37,14 +38,10 @@ type Plan struct {
 	Result        Result // filled by Apply
 
 	// What a script must allow.
-	Narrows        bool   // a mirror may have records that show more than its new filter
 	DeletesRecords bool   // of a mirror that the partner may have begun to read
 	Widens         string // how the partner will learn more of a topic than now
 	DropsFilter    bool   // it will get all of its rows, or all of its fields
 	NeedsYes       bool   // a role is sure to be created, which released commands have always asked about
-
-	// LacksLine means that the partner's agents need a further role. The next plan for the same declared wish has the line for it.
-	LacksLine bool
 
 	Mirrors []Mirror // that are new, or get another filter
 
@@ -57,6 +54,8 @@ type Plan struct {
 	wanted  []wantedGrant
 	touched map[roleUse]bool // roles that may no longer be needed
 	changed []string         // names of the grants and mirrors that the steps change
+
+	newTopics, newTables []string
 
 	invitation *invitation
 	roleFacts  map[string]client.BucketRoleFacts // by group
@@ -73,6 +72,8 @@ type Mirror struct {
 	Name, Source string
 	Filter       *mirrorpb.Filter
 	Created      bool
+
+	was *mirrorpb.Filter
 }
 
 // Result is what a plan has made.
@@ -93,15 +94,15 @@ func (r Result) Printed() bool {
 // The phases of a plan, in their order.
 const (
 	preparing = iota
-	replacing // a grant that takes another's place, so that an interruption doesn't lose the topic's end
 	removingGrants
+	replacing // a grant that takes the place of others, so that an interruption doesn't lose the topic's end
 	removingMirrors
 	closingRoles
 	refiltering
 	creatingMirrors
+	creatingTables
+	inviting // first, because it may found the group, or end its revocation
 	giving
-	inviting
-	givingLast // what needs the invitation's group
 	openingRoles
 	tidying
 	phases
@@ -126,12 +127,18 @@ func (p *Plan) Texts() []string {
 // Identity is equal for plans that do the same, and that start from the same access.
 func (p *Plan) Identity() []string {
 	was := seenIn(p.was.AccessConfig, p.wish.Group, seenGrants(p.was.AccessConfig, p.was.Rights, p.wish.Group))
-	return append(p.Texts(), fmt.Sprintf("%x %d", was.Digest(), was.Revoked.UnixMilli()))
+	all := append(p.Texts(), fmt.Sprintf("%x %d", was.Digest(), was.Revoked.UnixMilli()))
+	for _, i := range p.was.Invitations { // repeating a plan would replace the code that it has shown
+		if i.Grant.Group == p.wish.Group {
+			all = append(all, i.Created.String())
+		}
+	}
+	return all
 }
 
 // IsFinal reports whether the plan takes something away, or shows more of a topic. Neither can be undone.
 func (p *Plan) IsFinal() bool {
-	return p.Widens != "" || len(p.phases[removingGrants])+len(p.phases[removingMirrors])+len(p.phases[refiltering]) > 0
+	return p.Widens != "" || len(p.phases[removingGrants])+len(p.phases[replacing])+len(p.phases[removingMirrors])+len(p.phases[refiltering]) > 0
 }
 
 // Changes returns the names of the partner's grants and mirrors that the plan changes or deletes.
@@ -169,7 +176,10 @@ func (x Planner) Plan(ctx context.Context, v View, w Wish) (*Plan, error) {
 			return nil, err
 		}
 	}
-	for _, t := range w.Put {
+	// Reading comes first, because it decides which table the partner gets.
+	tables := slices.DeleteFunc(slices.Clone(w.Put), func(t Topic) bool { return t.Grant.Access != grants.Table })
+	others := slices.DeleteFunc(slices.Clone(w.Put), func(t Topic) bool { return t.Grant.Access == grants.Table })
+	for _, t := range append(others, tables...) {
 		if err := p.put(ctx, t); err != nil {
 			return nil, err
 		}
@@ -179,7 +189,10 @@ func (x Planner) Plan(ctx context.Context, v View, w Wish) (*Plan, error) {
 			return nil, err
 		}
 	}
-	for _, plan := range []func(context.Context) error{p.planInvitation, p.planPasswords, p.planGrants, p.planServers, p.planRoles, p.checkTerms, p.warnOfOwners} {
+	for _, plan := range []func(context.Context) error{
+		p.restartMirrors, p.planTopics, p.planTables, p.planInvitation, p.planPasswords, p.planGrants, p.planServers, p.planRoles,
+		p.checkTerms, p.warnOfOwners,
+	} {
 		if err := plan(ctx); err != nil {
 			return nil, err
 		}
@@ -216,7 +229,7 @@ func (p *Plan) checkPartner(ctx context.Context) error {
 	switch {
 	case w.OnServers:
 		return p.checkServers()
-	case w.Invite || w.OnlyAdds || w.Guest != nil:
+	case w.Invite || w.Guest != nil || (w.Uninvited && t.Revoked.IsZero()):
 	case !p.knowsPartner() && t.Revoked.IsZero() && w.Account.ID == "":
 		known := cli.GroupsOf(p.was.AccessConfig)
 		if sight := p.O.Sight(ctx); sight.Misspelt("group", w.Group, known) || (!gives && !slices.Contains(known, w.Group) && !w.Declared && !p.readsUnseen()) {

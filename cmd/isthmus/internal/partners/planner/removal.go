@@ -16,6 +16,13 @@ import (
 
 // remove ends the partner's access to a topic or a share.
 func (p *Plan) remove(ctx context.Context, r Removal) error {
+	if at := slices.IndexFunc(p.Before.Topics, func(x partners.Topic) bool { return r.Grant != "" && x.Grant.Name == r.Grant }); at >= 0 {
+		x := p.Before.Topics[at]
+		if err := p.removeGrant(x.Grant); err != nil || !x.IsCopy() || x.Mirror.Share != mirrortext.ShareFor(p.wish.Group) {
+			return err
+		}
+		return p.deleteMirrors(ctx, x.Name, "")
+	}
 	if source, _, isCopy := p.sourceOf(r.Topic); isCopy {
 		r.Topic = source
 	}

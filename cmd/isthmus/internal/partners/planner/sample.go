@@ -59,6 +59,28 @@ func (p *Plan) Samples(at brokers.Config) map[string]Sample {
 	return all
 }
 
+// Guess finds the fields of a changed filter that look like misspellings of the earlier filter's, where no records can show that.
+func (m Mirror) Guess() (s Sample) {
+	known := fieldsOf(m.was)
+	for _, name := range fieldsOf(m.Filter) {
+		near := units.Nearest(name, known)
+		if near != "" && !slices.Contains(known, name) && !slices.Contains(fieldsOf(m.Filter), near) {
+			s.Misspelt, s.Doubts = true, append(s.Doubts, printable.Line(fmt.Sprintf("The filter had the field %s, and now has %s. Did you mean %[1]s?", near, name)))
+		}
+	}
+	return s
+}
+
+func fieldsOf(f *mirrorpb.Filter) []string {
+	all := slices.Concat(f.GetKeep(), f.GetHash())
+	for _, text := range f.GetWhere() {
+		if c, err := field.ParseCondition(text); err == nil {
+			all = append(all, c.Path.String())
+		}
+	}
+	return all
+}
+
 func sampleOf(m Mirror, tried records.Tried, compacted bool) (Sample, error) {
 	s := Sample{Records: int64(len(tried.Records)), Passed: tried.Passed, Example: "no record passes", Misspelt: tried.Passed == 0}
 	if s.Records == 0 {

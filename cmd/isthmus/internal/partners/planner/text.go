@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/schemas"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/controlpb"
@@ -48,6 +49,11 @@ func (p *Plan) Describe(samples map[string]Sample) string {
 	terms := p.Difference()
 	if len(p.Before.Topics) == 0 && len(p.After.Topics) == 1 {
 		terms = p.card(p.After.Topics[0], samples)
+	}
+	for _, w := range p.wanted {
+		if !partners.IsTerm(w.AccessGrant) {
+			terms = append(terms, fmt.Sprintf("Its agents also get to %s, and so all records there.", reach.Allows(w.AccessGrant)))
+		}
 	}
 	var parts []string
 	for _, lines := range [][]string{Marked(p.first...), terms, append(Marked(warnings...), p.creates()...)} {
@@ -87,7 +93,7 @@ func (p *Plan) card(x partners.Topic, samples map[string]Sample) []string {
 	filtered := x.Mirror != nil && x.Mirror.Filter != nil
 	switch {
 	case x.Grant.Access == grants.Table && x.Name != "" && !x.Grant.Prefix:
-		what = "query the table of " + what
+		what = "query the table of " + map[bool]string{true: "a filtered copy of "}[filtered] + what
 	case x.IsCopy() && filtered:
 		what = "read a filtered copy of " + what
 	case x.IsCopy():
@@ -187,7 +193,8 @@ func gets(x partners.Topic) string {
 }
 
 func (p *Plan) creates() (lines []string) {
-	var names, parts []string
+	var parts []string
+	names := slices.Clone(p.newTopics)
 	for _, m := range p.Mirrors {
 		if m.Created {
 			names = append(names, m.Name)
@@ -195,6 +202,9 @@ func (p *Plan) creates() (lines []string) {
 	}
 	if len(names) > 0 {
 		parts = append(parts, map[bool]string{true: "the topic ", false: "the topics "}[len(names) == 1]+schemas.Few(names))
+	}
+	if len(p.newTables) > 0 {
+		parts = append(parts, map[bool]string{true: "the table of ", false: "the tables of "}[len(p.newTables) == 1]+schemas.Few(p.newTables))
 	}
 	if p.roles > p.rewritten {
 		parts = append(parts, p.someRoles(p.roles-p.rewritten))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
@@ -14,6 +15,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/control/client"
 	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/internal/mirroring/mirrorpb"
 	"github.com/isthmusdata/isthmus/internal/text/usage"
 )
 
@@ -22,9 +24,10 @@ type wantedGrant struct {
 	client.AccessGrant
 	keepsEnd bool
 	named    bool   // the wish names its topic
-	replaces bool   // another grant for its topic, and shows nothing but what is wanted
 	changes  bool   // a step puts it
-	source   string // of its mirror, if the wish sets that mirror's filter
+	source   string // of its mirror, if the wish sets that mirror's filter, or means its table
+
+	replaces []client.AccessGrant // other grants for its topic, which go in the step that puts it
 }
 
 // termsFor returns the partner's topics that give it a topic, or a mirror of that topic.
@@ -45,60 +48,102 @@ func (p *Plan) sourceOf(name string) (source, share string, isCopy bool) {
 	return m.Source, m.SourceShare, m.SourceShare != "" && p.isPartners(m)
 }
 
-func (p *Plan) put(ctx context.Context, t Topic) error {
-	g, strict := t.Grant, !p.wish.OnlyAdds
+func (p *Plan) put(ctx context.Context, t Topic) (err error) {
+	g := t.Grant
 	g.Group = p.wish.Group
 	if !p.was.Rights.Decides(g.Share) && t.Copy == nil {
 		return fmt.Errorf("giving access to share %s needs a binding with admin, or own %[1]s", g.Share)
 	}
-	if source, share, isCopy := p.sourceOf(g.Topic); isCopy && t.Copy != nil && strict {
+	if source, share, isCopy := p.sourceOf(g.Topic); isCopy && t.Copy != nil {
 		g.Topic, g.Share = source, share
-	}
-	var had []partners.Topic
-	if !g.Prefix && g.Access == grants.Fetch {
-		had = p.termsFor(g.Topic)
 	}
 	if t.OnlyRenews && t.Copy == nil && p.renewTopic(g, t.AnyAccess) {
 		return nil
 	}
-	if t.KeepsEnd {
-		var err error
+	if t.KeepsEnd && g.Share != controlpb.AllShares {
 		if g.Until, err = p.usualEnd(g); err != nil {
 			return err
 		}
 	}
 	want := wantedGrant{AccessGrant: g, keepsEnd: t.KeepsEnd, named: true}
-	copied := slices.IndexFunc(had, func(x partners.Topic) bool { return p.isCopy(x) && x.Grant.Access == grants.Fetch })
-	switch {
-	case t.Copy != nil:
-		name, share, err := p.planCopy(ctx, g, *t.Copy)
-		if err != nil {
+	if m, has := p.plannedCopy(g); has && g.Access == grants.Table && (t.Copy != nil || m.Filter != nil) {
+		want.source, want.Topic, want.Share = g.Topic, m.Topic, m.Share
+	} else if t.Copy != nil {
+		want.source = g.Topic
+		if want.Topic, want.Share, err = p.planCopy(ctx, g, *t.Copy); err != nil {
 			return err
 		}
-		want.source, want.Topic, want.Share = g.Topic, name, share
-	case copied >= 0 && strict:
-		if p.Widens, p.DropsFilter = "it gets all of "+g.Topic, true; p.was.Reach.Opens(g.Group, g.Share) != "" {
-			p.Widens += ", and the whole share " + g.Share + " at the bucket"
-		}
+	} else if m, has := p.filteredCopy(g); has && g.Access == grants.Table {
+		want.source, want.Topic, want.Share = g.Topic, m.Topic, m.Share
 	}
-	refiltered := slices.ContainsFunc(p.Mirrors, func(m Mirror) bool { return m.Name == want.Topic && !m.Created })
-	want.replaces = strict && !refiltered && slices.ContainsFunc(had, func(x partners.Topic) bool { return !x.Ended && x.Grant.Access == g.Access })
-	if p.wanted = append(p.wanted, want); !strict || g.Access != grants.Fetch || g.Prefix || g.Topic == "" {
+	if p.wants(want.AccessGrant) {
 		return nil
 	}
-	return p.endOtherAccess(ctx, g, want, had, t.Copy != nil && t.Copy.Filter != nil)
+	p.wanted = append(p.wanted, want)
+	if (g.Access != grants.Fetch && g.Access != grants.Table) || g.Prefix || g.Topic == "" {
+		return nil
+	}
+	return p.endOtherAccess(ctx, g, &p.wanted[len(p.wanted)-1])
 }
 
-// endOtherAccess removes the ways to a source that the wanted grant replaces. A filter also ends the access to the source's table.
-func (p *Plan) endOtherAccess(ctx context.Context, source client.AccessGrant, want wantedGrant, had []partners.Topic, filtered bool) error {
-	for _, x := range had {
-		if x.Grant.Topic == want.Topic || (x.Grant.Access != grants.Fetch && (x.Grant.Access != grants.Table || !filtered)) {
+// plannedCopy returns the mirror that the wish has already chosen for a grant's topic.
+func (p *Plan) plannedCopy(g client.AccessGrant) (mirrortext.Mirror, bool) {
+	for _, w := range p.wanted {
+		if w.source != "" && w.source == g.Topic && !g.Prefix {
+			return p.next.Reach.Mirror(w.Topic)
+		}
+	}
+	return mirrortext.Mirror{}, false
+}
+
+// filteredCopy returns the filtered mirror of a grant's topic that the partner has, and keeps in the steps so far.
+func (p *Plan) filteredCopy(g client.AccessGrant) (mirrortext.Mirror, bool) {
+	for _, x := range p.termsFor(g.Topic) {
+		if x.IsCopy() && x.Mirror.Filter != nil && !g.Prefix && len(p.grantsFor(x.Grant)) > 0 {
+			return *x.Mirror, true
+		}
+	}
+	return mirrortext.Mirror{}, false
+}
+
+// noteWider notes what the partner learns if a wanted grant takes the place of one for a mirror. next is the filter of the wanted grant.
+func (p *Plan) noteWider(x partners.Topic, source client.AccessGrant, want *wantedGrant, next *mirrorpb.Filter) {
+	switch {
+	case want.source == "" && p.isCopy(x):
+		if p.Widens, p.DropsFilter = "it gets all of "+source.Topic, true; p.was.Reach.Opens(source.Group, source.Share) != "" {
+			p.Widens += ", and the whole share " + source.Share + " at the bucket"
+		}
+	case x.IsCopy():
+		p.noteFilter(source.Topic, x.Mirror.Filter, next)
+	}
+}
+
+// endOtherAccess removes the ways to a source that the wanted grant replaces: those with its access, and those that would put a filter
+// beside the whole topic.
+func (p *Plan) endOtherAccess(ctx context.Context, source client.AccessGrant, want *wantedGrant) error {
+	var next *mirrorpb.Filter
+	if m, _ := p.next.Reach.Mirror(want.Topic); want.source != "" {
+		next = m.Filter.Proto()
+	}
+	filtered := next != nil
+	// While its filter changes, the mirror may still show more than is wanted. And another command gives the grant for Give.
+	waits := p.wish.Give != nil || slices.ContainsFunc(p.Mirrors, func(m Mirror) bool { return m.Name == want.Topic && !m.Created })
+	for _, x := range p.termsFor(source.Topic) {
+		sameAccess, hasFilter := x.Grant.Access == want.Access, x.IsCopy() && x.Mirror.Filter != nil
+		if x.Grant.Topic == want.Topic || x.Grant.Access == controlpb.RoleProduce || (!sameAccess && hasFilter == filtered) {
 			continue
 		}
-		if err := p.removeGrant(x.Grant); err != nil {
+		p.noteWider(x, source, want, next)
+		if sameAccess && !x.Ended && !waits && p.holds(x.Grant) {
+			if err := p.mayChange(x.Grant); err != nil {
+				return err
+			}
+			p.forget(x.Grant)
+			want.replaces = append(want.replaces, x.Grant)
+		} else if err := p.removeGrant(x.Grant); err != nil {
 			return err
 		}
-		if x.Grant.Access == grants.Fetch && !x.Ended && !p.Before.Invited {
+		if sameAccess && want.Access == grants.Fetch && !x.Ended && !p.Before.Invited {
 			p.warn("Its clients must switch to the topic %s.", want.Topic)
 		}
 	}
@@ -118,7 +163,7 @@ func (p *Plan) endOtherAccess(ctx context.Context, source client.AccessGrant, wa
 			}
 		}
 	}
-	if want.source == "" && p.was.Rights.Decides(mirrortext.ShareFor(p.wish.Group)) { // its mirror may be gone, and the role still open
+	if want.source == "" && want.Access == grants.Fetch && p.was.Rights.Decides(mirrortext.ShareFor(p.wish.Group)) { // its mirror may be gone, and the role still open
 		p.touched[roleUse{mirrortext.ShareFor(p.wish.Group), grants.Fetch}] = true
 	}
 	return p.deleteMirrors(ctx, source.Topic, want.Topic)
@@ -182,10 +227,10 @@ func (p *Plan) usualEnd(g client.AccessGrant) (time.Time, error) {
 	return g.Until, nil
 }
 
-// renew wants the topics as they are, perhaps with a new end. A topic that has ended before the others stays ended.
+// renew wants the topics as they are, perhaps with a new end. It doesn't bring back a topic that has ended before the others.
 func (p *Plan) renew() error {
 	topics := slices.DeleteFunc(slices.Clone(p.Before.Topics), func(x partners.Topic) bool {
-		return !p.was.Rights.Decides(x.Grant.Share) || (x.Grant.Waits && !p.Before.Invited)
+		return !p.was.Rights.Decides(x.Grant.Share) || (x.Grant.Waits && !p.Before.Invited && !p.wish.Invite) || x.Grant.CopyOf != ""
 	})
 	if len(topics) == 0 {
 		return usage.Error{Err: fmt.Errorf("%s has no topic that you decide about: name one with --topic, or a share with --share", p.wish.Group)}
@@ -205,7 +250,43 @@ func (p *Plan) renew() error {
 			p.wanted = append(p.wanted, want)
 		}
 	}
-	return nil
+	if p.wish.Until == nil {
+		return nil
+	}
+	return p.checkAllRenewed(topics)
+}
+
+// checkAllRenewed refuses a renewal that skips a topic, which may or may not have been meant to end.
+func (p *Plan) checkAllRenewed(topics []partners.Topic) error {
+	var skipped []string
+	for _, x := range topics {
+		renewed := func(y partners.Topic) bool {
+			return y.Label() == x.Label() && y.Grant.Access == x.Grant.Access && p.wants(y.Grant)
+		}
+		if !slices.ContainsFunc(topics, renewed) && !slices.Contains(skipped, x.Label()) {
+			skipped = append(skipped, x.Label())
+		}
+	}
+	if len(skipped) == 0 {
+		return nil
+	}
+	x := topics[slices.IndexFunc(topics, func(x partners.Topic) bool { return x.Label() == skipped[0] && !p.wants(x.Grant) })]
+	scope, remove := "--share "+x.Share, "isthmus grant delete "+x.Grant.Name
+	if x.Grant.Prefix {
+		scope += " --prefix " + x.Name
+	} else if x.Name != "" {
+		scope, remove = "--topic "+x.Name, fmt.Sprintf("isthmus revoke %s --topic %s --access %s", p.wish.Group, x.Name, x.May())
+	}
+	return fmt.Errorf("nothing was renewed, because the access of %s to %s expired before the rest. First renew that by name, or remove it:\n"+
+		"  isthmus invite create %[1]s %[3]s --access %s --until %s\n  %s",
+		p.wish.Group, strings.Join(skipped, " and "), scope, x.May(), untilFlag(*p.wish.Until), remove)
+}
+
+func untilFlag(end time.Time) string {
+	if end.IsZero() {
+		return "never"
+	}
+	return end.UTC().Format(time.RFC3339)
 }
 
 func (p *Plan) wants(g client.AccessGrant) bool {

@@ -32,8 +32,8 @@ type Wish struct {
 	// Until is a new end for all topics, in a wish that names none. It points to the zero time for no end.
 	Until *time.Time
 
-	// OnlyAdds is for the commands that released versions had. The plan ends no other access to a topic, and only warns of a void filter.
-	OnlyAdds bool
+	// Uninvited is for the commands that give grants: the group need not be a partner, and gets no invitation.
+	Uninvited bool
 	// Declared is for files, which repeat all terms each time: a mirror's start counts only while the partner lacks the mirror.
 	Declared bool
 	// Sketch keeps the planner from asking the leader about invitations and roles, for a view that isn't real yet, or a caller who only looks.
@@ -42,7 +42,7 @@ type Wish struct {
 	Account client.Account // zero: the partner has been invited before
 	// Guest invites the group as a guest, in place of Account and Invite. A Declared wish does so only if the guest differs.
 	Guest  *client.InvitedGuest
-	Invite bool   // a new line is wanted in any case. Otherwise there is one if the partner needs it
+	Invite bool   // a new line is wanted in any case, which changes no other rule. Otherwise there is one if the partner needs it
 	Name   string // of that invitation; empty: the default
 	// OnServers is for a group whose agents will join with codes, in place of Account and Invite. The caller makes the codes.
 	OnServers bool
@@ -77,6 +77,7 @@ type Removal struct {
 	Topic  string // or the partner's mirror of it; empty: all grants in Share, and for mirrors of its topics
 	Share  string
 	Access string // empty: all
+	Grant  string // in place of the others: only the grant with this name, and the mirror that it leaves unread
 }
 
 // View is what the caller sees of a cluster.
