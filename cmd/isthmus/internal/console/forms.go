@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -47,6 +48,7 @@ type form struct {
 	group         string      // the partner whose terms the command changes, if any
 	Back          string      // where the person goes afterwards
 	Next          string      // replaces Back after the change; it may be empty
+	Address       string      // that the browser's history keeps for a form that was sent; it may be empty
 	Fault         string      // why the change wasn't made
 	Result        *result     // nil: the change hasn't been made
 	Full          string      // the address of an embedded form's own page, if that has more fields
@@ -269,6 +271,7 @@ func (v *visit) submitForm() *page {
 	if f.refusal != nil || v.err != nil {
 		return f.page(http.StatusOK)
 	}
+	defer f.setAddress()
 	if v.raiseDoubts(f) || v.err != nil {
 		return f.page(http.StatusUnprocessableEntity)
 	}
@@ -280,6 +283,15 @@ func (v *visit) submitForm() *page {
 		return f.page(http.StatusOK)
 	}
 	return v.run(f)
+}
+
+// setAddress chooses where Back and Reload lead from a form that was sent, so that they never send it again.
+func (f *form) setAddress() {
+	values := maps.Clone(f.values)
+	maps.DeleteFunc(values, func(name string, _ []string) bool { return name == "sure" || name == "seen" || name == "confirm" })
+	if f.Address = "/do/" + f.Name + "?" + values.Encode(); f.Result != nil || len(f.Address) > 2*maxValue {
+		f.Address = cmp.Or(f.Back, "/")
+	}
 }
 
 // run runs the command of a form that has no faults.
@@ -295,7 +307,7 @@ func (v *visit) run(f *form) *page {
 	// A command that changes terms keeps the steps that it has made. A revocation has no plan, but says what it will do before its first step.
 	began := confirmed.Matched || (f.group != "" && !f.Planned && out.Notes != "")
 	if err != nil && !began {
-		f.Fault = strings.TrimSpace(out.Notes + err.Error())
+		f.Fault = f.inFormsWords(out.Notes + err.Error())
 		return f.page(statusOf(err))
 	}
 	if f.Result = f.resultOf(out); err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -133,7 +134,8 @@ func (v *visit) invitedAccount(f *form, group string) {
 }
 
 func (v *visit) inviteForm(f *form) {
-	f.Title, f.Button, f.words, f.Back = "Invite a new account", "Create the invitation", []string{"invite", "create"}, "/access/invitations"
+	f.Title, f.Button, f.words, f.Back = "Invite a new account", "Preview the invitation", []string{"invite", "create"}, "/access/invitations"
+	f.Planned = true
 	if v.offerKinds(f) {
 		v.inviteGuestForm(f)
 		return
@@ -157,7 +159,7 @@ func (v *visit) deleteInvitationForm(f *form) {
 	name := f.add(field{Kind: fixedField, Name: "name", Needed: "NAME"}).Value
 	f.Title, f.Button, f.Danger = "Delete the invitation "+short(name), "Delete the invitation", true
 	f.words, f.Back = []string{"invite", "delete"}, "/access/invitations"
-	f.Notes = []string{"Its invitation code stops working. If nobody has joined yet, its grant is deleted too."}
+	f.Notes = []string{"Its invitation code stops working. If nobody has joined yet, its grants and their copies are deleted too."}
 	all := v.readInvitations()
 	i := slices.IndexFunc(all, func(i client.Invitation) bool { return i.Name == name })
 	switch {
@@ -179,7 +181,7 @@ func (v *visit) grantForm(f *form) {
 	_, f.guest = v.cluster.config.Guest(group.Value)
 	if v.needsOwner(f, v.shareAndTopic(f, v.ownedShare())) {
 		f.access()
-		if v.offerMirror(f, strings.TrimSpace(f.values.Get("topic")), true) {
+		if f.Planned = v.offerMirror(f, strings.TrimSpace(f.values.Get("topic")), true); f.Planned {
 			f.printRole()
 		}
 		f.until("90d", "WHEN", "A duration such as 30d, a day such as 2027-03-20, or never.")
@@ -297,7 +299,12 @@ func (v *visit) approveForm(f *form) {
 		f.Warnings = append(sharingtext.Opens(r.Ask, r.ShareTopics), sharingtext.DirectAccess(r)...)
 		mirrored := r.Access == fetch && r.Topic != "" && !r.Prefix && v.offerMirror(f, r.Topic, false)
 		if mirrored { // the group gets nothing of the share
-			f.Warnings = nil
+			f.Warnings, f.Planned = nil, true
+		}
+		if r.State == "withdrawn" || r.State == "refused" {
+			f.refusal = &page{Template: "problem", Title: f.Title, Status: http.StatusUnprocessableEntity, Still: true, Data: problem{
+				Text: fmt.Sprintf("Nothing was changed: the request was %s.", r.State),
+			}}
 		}
 		f.until("", "", fmt.Sprintf("Leave it empty for %s, as asked.", words.LastDay(r.Ends)))
 		hasRole := r.Details != nil && slices.ContainsFunc(r.Details.Share.Roles, func(role client.ShareRole) bool { return role.Role == r.Access })

@@ -11,6 +11,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/play"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/reach"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/words"
 	"github.com/isthmusdata/isthmus/internal/text/printable"
 )
 
@@ -122,6 +123,9 @@ func (v *visit) refilterFields(f *form, m mirrortext.Mirror) {
 		}
 		return nil
 	})
+	if f.values.Get("was") == "none" { // the person has sent the form for a new topic
+		f.whyOutdated = fmt.Sprintf("nothing was changed: %s gets %s already, as the copy %s. You can change its filter below", short(f.group), short(m.Source), short(m.Topic))
+	}
 	if f.outdated { // also at first
 		f.values.Del("mirror-share")
 	}
@@ -157,7 +161,7 @@ func (v *visit) partnerRenewForm(f *form) {
 	if !ok || !v.needs(f, v.decidesSome(r), "admin, or own for a share in which the partner has a grant") {
 		return
 	}
-	f.Title, f.Notes = "Renew "+short(r.Group), []string{"This sets the expiry of its topics. One that has expired before the others stays expired."}
+	f.Title, f.Notes = "Renew "+short(r.Group), []string{"This sets the expiry of its topics. If one has expired before the others, renew or remove that first."}
 	if name := f.add(field{Kind: fixedField, Name: "topic", flag: "topic"}).Value; name != "" {
 		access := grants.ParseAccess(cmp.Or(f.add(field{Kind: fixedField, Name: "access", args: accessArgs}).Value, fetch))
 		if !r.has(name, access) { // the command would add it
@@ -192,12 +196,17 @@ func (v *visit) partnerRemoveForm(f *form) {
 		t, _ := v.cluster.topic(name)
 		share = t.Share
 	}
+	access := grants.ParseAccess(f.add(field{Kind: fixedField, Name: "access", args: accessArgs}).Value)
 	if i := slices.IndexFunc(r.terms, func(x termRow) bool { return what == "topic" && x.Name == name }); i >= 0 {
 		share = r.terms[i].Grant.Share
 	}
 	if v.needsOwner(f, share) {
 		f.Title, f.Danger = fmt.Sprintf("Remove the %s %s from %s", what, short(name), short(r.Group)), true
 		f.Notes = []string{"The partner loses this access at once, and its own copy of the records is deleted for good. Its other topics stay."}
+		if access != "" {
+			f.Notes = []string{fmt.Sprintf("The partner can no longer %s it. Its other access stays, and a copy that it no longer needs is deleted for good.",
+				words.ShortVerb(access))}
+		}
 		f.warnOfRoles()
 		f.confirm(what, name)
 	}

@@ -42,6 +42,8 @@ type termRow struct {
 	StateLevel mesh.Level
 	Ending     bool
 	Actions    []choice
+
+	missing bool // the topic doesn't exist
 }
 
 var partnerColumns = columns[partnerRow]{
@@ -58,7 +60,12 @@ var termColumns = columns[termRow]{
 }
 
 // Passes is Gets without Older, which must stay visible when a long filter is cut.
-func (r termRow) Passes() string { return strings.TrimSuffix(r.Gets(), "; "+r.Older()) }
+func (r termRow) Passes() string {
+	if r.missing { // it may have been a filtered mirror
+		return "-"
+	}
+	return strings.TrimSuffix(r.Gets(), "; "+r.Older())
+}
 
 // Older returns the warning that the mirror has records from before its filter was narrowed, or "".
 func (r termRow) Older() string {
@@ -103,7 +110,7 @@ func (v *visit) partnerRows() []partnerRow {
 // termsOf returns the row of any group. found is false if the person sees nothing of the group.
 func (v *visit) termsOf(group string) (row partnerRow, found bool) {
 	t := partners.Of(v.partnerFacts(), group)
-	return v.partnerRow(t), v.cluster.groups[group] != nil || len(t.Topics)+len(t.OpenRoles) > 0 || !t.Revoked.IsZero()
+	return v.partnerRow(t), v.cluster.groups[group] != nil || len(t.Topics)+len(t.OpenRoles) > 0 || !t.Revoked.IsZero() || t.Invited
 }
 
 func (v *visit) partnerRow(t partners.Terms) partnerRow {
@@ -113,6 +120,7 @@ func (v *visit) partnerRow(t partners.Terms) partnerRow {
 	}
 	for _, x := range t.Distinct() {
 		row := termRow{Topic: x, State: t.Now(x), StateLevel: stateLevel(t, x), Ending: endsSoon(x.Grant.Until, v.now)}
+		v.noteLack(t, &row)
 		r.terms, r.Level = append(r.terms, row), max(r.Level, row.level())
 	}
 	slices.SortStableFunc(r.terms, func(a, b termRow) int { return cmp.Compare(a.urgency(), b.urgency()) })
@@ -125,6 +133,20 @@ func (v *visit) partnerRow(t partners.Terms) partnerRow {
 		r.Level, r.Trouble = mesh.Problem, r.Of.Note
 	}
 	return r
+}
+
+// noteLack says what isthmus access does of a grant that works only on paper.
+func (v *visit) noteLack(t partners.Terms, row *termRow) {
+	g := row.Grant
+	_, exists := v.cluster.topic(g.Topic)
+	row.missing = !exists && namesTopic(g) && row.Mirror == nil && (v.rights.SeesAll() || v.rights.Decides(g.Share))
+	switch {
+	case row.Ended || t.Invited || g.Waits || row.StateLevel >= mesh.Warning:
+	case row.missing:
+		row.State, row.StateLevel = "no such topic", mesh.Warning
+	case g.Access != tableAccess && v.cluster.LacksAgents(t.Group):
+		row.State, row.StateLevel = "no agent runs", mesh.Warning
+	}
 }
 
 // stateLevel judges what Terms.Now says.
@@ -308,21 +330,25 @@ func (v *visit) addTermActions(r partnerRow, rows []termRow) {
 			rows[i].Actions = []choice{v.action("Accept", "accept", "grant", g.Name)}
 		}
 		if v.rights.Decides(g.Share) {
-			rows[i].Actions = append(rows[i].Actions, v.ownersActions(r.Group, x.Topic)...)
+			rows[i].Actions = append(rows[i].Actions, v.ownersActions(r, x.Topic)...)
 		} else if v.rights.ActsFor(g.Group) && !g.Until.IsZero() && !g.Waits {
 			rows[i].Actions = append(rows[i].Actions, v.action("Ask to renew", "ask-renewal", "grant", g.Name))
 		}
 	}
 }
 
-func (v *visit) ownersActions(group string, x partners.Topic) (all []choice) {
-	g := x.Grant
+func (v *visit) ownersActions(r partnerRow, x partners.Topic) (all []choice) {
+	group, g := r.Group, x.Grant
 	renew, remove := v.action("Renew", "renew", "grant", g.Name), v.action("Remove", "partner-remove", "group", group, "share", g.Share)
 	if namesTopic(g) {
 		renew = v.action("Renew", "partner-renew", "group", group, "topic", cmp.Or(classIf(g.Access == fetch, x.Name), g.Topic), "access", g.Access)
 		remove = v.action("Remove", "partner-remove", "group", group, "topic", x.Name)
 	} else if g.Topic != "" { // isthmus revoke takes no prefix
 		remove = v.action("Remove", "end", "grant", g.Name)
+	}
+	hasOtherAccess := slices.ContainsFunc(r.terms, func(y termRow) bool { return y.Label() == x.Label() && y.Grant.Access != g.Access })
+	if hasOtherAccess && !g.Prefix {
+		remove.Link += "&access=" + g.Access
 	}
 	switch {
 	case x.Ended:

@@ -68,6 +68,8 @@ func (r *Report) partnerRows(all []partners.Terms) (rows []partnerRow) {
 		}
 		if !t.Revoked.IsZero() {
 			rows = append(rows, partnerRow{name, "-", "-", "nothing", words.ShortDay(t.Revoked), "revoked", false})
+		} else if len(t.Topics)+len(t.OpenRoles) == 0 {
+			rows = append(rows, partnerRow{name, "-", "-", "nothing", "-", "has no topic", false})
 		}
 		for _, x := range t.Distinct() {
 			row := partnerRow{group: name, may: x.May(), topic: x.Label(), gets: x.Gets(), until: "no expiry"}
@@ -91,6 +93,9 @@ func (r *Report) partnerRows(all []partners.Terms) (rows []partnerRow) {
 	return rows
 }
 
+// LacksAgents reports whether a group has grants for agents, and none of them runs.
+func (r *Report) LacksAgents(group string) bool { return slices.Contains(r.empty, group) }
+
 func (r *Report) lacksTopic(x partners.Topic) bool {
 	return !x.Grant.Prefix && r.missing[x.Grant.Topic]
 }
@@ -109,7 +114,7 @@ func (r *Report) stateOf(t partners.Terms, x partners.Topic) (now string, urgent
 		return "no such topic", true
 	case m != nil && m.NothingPassed() != "":
 		return "nothing has passed", true
-	case x.Grant.Access != controlpb.AccessTable && slices.Contains(r.empty, t.Group):
+	case x.Grant.Access != controlpb.AccessTable && r.LacksAgents(t.Group):
 		return "no agent runs", true
 	case m != nil && m.State == mirrortext.Stopped:
 		return "copy has stopped", true

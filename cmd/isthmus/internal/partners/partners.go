@@ -78,9 +78,18 @@ func Read(f Facts) []Terms {
 		group := i.Grant.Group
 		groups[group], works[group], invitations[group] = true, false, append(invitations[group], i)
 	}
+	known := map[string]bool{} // partners that keep their place without a topic
+	for _, g := range f.Guests {
+		groups[g.Group], known[g.Group] = true, true
+	}
+	for _, c := range f.ClosedRoles {
+		groups[c.Group], known[c.Group] = true, known[c.Group] || f.Accounts[c.Group].ID != ""
+	}
 	all := []Terms{}
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
-		if t := f.terms(group, grantsOf[group], invitations[group], roles[group]); !works[group] && (len(t.Topics)+len(t.OpenRoles) > 0 || !t.Revoked.IsZero()) {
+		t := f.terms(group, grantsOf[group], invitations[group], roles[group])
+		stays := known[group] || len(invitations[group]) > 0 || !t.Revoked.IsZero()
+		if !works[group] && (stays || len(t.Topics)+len(t.OpenRoles) > 0) {
 			all = append(all, t)
 		}
 	}

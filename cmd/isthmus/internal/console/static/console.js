@@ -50,6 +50,10 @@ function pulse(state, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
+// The answer to a form must not stay in the history as a POST, which Back and Reload would offer to repeat.
+const sent = document.querySelector("[data-address]");
+if (sent) history.replaceState(null, "", sent.dataset.address);
+
 let stream, retry;
 
 // listen opens the page's event stream. A hidden tab has none, because browsers allow only six connections to a host.
