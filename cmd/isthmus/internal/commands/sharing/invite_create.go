@@ -159,7 +159,7 @@ func (f *inviteFlags) wish(ctx context.Context, d dialogue.Dialogue, group strin
 		return w, nil
 	case d.Copy.Wanted() && !scoped:
 		return w, usage.Error{Err: errors.New("--topic is missing: name the topic that the filter or mirror is for")}
-	case !w.Invite && all[0].Topic == "" && (flags.Changed("topic") || flags.Changed("prefix")):
+	case all[0].Topic == "" && (flags.Changed("topic") || flags.Changed("prefix")):
 		return w, usage.Error{Err: errors.New("--topic or --prefix has an empty value, as from a variable that isn't set: leave it out to open the whole share")}
 	}
 	if err := place(ctx, d.O, all); err != nil {

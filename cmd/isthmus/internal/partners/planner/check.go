@@ -127,7 +127,7 @@ func (p *Plan) explain(w reach.Way, source string) error {
 // checkBindings refuses a new grant that the partner's agents couldn't use, and says if they must restart. Only admins and viewers see
 // bindings.
 func (p *Plan) checkBindings(w wantedGrant) error {
-	if p.wish.Uninvited || !w.changes || !w.named || w.Access == grants.Table || w.Share == controlpb.AllShares {
+	if p.wish.Uninvited || p.onServers() || !w.changes || !w.named || w.Access == grants.Table || w.Share == controlpb.AllShares {
 		return nil
 	}
 	own := slices.DeleteFunc(slices.Clone(p.was.Bindings), func(b client.Binding) bool { return b.Group != w.Group })
