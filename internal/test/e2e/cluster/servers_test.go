@@ -202,5 +202,7 @@ func TestAPartnerJoinsWithAServer(t *testing.T) {
 	s.types("", "why other --group acme --access write", 1, "no topic")
 
 	s.runs("revoke acme --yes")
+	s.types("", invite+" --topic orders", 1, "revoke acme --undo")
+	s.runs("revoke acme --undo --yes")
 	s.serve("isthmus agent --join "+s.code(invite+" --topic orders")+" --state again --kafka 127.0.0.1:0", "agent serves")
 }

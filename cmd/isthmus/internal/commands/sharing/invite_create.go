@@ -85,7 +85,7 @@ It needs admin rights, or share ownership. For a filter, you must also own the m
 	flags.StringVar(&f.Until, "until", defaultInvitedAccess, "when the access expires: a time (2026-12-31T18:00:00Z), after a day in UTC (2026-12-31), a duration from now (30d), or never")
 	f.AddTopics(flags)
 	flags.Lookup("topic").Usage = "only this topic; TOPIC:write overrides --access; can be repeated"
-	flags.BoolVar(&f.Create, "create-topics", false, "with --access write: let the group create topics whose names begin with GROUP-")
+	flags.BoolVar(&f.Create, "create-topics", false, "with --access write: let the group create topics whose names begin with GROUP-; with --share '*', any topic, which is the default")
 	flags.StringVar(&f.name, "name", "", "name of the invitation and its grant (default GROUP-ACCESS-SHARE)")
 	flags.StringSliceVar(&f.addresses, "address", nil, "HOST:PORT at which the other account reaches the control plane (default: the one you use, or those advertised)")
 	f.guest.add(flags)
@@ -214,6 +214,7 @@ func (f *inviteFlags) grants(flags *pflag.FlagSet, group string) (all []client.A
 				return nil, err
 			}
 			one.Create = f.Create && g.Access == controlpb.RoleProduce
+			g.Create = g.Share == controlpb.AllShares && g.Access == controlpb.RoleProduce // unless the flag says otherwise
 			some, err := one.Apply(flags, g)
 			if err != nil {
 				return nil, err
