@@ -2,6 +2,7 @@ package mirrors
 
 import (
 	"context"
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -99,6 +100,22 @@ func (c *Cluster) TopicsIn(share string) (names []string) {
 	}
 	slices.Sort(names)
 	return names
+}
+
+// Topics yields the name and the share of each topic.
+func (c *Cluster) Topics() iter.Seq2[string, string] { return maps.All(c.shareOf) }
+
+// Only returns the cluster with other access, and only some of its topics.
+func (c *Cluster) Only(f reach.Facts, names []string) *Cluster {
+	part := *c
+	part.shareOf, part.compacted, part.topics, part.mirrors = map[string]string{}, map[string]bool{}, map[string]topic.Topic{}, map[string]*mirrorpb.Status{}
+	for _, name := range names {
+		part.shareOf[name], part.compacted[name], part.topics[name] = c.shareOf[name], c.compacted[name], c.topics[name]
+		if s, is := c.mirrors[name]; is {
+			part.mirrors[name] = s
+		}
+	}
+	return part.With(f)
 }
 
 // With returns the cluster as it will be with other access, and with further or changed topics.

@@ -163,11 +163,15 @@ func (p *Plan) sketchPartners(ctx context.Context, state Copy, after world) (*re
 		return nil, err
 	}
 	var faults clusterfile.Faults
-	v := p.viewOf(after)
+	var wishes []planner.Wish
+	for _, partner := range all {
+		wishes = append(wishes, partner.wish)
+	}
+	batch := planner.NewBatch(p.viewOf(after), wishes)
 	for _, partner := range all {
 		w := partner.wish
 		w.Sketch = true
-		plan, err := p.planPartner(ctx, v, w)
+		plan, err := p.planPartner(ctx, batch.View(w.Group), w)
 		if err == nil {
 			err = cmp.Or(p.checkParts(plan), tryNew(state, plan.Steps()))
 		}
@@ -178,7 +182,8 @@ func (p *Plan) sketchPartners(ctx context.Context, state Copy, after world) (*re
 			p.settle(partner.changes)
 		default:
 			partner.describe(plan)
-			p.Partners, v.Cluster = append(p.Partners, partner), v.With(plan.Facts())
+			p.Partners = append(p.Partners, partner)
+			batch.Keep(plan)
 			for _, text := range plan.Warnings() {
 				p.warn(errors.New(w.Group + ": " + inFiles.Replace(text)))
 			}
@@ -188,7 +193,7 @@ func (p *Plan) sketchPartners(ctx context.Context, state Copy, after world) (*re
 	if len(p.Partners) == 0 {
 		return nil, faults.Err()
 	}
-	return v.Reach, faults.Err()
+	return batch.Reach(), faults.Err()
 }
 
 // settle takes back changes for which the planner finds nothing to do.

@@ -44,13 +44,10 @@ func TestThePageAboutFilters(t *testing.T) {
 	d.runs(create+filter+" -o json", `"created":{}`)
 	d.types("", create, 1, "another filter", "you ask for: everything")
 	d.types("", create+filter+" --keep tenant", 1, "another filter")
-	d.types("", "grant create second --group acme --access read --topic orders --mirror --yes", 1, "another filter", "--mirror-share")
+	d.types("", "grant create second --group acme --access read --topic orders --mirror --yes", 1, "has a filter", "--widen-filters")
 	d.runs("grant create whole --group acme --access read --share for-acme --topic whole --yes")
-	d.runs("mirror create whole --from orders --share for-acme --wait 0",
-		"group acme can bypass the filter of mirror orders-for-acme: it gets all of orders in the mirror whole")
-	d.runs("status", "Group acme can bypass the filter")
+	d.types("", "mirror create whole --from orders --share for-acme --wait 0", 1, "has a filter")
 	d.runs("grant delete whole")
-	d.runs("mirror delete whole")
 
 	partner.runs("request create --topic orders")
 	d.runs("request approve 1 --yes"+filter, "approved request 1")
@@ -103,7 +100,7 @@ func TestFiltersAreCheckedBeforeAnythingIsMade(t *testing.T) {
 	d.types("", "mirror alter orders-x --hash email --yes", 1, "no secret for hashes")
 	d.types("", "mirror alter orders-x --new-secret", 1, "hashes nothing")
 	d.runs("grant create --group g --access read --topic orders")
-	d.runs("grant create --group g --access read --topic orders --keep id --yes", "g keeps its access to all of orders, so it can bypass the filter")
+	d.runs("grant create --group g --access read --topic orders --keep id --yes", "Its clients must switch to the topic orders-for-g")
 	d.runs("mirror create --from users --share x --where @key=1 --wait 0")
 	d.types("", "mirror alter users-x --where @key=2 --yes", 1, "--trim")
 }

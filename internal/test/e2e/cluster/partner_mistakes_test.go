@@ -30,20 +30,6 @@ func TestMistakesInChangingAPartner(t *testing.T) {
 	shop.types("", "invite renew acme", 2, `isthmus: invite has no command "renew": create also changes or renews`)
 }
 
-func TestAVoidFilterAddsNoSecondQuestion(t *testing.T) {
-	t.Parallel()
-	shop, acme := withFilteredPartner(t)
-	acme.runs("request create --group acme --access read --share default --topic orders")
-	const void = "acme can bypass the filter"
-	shop.onTerminal("y\n", "isthmus request approve 1", 0, void)
-	shop.runs("revoke acme")
-	shop.onTerminal("y\n", "isthmus revoke acme --undo", 0, void)
-	shop.runs("revoke acme")
-	if said := shop.lacks("", "revoke acme --undo", "arn:"); !strings.Contains(said, void) {
-		t.Errorf("no warning:\n%s", said)
-	}
-}
-
 func TestAnOwnerOfTheSourceLearnsHowLongADeletedMirrorStays(t *testing.T) {
 	t.Parallel()
 	shop, _ := startShop(t)

@@ -23,7 +23,7 @@ func withFilteredPartner(t *testing.T) (shop, acme *desk) {
 	return shop, acme
 }
 
-func TestEveryWayToUndoAFilterAsks(t *testing.T) {
+func TestNoCommandBypassesAFilter(t *testing.T) {
 	t.Parallel()
 	shop, acme := withFilteredPartner(t)
 	file := "grants:\n- {name: all, group: acme, access: read, share: default}\n"
@@ -32,69 +32,34 @@ func TestEveryWayToUndoAFilterAsks(t *testing.T) {
 	}
 	acme.runs("request create --topic orders")
 	shop.runs("grant create lake --group acme --access table --topic prices")
-	before := shop.runs("export")
-	const role = "arn:aws:iam::222222222222:role/acme"
 	for _, line := range []string{
 		"grant create --group acme --access read --topic orders",
+		"grant create --group acme --access read --topic orders --mirror",
 		"grant alter lake --topic orders",
 		"invite create acme --account acme --topic orders",
 		"request approve 1",
+		"request approve 1 --mirror",
 		"apply -f all.yaml",
 	} {
-		shop.onTerminal("no\n", "isthmus "+line, 1, "acme can bypass the filter of mirror orders-for-acme", "[y/N", "nothing was changed")
-	}
-	if after := shop.runs("export"); after != before {
-		t.Errorf("a no has changed the cluster from\n%s\nto\n%s", before, after)
+		shop.refuses(line+" --yes", "has a filter")
 	}
 	shop.types("", "why orders --group acme", 1, "the filtered copy orders-for-acme")
 
-	shop.onTerminal("yes\n", "isthmus invite create acme --account acme --topic orders --yes", 0, "can bypass the filter", "![y/N]")
-	shop.runs("status -o json", `"kind":"void_filter"`)
-	shop.runs("status", "See: ISTHMUS_PLAY=shop isthmus access orders --group acme")
-	shop.runs("grant delete acme-fetch-default")
-	if said := shop.runs("status"); strings.Contains(said, "bypass") {
-		t.Errorf("the role gets no keys:\n%s", said)
-	}
-
-	// Another role takes the place of the closed one.
-	shop.runs("grant create --group acme --access read --topic orders")
-	before = shop.runs("export")
-	for _, line := range []string{
-		"share role default --group acme --bucket-role " + role,
-		"share role default --group acme --bucket-role none",
-		"invite create acme --account acme --topic prices --bucket-role " + role,
-	} {
-		shop.onTerminal("no\n", "isthmus "+line, 1, "acme can bypass the filter", "nothing was changed")
-	}
-	if after := shop.runs("export"); after != before {
-		t.Errorf("a no has changed the cluster from\n%s\nto\n%s", before, after)
-	}
-	shop.onTerminal("yes\n", "isthmus share role default --group acme --bucket-role "+role, 0, "acme can bypass the filter")
-	shop.runs("status -o json", `"kind":"void_filter"`)
+	shop.runs("invite create acme --account acme --topic orders --widen-filters --yes")
+	acme.gets("consume orders", "ada@example.com")
+	shop.runs("grant create --group acme --access read --topic orders --keep id --yes")
+	shop.types("", "why orders --group acme", 1, "the filtered copy orders-for-acme")
 }
 
-func TestRestoringAMirrorAsksIfItUndoesAFilter(t *testing.T) {
+func TestAnExpiredFilterStillCounts(t *testing.T) {
 	t.Parallel()
-	shop, _ := withFilteredPartner(t)
-	shop.runs("grant create everything --group acme --access read --share for-acme")
-	shop.runs("mirror create whole --from orders --share for-acme --yes", "ISTHMUS_PLAY=shop isthmus invite create")
-	shop.runs("topic delete whole --yes", "ISTHMUS_PLAY=shop isthmus topic undelete whole")
-	for _, line := range []string{"topic undelete whole", "topic undelete whole --as other"} {
-		shop.onTerminal("no\n", "isthmus "+line, 1, "acme can bypass the filter of mirror orders-for-acme", "nothing was changed")
-	}
-	shop.runs("topic list --deleted", "whole")
-	shop.onTerminal("yes\n", "isthmus topic undelete whole", 0, "restored topic whole")
-	shop.runs("topic delete prices --yes")
-	shop.onTerminal("", "isthmus topic undelete prices", 0, "![y/N]")
-
-	// The source of a deleted mirror has come back under another name.
-	shop.runs("topic delete whole --yes")
-	shop.runs("mirror create middle --from orders --share middle --yes")
-	shop.runs("mirror create last --from middle --share for-acme --yes")
-	shop.runs("topic delete last --yes")
-	shop.runs("topic delete middle --yes")
-	shop.runs("topic undelete middle --as renamed")
-	shop.onTerminal("no\n", "isthmus topic undelete last", 1, "gets all of orders in the mirror last", "nothing was changed")
+	shop, acme := withFilteredPartner(t)
+	shop.runs("grant alter acme-fetch-for-acme --until 1s")
+	acme.gets("grant list", "expired")
+	shop.types("", "why orders --group acme", 1, "Its grant for the filtered copy orders-for-acme")
+	shop.refuses("grant create --group acme --access read --topic orders --yes", "has a filter")
+	shop.runs("invite create acme --account acme --topic orders --until 30d --yes")
+	acme.gets("consume orders-for-acme", `{"id":1}`)
 }
 
 func TestEveryDescriptionOfAMirrorNamesTheSameReaders(t *testing.T) {
