@@ -103,7 +103,7 @@ func restore(o *cli.Operator, taken client.Revocation, bindings []*controlpb.Wal
 		}
 	}
 	refusals, err := o.Client.PutAll(ctx, bindings)
-	faults = append(append(faults, refusals...), err, reconcile.Relabel(ctx, o.Client, restored), bucketroles.Of(o).Match(taken.Group))
+	faults = append(append(faults, refusals...), err, dropNewCopies(ctx, o, taken), reconcile.Relabel(ctx, o.Client, restored), bucketroles.Of(o).Match(taken.Group))
 	if err := errors.Join(faults...); err != nil {
 		return r, away, err
 	}
@@ -117,6 +117,23 @@ func restore(o *cli.Operator, taken client.Revocation, bindings []*controlpb.Wal
 	})
 	r.Applied, r.Manual = true, nil
 	return r, away, o.Client.ForgetRevocation(ctx, taken.Group)
+}
+
+// dropNewCopies deletes the copies that a restored grant for all shares has brought, and that the group didn't have. Somebody may have
+// deleted them on purpose.
+func dropNewCopies(ctx context.Context, o *cli.Operator, taken client.Revocation) error {
+	had := map[string]bool{}
+	for _, g := range taken.Grants {
+		had[g.Name] = true
+	}
+	w, err := o.Client.AccessConfig(ctx)
+	for _, g := range w.Grants {
+		if g.Group == taken.Group && had[g.CopyOf] && !had[g.Name] {
+			o.Note("grant %s doesn't cover share %s, as before the revocation", g.CopyOf, g.Share)
+			err = errors.Join(err, o.Client.RemoveGrant(ctx, g.Name))
+		}
+	}
+	return err
 }
 
 // takeBack returns the bindings and grants of a revocation that come back. What has taken one of the names since stays.
