@@ -57,10 +57,12 @@ func TestASourceThatKeepsTombstonesBrieflyIsNamed(t *testing.T) {
 
 func TestTheGroupThatCopiesGetsNoOtherRecordsOfTheTarget(t *testing.T) {
 	c := &Cluster{shareOf: map[string]string{"salaries": "used"}, agents: []client.Agent{{Group: "export", Roles: []string{"mirror", "fetch", "jobs"}}}}
-	for share, want := range map[string][]string{"empty": {"produce", "fetch", "jobs"}, "used": {"produce"}} {
+	for share, want := range map[string][]string{"empty": {"produce", "fetch"}, "used": {"produce"}} {
 		p := &Plan{order: Order{Share: client.Share{Name: share}}, share: client.Share{Name: share}}
 		p.add("export", "", &controlpb.CreateMirror{Topic: "orders", Kafka: "prod", Source: "orders"})
-		p.planAccess(c)
+		if err := p.planAccess(c); err == nil || !strings.Contains(err.Error(), "--group export --access jobs --share '*'") {
+			t.Errorf("no worker gets share %s: %v", share, err)
+		}
 		var got []string
 		for _, g := range p.grants {
 			got = append(got, g.Access)

@@ -32,7 +32,7 @@ func placeGrants(ctx context.Context, o *cli.Operator, w client.AccessConfig, al
 		case len(w.Shares) > 1:
 			o.Note("the grant works only if topic %s will be in share %s: --share names another", g.Topic, otherwise)
 		}
-		if _, err := shareObject.find(ctx, o, w, all[i].Share); err != nil {
+		if _, err := shareObject.find(ctx, o, w, all[i].Share); err != nil && all[i].Share != controlpb.AllShares {
 			return err
 		}
 	}
