@@ -59,7 +59,7 @@ func IsTerm(g client.AccessGrant) bool {
 func Read(f Facts) []Terms {
 	grantsOf, works := f.grantsByGroup(), map[string]bool{}
 	for _, g := range f.Grants {
-		works[g.Group] = works[g.Group] || g.Access == controlpb.RoleJobs
+		works[g.Group] = works[g.Group] || g.Access == controlpb.RoleJobs || g.Share == controlpb.AllShares
 	}
 	for _, m := range f.Mirrors {
 		works[m.Group] = works[m.Group] || m.SourceShare != ""

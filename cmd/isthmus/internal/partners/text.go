@@ -23,6 +23,8 @@ func (t Terms) Who() string {
 // Label names the topics in a table: "orders", "orders* of shop" or "all of shop". Only a topic's name is unique across shares.
 func (x Topic) Label() string {
 	switch {
+	case x.Share == controlpb.AllShares:
+		return "all shares"
 	case x.Name == "":
 		return "all of " + x.Share
 	case x.Grant.Prefix:

@@ -17,6 +17,7 @@ import (
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/control/access"
 	"github.com/isthmusdata/isthmus/control/client"
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/iam"
 )
 
@@ -51,6 +52,9 @@ func (p *Plan) planRoles(ctx context.Context) error {
 // checkWorkers refuses to put a share to its first use without workers. The plan of a mirror has checked its share itself.
 func (p *Plan) checkWorkers(w wantedGrant) error {
 	if !w.changes || w.source != "" || len(p.was.TopicsIn(w.Share)) > 0 {
+		return nil
+	}
+	if w.Share == controlpb.AllShares {
 		return nil
 	}
 	return p.was.CheckWorkers(w.Share)
@@ -155,7 +159,8 @@ func (p *Plan) needRole(ctx context.Context, u roleUse) error {
 func (p *Plan) previewRole(ctx context.Context, cloud *setup.Flags, group string, u roleUse) (*cloudsetup.Plan, error) {
 	f, known := p.roleFacts[group]
 	at := slices.IndexFunc(p.was.Grants, func(g client.AccessGrant) bool {
-		return g.Group == group && (g.Access == grants.Table) == (u.access == grants.Table) && slices.Contains(grants.NamedRoles, g.Access) && p.was.Rights.Decides(g.Share)
+		isAlike := (g.Access == grants.Table) == (u.access == grants.Table) && slices.Contains(grants.NamedRoles, g.Access)
+		return g.Group == group && isAlike && g.Share != controlpb.AllShares && p.was.Rights.Decides(g.Share)
 	})
 	if !known && at >= 0 && !p.wish.Sketch {
 		var err error
