@@ -1,7 +1,6 @@
 package clusterfile
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/isthmusdata/isthmus/internal/mirroring"
@@ -46,12 +45,7 @@ func (f *File) LeaveOutDefaults() {
 	}
 }
 
-// TakeStorage gives a share the bucket of another, with the settings that its entry leaves out.
-func (s *Share) TakeStorage(of Share) {
-	s.Bucket, s.Region, s.KMSKey, s.Account = of.Bucket, cmp.Or(s.Region, of.Region), cmp.Or(s.KMSKey, of.KMSKey), cmp.Or(s.Account, of.Account)
-}
-
-// LeaveOutStorage empties the fields that TakeStorage fills.
+// LeaveOutStorage empties the fields that a share without a bucket would take from another.
 func (s *Share) LeaveOutStorage(of Share) {
 	leaveOut(&s.Bucket, of.Bucket)
 	leaveOut(&s.Region, of.Region)

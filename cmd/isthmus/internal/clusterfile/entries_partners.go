@@ -1,9 +1,11 @@
 package clusterfile
 
 import (
+	"slices"
 	"cmp"
 	"strings"
 
+	"github.com/isthmusdata/isthmus/control/controlpb"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/invite"
@@ -21,6 +23,7 @@ type Partner struct {
 	Guest      string         `yaml:"guest" doc:"In place of account, for a partner who runs nothing: HOST:PORT at which its clients connect to the agents that you run."`
 	Agents     string         `yaml:"agents" doc:"Who runs a new guest's agents, as for isthmus invite create --agents. Default: the AWS account of the bucket."`
 	IDPrefixes []string       `yaml:"id_prefixes" empty:"opens" doc:"How the names of a guest's consumer groups may begin, beside NAME-. Needs admin. Without it, they stay as they are."`
+	Servers []string `yaml:"servers" empty:"opens" doc:"In place of account: the hosts that run the partner's agents. apply prints the command that makes a host's code."`
 	Until      *End           `yaml:"until" doc:"The last day, such as 2027-12-31, a time, a duration from when a topic is given, such as 30d, or never. Without it, a topic keeps its expiry, and a new one gets the partner's earliest, or 90 days."`
 	Topics     []PartnerTopic `yaml:"topics,required" doc:"What the partner gets."`
 
@@ -37,9 +40,12 @@ func (p *Partner) tidy() (err error) {
 	if err := p.tidyGuest(); err != nil {
 		return err
 	}
+	if len(p.Servers) > 0 && p.Account+p.Guest != "" {
+		return p.Faultf("servers", "give only one of account, guest and servers")
+	}
 	for i := range p.Topics {
 		t := &p.Topics[i]
-		if p.Guest != "" && grants.ParseAccess(cmp.Or(t.Access, grants.Fetch)) != grants.Fetch {
+		if p.Guest != "" && !slices.Equal(t.Access, []string{grants.Fetch}) {
 			return t.Faultf("access", "guests only read: for anything else, invite an account as another group")
 		}
 		t.Until = cmp.Or(t.Until, p.Until)
@@ -71,8 +77,11 @@ func (p *Partner) tidyGuest() (err error) {
 // PartnerTopic is a topic of a partner.
 type PartnerTopic struct {
 	Place
-	Name        string   `yaml:"name,required" doc:"The topic, as its owner calls it."`
-	Access      string   `yaml:"access" enum:"read write table fetch produce" doc:"What the partner may do. Default: read."`
+	Name string `yaml:"name" doc:"The topic, as its owner calls it."`
+	Share string `yaml:"share" doc:"In place of name: all topics of this share, or those with prefix."`
+	Prefix string `yaml:"prefix" doc:"In place of name: the topics whose names begin with this. Default for share: the share named default."`
+	Access []string `yaml:"access" enum:"read write table fetch produce" empty:"opens" doc:"What the partner may do: one or more. With a mirror, table means the mirror's table. Default: read."`
+	Create bool `yaml:"create" doc:"The partner may create the topics that it may write."`
 	Until       *End     `yaml:"until" doc:"The expiry for this topic. Default: the partner's."`
 	Where       []string `yaml:"where" empty:"opens" doc:"Conditions that a record must all meet, such as tenant=acme or 'region in eu,uk'."`
 	Keep        []string `yaml:"keep" empty:"opens" doc:"The parts that pass, such as items.sku, '@key' or '@header.trace'. With keep or hash, all others are dropped."`
@@ -89,8 +98,11 @@ type PartnerTopic struct {
 }
 
 func (t *PartnerTopic) tidy() error {
-	trim(&t.Name, &t.MirrorGroup)
-	t.Access = grants.ParseAccess(cmp.Or(t.Access, grants.Fetch))
+	if trim(&t.Name, &t.Share, &t.Prefix, &t.MirrorGroup); len(t.Access) == 0 {
+		t.Access = []string{grants.Fetch}
+	}
+	parseRoles(t.Access)
+	sortNames(&t.Access) // a mirror comes before its table
 	if len(t.Where)+len(t.Keep)+len(t.Hash)+len(t.Drop)+len(t.Format)+len(t.Envelope) > 0 || t.KeepRest {
 		t.Filter = &Filter{
 			Place: t.Place, Format: cmp.Or(t.Format, filter.JSON), Envelope: t.Envelope, Where: t.Where, Keep: t.Keep, Hash: t.Hash, Drop: t.Drop, KeepRest: t.KeepRest,
@@ -106,8 +118,21 @@ func (t *PartnerTopic) tidy() error {
 	switch t.Mirror = cmp.Or(t.Mirror, &implied); {
 	case implied && !*t.Mirror:
 		return t.Faultf("mirror", "a filter, start and mirror_group need a mirror: remove this field")
-	case *t.Mirror && t.Access != grants.Fetch:
-		return t.Faultf("access", "mirrors and filters are for the access read, not %s", topic.AccessWord(t.Access))
+	case *t.Mirror && !slices.Contains(t.Access, grants.Fetch):
+		return t.Faultf("access", "mirrors and filters are for the access read: add that")
+	case t.Create && !slices.Contains(t.Access, controlpb.RoleProduce):
+		return t.Faultf("create", "it needs the access write")
+	case (t.Name == "") == (t.Share+t.Prefix == ""):
+		return t.Faultf("name", "give either this field, or share or prefix")
+	case t.Name == "" && *t.Mirror:
+		return t.Faultf("name", "mirrors and filters are for one topic: give this field in place of share and prefix")
+	case t.Prefix != "":
+		t.Share = cmp.Or(t.Share, topic.DefaultShare)
+		return t.Fault("prefix", topic.CheckName(t.Prefix))
+	case t.Share == controlpb.AllShares:
+		return t.Faultf("share", "a partner can't get all shares: give your own groups an entry of grants")
+	case t.Share != "":
+		return nil
 	}
 	return t.Fault("name", topic.CheckName(t.Name))
 }

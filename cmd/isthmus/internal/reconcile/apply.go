@@ -170,6 +170,9 @@ func (p *Plan) Note(o *cli.Operator) {
 		note("the invitation code of %s no longer works, and nobody has joined; this prints a new one: isthmus invite create %[1]s --account %s",
 			i.Grant.Group, i.Account.ID)
 	}
+	for _, command := range p.missingServers() {
+		note("a server has not joined; this prints its code: %s", command)
+	}
 	for _, guest := range p.guestsWithoutUsers() {
 		note("the guest %s has no password; this generates one, and writes its settings: %s", guest, invite.GuestCommand(guest, p.partners.guests[guest].Address))
 	}

@@ -255,9 +255,16 @@ func (x *Cluster) Export(only []string) (*clusterfile.File, error) {
 	f.Grants = those(x.file.Grants, func(g clusterfile.Grant) bool {
 		return wanted(g.Share) && !x.leaveOut(grants.HasEnded(g.Grant()), "grant", g.Name, "it has expired")
 	})
+	hosts := map[string]string{}
+	for _, b := range x.access.Bindings {
+		hosts[b.Name] = b.Host
+	}
 	f.Bindings = those(f.Bindings, func(b clusterfile.Binding) bool {
 		_, joined := slices.BinarySearch(x.facts.GetJoinedBindings(), b.Name)
 		x.leaveOut(!joined && b.Grant.Group != "" && len(b.Grant.IDPrefixes) == 0, "the empty id_prefixes of binding", b.Name, "a file can't say so: apply sets GROUP-")
+		if host := hosts[b.Name]; host != "" {
+			return !x.leaveOut(true, "binding", b.Name, "its server joins with a code: "+serverCommand(b.Grant.Group, host))
+		}
 		return !x.leaveOut(joined, "binding", b.Name, "a join token has made it")
 	})
 	for _, s := range x.mirrors.followed {

@@ -3,6 +3,7 @@ package reconcile
 import (
 	"slices"
 
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/shares"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cloudsetup"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/control/client"
@@ -11,12 +12,14 @@ import (
 
 // LeaveOutDerived removes from an export what apply derives, so that the file fits a cluster with another bucket.
 func (x *Cluster) LeaveOutDerived(f *clusterfile.File) {
-	home, _ := x.objects[id{shareKind, topic.DefaultShare}].(*share)
+	var home client.Share
+	shares.InDefaultBucket(&home, x.access.Shares)
+	usual := clusterfile.ShareOf(home, clusterfile.Listing{})
 	for i := range f.Shares {
 		s := &f.Shares[i]
 		s.Roles = those(s.Roles, func(r clusterfile.Role) bool { return !x.isDerived(&role{r, s.Name}) })
-		if home != nil && s.Bucket == home.Bucket {
-			s.LeaveOutStorage(home.Share)
+		if s.Bucket == home.Bucket {
+			s.LeaveOutStorage(usual)
 		}
 	}
 	f.Shares = those(f.Shares, func(s clusterfile.Share) bool {

@@ -20,7 +20,6 @@ func (e partnersExport) guestsTerms(t partners.Terms, index partsIndex) partners
 		}
 		return why != ""
 	}
-	t.Topics = those(t.Topics, func(term partners.Topic) bool { return !leave(whyWide(term), term) })
 	for before := -1; before != len(t.Topics); { // the mirror of a topic that is left out stays in the share of the others
 		topics := derivedFrom(t, index)
 		parts := partsOf(topics)

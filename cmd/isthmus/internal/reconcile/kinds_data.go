@@ -31,7 +31,7 @@ func (x *share) complete(p *Plan, old object) error {
 			p.warn(x.Faultf("", "%s. Write the key as kms_key too, or the next apply removes it", note))
 		}
 	case exists:
-		x.TakeStorage(was.Share)
+		x.Bucket, x.Region, x.KMSKey, x.Account = was.Bucket, cmp.Or(x.Region, was.Region), cmp.Or(x.KMSKey, was.KMSKey), cmp.Or(x.Account, was.Account)
 	default:
 		s := x.Share.Share()
 		if !shares.InDefaultBucket(&s, p.cluster.access.Shares) {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/isthmusdata/isthmus/control/controlpb"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners/planner"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/mirrortext"
@@ -22,16 +24,19 @@ import (
 type partnerTopic struct {
 	clusterfile.Place
 	Until       clusterfile.End     `yaml:"until"`
+	Create bool `yaml:"create"`
 	Mirror      bool                `yaml:"mirror"`
 	MirrorGroup string              `yaml:"mirror_group"`
 	Filter      *clusterfile.Filter `yaml:"filter"` // without the secret's fingerprint
 	Guest       string              `yaml:"guest"`  // the partner's address, if it is one
 
-	group, name, access, share string
+	group, name, access, share string // for name, see severalTopics
 
 	// Of an entry.
 	account  client.Account
 	guest    *client.InvitedGuest
+	servers []string
+	copy *partnerTopic // the entry of the mirror whose table this is
 	start    string
 	keepsEnd bool // it has no until
 	owned    bool // the files may prune it
@@ -55,27 +60,63 @@ func (x *partnerTopic) ties(world) ties {
 func (x *partnerTopic) put(*script)    {}
 func (x *partnerTopic) remove(*script) {}
 
+// severalTopics returns the name that stands for a share, or for a prefix in it. No topic has such a name.
+func severalTopics(share, prefix string) string { return share + ":" + prefix + "*" }
+
+func (x *partnerTopic) isSeveral() bool { return strings.HasSuffix(x.name, "*") }
+
+// nameOfTopics returns the name of the partnerTopic for a grant that is not for a mirror.
+func nameOfTopics(g client.AccessGrant) string {
+	if g.Topic == "" || g.Prefix {
+		return severalTopics(g.Share, g.Topic)
+	}
+	return g.Topic
+}
+
+// grant returns what the partner gets, with a mirror's source in place of the mirror.
+func (x *partnerTopic) grant() client.AccessGrant {
+	g := client.AccessGrant{Group: x.group, Share: x.share, Access: x.access, Topic: x.name, Create: x.Create, Until: x.Until.Time}
+	if x.isSeveral() {
+		g.Topic = strings.TrimSuffix(strings.TrimPrefix(x.name, x.share+":"), "*")
+		g.Prefix = g.Topic != ""
+	}
+	return g
+}
+
 func partnerTopicsOf(entries []clusterfile.Partner) (all []object) {
 	for _, p := range entries {
 		for _, t := range p.Topics {
-			all = append(all, &partnerTopic{
-				Place: t.Place, Until: *cmp.Or(t.Until, &clusterfile.End{}), Mirror: *t.Mirror, MirrorGroup: t.MirrorGroup, Filter: t.Filter, Guest: p.Guest,
-				group: p.Name, name: t.Name, access: t.Access, account: p.Invited, guest: p.InvitedGuest, start: t.Start, keepsEnd: t.Until == nil,
-			})
+			var read *partnerTopic
+			for _, access := range t.Access {
+				x := &partnerTopic{
+					Place: t.Place, Until: *cmp.Or(t.Until, &clusterfile.End{}), Create: t.Create && access == controlpb.RoleProduce, Guest: p.Guest,
+					group: p.Name, name: cmp.Or(t.Name, severalTopics(t.Share, t.Prefix)), access: access, share: t.Share,
+					account: p.Invited, guest: p.InvitedGuest, servers: p.Servers, keepsEnd: t.Until == nil,
+				}
+				if access == grants.Fetch {
+					read, x.Mirror, x.MirrorGroup, x.Filter, x.start = x, *t.Mirror, t.MirrorGroup, t.Filter, t.Start
+				} else if access == grants.Table && *t.Mirror {
+					x.copy = read
+					x.name, x.share = planner.MirrorFor(read.grant(), "")
+				}
+				all = append(all, x)
+			}
 		}
 	}
 	return all
 }
 
-// derivedFrom returns the objects of a partner's terms. Grants for a prefix or a share have none.
+// derivedFrom returns the objects of a partner's terms.
 func derivedFrom(t partners.Terms, index partsIndex) (all []*partnerTopic) {
 	byID := map[id]*partnerTopic{}
 	for _, term := range t.Topics {
 		g := term.Grant
-		if g.Topic == "" || g.Prefix {
+		if g.CopyOf != "" || g.Share == controlpb.AllShares {
 			continue
 		}
-		x := &partnerTopic{Until: clusterfile.End{Time: g.Until}, Guest: t.Guest, group: t.Group, name: g.Topic, access: g.Access, share: g.Share}
+		x := &partnerTopic{
+			Until: clusterfile.End{Time: g.Until}, Create: g.Create, Guest: t.Guest, group: t.Group, name: nameOfTopics(g), access: g.Access, share: g.Share,
+		}
 		if m := term.Mirror; term.IsCopy() && g.Access == grants.Fetch { // a grant for a mirror's table names the mirror
 			x.name, x.share, x.Mirror, x.MirrorGroup = term.Name, term.Share, true, m.Group
 			if f := m.Filter; f != nil {
@@ -103,9 +144,11 @@ func (x *partnerTopic) isIdle() bool {
 
 func (x *partnerTopic) complete(p *Plan, old object) error {
 	was, exists := old.(*partnerTopic)
-	if x.share = p.after.shareOf(x.name); exists {
+	if x.share = cmp.Or(p.after.shareOf(x.name), x.share); exists {
 		x.share, x.terms, x.parts = cmp.Or(x.share, was.share), was.terms, was.parts
-		x.keepOmitted(was)
+		if x.keepOmitted(was); x.Omits("create") {
+			x.Create = was.Create
+		}
 		x.keepEnd(p, was)
 	} else if x.keepsEnd {
 		x.Until.Time = p.defaultEnd(x.group)
@@ -116,12 +159,17 @@ func (x *partnerTopic) complete(p *Plan, old object) error {
 	x.owned = p.options.Adopt || (exists && p.labels.isOurs(was)) || (!exists && !p.labels.onlyNames(x))
 	account := cmp.Or(p.partners.accounts[x.group], x.account)
 	p.partners.accounts[x.group] = account
+	if len(x.servers) > 0 {
+		p.partners.servers[x.group] = x.servers
+	}
 	guest := p.partners.guests[x.group]
 	source, _ := p.after[id{topicKind, x.name}].(*topicObject)
 	earlier, _ := p.after[x.id()].(*partnerTopic)
 	switch {
 	case x.share == "":
 		return x.Fault("name", p.need(id{topicKind, x.name}))
+	case x.isSeveral() && p.after[id{shareKind, x.share}] == nil:
+		return x.Fault("share", p.need(id{shareKind, x.share}))
 	case len(x.id().String()) > maxObjectName:
 		return x.Faultf("name", "the names of the partner and the topic are too long together: give this topic with an entry of grants")
 	case x.account.ID != "" && x.account != account:

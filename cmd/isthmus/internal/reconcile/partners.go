@@ -44,6 +44,7 @@ type knownPartners struct {
 	accounts  map[string]client.Account       // that the files name
 	guests    map[string]*client.InvitedGuest // that the files name
 	ends      map[string]time.Time            // see defaultEnd
+	servers map[string][]string // that the files name
 	bound     map[string]bool                 // the groups that have a binding, as far as the caller sees
 	regranted map[string]bool                 // the groups whose grants plain entries change
 }
@@ -59,7 +60,7 @@ func (p *Plan) readPartners(ctx context.Context, o *cli.Operator, wanted []objec
 		}
 	}
 	k := &p.partners
-	k.guests, k.ends = map[string]*client.InvitedGuest{}, map[string]time.Time{}
+	k.guests, k.ends, k.servers = map[string]*client.InvitedGuest{}, map[string]time.Time{}, map[string][]string{}
 	for _, entry := range wanted {
 		if x, is := entry.(*partnerTopic); is {
 			if needed[x.id()] = x; x.guest != nil {
@@ -120,11 +121,12 @@ func (p *Plan) changedPartners() (all []*Partner, _ error) {
 		if partner == nil {
 			partner = &Partner{wish: planner.Wish{
 				Group: x.group, Declared: true, Account: k.accounts[x.group], Guest: k.guests[x.group], Route: planner.Route(p.options.Cmd, nil),
+				Uninvited: len(k.servers[x.group]) > 0,
 			}}
 			byGroup[x.group], all = partner, append(all, partner)
 		}
 		if partner.changes = append(partner.changes, c); c.Action == Delete {
-			partner.wish.Remove = append(partner.wish.Remove, planner.Removal{Topic: x.name, Access: x.access})
+			partner.wish.Remove = append(partner.wish.Remove, x.removals()...)
 		}
 	}
 	for _, c := range p.named {
@@ -142,9 +144,24 @@ func (p *Plan) changedPartners() (all []*Partner, _ error) {
 	return all, nil
 }
 
+// removals ends only this access. A removal for a share would also take the partner's single topics there.
+func (x *partnerTopic) removals() (all []planner.Removal) {
+	if !x.isSeveral() {
+		return []planner.Removal{{Topic: x.name, Access: x.access}}
+	}
+	for _, t := range x.terms {
+		all = append(all, planner.Removal{Grant: t.Grant.Name})
+	}
+	return all
+}
+
 func (p *Plan) wishFor(x *partnerTopic) (t planner.Topic, err error) {
-	t.Grant = client.AccessGrant{Group: x.group, Share: x.share, Access: x.access, Topic: x.name, Until: x.Until.Time}
-	if !x.Mirror {
+	if x.copy != nil {
+		t, err = p.wishFor(x.copy)
+		t.Grant.Access, t.Grant.Until = x.access, x.Until.Time
+		return t, err
+	}
+	if t.Grant = x.grant(); !x.Mirror {
 		return t, nil
 	}
 	t.Copy = &planner.Copy{Group: x.MirrorGroup, Filter: x.Filter.Proto()}

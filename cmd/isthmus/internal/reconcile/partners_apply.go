@@ -1,11 +1,14 @@
 package reconcile
 
 import (
+	"strings"
+	"maps"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/internal/text/shell"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/partners"
@@ -33,7 +36,9 @@ func (p *Plan) applyPartner(ctx context.Context, o *cli.Operator, x *Partner, do
 	}
 	begun := labelChanges{}
 	for _, c := range x.changes {
-		p.labels.mark(begun, c.object().(*partnerTopic), changing)
+		if t := c.object().(*partnerTopic); t.copy == nil || c.old != nil { // a new mirror's share may not exist yet
+			p.labels.mark(begun, t, changing)
+		}
 	}
 	if err := begun.send(ctx, o.Client); err != nil {
 		return err
@@ -70,11 +75,11 @@ func (p *Plan) planAgain(ctx context.Context, o *cli.Operator, w planner.Wish) (
 	}
 	has, had := idsOf(plan.Before), idsOf(p.partners.terms[w.Group])
 	for _, t := range w.Put {
-		if i := (&partnerTopic{group: t.Grant.Group, name: t.Grant.Topic, access: t.Grant.Access}).id(); had[i] && !has[i] {
-			return nil, fmt.Errorf("somebody has just removed its topic %s", t.Grant.Topic)
+		if i := (&partnerTopic{group: t.Grant.Group, name: nameOfTopics(t.Grant), access: t.Grant.Access}).id(); had[i] && !has[i] {
+			return nil, fmt.Errorf("somebody has just removed its topic %s", nameOfTopics(t.Grant))
 		}
 	}
-	return plan, Rehearse(ctx, o, plan.Steps())
+	return plan, askAbout(ctx, o, plan.Steps()) // the sketch has tried the steps on a copy of the state
 }
 
 func idsOf(t partners.Terms) map[id]bool {
@@ -107,6 +112,27 @@ func (x *Partner) show(o *cli.Operator, plan *planner.Plan) error {
 	}
 	fmt.Fprintf(o.Out, "\nThe invitation code for %s:\n", x.wish.Group)
 	return planner.PrintLine(o, o.Out, r)
+}
+
+// missingServers returns the commands that make the codes for the files' servers that have not joined. A code is a secret, and pipelines
+// keep their output.
+func (p *Plan) missingServers() (commands []string) {
+	joined := map[[2]string]bool{}
+	for _, b := range p.cluster.access.Bindings {
+		joined[[2]string{b.Group, b.Host}] = true
+	}
+	for _, group := range slices.Sorted(maps.Keys(p.partners.servers)) {
+		for _, host := range p.partners.servers[group] {
+			if !joined[[2]string{group, strings.ToLower(host)}] && p.revoked[group] == "" && p.cluster.rights.SeesAll() {
+				commands = append(commands, serverCommand(group, host))
+			}
+		}
+	}
+	return commands
+}
+
+func serverCommand(group, host string) string {
+	return "isthmus invite create " + group + " --server " + shell.Quote(host)
 }
 
 // deadLines returns the invitations of the files' unchanged partners who can no longer join. A pipeline doesn't renew them unasked.

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/isthmusdata/isthmus/internal/table"
+	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/bindings"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/cli"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/clusterfile"
 	"github.com/isthmusdata/isthmus/cmd/isthmus/internal/grants"
@@ -24,6 +26,8 @@ type partnersExport struct {
 	view    planner.View
 	plain   world       // the objects of the export
 	inShare map[id][]id // by share: its topics, grants and roles
+	servers map[string][]string // by group
+	bound map[string]bool // the groups that have a binding in the export
 }
 
 // ExportPartners gives each partner an entry in place of its parts, if that entry expands to exactly those. LeftOut names the others.
@@ -32,7 +36,15 @@ func (x *Cluster) ExportPartners(ctx context.Context, o *cli.Operator, f *cluste
 	if !all && len(x.access.Guests) == 0 {
 		return nil
 	}
-	e := partnersExport{Cluster: x, plain: world{}, inShare: map[id][]id{}}
+	e := partnersExport{Cluster: x, plain: world{}, inShare: map[id][]id{}, servers: map[string][]string{}, bound: map[string]bool{}}
+	for _, b := range f.Bindings {
+		e.bound[b.Grant.Group] = true
+	}
+	for _, b := range x.access.Bindings {
+		if b.Host != "" {
+			e.servers[b.Group] = bindings.SortedNames(append(e.servers[b.Group], b.Host))
+		}
+	}
 	if e.view, err = planner.Look(ctx, o); err != nil {
 		return fmt.Errorf("read the partners: %w", err)
 	}
@@ -42,7 +54,7 @@ func (x *Cluster) ExportPartners(ctx context.Context, o *cli.Operator, f *cluste
 	}
 	index, taken := x.indexParts(e.view.AccessConfig), map[id]bool{}
 	for _, t := range partners.Read(e.view.Facts()) {
-		t.Topics = those(t.Topics, func(term partners.Topic) bool { return !term.Ended })
+		t.Topics = those(t.Topics, func(term partners.Topic) bool { return !term.Ended && term.Grant.CopyOf == "" })
 		if t.Guest != "" {
 			t = e.guestsTerms(t, index)
 		} else if !all {
@@ -52,7 +64,10 @@ func (x *Cluster) ExportPartners(ctx context.Context, o *cli.Operator, f *cluste
 			continue
 		}
 		topics := derivedFrom(t, index)
-		if why := e.whyPlain(t, topics); x.leaveOut(why != "", "the entry of partner", t.Group, why+". Its parts have plain entries") {
+		if len(topics) == 0 || !e.isPartner(t, index) {
+			continue
+		}
+		if why := e.whyPlain(topics); x.leaveOut(why != "", "the entry of partner", t.Group, why+". Its parts have plain entries") {
 			continue
 		}
 		f.Partners = append(f.Partners, e.entryOf(t, topics))
@@ -63,27 +78,53 @@ func (x *Cluster) ExportPartners(ctx context.Context, o *cli.Operator, f *cluste
 	return nil
 }
 
-// whyPlain says what an entry of partners couldn't say about a partner, or nothing.
-func (e partnersExport) whyPlain(t partners.Terms, topics []*partnerTopic) string {
-	for _, term := range t.Topics {
-		if why := whyWide(term); why != "" {
-			return why
-		}
+// isPartner reports whether a group is better described by its terms than by its grants, and an empty cluster would know who it is.
+func (e partnersExport) isPartner(t partners.Terms, index partsIndex) bool {
+	if t.Invited || t.Guest != "" || len(index.joined[t.Group])+len(e.servers[t.Group]) > 0 {
+		return true
 	}
+	if !e.rights.SeesAll() { // an owner sees no bindings
+		return t.Account.ID != ""
+	}
+	return e.bound[t.Group] && slices.ContainsFunc(t.Topics, partners.Topic.IsCopy)
+}
+
+// whyPlain says what an entry of partners couldn't say about a partner, or nothing.
+func (e partnersExport) whyPlain(topics []*partnerTopic) string {
 	parts := partsOf(topics)
 	for _, x := range topics {
 		if why := e.whyPlainTopic(x, parts); why != "" {
 			return why
 		}
+		if x.access == grants.Table && x.terms[0].IsCopy() && (readerOf(x, topics) == nil || !e.hasUsualTable(x.name)) {
+			return "the table of its mirror " + x.name + " has settings or an expiry of its own"
+		}
 	}
 	return ""
 }
 
-func whyWide(term partners.Topic) string {
-	if term.Grant.Topic == "" || term.Grant.Prefix {
-		return "it has a grant for a whole share or a prefix"
+// readerOf returns the access to read whose entry can also have another access, or nil.
+func readerOf(x *partnerTopic, topics []*partnerTopic) *partnerTopic {
+	name, ofMirror := x.name, x.access == grants.Table && x.terms[0].IsCopy()
+	if ofMirror {
+		name = x.terms[0].Name
 	}
-	return ""
+	for _, read := range topics {
+		if read != x && read.access == grants.Fetch && read.name == name && read.Mirror == ofMirror && read.Until.Time.Equal(x.Until.Time) {
+			return read
+		}
+	}
+	return nil
+}
+
+// hasUsualTable reports whether a topic's table is as the planner makes it.
+func (e partnersExport) hasUsualTable(name string) bool {
+	t, has := e.plain[id{tableKind, name}].(*tableObject)
+	if !has {
+		return false
+	}
+	s := t.Settings()
+	return s.Format != table.Raw && s.Layout == table.Standard && s.Freshness == table.DefaultFreshness && s.Retention == 0 && len(s.Columns) == 0
 }
 
 func partsOf(topics []*partnerTopic) map[id]bool {
@@ -101,9 +142,9 @@ func (e partnersExport) whyPlainTopic(x *partnerTopic, parts map[id]bool) string
 	switch g := x.terms[0].Grant; {
 	case len(x.terms) > 1:
 		return "it has several grants for " + x.name
-	case g.Create || g.Waits || g.Unasked:
-		return fmt.Sprintf("its grant %s creates topics, or was not accepted", g.Name)
-	case e.plain[id{grantKind, g.Name}] == nil || e.plain[id{topicKind, x.name}] == nil:
+	case g.Waits || g.Unasked:
+		return fmt.Sprintf("its grant %s was not accepted", g.Name)
+	case e.plain[id{grantKind, g.Name}] == nil || (!x.isSeveral() && e.plain[id{topicKind, x.name}] == nil):
 		return "the export lacks the topic " + x.name + " or its grant"
 	case len(x.id().String()) > maxObjectName:
 		return "its name and that of " + x.name + " are too long together"
@@ -158,10 +199,24 @@ func (e partnersExport) entryOf(t partners.Terms, topics []*partnerTopic) cluste
 	if end, same := t.Until(); same {
 		entry.Until = &clusterfile.End{Time: end}
 	}
+	if entry.Account+entry.Guest == "" {
+		entry.Servers = e.servers[t.Group]
+	}
 	for _, x := range topics {
-		each := clusterfile.PartnerTopic{Name: x.name, MirrorGroup: x.MirrorGroup}
-		if x.access != grants.Fetch {
-			each.Access = topic.AccessWord(x.access)
+		if readerOf(x, topics) != nil {
+			continue
+		}
+		each := clusterfile.PartnerTopic{Name: x.name, Access: []string{topic.AccessWord(x.access)}, Create: x.Create, MirrorGroup: x.MirrorGroup}
+		for _, other := range topics {
+			if readerOf(other, topics) == x {
+				each.Access, each.Create = append(each.Access, topic.AccessWord(other.access)), each.Create || other.Create
+			}
+		}
+		if x.access == grants.Fetch && len(each.Access) == 1 {
+			each.Access = nil
+		}
+		if x.isSeveral() {
+			each.Name, each.Share, each.Prefix = "", x.share, x.grant().Topic
 		}
 		if entry.Until == nil {
 			each.Until = &x.Until
@@ -183,6 +238,7 @@ func (e partnersExport) entryOf(t partners.Terms, topics []*partnerTopic) cluste
 func (e partnersExport) takeOut(f *clusterfile.File, taken map[id]bool) {
 	f.Topics = those(f.Topics, func(t clusterfile.Topic) bool { return !taken[id{topicKind, t.Name}] })
 	f.Bindings = those(f.Bindings, func(b clusterfile.Binding) bool { return !taken[id{bindingKind, b.Name}] })
+	f.Tables = those(f.Tables, func(t clusterfile.Table) bool { return !taken[id{tableKind, t.Topic}] })
 	copied, bound := map[[2]string]bool{}, map[string]bool{}
 	for _, t := range f.Topics {
 		if t.Mirror != nil {

@@ -54,6 +54,9 @@ func isAsJoined(b client.Binding) bool {
 func (x partsIndex) of(t partners.Topic) []id {
 	g, m := t.Grant, t.Mirror
 	all := append([]id{{grantKind, g.Name}, {groupKind, g.Group}, roleID(g.Share, g.Group, g.Access)}, x.joined[g.Group]...)
+	if t.IsCopy() && g.Access == grants.Table {
+		return append(all, id{tableKind, m.Topic})
+	}
 	if !t.IsCopy() || g.Access != grants.Fetch {
 		return all
 	}

@@ -35,6 +35,8 @@ func (p *Plan) prune() {
 		case named[i], isListing && !named[l.of]: // such a listing goes or stays with its topic
 		case isPartners && t.isPlain(named):
 			p.released = append(p.released, x)
+		case isPartners && !p.labels.isOurs(x) && t.isSeveral():
+			p.Kept = append(p.Kept, Kept{kindNames[i.kind], i.name, "these files have not created it; isthmus grant delete " + t.terms[0].Grant.Name + " removes it"})
 		case isPartners && !p.labels.isOurs(x):
 			p.Kept = append(p.Kept, Kept{kindNames[i.kind], i.name, fmt.Sprintf("these files have not created it; isthmus revoke %s --topic %s removes it", t.group, t.name)})
 		case !p.labels.isOurs(x):

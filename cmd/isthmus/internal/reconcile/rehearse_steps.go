@@ -16,18 +16,11 @@ import (
 // Rehearse tries a command's steps before any is made. The leader checks the caller's rights and what Terraform owns, and a copy of the
 // state checks names and limits. So most refusals come while nothing has changed.
 func Rehearse(ctx context.Context, o *cli.Operator, steps []setup.Step) error {
-	commands, check := commandsOf(steps), &controlpb.CheckChangesRequest{}
-	for _, c := range commands {
-		if c.GetChangeWalls() != nil {
-			check.Access = append(check.Access, c.GetChangeWalls().GetChange())
-		}
-	}
-	if len(commands) < 2 { // a refusal of the only change leaves nothing behind
+	if len(commandsOf(steps)) < 2 { // a refusal of the only change leaves nothing behind
 		return nil
 	}
-	reasons, err := o.Client.CheckChanges(ctx, check)
-	if reason := cmp.Or(reasons...); reason != "" || err != nil {
-		return cmp.Or(err, errors.New(reason))
+	if err := askAbout(ctx, o, steps); err != nil {
+		return err
 	}
 	x, err := read(ctx, o.Client, (*Cluster).readCaller, (*Cluster).readShares, (*Cluster).readTopics, (*Cluster).readMirrors, (*Cluster).readGroups)
 	if err != nil || x.access.Open { // the copy would demand grants that this cluster may not
@@ -35,6 +28,21 @@ func Rehearse(ctx context.Context, o *cli.Operator, steps []setup.Step) error {
 	}
 	state, _ := x.copyState()
 	return tryNew(state, steps)
+}
+
+// askAbout has the leader check the changes of access among some steps.
+func askAbout(ctx context.Context, o *cli.Operator, steps []setup.Step) error {
+	check := &controlpb.CheckChangesRequest{}
+	for _, c := range commandsOf(steps) {
+		if c.GetChangeWalls() != nil {
+			check.Access = append(check.Access, c.GetChangeWalls().GetChange())
+		}
+	}
+	reasons, err := o.Client.CheckChanges(ctx, check)
+	if reason := cmp.Or(reasons...); reason != "" && err == nil {
+		return errors.New(reason)
+	}
+	return err
 }
 
 func commandsOf(steps []setup.Step) (all []*controlpb.Command) {

@@ -85,9 +85,9 @@ func TestAPartnerIsInvitedByAFile(t *testing.T) {
 	file := c.with(acme("30d", filtered, copied))
 	c.exits(3, "diff"+file, "+ create partner topic acme/orders", "acme (AWS 444444444444), until ", "+ orders    tenant=acme: id, total",
 		"group acme gains: get orders in the mirror orders-for-acme", "group export gains: read the topic orders", "!there is no group")
-	c.says("export", "!acme")
+	c.says("export --partners=false", "!acme")
 	c.settles(file, "isthmus join ", "Invited acme")
-	c.says("export", "name: orders-for-acme", "name: refunds-for-acme")
+	c.says("export --partners=false", "name: orders-for-acme", "name: refunds-for-acme")
 
 	// Nobody has joined, so no flag is needed, and the line that ends with its grant is replaced.
 	c.settles(c.with(acme("2d", strings.Replace(filtered, "id, total", "id", 1), copied)), "until: 20", "!DELETES RECORDS", "!isthmus join")
@@ -103,7 +103,7 @@ func TestAPartnerIsInvitedByAFile(t *testing.T) {
 	if len(plan.Partners) != 1 || plan.Partners[0].Line == "" || len(plan.Partners[0].Steps) == 0 {
 		t.Errorf("the partners in JSON are %+v", plan.Partners)
 	}
-	c.says("export", "!orders-for-acme")
+	c.says("export --partners=false", "!orders-for-acme")
 	c.exits(1, "apply"+c.with(strings.Replace(acme("2d", copied), "4444-", "5555-", 1)), "belongs to AWS 444444444444", "nothing was changed")
 }
 
@@ -147,7 +147,7 @@ func TestAPartnersChangesNeedFlags(t *testing.T) {
 	c.settles(c.with(lab("never", filtered)), "group lab loses: read the topic orders of default", "must switch to the topic orders-for-lab")
 	c.says("diff"+c.with(lab("never", "{name: orders, keep: [total, id], where: tenant=acme, start: end}")), "nothing to change")
 	c.says("apply -f " + c.file("table.yaml", "tables: [{topic: orders-for-lab, format: json}]")) // so the mirror is in use
-	before := c.says("export")
+	before := c.says("export --partners=false")
 
 	narrower, wider := lab("never", strings.Replace(filtered, "id, total", "id", 1)), lab("never", strings.Replace(filtered, "total", "total, email", 1))
 	c.as("viewer").exits(3, "diff"+c.with(narrower), "(DELETES RECORDS)", "filter.keep: [id, total] -> [id]")
@@ -158,14 +158,14 @@ func TestAPartnersChangesNeedFlags(t *testing.T) {
 	c.exits(1, "apply --delete-records"+c.with(lab("never", "{name: orders}")), "--widen-filters")
 	c.exits(3, "diff"+c.with(lab("never", filtered, "{name: refunds}")), "group lab gains: read the topic refunds", "!filter", "!at the bucket")
 	c.exits(1, "apply --prune"+c.with(), "delete partner topic lab/orders", "--delete-records")
-	if after := c.says("export"); after != before {
+	if after := c.says("export --partners=false"); after != before {
 		t.Errorf("before:\n%s\nafter:\n%s", before, after)
 	}
 	c.settles("--widen-filters" + c.with(wider))
 	c.settles("--delete-records" + c.with(narrower))
-	c.says("export", "keep: [id]\n")
+	c.says("export --partners=false", "keep: [id]\n")
 	c.settles("--prune --delete-records"+c.with(), "- delete partner topic lab/orders")
-	c.says("export", "!orders-for-lab")
+	c.says("export --partners=false", "!orders-for-lab")
 }
 
 func TestFaultsOfAPartnersEntry(t *testing.T) {
@@ -194,7 +194,7 @@ func TestFaultsOfAPartnersEntry(t *testing.T) {
 		}
 	}
 	c.exits(1, "apply"+c.with("- {name: newcomer, until: 1d, topics: [{name: orders}]}"), ": account is missing", "nothing was changed")
-	c.says("export", "!orders")
+	c.says("export --partners=false", "!orders")
 }
 
 func TestAPartnerNeedsTheRoleForItsAccess(t *testing.T) {
@@ -226,7 +226,7 @@ func TestTheEndsOfAPartner(t *testing.T) {
 		return o.Client.PutGrant(ctx, g)
 	})
 	eventually.Succeeds(t, "the grant has ended", func() error {
-		if !strings.Contains(c.says("export"), "it has expired") {
+		if !strings.Contains(c.says("export --partners=false"), "it has expired") {
 			return errors.New("it is valid")
 		}
 		return nil
@@ -245,6 +245,39 @@ func TestAPartnerWithoutAnEndKeepsItsOwn(t *testing.T) {
 	c.settles(c.with("- {name: lab, topics: [{name: orders}, {name: refunds}]}\n"), "read the topic refunds of default until 2099-01-01", "!loses")
 }
 
+func TestAPartnerGetsSharesPrefixesAndSeveralAccesses(t *testing.T) {
+	t.Parallel()
+	const (
+		both    = "{name: orders, access: [read, table], where: [tenant=acme], format: json, mirror_group: export}"
+		inbox   = "{share: default, prefix: acme-, access: [read, write], create: true}"
+		whole   = "{share: open}"
+		shares  = "shares: [{name: open}]\n"
+		servers = "- {name: far, servers: [far.example], until: never, topics: [{name: refunds}]}\n"
+	)
+	c := startShop(t)
+	c.settles(c.with(acme("2099-01-01", both, inbox, whole), servers, shares), "acme/orders-for-acme/table", "acme/default:acme-*/write", "acme/open:*",
+		"isthmus invite create far --server far.example")
+	exported := c.says("export", both, inbox, whole, "!for-acme", "!bucket:")
+	empty := startShop(t)
+	empty.settles("-f "+empty.file("all.yaml", exported), "isthmus join ")
+	empty.says("export", both, inbox, whole)
+	c.settles("--prune"+c.with(acme("2099-01-01", both, whole), servers, shares), "- delete partner topic acme/default:acme-*")
+	c.says("export", both, whole, "!prefix")
+}
+
+// Planning for new partners leaves the others out. It must still find all that they gain.
+func TestNewPartnersArePlannedAsTheyAreApplied(t *testing.T) {
+	t.Parallel()
+	c := startShop(t)
+	var all []string
+	for i, topic := range []string{filtered, filtered, copied, "{name: orders}", filtered} {
+		all = append(all, strings.Replace(acme("never", topic), "acme", fmt.Sprint("p", i), 1))
+	}
+	c.settles(c.with(all[0]))
+	c.settles(c.with(all...), "group p1 gains: get orders in the mirror orders-for-p1", "group p2 gains: get refunds", "group p3 gains: read the topic orders",
+		"group p4 gains: get orders", "group export gains: read the topic refunds", "!group p0", "!loses")
+}
+
 func TestARemovedTopicIsWithheld(t *testing.T) {
 	t.Parallel()
 	c := startShop(t)
@@ -254,7 +287,7 @@ func TestARemovedTopicIsWithheld(t *testing.T) {
 	for range 3 {
 		c.says("apply --prune"+c.with(both), "nothing to change", "partner topic lab/refunds: somebody has removed it")
 	}
-	c.says("export", "!refunds-for-lab")
+	c.says("export --partners=false", "!refunds-for-lab")
 	c.settles(c.with(lab("never", filtered)))
 	c.settles(c.with(both), "+ create partner topic lab/refunds")
 
@@ -297,11 +330,11 @@ func TestThePlainEntriesOfARemovedTopicAreWithheld(t *testing.T) {
 	c.says("apply -f " + c.file("more.yaml", `topics: [{name: carts}]
 tables: [{topic: refunds-for-lab, format: json}]
 grants: [{name: carts, group: lab, access: write, topic: carts}]`))
-	plain := c.says("export")
+	plain := c.says("export --partners=false")
 	with := func(text string) string { return " -f " + c.file("plain.yaml", text) }
 	c.says("apply --adopt" + with(plain))
 	c.revoke("lab --topic refunds,carts")
-	after := c.says("export")
+	after := c.says("export --partners=false")
 	for range 2 {
 		c.says("apply --prune"+with(plain), "nothing to change", "topic refunds-for-lab: somebody has removed it", "grant carts: somebody has removed it",
 			"table refunds-for-lab: it is for the mirror refunds-for-lab", "!warning", "!have not created")
@@ -361,18 +394,18 @@ func TestAnInterruptedChangeOfAPartnerGoesOn(t *testing.T) {
 	c.settles(c.with(lab("never", filtered), label), "+ create partner topic lab/orders")
 	interrupt("lab-fetch-for-lab")
 	c.settles("--prune --delete-records"+c.with(label), "still to do: delete the mirror orders-for-lab")
-	c.says("export", "!orders-for-lab")
+	c.says("export --partners=false", "!orders-for-lab")
 }
 
 func TestPlainEntriesAndPartners(t *testing.T) {
 	t.Parallel()
 	first := startShop(t)
 	first.says("apply" + first.with(lab("2099-01-01", filtered, copied)))
-	plain, short := first.says("export"), first.says("export --partners", "partners:\n  - name: lab", "mirror_group: export", "!for-lab", "!grants:", "!Left out")
+	plain, short := first.says("export --partners=false"), first.says("export --partners", "partners:\n  - name: lab", "mirror_group: export", "!for-lab", "!grants:", "!Left out")
 	first.says("diff -f "+first.file("short.yaml", short), "nothing to change")
 	empty, bucket := startShop(t), regexp.MustCompile("bucket: .*")
 	empty.says("apply -f " + empty.file("short.yaml", short))
-	if got := empty.says("export"); bucket.ReplaceAllString(got, "") != bucket.ReplaceAllString(plain, "") {
+	if got := empty.says("export --partners=false"); bucket.ReplaceAllString(got, "") != bucket.ReplaceAllString(plain, "") {
 		t.Errorf("the entry expands to\n%s\nwant\n%s", got, plain)
 	}
 
@@ -384,20 +417,19 @@ func TestPlainEntriesAndPartners(t *testing.T) {
 	c.exits(1, "apply"+with(plain+"partners:\n"+strings.Replace(entry, "id, total", "id", 1)), "topics[orders-for-lab]", "remove one of the two")
 	c.exits(1, "apply"+with(strings.Replace(plain, "id, total", "id", 1)+"partners:\n"+entry), "topics[orders-for-lab]", "remove one of the two")
 	c.exits(1, "apply"+with(strings.Replace(plain, "2099", "2098", 1)+"partners:\n"+entry), "grants[lab-fetch-for-lab]", "remove one of the two")
-	before := c.says("export")
+	before := c.says("export --partners=false")
 	c.says("apply"+with(short), "nothing to change", "topic orders-for-lab: it is now a part of partner topic lab/orders", "!have not created")
 	c.says("apply"+with(short), "nothing to change", "!but kept")
 	c.exits(3, "diff"+with(shop), "- delete partner topic lab/orders")
 	c.says("apply"+with(plain), "nothing to change")
-	if after := c.says("export"); after != before {
+	if after := c.says("export --partners=false"); after != before {
 		t.Errorf("before:\n%s\nafter:\n%s", before, after)
 	}
 
 	for change, why := range map[[2]string]string{
-		{"", ""}:                           "another bucket", // than that of this cluster's share default
-		{"freshness: 1s", "freshness: 9s"}: "freshness of its own",
+		{"  - name: for-lab\n", "  - name: for-lab\n    bucket: mem://other\n"}: "another bucket",
+		{"from: orders\n", "from: orders\n      freshness: 9s\n"}: "freshness of its own",
 		{"grants:\n", "grants:\n  - {name: x, group: other, access: read, share: for-lab}\n"}:      "also has the grant x",
-		{"grants:\n", "grants:\n  - {name: x, group: lab, access: write, share: default}\n"}:       "a whole share",
 		{"grants:\n", "tables: [{topic: orders-for-lab, format: json}]\ngrants:\n"}:                "also has the table",
 		{"grants:\n", "grants:\n  - {name: x, group: lab, access: read, topic: orders-for-lab}\n"}: "several grants",
 	} {
@@ -430,7 +462,7 @@ topics: [{name: carts, share: far}]
 	c.settles(c.with(lab("never", "{name: carts, access: write}"), far))
 	next := "apply --prune" + c.with(acme("1d", "{name: orders}"), far)
 	c.says(next, "the role of lab to write at the bucket of far has no grant left, but is still open", "isthmus share role --group lab", "isthmus join ")
-	c.says("export", "group: acme", "!topic: carts")
+	c.says("export --partners=false", "group: acme", "!topic: carts")
 }
 
 func TestAnOwnerAppliesAPartner(t *testing.T) {

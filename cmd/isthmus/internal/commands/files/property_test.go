@@ -56,11 +56,11 @@ func randomFile(r *rand.Rand, authority []byte, round int) string {
 	}
 	for _, g := range []string{"prod", "lab"} {
 		budgets := one("", "agents: 0", "topics: 2k, rows: 5, schema_bytes: 10M")
-		if !add("groups", "name: %s, account: {cloud: aws, id: 012345678901}, budgets: {%s}, topic_prefixes: [%s]%s", g, budgets, one("", g+"."), maybe("note: "+text())+maybe("quota: {bytes_in: 10MB, transaction_time: 90s}")) {
+		if !add("groups", "name: %s, account: {cloud: aws, id: 012345678901}, budgets: {%s}, topic_prefixes: [%s]%s", g, budgets, one("", g+"."), ", note: "+one("''", text())+", quota: "+one("{}", "{bytes_in: 10MB, transaction_time: 90s}")) {
 			continue
 		}
 		for _, name := range topics {
-			add("grants", "name: %s-%s, group: %[1]s, topic: %[2]s, access: %s", g, name, one("read", "write", "table", "offsets, consumer_group: 'x*'")+maybe("until: 2099-01-01"))
+			add("grants", "name: %s-%s, group: %[1]s, topic: %[2]s, access: %s", g, name, one("read", "write", "table", "offsets, consumer_group: 'x*'")+", until: "+one("never", "2099-01-01"))
 		}
 		add("bindings", "name: %s, match: {arn: 'arn:aws:iam::012345678901:role/%[1]s%s'}, grant: {group: %[1]s, roles: %[3]s}", g, one("", "*"), one("fetch", "[produce, fetch]"))
 		add("bindings", "name: %s-people, match: {issuer: 'https://127.0.0.1:1', claim: groups=%[1]s}, grant: {member: %[1]s}", g)

@@ -108,7 +108,7 @@ func TestTerraformAndFilesNeverUndoEachOther(t *testing.T) {
 	d.deploy(first, first, "")
 	d.operate("group alter bi --bytes-out 10MiB", "altered")
 	d.operate("grant alter read --topic paid", "change the input groups")
-	exported := d.file("all.yaml", d.says("export", "bytes_out", "# Terraform owns these:", "#   - name: read"))
+	exported := d.file("all.yaml", d.says("export", "bytes_out", "# Terraform owns these:", "#   - {name: read"))
 	d.says("apply --adopt -f "+exported, "!made")
 	d.says("apply --adopt -f "+d.file("theirs.yaml", first), "!made")
 	d.says("apply --prune --delete-records -f "+d.file("theirs.yaml", "{}"), "!made")
